@@ -8,7 +8,7 @@ import {
   type LocalServer,
   requireCluster,
 } from './local-cluster.js';
-import { assertPortsFree } from './ports.js';
+import { assertPortsFree, httpArguments } from './ports.js';
 import { runState } from './process-table.js';
 import { hasEnded, signalServer, stopServers } from './server-process.js';
 import { type ClusterStatus, clusterStatus } from './status.js';
@@ -56,7 +56,7 @@ export async function restart(args: ServerArguments): Promise<void> {
     await stopServers([server]);
     await assertPortsFree([server]);
     const launch = new Launch(cluster);
-    launch.start(server);
+    launch.start(server, await httpArguments(server));
     await launch.untilServing({
       isLed: (group) => isMajority(cluster, group, server, before),
       appliedIndexes: commitIndexes(before),

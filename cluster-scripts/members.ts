@@ -18,7 +18,7 @@ import {
   readCluster,
   requireCluster,
 } from './local-cluster.js';
-import { assertPortsFree } from './ports.js';
+import { assertPortsFree, httpArguments } from './ports.js';
 import { stopServers } from './server-process.js';
 import { clusterStatus } from './status.js';
 import { Trouble } from './trouble.js';
@@ -51,7 +51,7 @@ export async function add(args: AddArguments): Promise<void> {
   const address = await requireServer(cluster);
   const server = nextServer(cluster, await knownServers(address));
   const launch = new Launch(cluster);
-  await startJoining(launch, { cluster, server, address });
+  await startJoining(launch, { cluster, server, address }, await httpArguments(server));
   try {
     if (args.learner || cluster.groups.length === 1) {
       const learner = args.learner ? ['--learner'] : [];
@@ -80,12 +80,13 @@ export async function add(args: AddArguments): Promise<void> {
 export async function startJoining(
   launch: Launch,
   to: { readonly cluster: LocalCluster; readonly server: LocalServer; readonly address: string },
+  more: readonly string[] = [],
 ): Promise<void> {
   const { cluster, server, address } = to;
   await assertPortsFree([server]);
   fs.mkdirSync(server.directory, { recursive: true });
   copyBusSecret(cluster.servers[0]!, server);
-  launch.start(server, ['--join', address, '--join-as', baseAddress(server)]);
+  launch.start(server, ['--join', address, '--join-as', baseAddress(server), ...more]);
   const deadline = performance.now() + joinTimeoutMs;
   while (!(await knownServers(address)).includes(server.number)) {
     launch.assertAlive();

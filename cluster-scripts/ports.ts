@@ -1,4 +1,5 @@
-// Checks that ports are free before servers are started, because a server with a port in use ends.
+// Checks that ports are free before servers are started, because a server with a port in use ends,
+// and chooses their HTTP ports.
 
 import net from 'node:net';
 import { busPortOffset, type LocalServer } from './local-cluster.js';
@@ -25,6 +26,21 @@ export async function assertPortsFree(
   throw new Trouble(
     `${complaints.join('\n')}\nstop that program, or make a cluster on other ports: ${others}`,
   );
+}
+
+const httpPortOffset = 20_000;
+const portMax = 65_535;
+
+/**
+ * The arguments that give a server the first free port from its base port + 20000 on. None when
+ * HOLT_HTTP_PORT decides, or there is no such port.
+ */
+export async function httpArguments({ basePort }: LocalServer): Promise<readonly string[]> {
+  if (process.env.HOLT_HTTP_PORT !== undefined) return [];
+  for (let port = basePort + httpPortOffset; port <= portMax; port++) {
+    if (await isFree('127.0.0.1', port)) return ['--http-port', String(port)];
+  }
+  return [];
 }
 
 function portsOf({ basePort, replicas }: LocalServer): { port: number; purpose: string }[] {

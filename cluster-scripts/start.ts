@@ -16,7 +16,7 @@ import {
   planCluster,
   readCluster,
 } from './local-cluster.js';
-import { assertPortsFree } from './ports.js';
+import { assertPortsFree, httpArguments } from './ports.js';
 import { findProcess } from './server-process.js';
 import { measuredStatus } from './status.js';
 import { statusLines, trialLines } from './status-text.js';
@@ -60,7 +60,7 @@ async function startDetached(
   servers: readonly LocalServer[],
   cluster: LocalCluster,
 ): Promise<void> {
-  for (const server of servers) launch.start(server);
+  for (const server of servers) launch.start(server, await httpArguments(server));
   await launch.untilServing();
   await untilSpread(cluster);
   const status = await measuredStatus(cluster);
@@ -92,7 +92,7 @@ async function runInForeground(
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, onSignal);
   process.on('exit', () => launch.requestStop());
   try {
-    for (const server of servers) launch.start(server);
+    for (const server of servers) launch.start(server, await httpArguments(server));
     say(`starting ${names(servers)} in ${cluster.directory}`);
     await launch.untilServing({ ended: ended.signal });
     const hints = [

@@ -85,9 +85,13 @@ export function trialLines(status: ClusterStatus): string[] {
   // The example client tries port 7001 and those of the next two servers by default.
   const first = status.servers[0]!.basePort + 1;
   const examplePort = first === 7001 ? '' : `--port ${first} `;
+  const pages = status.servers.flatMap(({ httpPort }) =>
+    httpPort === undefined ? [] : [`http://127.0.0.1:${httpPort}/`],
+  );
   return [
     `Try it:   redis-cli ${at}-p ${server.basePort}`,
     `          npm run client -- ${examplePort}set hello world`,
+    ...(pages.length === 0 ? [] : [`See it:   ${pages.join(' ')}`]),
   ];
 }
 

@@ -57,6 +57,8 @@ export interface ServerStatus {
   readonly note: string | null;
   readonly host: string;
   readonly basePort: number;
+  /** Left out when it has none, or does not answer. */
+  readonly httpPort?: number;
   readonly memoryBytes: number | null;
   /** The groups that it leads. */
   readonly leads: readonly number[];
@@ -95,6 +97,7 @@ interface Contact {
 interface Look {
   readonly replica: ReplicaStatus;
   readonly memoryBytes: number | null;
+  readonly httpPort?: number;
   readonly members: KnownMembers;
 }
 
@@ -141,7 +144,9 @@ export class ClusterProbe {
       ),
     );
     const memoryBytes = looks.find((look) => look.memoryBytes !== null)?.memoryBytes ?? null;
-    return { server: number, state, pid, note, host, basePort, memoryBytes, looks };
+    const httpPort = looks.find((look) => look.httpPort !== undefined)?.httpPort;
+    const ports = { basePort, ...(httpPort !== undefined && { httpPort }) };
+    return { server: number, state, pid, note, host, ...ports, memoryBytes, looks };
   }
 
   async #look(host: string, replica: LocalReplica, pid: number): Promise<Look> {
@@ -160,7 +165,9 @@ export class ClusterProbe {
       if (secret !== undefined) await contact.client.command('AUTH', secret);
       contact.isAuthenticated = true;
     }
-    const info = parseInfo(String(await contact.client.command('INFO', 'raft', 'stats', 'memory')));
+    const sections = ['raft', 'stats', 'memory', 'server'];
+    const info = parseInfo(String(await contact.client.command('INFO', ...sections)));
+    const httpPort = infoNumber(info, 'http_port') ?? 0;
     const commands = infoNumber(info, 'total_commands_processed') ?? 0;
     const before = contact.counted;
     contact.counted = { commands, atMs: performance.now() };
@@ -172,6 +179,7 @@ export class ClusterProbe {
     return {
       replica: { ...seen, ...replicaInfo(info), opsPerSecond },
       memoryBytes: infoNumber(info, 'used_memory'),
+      ...(httpPort > 0 && { httpPort }),
       members: knownMembers(info),
     };
   }

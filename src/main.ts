@@ -11,6 +11,7 @@ import {
   membersCommands,
   runAdopt,
   runBackup,
+  runHealth,
   runImport,
   runInit,
   runRecover,
@@ -48,6 +49,27 @@ const program = yargs(hideBin(process.argv))
         describe: "The server's directory",
       }),
     (args) => runStop(args),
+  )
+  .command(
+    'health',
+    'Ask a server whether it is ready. Exit codes: 0 it is, 1 it is not or does not answer',
+    (command) =>
+      command
+        .option('connect', {
+          type: 'string',
+          describe: 'host:port of its HTTP port; by default HOLT_HTTP_PORT on this machine',
+        })
+        .option('live', {
+          type: 'boolean',
+          default: false,
+          describe: 'Only ask whether its process answers',
+        })
+        .option('wait', {
+          type: 'number',
+          default: 0,
+          describe: 'Seconds for which to ask again until it is',
+        }),
+    (args) => runHealth(args),
   )
   .command(
     'init',

@@ -30,6 +30,7 @@ const serverLayers = [
   'proxy',
   'pubsub',
   'replica',
+  'monitoring',
   'server',
   'admin',
   'cli',

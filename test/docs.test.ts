@@ -7,7 +7,8 @@ import fs from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { dataCommands } from '../sqlite-sm/index.js';
 import { serverCommands } from '../src/client/commands/index.js';
-import { metricSections } from '../src/client/metrics/index.js';
+import { idleFamilies } from '../src/client/metrics/families/idle.js';
+import { metricFamilies, metricSections } from '../src/client/metrics/index.js';
 import { optionRows, rangeText } from '../src/options/options.js';
 import { redisParameters } from '../src/options/redis-parameters.js';
 
@@ -80,6 +81,21 @@ function metricTable(): string {
     }),
   );
   return `| name | section | kind | unit | |\n|---|---|---|---|---|\n${rows.join('')}`;
+}
+
+function familyTable(): string {
+  const sources = { server: '', ports: 'ports', replicas: 'replicas', group: '' };
+  const rows = metricFamilies
+    .filter((family) => !idleFamilies.includes(family))
+    .map(({ name, type, from, merge = 'sum', labels = [], field, meaning }) => {
+      const all = [...(from === 'group' ? ['group'] : []), ...labels].map((each) => `\`${each}\``);
+      const over = sources[from] && `${merge} of ${sources[from]}`;
+      const text = field === undefined ? meaning : `\`${field}\` of INFO`;
+      return `| \`${name}\` | ${type} | ${all.join(', ')} | ${over} | ${text} |\n`;
+    });
+  const zeros = idleFamilies.map(({ name }) => `\`${name}\``).join(', ');
+  rows.push(`| others | | | | Always 0: ${zeros} |\n`);
+  return `| name | type | labels | made as | |\n|---|---|---|---|---|\n${rows.join('')}`;
 }
 
 /** All pages that are written by hand, from the root. */
@@ -166,5 +182,6 @@ describe('Documentation', () => {
 
   it('docs/metrics.md lists the metrics of the table', () => {
     checkGenerated('docs/metrics.md', 'metrics', metricTable());
+    checkGenerated('docs/metrics.md', 'families', familyTable());
   });
 });

@@ -91,6 +91,8 @@ export class RaftCore {
    * want it.
    */
   isBehind = false;
+  /** The highest commit index of which a leader has told in an append. For monitoring only. */
+  heardCommitIndex: LogIndex = 0;
   readonly #options: CoreOptions;
   readonly #log: LocalLog;
   readonly #outbox = new Outbox();
@@ -762,6 +764,7 @@ export class RaftCore {
   #onAppend(message: Append): void {
     assert(message.term === this.#term);
     this.#follow(message.from);
+    this.heardCommitIndex = Math.max(this.heardCommitIndex, message.commit);
     // Entries that are compacted here were committed, so the leader has them (Leader Completeness).
     const isPrevCompacted = message.prevIndex < this.#log.baseIndex;
     if (!isPrevCompacted && this.#log.termAt(message.prevIndex) !== message.prevTerm) {

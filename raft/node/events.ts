@@ -34,6 +34,8 @@ export interface RaftNodeEvents extends ReadEvents {
   onTurn(): void;
   /** A write to the log took this long to be durable. For statistics. */
   onLogWritten?(milliseconds: number): void;
+  /** An entry with commands took this long from being proposed to its commit. For statistics. */
+  onCommitTimed?(milliseconds: number): void;
   /** This replica cannot go on. Nothing that it was about to send was sent. */
   onFatal(error: Error): void;
   /** Something that deserves a line in the log. */

@@ -490,6 +490,16 @@ export class RaftNode {
     return this.#core.role === 'leader';
   }
 
+  get isReceivingSnapshot(): boolean {
+    return this.#exchange.transfers.some(({ direction }) => direction === 'receiving');
+  }
+
+  /** Committed entries that are not applied here, as far as this replica has heard of them. */
+  get lagEntries(): number {
+    const { commitIndex, heardCommitIndex } = this.#core;
+    return Math.max(0, Math.max(commitIndex, heardCommitIndex) - this.#config.machine.appliedIndex);
+  }
+
   /**
    * Whether commands are taken here: this replica leads, is not handing over, and has applied its
    * own no-op, so that the state against which it checks commands is complete.
@@ -819,8 +829,11 @@ export class RaftNode {
     while (this.#announcedIndex < commitIndex) {
       this.#announcedIndex += 1;
       const index = this.#announcedIndex;
-      const contexts = this.#commands.contextsOf(index, this.#core.termAt(index));
-      if (contexts !== undefined) this.#config.events.onCommitted(index, contexts);
+      const pending = this.#commands.find(index, this.#core.termAt(index));
+      if (pending === undefined) continue;
+      const { clock, events } = this.#config;
+      events.onCommitTimed?.(clock.monotonicMs() - pending.proposedMs);
+      events.onCommitted(index, pending.contexts);
     }
   }
 

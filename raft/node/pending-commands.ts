@@ -10,6 +10,8 @@ interface Pending {
   readonly term: Term;
   readonly byteLength: number;
   readonly contexts: readonly unknown[];
+  /** By the monotonic clock. */
+  readonly proposedMs: number;
 }
 
 export class PendingCommands {
@@ -35,17 +37,17 @@ export class PendingCommands {
     return this.#byteLength;
   }
 
-  add(index: LogIndex, term: Term, byteLength: number, contexts: readonly unknown[]): void {
+  add(index: LogIndex, pending: Pending): void {
     const here = this.#pending.get(index) ?? [];
-    here.push({ term, byteLength, contexts });
+    here.push(pending);
     this.#pending.set(index, here);
-    this.#byteLength += byteLength;
+    this.#byteLength += pending.byteLength;
     this.#count += 1;
   }
 
-  /** The contexts of the entry (index, term), which is committed. They stay until it is applied. */
-  contextsOf(index: LogIndex, term: Term | undefined): readonly unknown[] | undefined {
-    return this.#pending.get(index)?.find((pending) => pending.term === term)?.contexts;
+  /** The commands of the entry (index, term), which is committed. They stay until it is applied. */
+  find(index: LogIndex, term: Term | undefined): Pending | undefined {
+    return this.#pending.get(index)?.find((pending) => pending.term === term);
   }
 
   /**

@@ -9,6 +9,7 @@ import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
 import type { BufferPool } from '../buffer-pool.js';
 import type { LogIndex, RaftCore } from '../core/index.js';
+import type { Clock } from '../effects/effects.js';
 import { type Entry, emptyEntry, entryPayloadBytesMax } from '../entry.js';
 import type { EntryCache } from '../log/index.js';
 import type { RaftOptions } from '../options.js';
@@ -22,6 +23,7 @@ export interface ProposalsOptions {
   readonly core: Pick<RaftCore, 'configuration' | 'propose' | 'term'>;
   readonly cache: EntryCache;
   readonly pool: BufferPool;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly leaderClock: LeaderClock;
   readonly commands: PendingCommands;
   readonly reads: Reads;
@@ -96,7 +98,8 @@ export class Proposals {
     cache.push(entry, block);
     block.release();
     this.#proposed.push(entry);
-    commands.add(index, term, payloadBytes, batch.contexts);
+    const proposedMs = this.#options.clock.monotonicMs();
+    commands.add(index, { term, byteLength: payloadBytes, contexts: batch.contexts, proposedMs });
   }
 
   /** For a change of the membership that the core has just proposed. */

@@ -190,7 +190,10 @@ export class Dispatcher {
           return undefined;
         },
         count: (connection, name) => this.#count(connection, name),
-        timeLater: (pending, command) => this.#timeLater(pending, command),
+        timeLater: (connection, pending, command) => {
+          this.#timeLater(pending, command);
+          this.#timeWait(connection, pending);
+        },
       },
     });
   }
@@ -485,6 +488,7 @@ export class Dispatcher {
     // A leader is only needed for EXEC, which will wait for one.
     const isQueueable = route.kind === 'here' || route.kind === 'noLeader' || route.kind === 'busy';
     if (transaction !== undefined && isQueueable) {
+      this.#statistics.hotKeys.see(selectedDatabase(connection.session), keys);
       return this.#transactions.queueData(connection, transaction, command, args);
     }
     const isSpread = route.kind === 'spread' && transaction === undefined;
@@ -520,6 +524,7 @@ export class Dispatcher {
     // the write. A follower, where that can only be a write of a lost leadership, has no entries.
     if (isBehindWrite && !log.isServing) return this.#hold(connection, 'order');
     const isLogged = command.isWrite || isBehindWrite;
+    this.#statistics.hotKeys.see(connection.session.database, keys);
     const isSum = spread !== undefined && spread.parts.length > 1 && command.name === 'dbsize';
     if (isSum) this.#countKeys(connection, command);
     else if (spread !== undefined) this.#spread(connection, command, spread, isLogged);
@@ -529,6 +534,7 @@ export class Dispatcher {
       if (isSlotOpen === true && pending instanceof PendingRead) pending.isSlotOpen = true;
       this.#timeLater(pending, command);
       if (this.#waits(connection, pending, command, args)) return true;
+      this.#timeWait(connection, pending);
       connection.replyLater(pending);
       this.#take(pending, command, args);
     }
@@ -615,6 +621,7 @@ export class Dispatcher {
   ): void {
     const whole = this.#pend(connection, command, parts[0]!.slot, noArguments, isLogged);
     this.#timeLater(whole, command);
+    this.#timeWait(connection, whole);
     connection.replyLater(whole);
     const gathering = gather(whole);
     for (const { slot, args } of parts) {
@@ -699,6 +706,8 @@ export class Dispatcher {
   }
 
   #hold(connection: Connection, reason: HoldReason): false {
+    // Waiting for the client's own commands is part of the time of those.
+    if (reason !== 'order') connection.heldSince ||= this.#nowMicroseconds();
     this.#holds.hold(connection, reason);
     return false;
   }
@@ -718,6 +727,13 @@ export class Dispatcher {
   #timeLater(pending: PendingCommand, command: Executed): void {
     pending.command = command;
     pending.statistics = this.#count(pending.connection, command.name);
+    pending.statistics.passedCalls += 1;
+  }
+
+  /** Not for commands such as BLPOP, whose clients want to wait. */
+  #timeWait({ heldSince }: Connection, pending: PendingCommand): void {
+    const held = heldSince === 0 ? 0 : this.#nowMicroseconds() - heldSince;
+    pending.onAnswered = this.#statistics.requestTimes.begin(this.#nowMicroseconds, held);
   }
 
   #count(connection: Pick<ReplyTarget, 'session'>, name: string): CommandStatistics {

@@ -53,15 +53,29 @@ export {
 export { ExecutionTimes } from './execution-times.js';
 export { Measurements } from './measurements.js';
 export { MemberAdministration } from './member-administration.js';
+export {
+  type Buckets,
+  type Family,
+  type MeasuredPort,
+  metricFamilies,
+  type PortDetails,
+  type PortReadings,
+  readPort,
+  type SlowCommand,
+} from './metrics/index.js';
 export { ScriptPermissions } from './script-permissions.js';
 export type {
   ClusterAccess,
+  ClusterCounts,
   KeyCounts,
   ProcessFacts,
   ReplicaContext,
   ServerContext,
+  Standing,
 } from './server-context.js';
 export { SnapshotLeases } from './snapshot-leases.js';
+export { durationBoundsMs } from './statistics/durations.js';
+export { type HotKey, hottestOf } from './statistics/hot-keys.js';
 export { SlowLog } from './statistics/slow-log.js';
 export { CommandStatistics, type Executed, Statistics } from './statistics/statistics.js';
 export { type KeyNews, KeyWatch, newsOf, newsOfMiss } from './subscriptions/key-watch.js';
@@ -73,5 +87,7 @@ export type {
 } from './subscriptions/message-exchange.js';
 export { quoted } from './subscriptions/monitors.js';
 export { Subscriptions } from './subscriptions/subscriptions.js';
+export { handshakeByte } from './tls/client-hello.js';
+export { certificateTrouble, shakeHands } from './tls/handshakes.js';
 export { ServerCertificates } from './tls/server-certificates.js';
 export { patienceOf, WaitingConnections } from './waiting-connections.js';

@@ -5,6 +5,7 @@ import type { ServerOptions } from '../options/index.js';
 import { ExecutionTimes } from './execution-times.js';
 import { AccessLog } from './statistics/access-log.js';
 import { type LatencyEventName, LatencyMonitor } from './statistics/latency-monitor.js';
+import { RaftStatistics } from './statistics/raft-statistics.js';
 import { SlowLog } from './statistics/slow-log.js';
 import { Statistics } from './statistics/statistics.js';
 
@@ -16,6 +17,8 @@ export class Measurements {
   readonly latency: LatencyMonitor;
   readonly accessLog: AccessLog;
   readonly times: ExecutionTimes;
+  /** Unused at a proxy. */
+  readonly raft = new RaftStatistics();
   /** A monotonic clock. */
   readonly nowMicroseconds: () => number;
   readonly #clock: Clock;

@@ -12,7 +12,13 @@ import type { ErrorReply } from '../../resp/index.js';
 import type { ScriptCounts } from '../../sqlite-sm/index.js';
 import type { ClusterTroubles, Shard, Topology } from '../cluster/index.js';
 import type { DiskWatch } from '../disk/index.js';
-import type { Answer, ClusterRequest, GroupStepDone, HandOver } from '../metadata/index.js';
+import type {
+  Answer,
+  ClusterRequest,
+  GroupStepDone,
+  HandOver,
+  SlotProgress,
+} from '../metadata/index.js';
 import type { Settings } from '../options/index.js';
 import type { Users } from '../users/index.js';
 import type { ClientPause } from './client-pause.js';
@@ -22,6 +28,7 @@ import type { MemberAdministration } from './member-administration.js';
 import type { SnapshotLeases } from './snapshot-leases.js';
 import type { AccessLog } from './statistics/access-log.js';
 import type { LatencyMonitor } from './statistics/latency-monitor.js';
+import type { RaftStatistics } from './statistics/raft-statistics.js';
 import type { SlowLog } from './statistics/slow-log.js';
 import type { Statistics } from './statistics/statistics.js';
 import type { KeyTracking } from './subscriptions/key-tracking.js';
@@ -82,6 +89,10 @@ export interface ServerContext {
       done: (refusal: ErrorReply | undefined) => void,
     ) => void;
   };
+  /** At a proxy. */
+  readonly clusterCounts?: () => ClusterCounts;
+  /** At a proxy: its links to the leaders of groups. */
+  readonly links?: { readonly openCount?: number; readonly unansweredCount: number };
   /** Blocks the whole process. Milliseconds. */
   readonly sleep: (milliseconds: number) => void;
   /** All server commands, for COMMAND. */
@@ -104,7 +115,7 @@ export interface ReplicaContext {
   readonly namesInSlot: (slot: number, limit: number) => readonly Buffer[];
   /** The last entry that live.db includes. */
   readonly savedIndex: () => number;
-  readonly disk: Pick<DiskWatch, 'isLow' | 'freeBytes'>;
+  readonly disk: Pick<DiskWatch, 'isLow' | 'freeBytes'> & Partial<Pick<DiskWatch, 'totalBytes'>>;
   readonly snapshots: {
     readonly status: () => SnapshotStatus;
     /** See `RaftNode.takeSnapshot`. */
@@ -114,6 +125,34 @@ export interface ReplicaContext {
   };
   /** Snapshots that are being read over a connection. */
   readonly leases: SnapshotLeases;
+  /** Omitted at a proxy. */
+  readonly progress?: {
+    readonly statistics: RaftStatistics;
+    readonly standing: { readonly standing: Standing; readonly leaderlessMs: number };
+    /** See `RaftNode.lagEntries`. */
+    readonly lagEntries: () => number;
+    readonly keyCount: () => number;
+    readonly slotMoves: () => readonly SlotProgress[];
+  };
+}
+
+/** Whether a replica has caught up with its group: see `src/replica/standing.ts`. */
+export type Standing = 'starting' | 'ready' | 'electing' | 'behind' | 'leaderless' | 'stuck';
+
+export interface ClusterCounts {
+  readonly servers: number;
+  readonly groups: number;
+  /** Groups that have slots, and groups without a leader. */
+  readonly owners: number;
+  readonly leaderless: number;
+  readonly replicas: number;
+  readonly failedReplicas: number;
+  readonly behindReplicas: number;
+  /** Slots that belong to a group, and those whose group serves. */
+  readonly slots: number;
+  readonly servedSlots: number;
+  /** The highest term of all groups. */
+  readonly epoch: number;
 }
 
 export interface ProcessFacts {
@@ -138,6 +177,13 @@ export interface ProcessFacts {
   readonly data: () => {
     readonly bytes: number;
     readonly excessMs: { readonly present: number; readonly total: number };
+  };
+  /** What has to be in memory, and the limit for it. */
+  readonly valueMemory?: () => { readonly neededBytes: number; readonly limitBytes: number };
+  readonly health?: {
+    readonly readiness: () => { readonly word: string; readonly isReady: boolean };
+    /** Moments in which the event loop was blocked. */
+    readonly stalls: () => { readonly count: number; readonly totalMs: number };
   };
   readonly usage: () => {
     readonly userMicroseconds: number;

@@ -62,7 +62,7 @@ export interface Gate {
   /** The command is accepted. */
   count(connection: Connection, name: string): CommandStatistics;
   /** The same, for a command whose time is counted when it has been executed. */
-  timeLater(pending: PendingCommand, command: Executed): void;
+  timeLater(connection: Connection, pending: PendingCommand, command: Executed): void;
 }
 
 export class Transactions {
@@ -218,7 +218,7 @@ export class Transactions {
     const added = watched.add(database, keys, slot);
     const pending = new WatchRead(connection, database, route.slot, args, added);
     pending.isSlotOpen = route.isSlotOpen === true;
-    this.#gate.timeLater(pending, command);
+    this.#gate.timeLater(connection, pending, command);
     connection.replyLater(pending);
     log.requestRead(pending);
     return true;
@@ -330,7 +330,7 @@ export class Transactions {
     command: ServerCommand,
     transaction: Transaction,
   ): void {
-    this.#gate.timeLater(pending, command);
+    this.#gate.timeLater(connection, pending, command);
     if (connection.session.tracking?.keepsNext === true) {
       pending.tracked = { names: transaction.readKeys, isUntold: false };
     }

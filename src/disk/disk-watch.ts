@@ -16,7 +16,7 @@ import type { Timers } from '../../raft/index.js';
 /** Free bytes of the file system that holds `path`, as available to users other than root. */
 export type FreeBytes = (
   path: string,
-  done: (error: Error | undefined, bytes: number | undefined) => void,
+  done: (error: Error | undefined, bytes: number | undefined, totalBytes?: number) => void,
 ) => void;
 
 export interface DiskWatchOptions {
@@ -40,6 +40,7 @@ export class DiskWatch {
   readonly #options: DiskWatchOptions;
   #isLow = false;
   #freeBytes: number | undefined;
+  #totalBytes: number | undefined;
   #isLooking = false;
   #hasFailed = false;
   #isStopped = false;
@@ -57,6 +58,11 @@ export class DiskWatch {
   /** The last value read; undefined until the first look has ended. */
   get freeBytes(): number | undefined {
     return this.#freeBytes;
+  }
+
+  /** The size of the file system, at the same look. */
+  get totalBytes(): number | undefined {
+    return this.#totalBytes;
   }
 
   /**
@@ -91,9 +97,10 @@ export class DiskWatch {
     if (this.#isLooking) return;
     this.#isLooking = true;
     const { path, freeBytes } = this.#options;
-    freeBytes(path, (error, bytes) => {
+    freeBytes(path, (error, bytes, totalBytes) => {
       this.#isLooking = false;
       if (this.#isStopped) return;
+      this.#totalBytes = totalBytes ?? this.#totalBytes;
       if (bytes !== undefined) this.#judge(bytes);
       else if (!this.#hasFailed) this.#options.onFailed(error!);
       this.#hasFailed = bytes === undefined;

@@ -75,7 +75,7 @@ export const freeBytes: FreeBytes = (path, done) => {
     freeBytesAsked.delete(device);
     for (const each of asked) {
       if (error !== null) each(error, undefined);
-      else each(undefined, stats.bavail * stats.bsize);
+      else each(undefined, stats.bavail * stats.bsize, stats.blocks * stats.bsize);
     }
   });
 };

@@ -235,6 +235,21 @@ export const serverOptionTable = {
     meaning: 'The same for TLS 1.3',
     redisDiffers: 'there it can be changed while the server runs',
   },
+  'http-port': {
+    type: 'integer',
+    default: 0,
+    min: 0,
+    max: 65_535,
+    meaning: 'Port for metrics, health checks and the page (docs/monitoring.md); 0: none',
+  },
+  'http-bind': {
+    type: 'text',
+    default: '127.0.0.1',
+    isList: true,
+    meaning:
+      'Addresses on which that port listens, written as in `bind`. Beyond loopback all but ' +
+      'the health checks needs a user, and TLS if the server has a certificate',
+  },
   maxclients: {
     type: 'integer',
     default: 12_000,

@@ -5,6 +5,7 @@ import { nodeChance, nodeClock, nodeTimers } from '../../raft/index.js';
 import type {
   ClusterAccess,
   MessageExchange,
+  PortReadings,
   ProcessFacts,
   ServerContext,
 } from '../client/index.js';
@@ -15,6 +16,7 @@ import {
   commandRights,
   KeyWatch,
   Measurements,
+  readPort,
   Subscriptions,
   serverCommands,
 } from '../client/index.js';
@@ -23,6 +25,7 @@ import { type Announce, shardsOf } from '../cluster/index.js';
 import type { ServerOptions } from '../options/index.js';
 import { checkFor, parseBind, Settings, type SettingsChange } from '../options/index.js';
 import { Users } from '../users/index.js';
+import { clusterCounts } from './cluster-counts.js';
 import type { Connect } from './group-link.js';
 import { topologyOf, withoutReplica } from './proxy-context.js';
 import { ProxyGate } from './proxy-gate.js';
@@ -53,6 +56,7 @@ const stopPollMs = 5;
 const idsPerServer = 2 ** 32;
 
 export class ClusterProxy {
+  readonly context: ServerContext;
   readonly #config: ClusterProxyConfig;
   readonly #settings: Settings;
   readonly #measurements: Measurements;
@@ -71,7 +75,7 @@ export class ClusterProxy {
   static async start(config: ClusterProxyConfig): Promise<ClusterProxy> {
     const proxy = new ClusterProxy(config);
     try {
-      const context = proxy.#serverContext();
+      const { context } = proxy;
       proxy.#subscriptions.answerOther = (question) => answerStranger(context, question);
       await proxy.#clients.listen(proxy.#gate.dispatcher(context));
     } catch (error) {
@@ -144,6 +148,12 @@ export class ClusterProxy {
       config.view.onChange(() => this.#onMap()),
     ];
     this.#onMap();
+    this.context = this.#serverContext();
+  }
+
+  /** See `MeasuredPort`. */
+  read(wantsDetails: boolean, send: (readings: PortReadings) => void): void {
+    send(readPort(this.context, wantsDetails, nodeClock.monotonicMs()));
   }
 
   #onMap(): void {
@@ -222,6 +232,8 @@ export class ClusterProxy {
       keyspaces,
       groupSnapshots: snapshots,
       scripts: () => keyspaces.scripts,
+      clusterCounts: () => clusterCounts(view),
+      links: this.#gate.links,
       sleep: () => {},
       serverCommands,
       replica: withoutReplica(view, snapshots),

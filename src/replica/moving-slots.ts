@@ -4,7 +4,7 @@
 import type { Chance, Clock, Timers } from '../../raft/index.js';
 import type { SqliteStateMachine } from '../../sqlite-sm/index.js';
 import type { ClusterView } from '../cluster/index.js';
-import type { SlotReport, SlotTask } from '../metadata/index.js';
+import type { SlotProgress, SlotReport, SlotTask } from '../metadata/index.js';
 import type { ServerOptions } from '../options/index.js';
 import { type Connect, GroupCommands } from '../proxy/index.js';
 import type { ServedSlots } from './served-slots.js';
@@ -84,6 +84,10 @@ export class MovingSlots {
   onLeadershipChange(isLeader: boolean): void {
     if (!isLeader) this.setTasks([]);
     this.#mover.look();
+  }
+
+  get progress(): readonly SlotProgress[] {
+    return this.#meter.progress;
   }
 
   get report(): SlotReport {

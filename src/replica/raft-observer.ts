@@ -66,6 +66,7 @@ export class RaftObserver implements RaftNodeEvents {
     if (isServing && !this.#wasServing) machine.forgetUses(node.nowMs());
     if (isServing !== this.#wasServing) keyChanges.onServing(isServing);
     this.#wasServing = isServing;
+    if (leaderId !== undefined) this.#options.measurements.raft.onLeader(term);
     // Without a leader this replica does not hear of changes, and clients must not rely on it.
     if (leaderId === undefined) watch.tracking.forgetAll();
     else events.onLeadership({ group: group.topology.group, term, leaderId });
@@ -113,11 +114,20 @@ export class RaftObserver implements RaftNodeEvents {
   // ---------------------------------------------------------------------------- the disk, the log
 
   onSnapshot(event: SnapshotEvent): void {
-    logSnapshot(this.#options.log, event);
+    const { log, measurements } = this.#options;
+    logSnapshot(log, event);
+    if (event.kind === 'taken') measurements.raft.snapshotsTaken += 1;
+    if (event.kind === 'failed') measurements.raft.snapshotsFailed += 1;
   }
 
   onLogWritten(milliseconds: number): void {
-    this.#options.measurements.addLatency('aof-fsync-always', milliseconds);
+    const { measurements } = this.#options;
+    measurements.addLatency('aof-fsync-always', milliseconds);
+    measurements.raft.logWrites.add(milliseconds);
+  }
+
+  onCommitTimed(milliseconds: number): void {
+    this.#options.measurements.raft.commits.add(milliseconds);
   }
 
   /** An entry that cannot be applied concerns this replica alone, anything else the process. */

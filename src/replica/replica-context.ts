@@ -20,6 +20,8 @@ export interface ContextParts
     | 'node'
     | 'ownRoom'
     | 'settings'
+    | 'slots'
+    | 'standing'
     | 'subscriptions'
     | 'users'
     | 'versions'
@@ -77,6 +79,13 @@ export function replicaContext(parts: ContextParts): ServerContext {
           }),
       },
       leases: parts.leases,
+      progress: {
+        statistics: parts.measurements.raft,
+        standing: parts.standing,
+        lagEntries: () => node.lagEntries,
+        keyCount: () => machine.totalKeyCount,
+        slotMoves: () => parts.slots.progress,
+      },
     },
   };
 }

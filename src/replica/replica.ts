@@ -9,14 +9,18 @@ import {
   type ReplicaId,
 } from '../../raft/index.js';
 import type { SqliteStateMachine } from '../../sqlite-sm/index.js';
-import type {
-  ClientPort,
-  ConnectedClients,
-  Dispatcher,
-  KeyWatch,
-  Measurements,
-  SnapshotLeases,
-  Subscriptions,
+import {
+  type ClientPort,
+  type ConnectedClients,
+  type Dispatcher,
+  type KeyWatch,
+  type Measurements,
+  type PortReadings,
+  readPort,
+  type ServerContext,
+  type SnapshotLeases,
+  type Standing,
+  type Subscriptions,
 } from '../client/index.js';
 import type { ClusterMap, ClusterTroubles, GroupLeadership } from '../cluster/index.js';
 import {
@@ -46,6 +50,7 @@ import type { ReplicaConfig, ReplicaEvents } from './replica-config.js';
 import type { ReplicaGate } from './replica-gate.js';
 import type { Logger } from './replica-state.js';
 import type { RoomWatch } from './room-watch.js';
+import type { StandingWatch } from './standing.js';
 
 export interface ReplicaParts {
   readonly config: ReplicaConfig;
@@ -72,6 +77,8 @@ export interface ReplicaParts {
   readonly housekeeping: Housekeeping;
   readonly leases: SnapshotLeases;
   readonly slots: MovingSlots;
+  readonly standing: StandingWatch;
+  readonly context: ServerContext;
 }
 
 /** The event loop is late when this timer is. */
@@ -194,12 +201,37 @@ export class Replica {
     const lateMs = nowMs - this.#loopCheckedMs - loopCheckMs;
     this.#loopCheckedMs = nowMs;
     this.#parts.measurements.addLatency('event-loop', lateMs);
+    this.#checkStanding(nowMs);
+  }
+
+  #checkStanding(nowMs: number): void {
+    const { node, guard, standing } = this.#parts;
+    const sight = {
+      hasLeader: node.leaderId !== undefined,
+      lagEntries: node.lagEntries,
+      isLoading:
+        node.isInstalling || node.isReceivingSnapshot || (node.isLeader && !node.isServing),
+      isHeld: guard.held !== undefined,
+    };
+    standing.look(sight, nowMs);
   }
 
   // ---------------------------------------------------------------------------- the server
 
   get replicaId(): ReplicaId {
     return this.#parts.config.replicaId;
+  }
+
+  /** Undefined while it does not vote: the group does not depend on it then. */
+  get standing(): Standing | undefined {
+    const { group, standing } = this.#parts;
+    const { voters, self } = group.topology;
+    return voters.includes(self) ? standing.standing : undefined;
+  }
+
+  /** See `MeasuredPort`. */
+  read(wantsDetails: boolean, send: (readings: PortReadings) => void): void {
+    send(readPort(this.#parts.context, wantsDetails, nodeClock.monotonicMs()));
   }
 
   /** The cluster has changed, or more is known about it. */

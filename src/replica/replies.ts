@@ -73,7 +73,7 @@ export class Replies {
   settle(pending: PendingCommand, reply: Reply): void {
     const { statistics, waiting } = this.#options;
     if (isErrorReply(reply)) {
-      statistics.countError(reply.text);
+      statistics.countError(reply.text, pending.connection.asksAgain === true);
       if (pending.statistics !== undefined) pending.statistics.failedCalls += 1;
     }
     this.#options.beforeReply?.(pending);

@@ -55,6 +55,7 @@ import { type Logger, openReplicaState, type ReplicaState } from './replica-stat
 import { ReplicatedMachine } from './replicated-machine.js';
 import { RoomWatch } from './room-watch.js';
 import { ServedSlots } from './served-slots.js';
+import { StandingWatch } from './standing.js';
 import { bufferPool } from './thread-memory.js';
 
 /** The apply version that has the steps by which slots move. */
@@ -300,7 +301,7 @@ function assemble(
   const parts = {
     ...{ config, log, events, node, machine, guard, leftOut, group: view, versions, gate, clients },
     ...{ connected, users, subscriptions, watch, keyChanges, settings, measurements },
-    ...{ ownRoom, roomWatch, housekeeping, leases, slots },
+    ...{ ownRoom, roomWatch, housekeeping, leases, slots, standing: new StandingWatch() },
   };
   const context = replicaContext({ ...parts, bus, snapshots });
   const dispatcher = gate.dispatcher(context);
@@ -310,7 +311,7 @@ function assemble(
   keyChanges.attach({ watch, links: gate.links, scripts: gate.scripts });
   replicated.attach(node, gate.replies);
   observer.attach({ node, gate, roomWatch, slots });
-  return new Replica({ ...parts, dispatcher });
+  return new Replica({ ...parts, context, dispatcher });
 }
 
 function listenOnBus(

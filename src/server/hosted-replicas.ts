@@ -18,7 +18,7 @@ import {
   nodeDescriptors,
   nodeFiles,
 } from '../../raft/index.js';
-import type { ClusterAccess, MessageExchange } from '../client/index.js';
+import type { ClusterAccess, MeasuredPort, MessageExchange, Standing } from '../client/index.js';
 import type { ClusterTroubles, ClusterView, GroupMember } from '../cluster/index.js';
 import {
   type ClusterMap,
@@ -132,6 +132,16 @@ export class HostedReplicas {
 
   reports(): readonly GroupReport[] {
     return [...this.#replicas.values()].flatMap((replica) => replica.report() ?? []);
+  }
+
+  get ports(): readonly MeasuredPort[] {
+    return [...this.#replicas.values()];
+  }
+
+  /** Of the replicas that vote, and of those that cannot be started. */
+  standings(): readonly Standing[] {
+    const running = [...this.#replicas.values()].flatMap((replica) => replica.standing ?? []);
+    return this.#waiting.size + this.#failed.size > 0 ? [...running, 'stuck'] : running;
   }
 
   samples(): readonly ReplicaSample[] {

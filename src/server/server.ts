@@ -39,6 +39,7 @@ import {
   metadataMember,
   readMap,
 } from '../metadata/index.js';
+import { Monitor } from '../monitoring/index.js';
 import type { ServerOptions, SettingsChange } from '../options/index.js';
 import { exposedHost, parseBind, tlsObstacleOf } from '../options/index.js';
 import type { Connect } from '../proxy/index.js';
@@ -73,6 +74,7 @@ export class Server {
   readonly #proxy: ClusterProxy;
   readonly #messages: MessageHub;
   readonly #secrets: BusSecrets;
+  readonly #monitor: Monitor;
 
   /**
    * Opens the directory and starts its replicas. `onFatal` is called when one of them cannot
@@ -124,7 +126,14 @@ export class Server {
   ): Promise<Server> {
     const clientsMax = clientsMaxOf(nodeDescriptors.max, identity.replicas.length);
     const certificates = openCertificates(options, log);
-    const process = { ...serverProcess(holtVersion(), clientsMax, memoryBudget), certificates };
+    const self = serverOf(identity);
+    const ownNames = [self.host, self.announced?.host ?? '', options.announceHost];
+    const monitor = new Monitor({ settings: () => settings, ownNames, certificates, log });
+    const process = {
+      ...serverProcess(holtVersion(), clientsMax, memoryBudget),
+      certificates,
+      health: monitor.health,
+    };
     /** Clients may connect before its start has ended. */
     let cluster: Metadata | undefined;
     let proxy: ClusterProxy | undefined;
@@ -142,7 +151,6 @@ export class Server {
       proxy?.changeSettings(change);
       log.info({ options: Object.keys(change) }, 'options changed');
     };
-    const self = serverOf(identity);
     warnOfAddresses(self, portsOf(identity), parseBind(options.bind), (text) => log.warn(text));
     const access: ClusterAccess = {
       introduce: (nonce) => introduce(identity, { secrets, network }, nonce),
@@ -194,6 +202,7 @@ export class Server {
       map,
     );
     const connect = connectTo(identity.clusterId, self, view, replicas, options, network);
+    await monitor.listen();
     await replicas.start();
     cluster = await Metadata.start(
       {
@@ -263,7 +272,18 @@ export class Server {
     });
     // The changes since the start of the proxy began.
     proxy.changeSettings(settings);
-    return new Server(log, options.dir, unlock, cluster, replicas, proxy, messages, secrets);
+    monitor.attach({ proxy, replicas });
+    return new Server(
+      log,
+      options.dir,
+      unlock,
+      cluster,
+      replicas,
+      proxy,
+      messages,
+      secrets,
+      monitor,
+    );
   }
 
   private constructor(
@@ -275,6 +295,7 @@ export class Server {
     proxy: ClusterProxy,
     messages: MessageHub,
     secrets: BusSecrets,
+    monitor: Monitor,
   ) {
     this.#log = log;
     this.#directory = directory;
@@ -284,9 +305,11 @@ export class Server {
     this.#proxy = proxy;
     this.#messages = messages;
     this.#secrets = secrets;
+    this.#monitor = monitor;
   }
 
   async stop(): Promise<void> {
+    this.#monitor.detach();
     // The proxy stops first, while the replicas can still answer.
     await this.#proxy.stop();
     // Both stop at the same time, because a new replica may be waiting for an answer of the
@@ -294,6 +317,7 @@ export class Server {
     await Promise.all([this.#replicas.stop(), this.#cluster.stop()]);
     this.#messages.stop();
     this.#secrets.stop();
+    this.#monitor.close();
     this.#log.info('server stopped');
     this.#unlock();
     fs.rmSync(pidPath(this.#directory), { force: true });
@@ -425,6 +449,7 @@ function limitMemory({
  * secret.
  */
 function checkProtection(options: ServerOptions): void {
+  checkHttpProtection(options);
   const addresses = parseBind(options.bind);
   if (addresses.length === 0) {
     throw new DirectoryError(`Cannot listen: bind is "${options.bind}", which names no address`);
@@ -443,6 +468,21 @@ function checkProtection(options: ServerOptions): void {
         'HOLT_BUS_SECRET, the same on all servers, or bind to loopback',
     );
   }
+}
+
+/** The page shows names of keys, and without a password it would show them to everybody. */
+function checkHttpProtection({ httpPort, httpBind, requirepass }: ServerOptions): void {
+  if (httpPort === 0) return;
+  const addresses = parseBind(httpBind);
+  if (addresses.length === 0) {
+    throw new DirectoryError(`Cannot listen: http-bind is "${httpBind}", which names no address`);
+  }
+  const exposed = exposedHost(addresses);
+  if (exposed === undefined || requirepass !== '') return;
+  throw new DirectoryError(
+    `Cannot open the HTTP port on ${exposed} without a password: give one by --requirepass-file ` +
+      'or HOLT_REQUIREPASS, or leave http-bind on loopback',
+  );
 }
 
 /** The metadata is small and seldom written, so its log can be shorter than that of a group. */

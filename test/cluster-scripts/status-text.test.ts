@@ -119,6 +119,11 @@ describe('status text', () => {
   });
 
   it('offers a line to try on the first server that runs', () => {
+    const withPages = [1, 3].map((server) => seenServer(server, { httpPort: 27_000 + server }));
+    assert.equal(
+      trialLines(clusterOf([...withPages, stoppedServer(2)])).at(-1),
+      'See it:   http://127.0.0.1:27001/ http://127.0.0.1:27003/',
+    );
     assert.deepEqual(trialLines(clusterOf([stoppedServer(1), seenServer(2)])), [
       'Try it:   redis-cli -p 7100',
       '          npm run client -- set hello world',

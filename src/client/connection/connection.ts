@@ -99,6 +99,8 @@ export class Connection implements ReplyTarget {
   #hasEnded = false;
   /** Why the held command waits. */
   holdReason: HoldReason = 'order';
+  /** Since when the held command waits, in microseconds of a monotonic clock; 0: none does. */
+  heldSince = 0;
   /** How often the owner has checked for idle clients since bytes arrived last. */
   idleChecks = 0;
   /** In the owner's list of connections to be flushed. */
@@ -288,6 +290,7 @@ export class Connection implements ReplyTarget {
   settle(pending: PendingCommand, reply: Reply): void {
     pending.isSettled = true;
     pending.reply = reply;
+    pending.onAnswered?.();
     if (pending instanceof PendingRead) this.#pendingReads -= 1;
     this.#loggedReads -= pending.loggedReads;
     if (pending instanceof WatchRead && reply !== okReply) {
@@ -415,6 +418,7 @@ export class Connection implements ReplyTarget {
         if (this.#hasEnded && !this.#waitsForItself) this.#drop();
         break;
       }
+      this.heldSince = 0;
       this.#addPushes();
       if (this.#output.byteLength > limits.outputPauseBytes) this.#write();
     }
@@ -435,6 +439,7 @@ export class Connection implements ReplyTarget {
   rejectHeld(reply: Reply): void {
     if (this.#held === undefined || this.#isClosed) return;
     this.#held = undefined;
+    this.heldSince = 0;
     // In a transaction only EXEC can be held, and this ends the transaction.
     if (this.session.transaction !== undefined) this.session.endTransaction();
     this.reply(reply);

@@ -81,6 +81,8 @@ export class PendingCommand {
   /** The statistics that get its execution time; undefined when it is not measured. */
   command: Executed | undefined = undefined;
   statistics: CommandStatistics | undefined = undefined;
+  /** Called when it is answered, if it is in the sample of `RequestTimes`. */
+  onAnswered: (() => void) | undefined = undefined;
   /** It may change data. */
   isWrite = false;
   /** The client requested no reply. */

@@ -20,6 +20,36 @@ export const clusterSection: MetricSection = {
       read: ({ keyspaces }) => keyspaces?.silentCount ?? 0,
     },
     {
+      name: 'cluster_servers',
+      kind: 'gauge',
+      meaning: 'At a proxy: servers of the cluster',
+      read: ({ clusterCounts }) => clusterCounts?.().servers,
+    },
+    {
+      name: 'cluster_groups',
+      kind: 'gauge',
+      meaning: 'At a proxy: groups of the cluster',
+      read: ({ clusterCounts }) => clusterCounts?.().groups,
+    },
+    {
+      name: 'cluster_leaderless_groups',
+      kind: 'gauge',
+      meaning: 'At a proxy: groups without a leader, as the metadata group tells',
+      read: ({ clusterCounts }) => clusterCounts?.().leaderless,
+    },
+    {
+      name: 'cluster_failed_replicas',
+      kind: 'gauge',
+      meaning: 'At a proxy: replicas on servers that cannot be reached',
+      read: ({ clusterCounts }) => clusterCounts?.().failedReplicas,
+    },
+    {
+      name: 'cluster_behind_replicas',
+      kind: 'gauge',
+      meaning: 'At a proxy: replicas that lack much of their log, or take no part yet',
+      read: ({ clusterCounts }) => clusterCounts?.().behindReplicas,
+    },
+    {
       name: 'cluster_differing_groups',
       kind: 'gauge',
       meaning:

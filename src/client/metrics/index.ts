@@ -1,38 +1,15 @@
-// Everything that INFO shows, in its order: name, section, kind, unit, meaning, and how to read it.
-//
-// INFO and `docs/metrics.md` are made from these tables. A name with `N`, `*` or `<…>` in it stands
-// for several lines; `lines` then also provides their names.
+// The one source of all figures: INFO, `/metrics`, the page and `docs/metrics.md` are made from it.
 
-import { clientsSection } from './clients.js';
-import { clusterSection, keyspaceSection } from './cluster.js';
-import { commandstatsSection, errorstatsSection, latencystatsSection } from './commands.js';
-import { memorySection } from './memory.js';
-import type { MetricSection } from './metric.js';
-import { persistenceSection } from './persistence.js';
-import { raftSection, sqliteSection } from './raft.js';
-import { replicationSection } from './replication.js';
-import { cpuSection, serverSection } from './server.js';
-import { statsSection } from './stats.js';
-import { tlsSection } from './tls.js';
-
+export type { Buckets, Family, Reading, Sample } from './families/family.js';
+export { metricFamilies } from './families/index.js';
 export { clientBytes, overheadBytes } from './memory.js';
 export type { Metric, MetricSection } from './metric.js';
 export { lastSaveSeconds } from './persistence.js';
-
-export const metricSections: readonly MetricSection[] = [
-  serverSection,
-  clientsSection,
-  memorySection,
-  persistenceSection,
-  statsSection,
-  replicationSection,
-  cpuSection,
-  commandstatsSection,
-  latencystatsSection,
-  errorstatsSection,
-  clusterSection,
-  tlsSection,
-  keyspaceSection,
-  raftSection,
-  sqliteSection,
-];
+export {
+  type MeasuredPort,
+  type PortDetails,
+  type PortReadings,
+  readPort,
+  type SlowCommand,
+} from './readings.js';
+export { metricSections } from './sections.js';

@@ -137,6 +137,20 @@ export const memorySection: MetricSection = {
       read: ({ settings }) => settings.values.maxmemoryPolicy,
     },
     {
+      name: 'value_memory_needed',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'What the replicas of the server must keep in memory: names and short values',
+      read: ({ process }) => process.valueMemory?.().neededBytes,
+    },
+    {
+      name: 'value_memory_limit',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'The limit for that, by `value-memory`. Beyond it, writes are refused',
+      read: ({ process }) => process.valueMemory?.().limitBytes,
+    },
+    {
       name: 'mem_fragmentation_ratio',
       kind: 'gauge',
       meaning: '`used_memory_rss` divided by `used_memory`. The difference is mapped files',

@@ -131,6 +131,20 @@ export const persistenceSection: MetricSection = {
       read: ({ replica }) => replica.disk.freeBytes,
     },
     {
+      name: 'disk_total_bytes',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'Size of that disk',
+      read: ({ replica }) => replica.disk.totalBytes,
+    },
+    {
+      name: 'disk_min_free_bytes',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'The option `min-free-disk`',
+      read: ({ settings }) => settings.values.minFreeDisk,
+    },
+    {
       name: 'disk_low',
       kind: 'gauge',
       meaning: '1 while writes that need space are refused because of `min-free-disk`',

@@ -16,6 +16,24 @@ function roleOfPeer({ topology }: ServerContext, replicaId: string): string {
   return topology.voters.includes(member) ? 'voter' : 'learner';
 }
 
+export interface MemberLag {
+  readonly server: number;
+  readonly isConnected: boolean;
+  /** Committed entries that it lacks on its disk. */
+  readonly lagEntries: number;
+}
+
+/** At the leader, the other members of its group. */
+export function membersOf({ replica, topology }: ServerContext): readonly MemberLag[] {
+  const { role, peers, commitIndex } = replica.raft();
+  if (role !== 'leader') return [];
+  return peers.flatMap(({ replicaId, isLinked: isConnected, matchIndex = 0 }) => {
+    const server = topology.find(replicaId)?.serverNumber;
+    const lagEntries = Math.max(0, commitIndex - matchIndex);
+    return server === undefined ? [] : [{ server, isConnected, lagEntries }];
+  });
+}
+
 export const raftSection: MetricSection = {
   name: 'raft',
   title: 'Raft',
@@ -72,6 +90,12 @@ export const raftSection: MetricSection = {
       read: ({ replica }) => replica.raft().term,
     },
     {
+      name: 'raft_elections',
+      kind: 'counter',
+      meaning: 'Changes of the leader that this replica has seen since its start',
+      read: ({ replica }) => replica.progress?.statistics.elections,
+    },
+    {
       name: 'raft_leader_id',
       kind: 'text',
       meaning: 'The leader, as far as this replica knows',
@@ -101,6 +125,12 @@ export const raftSection: MetricSection = {
       kind: 'gauge',
       meaning: 'Index of the last entry executed here',
       read: ({ replica }) => replica.raft().appliedIndex,
+    },
+    {
+      name: 'raft_lag_entries',
+      kind: 'gauge',
+      meaning: 'Committed entries that are not executed here, as far as this replica has heard',
+      read: ({ replica }) => replica.progress?.lagEntries(),
     },
     {
       name: 'raft_log_bytes',
@@ -137,6 +167,18 @@ export const raftSection: MetricSection = {
       unit: 'bytes',
       meaning: 'Log written since the newest snapshot',
       read: ({ replica }) => replica.snapshots.status().logBytes,
+    },
+    {
+      name: 'raft_snapshots_taken',
+      kind: 'counter',
+      meaning: 'Snapshots that were taken since the start',
+      read: ({ replica }) => replica.progress?.statistics.snapshotsTaken,
+    },
+    {
+      name: 'raft_snapshots_failed',
+      kind: 'counter',
+      meaning: 'Snapshots that have failed since the start',
+      read: ({ replica }) => replica.progress?.statistics.snapshotsFailed,
     },
     {
       name: 'raft_peerN',

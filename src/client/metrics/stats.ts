@@ -210,6 +210,18 @@ export const statsSection: MetricSection = {
       read: ({ statistics }) => statistics.followerReadsRedirected,
     },
     {
+      name: 'proxy_open_links',
+      kind: 'gauge',
+      meaning: 'At a proxy: groups to whose leaders it is connected',
+      read: ({ links }) => links?.openCount,
+    },
+    {
+      name: 'proxy_unanswered_commands',
+      kind: 'gauge',
+      meaning: 'At a proxy: commands that groups have got and not answered yet',
+      read: ({ links }) => links?.unansweredCount,
+    },
+    {
       name: 'acl_access_denied_auth',
       kind: 'counter',
       meaning: 'Wrong passwords',

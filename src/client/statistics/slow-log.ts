@@ -21,6 +21,9 @@ export class SlowLog {
   readonly #lengthMax: () => number;
   #entries: SlowLogEntry[] = [];
   #nextId = 0;
+  /** The entries that do not come from another slow log. */
+  readonly #own = new WeakSet<SlowLogEntry>();
+  #ownCount = 0;
 
   /** `lengthMax` is called for each entry, because it may change while the server runs. */
   constructor(lengthMax: () => number) {
@@ -38,15 +41,29 @@ export class SlowLog {
   }
 
   add(entry: Omit<SlowLogEntry, 'id' | 'args'>, args: readonly Buffer[]): void {
-    this.addCut({ ...entry, args: cutArguments(args) });
+    this.#own.add(this.addCut({ ...entry, args: cutArguments(args) }));
+    this.#ownCount += 1;
+  }
+
+  /** How many commands were slow at this port itself. */
+  get ownCount(): number {
+    return this.#ownCount;
+  }
+
+  /** As `latest`, without those of another slow log. */
+  latestOwn(count: number): readonly SlowLogEntry[] {
+    const own = this.#entries.filter((entry) => this.#own.has(entry)).reverse();
+    return count < 0 ? own : own.slice(0, count);
   }
 
   /** Adds an entry of another slow log. */
-  addCut(entry: Omit<SlowLogEntry, 'id'>): void {
-    this.#entries.push({ ...entry, id: this.#nextId });
+  addCut(entry: Omit<SlowLogEntry, 'id'>): SlowLogEntry {
+    const added = { ...entry, id: this.#nextId };
+    this.#entries.push(added);
     this.#nextId += 1;
     const excess = this.#entries.length - this.#lengthMax();
     if (excess > 0) this.#entries.splice(0, excess);
+    return added;
   }
 
   reset(): void {

@@ -1,6 +1,8 @@
-// Counters of a replica or proxy, since its start or CONFIG RESETSTAT. `metrics.ts` shows them.
+// Counters of a replica or proxy, since its start or CONFIG RESETSTAT. `../metrics/` shows them.
 
 import { KeyspaceCounts } from '../../../sqlite-sm/index.js';
+import { HotKeys } from './hot-keys.js';
+import { RequestTimes } from './request-times.js';
 import { TimeHistogram } from './time-histogram.js';
 
 /** An executed command, as the statistics need it. */
@@ -13,6 +15,8 @@ export interface Executed {
 export class CommandStatistics {
   /** How often it was accepted. */
   calls = 0;
+  /** How many of these were passed to a group, and not answered by the port itself. */
+  passedCalls = 0;
   /** Time to execute it here, without waiting for disks and peers. */
   microseconds = 0;
   /**
@@ -55,8 +59,14 @@ export class Statistics {
   readonly commands = new Map<string, CommandStatistics>();
   /** Error replies by their first word. */
   readonly errors = new Map<string, number>();
+  /** Those of them that went to proxies, which count them again. */
+  readonly errorsToProxies = new Map<string, number>();
   /** Lookups of commands that were answered here. */
   readonly keyspace = new KeyspaceCounts();
+  /** How often the counters were reset. The samples below are not. */
+  resetCount = 0;
+  readonly requestTimes = new RequestTimes();
+  readonly hotKeys: HotKeys;
   #opsPerSecond = 0;
   #inputBytesPerSecond = 0;
   #outputBytesPerSecond = 0;
@@ -68,6 +78,7 @@ export class Statistics {
 
   constructor(nowMs: number) {
     this.#sampledAtMs = nowMs;
+    this.hotKeys = new HotKeys(nowMs);
   }
 
   /** `name` comes from a command table, so their number is limited. */
@@ -80,11 +91,12 @@ export class Statistics {
   }
 
   /** `text` as it is sent: `WRONGTYPE Operation against …`. */
-  countError(text: string): void {
+  countError(text: string, isToProxy = false): void {
     this.errorReplies += 1;
     const space = text.indexOf(' ');
     const code = space < 0 ? text : text.slice(0, space);
     this.errors.set(code, (this.errors.get(code) ?? 0) + 1);
+    if (isToProxy) this.errorsToProxies.set(code, (this.errorsToProxies.get(code) ?? 0) + 1);
   }
 
   /** Commands a second over the last sample period. */
@@ -105,6 +117,8 @@ export class Statistics {
   sample(nowMs: number): void {
     const elapsedMs = nowMs - this.#sampledAtMs;
     if (elapsedMs <= 0) return;
+    this.requestTimes.endPeriod();
+    this.hotKeys.endPeriod(nowMs);
     const perSecond = (count: number): number => Math.round((count * 1000) / elapsedMs);
     this.#opsPerSecond = perSecond(this.commandsProcessed - this.#sampledCommands);
     this.#inputBytesPerSecond = perSecond(this.netInputBytes - this.#sampledInputBytes);
@@ -134,6 +148,8 @@ export class Statistics {
     this.slowSubscribersClosed = 0;
     this.commands.clear();
     this.errors.clear();
+    this.errorsToProxies.clear();
+    this.resetCount += 1;
     this.keyspace.reset();
     this.#opsPerSecond = 0;
     this.#inputBytesPerSecond = 0;

@@ -7,7 +7,8 @@ const firstBoundNanoseconds = 1032;
 const boundsMax = 2 ** (bucketCount - 1) - 1;
 
 export class TimeHistogram {
-  readonly #counts = new Uint32Array(bucketCount);
+  /** 32 bits would overflow within a day. */
+  readonly #counts: number[] = new Array(bucketCount).fill(0);
 
   add(microseconds: number): void {
     const bounds = Math.min((microseconds * 1000) / firstBoundNanoseconds, boundsMax);
@@ -16,12 +17,14 @@ export class TimeHistogram {
 
   /** By bucket. */
   get counts(): readonly number[] {
-    return [...this.#counts];
+    return this.#counts.slice();
   }
 
   /** Adds the `counts` of another histogram. */
   addCounts(counts: readonly number[]): void {
-    for (const [bucket, count] of counts.entries()) this.#counts[bucket]! += count;
+    for (const [bucket, count] of counts.slice(0, bucketCount).entries()) {
+      this.#counts[bucket]! += count;
+    }
   }
 
   /**
@@ -55,6 +58,12 @@ export class TimeHistogram {
     return 0;
   }
 }
+
+/** Those of all buckets but the last, as `cumulative` shows them. */
+export const timeBoundsMicroseconds: readonly number[] = Array.from(
+  { length: bucketCount - 1 },
+  (_, bucket) => Math.floor(boundOf(bucket)),
+);
 
 /** The longest time in a bucket, in microseconds. */
 function boundOf(bucket: number): number {

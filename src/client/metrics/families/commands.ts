@@ -1,0 +1,123 @@
+// The families of redis_exporter about commands: counts, times, errors and slow ones.
+//
+// A command that a proxy passes on is in the statistics of two ports. Here it counts where it is
+// executed, because its time is known there, and boards divide the one by the other. An error
+// counts where the client gets it.
+
+import type { ServerContext } from '../../server-context.js';
+import type { CommandStatistics } from '../../statistics/statistics.js';
+import { timeBoundsMicroseconds } from '../../statistics/time-histogram.js';
+import { type Buckets, type Family, label, type Sample } from './family.js';
+
+/** The names come from the tables of commands, so their number is limited. */
+const commandLabels = new Map<string, string>();
+
+function commandLabel(name: string): string {
+  let text = commandLabels.get(name);
+  if (text === undefined) {
+    text = label('cmd', name);
+    commandLabels.set(name, text);
+  }
+  return text;
+}
+
+/** `isPassedOn`: a proxy has sent such commands to groups. Undefined adds nothing. */
+function byCommand(
+  value: (counts: CommandStatistics, isPassedOn: boolean) => number | Buckets | undefined,
+) {
+  return ({ statistics, isProxy }: ServerContext): readonly Sample[] => {
+    const samples: Sample[] = [];
+    for (const [name, counts] of statistics.commands) {
+      const found = value(counts, isProxy === true && counts.passedCalls > 0);
+      if (found !== undefined) samples.push([commandLabel(name), found]);
+    }
+    return samples;
+  };
+}
+
+const executionTimes = byCommand(({ histogram, microseconds }, isPassedOn) =>
+  isPassedOn || microseconds === 0 ? undefined : histogram.counts.concat(microseconds),
+);
+
+function errorsOfClients({ statistics }: ServerContext): readonly (readonly [string, number])[] {
+  const { errors, errorsToProxies } = statistics;
+  return [...errors].map(([code, count]) => [code, count - (errorsToProxies.get(code) ?? 0)]);
+}
+
+const ofCommands = { type: 'counter', from: 'ports', labels: ['cmd'] } as const;
+const ofTimes = { from: 'ports', labels: ['cmd'], bounds: timeBoundsMicroseconds } as const;
+const ofEvents = { type: 'gauge', from: 'ports', merge: 'max', labels: ['event_name'] } as const;
+
+export const commandFamilies: readonly Family[] = [
+  {
+    ...{ ...ofCommands, name: 'redis_commands_total' },
+    meaning: 'Commands that were executed at this server, whichever server their clients asked',
+    read: byCommand(({ calls, passedCalls }, isPassedOn) => calls - (isPassedOn ? passedCalls : 0)),
+  },
+  {
+    ...{ ...ofCommands, name: 'redis_commands_duration_seconds_total' },
+    meaning: 'Time to execute them, without waiting for disks and other servers',
+    read: byCommand(({ microseconds }, isPassedOn) => (isPassedOn ? 0 : microseconds / 1e6)),
+  },
+  {
+    ...{ ...ofCommands, name: 'redis_commands_failed_calls_total' },
+    meaning: 'Those that ended in an error',
+    read: byCommand(({ failedCalls }, isPassedOn) => (isPassedOn ? 0 : failedCalls)),
+  },
+  {
+    ...{ ...ofCommands, name: 'redis_commands_rejected_calls_total' },
+    meaning: 'Commands that were refused or redirected',
+    read: byCommand(({ rejectedCalls }) => rejectedCalls),
+  },
+  {
+    ...{ ...ofTimes, name: 'redis_commands_latencies_usec', type: 'histogram' },
+    meaning: 'Time to execute a command, as in LATENCY HISTOGRAM',
+    read: executionTimes,
+  },
+  {
+    ...{ ...ofTimes, name: 'redis_latency_percentiles_usec', type: 'summary' },
+    meaning: 'The same as percentiles since the start, as in INFO latencystats',
+    read: executionTimes,
+  },
+  {
+    ...{ name: 'redis_errors_total', type: 'counter', from: 'ports', labels: ['err'] },
+    meaning: 'Error replies to the clients of this server, by their first word',
+    read: (context) => errorsOfClients(context).map(([code, count]) => [label('err', code), count]),
+  },
+  {
+    ...{ name: 'redis_total_error_replies', type: 'counter', from: 'ports' },
+    meaning: 'All of them, including MOVED',
+    read: (context) => errorsOfClients(context).reduce((sum, [, count]) => sum + count, 0),
+  },
+  {
+    ...{ name: 'redis_slowlog_length', type: 'gauge', from: 'ports' },
+    meaning: 'Slow commands that were executed at this server, and that SLOWLOG still has',
+    read: ({ slowLog }) => slowLog.latestOwn(-1).length,
+  },
+  {
+    ...{ name: 'redis_slowlog_last_id', type: 'gauge', from: 'ports' },
+    meaning: 'Rises by one with each slow command',
+    read: ({ slowLog }) => slowLog.ownCount,
+  },
+  {
+    name: 'redis_last_slow_execution_duration_seconds',
+    ...{ type: 'gauge', from: 'ports', merge: 'max' },
+    meaning: 'Time of the last slow command, at the port where that is longest',
+    read: ({ slowLog }) => (slowLog.latestOwn(1)[0]?.microseconds ?? 0) / 1e6,
+  },
+  {
+    ...{ ...ofEvents, name: 'redis_latency_spike_last' },
+    meaning: 'When LATENCY last recorded an event, since 1970',
+    read: ({ latency }) =>
+      latency.events.map(({ name, samples }) => [label('event_name', name), samples.at(-1)!.at]),
+  },
+  {
+    ...{ ...ofEvents, name: 'redis_latency_spike_duration_seconds' },
+    meaning: 'How long that took',
+    read: ({ latency }) =>
+      latency.events.map(({ name, samples }) => [
+        label('event_name', name),
+        samples.at(-1)!.milliseconds / 1000,
+      ]),
+  },
+];

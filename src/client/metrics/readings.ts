@@ -1,0 +1,133 @@
+// What a port sends to its server for `/metrics` and the page. It is plain data, so that it can
+// cross from one thread to another.
+
+import type { ServerContext, Standing } from '../server-context.js';
+import type { KeyUses } from '../statistics/hot-keys.js';
+import type { Reading } from './families/family.js';
+import { metricFamilies } from './families/index.js';
+import { type MemberLag, membersOf } from './raft.js';
+
+export interface PortReadings {
+  /** 0 at the proxy. */
+  readonly group: number;
+  /** The counters began anew when this changed. */
+  readonly resetCount: number;
+  /** By the order of `metricFamilies`. */
+  readonly readings: readonly Reading[];
+  /** Only when they were asked for. */
+  readonly details?: PortDetails;
+}
+
+/** What only the page shows. */
+export interface PortDetails {
+  readonly keyUses: KeyUses;
+  /** The newest first. */
+  readonly slowCommands: readonly SlowCommand[];
+  readonly replica?: ReplicaDetails;
+}
+
+export interface SlowCommand {
+  /** Seconds since 1970. */
+  readonly at: number;
+  readonly microseconds: number;
+  /** Cut as in SLOWLOG. A client has chosen them, so they may hold anything. */
+  readonly words: readonly string[];
+}
+
+export interface ReplicaDetails {
+  readonly isLeader: boolean;
+  readonly term: number;
+  readonly standing: Standing;
+  /** 0 while it knows a leader. */
+  readonly leaderlessMs: number;
+  readonly keys: number;
+  readonly hasSnapshotFailed: boolean;
+  readonly members: readonly MemberLag[];
+  /** Snapshots that it sends: this is how a replica on the move gets its data. */
+  readonly transfers: readonly {
+    readonly server: number;
+    readonly doneBytes: number;
+    readonly totalBytes: number;
+  }[];
+}
+
+/** A port that can be read. It calls `send` once. */
+export interface MeasuredPort {
+  read(wantsDetails: boolean, send: (readings: PortReadings) => void): void;
+}
+
+const slowCommandsMax = 10;
+
+/** `nowMs`: by the monotonic clock. */
+export function readPort(live: ServerContext, wantsDetails: boolean, nowMs: number): PortReadings {
+  const context = atOneMoment(live);
+  const isProxy = context.isProxy === true;
+  return {
+    group: context.topology.group,
+    resetCount: context.statistics.resetCount,
+    readings: metricFamilies.map(({ from, read }) =>
+      from === 'ports' || (from === 'server') === isProxy ? read(context) : undefined,
+    ),
+    ...(wantsDetails && { details: detailsOf(context, nowMs) }),
+  };
+}
+
+/** Many rows ask for the same facts, and some of these take a system call or a walk. */
+function atOneMoment(context: ServerContext): ServerContext {
+  const { process, replica, clusterCounts, keyspace } = context;
+  const keyspaces: ReturnType<typeof keyspace>[] = [];
+  return {
+    ...context,
+    clients: once(context.clients),
+    keyspace: (database) => (keyspaces[database] ??= keyspace(database)),
+    ...(clusterCounts && {
+      clusterCounts: once(clusterCounts),
+      process: {
+        ...process,
+        memoryBytes: once(process.memoryBytes),
+        residentBytes: once(process.residentBytes),
+        usage: once(process.usage),
+      },
+    }),
+    replica: {
+      ...replica,
+      raft: once(replica.raft),
+      snapshots: { ...replica.snapshots, status: once(replica.snapshots.status) },
+    },
+  };
+}
+
+function once<Value>(read: () => Value): () => Value {
+  let value: Value | undefined;
+  return () => (value ??= read());
+}
+
+function detailsOf(context: ServerContext, nowMs: number): PortDetails {
+  const { statistics, slowLog, replica, topology } = context;
+  const details = {
+    keyUses: statistics.hotKeys.uses(nowMs),
+    slowCommands: slowLog
+      .latestOwn(slowCommandsMax)
+      .map(({ at, microseconds, args }) => ({ at, microseconds, words: args.map(String) })),
+  };
+  const { progress } = replica;
+  if (progress === undefined) return details;
+  const { role, term, snapshotTransfers } = replica.raft();
+  const transfers = snapshotTransfers.flatMap(({ direction, peer, doneBytes, totalBytes }) => {
+    const server = topology.find(peer)?.serverNumber;
+    return direction === 'sending' && server !== undefined
+      ? [{ server, doneBytes, totalBytes }]
+      : [];
+  });
+  return {
+    ...details,
+    replica: {
+      ...{ isLeader: role === 'leader', term, transfers },
+      standing: progress.standing.standing,
+      leaderlessMs: progress.standing.leaderlessMs,
+      keys: progress.keyCount(),
+      hasSnapshotFailed: replica.snapshots.status().lastError !== undefined,
+      members: membersOf(context),
+    },
+  };
+}

@@ -1,0 +1,46 @@
+// Picks some hundred of the events of each second, however many there are, so that looking closely
+// at an event costs a busy port next to nothing. A port with little to do looks at all of them.
+
+/** About so many are picked in a period. */
+const picksOfPeriod = 256;
+
+export class Sampler {
+  /** On average one of so many is picked. */
+  #stride = 1;
+  /** Events up to the next pick, and how many there were right after the last one. */
+  #left = 1;
+  #gap = 1;
+  #picks = 0;
+  #events = 0;
+  #chance = 1;
+
+  /** Called for each event. Returns for how many events this one stands; 0: it is not picked. */
+  pick(): number {
+    this.#left -= 1;
+    return this.#left > 0 ? 0 : this.#take();
+  }
+
+  #take(): number {
+    const weight = this.#gap;
+    this.#events += weight;
+    this.#picks += 1;
+    // The load has risen within the period.
+    if (this.#picks % picksOfPeriod === 0) this.#stride *= 2;
+    // Equal gaps would always meet the same command of a pipeline that repeats itself.
+    this.#chance = (Math.imul(this.#chance, 1_664_525) + 1_013_904_223) >>> 0;
+    this.#gap = 1 + Math.floor((this.#chance / 2 ** 32) * (2 * this.#stride - 1));
+    this.#left = this.#gap;
+    return weight;
+  }
+
+  /** Called about once a second. */
+  endPeriod(): void {
+    const passed = this.#gap - this.#left;
+    this.#stride = Math.max(1, Math.ceil((this.#events + passed) / picksOfPeriod));
+    this.#events = 0;
+    this.#picks = 0;
+    // The load has fallen. The next pick still stands for the events that have passed.
+    this.#left = Math.min(this.#left, 2 * this.#stride - 1);
+    this.#gap = passed + this.#left;
+  }
+}

@@ -1,0 +1,166 @@
+// What a server shows of itself: its health, its metrics and the page, at its HTTP port.
+//
+// The port opens before the replicas load their data, which may take minutes, and closes after they
+// have stopped. So an orchestrator can tell a server that is busy starting from one that hangs.
+
+import type { IncomingMessage } from 'node:http';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { nodeClock, nodeTimers } from '../../raft/index.js';
+import type { MeasuredPort, ProcessFacts, ServerContext, Standing } from '../client/index.js';
+import { exposedHost, parseBind, type ServerOptions } from '../options/index.js';
+import { Collector } from './collector.js';
+import { expositionOf, expositionType } from './exposition.js';
+import { type HttpAnswer, textAnswer } from './http-answer.js';
+import { HttpPort } from './http-port.js';
+import { LoopWatch } from './loop-watch.js';
+import { ownVitals } from './own-vitals.js';
+import { paced } from './paced.js';
+import { type Readiness, readinessOf, type ServerState } from './readiness.js';
+import { answerRequest, type Routes } from './routes.js';
+import { rulesOf, senderOf } from './sender.js';
+import type { Vitals } from './vitals.js';
+
+export interface MonitorOptions {
+  /** The present options. */
+  readonly settings: () => ServerOptions;
+  /** The hosts under which others reach this server. */
+  readonly ownNames: readonly string[];
+  readonly certificates: ProcessFacts['certificates'];
+  readonly log: Record<'info' | 'warn' | 'error', (fields: object, text: string) => void>;
+}
+
+/** The parts of a server that has started. */
+export interface Monitored {
+  readonly proxy: MeasuredPort & { readonly context: ServerContext };
+  readonly replicas: { readonly ports: readonly MeasuredPort[]; standings(): readonly Standing[] };
+}
+
+const retryMs = 1000;
+const monotonicMs = (): number => nodeClock.monotonicMs();
+
+export class Monitor {
+  readonly #options: MonitorOptions;
+  readonly #loop = new LoopWatch(nodeTimers, monotonicMs);
+  readonly #collector: Collector;
+  readonly #metrics = paced(() => this.#makeMetrics(), { monotonicMs, sleep });
+  #phase: ServerState['phase'] = 'starting';
+  #wasReady = false;
+  #monitored: Monitored | undefined;
+  #port: HttpPort | undefined;
+  #cancelRetry: (() => void) | undefined;
+  #isClosed = false;
+
+  constructor(options: MonitorOptions) {
+    this.#options = options;
+    const ports = (): readonly MeasuredPort[] => {
+      const { proxy, replicas } = this.#monitored!;
+      return this.#phase === 'running' ? [proxy, ...replicas.ports] : [proxy];
+    };
+    this.#collector = new Collector({ ports, monotonicMs, nextTurn });
+  }
+
+  /** For INFO. */
+  readonly health: NonNullable<ProcessFacts['health']> = {
+    readiness: () => this.#readiness(),
+    stalls: () => this.#loop.stalls,
+  };
+
+  /**
+   * Opens the HTTP port, if there is one. A port that is taken is tried again, because data is
+   * served without it. Throws other errors of the network.
+   */
+  async listen(isFirstTry = true): Promise<void> {
+    const { settings, certificates, log } = this.#options;
+    const { httpPort: port, httpBind } = settings();
+    if (port === 0) return;
+    try {
+      this.#port = await HttpPort.listen({
+        addresses: parseBind(httpBind),
+        port,
+        tls: () => {
+          const { tls, tlsAuthClients } = settings();
+          if (certificates === undefined || tls === 'off') return undefined;
+          const { context } = certificates.present;
+          return { context, asksForCertificate: tlsAuthClients !== 'no' };
+        },
+        answer: (request) => this.#answer(request),
+        onWarning: (text, fields) => log.warn(fields, text),
+      });
+    } catch (error) {
+      if (isFirstTry && (error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;
+      if (isFirstTry) log.warn({ port }, 'the HTTP port is in use: it opens when it is free');
+      if (!this.#isClosed) this.#cancelRetry = nodeTimers.after(retryMs, () => this.listen(false));
+      return;
+    }
+    if (this.#isClosed) return this.#port.close();
+    log.info({ port, addresses: this.#port.addresses }, 'HTTP port open');
+    if (!this.#isLocal && certificates === undefined) {
+      log.warn({ port }, 'there is no certificate: passwords reach the HTTP port unencrypted');
+    }
+  }
+
+  /** The server has started. */
+  attach(monitored: Monitored): void {
+    this.#monitored = monitored;
+    this.#phase = 'running';
+  }
+
+  /** The server begins to stop. */
+  detach(): void {
+    this.#phase = 'stopping';
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelRetry?.();
+    this.#port?.close();
+    this.#loop.stop();
+  }
+
+  /** Only after `attach`. */
+  async vitals(): Promise<Vitals> {
+    const collected = await this.#collector.collect(true);
+    return ownVitals(collected, this.#monitored!.proxy.context, this.#readiness(), monotonicMs());
+  }
+
+  get #isLocal(): boolean {
+    return exposedHost(parseBind(this.#options.settings().httpBind)) === undefined;
+  }
+
+  #readiness(): Readiness {
+    const standings = this.#monitored?.replicas.standings() ?? [];
+    const readiness = readinessOf({ phase: this.#phase, wasReady: this.#wasReady, standings });
+    this.#wasReady ||= readiness.isReady;
+    return readiness;
+  }
+
+  async #makeMetrics(): Promise<HttpAnswer> {
+    const { totals } = await this.#collector.collect(false);
+    await nextTurn();
+    return { status: 200, type: expositionType, body: Buffer.from(expositionOf(totals)) };
+  }
+
+  async #answer(request: IncomingMessage): Promise<HttpAnswer> {
+    const routes: Routes = {
+      isLocal: this.#isLocal,
+      ownNames: this.#options.ownNames.map((name) => name.toLowerCase()),
+      readiness: () => this.#readiness(),
+      served: () =>
+        this.#phase !== 'running'
+          ? undefined
+          : {
+              rules: rulesOf(this.#monitored!.proxy.context, request),
+              metrics: this.#metrics,
+              page: async () => undefined,
+            },
+    };
+    try {
+      const { method = '', url: target = '', headers } = request;
+      return await answerRequest({ method, target, headers, sender: senderOf(request) }, routes);
+    } catch (err) {
+      // Looking at a server must not end it. Nothing was changed, so it can go on.
+      this.#options.log.error({ err }, 'cannot answer at the HTTP port: a mistake of ours');
+      return textAnswer(500, 'a mistake of ours: the log of the server has it');
+    }
+  }
+}

@@ -1,0 +1,64 @@
+// The vitals of this server, from the same readings as `/metrics`.
+
+import { hottestOf, type ServerContext } from '../client/index.js';
+import type { Collected } from './collector.js';
+import type { Readiness } from './readiness.js';
+import type { ReplicaVitals, Vitals } from './vitals.js';
+
+const slowCommandsMax = 10;
+
+export function ownVitals(
+  { totals, ports }: Collected,
+  { topology, process, settings, nowMs }: ServerContext,
+  readiness: Readiness,
+  monotonicMs: number,
+): Vitals {
+  const of = (name: string): number => totals.numberOf(name) ?? 0;
+  const details = ports.map((port) => port.details!);
+  const certificateSecondsLeft = totals.numberOf('holt_tls_certificate_left_seconds');
+  const authoritySecondsLeft = totals.numberOf('holt_tls_authority_left_seconds');
+  return {
+    server: topology.self.serverNumber,
+    version: process.version,
+    runId: process.runId,
+    monotonicMs,
+    wallMs: nowMs(),
+    httpPort: settings.values.httpPort,
+    readiness: readiness.word,
+    clients: { count: of('redis_connected_clients'), max: of('redis_max_clients') },
+    requests: {
+      count: of('redis_commands_processed_total'),
+      errorCount: of('redis_total_error_replies'),
+      uncertainCount: of('holt_uncertain_replies_total'),
+      durations: totals.bucketsOf('holt_request_duration_seconds')!.slice(0, -1),
+    },
+    stalledMs: of('holt_event_loop_stalled_seconds_total') * 1000,
+    disk: {
+      freeBytes: of('holt_disk_free_bytes'),
+      totalBytes: of('holt_disk_total_bytes'),
+      minFreeBytes: of('holt_disk_min_free_bytes'),
+      isLow: of('holt_disk_low') === 1,
+    },
+    memory: {
+      processBytes: of('redis_memory_used_bytes'),
+      neededBytes: of('holt_value_memory_needed_bytes'),
+      limitBytes: of('holt_value_memory_limit_bytes'),
+      dataBytes: of('redis_memory_used_dataset_bytes'),
+      maxBytes: of('redis_memory_max_bytes'),
+      policy: settings.values.maxmemoryPolicy,
+    },
+    ...(certificateSecondsLeft !== undefined && { certificateSecondsLeft }),
+    ...(authoritySecondsLeft !== undefined && { authoritySecondsLeft }),
+    replicas: ports.flatMap(({ group, details: { replica } = {} }): ReplicaVitals[] => {
+      if (replica === undefined) return [];
+      const { standing, ...rest } = replica;
+      const isCaughtUp = standing === 'ready' || standing === 'electing';
+      return [{ group, ...rest, isCaughtUp, isHeld: standing === 'stuck' }];
+    }),
+    slowCommands: details
+      .flatMap(({ slowCommands }) => slowCommands)
+      .sort((a, b) => b.at - a.at)
+      .slice(0, slowCommandsMax),
+    hotKeys: hottestOf(details.map(({ keyUses }) => keyUses)),
+  };
+}

@@ -1,0 +1,59 @@
+// The readings of all ports of a server as one: added up, or labelled with their groups.
+
+import { type Buckets, type Family, metricFamilies, type PortReadings } from '../client/index.js';
+
+/** By labels. */
+export type Series = Map<string, number | number[]>;
+
+export class Totals {
+  /** By the order of `metricFamilies`. */
+  readonly series: readonly Series[] = metricFamilies.map(() => new Map());
+
+  add({ group, readings }: PortReadings, isMeant: (family: Family) => boolean = () => true): void {
+    const groupLabel = `group="${group}"`;
+    for (const [at, family] of metricFamilies.entries()) {
+      const reading = readings[at];
+      if (reading === undefined || !isMeant(family)) continue;
+      const series = this.series[at]!;
+      const own = family.from === 'group' ? groupLabel : '';
+      if (typeof reading === 'number') merge(family, series, own, reading);
+      else {
+        for (const [labels, value] of reading) {
+          merge(family, series, own === '' ? labels : `${own},${labels}`, value);
+        }
+      }
+    }
+  }
+
+  addTotals(other: Totals): void {
+    for (const [at, family] of metricFamilies.entries()) {
+      for (const [labels, value] of other.series[at]!) {
+        merge(family, this.series[at]!, labels, value);
+      }
+    }
+  }
+
+  /** Of a family without labels; undefined when it does not apply. */
+  numberOf(name: string): number | undefined {
+    return this.#of(name) as number | undefined;
+  }
+
+  bucketsOf(name: string): Buckets | undefined {
+    return this.#of(name) as Buckets | undefined;
+  }
+
+  #of(name: string): number | Buckets | undefined {
+    const at = metricFamilies.findIndex((family) => family.name === name);
+    if (at < 0) throw new Error(`There is no metric ${name}`);
+    return this.series[at]!.get('');
+  }
+}
+
+function merge(family: Family, series: Series, labels: string, value: number | Buckets): void {
+  const known = series.get(labels);
+  if (known === undefined) series.set(labels, typeof value === 'number' ? value : value.slice());
+  else if (typeof known !== 'number') {
+    for (let at = 0; at < known.length; at++) known[at]! += (value as Buckets)[at]!;
+  } else if (family.merge === undefined) series.set(labels, known + (value as number));
+  else series.set(labels, Math[family.merge](known, value as number));
+}

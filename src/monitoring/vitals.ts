@@ -1,0 +1,89 @@
+// How a server is, as plain data: what the page shows of it. Servers ask each other for it, so a
+// later release may add fields, and changes none.
+
+import type { HotKey, SlowCommand } from '../client/index.js';
+import type { Readiness } from './readiness.js';
+
+export interface Vitals {
+  readonly server: number;
+  readonly version: string;
+  /** New with each start. Counters and `monotonicMs` only compare within one run. */
+  readonly runId: string;
+  readonly monotonicMs: number;
+  /** Its wall clock, since 1970. */
+  readonly wallMs: number;
+  /** 0: it has none. */
+  readonly httpPort: number;
+  readonly readiness: Readiness['word'];
+  readonly clients: { readonly count: number; readonly max: number };
+  /** Of the clients at its ports. They never fall within a run. */
+  readonly requests: {
+    readonly count: number;
+    readonly errorCount: number;
+    readonly uncertainCount: number;
+    /** From command to reply, by the buckets of `durationBoundsMs`, and one for all longer ones. */
+    readonly durations: readonly number[];
+  };
+  /** The time for which the event loop was blocked. It never falls within a run. */
+  readonly stalledMs: number;
+  readonly disk: {
+    readonly freeBytes: number;
+    readonly totalBytes: number;
+    /** The option `min-free-disk`. */
+    readonly minFreeBytes: number;
+    /** Writes are refused where this server leads. */
+    readonly isLow: boolean;
+  };
+  readonly memory: {
+    readonly processBytes: number;
+    /** What has to be in memory. Beyond `limitBytes` (`value-memory`), writes are refused. */
+    readonly neededBytes: number;
+    readonly limitBytes: number;
+    /** All keys and values. Beyond `maxBytes` (`maxmemory`; 0: no limit), `policy` counts. */
+    readonly dataBytes: number;
+    readonly maxBytes: number;
+    readonly policy: string;
+  };
+  /** Left out where there is no such certificate. */
+  readonly certificateSecondsLeft?: number;
+  readonly authoritySecondsLeft?: number;
+  /** Left out without a schedule. */
+  readonly backup?: {
+    readonly everySeconds: number;
+    readonly ageSeconds: number;
+    readonly hasFailed: boolean;
+    readonly hasHookFailed: boolean;
+  };
+  readonly replicas: readonly ReplicaVitals[];
+  /** The newest ones of all its ports, first. */
+  readonly slowCommands: readonly SlowCommand[];
+  /** The keys that its clients have used most in the last seconds, the most used first. */
+  readonly hotKeys: readonly HotKey[];
+}
+
+export interface ReplicaVitals {
+  readonly group: number;
+  readonly isLeader: boolean;
+  readonly term: number;
+  /** 0 while it knows a leader. */
+  readonly leaderlessMs: number;
+  readonly isCaughtUp: boolean;
+  /** It does not apply its log: see `RecordGuard`. */
+  readonly isHeld: boolean;
+  readonly keys: number;
+  readonly hasSnapshotFailed: boolean;
+  /** At the leader, the other members, with the committed entries that each lacks. */
+  readonly members: readonly {
+    readonly server: number;
+    readonly isConnected: boolean;
+    readonly lagEntries: number;
+  }[];
+  /** Snapshots that it sends: this is how a replica on the move gets its data. */
+  readonly transfers: readonly {
+    readonly server: number;
+    readonly doneBytes: number;
+    readonly totalBytes: number;
+  }[];
+}
+
+export type { SlowCommand };

@@ -1,0 +1,66 @@
+// Whether a replica has caught up with its group. Health checks and rolling restarts rely on it.
+//
+//   starting ── has a leader, lacks little ─▶ ready ── lacks much for 10 s ─▶ behind
+//                                               └── no leader ─▶ electing ── 30 s ─▶ leaderless
+//
+// A replica that is ready stays so through a short election or a burst of writes: a server that
+// is taken out of service at such a moment would only add to the trouble.
+
+import type { Standing } from '../client/index.js';
+
+export interface Sight {
+  readonly hasLeader: boolean;
+  /** Committed entries that are not applied here. */
+  readonly lagEntries: number;
+  /** It gets the state as a snapshot, or it leads and does not take commands yet. */
+  readonly isLoading: boolean;
+  /** See `RecordGuard`. */
+  readonly isHeld: boolean;
+}
+
+/** A busy log has as many in some tenths of a second. */
+const lagEntriesMax = 256;
+/** A follower hears of a leader by a heartbeat, and of what it lacks only by the next append. */
+const firstLeaderMs = 500;
+const behindMs = 10_000;
+const leaderlessMs = 30_000;
+
+export class StandingWatch {
+  #standing: Standing = 'starting';
+  #hasCaughtUp = false;
+  /** The beginning of what lasts at present, by the monotonic clock. */
+  #leaderlessSinceMs: number | undefined;
+  #ledSinceMs: number | undefined;
+  #laggingSinceMs: number | undefined;
+  #lookedMs = 0;
+
+  get standing(): Standing {
+    return this.#standing;
+  }
+
+  /** As of the last look; 0 while there is a leader. */
+  get leaderlessMs(): number {
+    return this.#lookedMs - (this.#leaderlessSinceMs ?? this.#lookedMs);
+  }
+
+  /** Called several times a second. */
+  look(sight: Sight, nowMs: number): void {
+    const since = (isSo: boolean, known: number | undefined): number | undefined =>
+      isSo ? (known ?? nowMs) : undefined;
+    const isLagging = sight.isLoading || sight.lagEntries > lagEntriesMax;
+    this.#lookedMs = nowMs;
+    this.#leaderlessSinceMs = since(!sight.hasLeader, this.#leaderlessSinceMs);
+    this.#ledSinceMs = since(sight.hasLeader, this.#ledSinceMs);
+    this.#laggingSinceMs = since(isLagging, this.#laggingSinceMs);
+    const hasLeaderTold = nowMs - (this.#ledSinceMs ?? nowMs) >= firstLeaderMs;
+    const isLeaderless = this.leaderlessMs >= leaderlessMs;
+    if (hasLeaderTold && !isLagging) this.#hasCaughtUp = true;
+    if (isLeaderless || nowMs - (this.#laggingSinceMs ?? nowMs) >= behindMs) {
+      this.#hasCaughtUp = false;
+    }
+    if (sight.isHeld) this.#standing = 'stuck';
+    else if (isLeaderless) this.#standing = 'leaderless';
+    else if (this.#hasCaughtUp) this.#standing = sight.hasLeader ? 'ready' : 'electing';
+    else if (sight.hasLeader && isLagging) this.#standing = 'behind';
+  }
+}
