@@ -11,6 +11,7 @@ import { idleFamilies } from '../src/client/metrics/families/idle.js';
 import { metricFamilies, metricSections } from '../src/client/metrics/index.js';
 import { optionRows, rangeText } from '../src/options/options.js';
 import { redisParameters } from '../src/options/redis-parameters.js';
+import { alerts } from './deploy/boards.js';
 
 const root = resolve(import.meta.dirname, '../..');
 
@@ -178,6 +179,15 @@ describe('Documentation', () => {
     checkGenerated('docs/options.md', 'options', optionTable());
     checkGenerated('docs/options.md', 'facts', factTable());
     checkGenerated('docs/options.md', 'idle parameters', idleParameterTable());
+  });
+
+  it('docs/operations.md lists the alerts of their file', () => {
+    const rows = alerts.map(({ name, severity, summary, description }) => {
+      const when = summary.replace(/\{\{ \$labels\.(\w+) \}\}/g, '*$1*');
+      return `| \`${name}\` | ${severity} | ${when} | ${description} |\n`;
+    });
+    const head = '| alert | severity | says | what to do |\n|---|---|---|---|\n';
+    checkGenerated('docs/operations.md', 'alerts', head + rows.join(''));
   });
 
   it('docs/metrics.md lists the metrics of the table', () => {

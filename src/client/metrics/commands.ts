@@ -61,7 +61,7 @@ export const errorstatsSection: MetricSection = {
     {
       name: 'errorstat_<code>',
       kind: 'counter',
-      meaning: 'Error replies by their first word',
+      meaning: 'Error replies by their first word, for the first 128 words of up to 64 letters',
       lines: ({ statistics }) =>
         [...statistics.errors].map(([code, count]) => [`errorstat_${code}`, `count=${count}`]),
     },

@@ -37,10 +37,13 @@ export class Sampler {
   endPeriod(): void {
     const passed = this.#gap - this.#left;
     this.#stride = Math.max(1, Math.ceil((this.#events + passed) / picksOfPeriod));
-    this.#events = 0;
+    // Those that have passed belong to this period, and come again in the weight of the next pick.
+    this.#events = -passed;
     this.#picks = 0;
-    // The load has fallen. The next pick still stands for the events that have passed.
-    this.#left = Math.min(this.#left, 2 * this.#stride - 1);
-    this.#gap = passed + this.#left;
+    if (this.#gap < 2 * this.#stride) return;
+    // The load has fallen. A lone event must not stand for the end of the burst.
+    this.#events = 0;
+    this.#gap = this.#stride;
+    this.#left = this.#stride;
   }
 }

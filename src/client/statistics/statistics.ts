@@ -35,11 +35,17 @@ export class CommandStatistics {
   }
 }
 
+/** Scripts make up errors, and each code takes memory and a series in Prometheus. As in Redis. */
+const errorCodesMax = 128;
+const errorCodeLengthMax = 64;
+
 export class Statistics {
   connectionsReceived = 0;
   connectionsRejected = 0;
   commandsProcessed = 0;
   errorReplies = 0;
+  /** Those of them that went to proxies, which count them again. */
+  errorRepliesToProxies = 0;
   protocolErrors = 0;
   netInputBytes = 0;
   netOutputBytes = 0;
@@ -59,7 +65,7 @@ export class Statistics {
   readonly commands = new Map<string, CommandStatistics>();
   /** Error replies by their first word. */
   readonly errors = new Map<string, number>();
-  /** Those of them that went to proxies, which count them again. */
+  /** Those of them that went to proxies. */
   readonly errorsToProxies = new Map<string, number>();
   /** Lookups of commands that were answered here. */
   readonly keyspace = new KeyspaceCounts();
@@ -93,8 +99,14 @@ export class Statistics {
   /** `text` as it is sent: `WRONGTYPE Operation against …`. */
   countError(text: string, isToProxy = false): void {
     this.errorReplies += 1;
+    if (isToProxy) this.errorRepliesToProxies += 1;
     const space = text.indexOf(' ');
     const code = space < 0 ? text : text.slice(0, space);
+    if (!this.errors.has(code)) {
+      if (this.errors.size >= errorCodesMax || code.length > errorCodeLengthMax) return;
+      // A part of a string keeps all of it in memory.
+      this.errors.set(Buffer.from(code, 'utf16le').toString('utf16le'), 0);
+    }
     this.errors.set(code, (this.errors.get(code) ?? 0) + 1);
     if (isToProxy) this.errorsToProxies.set(code, (this.errorsToProxies.get(code) ?? 0) + 1);
   }
@@ -135,6 +147,7 @@ export class Statistics {
     this.connectionsRejected = 0;
     this.commandsProcessed = 0;
     this.errorReplies = 0;
+    this.errorRepliesToProxies = 0;
     this.protocolErrors = 0;
     this.netInputBytes = 0;
     this.netOutputBytes = 0;

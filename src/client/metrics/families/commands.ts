@@ -39,9 +39,11 @@ const executionTimes = byCommand(({ histogram, microseconds }, isPassedOn) =>
   isPassedOn || microseconds === 0 ? undefined : histogram.counts.concat(microseconds),
 );
 
-function errorsOfClients({ statistics }: ServerContext): readonly (readonly [string, number])[] {
-  const { errors, errorsToProxies } = statistics;
-  return [...errors].map(([code, count]) => [code, count - (errorsToProxies.get(code) ?? 0)]);
+function errorsOfClients({ statistics }: ServerContext): readonly Sample[] {
+  return [...statistics.errors].flatMap(([code, count]): Sample[] => {
+    const own = count - (statistics.errorsToProxies.get(code) ?? 0);
+    return own === 0 ? [] : [[label('err', code), own]];
+  });
 }
 
 const ofCommands = { type: 'counter', from: 'ports', labels: ['cmd'] } as const;
@@ -82,12 +84,12 @@ export const commandFamilies: readonly Family[] = [
   {
     ...{ name: 'redis_errors_total', type: 'counter', from: 'ports', labels: ['err'] },
     meaning: 'Error replies to the clients of this server, by their first word',
-    read: (context) => errorsOfClients(context).map(([code, count]) => [label('err', code), count]),
+    read: errorsOfClients,
   },
   {
     ...{ name: 'redis_total_error_replies', type: 'counter', from: 'ports' },
     meaning: 'All of them, including MOVED',
-    read: (context) => errorsOfClients(context).reduce((sum, [, count]) => sum + count, 0),
+    read: ({ statistics }) => statistics.errorReplies - statistics.errorRepliesToProxies,
   },
   {
     ...{ name: 'redis_slowlog_length', type: 'gauge', from: 'ports' },

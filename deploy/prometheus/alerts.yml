@@ -1,0 +1,154 @@
+# Alerts for Holt. Name this file under `rule_files` of Prometheus, and give the job that scrapes
+# the servers a name with `holt` in it. docs/operations.md has more on each.
+groups:
+  - name: holt
+    rules:
+      - alert: HoltServerDown
+        expr: up{job=~".*holt.*"} == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Server {{ $labels.instance }} does not answer."
+          description: "Start it again; if it is lost for good, take it out with `holt cluster remove-server`."
+      - alert: HoltServerNotReady
+        expr: holt_ready == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Server {{ $labels.instance }} has not caught up with its groups."
+          description: "Ask `holt health` and the log of that server why, and restart no other server meanwhile."
+      - alert: HoltGroupWithoutLeader
+        expr: holt_raft_leader == 0 and holt_raft_voters > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "Server {{ $labels.instance }} knows no leader of group {{ $labels.group }}."
+          description: "Bring back a majority of the servers of that group, or mend the network between them."
+      - alert: HoltMemberUnreachable
+        expr: holt_raft_member_connected == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The leader of group {{ $labels.group }} cannot reach server {{ $labels.member }}."
+          description: "Start that server or mend the way to its bus ports, before the group loses another one."
+      - alert: HoltMemberLagging
+        expr: holt_raft_member_lag_entries > 1000 and holt_raft_member_connected == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Server {{ $labels.member }} stays behind the leader of group {{ $labels.group }}."
+          description: "Look at the disk, processor and network of that server, or move the replica with `holt cluster move-replica`."
+      - alert: HoltFrequentElections
+        expr: increase(holt_raft_elections_total[15m]) > 5
+        labels: { severity: warning }
+        annotations:
+          summary: "The leader of group {{ $labels.group }} changes again and again."
+          description: "Look for stalls, slow disks and lost packets at its servers, and raise `election-timeout-ms` if they stay."
+      - alert: HoltReplicaStuck
+        expr: holt_raft_held_index > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The replica of group {{ $labels.group }} at {{ $labels.instance }} waits at a command that ends it."
+          description: "Read in `holt cluster status` which command it is; if all replicas wait, have it left out with `holt cluster leave-out`."
+      - alert: HoltReplicasDiffer
+        expr: holt_cluster_differing_groups > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "The replicas of a group do not have the same data."
+          description: "Take a backup of each replica, then replace the one that `holt cluster status` names."
+      - alert: HoltDiskLow
+        expr: holt_disk_low == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "Server {{ $labels.instance }} has less free space than min-free-disk, and refuses writes where it leads."
+          description: "Free space on its disk, enlarge it, or delete keys."
+      - alert: HoltDiskFillsUp
+        expr: predict_linear(holt_disk_free_bytes[6h], 86400) < holt_disk_min_free_bytes and holt_disk_free_bytes < 0.3 * holt_disk_total_bytes
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} will be full within a day."
+          description: "Enlarge the disk, or move replicas to other servers."
+      - alert: HoltMemoryRunsOut
+        expr: holt_value_memory_needed_bytes > 0.9 * holt_value_memory_limit_bytes
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Names and short values nearly fill value-memory at {{ $labels.instance }}."
+          description: "Raise `value-memory`, delete keys, or add servers and groups."
+      - alert: HoltMaxmemoryNear
+        expr: redis_memory_used_dataset_bytes > 0.9 * (redis_memory_max_bytes > 0) and on (job, instance) redis_instance_info{maxmemory_policy="noeviction"}
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The data at {{ $labels.instance }} is near maxmemory, where writes are refused."
+          description: "Raise `maxmemory`, delete keys, or choose a `maxmemory-policy` that evicts."
+      - alert: HoltClientsNearLimit
+        expr: redis_connected_clients > 0.9 * redis_max_clients
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Server {{ $labels.instance }} has nearly as many connections as it takes."
+          description: "Find with `CLIENT LIST` who keeps them open, or raise `maxclients` and the limit of open files."
+      - alert: HoltSlowRequests
+        expr: histogram_quantile(0.99, rate(holt_request_duration_seconds_bucket[5m])) > 0.5
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "One of a hundred requests at {{ $labels.instance }} takes more than half a second."
+          description: "Look on the page for slow commands, hot keys and members that lag."
+      - alert: HoltSlowDisk
+        expr: histogram_quantile(0.99, rate(holt_raft_log_write_duration_seconds_bucket[5m])) > 0.1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Writes to the log at {{ $labels.instance }} take more than 100 ms."
+          description: "Give the server a faster disk, or one that nothing else uses."
+      - alert: HoltEventLoopStalls
+        expr: rate(holt_event_loop_stalled_seconds_total[5m]) > 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Server {{ $labels.instance }} serves nobody for a tenth of the time."
+          description: "Find the long commands with `SLOWLOG GET`; if there are none, the machine lacks processor time or swaps."
+      - alert: HoltUncertainReplies
+        expr: increase(holt_uncertain_replies_total[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Clients of {{ $labels.instance }} were not told whether their writes took effect."
+          description: "Find in the log why a leader was lost, and have the application check those writes."
+      - alert: HoltSnapshotsFail
+        expr: redis_rdb_last_bgsave_status == 0 and on (job, instance) holt_ready
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Snapshots fail at {{ $labels.instance }}, so its log grows."
+          description: "Read the reason in its log: mostly the disk has no room for a copy of the data."
+      - alert: HoltSlotMoveStalled
+        expr: holt_slot_move_left_bytes > 0 and holt_slot_move_bytes_per_second == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "No keys move from group {{ $labels.group }} to group {{ $labels.target }}."
+          description: "See in `holt cluster status` whether the target has a leader and room."
+      - alert: HoltCertificateEndsSoon
+        expr: holt_tls_certificate_left_seconds < 7 * 86400 or holt_tls_authority_left_seconds < 30 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} ends soon."
+          description: "Replace its files: the server reads them again without a restart."
+      - alert: HoltBackupTooOld
+        expr: holt_backup_age_seconds > 2 * holt_backup_every_seconds
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "The last good backup of {{ $labels.instance }} is older than two periods."
+          description: "Read the reason in its log, and take one with `holt backup` meanwhile."
+      - alert: HoltBackupHookFails
+        expr: holt_backup_hook_last_status == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The hook that copies the backups of {{ $labels.instance }} elsewhere fails."
+          description: "Read its output in the log of the server, and run it by hand on the newest backup."

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { metricFamilies } from '../../src/client/metrics/index.js';
+import { alerts, dashboard, panelQueries } from './boards.js';
+
+/** Checks that the metrics of a query exist, and have the labels that `text` or it speaks of. */
+function checkQuery(where: string, query: string, text = ''): void {
+  const families = [...query.matchAll(/\b(?:holt|redis)_\w+/g)].map(([name]) => {
+    const family = metricFamilies.find(
+      (each) => name === (each.type === 'histogram' ? `${each.name}_bucket` : each.name),
+    );
+    assert(family, `${where}: there is no metric ${name}`);
+    const isRated = new RegExp(`(rate|increase)\\(${name}\\b`).test(query);
+    assert.equal(isRated, family.type !== 'gauge', `${where}: ${name} is a ${family.type}`);
+    return family;
+  });
+  const known = families.flatMap(({ from, labels = [], type }) => [
+    ...labels,
+    ...(from === 'group' ? ['group'] : []),
+    ...(type === 'histogram' ? ['le'] : []),
+  ]);
+  const used = [
+    ...[...query.matchAll(/\b(?:by|on) \(([^)]*)\)/g)].flatMap(([, list]) => list!.split(', ')),
+    ...[...query.matchAll(/(\w+)=~?"/g)].map(([, name]) => name!),
+    ...[...text.matchAll(/\{\{ ?(?:\$labels\.)?(\w+)/g)].map(([, name]) => name!),
+  ];
+  for (const name of used) {
+    assert([...known, 'job', 'instance'].includes(name), `${where}: there is no label ${name}`);
+  }
+}
+
+describe('Boards and alerts', () => {
+  it('alerts use metrics and labels that exist, and say in a sentence what to do', () => {
+    assert(alerts.length >= 20);
+    for (const { name, expr, summary, description, severity } of alerts) {
+      checkQuery(name, expr, summary);
+      assert.match(description, /^[A-Z][^.]+\.$/, name);
+      assert.match(severity, /^(warning|critical)$/, name);
+    }
+  });
+
+  it('the dashboard uses metrics and labels that exist', () => {
+    assert(panelQueries.length >= 20);
+    for (const { title, expr, legendFormat } of panelQueries) checkQuery(title, expr, legendFormat);
+    for (const { query } of dashboard.templating.list) checkQuery('a variable', query);
+  });
+
+  it('no panel of the dashboard covers another', () => {
+    const taken = new Set<string>();
+    for (const { title, gridPos } of dashboard.panels) {
+      const { x, y, w, h } = gridPos;
+      assert(x + w <= 24, title);
+      for (let cell = 0; cell < w * h; cell++) {
+        const place = `${x + (cell % w)} ${y + Math.floor(cell / w)}`;
+        assert(!taken.has(place), title);
+        taken.add(place);
+      }
+    }
+  });
+});

@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { readinessOf, type ServerState } from '../../../src/monitoring/readiness.js';
+
+describe('readinessOf', () => {
+  const cases: readonly [Partial<ServerState>, string, boolean][] = [
+    [{ phase: 'starting' }, 'starting', false],
+    [{ phase: 'stopping', standings: ['ready'] }, 'stopping', false],
+    [{}, 'ready', true],
+    [{ standings: ['ready', 'ready'] }, 'ready', true],
+    [{ standings: ['ready', 'electing'] }, 'leaderless', true],
+    [{ standings: ['ready', 'leaderless', 'behind'] }, 'leaderless', false],
+    [{ standings: ['electing', 'behind'] }, 'behind', false],
+    [{ standings: ['leaderless', 'stuck'] }, 'stuck', false],
+    [{ standings: ['ready', 'starting'] }, 'starting', false],
+    [{ standings: ['ready', 'starting'], wasReady: true }, 'ready', true],
+  ];
+  for (const [state, word, isReady] of cases) {
+    it(`says ${word} for ${JSON.stringify(state)}`, () => {
+      const whole = { phase: 'running', wasReady: false, standings: [], ...state } as const;
+      assert.deepEqual(readinessOf(whole), { word, isReady });
+    });
+  }
+});
