@@ -763,8 +763,8 @@ export class RaftCore {
 
   #onAppend(message: Append): void {
     assert(message.term === this.#term);
-    this.#follow(message.from);
     this.heardCommitIndex = Math.max(this.heardCommitIndex, message.commit);
+    this.#follow(message.from);
     // Entries that are compacted here were committed, so the leader has them (Leader Completeness).
     const isPrevCompacted = message.prevIndex < this.#log.baseIndex;
     if (!isPrevCompacted && this.#log.termAt(message.prevIndex) !== message.prevTerm) {

@@ -19,11 +19,12 @@ import type { Blocking } from '../../../src/client/commands/table.js';
 import { Session } from '../../../src/client/connection/session.js';
 import type { MemberLog } from '../../../src/client/leadership-transfer.js';
 import { MemberAdministration } from '../../../src/client/member-administration.js';
-import { metricSections } from '../../../src/client/metrics/index.js';
+import { metricFamilies, metricSections, readPort } from '../../../src/client/metrics/index.js';
 import type { AuditRecord, ServerContext } from '../../../src/client/server-context.js';
 import { SnapshotLeases } from '../../../src/client/snapshot-leases.js';
 import { AccessLog } from '../../../src/client/statistics/access-log.js';
 import { LatencyMonitor } from '../../../src/client/statistics/latency-monitor.js';
+import { RaftStatistics } from '../../../src/client/statistics/raft-statistics.js';
 import { SlowLog } from '../../../src/client/statistics/slow-log.js';
 import { Statistics } from '../../../src/client/statistics/statistics.js';
 import { KeyTracking } from '../../../src/client/subscriptions/key-tracking.js';
@@ -36,6 +37,7 @@ import { type Shard, shardsSeenBy } from '../../../src/cluster/shards.js';
 import { Topology } from '../../../src/cluster/topology.js';
 import type { Answer, ClusterRequest } from '../../../src/metadata/requests.js';
 import { Settings } from '../../../src/options/settings.js';
+import { clusterCounts } from '../../../src/proxy/cluster-counts.js';
 import { allSlots } from '../cluster/all-slots.js';
 import { defaultOptions } from '../options/default-options.js';
 
@@ -100,6 +102,16 @@ const view = new ClusterView({
   ],
 });
 
+function proxyContext(): ServerContext {
+  const { clusterId } = context();
+  const view = new ClusterView({ clusterId, revision: 1, servers: [], groups: [] });
+  const links = { openCount: 1, unansweredCount: 2 };
+  const topology = new Topology(0, members, ids[0]!, allSlots);
+  const { progress: _, ...replica } = context().replica;
+  const counts = () => clusterCounts(view);
+  return { ...context(), isProxy: true, topology, replica, links, clusterCounts: counts };
+}
+
 /** The replica `b`, which follows `a`. */
 function context(statistics = new Statistics(0)): ServerContext {
   const topology = new Topology(1, members, ids[1]!, allSlots);
@@ -130,6 +142,11 @@ function context(statistics = new Statistics(0)): ServerContext {
       system: 'linux x64',
       systemMemoryBytes: 4096,
       data: () => ({ bytes: 300, excessMs: { present: 20.5, total: 1000.7 } }),
+      valueMemory: () => ({ neededBytes: 200, limitBytes: 1000 }),
+      health: {
+        readiness: () => ({ word: 'ready', isReady: true }),
+        stalls: () => ({ count: 1, totalMs: 150.2 }),
+      },
       usage: () => ({ userMicroseconds: 2_500_000, systemMicroseconds: 1, memoryPeakBytes: 2048 }),
     },
     settings: new Settings(defaultOptions),
@@ -182,7 +199,14 @@ function context(statistics = new Statistics(0)): ServerContext {
         { direction: 'to', peer: ids[0]!, sinceMs: 1_700_000_000_001, unsentBytes: 5 },
         { direction: 'from', peer: ids[2]!, sinceMs: 1_700_000_000_002, unsentBytes: 0 },
       ],
-      disk: { isLow: false, freeBytes: 5000 },
+      disk: { isLow: false, freeBytes: 5000, totalBytes: 9000 },
+      progress: {
+        statistics: new RaftStatistics(),
+        standing: { standing: 'ready', leaderlessMs: 0 },
+        lagEntries: () => 1,
+        keyCount: () => 5,
+        slotMoves: () => [],
+      },
       keysInSlot: () => 4,
       namesInSlot: (_slot, limit) =>
         ['a', 'b', 'c', 'd'].slice(0, limit).map((name) => Buffer.from(name)),
@@ -547,11 +571,27 @@ describe('Server commands', () => {
   it('INFO has every metric of the table, each a line with a name and a value', () => {
     const { text: all } = run('info everything') as { text: string };
     for (const line of all.split('\r\n')) assert.match(line, /^$|^# \w+$|^\w+:/);
+    const ofProxy = infoText(proxyContext(), ['everything']);
     for (const metric of metricSections.flatMap(({ metrics }) => metrics)) {
       if ('lines' in metric) continue;
-      assert(all.includes(`\r\n${metric.name}:`), metric.name);
+      const text = metric.meaning.startsWith('At a proxy:') ? ofProxy : all;
+      assert(text.includes(`\r\n${metric.name}:`), metric.name);
     }
     assert.match(all, /^used_cpu_user:2\.500000\r$/m);
+  });
+
+  it('the readings of a port are plain data, with what concerns that port', () => {
+    const [replica, proxy] = [context(), proxyContext()].map((each) => readPort(each, true, 0));
+    assert.deepEqual(structuredClone([replica, proxy]), [replica, proxy]);
+    const read = (name: string) => {
+      const at = metricFamilies.findIndex((family) => family.name === name);
+      return [replica!.readings[at], proxy!.readings[at]];
+    };
+    assert.deepEqual(read('holt_raft_term'), [3, undefined]);
+    assert.deepEqual(read('redis_cpu_user_seconds_total'), [undefined, 2.5]);
+    assert.deepEqual(read('redis_blocked_clients'), [2, 2]);
+    assert.deepEqual(read('redis_rdb_last_bgsave_status'), [1, undefined]);
+    assert.deepEqual(read('holt_tls_certificate_left_seconds'), [undefined, undefined]);
   });
 
   it('tell clients the version of Redis 7 that has the newest of the commands', () => {

@@ -28,6 +28,7 @@ class Snapshots {
 
   readonly context = {
     process: { startedAtMs: 1_600_000_000_000 },
+    settings: { values: { minFreeDisk: 1000 } },
     replica: {
       raft: () => ({ appliedIndex: 9 }),
       disk: { isLow: false, freeBytes: 5000 },
