@@ -127,6 +127,7 @@ export {
 } from './eviction.js';
 export {
   checkDatabaseCopy,
+  checkSnapshotDatabase,
   type DatabaseContents,
   inspectMarker,
   readSnapshotSlots,

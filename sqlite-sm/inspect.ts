@@ -29,8 +29,12 @@ export interface DatabaseContents {
  * `-wal` next to it. Throws other errors than those of the database.
  */
 export function checkDatabaseCopy(path: string): DatabaseContents {
+  return checkOpened(() => Database.open(path));
+}
+
+function checkOpened(open: () => Database): DatabaseContents {
   try {
-    const database = Database.open(path);
+    const database = open();
     try {
       const found = database.prepareColumn<string>('PRAGMA quick_check').all();
       const problems = found.filter((line) => line !== 'ok');
@@ -44,6 +48,14 @@ export function checkDatabaseCopy(path: string): DatabaseContents {
     if (!isVerdict) throw error;
     return { problems: [(error as Error).message], appliedIndex: undefined };
   }
+}
+
+/**
+ * Checks the whole database in the directory of a snapshot, and changes nothing. Returns problems
+ * as `checkDatabaseCopy` does.
+ */
+export function checkSnapshotDatabase(directory: string): readonly string[] {
+  return checkOpened(() => Database.openReadOnly(snapshotPath(directory))).problems;
 }
 
 /** The slots in the state of a group. */

@@ -1,5 +1,6 @@
 // Work on the directories of stopped servers.
 
+export { checkBackup } from './backup-check.js';
 export { giveSnapshot } from './new-cluster.js';
 export {
   checkTime,

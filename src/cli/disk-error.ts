@@ -38,15 +38,22 @@ export function fullDiskError(directory: string, error: unknown): DiskError | un
   return new DiskError(directory, 'its disk is full', { cause: error });
 }
 
-/** `directory` exists. Throws `DiskError` when `byteLength` bytes do not fit. */
-export function checkRoom(directory: string, byteLength: number): void {
+/**
+ * `directory` exists. Throws `DiskError` when `byteLength` bytes do not fit, or would leave less
+ * than `reserveBytes` free.
+ */
+export function checkRoom(directory: string, byteLength: number, reserveBytes = 0): void {
   const { blocks, bavail, bsize } = fs.statfsSync(directory);
   const freeBytes = bavail * bsize;
   // Some file systems do not report their size.
-  if (blocks === 0 || freeBytes >= byteLength) return;
+  if (blocks === 0 || freeBytes >= byteLength + reserveBytes) return;
   const [needed, free] = [byteLength, freeBytes].map(inMebibytes);
+  const reserve =
+    reserveBytes === 0
+      ? ''
+      : `, of which ${inMebibytes(reserveBytes)} MiB must stay so for the data`;
   throw new DiskError(
     directory,
-    `${needed} MiB are to be written, and its disk has ${free} MiB free`,
+    `${needed} MiB are to be written, and its disk has ${free} MiB free${reserve}`,
   );
 }

@@ -1,5 +1,6 @@
 // Connections of clients, the checks that every command passes, and server commands. See README.md.
 
+export type { BackupFacts } from './backup-facts.js';
 export { BlockedClients } from './blocked/blocked-clients.js';
 export { BlockedPops } from './blocked/blocked-pops.js';
 export type { KeyQueue, PopWait } from './blocked/key-queue.js';

@@ -21,6 +21,7 @@ import type {
 } from '../metadata/index.js';
 import type { Settings } from '../options/index.js';
 import type { Users } from '../users/index.js';
+import type { BackupFacts } from './backup-facts.js';
 import type { ClientPause } from './client-pause.js';
 import type { CommandFacts } from './command-facts.js';
 import type { Session } from './connection/session.js';
@@ -156,6 +157,8 @@ export interface ClusterCounts {
 }
 
 export interface ProcessFacts {
+  /** Returns undefined when the server takes no backups by itself. */
+  readonly backups?: () => BackupFacts | undefined;
   /** Undefined when there is no certificate for clients. */
   readonly certificates?: PresentCertificates | undefined;
   /** The limit for all ports of the server together, as far as the system allows it. */

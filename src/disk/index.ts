@@ -15,3 +15,4 @@ export {
   writeFileDurably,
 } from './files.js';
 export { makeScratch, type Scratch } from './scratch.js';
+export { uncachedFiles } from './uncached-files.js';

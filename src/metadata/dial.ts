@@ -8,8 +8,10 @@ import type { LinkOptions } from './link.js';
 export const mapTopic = 0;
 /** … messages of clients to clients (`src/pubsub/`) … */
 export const messagesTopic = 1;
-/** … and the wish of a replica to lead its group (`hand-over.ts`). */
+/** … the wish of a replica to lead its group (`hand-over.ts`) … */
 export const handOverTopic = 2;
+/** … and snapshots for scheduled backups (`src/server/backups/`). */
+export const backupTopic = 3;
 
 export function dialMetadata(
   caller: { readonly clusterId: string; readonly replicaId: string; readonly secret: string },

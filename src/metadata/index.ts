@@ -1,7 +1,7 @@
 // Group 0, which agrees on the cluster's map, and what brings the cluster there. See README.md.
 
 export { fitsMessage } from './channel.js';
-export { dialMetadata, messagesTopic } from './dial.js';
+export { backupTopic, dialMetadata, messagesTopic } from './dial.js';
 export {
   type GroupReport,
   type GroupStep,

@@ -29,7 +29,7 @@ import type {
 import { networkOn, parseBind } from '../options/index.js';
 import type { ChangeResult } from './changes.js';
 import { MetadataController } from './controller.js';
-import { dialMetadata, handOverTopic, mapTopic, messagesTopic } from './dial.js';
+import { backupTopic, dialMetadata, handOverTopic, mapTopic, messagesTopic } from './dial.js';
 import type { GroupReport, GroupStep, GroupStepDone, SlotStep } from './group-report.js';
 import { acceptHandOver, askToHandOver, type HandOver } from './hand-over.js';
 import type { HeldReplica } from './held-replicas.js';
@@ -81,6 +81,8 @@ export interface MetadataEvents {
   onRemoved(): void;
   /** Another server wants to pass on messages. By default it is disconnected. */
   onMessages?(from: ReplicaId, connection: Connection): void;
+  /** A scheduled backup wants a snapshot. By default it is disconnected. */
+  onBackup?(connection: Connection): void;
   /** The reports of the groups that this server leads. */
   reports(): readonly GroupReport[];
   /** The replicas of this server that do not apply their log. */
@@ -281,9 +283,10 @@ export class Metadata {
   }
 
   #onConnection(from: ReplicaId, connection: Connection, topic: number): void {
-    const { onMessages } = this.#events;
+    const { onMessages, onBackup } = this.#events;
     if (topic === mapTopic) this.#hub.accept(from, connection);
     else if (topic === messagesTopic && onMessages !== undefined) onMessages(from, connection);
+    else if (topic === backupTopic && onBackup !== undefined) onBackup(connection);
     else if (topic === handOverTopic) {
       acceptHandOver(connection, ({ group, replicaId }, done) =>
         this.#events.takeStep({ kind: 'transferLeadership', group, replicaId }, done),

@@ -446,6 +446,44 @@ export const serverOptionTable = {
       'snapshots are kept in addition',
     whyDefault: 'each takes as much space as all data',
   },
+  'backup-dir': {
+    type: 'text',
+    default: '',
+    meaning:
+      'Directory for the backups of the whole cluster that this server takes by itself ' +
+      '(docs/backup.md). Several servers may share one',
+  },
+  'backup-every': {
+    type: 'integer',
+    default: 0,
+    unit: 's',
+    min: 0,
+    max: 31_536_000,
+    meaning: 'A backup is taken when the newest one in `backup-dir` is this old; 0: never',
+  },
+  'backup-keep': {
+    type: 'integer',
+    default: 7,
+    min: 1,
+    max: 10_000,
+    meaning:
+      'The number of backups that are kept. An older one is removed when a new one is verified',
+  },
+  'backup-hook': {
+    type: 'text',
+    default: '',
+    meaning:
+      'Program that is run with the directory of each new backup as its argument, to copy it ' +
+      'elsewhere. It is run again if it fails',
+  },
+  'backup-hook-timeout': {
+    type: 'integer',
+    default: 3600,
+    unit: 's',
+    min: 1,
+    max: 604_800,
+    meaning: 'After this long `backup-hook` is killed, and has failed',
+  },
   'min-free-disk': {
     type: 'memory',
     default: 1024 * MiB,

@@ -14,6 +14,7 @@ import type {
 } from '../../raft/index.js';
 import type { SqliteStateMachine } from '../../sqlite-sm/index.js';
 import type { KeyWatch, Measurements } from '../client/index.js';
+import { settleConfirmations } from './confirmation.js';
 import type { GroupView } from './group-view.js';
 import type { KeyChanges } from './key-changes.js';
 import type { MovingSlots } from './moving-slots.js';
@@ -89,15 +90,15 @@ export class RaftObserver implements RaftNodeEvents {
   }
 
   onReadable(contexts: readonly unknown[], clockMs: number): void {
-    this.#users!.gate.onReadable(contexts, clockMs);
+    this.#users!.gate.onReadable(settleConfirmations(contexts, true), clockMs);
   }
 
   onReadsDropped(contexts: readonly unknown[]): void {
-    this.#users!.gate.replies.onReadsDropped(contexts);
+    this.#users!.gate.replies.onReadsDropped(settleConfirmations(contexts, false));
   }
 
   onReadsRedirected(contexts: readonly unknown[]): void {
-    this.#users!.gate.replies.onReadsRedirected(contexts);
+    this.#users!.gate.replies.onReadsRedirected(settleConfirmations(contexts, false));
   }
 
   /** The gate lets waiting commands go on, so room is made first. */

@@ -50,6 +50,7 @@ import type { ReplicaConfig, ReplicaEvents } from './replica-config.js';
 import type { ReplicaGate } from './replica-gate.js';
 import type { Logger } from './replica-state.js';
 import type { RoomWatch } from './room-watch.js';
+import { type SnapshotOffer, snapshotOffer } from './snapshot-offer.js';
 import type { StandingWatch } from './standing.js';
 
 export interface ReplicaParts {
@@ -319,6 +320,11 @@ export class Replica {
       return done(undefined);
     }
     takeGroupStep(node, step, (passed) => housekeeping.passEntry(passed), done);
+  }
+
+  /** For the scheduled backups of all servers. */
+  get snapshotOffer(): SnapshotOffer {
+    return snapshotOffer(this.#parts.node, this.#parts.leases);
   }
 
   /** The proxy of a server, which may be this one, connects to this replica. */

@@ -1,5 +1,6 @@
 // The process: its identity, its replicas, and joining a cluster.
 
+export * from './backups/index.js';
 export {
   firstMap,
   type HostedReplica,

@@ -48,6 +48,7 @@ import { MessageHub } from '../pubsub/index.js';
 import type { ReplicaConfig } from '../replica/index.js';
 import { memoryBudget } from '../replica/index.js';
 import { warnOfAddresses } from './address-warnings.js';
+import { ServerBackups } from './backups/index.js';
 import { BusSecrets } from './bus-secrets.js';
 import { bringFirstUsers, readFirstUsers } from './first-users.js';
 import { HostedReplicas } from './hosted-replicas.js';
@@ -75,6 +76,7 @@ export class Server {
   readonly #messages: MessageHub;
   readonly #secrets: BusSecrets;
   readonly #monitor: Monitor;
+  readonly #backups: ServerBackups;
 
   /**
    * Opens the directory and starts its replicas. `onFatal` is called when one of them cannot
@@ -129,10 +131,12 @@ export class Server {
     const self = serverOf(identity);
     const ownNames = [self.host, self.announced?.host ?? '', options.announceHost];
     const monitor = new Monitor({ settings: () => settings, ownNames, certificates, log });
+    const backups = await ServerBackups.open(options, identity.clusterId, log);
     const process = {
       ...serverProcess(holtVersion(), clientsMax, memoryBudget),
       certificates,
       health: monitor.health,
+      backups: () => backups.facts,
     };
     /** Clients may connect before its start has ended. */
     let cluster: Metadata | undefined;
@@ -236,10 +240,13 @@ export class Server {
           view.onTroubles(troubles);
           replicas.onTroubles(troubles);
         },
-        onRemoved: () =>
+        onRemoved: () => {
+          backups.stop();
           log.warn(
             'the cluster has removed this server: it takes no part any more, and may be stopped',
-          ),
+          );
+        },
+        onBackup: (connection) => backups.accept(connection),
         onMessages: (from, connection) => messages.accept(from, connection),
         reports: () => replicas.reports(),
         held: () => replicas.held(),
@@ -272,6 +279,7 @@ export class Server {
     });
     // The changes since the start of the proxy began.
     proxy.changeSettings(settings);
+    backups.start({ self, view, secrets, replicas, minFreeDisk: () => settings.minFreeDisk });
     monitor.attach({ proxy, replicas });
     return new Server(
       log,
@@ -283,6 +291,7 @@ export class Server {
       messages,
       secrets,
       monitor,
+      backups,
     );
   }
 
@@ -296,6 +305,7 @@ export class Server {
     messages: MessageHub,
     secrets: BusSecrets,
     monitor: Monitor,
+    backups: ServerBackups,
   ) {
     this.#log = log;
     this.#directory = directory;
@@ -306,10 +316,12 @@ export class Server {
     this.#messages = messages;
     this.#secrets = secrets;
     this.#monitor = monitor;
+    this.#backups = backups;
   }
 
   async stop(): Promise<void> {
     this.#monitor.detach();
+    this.#backups.stop();
     // The proxy stops first, while the replicas can still answer.
     await this.#proxy.stop();
     // Both stop at the same time, because a new replica may be waiting for an answer of the

@@ -1,6 +1,7 @@
 // INFO persistence: snapshots and the Raft log, under the names of RDB and AOF.
 
 import type { ServerContext } from '../server-context.js';
+import { backupMetrics } from './backups.js';
 import { idleMetrics } from './idle.js';
 import type { MetricSection } from './metric.js';
 
@@ -150,5 +151,6 @@ export const persistenceSection: MetricSection = {
       meaning: '1 while writes that need space are refused because of `min-free-disk`',
       read: ({ replica }) => (replica.disk.isLow ? 1 : 0),
     },
+    ...backupMetrics,
   ],
 };

@@ -1,0 +1,53 @@
+// The process of one job of a server's schedule (`src/server/backups/launcher-process.ts`).
+
+import { nodeClock } from '../../raft/index.js';
+import type { BackupJob, BackupLayout, JobMessage, ParentMessage } from '../server/index.js';
+import { busSource } from './bus-source.js';
+import { runBackupJob } from './scheduled-backup.js';
+
+const aliveMs = 5000;
+let onLayout: ((layout: BackupLayout) => void) | undefined;
+
+/** The launcher is gone, so nobody else would end the hook. */
+function endGroup(): void {
+  process.kill(-process.pid, 'SIGKILL');
+}
+
+function send(message: JobMessage): Promise<void> {
+  return new Promise((sent) => {
+    process.send!(message, undefined, undefined, (error) => (error ? endGroup() : sent()));
+  });
+}
+
+function askLayout(): Promise<BackupLayout> {
+  return new Promise((resolve) => {
+    onLayout = resolve;
+    void send({ kind: 'askLayout' });
+  });
+}
+
+async function run(job: BackupJob): Promise<void> {
+  let bytes = 0;
+  setInterval(() => void send({ kind: 'alive', bytes }), aliveMs);
+  await runBackupJob(job, {
+    source: busSource(job.clusterId, askLayout),
+    users: async () => (await askLayout()).users,
+    clock: nodeClock,
+    report: (report) => void send(report),
+    onBytes: (byteLength) => {
+      bytes = byteLength;
+      return send({ kind: 'alive', bytes });
+    },
+  });
+  // The launcher ends the process group.
+  await send({ kind: 'done' });
+}
+
+// A hook may signal its whole group when it ends.
+process.on('SIGTERM', () => {});
+process.on('disconnect', endGroup);
+if (!process.connected) endGroup();
+process.on('message', (message: ParentMessage) => {
+  if (message.kind === 'job') void run(message.job);
+  else onLayout?.(message.layout);
+});

@@ -1,0 +1,194 @@
+// One job of a server's schedule, in a process that may be killed at any moment.
+//
+//   lock ─▶ due? ─▶ copy ─▶ verify ─▶ rename ─▶ remove older ones ─▶ hook
+//
+// A backup comes and goes by one rename, from and to the hidden directory of the schedule. So what
+// has the name of a backup is complete, and what a job leaves behind is removed by the next one.
+
+import { randomBytes } from 'node:crypto';
+import fs from 'node:fs';
+import { join } from 'node:path';
+import { type Clock, nodeFiles } from '../../raft/index.js';
+import { checkBackup, keepUsers } from '../admin/index.js';
+import { DirectoryError, lockDirectory } from '../disk/index.js';
+import {
+  type BackupJob,
+  type BackupRecord,
+  backupName,
+  filesOf,
+  isHookOwed,
+  isWanted,
+  isWhole,
+  listBackups,
+  newestWhole,
+  outdated,
+  type Report,
+  readHookOutcome,
+  reserveBytes,
+  workDirectory,
+  writeHookOutcome,
+  writeRecord,
+} from '../server/index.js';
+import { type BackupSource, copyAll } from './backup-copy.js';
+import { runHook } from './backup-hook.js';
+import { checkRoom, fullDiskError, onDisk } from './disk-error.js';
+
+export interface JobEffects {
+  readonly source: BackupSource;
+  /** As HOLT BACKUP USERS returns them. */
+  readonly users: () => Promise<string | undefined>;
+  readonly clock: Clock;
+  readonly report: (report: Report) => void;
+  /** Nothing else happens in this process while so many bytes are synced, checked or removed. */
+  readonly onBytes: (byteLength: number) => Promise<void>;
+}
+
+/** Reports its failures, and throws none. */
+export async function runBackupJob(job: BackupJob, effects: JobEffects): Promise<void> {
+  const { report } = effects;
+  const fail = (error: unknown): void => {
+    const { message } = fullDiskError(job.directory, error) ?? (error as Error);
+    report({ kind: 'failed', reason: message });
+  };
+  let unlock: (() => void) | undefined;
+  try {
+    unlock = lock(job);
+    // Also without the lock: the other server may only be at its hook.
+    const records = await listBackups(job);
+    let newest = await newestWhole(job.directory, records);
+    const hook = await readHookOutcome(job);
+    report({ kind: 'found', newest, hook });
+    if (unlock === undefined) return report({ kind: 'locked' });
+    try {
+      removeUnfinished(job);
+      if (isWanted(job, newest, effects.clock.wallMs())) {
+        newest = await takeBackup(job, (records[0]?.sequence ?? 0) + 1, effects);
+        await removeOutdated(job, [newest, ...records], report);
+      }
+    } catch (error) {
+      // An earlier backup may still wait for the hook.
+      fail(error);
+    }
+    if (job.hook !== '' && isHookOwed(newest, hook)) await callHook(job, newest!.name, report);
+  } catch (error) {
+    fail(error);
+  } finally {
+    unlock?.();
+  }
+}
+
+/** Undefined when another process has the lock. */
+function lock(job: BackupJob): (() => void) | undefined {
+  const work = workDirectory(job);
+  onDisk(job.directory, () => nodeFiles.makeDirectory(work));
+  try {
+    return lockDirectory(work);
+  } catch (error) {
+    const { code } = ((error as Error).cause ?? {}) as { readonly code?: string };
+    if (code?.startsWith('SQLITE_BUSY') === true) return undefined;
+    throw error;
+  }
+}
+
+function unfinishedPath(job: BackupJob): string {
+  return join(workDirectory(job), `unfinished-${randomBytes(4).toString('hex')}`);
+}
+
+/** The rename comes first, so that no part of it is ever found under its name. */
+function discard(job: BackupJob, path: string): void {
+  const trash = unfinishedPath(job);
+  fs.renameSync(path, trash);
+  nodeFiles.syncDirectorySync(job.directory);
+  fs.rmSync(trash, { recursive: true, force: true });
+}
+
+function removeUnfinished(job: BackupJob): void {
+  const work = workDirectory(job);
+  for (const name of fs.readdirSync(work)) {
+    if (/^unfinished-|\.tmp$/.test(name)) discard(job, join(work, name));
+  }
+}
+
+async function takeBackup(
+  job: BackupJob,
+  sequence: number,
+  { source, users: askUsers, clock, report, onBytes }: JobEffects,
+): Promise<BackupRecord> {
+  const { directory: disk, clusterId, minFreeBytes } = job;
+  const [begunMs, sinceMs] = [Math.floor(clock.wallMs()), clock.monotonicMs()];
+  report({ kind: 'begun', pid: process.pid });
+  const directory = unfinishedPath(job);
+  try {
+    onDisk(disk, () => fs.mkdirSync(directory, { mode: 0o700 }));
+    const hasData = fs.statSync(job.dataDirectory).dev === fs.statSync(disk).dev;
+    let largestGroupBytes = 0;
+    const check = (leftBytes: number, groupBytes: number): void => {
+      largestGroupBytes = Math.max(largestGroupBytes, groupBytes);
+      checkRoom(disk, leftBytes, reserveBytes({ minFreeBytes, hasData, largestGroupBytes }));
+    };
+    // Before any replica has the work of a snapshot.
+    check(0, 0);
+    const progress = { begin: () => {}, report: () => {} };
+    await copyAll(source, { directory, disk, checkRoom: check }, progress);
+    const users = await askUsers();
+    if (users !== undefined) onDisk(disk, () => keepUsers(directory, users));
+    const files = filesOf(directory);
+    await onBytes(Object.values(files).reduce((sum, byteLength) => sum + byteLength, 0));
+    verify(directory, users);
+    const name = backupName(begunMs, randomBytes(4).toString('hex'));
+    const durationMs = Math.round(clock.monotonicMs() - sinceMs);
+    const backup = { format: 1, name, clusterId, sequence, begunMs, durationMs, files } as const;
+    onDisk(disk, () => {
+      writeRecord(directory, backup);
+      fs.renameSync(directory, join(disk, name));
+      nodeFiles.syncDirectorySync(disk);
+    });
+    report({ kind: 'made', backup });
+    return backup;
+  } finally {
+    fs.rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+function verify(directory: string, users: string | undefined): void {
+  try {
+    checkBackup(directory, users);
+  } catch (cause) {
+    const text = `The copy did not pass its verification. ${(cause as Error).message}`;
+    throw new DirectoryError(text, { cause });
+  }
+}
+
+/** `records`: newest first. */
+async function removeOutdated(
+  job: BackupJob,
+  records: readonly BackupRecord[],
+  report: JobEffects['report'],
+): Promise<void> {
+  const backups = [];
+  for (const record of records) {
+    backups.push({ name: record.name, isWhole: await isWhole(job.directory, record) });
+  }
+  for (const { name } of outdated(backups, job.keep).reverse()) {
+    const path = join(job.directory, name);
+    // The operator may have taken it away meanwhile.
+    if (!fs.existsSync(path)) continue;
+    onDisk(job.directory, () => discard(job, path));
+    report({ kind: 'removed', name });
+  }
+}
+
+async function callHook(job: BackupJob, name: string, report: JobEffects['report']): Promise<void> {
+  report({ kind: 'hookBegun', name });
+  let output = '';
+  let trouble: string | undefined;
+  try {
+    ({ trouble, output } = await runHook(job.hook, join(job.directory, name), job.hookTimeoutMs));
+    const outcome = { name, ...(trouble !== undefined && { trouble }) };
+    onDisk(job.directory, () => writeHookOutcome(job, outcome));
+  } catch (error) {
+    trouble ??= (error as Error).message;
+  }
+  const outcome = { name, ...(trouble !== undefined && { trouble }) };
+  report({ kind: 'hookEnded', outcome, output });
+}
