@@ -195,6 +195,11 @@ export class Metadata {
     return this.#map;
   }
 
+  /** This server is connected to the leader of the metadata group. */
+  get isConnected(): boolean {
+    return this.#link?.isConnected === true;
+  }
+
   /** The state of a group that this server leads has changed. */
   touch(): void {
     this.#link?.touch();

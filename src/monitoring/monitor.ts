@@ -8,6 +8,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import { nodeClock, nodeTimers } from '../../raft/index.js';
 import type { MeasuredPort, ProcessFacts, ServerContext, Standing } from '../client/index.js';
 import { exposedHost, parseBind, type ServerOptions } from '../options/index.js';
+import { StandingWatch } from '../replica/index.js';
 import { Collector } from './collector.js';
 import { expositionOf, expositionType } from './exposition.js';
 import { type HttpAnswer, textAnswer } from './http-answer.js';
@@ -33,9 +34,11 @@ export interface MonitorOptions {
 export interface Monitored {
   readonly proxy: MeasuredPort & { readonly context: ServerContext };
   readonly replicas: { readonly ports: readonly MeasuredPort[]; standings(): readonly Standing[] };
+  readonly metadata: { readonly isConnected: boolean };
 }
 
 const retryMs = 1000;
+const lookMs = 500;
 const monotonicMs = (): number => nodeClock.monotonicMs();
 
 export class Monitor {
@@ -43,6 +46,9 @@ export class Monitor {
   readonly #loop = new LoopWatch(nodeTimers, monotonicMs);
   readonly #collector: Collector;
   readonly #metrics = paced(() => this.#makeMetrics(), { monotonicMs, sleep });
+  /** For a server where no replica votes: its proxy is of use while it hears of the cluster. */
+  readonly #ofMetadata = new StandingWatch();
+  #cancelLooks: (() => void) | undefined;
   #phase: ServerState['phase'] = 'starting';
   #wasReady = false;
   #monitored: Monitored | undefined;
@@ -103,6 +109,11 @@ export class Monitor {
   attach(monitored: Monitored): void {
     this.#monitored = monitored;
     this.#phase = 'running';
+    this.#cancelLooks = nodeTimers.every(lookMs, () => {
+      const hasLeader = monitored.metadata.isConnected;
+      const sight = { hasLeader, lagEntries: 0, isLoading: false, isHeld: false };
+      this.#ofMetadata.look(sight, monotonicMs());
+    });
   }
 
   /** The server begins to stop. */
@@ -113,6 +124,7 @@ export class Monitor {
   close(): void {
     this.#isClosed = true;
     this.#cancelRetry?.();
+    this.#cancelLooks?.();
     this.#port?.close();
     this.#loop.stop();
   }
@@ -128,7 +140,8 @@ export class Monitor {
   }
 
   #readiness(): Readiness {
-    const standings = this.#monitored?.replicas.standings() ?? [];
+    const ofReplicas = this.#monitored?.replicas.standings() ?? [];
+    const standings = ofReplicas.length > 0 ? ofReplicas : [this.#ofMetadata.standing];
     const readiness = readinessOf({ phase: this.#phase, wasReady: this.#wasReady, standings });
     this.#wasReady ||= readiness.isReady;
     return readiness;

@@ -49,6 +49,14 @@ export function ownVitals(
     },
     ...(certificateSecondsLeft !== undefined && { certificateSecondsLeft }),
     ...(authoritySecondsLeft !== undefined && { authoritySecondsLeft }),
+    ...(of('holt_backup_every_seconds') > 0 && {
+      backup: {
+        everySeconds: of('holt_backup_every_seconds'),
+        ageSeconds: of('holt_backup_age_seconds'),
+        hasFailed: of('holt_backup_last_status') === 0,
+        hasHookFailed: of('holt_backup_hook_last_status') === 0,
+      },
+    }),
     replicas: ports.flatMap(({ group, details: { replica } = {} }): ReplicaVitals[] => {
       if (replica === undefined) return [];
       const { standing, ...rest } = replica;

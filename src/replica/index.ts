@@ -5,5 +5,6 @@ export type { Replica } from './replica.js';
 export type { ReplicaConfig } from './replica-config.js';
 export type { Logger } from './replica-state.js';
 export type { SnapshotOffer } from './snapshot-offer.js';
+export { StandingWatch } from './standing.js';
 export { startReplica } from './start-replica.js';
 export { memoryBudget } from './thread-memory.js';

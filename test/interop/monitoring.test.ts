@@ -190,10 +190,19 @@ describe('Metrics and health', () => {
 
   it('without a majority a server says so at once, and is not ready after 30 s', async () => {
     const [first, ...others] = cluster.servers as ServerUnderTest[];
-    await untilReady(first!);
+    const withoutReplicas = await cluster.newServer();
+    withoutReplicas.launch([
+      ...withoutReplicas.joinArguments(first!),
+      ...httpArguments(withoutReplicas),
+    ]);
+    await Promise.all([first!, withoutReplicas].map(untilReady));
     await Promise.all(others.map((server) => server.kill9()));
     await eventually('it is shown', async () => (await readiness(first!)) === '200 leaderless');
     await within(90_000, 'it counts', async () => (await readiness(first!)) === '503 leaderless');
+    await eventually(
+      'it counts where no replica is',
+      async () => (await readiness(withoutReplicas)) === '503 leaderless',
+    );
     const values = await valuesOf(first!);
     const names = ['holt_ready', 'redis_cluster_state', 'holt_raft_leader{group="2"}', 'redis_up'];
     assert.deepEqual(

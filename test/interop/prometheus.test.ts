@@ -111,7 +111,12 @@ describe('Prometheus', () => {
 
   before(async () => {
     cluster = await ClusterUnderTest.create();
-    await Promise.all(cluster.servers.map((server) => server.start(httpArguments(server))));
+    const backups = ['--backup-dir', join(cluster.directory, 'backups'), '--backup-every', '3600'];
+    await Promise.all(
+      cluster.servers.map((server) =>
+        server.start([...httpArguments(server), ...(server.number === 1 ? backups : [])]),
+      ),
+    );
     await cluster.leader();
   });
   after(async () => {
@@ -219,9 +224,7 @@ describe('Prometheus', () => {
         .replaceAll('$job', 'holt')
         .replaceAll('$__rate_interval', '1m');
       await eventually(`the panel ${title} shows something`, async () => {
-        const results = await query(text);
-        // These servers take no backups.
-        if (results.length > 0 || text.includes('holt_backup_')) return true;
+        if ((await query(text)).length > 0) return true;
         await work(cluster.server(1).basePort);
         return false;
       });

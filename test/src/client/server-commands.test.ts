@@ -142,6 +142,10 @@ function context(statistics = new Statistics(0)): ServerContext {
       system: 'linux x64',
       systemMemoryBytes: 4096,
       data: () => ({ bytes: 300, excessMs: { present: 20.5, total: 1000.7 } }),
+      backups: () => ({
+        ...{ everySeconds: 60, last: undefined, ageMs: 5000, isInProgress: false },
+        ...{ trouble: 'the disk is full', failures: 1, hookTrouble: undefined },
+      }),
       valueMemory: () => ({ neededBytes: 200, limitBytes: 1000 }),
       health: {
         readiness: () => ({ word: 'ready', isReady: true }),
@@ -589,6 +593,7 @@ describe('Server commands', () => {
     };
     assert.deepEqual(read('holt_raft_term'), [3, undefined]);
     assert.deepEqual(read('redis_cpu_user_seconds_total'), [undefined, 2.5]);
+    assert.deepEqual(read('holt_backup_last_status'), [undefined, 0]);
     assert.deepEqual(read('redis_blocked_clients'), [2, 2]);
     assert.deepEqual(read('redis_rdb_last_bgsave_status'), [1, undefined]);
     assert.deepEqual(read('holt_tls_certificate_left_seconds'), [undefined, undefined]);

@@ -163,4 +163,22 @@ const data: readonly Family[] = [
   ofMoves('holt_slot_move_bytes_per_second', 'How fast it goes', 'bytesPerSecond'),
 ];
 
-export const holtFamilies: readonly Family[] = [...server, ...room, ...cluster, ...raft, ...data];
+/** A server without a schedule has none of these, so that no alert speaks of it. */
+function ofBackups(field: string, name = `holt_${field}`): Family {
+  const family = ofField(field, name, 'server');
+  return { ...family, read: (context) => context.process.backups?.() && family.read(context) };
+}
+
+const backups: readonly Family[] = [
+  ofBackups('backup_every_seconds'),
+  ofBackups('backup_age_seconds'),
+  ofBackups('backup_last_success_time', 'holt_backup_last_success_timestamp_seconds'),
+  ofBackups('backup_last_status'),
+  ofBackups('backup_last_bytes'),
+  ofBackups('backup_last_duration_seconds'),
+  ofBackups('backup_in_progress'),
+  ofBackups('backup_failures', 'holt_backup_failures_total'),
+  ofBackups('backup_hook_last_status'),
+];
+
+export const holtFamilies: readonly Family[] = [server, room, cluster, raft, data, backups].flat();
