@@ -35,6 +35,7 @@ const args = await yargs(hideBin(process.argv))
   .option('host', { alias: 'h', type: 'string', default: '127.0.0.1', describe: 'Of the server' })
   .option('port', { alias: 'p', type: 'number', default: 7000, describe: 'Of the server' })
   .options(tlsOptions)
+  .option('user', { type: 'string', requiresArg: true, describe: 'Log in as this user' })
   .option('cluster', {
     type: 'boolean',
     default: false,
@@ -116,6 +117,7 @@ function givenOptions(): LoadOptions {
     tls: readTlsArguments(args),
     isCluster: cluster,
     isReadonly: args.readonly,
+    user: args.user,
     password: process.env.REDISCLI_AUTH,
     mix: parseMix(args.mix),
     valueSize: parseValueSize(args.size),

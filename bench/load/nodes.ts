@@ -45,7 +45,7 @@ export class ClusterNodes implements Nodes {
   readonly addresses: Address[] = [];
   /** The address that was given. It need not be a leader. */
   readonly #known: Address;
-  readonly #password: string | undefined;
+  readonly #login: readonly string[] | undefined;
   readonly #onChange: () => void;
   readonly #owners = new Uint16Array(slotCount);
   /** By prefix, with room for the number. */
@@ -54,23 +54,27 @@ export class ClusterNodes implements Nodes {
   #isOver = false;
 
   /**
-   * `onChange` is called when slots have a new leader. Rejects when `address` is not a node of a
-   * cluster.
+   * `login` is the command AUTH. `onChange` is called when slots have a new leader. Rejects when
+   * `address` is not a node of a cluster.
    */
   static async at(
     address: Address,
-    password: string | undefined,
+    login: readonly string[] | undefined,
     onChange: () => void,
   ): Promise<ClusterNodes> {
-    const nodes = new ClusterNodes(address, password, onChange);
+    const nodes = new ClusterNodes(address, login, onChange);
     await nodes.#ask(address);
     if (nodes.addresses.length === 0) throw new Error('no node has any slots');
     return nodes;
   }
 
-  private constructor(address: Address, password: string | undefined, onChange: () => void) {
+  private constructor(
+    address: Address,
+    login: readonly string[] | undefined,
+    onChange: () => void,
+  ) {
     this.#known = address;
-    this.#password = password;
+    this.#login = login;
     this.#onChange = onChange;
   }
 
@@ -129,7 +133,7 @@ export class ClusterNodes implements Nodes {
   async #ask(address: Address): Promise<void> {
     const client = new RespClient(address, answerTimeoutMs);
     try {
-      if (this.#password !== undefined) await client.command('AUTH', this.#password);
+      if (this.#login !== undefined) await client.command(...this.#login);
       const ranges = (await client.command('CLUSTER', 'SLOTS')) as SlotsReply;
       for (const [first, last, [host, port]] of ranges) {
         // A node that does not know its own name returns an empty one.

@@ -10,6 +10,8 @@ export interface LoadOptions {
   readonly port: number;
   /** Undefined: without TLS. */
   readonly tls?: ConnectionOptions | undefined;
+  /** Undefined: `default`. */
+  readonly user?: string | undefined;
   readonly password?: string | undefined;
   /** Keys go to the leaders of their slots. */
   readonly isCluster: boolean;

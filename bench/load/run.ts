@@ -57,12 +57,12 @@ class Run implements Shared {
   #freeCount: number;
 
   static async start(options: LoadOptions): Promise<Run> {
-    const { host, port, tls, password, isCluster } = options;
+    const { host, port, tls, isCluster } = options;
     let run: Run | undefined;
     try {
       const address = { host, port, tls };
       const nodes = isCluster
-        ? await ClusterNodes.at(address, password, () => run?.onMapChanged())
+        ? await ClusterNodes.at(address, loginOf(options), () => run?.onMapChanged())
         : oneNode(address);
       run = new Run(options, nodes);
       await run.#open();
@@ -172,12 +172,15 @@ class Run implements Shared {
  * With PING at the end: a reply shows that the server has accepted the connection, and not only the
  * kernel.
  */
-function greetingsOf({ password, isReadonly }: LoadOptions): string[][] {
-  return [
-    ...(password ? [['AUTH', password]] : []),
-    ...(isReadonly ? [['READONLY']] : []),
-    ['PING'],
-  ];
+function greetingsOf(options: LoadOptions): string[][] {
+  const login = loginOf(options);
+  return [...(login ? [login] : []), ...(options.isReadonly ? [['READONLY']] : []), ['PING']];
+}
+
+/** The command that logs in, if one is needed. A user with `nopass` takes the empty password. */
+function loginOf({ user, password }: LoadOptions): string[] | undefined {
+  if (user) return ['AUTH', user, password ?? ''];
+  return password ? ['AUTH', password] : undefined;
 }
 
 /** Why clients cannot connect, and what to do. */

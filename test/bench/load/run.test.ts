@@ -101,6 +101,25 @@ describe('load', () => {
     await assert.rejects(load(node, { requests: 5 }), /MOVED 5 .* \(--cluster sends each key/);
   });
 
+  for (const isCluster of [false, true]) {
+    it(`logs in as a user on every connection${isCluster ? ' to a cluster' : ''}`, async () => {
+      const server: MockServer = await serve(([name]) =>
+        name === 'CLUSTER'
+          ? `*1\r\n*3\r\n:0\r\n:16383\r\n*2\r\n$9\r\n127.0.0.1\r\n:${server.port}\r\n`
+          : '+OK\r\n',
+      );
+      await load(server, { user: 'ada', password: 'pw', isCluster, mix: { set: 1 }, requests: 9 });
+      const logins = server.requests.filter((request) => request.startsWith('AUTH'));
+      assert.deepEqual(logins, Array(isCluster ? 4 : 3).fill('AUTH ada pw'));
+    });
+  }
+
+  it('logs in as a user who needs no password', async () => {
+    const server = await serve(() => '+OK\r\n');
+    await load(server, { user: 'ada', clients: 1, mix: { set: 1 }, requests: 1 });
+    assert.equal(server.requests[0], 'AUTH ada ');
+  });
+
   it('says so when there is no server, or it wants a password', async () => {
     const server = await serve(([name]) => (name === 'AUTH' ? '-WRONGPASS no\r\n' : '+OK\r\n'));
     await assert.rejects(load(server, { password: 'x' }), /^Trouble: 127.0.0.1:\d+: WRONGPASS no$/);
