@@ -35,7 +35,11 @@ export type {
 } from './effects/effects.js';
 export { nodeChance, nodeClock, nodeTimers } from './effects/nodejs.js';
 export { nodeDescriptors } from './effects/nodejs-descriptors.js';
-export { EncryptedNetwork, type EncryptedNetworkOptions } from './effects/nodejs-encryption.js';
+export {
+  EncryptedNetwork,
+  type EncryptedNetworkOptions,
+  type Introduced,
+} from './effects/nodejs-encryption.js';
 export { nodeFiles } from './effects/nodejs-files.js';
 export { nodeNetwork } from './effects/nodejs-network.js';
 export {
@@ -131,3 +135,4 @@ export type {
   Transport,
   TransportEvents,
 } from './transport.js';
+export { WarningLimit } from './warning-limit.js';

@@ -12,10 +12,14 @@
 //
 // `Connection.key` comes from the secret and from the keys of the connection. Who proves that he
 // has it (`net/handshake.ts`) knows the secret, and is at the other end of this very connection.
+//
+// That handshake needs ids which a newcomer does not have. So a dialler may name another protocol
+// (ALPN), and gets an introduction instead of a connection.
 
 import { createHmac } from 'node:crypto';
 import type { Socket } from 'node:net';
 import tls from 'node:tls';
+import { WarningLimit } from '../warning-limit.js';
 import type { Connection, Network } from './effects.js';
 import { connectSocket, listenForSockets, NodeConnection } from './nodejs-network.js';
 
@@ -27,9 +31,22 @@ export interface EncryptedNetworkOptions {
   readonly secrets: readonly string[];
   /** Whether peers without encryption are heard and dialled, too. By default they are not. */
   readonly acceptsPlain?: boolean;
-  /** A connection was refused. `reason` is the end of a sentence. */
+  /** A connection was refused. `reason` is the end of a sentence. Not called for all of many. */
   readonly onRefused?: (from: string, reason: string) => void;
 }
+
+/** What came of `askIntroduction`. */
+export type Introduced =
+  /** `nonce` is what the peer's `introduceWith` was called with. */
+  | { readonly kind: 'introduced'; readonly text: string; readonly nonce: string }
+  /** The peer knows the secret, and gives no introduction. */
+  | { readonly kind: 'silent' }
+  | { readonly kind: 'otherSecret' }
+  /** Nobody is there, or nobody who encrypts. */
+  | { readonly kind: 'unreachable' };
+
+const introductionProtocol = 'holt-introduction';
+const introductionLengthMax = 64 * 1024;
 
 /** The first byte of a TLS handshake. That of `net/handshake.ts` is an H. */
 const tlsHandshake = 0x16;
@@ -60,6 +77,8 @@ const contextOptions = {
 interface Key {
   readonly name: string;
   readonly bytes: Buffer;
+  /** It is made from the empty secret, and proves nothing. */
+  readonly isPublic: boolean;
 }
 
 export class EncryptedNetwork implements Network {
@@ -71,6 +90,8 @@ export class EncryptedNetwork implements Network {
   /** The key of each open connection; undefined for those without encryption. */
   readonly #open = new Map<NodeConnection, Key | undefined>();
   readonly #context = tls.createSecureContext(contextOptions);
+  readonly #refusals = new WarningLimit(() => performance.now());
+  #introduce: ((nonce: string) => string) | undefined;
 
   constructor({ secrets, acceptsPlain = false, onRefused }: EncryptedNetworkOptions) {
     this.#keys = secrets.map(keyOf);
@@ -97,6 +118,14 @@ export class EncryptedNetwork implements Network {
     );
   }
 
+  /**
+   * From now on every port tells the text to those who ask for it and know a secret. `nonce` has 64
+   * hexadecimal digits, and is the same at both ends of the connection.
+   */
+  introduceWith(introduce: (nonce: string) => string): void {
+    this.#introduce = introduce;
+  }
+
   #isKnown(key: Key): boolean {
     return this.#keys.some(({ name }) => name === key.name);
   }
@@ -116,10 +145,15 @@ export class EncryptedNetwork implements Network {
     // It does not listen: it encrypts sockets that were accepted here.
     const encrypting = tls.createServer({
       ...contextOptions,
+      ALPNProtocols: [introductionProtocol],
       pskCallback: (secured, asked) => {
         const key = this.#keys.find(({ name }) => name === asked);
         if (key !== undefined) keys.set(secured, key);
-        else this.#onRefused(peerOf(secured), 'its bus secret is wrong');
+        else {
+          this.#refusals.passText('its bus secret is wrong', (reason) =>
+            this.#onRefused(peerOf(secured), reason),
+          );
+        }
         return key?.bytes ?? null;
       },
     });
@@ -131,6 +165,7 @@ export class EncryptedNetwork implements Network {
       // It has continued an earlier connection, which the dialler below never does, or its secret
       // was replaced meanwhile.
       if (key === undefined || !this.#isKnown(key)) secured.destroy();
+      else if (secured.alpnProtocol === introductionProtocol) this.#answerNewcomer(secured, key);
       else onConnection(this.#opened(secured, key));
     });
 
@@ -169,7 +204,28 @@ export class EncryptedNetwork implements Network {
     });
   }
 
+  #answerNewcomer(secured: tls.TLSSocket, key: Key): void {
+    secured.on('error', () => secured.destroy());
+    const text = key.isPublic ? undefined : this.#introduce?.(nonceOf(secured));
+    secured.end(text ?? '');
+    secured.destroySoon();
+  }
+
   // ---------------------------------------------------------------------------- dialling
+
+  /** Never goes on without encryption. Calls back once. */
+  askIntroduction(
+    address: Parameters<Network['connect']>[0],
+    done: (introduced: Introduced) => void,
+  ): void {
+    connectSocket(address, (error, socket) => {
+      if (error !== undefined) return done({ kind: 'unreachable' });
+      this.#encrypt(socket!, this.#keys[0]!, [introductionProtocol], (secured) => {
+        if (!(secured instanceof Error)) return receiveIntroduction(secured, done);
+        done({ kind: secured.message === otherSecret ? 'otherSecret' : 'unreachable' });
+      });
+    });
+  }
 
   connect(...[address, done]: Parameters<Network['connect']>): void {
     const peer = `${address.host}:${address.port}`;
@@ -180,20 +236,27 @@ export class EncryptedNetwork implements Network {
     }
     connectSocket(address, (error, socket) => {
       if (error !== undefined) return done(error, undefined);
-      this.#encrypt(socket!, (trouble, connection) => {
-        if (trouble?.message !== hungUp || !this.#acceptsPlain) return done(trouble, connection);
+      const key = this.#keys[0]!;
+      this.#encrypt(socket!, key, undefined, (secured) => {
+        if (!(secured instanceof Error)) return done(undefined, this.#opened(secured, key));
+        if (secured.message !== hungUp || !this.#acceptsPlain) return done(secured, undefined);
         this.#plainPeers.set(peer, plainDialsMax);
         this.#connectPlain(address, done);
       });
     });
   }
 
-  #encrypt(socket: Socket, done: Parameters<Network['connect']>[1]): void {
+  #encrypt(
+    socket: Socket,
+    key: Key,
+    protocols: string[] | undefined,
+    done: (outcome: tls.TLSSocket | Error) => void,
+  ): void {
     // A reset; the encrypted side reports it.
     socket.on('error', () => {});
-    const key = this.#keys[0]!;
     const secured = tls.connect({
       socket,
+      ALPNProtocols: protocols,
       secureContext: this.#context,
       pskCallback: () => ({ identity: key.name, psk: key.bytes }),
       // Only called for a peer that has a certificate instead of the key.
@@ -206,15 +269,14 @@ export class EncryptedNetwork implements Network {
     const onError = (error: NodeJS.ErrnoException): void => {
       clearTimeout(timer);
       const { code = '' } = error;
-      if (hangUpCodes.includes(code)) done(new Error(hungUp), undefined);
-      else if (code.includes('ALERT')) done(new Error('its bus secret is not ours'), undefined);
-      else done(error, undefined);
+      if (hangUpCodes.includes(code)) done(new Error(hungUp));
+      else done(code.includes('ALERT') ? new Error(otherSecret) : error);
     };
     secured.once('error', onError);
     secured.once('secureConnect', () => {
       clearTimeout(timer);
       secured.off('error', onError);
-      done(undefined, this.#opened(secured, key));
+      done(secured);
     });
   }
 
@@ -251,17 +313,44 @@ export class EncryptedNetwork implements Network {
 }
 
 const hungUp = 'it closed the connection when that was to be encrypted';
+const otherSecret = 'its bus secret is not ours';
 const hangUpCodes = ['ECONNRESET', 'EPIPE'];
 
 function keyOf(secret: string): Key {
   const made = (use: string): Buffer =>
     createHmac('sha256', secret).update(`holt connections: ${use}`).digest();
-  return { name: made('name').toString('hex', 0, 16), bytes: made('key') };
+  return { name: made('name').toString('hex', 0, 16), bytes: made('key'), isPublic: secret === '' };
 }
 
 function keyOfConnection(socket: tls.TLSSocket, key: Key): Buffer {
   const shared = socket.exportKeyingMaterial(32, 'EXPORTER-holt', Buffer.alloc(0));
   return createHmac('sha256', key.bytes).update(shared).digest();
+}
+
+function nonceOf(socket: tls.TLSSocket): string {
+  return socket.exportKeyingMaterial(32, 'EXPORTER-holt-nonce', Buffer.alloc(0)).toString('hex');
+}
+
+function receiveIntroduction(secured: tls.TLSSocket, done: (introduced: Introduced) => void): void {
+  secured.on('error', () => secured.destroy());
+  // Release 0.3.0 knows no such protocol, and would wait for a hello.
+  if (secured.alpnProtocol !== introductionProtocol) {
+    secured.destroy();
+    return done({ kind: 'silent' });
+  }
+  const nonce = nonceOf(secured);
+  let text = '';
+  const timer = setTimeout(() => secured.destroy(), handshakeMsMax);
+  secured.setEncoding('utf8');
+  secured.on('data', (piece) => {
+    text += piece;
+    if (text.length > introductionLengthMax) secured.destroy();
+  });
+  secured.once('close', () => {
+    clearTimeout(timer);
+    const isWhole = secured.readableEnded && text !== '';
+    done(isWhole ? { kind: 'introduced', text, nonce } : { kind: 'silent' });
+  });
 }
 
 function peerOf({ remoteAddress, remotePort }: Socket): string {

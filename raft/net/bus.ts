@@ -33,6 +33,7 @@ import type {
   Transport,
   TransportEvents,
 } from '../transport.js';
+import { WarningLimit } from '../warning-limit.js';
 import {
   type Greeting,
   GreetingConnection,
@@ -135,6 +136,7 @@ export class Bus implements Transport {
   readonly #links = new Map<ReplicaId, DialledLink>();
   readonly #accepted = new Map<ReplicaId, AcceptedLink>();
   readonly #greeting = new Set<Connection>();
+  readonly #refusals = new WarningLimit(() => this.#options.clock.monotonicMs());
   #listener: Listener | undefined;
   #events: TransportEvents | undefined;
   #cancelSilenceCheck: (() => void) | undefined;
@@ -281,7 +283,7 @@ export class Bus implements Transport {
     connection.read(helloBytes, (diallerHello) => {
       const hello = decodeHello(diallerHello, identity);
       if (typeof hello === 'string') {
-        this.#event('warn', `refused a connection: ${hello}`, undefined);
+        this.#tellRefusal(hello, undefined);
         return connection.destroy();
       }
       const peer = hello.identity.replicaId;
@@ -294,20 +296,26 @@ export class Bus implements Transport {
         topic: hello.topic,
       };
       if (network.isEncrypted === true && raw.key === undefined) {
-        this.#event('warn', `refused a connection: ${notEncrypted}`, peer);
+        this.#tellRefusal(notEncrypted, peer);
         return connection.write([encodeRefusal(answer)], () => connection.destroy());
       }
       const own = encodeHello(answer);
       connection.write([own, proof(secret, 'accept', diallerHello, own)], ignore);
       connection.read(proofBytes, (given) => {
         if (!isSameProof(given, proof(secret, 'dial', diallerHello, own))) {
-          this.#event('warn', 'refused a connection: its bus secret is wrong', peer);
+          this.#tellRefusal('its bus secret is wrong', peer);
           return connection.destroy();
         }
         endGreeting();
         this.#hand(connection, hello);
       });
     });
+  }
+
+  #tellRefusal(reason: string, peer: ReplicaId | undefined): void {
+    this.#refusals.passText(`refused a connection: ${reason}`, (text) =>
+      this.#event('warn', text, peer),
+    );
   }
 
   #hand(connection: Connection, hello: Hello): void {

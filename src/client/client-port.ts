@@ -2,7 +2,7 @@
 // that are open, and `waiting-connections.ts` manages those that wait.
 
 import net from 'node:net';
-import { nodeDescriptors } from '../../raft/index.js';
+import { nodeClock, nodeDescriptors, WarningLimit } from '../../raft/index.js';
 import type { ServerOptions } from '../options/index.js';
 import { addressText, type BindAddress, listenOnEach, outputLimitsOf } from '../options/index.js';
 import type { Users } from '../users/index.js';
@@ -62,6 +62,7 @@ export class ClientPort {
   #idleTimer: NodeJS.Timeout | undefined;
   #endUsers: (() => void) | undefined;
   #nextId: number;
+  readonly #warnings = new WarningLimit(() => nodeClock.monotonicMs());
 
   constructor(options: ClientPortOptions) {
     this.#options = options;
@@ -178,8 +179,15 @@ export class ClientPort {
     connection.destroy();
   }
 
+  /** For what a client can cause before it has logged in. */
+  #warnOfClient(text: string, reason: string, fields: object): void {
+    this.#warnings.pass(reason, (omitted) =>
+      this.#options.onEvent('warn', text, { ...fields, ...(omitted > 0 && { omitted }) }),
+    );
+  }
+
   #onSocket(socket: net.Socket): void {
-    const { statistics, settings, users, nowMs, onEvent } = this.#options;
+    const { statistics, settings, users, nowMs } = this.#options;
     statistics.connectionsReceived += 1;
     nodeDescriptors.countSocket(socket);
     if (ClientPort.#clientCount >= settings.maxclients || !nodeDescriptors.hasRoomFor('client')) {
@@ -202,7 +210,7 @@ export class ClientPort {
     });
     this.#nextId += 1;
     const onRefused = ({ session: { address } }: Connection, reason: string): void =>
-      onEvent('warn', 'refusing a client', { address, reason });
+      this.#warnOfClient('refusing a client', reason, { address, reason });
     const connection = new Connection(socket, session, {
       takeFirst: (from, raw, first) => {
         const { certificates } = this.#options;
@@ -222,7 +230,7 @@ export class ClientPort {
       },
       onProtocolError: ({ session: { address } }, error) => {
         statistics.protocolErrors += 1;
-        onEvent('warn', 'closing a client that broke the protocol', { address, error });
+        this.#warnOfClient('closing a client that broke the protocol', error, { address, error });
       },
       onBytesIn: (count) => {
         statistics.netInputBytes += count;

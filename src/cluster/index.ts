@@ -36,6 +36,7 @@ export {
   introductionText,
   isNonce,
   isProofOfAsking,
+  newBusSecret,
 } from './introduction.js';
 export { allMembers, groupMemberOf, memberOf } from './members.js';
 export { ReplicaRouter, type Route, type Router } from './route.js';

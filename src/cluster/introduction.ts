@@ -1,19 +1,25 @@
-// How a server that joins learns about its cluster, over RESP: HOLT IDENTITY.
+// How a server that joins learns about its cluster.
 //
 // Any server of the cluster says which cluster it is and where its replica of the metadata group
 // is. It proves that it knows the bus secret, so that a wrong secret is reported to the operator
 // here. On the bus the new server would only be ignored.
 //
-// The asking server proves the same, and needs no password for clients then.
+// The question goes to the bus port that belongs to the given port for clients. Both sides prove
+// the secret there by encrypting with it, whatever clients have to show. If no answer comes, as in
+// releases before 0.4.0, the port for clients is asked, with a proof instead of a password:
 //
 //   HOLT IDENTITY nonce proof  ▶   HMAC-SHA-256(bus secret, "holt asks" | nonce)
 //                              ◀   HMAC-SHA-256(bus secret, "holt identity" | nonce | cluster id)
+//
+// Releases before 0.3.0 want the password, in clear text and before they prove anything. It is sent
+// only if nothing shows that the cluster is newer (decision 35).
 
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { SecureContextOptions } from 'node:tls';
-import type { PeerAddress } from '../../raft/index.js';
+import type { EncryptedNetwork, Introduced, PeerAddress } from '../../raft/index.js';
 import { type Address, addressText } from '../options/index.js';
 import { type Access, AdminClient, AdminReplyError, onlyTls } from './admin-client.js';
+import { busPortOffset } from './cluster-map.js';
 
 /** The facts that a server tells about itself. */
 export interface Introduction {
@@ -41,6 +47,15 @@ export class IntroductionError extends Error {
 
 const nonceBytes = 32;
 const answerMs = 5000;
+const portMax = 65_535;
+/**
+ * The beginning of a bus secret whose cluster has no server before release 0.3.0. The secret is all
+ * that a new server knows for sure about the cluster.
+ */
+const secretOfEncryptedCluster = 'encrypted-';
+const otherSecret =
+  'its bus secret is not that of this server (the file `bus-secret` in the directory, ' +
+  'bus-secret-file or HOLT_BUS_SECRET)';
 
 export function isNonce(text: string): boolean {
   return text.length === nonceBytes * 2 && /^[0-9a-f]+$/.test(text);
@@ -76,10 +91,7 @@ export function readIntroduction(
   );
   if (!isProved) {
     return {
-      trouble:
-        `it says that it is of cluster ${introduction.clusterId}, ` +
-        'and its bus secret is not that of this server (the file `bus-secret` in the directory, ' +
-        'bus-secret-file or HOLT_BUS_SECRET)',
+      trouble: `it says that it is of cluster ${introduction.clusterId}, and ${otherSecret}`,
     };
   }
   return { introduction: introduction as Introduction };
@@ -106,35 +118,31 @@ function isSameProof(text: string, expected: Buffer): boolean {
   return given.length === expected.length && timingSafeEqual(given, expected);
 }
 
+/** For a cluster that is made now. */
+export function newBusSecret(): string {
+  return secretOfEncryptedCluster + randomBytes(32).toString('hex');
+}
+
 export interface Credentials {
-  /** The password for clients, for servers of earlier releases; empty when there is none. */
+  /** The password for clients, for servers before release 0.3.0; empty when none may be sent. */
   readonly password: string;
   /** The first one is proved, and any of them accepted. */
   readonly busSecrets: readonly string[];
-  /** For a port that takes only clients with a certificate. */
+  /** It has the same secrets. Omitted: only the port for clients is asked. */
+  readonly network?: Pick<EncryptedNetwork, 'askIntroduction'> | undefined;
+  /** For a port of release 0.3.0 that takes only clients with a certificate. */
   readonly certificate?: Pick<SecureContextOptions, 'cert' | 'key' | 'passphrase'> | undefined;
 }
 
 /** Asks the server whose client port is `address`. Throws `IntroductionError`. */
 export async function askIntroduction(
   address: Address,
-  { password, busSecrets, certificate }: Credentials,
+  credentials: Credentials,
 ): Promise<Introduction> {
-  const nonce = randomBytes(nonceBytes).toString('hex');
-  let text: string;
-  try {
-    text = await identityOf(address, nonce, { password, busSecrets, certificate });
-  } catch (cause) {
-    const error = cause as NodeJS.ErrnoException;
-    throw new IntroductionError(
-      `cannot ask the server at ${addressText(address)}: ` +
-        error.message.replace(/\.$/, '') +
-        hintFor(error),
-      true,
-      cause,
-    );
-  }
-  const read = readIntroduction(text, busSecrets, nonce);
+  const atBus = await askBusPort(address, credentials);
+  const { text, nonce } =
+    atBus.kind === 'introduced' ? atBus : await askClientPort(address, credentials, atBus);
+  const read = readIntroduction(text, credentials.busSecrets, nonce);
   if ('introduction' in read) return read.introduction;
   throw new IntroductionError(
     `cannot trust the server at ${addressText(address)}: ${read.trouble}`,
@@ -142,21 +150,63 @@ export async function askIntroduction(
   );
 }
 
+async function askBusPort(
+  { host, port: clientPort }: Address,
+  { network, busSecrets }: Credentials,
+): Promise<Introduced> {
+  const port = clientPort + busPortOffset;
+  // The empty secret proves nothing, so servers that have it need the password.
+  if (network === undefined || busSecrets[0] === '' || port > portMax) {
+    return { kind: 'unreachable' };
+  }
+  return new Promise((resolve) => network.askIntroduction({ host, port }, resolve));
+}
+
+async function askClientPort(
+  address: Address,
+  credentials: Credentials,
+  atBus: Introduced,
+): Promise<{ readonly text: string; readonly nonce: string }> {
+  const nonce = randomBytes(nonceBytes).toString('hex');
+  const mayBeBeforeEncryption =
+    atBus.kind === 'unreachable' &&
+    !credentials.busSecrets.some((secret) => secret.startsWith(secretOfEncryptedCluster));
+  const password = mayBeBeforeEncryption ? credentials.password : '';
+  try {
+    return { text: await identityOf(address, nonce, { ...credentials, password }), nonce };
+  } catch (cause) {
+    const server = `the server at ${addressText(address)}`;
+    if (atBus.kind === 'otherSecret' && cause instanceof AdminReplyError) {
+      throw new IntroductionError(`cannot trust ${server}: ${otherSecret}`, false, cause);
+    }
+    const error = cause as NodeJS.ErrnoException;
+    const hint = hintFor(error, address, { atBus, mayBeBeforeEncryption });
+    const reason = error.message.replace(/\.$/, '');
+    throw new IntroductionError(`cannot ask ${server}: ${reason}${hint}`, true, cause);
+  }
+}
+
 /** What the operator can do about it. */
-function hintFor(error: NodeJS.ErrnoException): string {
+function hintFor(
+  error: NodeJS.ErrnoException,
+  { port }: Address,
+  tried: { readonly atBus: Introduced; readonly mayBeBeforeEncryption: boolean },
+): string {
   if (error.code === 'ECONNREFUSED') {
     return '. Does it run, and does it listen there (its --bind)?';
   }
   if (!(error instanceof AdminReplyError)) return '';
   // A server asks for a password when the proof of the bus secret was wrong.
   if (error.code === 'NOAUTH' || error.code === 'WRONGPASS') {
-    return (
-      '. Most likely its bus secret is not that of this server (the file `bus-secret` in the ' +
-      'directory, bus-secret-file or HOLT_BUS_SECRET)'
-    );
+    const orOld = ', or its release is before 0.3.0 and wants the password of clients';
+    return `. Most likely ${otherSecret}${tried.mayBeBeforeEncryption ? orOld : ''}`;
   }
   if (!error.message.includes('certificate')) return '';
-  return '. Start this server with a certificate that is accepted there (tls-cert-file)';
+  const orBus = `, or let it reach port ${port + busPortOffset} there, where it needs none`;
+  return (
+    '. Start this server with a certificate that is accepted there (tls-cert-file)' +
+    (tried.atBus.kind === 'unreachable' ? orBus : '')
+  );
 }
 
 async function identityOf(
@@ -187,15 +237,20 @@ async function identityFrom(
   nonce: string,
   { password, busSecrets: [busSecret] }: Credentials,
 ): Promise<string> {
-  const proof = hmacOf(busSecret!, `holt asks ${nonce}`).toString('hex');
+  const ask = async (...proof: string[]): Promise<string> =>
+    String(await client.command('HOLT', 'IDENTITY', nonce, ...proof));
   try {
-    return String(await client.command('HOLT', 'IDENTITY', nonce, proof));
+    return await ask(hmacOf(busSecret!, `holt asks ${nonce}`).toString('hex'));
   } catch (error) {
     if (!(error instanceof AdminReplyError) || error.message.includes(onlyTls)) throw error;
     try {
       // It is of an earlier release, or has another secret, which its answer to this will show.
-      if (password !== '') await client.command('AUTH', password);
-      return String(await client.command('HOLT', 'IDENTITY', nonce));
+      return await ask().catch(async (refusal: AdminReplyError) => {
+        // Another program at a mistaken address does not know the command, and gets no password.
+        if (refusal.code !== 'NOAUTH' || password === '') throw refusal;
+        await client.command('AUTH', password);
+        return ask();
+      });
     } catch (later) {
       // A server that closes the connection has said why before.
       throw later instanceof AdminReplyError ? later : error;

@@ -279,7 +279,37 @@ describe('TLS for clients', () => {
     const words = ['tls', 'required', 'tls-auth-clients', 'yes'];
     assert.equal(await server.call('CONFIG', 'SET', ...words), 'OK');
     const newcomer = await cluster.newServer();
-    await newcomer.startJoining(server);
+    const foreign = makeCertificate(files, 'newcomer', { name: 'newcomer', by: stranger });
+    const own = ['--tls-cert-file', foreign.cert, '--tls-key-file', foreign.key];
+    newcomer.launch([...newcomer.joinArguments(server), ...own]);
+    await eventually('it has joined', () => !newcomer.isRunning || newcomer.log.includes('joined'));
+    assert.match(newcomer.log, /"joined: replicas may be placed on this server"/);
+    // The same certificate is of no use to a client.
+    const refused = await open(presented(foreign));
+    assert.match(String(await refused.call('PING')), /certificate is not accepted/);
+  });
+
+  it('logs only a few of many connections that fail, at any port', async () => {
+    const target = cluster.server(2);
+    const before = target.log.length;
+    const noHello = Buffer.from([0x16, 3, 1, 0, 4, 9, 0, 0, 0]);
+    for (const [port, bytes, line] of [
+      [target.basePort, noHello, 'the TLS handshake failed'],
+      [target.clientPort, Buffer.from('*x\r\n'), 'broke the protocol'],
+      [target.busPort, Buffer.alloc(200, 'x'), 'it does not speak the bus protocol'],
+    ] as const) {
+      for (let count = 0; count < 50; count += 1) {
+        const socket = net.connect(port, host).on('error', () => {});
+        socket.resume().write(bytes);
+        await new Promise((resolve) => socket.once('close', resolve));
+      }
+      // Lines are written in their order, and this command makes one.
+      await target.call('CONFIG', 'SET', 'timeout', port);
+      await eventually('the log is written', () => target.log.includes(`["timeout","${port}"]`));
+      const lineCount = target.log.slice(before).split(line).length - 1;
+      // Three in a minute, which may end meanwhile.
+      assert(lineCount >= 1 && lineCount <= 6, `${lineCount} lines of "${line}"`);
+    }
   });
 
   it('can be switched off: a client with TLS is told so at once', async () => {
