@@ -24,7 +24,7 @@ export function takeUser(connection: Connection, port: PortOfClients): void {
   const { session } = connection;
   const user = port.users.find(session.userName);
   // The removed one and another of this name may have come with the same map.
-  const isAnother = user?.user.madeAt !== session.user?.user.madeAt;
+  const isAnother = session.user !== undefined && user?.succeeds(session.user) === false;
   if (user === undefined || isAnother) return endGently(connection, port);
   // There is no password any more.
   if (!session.isAuthenticated && user.needsNoPassword) {

@@ -1,49 +1,59 @@
 // The option `aclfile` at the start of a server: a cluster that has no users yet gets those of the
-// file. Later it is read by ACL LOAD only.
+// file. That needs a majority of the metadata group, so they hold at this server meanwhile. Later
+// the file is read by ACL LOAD only.
 
+import { isDeepStrictEqual } from 'node:util';
 import type { Timers } from '../../raft/index.js';
 import { type ClusterAccess, commandRights } from '../client/index.js';
 import type { ClusterMap } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
-import { replacingUsers } from '../metadata/index.js';
+import { replacingUsers, type UsersStep } from '../metadata/index.js';
 import type { ServerOptions } from '../options/index.js';
-import { defaultUser, type ListedUser, readUserFile } from '../users/index.js';
+import { changeUser, defaultUser, newUser, readUserFile, type User } from '../users/index.js';
 
 /** The other servers may still be starting, or be upgraded. */
 const retryMs = 2000;
+
+export interface FirstUsers {
+  /** What the step will make, for the ports of this server. */
+  readonly users: readonly User[];
+  readonly step: UsersStep;
+}
+
+interface ClusterOfUsers {
+  readonly cluster: Pick<ClusterAccess, 'ask'>;
+  readonly hasUsers: () => boolean;
+}
 
 /**
  * Undefined when there is nothing to do. Throws `DirectoryError` if the file is wrong, as Redis
  * ends.
  */
 export function readFirstUsers(
-  { aclfile, bind }: Pick<ServerOptions, 'aclfile' | 'bind'>,
-  { users }: ClusterMap,
-): readonly ListedUser[] | undefined {
-  if (aclfile === '' || users !== undefined) return undefined;
+  { aclfile, bind, requirepass }: Pick<ServerOptions, 'aclfile' | 'bind' | 'requirepass'>,
+  map: Pick<ClusterMap, 'users'>,
+): FirstUsers | undefined {
+  if (aclfile === '' || map.users !== undefined) return undefined;
   const read = readUserFile(aclfile, bind, commandRights);
   if ('trouble' in read) throw new DirectoryError(`Cannot take users: ${read.trouble}`);
-  return read.users;
+  const first = defaultUser(requirepass);
+  const users = read.users.map(({ name, rules }) => changeUser(newUser(name), rules));
+  if (!users.some(({ name }) => name === first.name)) users.push(first);
+  // The cluster would see no change, and go on without users.
+  if (isDeepStrictEqual(users, [first])) return undefined;
+  return { users, step: { ...replacingUsers(first, read.users), areFirst: true } };
 }
 
 /** Asks until the cluster has users: these, or those that somebody else has made. */
 export function bringFirstUsers(
-  users: readonly ListedUser[],
+  { step }: FirstUsers,
   {
-    requirepass,
     cluster,
-    timers,
     hasUsers,
+    timers,
     log,
-  }: {
-    readonly requirepass: string;
-    readonly cluster: Pick<ClusterAccess, 'ask'>;
-    readonly timers: Timers;
-    readonly hasUsers: () => boolean;
-    readonly log: { warn(text: string): void };
-  },
+  }: ClusterOfUsers & { readonly timers: Timers; readonly log: { warn(text: string): void } },
 ): void {
-  const step = { ...replacingUsers(defaultUser(requirepass), users), areFirst: true } as const;
   let told = '';
   const ask = (): void => {
     if (hasUsers()) return;
@@ -51,11 +61,29 @@ export function bringFirstUsers(
       if (answer.kind === 'done') return;
       const isPassing = answer.code === 'noLeader' || answer.code === 'uncertain';
       if (!isPassing && answer.text !== told) {
-        log.warn(`the users of aclfile are not there yet: ${answer.text}`);
+        log.warn(`the users of aclfile hold only at this server so far: ${answer.text}`);
         told = answer.text;
       }
       timers.after(retryMs, ask);
     });
   };
   ask();
+}
+
+/**
+ * Asks for a change as a client wants it. A change of users that came before those of the file would
+ * give the cluster users, and the file would never be taken.
+ */
+export function askAfterFirstUsers(
+  first: FirstUsers | undefined,
+  { cluster, hasUsers }: ClusterOfUsers,
+  ...[request, done]: Parameters<ClusterAccess['ask']>
+): void {
+  // ACL LOAD replaces them anyway, and is the way out if the cluster refuses them.
+  const buildsOnThem = request.kind === 'changeUsers' && request.removesOthers !== true;
+  if (first === undefined || !buildsOnThem || hasUsers()) return cluster.ask(request, done);
+  cluster.ask(first.step, (answer) => {
+    if (answer.kind === 'done') cluster.ask(request, done);
+    else done(answer);
+  });
 }

@@ -1,7 +1,8 @@
 // The users that a server knows now.
 //
-// Until the cluster has users of its own there is only `default`, with the password of the option
-// `requirepass`. What a user may do is compiled when a client needs it.
+// Until the cluster has users of its own there are those of the server's `aclfile`, or only
+// `default`, with the password of the option `requirepass`. What a user may do is compiled when a
+// client needs it.
 
 import { timingSafeEqual } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
@@ -53,6 +54,13 @@ export class KnownUser {
     return this.#scriptPermissions;
   }
 
+  /** Whether clients that have logged in as `earlier`, of the same name, are this user now. */
+  succeeds({ user: earlier }: KnownUser): boolean {
+    if (this.user.madeAt === earlier.madeAt) return true;
+    // The earlier one is from this server's `aclfile`. The cluster may have taken another file.
+    return earlier.madeAt === undefined && isDeepStrictEqual(loginOf(this.user), loginOf(earlier));
+  }
+
   accepts(password: Uint8Array): boolean {
     const { isOn, hasNoPassword, passwords } = this.user;
     if (!isOn || hasNoPassword) return isOn;
@@ -61,23 +69,34 @@ export class KnownUser {
   }
 }
 
+function loginOf({ hasNoPassword, passwords }: User): object {
+  return { hasNoPassword, passwords };
+}
+
 export class Users {
   /** What rules may name. */
   readonly commands: CommandRights;
   readonly #byName = new Map<string, KnownUser>();
   #all: readonly User[] = [];
-  #areOfCluster = false;
+  #source: 'option' | 'file' | 'cluster';
   #given: readonly User[] | undefined;
   readonly #listeners = new Set<() => void>();
 
-  constructor(commands: CommandRights, defaultPassword = '') {
+  /** `ofFile` hold until the cluster has users. `default` has to be among them. */
+  constructor(commands: CommandRights, defaultPassword = '', ofFile?: readonly User[]) {
     this.commands = commands;
-    this.#set([defaultUser(defaultPassword)]);
+    this.#source = ofFile === undefined ? 'option' : 'file';
+    this.#set(ofFile ?? [defaultUser(defaultPassword)]);
   }
 
-  /** Whether the cluster has users. The option `requirepass` counts no more then. */
+  /** Whether the cluster has users. */
   get areOfCluster(): boolean {
-    return this.#areOfCluster;
+    return this.#source === 'cluster';
+  }
+
+  /** Whether there is only `default`, with the password of the option `requirepass`. */
+  get areOfOption(): boolean {
+    return this.#source === 'option';
   }
 
   /** Sorted by name. */
@@ -98,13 +117,13 @@ export class Users {
   replace(users: readonly User[]): void {
     if (users === this.#given) return;
     this.#given = users;
-    this.#areOfCluster = true;
+    this.#source = 'cluster';
     this.#set(users);
   }
 
-  /** For a change of `requirepass`, while the cluster has no users. */
+  /** For a change of `requirepass`, which counts only while `areOfOption`. */
   setDefaultPassword(password: string): void {
-    if (!this.#areOfCluster) this.#set([defaultUser(password)]);
+    if (this.areOfOption) this.#set([defaultUser(password)]);
   }
 
   /** Returns a function that ends it. */

@@ -160,3 +160,42 @@ describe('A file of users from a Redis', () => {
     assert.doesNotMatch(server.log, />pw/);
   }).timeout(120_000);
 });
+
+describe('A file of users at a server without a majority', () => {
+  let cluster: ClusterUnderTest;
+
+  before(async () => {
+    cluster = await ClusterUnderTest.create();
+  });
+  after(() => cluster.dispose());
+
+  it('holds from the first connection on, and comes before other changes', async () => {
+    const path = join(cluster.directory, 'users.acl');
+    const lines = ['default on nopass +info +ping', 'ada on >pw ~* &* +@all', 'bob on >pw +ping'];
+    fs.writeFileSync(path, lines.map((line) => `user ${line}\n`).join(''));
+    const [first, second] = cluster.servers as [ServerUnderTest, ServerUnderTest];
+    first.launch(['--aclfile', path]);
+    const firstReplies = portsOf(first).map((port) =>
+      eventually('the port answers', () => at(port, 'ACL WHOAMI')),
+    );
+    for (const reply of await Promise.all(firstReplies)) assert.match(String(reply), /^-NOPERM/);
+    for (const port of portsOf(first)) {
+      assert.equal(await at(port, 'ACL WHOAMI', 'ada pw'), 'ada');
+      assert.match(String(await at(port, 'CONFIG GET bind', 'bob pw')), /^-NOPERM/);
+    }
+
+    const ada = await RespConnection.open(first.basePort);
+    assert.equal(await ada.call('AUTH', 'ada', 'pw'), 'OK');
+    const changed = eventually('a user is added', async () => {
+      return (await ada.call('ACL', 'SETUSER', 'eve', 'on')) === 'OK';
+    });
+    await Promise.all(cluster.servers.slice(1).map((server) => server.start()));
+    await changed;
+    // The connection has outlived the moment at which the cluster took the file.
+    assert.deepEqual(await ada.call('ACL', 'USERS'), ['ada', 'bob', 'default', 'eve']);
+    ada.close();
+    await eventually('the file holds at a server that has not read it', async () => {
+      return String(await at(second.basePort, 'ACL WHOAMI')).startsWith('-NOPERM');
+    });
+  }).timeout(120_000);
+});

@@ -11,7 +11,6 @@ import {
 } from '../../metadata/index.js';
 import {
   changeUser,
-  defaultUser,
   exposureTrouble,
   hashedRules,
   nameTrouble,
@@ -74,9 +73,9 @@ const readLoad: ReadChange = (context) => {
   return replacingUsers(firstUser(context), read.users);
 };
 
-/** With the password that it has had until now, so that nobody is locked out. */
-function firstUser({ settings }: ServerContext): User {
-  return defaultUser(settings.values.requirepass);
+/** As it has been until now, so that nobody is locked out and nobody gets more. */
+function firstUser({ users }: ServerContext): User {
+  return users.default.user;
 }
 
 function blockOnChange(read: ReadChange, replyTo: (made: UsersChanged) => Reply): Block {

@@ -32,7 +32,7 @@ function configGet(context: ServerContext, _session: Session, args: readonly Buf
 function shownPassword({ users }: ServerContext, password: string): string {
   const { user } = users.default;
   const isCurrent = !user.hasNoPassword && users.default.accepts(Buffer.from(password));
-  return users.areOfCluster && !isCurrent ? '' : password;
+  return users.areOfOption || isCurrent ? password : '';
 }
 
 function portParameters({ topology, clientPort, isProxy }: ServerContext): PortParameters {
@@ -66,7 +66,7 @@ function passwordChange(
   { settings, users }: ServerContext,
   args: readonly Buffer[],
 ): SettingsChange | undefined {
-  if (!users.areOfCluster || args.length % 2 !== 0) return undefined;
+  if (users.areOfOption || args.length % 2 !== 0) return undefined;
   const parsed = settings.parse(wordsOf(args));
   return 'change' in parsed && parsed.change.requirepass !== undefined ? parsed.change : undefined;
 }

@@ -85,6 +85,26 @@ describe('Users', () => {
     assert.equal(users.default.accepts(Buffer.from('four')), false);
   });
 
+  it('has those of a file until the cluster has users, whatever the option says', () => {
+    const ada = changeUser(newUser('ada'), ['on', 'nopass']);
+    const users = new Users(rights, 'one', [newUser('default'), ada]);
+    users.setDefaultPassword('two');
+    assert.deepEqual(users.all, [ada, newUser('default')]);
+    assert.deepEqual([users.areOfOption, users.areOfCluster], [false, false]);
+    users.replace([defaultUser('three')]);
+    assert.deepEqual(users.all, [defaultUser('three')]);
+  });
+
+  it('knows a user of the file again in the cluster, unless the passwords are others', () => {
+    const ada = changeUser(newUser('ada'), ['on', `#${defaultUser('pw').passwords[0]}`]);
+    const known = (user: typeof ada) => new Users(rights, '', [defaultUser(''), user]).find('ada')!;
+    const taken = known({ ...ada, madeAt: 4 });
+    assert.equal(taken.succeeds(known(ada)), true);
+    assert.equal(known({ ...ada, madeAt: 4, passwords: [] }).succeeds(known(ada)), false);
+    assert.equal(known({ ...ada, madeAt: 4, passwords: [] }).succeeds(taken), true);
+    assert.equal(known({ ...ada, madeAt: 5 }).succeeds(taken), false);
+  });
+
   it('accepts any of several passwords, and none of a disabled user', () => {
     const users = new Users(rights);
     const [one, two] = ['one', 'two'].map((text) => defaultUser(text).passwords[0]!);
