@@ -105,6 +105,8 @@ export interface Connection {
    */
   write(buffers: readonly Buffer[], sent: () => void): void;
   onData(callback: (chunk: Buffer) => void): void;
+  /** The callback of `onData` keeps no chunk from now on, so their memory may be used again. */
+  reuseChunks?(): void;
   /** Calls back once, for whatever reason the connection closes, including `destroy`. */
   onClose(callback: (reason: string) => void): void;
   destroy(): void;

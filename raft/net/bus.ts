@@ -363,6 +363,8 @@ export class Bus implements Transport {
       this.#event('info', `connection from the peer closed: ${reason}`, peer);
     });
     connection.onData((chunk) => this.#onPeerBytes(connection, reader, peer, chunk));
+    // The reader copies what it needs.
+    connection.reuseChunks?.();
   }
 
   #onPeerBytes(connection: Connection, reader: PacketReader, peer: ReplicaId, chunk: Buffer): void {

@@ -65,6 +65,10 @@ export class GreetingConnection implements Connection {
     if (early.length > 0) callback(early);
   }
 
+  reuseChunks(): void {
+    this.#connection.reuseChunks?.();
+  }
+
   onClose(callback: (reason: string) => void): void {
     this.#onClose = callback;
   }

@@ -1,6 +1,7 @@
 // Encrypted connections on real sockets, on loopback.
 
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import net from 'node:net';
 import tls from 'node:tls';
@@ -79,6 +80,30 @@ describe('EncryptedNetwork', () => {
         sides.push(side);
         resolve(side);
       });
+    });
+  }
+
+  for (const [name, networkOf] of [
+    ['encrypted', () => new EncryptedNetwork({ secrets: ['secret'] })],
+    ['plain', () => nodeNetwork],
+  ] as const) {
+    it(`reads ${name} bytes into the same memory when it may, in order and to the end`, async () => {
+      const { port, accepted } = await listen(networkOf());
+      const dialler = await dial(networkOf(), port);
+      await until(() => accepted.length === 1);
+      const [acceptor] = accepted as [Side];
+      const memories: ArrayBufferLike[] = [];
+      acceptor.connection.onData(({ buffer }) => {
+        // As the bus does it: while more of the same read waits.
+        if (memories.push(buffer) === 1) acceptor.connection.reuseChunks!();
+      });
+      const bytes = randomBytes(1024 * 1024);
+      dialler.say(bytes);
+      await until(() => acceptor.heard.length >= bytes.length);
+      assert(acceptor.heard.equals(bytes));
+      assert.equal(new Set(memories.slice(-8)).size, 1);
+      dialler.connection.destroy();
+      await until(() => acceptor.closed !== undefined);
     });
   }
 
