@@ -163,14 +163,15 @@ describe('A file of users from a Redis', () => {
 
 describe('A file of users at a server without a majority', () => {
   let cluster: ClusterUnderTest;
+  let path: string;
 
   before(async () => {
     cluster = await ClusterUnderTest.create();
+    path = join(cluster.directory, 'users.acl');
   });
   after(() => cluster.dispose());
 
   it('holds from the first connection on, and comes before other changes', async () => {
-    const path = join(cluster.directory, 'users.acl');
     const lines = ['default on nopass +info +ping', 'ada on >pw ~* &* +@all', 'bob on >pw +ping'];
     fs.writeFileSync(path, lines.map((line) => `user ${line}\n`).join(''));
     const [first, second] = cluster.servers as [ServerUnderTest, ServerUnderTest];
@@ -197,5 +198,22 @@ describe('A file of users at a server without a majority', () => {
     await eventually('the file holds at a server that has not read it', async () => {
       return String(await at(second.basePort, 'ACL WHOAMI')).startsWith('-NOPERM');
     });
+  }).timeout(120_000);
+
+  it('may have 10,000 users, which reach every server and outlive a restart', async () => {
+    const [first, second] = cluster.servers as [ServerUnderTest, ServerUnderTest];
+    const line = (_: unknown, n: number): string => `user u${n} on >p${n} ~k${n}:* +acl|whoami\n`;
+    fs.appendFileSync(path, Array.from({ length: 10_000 }, line).join(''));
+    assert.equal(await at(first.basePort, 'ACL LOAD', 'ada pw'), 'OK');
+    assert.equal(await at(first.basePort, 'ACL SETUSER u9999 >new', 'ada pw'), 'OK');
+    const everyPortKnows = async (): Promise<boolean> => {
+      const ports = cluster.servers.flatMap(portsOf);
+      const names = await Promise.all(ports.map((port) => at(port, 'ACL WHOAMI', 'u9999 new')));
+      return names.every((name) => name === 'u9999');
+    };
+    await eventually('every port knows the last user', everyPortKnows);
+    await second.restart();
+    await eventually('the restarted server does, too', everyPortKnows);
+    assert.equal(((await at(second.basePort, 'ACL USERS', 'ada pw')) as string[]).length, 10_003);
   }).timeout(120_000);
 });

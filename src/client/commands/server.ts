@@ -86,8 +86,9 @@ function blockOnPassword(
   );
 }
 
-function configResetstat({ statistics }: ServerContext): Reply {
+function configResetstat({ statistics, accessLog }: ServerContext): Reply {
   statistics.reset();
+  accessLog.resetCounts();
   return okReply;
 }
 

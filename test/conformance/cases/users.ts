@@ -45,6 +45,14 @@ function logged(values: Readonly<Record<string, unknown>>): Matching {
   });
 }
 
+/** What ACL DRYRUN says of each command: the key that is refused, or null. */
+function dryRuns(user: string, commands: Readonly<Record<string, string | null>>): Step[] {
+  return Object.entries(commands).map(([command, key]) => [
+    `ACL DRYRUN ${user} ${command}`,
+    key === null ? ok : textMatching(new RegExp(`access the '${key}' key$`)),
+  ]);
+}
+
 /** Each case has a user of its own, because users outlive it otherwise. */
 function withUser(name: string, steps: readonly Step[]): readonly Step[] {
   return [...steps, [other(`ACL DELUSER ${name}`), 1]];
@@ -372,8 +380,160 @@ export const userCases: readonly ConformanceCase[] = [
     ],
   },
   {
+    name: 'Keys: sizes and existence need either right, and what is counted the right to read',
+    steps: withUser('u18', [
+      ['ACL SETUSER u18 +@all %R~r %W~w', ok],
+      ...[
+        ...['TOUCH #', 'EXISTS #', 'TYPE #', 'MEMORY USAGE #', 'HEXISTS # f', 'HSTRLEN # f'],
+        ...['SISMEMBER # m', 'STRLEN #', 'HLEN #', 'LLEN #', 'SCARD #', 'ZCARD #', 'XLEN #'],
+      ].flatMap((command) => {
+        const of = (key: string): string => command.replace('#', key);
+        return dryRuns('u18', { [of('r')]: null, [of('w')]: null, [of('x')]: 'x' });
+      }),
+      ...['SINTERCARD 2 r #', 'ZINTERCARD 2 r #', 'ZCOUNT # 0 1', 'PFCOUNT r #'].flatMap(
+        (command) =>
+          dryRuns('u18', { [command.replace('#', 'r')]: null, [command.replace('#', 'w')]: 'w' }),
+      ),
+    ]),
+  },
+  {
+    name: 'Keys: those that are found by a count or a keyword',
+    steps: withUser('u19', [
+      ['ACL SETUSER u19 +@all %R~r* %W~w* %RW~b', ok],
+      ['ACL GETUSER u19', field('keys', '%R~r* %W~w* ~b')],
+      ...dryRuns('u19', {
+        'EVAL x 1 b': null,
+        'EVAL x 1 r': 'r',
+        'EVAL_RO x 1 r': null,
+        'EVAL x 0 r': null,
+        'EVAL x -1 r': null,
+        'GEORADIUS r 0 0 1 m': null,
+        'GEORADIUS r 0 0 1 m STORE w': null,
+        'GEORADIUS r 0 0 1 m STORE r2': 'r2',
+        'GEORADIUS r 0 0 1 m STOREDIST r2': 'r2',
+        'GEORADIUS w 0 0 1 m STOREDIST w2': 'w',
+        'SORT w STORE w2': 'w',
+        'BITFIELD w SET u4 0 1': 'w',
+        'BITFIELD b INCRBY u4 0 1': null,
+      }),
+    ]),
+  },
+  {
+    name: 'Selectors: they begin with nothing, and mistakes in them make no user',
+    steps: withUser('u20', [
+      ['ACL SETUSER u20 (word)', modifier('(word)', 'Syntax error')],
+      ['ACL SETUSER u20 (&* &a)', textMatching(/'\(&\* &a\)': Adding a pattern after the/)],
+      ['ACL SETUSER u20 (+get (+set ) )', textMatching(/^-ERR Error in ACL SETUSER modifier/)],
+      ['ACL GETUSER u20', null],
+      ['ACL SETUSER u20 on nopass +mget ~{t}a () (+mget ~{t}a ~{t}b)', ok],
+      ['ACL GETUSER u20', textMatching(/selectors,commands,-@all,keys,,channels,,commands,/)],
+      ['AUTH u20 x', ok],
+      ['MGET {t}a {t}b {t}c', noKey],
+      // The selector that allows the most names the key.
+      [other('ACL LOG 1'), logged({ reason: 'key', object: '{t}c' })],
+    ]),
+  },
+  {
+    name: 'Channels: a subscriber stays while its channel is allowed, and no longer',
+    steps: withUser('u21', [
+      ['ACL SETUSER u21 on nopass +@all &a &b', ok],
+      ['AUTH u21 x', ok],
+      ['SSUBSCRIBE c', noChannel],
+      ['SUBSCRIBE a', ['subscribe', 'a', 1]],
+      [other('ACL SETUSER u21 resetchannels &a'), ok],
+      [other('ACL SETUSER u21 allchannels'), ok],
+      [other('CLIENT LIST'), textMatching(/ user=u21 /)],
+      [other('ACL SETUSER u21 resetchannels &b'), ok],
+      [other('PUBLISH a x'), 0],
+    ]),
+  },
+  {
+    name: 'ACL LOG: a right that is lost before EXEC, a subcommand, and a script',
+    steps: withUser('u22', [
+      ['ACL SETUSER u22 on nopass +@all -script|flush ~*', ok],
+      ['AUTH u22 x', ok],
+      ['MULTI', ok],
+      ['INCR n', queued],
+      [other('ACL SETUSER u22 -incr'), ok],
+      ['EXEC', textMatching(/NOPERM/)],
+      [other('ACL LOG 1'), logged({ context: 'multi', object: 'incr' })],
+      ['SCRIPT FLUSH', noCommand('script|flush')],
+      [other('ACL LOG 1'), logged({ context: 'toplevel', object: 'script|flush' })],
+      [['EVAL', 'return redis.call("incr", KEYS[1])', '1', 'n'], textMatching(/^-ERR /)],
+      [other('ACL LOG 1'), logged({ context: 'lua', object: 'incr' })],
+      ['EXISTS n', 0],
+    ]),
+  },
+  {
+    name: 'ACL LOG: it has acllog-max-len entries at most',
+    steps: [
+      ['ACL LOG RESET', ok],
+      ['CONFIG SET acllog-max-len 2', ok],
+      ...['a', 'b', 'c'].map((name): Step => [`AUTH ${name} x`, wrongPassword]),
+      ['ACL LOG', new Matching('two entries', (reply) => (reply as unknown[]).length === 2)],
+      ['CONFIG SET acllog-max-len 128', ok],
+    ],
+  },
+  {
+    name: 'INFO counts refusals by their reason, and ACL LOG numbers its entries',
+    since: '7.2',
+    steps: withUser('u23', [
+      ['ACL SETUSER u23 on nopass +@all -get', ok],
+      ['CONFIG RESETSTAT', ok],
+      ['AUTH none x', wrongPassword],
+      ['HELLO 2 AUTH none x', wrongPassword],
+      ['AUTH u23 x', ok],
+      ['GET k', noCommand('get')],
+      ['DEL k', noKey],
+      ['PUBLISH c x', noChannel],
+      ...['auth:2', 'cmd:1', 'key:1', 'channel:1'].map(
+        (count): Step => ['INFO stats', textMatching(new RegExp(`acl_access_denied_${count}\r`))],
+      ),
+      [
+        'ACL LOG 1',
+        textMatching(/,entry-id,\d+,timestamp-created,\d+,timestamp-last-updated,\d+$/),
+      ],
+    ]),
+  },
+  {
+    name: 'The user default may be off, or without rights, and others still log in',
+    steps: withUser('u24', [
+      ['ACL SETUSER u24 on >pw +@all', ok],
+      [other('AUTH u24 pw'), ok],
+      [other('ACL SETUSER default off'), ok],
+      ['RESET', simple('RESET')],
+      ['GET k', textMatching(/^-NOAUTH/)],
+      [other('ACL SETUSER default on -@all'), ok],
+      ['RESET', simple('RESET')],
+      ['GET k', noCommand('get')],
+      ['HELLO 2 AUTH u24 pw', textMatching(/server,redis/)],
+      ['ACL SETUSER default +@all', ok],
+      [other('AUTH default x'), ok],
+    ]),
+  },
+  {
+    name: 'HELLO: the last name counts, and none if anything is refused',
+    since: '7.2',
+    steps: [
+      ['HELLO 2 SETNAME a SETNAME b', textMatching(/server,redis/)],
+      ['HELLO 2 SETNAME c SETNAME "d e"', textMatching(/^-ERR Client names cannot contain/)],
+      ['HELLO 2 SETNAME c AUTH none x', wrongPassword],
+      ['CLIENT GETNAME', 'b'],
+    ],
+  },
+  {
+    name: 'ACL GENPASS, HELP and LOAD: what they refuse',
+    steps: [
+      ['ACL GENPASS -1', textMatching(/^-ERR ACL GENPASS /)],
+      ['ACL GENPASS 4097', textMatching(/^-ERR ACL GENPASS /)],
+      ['ACL HELP x', wrongArity('acl|help')],
+      ['ACL LOAD', textMatching(/^-ERR This Redis instance is not configured to use an ACL file/)],
+    ],
+  },
+  {
     name: 'ACL CAT',
     steps: [
+      ['ACL CAT', textMatching(/\bkeyspace,.*\bscripting\b/)],
       ['ACL CAT none', error("ERR Unknown category 'none'")],
       ['ACL CAT transaction', textMatching(/multi/)],
       [
