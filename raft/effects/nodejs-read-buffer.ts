@@ -1,6 +1,6 @@
-// Reads an open socket into one buffer, again and again. Otherwise Node.js allocates memory for each
-// piece and passes it through a stream. With TLS a piece has 16 KiB at most, and that costs more
-// than to decrypt it.
+// Reads an open socket into one buffer, again and again. Otherwise Node.js allocates memory for
+// each piece and passes it through a stream. With TLS a piece has 16 KiB at most, and that costs
+// most of what encryption adds at the receiver.
 //
 // Node.js has the option `onread` for this, but not for sockets that it accepts or that get TLS
 // later. So this sets what the option would set, and leaves the socket as it is if a version of

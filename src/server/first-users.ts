@@ -71,8 +71,8 @@ export function bringFirstUsers(
 }
 
 /**
- * Asks for a change as a client wants it. A change of users that came before those of the file would
- * give the cluster users, and the file would never be taken.
+ * Asks for a change as a client wants it. A change of users that came before those of the file
+ * would give the cluster users, and the file would never be taken.
  */
 export function askAfterFirstUsers(
   first: FirstUsers | undefined,
