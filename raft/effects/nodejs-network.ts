@@ -3,6 +3,7 @@
 import net from 'node:net';
 import type { Connection, Listener, Network } from './effects.js';
 import { nodeDescriptors } from './nodejs-descriptors.js';
+import { reuseReadBuffer } from './nodejs-read-buffer.js';
 
 interface Address {
   readonly host: string;
@@ -93,6 +94,10 @@ export class NodeConnection implements Connection {
 
   onData(callback: (chunk: Buffer) => void): void {
     this.#socket.on('data', callback);
+  }
+
+  reuseChunks(): void {
+    reuseReadBuffer(this.#socket);
   }
 
   onClose(callback: (reason: string) => void): void {

@@ -3,7 +3,6 @@
 // This is the only way to create a cluster. Each directory is then moved to its server, and must
 // never be made again.
 
-import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { nodeFiles } from '../../raft/index.js';
@@ -11,6 +10,7 @@ import { slotCount } from '../../sqlite-sm/index.js';
 import {
   busPortOffset,
   type LayoutSize,
+  newBusSecret,
   replicasPerServerMax,
   type ServerAddress,
   type ServerRecord,
@@ -203,7 +203,7 @@ function baseText({ host, basePort }: ServerAddress): string {
  */
 export function makeServers(servers: readonly PlannedServer[], users?: readonly User[]): void {
   warnOfPorts(servers.map(({ identity }) => identity));
-  const secret = `${randomBytes(32).toString('hex')}\n`;
+  const secret = `${newBusSecret()}\n`;
   for (const { directory, identity } of servers) {
     fs.mkdirSync(directory, { recursive: true });
     fs.writeFileSync(join(directory, 'bus-secret'), secret, { mode: 0o600 });

@@ -20,7 +20,7 @@ import type {
   SlotProgress,
 } from '../metadata/index.js';
 import type { Settings } from '../options/index.js';
-import type { Users } from '../users/index.js';
+import type { User, Users } from '../users/index.js';
 import type { BackupFacts } from './backup-facts.js';
 import type { ClientPause } from './client-pause.js';
 import type { CommandFacts } from './command-facts.js';
@@ -161,6 +161,8 @@ export interface ProcessFacts {
   readonly backups?: () => BackupFacts | undefined;
   /** Undefined when there is no certificate for clients. */
   readonly certificates?: PresentCertificates | undefined;
+  /** The users of `aclfile`, which hold until the cluster has users. */
+  readonly firstUsers?: readonly User[] | undefined;
   /** The limit for all ports of the server together, as far as the system allows it. */
   readonly clientsMax: number;
   readonly version: string;

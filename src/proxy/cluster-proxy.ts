@@ -124,7 +124,7 @@ export class ClusterProxy {
       onUse: () => this.#gate.links.ping(),
     });
     this.#gate.attach(this.#watch);
-    this.#users = new Users(commandRights, settings.requirepass);
+    this.#users = new Users(commandRights, settings.requirepass, config.process.firstUsers);
     this.#clients = new ClientPort({
       addresses: parseBind(options.bind),
       port: server.basePort,

@@ -280,7 +280,9 @@ function assemble(
   });
 
   // The port for clients, and what they can ask for there.
-  const users = new Users(commandRights, settings.values.requirepass);
+  const users = new Users(commandRights, settings.values.requirepass, config.process.firstUsers);
+  // Before the port listens.
+  if (config.map.users !== undefined) users.replace(config.map.users);
   const clients = new ClientPort({
     addresses: parseBind(options.bind),
     port: config.self.clientPort,

@@ -8,7 +8,7 @@
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { basename, join, resolve } from 'node:path';
-import { nodeFiles } from '../../raft/index.js';
+import { type EncryptedNetwork, nodeFiles } from '../../raft/index.js';
 import type { ServerAddress, ServerRecord } from '../cluster/index.js';
 import { askIntroduction, type Introduction, IntroductionError } from '../cluster/index.js';
 import { DirectoryError, readFileIfExists, writeFileDurably } from '../disk/index.js';
@@ -50,7 +50,7 @@ export type JoinOptions = Pick<
   | 'tlsCertFile'
   | 'tlsKeyFile'
   | 'tlsKeyFilePass'
-> & { readonly busSecrets: readonly string[] };
+> & { readonly busSecrets: readonly string[]; readonly network?: EncryptedNetwork };
 
 export type AskToJoin = (request: JoinRequest) => Promise<Answer>;
 
@@ -68,7 +68,8 @@ export async function joinCluster(
   if (known === undefined) assertUnused(dir);
   let member: Introduction;
   try {
-    member = await askMember(options);
+    // A server that has joined can start without an answer, which is not worth the password.
+    member = await askMember(known === undefined ? options : { ...options, requirepass: '' });
   } catch (error) {
     if (!(error instanceof IntroductionError)) throw error;
     // The server has its identity, and must be able to start when the server it once asked is gone.
@@ -148,7 +149,7 @@ function ownIds(dir: string): Pick<ServerRecord, 'serverId' | 'directoryReplicaI
 }
 
 async function askMember(options: JoinOptions): Promise<Introduction> {
-  const { requirepass: password, busSecrets } = options;
+  const { requirepass: password, busSecrets, network } = options;
   const address = parseAddress(options.join);
   if (address === undefined) {
     throw new DirectoryError(
@@ -156,7 +157,7 @@ async function askMember(options: JoinOptions): Promise<Introduction> {
     );
   }
   const certificate = certificateOf(options);
-  return askIntroduction(address, { password, busSecrets, certificate });
+  return askIntroduction(address, { password, busSecrets, network, certificate });
 }
 
 /** As it shows it to clients. */

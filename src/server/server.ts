@@ -50,7 +50,7 @@ import { memoryBudget } from '../replica/index.js';
 import { warnOfAddresses } from './address-warnings.js';
 import { ServerBackups } from './backups/index.js';
 import { BusSecrets } from './bus-secrets.js';
-import { bringFirstUsers, readFirstUsers } from './first-users.js';
+import { askAfterFirstUsers, bringFirstUsers, readFirstUsers } from './first-users.js';
 import { HostedReplicas } from './hosted-replicas.js';
 import {
   firstMap,
@@ -106,7 +106,7 @@ export class Server {
       });
       secrets.watch((values) => network.changeSecrets(values));
       const identity = isJoining
-        ? await joinCluster({ ...options, busSecrets: secrets.values }, log, (request) =>
+        ? await joinCluster({ ...options, busSecrets: secrets.values, network }, log, (request) =>
             askToJoin(request, { ...nodeEffects, network }),
           )
         : readIdentity(directory);
@@ -128,6 +128,9 @@ export class Server {
   ): Promise<Server> {
     const clientsMax = clientsMaxOf(nodeDescriptors.max, identity.replicas.length);
     const certificates = openCertificates(options, log);
+    const map = readMap(nodeFiles, options.dir, identity.clusterId) ?? firstMap(identity);
+    const firstUsers = readFirstUsers(options, map);
+    const hasUsers = (): boolean => view.map.users !== undefined;
     const self = serverOf(identity);
     const ownNames = [self.host, self.announced?.host ?? '', options.announceHost];
     const monitor = new Monitor({ settings: () => settings, ownNames, certificates, log });
@@ -137,6 +140,7 @@ export class Server {
       certificates,
       health: monitor.health,
       backups: () => backups.facts,
+      firstUsers: firstUsers?.users,
     };
     /** Clients may connect before its start has ended. */
     let cluster: Metadata | undefined;
@@ -162,7 +166,7 @@ export class Server {
         secrets.values.some((secret) => isProofOfAsking(secret, nonce, proof)),
       ask(request, done) {
         if (cluster === undefined) done(stillStarting);
-        else cluster.ask(request, done);
+        else askAfterFirstUsers(firstUsers, { cluster, hasUsers }, request, done);
       },
       handOver(server, request, done) {
         if (cluster === undefined) done('this server is still starting');
@@ -170,9 +174,8 @@ export class Server {
       },
       audit: (record) => auditLog.info(record, 'a change was asked for'),
     };
-    const map = readMap(nodeFiles, options.dir, identity.clusterId) ?? firstMap(identity);
     if (map.isEncrypted) network.refusePlain();
-    const firstUsers = readFirstUsers(options, map);
+    network.introduceWith(access.introduce);
     let areUsersTold = false;
     const tellOfUsers = ({ users }: ClusterMap): void => {
       if (users === undefined || areUsersTold) return;
@@ -259,9 +262,7 @@ export class Server {
     replicas.onMap(cluster.map);
     tellOfUsers(cluster.map);
     if (firstUsers !== undefined) {
-      const { requirepass } = options;
-      const hasUsers = (): boolean => view.map.users !== undefined;
-      bringFirstUsers(firstUsers, { requirepass, cluster, timers: nodeTimers, hasUsers, log });
+      bringFirstUsers(firstUsers, { cluster, timers: nodeTimers, hasUsers, log });
     }
     const here = { serverNumber: self.serverNumber, basePort: self.basePort };
     proxy = await ClusterProxy.start({

@@ -36,7 +36,7 @@ export class AccessLog {
   readonly #nowMs: () => number;
   #entries: readonly AccessEntry[] = [];
   #nextId = 0;
-  /** All events since the start, for INFO. */
+  /** All events since the start or CONFIG RESETSTAT, for INFO. */
   readonly counts: Record<AccessReason, number> = {
     ...{ auth: 0, command: 0, key: 0, channel: 0, database: 0 },
   };
@@ -62,6 +62,10 @@ export class AccessLog {
 
   latest(count: number): readonly AccessEntry[] {
     return this.#entries.slice(0, count);
+  }
+
+  resetCounts(): void {
+    for (const reason of Object.keys(this.counts) as AccessReason[]) this.counts[reason] = 0;
   }
 
   reset(): void {

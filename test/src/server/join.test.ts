@@ -73,7 +73,7 @@ describe('A server that joins', () => {
         }
         const nonce = /[0-9a-f]{64}/.exec(bytes.toString())?.[0];
         if (nonce === undefined) socket.write('+OK\r\n');
-        else if (isOfEarlierRelease && bytes.toString().startsWith('*4')) {
+        else if (isOfEarlierRelease && !asked.includes('AUTH')) {
           socket.write('-NOAUTH Authentication required.\r\n');
         } else socket.write(bulk(introductionText(told, 'secret', nonce)));
       });
@@ -216,6 +216,13 @@ describe('A server that joins', () => {
     isOfEarlierRelease = true;
     await joinIt({ requirepass: 'open sesame' });
     assert.match(asked, /\*2\r\n\$4\r\nAUTH\r\n\$11\r\nopen sesame\r\n\*3\r\n\$4\r\nHOLT\r\n/);
+  });
+
+  it('sends no password when it is started again', async () => {
+    const identity = await joinIt();
+    isOfEarlierRelease = true;
+    assert.deepEqual(await joinIt({ requirepass: 'open sesame' }), identity);
+    assert(!asked.includes('open sesame'));
   });
 
   it('goes on with what it has when it is started again', async () => {

@@ -63,9 +63,7 @@ const clients: readonly Family[] = [
     ...['tracking_total_keys', 'tracking_total_items', 'tracking_total_prefixes'],
   ].map((field) => ofField(field, `redis_${field}`, 'ports')),
   ...['auth', 'cmd', 'key', 'channel'].map((what) =>
-    ofField(`acl_access_denied_${what}`, `redis_acl_access_denied_${what}_total`, 'ports', {
-      survivesReset: true,
-    }),
+    ofField(`acl_access_denied_${what}`, `redis_acl_access_denied_${what}_total`, 'ports'),
   ),
 ];
 
