@@ -41,6 +41,7 @@ export interface CommandFacts {
     | 'generic'
     | 'pubsub'
     | 'scripting'
+    | 'sentinel'
     | 'server'
     | 'transactions';
   readonly since: string;

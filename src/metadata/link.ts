@@ -8,6 +8,7 @@ import {
   type Clock,
   type Connection,
   type PeerAddress,
+  type ReplicaId,
   Silence,
   type Timers,
 } from '../../raft/index.js';
@@ -124,6 +125,11 @@ export class MetadataLink {
   /** This server is connected to the leader of the metadata group. */
   get isConnected(): boolean {
     return this.#isLeading;
+  }
+
+  /** The leader to which this server is connected. */
+  get leaderId(): ReplicaId | undefined {
+    return this.#isLeading ? this.#peer?.replicaId : undefined;
   }
 
   /**

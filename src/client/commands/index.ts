@@ -13,6 +13,7 @@ import { memoryCommands } from './memory.js';
 import { persistenceCommands } from './persistence.js';
 import { pubsubCommands } from './pubsub.js';
 import { scriptCommands } from './script.js';
+import { sentinelCommands } from './sentinel.js';
 import { adminCommands } from './server.js';
 import { slowlogCommands } from './slowlog.js';
 import { lowerCase, type ServerCommand } from './table.js';
@@ -35,6 +36,7 @@ export const serverCommands: readonly ServerCommand[] = [
   ...persistenceCommands,
   ...pubsubCommands,
   ...scriptCommands,
+  ...sentinelCommands,
   ...slowlogCommands,
   ...waitCommands,
 ];

@@ -11,6 +11,7 @@ import { crossSlotReply, movedReply, slotNotServedReply } from '../error-replies
 import type { ServerContext } from '../server-context.js';
 import type { Message } from '../subscriptions/message-exchange.js';
 import { container, helpRow } from './containers.js';
+import { isOpenSubscription } from './sentinel.js';
 import type { RunEverywhere, ServerCommand, Subcommands } from './table.js';
 
 // ------------------------------------------------------------------------------ subscribing
@@ -286,6 +287,7 @@ export const pubsubCommands = [
     since: '2.0.0',
     summary: 'Subscribe to channels.',
     complexity: 'O(N) for N channels',
+    needsNoUser: isOpenSubscription,
     run: subscribe('channel'),
   },
   {

@@ -28,6 +28,8 @@ interface Subscribers {
 export class Subscriptions implements ExchangePort {
   /** At a proxy: answers other questions than those about channels, for other proxies. */
   answerOther: (question: readonly Buffer[]) => Reply = () => [];
+  /** At a proxy: the channels on which it speaks itself, so that no client may speak for it. */
+  isReserved: (channel: Buffer) => boolean = () => false;
   /** For replies that are written outside of the turns of their clients. */
   readonly flushes: TurnEndFlush;
   readonly #exchange: ExchangeMember;
@@ -133,7 +135,12 @@ export class Subscriptions implements ExchangePort {
   }
 
   /** Sends a message to the subscribers at this port alone. */
-  deliver({ channel, text, isSharded }: Message): number {
+  deliver(message: Message): number {
+    return !message.isSharded && this.isReserved(message.channel) ? 0 : this.deliverOwn(message);
+  }
+
+  /** The same for a message of this port itself, whose channel may be reserved. */
+  deliverOwn({ channel, text, isSharded }: Message): number {
     const { channel: channels, pattern: patterns, shard } = this.#subscribers;
     let count = 0;
     const subscribers = (isSharded ? shard : channels).get(channel.toString('latin1'));

@@ -1,0 +1,167 @@
+// SENTINEL: what clients ask a Redis Sentinel to find their server. Only base ports know it.
+// https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
+
+import { errorReply, mapReply, nullArrayReply, type Reply } from '../../../resp/index.js';
+import { arg } from '../../../sqlite-sm/index.js';
+import type { Session } from '../connection/session.js';
+import { unknownCommand } from '../error-replies.js';
+import { type SentinelServer, type SentinelView, switchMasterChannel } from '../sentinel-view.js';
+import type { ServerContext } from '../server-context.js';
+import { container, helpRow, runSubcommand } from './containers.js';
+import type { ServerCommand, Subcommand, Subcommands } from './table.js';
+
+const unknownName = errorReply(
+  'ERR No such master with that name: the option sentinel-names has the names of this server',
+);
+const noMaster = errorReply('CLUSTERDOWN This server reaches no majority: ask another one');
+
+/** Undefined: for this client there is no such command. */
+function sentinelOf({ sentinel }: ServerContext, session?: Session): SentinelView | undefined {
+  if (sentinel === undefined || sentinel.names.length === 0) return undefined;
+  return session !== undefined && isStackExchange(session) ? undefined : sentinel;
+}
+
+/**
+ * StackExchange.Redis 2 sends SENTINEL MASTERS to every server, and takes one that answers for a
+ * Sentinel without data. Only INFO corrects that, which its user may not be allowed.
+ */
+function isStackExchange({ libraryName, name }: Session): boolean {
+  return libraryName.startsWith('SE.Redis') || name.includes('(SE.Redis-v');
+}
+
+function isOpenToAll(context: ServerContext): boolean {
+  return sentinelOf(context) !== undefined && context.settings.values.sentinelAuth === 'no';
+}
+
+/** Whether a SUBSCRIBE needs no user, because it is only for the news of a Sentinel. */
+export function isOpenSubscription(context: ServerContext, args: readonly Buffer[]): boolean {
+  return isOpenToAll(context) && args.length === 2 && args[1]!.equals(switchMaster);
+}
+
+const switchMaster = Buffer.from(switchMasterChannel);
+
+// ------------------------------------------------------------------------------ replies
+
+/** `name` is undefined when the client gave none, or one that this server does not have. */
+type Answer = (sentinel: SentinelView, name: string | undefined) => Reply;
+
+/** Clients take a null, and not an error, as the sign to ask the next Sentinel. */
+const address: Answer = ({ master }, name) =>
+  name === undefined || master === undefined ? nullArrayReply : [master.host, String(master.port)];
+
+const masters: Answer = (sentinel) =>
+  sentinel.master === undefined ? [] : sentinel.names.map((name) => master(sentinel, name));
+
+const master: Answer = ({ master, replicas, sentinels }, name) => {
+  if (name === undefined) return unknownName;
+  if (master === undefined) return noMaster;
+  return fieldsOf(master, name, 'master', {
+    'role-reported': 'master',
+    'num-slaves': replicas.length,
+    'num-other-sentinels': sentinels.length,
+    quorum: Math.floor((sentinels.length + 1) / 2) + 1,
+  });
+};
+
+const replicas: Answer = ({ master, replicas }, name) => {
+  if (name === undefined) return unknownName;
+  if (master === undefined) return noMaster;
+  return replicas.map((server) =>
+    fieldsOf(server, `${server.host}:${server.port}`, 'slave', {
+      'role-reported': 'slave',
+      'master-link-status': server.isDown ? 'err' : 'ok',
+      'master-host': master.host,
+      'master-port': master.port,
+    }),
+  );
+};
+
+const sentinels: Answer = ({ sentinels }, name) =>
+  name === undefined
+    ? unknownName
+    : sentinels.map((server) => fieldsOf(server, server.serverId, 'sentinel', {}));
+
+/** As in Redis, numbers are strings here. */
+function fieldsOf(
+  { serverId, host, port, isDown }: SentinelServer,
+  name: string,
+  kind: 'master' | 'sentinel' | 'slave',
+  more: Readonly<Record<string, string | number>>,
+): Reply {
+  const flags = isDown ? `s_down,${kind}` : kind;
+  const fields = { name, ip: host, port, runid: serverId, flags, ...more };
+  return mapReply(Object.entries(fields).map(([field, value]) => [field, String(value)]));
+}
+
+// ------------------------------------------------------------------------------ rows
+
+function row(answer: Answer, since: string, summary: string, takesName = true): Subcommand {
+  const reply = (sentinel: SentinelView, [, , given]: readonly Buffer[]): Reply =>
+    answer(
+      sentinel,
+      sentinel.names.find((name) => given?.equals(Buffer.from(name))),
+    );
+  return {
+    arity: takesName ? 3 : 2,
+    ...(takesName && { arguments: [arg.string('master-name')] }),
+    flags: ['noscript', 'loading', 'stale'],
+    // Not those of Redis, where a Sentinel has users of its own: here applications ask as theirs.
+    categories: ['@slow', '@connection'],
+    tips: ['nondeterministic_output'],
+    since,
+    summary,
+    complexity: 'O(N) for N servers',
+    run: ({ sentinel }, _session, args) => reply(sentinel!, args),
+    // Most clients fail their command when no Sentinel names a master, so they wait for one here.
+    block(context, session, args) {
+      const sentinel = sentinelOf(context, session);
+      sentinel?.use();
+      if (sentinel?.isElecting !== true) return undefined;
+      return {
+        isDone: () => !sentinel.isElecting,
+        reply: () => reply(sentinel, args),
+        timeoutMs: 0,
+        isBrief: true,
+      };
+    },
+  };
+}
+
+const helpLines = [
+  'GET-MASTER-ADDR-BY-NAME <master-name>',
+  '    Return the host and base port of the server that clients should use.',
+  'MASTER <master-name>',
+  '    Describe that server.',
+  'MASTERS',
+  '    Describe it once for each name.',
+  'REPLICAS <master-name>',
+  '    Describe the other servers that clients may read from. SLAVES does the same.',
+  'SENTINELS <master-name>',
+  '    Describe the other servers that answer these questions.',
+];
+
+const subcommands: Subcommands = {
+  'get-master-addr-by-name': row(address, '2.8.4', 'Return the address of the server to use.'),
+  help: helpRow('sentinel', '6.2.0', helpLines, '@connection'),
+  master: row(master, '2.8.4', 'Describe the server to use.'),
+  masters: row(masters, '2.8.4', 'Describe the server to use, once for each name.', false),
+  replicas: row(replicas, '5.0.0', 'Describe the other servers to read from.'),
+  sentinels: row(sentinels, '2.8.4', 'Describe the other servers to ask.'),
+  slaves: row(replicas, '2.8.0', 'Describe the other servers to read from.'),
+};
+
+export const sentinelCommands = [
+  container({
+    name: 'sentinel',
+    group: 'sentinel',
+    since: '2.8.4',
+    summary: 'At a base port: tell clients of Redis Sentinel which server to use.',
+    subcommands,
+    // An unknown command is unknown to those without a user as well.
+    needsNoUser: (context) => sentinelOf(context) === undefined || isOpenToAll(context),
+    run: (context, session, args) =>
+      sentinelOf(context, session) === undefined
+        ? unknownCommand(args)
+        : runSubcommand('sentinel', subcommands, context, session, args),
+  }),
+] as const satisfies readonly ServerCommand[];

@@ -1,0 +1,28 @@
+// What a base port knows for clients that ask it as a Redis Sentinel. `../proxy/sentinel.ts` finds
+// it out, and `commands/sentinel.ts` makes the replies.
+
+/** On this channel clients hear of a new master. Some connect to the address in the message. */
+export const switchMasterChannel = '+switch-master';
+
+/** A server, by the address of its base port that clients are told. */
+export interface SentinelServer {
+  readonly serverId: string;
+  readonly host: string;
+  readonly port: number;
+  readonly isDown: boolean;
+}
+
+export interface SentinelView {
+  /** The names under which clients ask for the master. None: this port is no Sentinel. */
+  readonly names: readonly string[];
+  /** The server to which clients are sent. Undefined: they should ask another server. */
+  readonly master: SentinelServer | undefined;
+  /** There is no master, but there should be one in a moment. */
+  readonly isElecting: boolean;
+  /** The other servers that clients may read from. */
+  readonly replicas: readonly SentinelServer[];
+  /** All servers but this one. */
+  readonly sentinels: readonly SentinelServer[];
+  /** A client has asked. */
+  use(): void;
+}
