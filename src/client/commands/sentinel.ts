@@ -8,7 +8,7 @@ import { unknownCommand } from '../error-replies.js';
 import { type SentinelServer, type SentinelView, switchMasterChannel } from '../sentinel-view.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow, runSubcommand } from './containers.js';
-import type { ServerCommand, Subcommand, Subcommands } from './table.js';
+import { lowerCase, type ServerCommand, type Subcommand, type Subcommands } from './table.js';
 
 const unknownName = errorReply(
   'ERR No such master with that name: the option sentinel-names has the names of this server',
@@ -150,6 +150,11 @@ const subcommands: Subcommands = {
   slaves: row(replicas, '2.8.0', 'Describe the other servers to read from.'),
 };
 
+/** HELP is known wherever COMMAND shows it. */
+function isUnknown(context: ServerContext, args: readonly Buffer[], session?: Session): boolean {
+  return sentinelOf(context, session) === undefined && lowerCase(args[1]!) !== 'help';
+}
+
 export const sentinelCommands = [
   container({
     name: 'sentinel',
@@ -158,9 +163,9 @@ export const sentinelCommands = [
     summary: 'At a base port: tell clients of Redis Sentinel which server to use.',
     subcommands,
     // An unknown command is unknown to those without a user as well.
-    needsNoUser: (context) => sentinelOf(context) === undefined || isOpenToAll(context),
+    needsNoUser: (context, args) => isUnknown(context, args) || isOpenToAll(context),
     run: (context, session, args) =>
-      sentinelOf(context, session) === undefined
+      isUnknown(context, args, session)
         ? unknownCommand(args)
         : runSubcommand('sentinel', subcommands, context, session, args),
   }),
