@@ -65,6 +65,7 @@ export {
   type SlowCommand,
 } from './metrics/index.js';
 export { ScriptPermissions } from './script-permissions.js';
+export { type SentinelServer, type SentinelView, switchMasterChannel } from './sentinel-view.js';
 export type {
   ClusterAccess,
   ClusterCounts,

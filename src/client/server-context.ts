@@ -26,6 +26,7 @@ import type { ClientPause } from './client-pause.js';
 import type { CommandFacts } from './command-facts.js';
 import type { Session } from './connection/session.js';
 import type { MemberAdministration } from './member-administration.js';
+import type { SentinelView } from './sentinel-view.js';
 import type { SnapshotLeases } from './snapshot-leases.js';
 import type { AccessLog } from './statistics/access-log.js';
 import type { LatencyMonitor } from './statistics/latency-monitor.js';
@@ -93,7 +94,9 @@ export interface ServerContext {
   /** At a proxy. */
   readonly clusterCounts?: () => ClusterCounts;
   /** At a proxy: its links to the leaders of groups. */
-  readonly links?: { readonly openCount?: number; readonly unansweredCount: number };
+  readonly links?: { readonly openCount: number; readonly unansweredCount: number };
+  /** At a proxy: for clients that ask it as a Redis Sentinel. */
+  readonly sentinel?: SentinelView;
   /** Blocks the whole process. Milliseconds. */
   readonly sleep: (milliseconds: number) => void;
   /** All server commands, for COMMAND. */

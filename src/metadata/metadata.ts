@@ -195,9 +195,16 @@ export class Metadata {
     return this.#map;
   }
 
-  /** This server is connected to the leader of the metadata group. */
-  get isConnected(): boolean {
-    return this.#link?.isConnected === true;
+  /** The replica that leads the metadata group, while this server hears from it. */
+  get leaderId(): ReplicaId | undefined {
+    const { isVoter, isServing, leader } = this.#replicated!.standing;
+    // The link is the first to notice a leader that has ended, and a voter one that is silent.
+    return isVoter && !isServing && leader === undefined ? undefined : this.#link!.leaderId;
+  }
+
+  /** Lets another server lead. False when this one does not lead, or no other can take over. */
+  resign(): boolean {
+    return this.#raft!.transferLeadership();
   }
 
   /** The state of a group that this server leads has changed. */

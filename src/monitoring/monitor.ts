@@ -34,7 +34,7 @@ export interface MonitorOptions {
 export interface Monitored {
   readonly proxy: MeasuredPort & { readonly context: ServerContext };
   readonly replicas: { readonly ports: readonly MeasuredPort[]; standings(): readonly Standing[] };
-  readonly metadata: { readonly isConnected: boolean };
+  readonly metadata: { readonly leaderId: string | undefined };
 }
 
 const retryMs = 1000;
@@ -110,7 +110,7 @@ export class Monitor {
     this.#monitored = monitored;
     this.#phase = 'running';
     this.#cancelLooks = nodeTimers.every(lookMs, () => {
-      const hasLeader = monitored.metadata.isConnected;
+      const hasLeader = monitored.metadata.leaderId !== undefined;
       const sight = { hasLeader, lagEntries: 0, isLoading: false, isHeld: false };
       this.#ofMetadata.look(sight, monotonicMs());
     });

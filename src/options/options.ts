@@ -121,6 +121,24 @@ export const serverOptionTable = {
       'The base port that clients are told for this server. Its replicas follow at the same ' +
       'distance as on the server itself; 0: the one given to `holt init`',
   },
+  'sentinel-names': {
+    type: 'text',
+    default: 'mymaster',
+    isList: true,
+    isMutable: true,
+    meaning:
+      'The names under which clients of Redis Sentinel ask a base port for their master, ' +
+      'separated by blanks; empty: base ports do not answer them. Give all servers the same',
+  },
+  'sentinel-auth': {
+    type: 'choice',
+    default: 'yes',
+    choices: ['yes', 'no'],
+    isMutable: true,
+    meaning:
+      'Whether SENTINEL and `SUBSCRIBE +switch-master` need a user, as other commands do. `no`: ' +
+      'whoever reaches a base port learns the addresses of the servers',
+  },
   requirepass: {
     type: 'text',
     default: '',

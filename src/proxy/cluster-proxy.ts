@@ -29,6 +29,8 @@ import { clusterCounts } from './cluster-counts.js';
 import type { Connect } from './group-link.js';
 import { topologyOf, withoutReplica } from './proxy-context.js';
 import { ProxyGate } from './proxy-gate.js';
+import type { Leaders, Sentinel } from './sentinel.js';
+import { attachSentinel } from './sentinel-port.js';
 
 export interface ClusterProxyConfig {
   /** The server to which the proxy belongs. It listens on that server's base port. */
@@ -38,6 +40,7 @@ export interface ClusterProxyConfig {
   readonly messages: MessageExchange;
   /** The proxy passes on what leaders tell it. */
   readonly view: ClusterView;
+  readonly leaders: Leaders;
   readonly connect: Connect;
   readonly announce: Announce;
   readonly options: ServerOptions;
@@ -66,6 +69,7 @@ export class ClusterProxy {
   readonly #subscriptions: Subscriptions;
   readonly #watch: KeyWatch;
   readonly #clients: ClientPort;
+  readonly #sentinel: Sentinel;
   readonly #cancels: readonly (() => void)[];
   /** The revision of the cluster's map when it was looked at last. */
   #mapRevision = 0;
@@ -76,7 +80,8 @@ export class ClusterProxy {
     const proxy = new ClusterProxy(config);
     try {
       const { context } = proxy;
-      proxy.#subscriptions.answerOther = (question) => answerStranger(context, question);
+      proxy.#subscriptions.answerOther = (question) =>
+        proxy.#sentinel.hear(question) ? [] : answerStranger(context, question);
       await proxy.#clients.listen(proxy.#gate.dispatcher(context));
     } catch (error) {
       proxy.#close();
@@ -143,7 +148,12 @@ export class ClusterProxy {
       runReads: () => {},
       onEvent,
     });
+    this.#sentinel = attachSentinel(
+      { ...config, serverNumber: server.serverNumber, settings, timers: nodeTimers },
+      { subscriptions: this.#subscriptions, clients: this.#connected, blocked: this.#gate.blocked },
+    );
     this.#cancels = [
+      () => this.#sentinel.stop(),
       this.#measurements.start(nodeTimers),
       config.view.onChange(() => this.#onMap()),
     ];
@@ -187,6 +197,7 @@ export class ClusterProxy {
 
   /** Answers the commands that were accepted, as far as that is possible soon, and closes. */
   async stop(): Promise<void> {
+    await this.#sentinel.handOver();
     this.#clients.endAll();
     const deadline = nodeClock.monotonicMs() + this.#settings.values.electionHoldMs;
     while (this.#connected.count > 0 && nodeClock.monotonicMs() < deadline) {
@@ -234,6 +245,7 @@ export class ClusterProxy {
       scripts: () => keyspaces.scripts,
       clusterCounts: () => clusterCounts(view),
       links: this.#gate.links,
+      sentinel: this.#sentinel,
       sleep: () => {},
       serverCommands,
       replica: withoutReplica(view, snapshots),

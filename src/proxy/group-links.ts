@@ -86,6 +86,10 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
     });
   }
 
+  get openCount(): number {
+    return [...this.#links.values()].filter((link) => link.isOpen).length;
+  }
+
   /** Commands that are sent and not answered. */
   get unansweredCount(): number {
     let count = 0;

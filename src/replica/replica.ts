@@ -235,6 +235,11 @@ export class Replica {
     send(readPort(this.#parts.context, wantsDetails, nodeClock.monotonicMs()));
   }
 
+  /** It knows a leader of its group. */
+  get isLed(): boolean {
+    return this.#parts.node.status().leaderId !== undefined;
+  }
+
   /** The cluster has changed, or more is known about it. */
   onMap(map: ClusterMap): void {
     this.#parts.group.cluster.replaceMap(map);

@@ -153,6 +153,11 @@ export class HostedReplicas {
     return [...this.#replicas.values()].flatMap((replica) => replica.held ?? []);
   }
 
+  /** One of the replicas here knows a leader of its group. */
+  get isAnyLed(): boolean {
+    return [...this.#replicas.values()].some((replica) => replica.isLed);
+  }
+
   find(replicaId: string): Replica | undefined {
     return [...this.#replicas.values()].find((replica) => replica.replicaId === replicaId);
   }

@@ -271,6 +271,11 @@ export class Server {
       cluster: access,
       messages,
       view,
+      leaders: {
+        metadataLeader: () => cluster.leaderId,
+        resign: () => cluster.resign(),
+        isAnyGroupLed: () => replicas.isAnyLed,
+      },
       connect,
       announce: (members) => announcedMembers(members, here, options),
       options: settings,
