@@ -142,6 +142,7 @@ export { mayTakeLong } from './long-commands.js';
 export type { UseMeasure } from './memory/access-clock.js';
 export { prefetchedMax } from './memory/prefetch.js';
 export type { SlotCopy } from './moves/slot-copy.js';
+export { holdersOf } from './moves/slot-holders.js';
 export type { IncomingMove, OutgoingMove } from './moves/slot-moves.js';
 export { rangesOf, type SlotRange, slotsIn } from './owned-slots.js';
 export {
@@ -163,10 +164,26 @@ export {
   /** @deprecated Use `ProxySession`. */
   type ProxySession as Door,
 } from './proxy-sessions.js';
+export { Crc64 } from './rdb/crc64.js';
 export { isEmptyCollection } from './rdb/empty-value.js';
+export {
+  fileEnd,
+  fileHead,
+  fileNote,
+  firstVersions,
+  type RdbFormat,
+  rdbFormats,
+} from './rdb/file-parts.js';
 export { type RdbKey, type RdbRecord, readRdbFile } from './rdb/file-records.js';
 export { sealPayload } from './rdb/footer.js';
 export { MalformedRdbError } from './rdb/rdb-errors.js';
+export {
+  type RecordCounts,
+  type RecordOptions,
+  type RecordSelection,
+  SnapshotRecords,
+  type SnapshotSurvey,
+} from './rdb/snapshot-records.js';
 export { redisVersion } from './redis-version.js';
 export {
   applyVersionMax,

@@ -94,22 +94,27 @@ export class StateTables {
 /** Throws the errors of `readMeta`, and SQLite's when tables are missing. */
 export function readState(database: Database): StoredState {
   const { appliedIndex, appliedTerm, stamp, counter, applyVersion } = readMeta(database);
-  const spaces = Array.from({ length: databaseCount }, (_, db) => firstSpaceOf(db));
-  const flushed = database.prepareRow<[number, number]>('SELECT db, space FROM databases');
-  for (const [db, space] of flushed.all()) spaces[db] = space;
   return {
     index: appliedIndex,
     term: appliedTerm,
     stamp,
     counter,
     applyVersion,
-    spaces,
+    spaces: readSpaces(database),
     ...readSlots(database),
     ...readLeftOut(database),
     sessions: readSessions(database),
     scripts: readScripts(database),
     libraries: readLibraries(database),
   };
+}
+
+/** By database. */
+export function readSpaces(database: Database): number[] {
+  const spaces = Array.from({ length: databaseCount }, (_, db) => firstSpaceOf(db));
+  const flushed = database.prepareRow<[number, number]>('SELECT db, space FROM databases');
+  for (const [db, space] of flushed.all()) spaces[db] = space;
+  return spaces;
 }
 
 export function readSlots(database: Database): Pick<StateHead, 'ownedSlots' | 'slotMoves'> {

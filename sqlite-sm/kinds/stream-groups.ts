@@ -16,8 +16,8 @@ import type { Element } from './element.js';
 import type { PartedElements } from './parted-elements.js';
 import { idLengthMax, idMin, type StreamId } from './stream-ids.js';
 
-const groupsPart = 2;
-const consumersPart = 3;
+export const groupsPart = 2;
+export const consumersPart = 3;
 
 /** `readCount` of a group when it is not known. */
 export const unknownCount = -1;
@@ -289,12 +289,12 @@ function numbers(...values: (StreamId | Integer)[]): Buffer {
   return Buffer.from(values.join(' '), 'latin1');
 }
 
-function groupOf(name: Buffer, value: Buffer): Group {
+export function groupOf(name: Buffer, value: Buffer): Group {
   const [number, lastId, readCount] = String(value).split(' ') as [string, StreamId, string];
   return { name, number: Number(number), lastId, readCount: integerOf(readCount) };
 }
 
-function consumerOf(name: Buffer, value: Buffer): Consumer {
+export function consumerOf(name: Buffer, value: Buffer): Consumer {
   const [number, seenMs, activeMs] = String(value).split(' ').map(Number) as [
     number,
     number,
@@ -309,7 +309,7 @@ function pendingIn({ name, value, detail }: Element, idAt: number): Pending {
   return pendingOf(id, detail as number, value as Buffer);
 }
 
-function pendingOf(id: StreamId, consumer: number, value: Buffer): Pending {
+export function pendingOf(id: StreamId, consumer: number, value: Buffer): Pending {
   const text = value.toString('latin1');
   const end = text.indexOf(' ');
   return {

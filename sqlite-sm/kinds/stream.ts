@@ -21,10 +21,10 @@ import { PartedElements } from './parted-elements.js';
 import { StreamGroups } from './stream-groups.js';
 import { idMin, type StreamId } from './stream-ids.js';
 
-const entriesPart = 0;
-const headPart = 1;
+export const entriesPart = 0;
+export const headPart = 1;
 /** Consumers have the numbers above, as parts of their own. */
-const lastFixedPart = 3;
+export const lastFixedPart = 3;
 
 /** Objects for an entry in a reply, besides its fields and values. */
 const objectsOfEntry = 3;
@@ -58,6 +58,9 @@ export interface StreamEntry {
   /** Fields and values in turns. */
   readonly fields: readonly Buffer[];
 }
+
+/** What a stream knows of itself, without its entries and groups. */
+export type StreamEnds = Pick<Stream, 'length' | 'firstId' | 'lastId' | 'addedCount' | 'deletedId'>;
 
 interface Head {
   readonly length: number;
@@ -272,7 +275,7 @@ function nameOf(id: StreamId): Buffer {
   return Buffer.from(id, 'latin1');
 }
 
-function readHead(text: Buffer | undefined): Head {
+export function readHead(text: Buffer | undefined): Head {
   if (text === undefined) return newHead;
   const [length, lastId, addedCount, deletedId, lastNumber] = String(text).split(' ') as string[];
   return {

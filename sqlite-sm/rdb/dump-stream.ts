@@ -2,7 +2,7 @@
 
 import { Buffer } from 'node:buffer';
 import { countUpTo } from '../commands/streams/progress.js';
-import type { Stream, StreamEntry } from '../kinds/stream.js';
+import type { Stream, StreamEnds, StreamEntry } from '../kinds/stream.js';
 import type { Consumer, Group, Pending } from '../kinds/stream-groups.js';
 import { formatId, idMin, type StreamId } from '../kinds/stream-ids.js';
 import { packElement } from '../memory/listpack.js';
@@ -16,11 +16,11 @@ import type { RdbWriter } from './writer.js';
  * Redis begins a new node when the last node has so many entries or bytes. XADD goes on with the
  * last node.
  */
-const nodeEntriesMax = 100;
-const nodeBytesMax = 4096;
+export const nodeEntriesMax = 100;
+export const nodeBytesMax = 4096;
 
 /** The type of a stream's dump, and the first version of the format that has it. */
-interface Form {
+export interface Form {
   readonly type: number;
   readonly version: number;
 }
@@ -31,41 +31,46 @@ const withTimes: Form = { type: valueTypes.streamWithTimes, version: 11 };
 
 /** Returns the version of the format. */
 export function dumpStream(writer: RdbWriter, stream: Stream): number {
-  const form = formOf(stream);
-  const { groups, length, lastId, firstId, deletedId, addedCount } = stream;
+  const { groups } = stream;
+  const all = groups.all;
+  const form = formOf(stream, all, (group) => groups.consumersOf(group));
   writer.byte(form.type);
   writeNodes(writer, stream);
-  writer.unsigned(length);
-  writeId(writer, lastId);
-  if (form !== plain) {
-    writeId(writer, firstId);
-    writeId(writer, deletedId);
-    writer.unsigned(addedCount);
-  }
-  const all = groups.all;
+  writeEnds(writer, stream, form);
   writer.unsigned(all.length);
   for (const group of all) {
-    writer.string(group.name);
-    writeId(writer, group.lastId);
-    if (form !== plain) writeSigned(writer, group.readCount);
-    writeConsumers(writer, stream, group, form === withTimes);
+    writeGroup(writer, group, form);
+    writeConsumers(writer, stream, group, form);
   }
   return form.version;
 }
 
 /** The oldest form in which Redis reads the same stream. */
-function formOf(stream: Stream): Form {
-  const { groups, addedCount, length, deletedId } = stream;
-  const all = groups.all;
-  const isTimed = all.some((group) => {
-    return groups.consumersOf(group).some(({ seenMs, activeMs }) => seenMs !== activeMs);
+export function formOf(
+  stream: StreamEnds,
+  groups: readonly Group[],
+  consumersOf: (group: Group) => readonly Consumer[],
+): Form {
+  const { addedCount, length, deletedId } = stream;
+  const isTimed = groups.some((group) => {
+    return consumersOf(group).some(({ seenMs, activeMs }) => seenMs !== activeMs);
   });
   if (isTimed) return withTimes;
   const isPlain =
     addedCount === length &&
     deletedId === idMin &&
-    all.every(({ lastId, readCount }) => readCount === countUpTo(stream, lastId));
+    groups.every(({ lastId, readCount }) => readCount === countUpTo(stream, lastId));
   return isPlain ? plain : withCounts;
+}
+
+/** Follows the nodes. */
+export function writeEnds(writer: RdbWriter, stream: StreamEnds, form: Form): void {
+  writer.unsigned(stream.length);
+  writeId(writer, stream.lastId);
+  if (form === plain) return;
+  writeId(writer, stream.firstId);
+  writeId(writer, stream.deletedId);
+  writer.unsigned(stream.addedCount);
 }
 
 // ---------------------------------------------------------------------------- entries
@@ -99,7 +104,7 @@ function* nodesOf(stream: Stream): IterableIterator<Node> {
   }
 }
 
-function nodeOf(entries: readonly StreamEntry[]): Node {
+export function nodeOf(entries: readonly StreamEntry[]): Node {
   const first = entries[0] as StreamEntry;
   const nodeFields = first.fields.filter((_, at) => at % 2 === 0);
   const [time, sequence] = numbersOf(first.id);
@@ -138,28 +143,37 @@ function packInteger(value: number | bigint): Buffer {
 
 // ---------------------------------------------------------------------------- groups
 
-function writeConsumers(
-  writer: RdbWriter,
-  { groups }: Stream,
-  group: Group,
-  hasActiveTimes: boolean,
-): void {
+/** Its pending entries follow, and then its consumers. */
+export function writeGroup(writer: RdbWriter, group: Group, form: Form): void {
+  writer.string(group.name);
+  writeId(writer, group.lastId);
+  if (form !== plain) writeSigned(writer, group.readCount);
+}
+
+export function writePending(writer: RdbWriter, pending: Pending): void {
+  writer.raw(rawId(pending.id));
+  writer.milliseconds(pending.deliveredMs);
+  writeSigned(writer, pending.deliveryCount);
+}
+
+/** The ids of its pending entries follow. */
+export function writeConsumer(writer: RdbWriter, consumer: Consumer, form: Form): void {
+  writer.string(consumer.name);
+  writer.milliseconds(consumer.seenMs);
+  if (form === withTimes) writer.milliseconds(consumer.activeMs);
+}
+
+function writeConsumers(writer: RdbWriter, { groups }: Stream, group: Group, form: Form): void {
   const consumers = groups.consumersOf(group);
   const pendingOf = (consumer?: Consumer): Pending[] => {
     return groups.firstPending(group, consumer, Number.POSITIVE_INFINITY);
   };
   const pending = pendingOf();
   writer.unsigned(pending.length);
-  for (const { id, deliveredMs, deliveryCount } of pending) {
-    writer.raw(rawId(id));
-    writer.milliseconds(deliveredMs);
-    writeSigned(writer, deliveryCount);
-  }
+  for (const each of pending) writePending(writer, each);
   writer.unsigned(consumers.length);
   for (const consumer of consumers) {
-    writer.string(consumer.name);
-    writer.milliseconds(consumer.seenMs);
-    if (hasActiveTimes) writer.milliseconds(consumer.activeMs);
+    writeConsumer(writer, consumer, form);
     const own = pendingOf(consumer);
     writer.unsigned(own.length);
     for (const { id } of own) writer.raw(rawId(id));
@@ -180,7 +194,7 @@ function writeId(writer: RdbWriter, id: StreamId): void {
   for (const number of numbersOf(id)) writer.unsigned(number);
 }
 
-function rawId(id: StreamId): Buffer {
+export function rawId(id: StreamId): Buffer {
   const bytes = Buffer.allocUnsafe(idBytes);
   const [time, sequence] = numbersOf(id);
   bytes.writeBigUInt64BE(time, 0);

@@ -46,7 +46,7 @@ const checksumBytes = 8;
 const firstVersionWithChecksum = 5;
 
 /** In the place of a type. */
-const opcodes = {
+export const opcodes = {
   slotImport: 243,
   slotInfo: 244,
   functions: 245,
@@ -112,7 +112,8 @@ function readRecord(reader: RdbReader, version: number, db: number): RdbRecord |
         skipModuleParts(reader);
         return { kind: 'module' };
       case opcodes.expiryMs:
-        expiresMs = reader.milliseconds();
+        // A client may give any time of 63 bits. This is more than 280,000 years ahead.
+        expiresMs = Math.min(Number(reader.take(8).readBigInt64LE()), Number.MAX_SAFE_INTEGER);
         break;
       case opcodes.expirySeconds:
         expiresMs = 1000 * reader.take(4).readInt32LE();

@@ -21,6 +21,17 @@ export class RdbWriter {
     return this.#bytes.subarray(0, this.#length);
   }
 
+  get byteLength(): number {
+    return this.#length;
+  }
+
+  /** Returns a copy of all that was written, and begins anew. */
+  take(): Buffer {
+    const bytes = Buffer.from(this.written);
+    this.#length = 0;
+    return bytes;
+  }
+
   byte(value: number): void {
     const at = this.#reserve(1);
     this.#bytes[at] = value;
@@ -79,7 +90,7 @@ export class RdbWriter {
     this.#bytes.writeDoubleLE(value, at);
   }
 
-  milliseconds(value: number): void {
+  milliseconds(value: number | bigint): void {
     const at = this.#reserve(8);
     this.#bytes.writeBigInt64LE(BigInt(value), at);
   }

@@ -92,15 +92,7 @@ export async function writeGroups(
   listener: StepListener,
 ): Promise<PastGroup[]> {
   const groups: PastGroup[] = [];
-  for (const source of sources) {
-    const own = join(scratch, `group-${source.group}`);
-    const [files, work] = [join(own, 'files'), join(own, 'work')];
-    for (const path of [files, work]) fs.mkdirSync(path, { recursive: true });
-    const steps = stepsOf(`group ${source.group}`, listener);
-    const at = await writePastState(source, bound, work, files, steps);
-    fs.rmSync(work, { recursive: true });
-    groups.push({ title: source.title, at, sourceIndex: at.index, files });
-  }
+  for (const source of sources) groups.push(await writeGroup(source, bound, scratch, listener));
   const numbered = groups.map(({ at }, position) => ({ group: sources[position]!.group, at }));
   const ends = endsOfMoves(numbered);
   for (const [position, group] of groups.entries()) {
@@ -115,6 +107,22 @@ export async function writeGroups(
     groups[position] = { ...group, at, files };
   }
   return groups;
+}
+
+/** The same for one group, whose moves of slots stay as they were. */
+export async function writeGroup(
+  source: OpenSource,
+  bound: Bound,
+  scratch: string,
+  listener: StepListener,
+): Promise<PastGroup> {
+  const own = join(scratch, `group-${source.group}`);
+  const [files, work] = [join(own, 'files'), join(own, 'work')];
+  for (const path of [files, work]) fs.mkdirSync(path, { recursive: true });
+  const steps = stepsOf(`group ${source.group}`, listener);
+  const at = await writePastState(source, bound, work, files, steps);
+  fs.rmSync(work, { recursive: true });
+  return { title: source.title, at, sourceIndex: at.index, files };
 }
 
 /** A slot that no group owns could never be written. Throws `DirectoryError`. */

@@ -1,18 +1,15 @@
 // Slots that were on their way between two groups at the moment that is restored.
 //
 // Each group has its own log and clock, and its own moment in a backup. So both sides of a move may
-// have the slots, or none has them. As in the procedure itself, the group that gets the slots
-// decides (decision 26): what a group owns counts more than what another has handed over. Where
-// several have a slot, the last one has the highest counter, because `finish-move` raises it above
-// that of the source.
+// have the slots, or none has them. `holdersOf` says which group is to have each.
 
 import {
   applyVersionMax,
+  holdersOf,
   raiseVersionArgs,
   rangesOf,
   type SlotRange,
   type SnapshotSlots,
-  slotCount,
   slotMoveArgs,
   slotsIn,
 } from '../../sqlite-sm/index.js';
@@ -54,25 +51,6 @@ export function endsOfMoves(groups: readonly Group[]): ReadonlyMap<number, Comma
 /** Slots that no group has any more, or not yet. */
 export function missingSlots(groups: readonly Group[]): SlotRange[] {
   return rangesOf(Uint8Array.from(holdersOf(groups), (group) => (group === 0 ? 1 : 0)));
-}
-
-/** For each slot the group that is to have it, or 0. */
-function holdersOf(groups: readonly Group[]): Uint16Array {
-  const holders = new Uint16Array(slotCount);
-  const byCounter = groups.toSorted((a, b) => counterOf(a) - counterOf(b));
-  for (const { group, at } of byCounter) {
-    for (const { slots } of at.moves?.outgoing ?? []) hold(holders, group, slots);
-  }
-  for (const { group, at } of byCounter) hold(holders, group, at.slots);
-  return holders;
-}
-
-function hold(holders: Uint16Array, group: number, slots: readonly SlotRange[]): void {
-  for (const [first, last] of slots) holders.fill(group, first, last + 1);
-}
-
-function counterOf({ at }: Group): number {
-  return (at.moves ?? noMoves).counter;
 }
 
 function giveAway(slots: readonly SlotRange[]): Commands {

@@ -123,6 +123,16 @@ export class AdminClient {
     });
   }
 
+  /**
+   * For a command that is answered with bytes outside the protocol, until the connection ends. No
+   * other command may be under way or follow.
+   */
+  stream(...args: readonly string[]): AsyncIterable<Buffer> {
+    this.#socket.pause().removeAllListeners('data');
+    this.#socket.write(encodeReply(args, 2));
+    return this.#socket;
+  }
+
   close(): void {
     this.#socket.destroy();
   }

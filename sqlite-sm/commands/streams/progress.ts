@@ -4,7 +4,7 @@
 // They are counts of entries ever added. Where entries were deleted one by one ahead of a group,
 // they cannot be known.
 
-import type { Stream } from '../../kinds/stream.js';
+import type { Stream, StreamEnds } from '../../kinds/stream.js';
 import { type Group, unknownCount } from '../../kinds/stream-groups.js';
 import { idMin, type StreamId } from '../../kinds/stream-ids.js';
 import { add, type Integer, negate } from '../../values/integers.js';
@@ -33,7 +33,7 @@ function hasGapsFrom(stream: Stream, id: StreamId): boolean {
 }
 
 /** How many entries were added up to this id, as far as the ends of the stream tell. */
-export function countUpTo(stream: Stream, id: StreamId): Integer {
+export function countUpTo(stream: StreamEnds, id: StreamId): Integer {
   const { length, lastId, addedCount, deletedId } = stream;
   if (addedCount === 0) return 0;
   if (id === lastId || (length === 0 && id < lastId)) return addedCount;

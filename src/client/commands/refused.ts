@@ -5,17 +5,15 @@ import { type ErrorReply, errorReply } from '../../../resp/index.js';
 import { notInMultiReply } from '../error-replies.js';
 import { lowerCase } from './table.js';
 
-const replication = 'replicas agree by Raft and are not attached by clients';
+export const replication = 'replicas agree by Raft and are not attached by clients';
 
 const sentences: Readonly<Record<string, string>> = {
   failover: 'a leader that is stopped hands over by itself',
   migrate: 'keys cannot be moved by clients',
   psync: replication,
-  replconf: replication,
   replicaof: replication,
   shutdown: 'stop the process of the server with SIGTERM',
   slaveof: replication,
-  sync: replication,
 };
 
 export const namesOfRefused: readonly string[] = Object.keys(sentences);
@@ -28,7 +26,7 @@ const replies = new Map(
 );
 
 /** Redis does not even queue these after MULTI. */
-const notInMulti: ReadonlySet<string> = new Set(['psync', 'shutdown', 'sync']);
+const notInMulti: ReadonlySet<string> = new Set(['psync', 'shutdown']);
 
 export function refusalOf(name: Buffer, isInMulti: boolean): ErrorReply | undefined {
   // A longer name need not be converted to a string.

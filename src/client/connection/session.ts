@@ -1,8 +1,9 @@
 // The state of one client at a server, besides its bytes.
 
 import type { ProtocolVersion } from '../../../resp/index.js';
-import type { Permissions } from '../../../sqlite-sm/index.js';
+import type { Permissions, RdbFormat } from '../../../sqlite-sm/index.js';
 import type { KnownUser } from '../../users/index.js';
+import type { ByteStream } from '../rdb-transfer.js';
 import type { ClientSubscriptions } from './client-subscriptions.js';
 import type { ClientTracking } from './client-tracking.js';
 import type { SharedReply } from './shared-reply.js';
@@ -14,6 +15,19 @@ export interface PushTarget {
   /** The caller makes sure that `flush` follows. */
   push(reply: SharedReply): void;
   flush(): void;
+  /** From now on the client gets only what is written to the stream, and no command of it runs. */
+  toByteStream?(): ByteStream;
+}
+
+/** What REPLCONF has said. */
+export interface SyncWishes {
+  /** The client knows the end of a file by a mark. */
+  takesMark?: boolean;
+  /** It wants no commands after the file. */
+  isOnlyFile?: boolean;
+  isOnlyLibraries?: boolean;
+  /** It is `holt export`, which gets all groups at any port, and a summary. */
+  exportFormat?: RdbFormat | undefined;
 }
 
 export class Session {
@@ -50,6 +64,7 @@ export class Session {
   isMonitor = false;
   /** CLUSTER SETSLOT … MIGRATING: the slot that it is about to move. */
   givenSlot: number | undefined;
+  syncWishes: SyncWishes | undefined;
   /** The channels and patterns that it listens to; undefined when there are none. */
   subscriptions: ClientSubscriptions | undefined;
   /** CLIENT TRACKING; undefined when it is off. */
@@ -121,6 +136,7 @@ export class Session {
     this.isNoTouch = false;
     this.isMonitor = false;
     this.silentReplies = 0;
+    this.syncWishes = undefined;
     this.endTransaction();
   }
 

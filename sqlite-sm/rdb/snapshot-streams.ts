@@ -1,0 +1,187 @@
+// Writes a stream from its rows in a snapshot, in the form of dump-stream.ts.
+//
+// Groups and consumers are read into memory. Entries and pending entries are not, because there may
+// be millions. The rows of pending entries are in the order in which they came, so SQLite sorts
+// them, in a temporary file if they are many.
+
+import type { Buffer } from 'node:buffer';
+import type { Database, RowStatement } from '../database.js';
+import { unpackTexts } from '../kinds/netstrings.js';
+import {
+  entriesPart,
+  headPart,
+  lastFixedPart,
+  readHead,
+  type StreamEnds,
+  type StreamEntry,
+} from '../kinds/stream.js';
+import {
+  type Consumer,
+  consumerOf,
+  consumersPart,
+  type Group,
+  groupOf,
+  groupsPart,
+  pendingOf,
+} from '../kinds/stream-groups.js';
+import { idMin } from '../kinds/stream-ids.js';
+import {
+  type Form,
+  formOf,
+  nodeBytesMax,
+  nodeEntriesMax,
+  nodeOf,
+  rawId,
+  writeConsumer,
+  writeEnds,
+  writeGroup,
+  writePending,
+} from './dump-stream.js';
+import type { RdbWriter } from './writer.js';
+
+/** A stream without its entries and pending entries. */
+export interface StoredStream {
+  /** Its number in the table. */
+  readonly stream: number;
+  readonly ends: StreamEnds;
+  /** In the order of the names of their pending entries. */
+  readonly groups: readonly Group[];
+  /** By the number of their group; in the order of their own numbers. */
+  readonly consumers: ReadonlyMap<number, readonly Consumer[]>;
+  readonly form: Form;
+}
+
+type Row = [name: Buffer, value: Buffer, part: number];
+
+const space = 0x20;
+
+export class SnapshotStreams {
+  readonly #fixed: RowStatement<Row>;
+  readonly #entries: RowStatement<Row>;
+  readonly #firstId: RowStatement<Buffer>;
+  readonly #entryLengths: RowStatement<number>;
+  readonly #owners: RowStatement<number>;
+  readonly #pendingById: RowStatement<Row>;
+  readonly #pendingByConsumer: RowStatement<Buffer>;
+
+  constructor(database: Database) {
+    const from = 'FROM stream_entries WHERE stream = ? AND part';
+    const entries = `${from} = ${entriesPart} ORDER BY number`;
+    const pending = `${from} > ${lastFixedPart}`;
+    const row = 'SELECT id, fields, part';
+    this.#fixed = database.prepareRow(`${row} ${from} BETWEEN ${headPart} AND ${lastFixedPart}`);
+    this.#entries = database.prepareRow(`${row} ${entries}`);
+    this.#firstId = database.prepareColumn(`SELECT id ${entries} LIMIT 1`);
+    this.#entryLengths = database.prepareColumn(`SELECT length(fields) ${entries}`);
+    this.#owners = database.prepareColumn(`SELECT part ${pending}`);
+    this.#pendingById = database.prepareRow(`${row} ${pending} ORDER BY id`);
+    this.#pendingByConsumer = database.prepareColumn(
+      `SELECT id ${pending} ORDER BY substr(id, 1, instr(id, x'20')), part, id`,
+    );
+  }
+
+  read(stream: number): StoredStream {
+    let head: Buffer | undefined;
+    const groups: Group[] = [];
+    const consumers = new Map<number, Consumer[]>();
+    for (const [name, value, part] of this.#fixed.iterate(stream)) {
+      if (part === headPart) head = value;
+      else if (part === groupsPart) groups.push(groupOf(name.subarray(1), value));
+      else if (part === consumersPart) {
+        const end = name.indexOf(space);
+        const group = Number(name.toString('latin1', 1, end));
+        if (!consumers.has(group)) consumers.set(group, []);
+        consumers.get(group)?.push(consumerOf(name.subarray(end + 1), value));
+      }
+    }
+    groups.sort((one, other) => (`${one.number} ` < `${other.number} ` ? -1 : 1));
+    for (const each of consumers.values()) each.sort((one, other) => one.number - other.number);
+    const firstId = this.#firstId.get(stream)?.toString('latin1') ?? idMin;
+    const ends = { ...readHead(head), firstId };
+    const form = formOf(ends, groups, ({ number }) => consumers.get(number) ?? []);
+    return { stream, ends, groups, consumers, form };
+  }
+
+  /** Writes what follows the type and the name. Pauses after each node and pending entry. */
+  *write(writer: RdbWriter, stored: StoredStream): Generator<void, void, void> {
+    yield* this.#writeNodes(writer, stored.stream);
+    writeEnds(writer, stored.ends, stored.form);
+    writer.unsigned(stored.groups.length);
+    if (stored.groups.length > 0) yield* this.#writeGroups(writer, stored);
+  }
+
+  *#writeNodes(writer: RdbWriter, stream: number): Generator<void, void, void> {
+    const counter = new NodeFill();
+    let count = 0;
+    for (const byteLength of this.#entryLengths.iterate(stream)) {
+      if (counter.add(byteLength)) count += 1;
+    }
+    writer.unsigned(count);
+    const fill = new NodeFill();
+    let entries: StreamEntry[] = [];
+    const endNode = (): void => {
+      if (entries.length === 0) return;
+      const { firstId, listpack } = nodeOf(entries);
+      writer.string(firstId);
+      writer.string(listpack);
+      entries = [];
+    };
+    for (const [id, fields] of this.#entries.iterate(stream)) {
+      if (fill.add(fields.length)) yield endNode();
+      entries.push({ id: id.toString('latin1'), fields: unpackTexts(fields) });
+    }
+    endNode();
+  }
+
+  *#writeGroups(writer: RdbWriter, stored: StoredStream): Generator<void, void, void> {
+    const { stream, groups, form } = stored;
+    const counts = new Map<number, number>();
+    for (const owner of this.#owners.iterate(stream))
+      counts.set(owner, 1 + (counts.get(owner) ?? 0));
+    const countOf = ({ number }: Consumer): number => counts.get(number) ?? 0;
+    const byId = this.#pendingById.iterate(stream);
+    const byConsumer = this.#pendingByConsumer.iterate(stream);
+    try {
+      for (const group of groups) {
+        const consumers = stored.consumers.get(group.number) ?? [];
+        const total = consumers.reduce((sum, consumer) => sum + countOf(consumer), 0);
+        writeGroup(writer, group, form);
+        writer.unsigned(total);
+        for (let left = total; left > 0; left--) {
+          const [name, value, owner] = byId.next().value as Row;
+          yield writePending(writer, pendingOf(idIn(name), owner, value));
+        }
+        writer.unsigned(consumers.length);
+        for (const consumer of consumers) {
+          writeConsumer(writer, consumer, form);
+          yield writer.unsigned(countOf(consumer));
+          for (let left = countOf(consumer); left > 0; left--) {
+            yield writer.raw(rawId(idIn(byConsumer.next().value as Buffer)));
+          }
+        }
+      }
+    } finally {
+      byId.return?.();
+      byConsumer.return?.();
+    }
+  }
+}
+
+/** Divides entries into nodes by their lengths alone, so that the nodes can be counted first. */
+class NodeFill {
+  #entries = nodeEntriesMax;
+  #bytes = 0;
+
+  /** Returns whether the entry begins a node. */
+  add(byteLength: number): boolean {
+    const isFirst = this.#entries === nodeEntriesMax || this.#bytes >= nodeBytesMax;
+    this.#entries = isFirst ? 1 : this.#entries + 1;
+    this.#bytes = isFirst ? byteLength : this.#bytes + byteLength;
+    return isFirst;
+  }
+}
+
+/** From the name of a pending entry. */
+function idIn(name: Buffer): string {
+  return name.toString('latin1', name.indexOf(space) + 1);
+}

@@ -1,0 +1,212 @@
+// `holt export`: writes all data as an RDB file, which Redis and Valkey load.
+//
+// A running cluster makes the file itself, as for `redis-cli --rdb`. From a backup or a stopped
+// server it is made here. The file gets its name only when it is complete and on the disk.
+
+import fs from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { nodeFiles } from '../../raft/index.js';
+import {
+  type RdbFormat,
+  type RecordCounts,
+  rdbFormats,
+  SnapshotRecords,
+  slotCount,
+} from '../../sqlite-sm/index.js';
+import { furthestOfEach, type OpenSource, openSources, writeGroup } from '../admin/index.js';
+import { DirectoryError, makeScratch } from '../disk/index.js';
+import {
+  counted,
+  type ExportSummary,
+  type Part,
+  slotsLackedBy,
+  type WriteChunk,
+  writeRdbFile,
+} from '../export/index.js';
+import type { AccessArguments } from './access.js';
+import { fullDiskError, onDisk } from './disk-error.js';
+import { bytesToRead, inMebibytes, Progress } from './progress.js';
+import { receiveRdbFile } from './rdb-receiver.js';
+import { withReplica } from './snapshot.js';
+
+export interface ExportArguments extends AccessArguments {
+  /** Does not exist yet. */
+  readonly to: string;
+  /** `host:port` of any base port or replica. */
+  readonly connect?: string | undefined;
+  /** Sources from one cluster, as for `holt restore`. */
+  readonly from?: readonly string[] | undefined;
+  readonly for: RdbFormat;
+}
+
+/** For yargs, with `accessOptions`. */
+export const exportOptions = {
+  to: { type: 'string', demandOption: true, describe: 'The file to make, such as dump.rdb' },
+  connect: { type: 'string', describe: 'host:port of any server of a running cluster' },
+  from: {
+    type: 'string',
+    array: true,
+    describe: 'A backup, or the directory of a stopped server. Several, if each has a part',
+  },
+  for: {
+    choices: rdbFormats,
+    default: rdbFormats[0],
+    describe: 'What is to load the file. Only the later ones have fields of hashes that expire',
+  },
+} as const;
+
+/** Throws `DirectoryError` or `RaftError`, each with what is wrong. */
+export async function runExport(args: ExportArguments): Promise<void> {
+  const { connect, from = [] } = args;
+  if ((connect === undefined) === (from.length === 0)) {
+    throw new DirectoryError(
+      'Give either --connect for a running cluster, or --from for a backup or a stopped server',
+    );
+  }
+  const target = resolve(args.to);
+  checkIsFree(args.to);
+  const parent = dirname(target);
+  const scratch = onDisk(parent, () =>
+    makeScratch({ parent, purpose: 'export', heedsSignals: true }),
+  );
+  const progress = new Progress();
+  try {
+    const path = join(scratch.path, 'export.rdb');
+    const descriptor = onDisk(parent, () => fs.openSync(path, 'wx', 0o600));
+    let isFirst = true;
+    const write: WriteChunk = async (chunk) => {
+      if (isFirst) progress.begin(`writing ${args.to}`);
+      isFirst = false;
+      onDisk(parent, () => fs.writeFileSync(descriptor, chunk));
+      progress.add(chunk.length);
+    };
+    let summary: ExportSummary;
+    try {
+      if (connect === undefined) {
+        summary = await exportSources(from, args.for, scratch.path, write, progress);
+      } else {
+        progress.begin('the groups take snapshots');
+        summary = await withReplica({ ...args, connect }, (client) =>
+          receiveRdbFile(client, args.for, write),
+        );
+      }
+      onDisk(parent, () => fs.fsyncSync(descriptor));
+    } finally {
+      fs.closeSync(descriptor);
+    }
+    checkIsFree(args.to);
+    onDisk(parent, () => {
+      fs.renameSync(path, target);
+      nodeFiles.syncDirectorySync(parent);
+    });
+    progress.end();
+    report(summary, args.to);
+  } catch (error) {
+    throw fullDiskError(parent, error) ?? error;
+  } finally {
+    progress.end();
+    scratch.remove();
+  }
+}
+
+function checkIsFree(path: string): void {
+  if (fs.lstatSync(path, { throwIfNoEntry: false }) === undefined) return;
+  throw new DirectoryError(`Cannot export to "${path}": it exists, and nothing is overwritten`);
+}
+
+function report(
+  { keys, libraries, version, byteLength, warnings }: ExportSummary,
+  to: string,
+): void {
+  const others = libraries === 0 ? '' : ` and ${counted(libraries, 'library', 'libraries')}`;
+  process.stdout.write(
+    `exported ${counted(keys, 'key')}${others}, ${inMebibytes(byteLength)} MiB, ` +
+      `in version ${version} of the format, to ${to}\n`,
+  );
+  for (const text of warnings) process.stderr.write(`warning: ${text}\n`);
+}
+
+async function exportSources(
+  from: readonly string[],
+  format: RdbFormat,
+  scratch: string,
+  write: WriteChunk,
+  progress: Progress,
+): Promise<ExportSummary> {
+  const opened: OpenSource[] = [];
+  const snapshots: SnapshotRecords[] = [];
+  try {
+    for (const path of from) {
+      progress.begin(`reading "${path}"`, bytesToRead(path));
+      opened.push(...openForExport(path, progress));
+    }
+    checkOneCluster(opened);
+    const options = { format, nowMs: Date.now(), isOnlyLibraries: false };
+    const parts: Part[] = [];
+    for (const source of furthestOfEach(opened)) {
+      const records = new SnapshotRecords(await stateOf(source, scratch, progress), options);
+      snapshots.push(records);
+      parts.push(partOf(source.group, records));
+    }
+    checkWhole(parts);
+    return await writeRdbFile(parts, write);
+  } finally {
+    for (const each of [...snapshots, ...opened]) each.close();
+  }
+}
+
+function openForExport(path: string, progress: Progress): OpenSource[] {
+  try {
+    return openSources(path, progress.reading(nodeFiles));
+  } catch (cause) {
+    if (!(cause instanceof DirectoryError)) throw cause;
+    throw new DirectoryError(cause.message.replace(/^Cannot restore/, 'Cannot export'), { cause });
+  }
+}
+
+function checkOneCluster(sources: readonly OpenSource[]): void {
+  const ids = sources.flatMap(({ snapshots }) =>
+    snapshots.map(({ manifest }) => manifest.clusterId),
+  );
+  if (new Set(ids).size > 1) {
+    throw new DirectoryError('Cannot export: the sources are of different clusters');
+  }
+}
+
+/** The directory of a snapshot with all that the source has. A backup is read where it is. */
+async function stateOf(source: OpenSource, scratch: string, progress: Progress): Promise<string> {
+  const newest = source.snapshots.at(-1);
+  if (newest !== undefined && source.log === undefined) return newest.path;
+  return (await writeGroup(source, { kind: 'all' }, scratch, progress)).files;
+}
+
+function partOf(group: number, records: SnapshotRecords): Part {
+  return {
+    group,
+    survey: records.survey(),
+    async read(selection, write) {
+      const chunks: Iterator<Buffer, RecordCounts> = records.records(selection);
+      try {
+        for (;;) {
+          const step = chunks.next();
+          if (step.done === true) return step.value;
+          await write(step.value);
+          // Signals are handled only between two turns of the loop.
+          await nextTurn();
+        }
+      } finally {
+        chunks.return?.();
+      }
+    },
+  };
+}
+
+function checkWhole(parts: readonly Part[]): void {
+  const lacked = slotsLackedBy(parts).reduce((sum, [first, last]) => sum + last - first + 1, 0);
+  if (lacked === 0) return;
+  throw new DirectoryError(
+    `Cannot export: the sources have ${slotCount - lacked} of ${slotCount} slots. ` +
+      'The rest is on other servers or in other backups of that cluster: give --from once for each',
+  );
+}

@@ -1,0 +1,131 @@
+// SYNC and REPLCONF, as far as `redis-cli --rdb` and `holt export` use them: the client gets an RDB
+// file, and no commands after it. A Redis that wants to be a replica asks in the same way, but
+// without `rdb-only`. It is refused, because it would serve an old copy and call its link healthy.
+
+import { nodeTimers } from '../../../raft/index.js';
+import { errorReply, errors, okReply, type Reply } from '../../../resp/index.js';
+import { rdbFormats, refusalOf } from '../../../sqlite-sm/index.js';
+import { exportsMax } from '../../export/index.js';
+import type { Session, SyncWishes } from '../connection/session.js';
+import { transferRdb } from '../rdb-transfer.js';
+import type { ServerContext } from '../server-context.js';
+import { replication } from './refused.js';
+import { lowerCase, type ServerCommand } from './table.js';
+
+const noReplica = errorReply(
+  `ERR SYNC is not supported: ${replication}. For a copy of the data use \`holt export\`, or ` +
+    '`redis-cli --rdb` of version 6.2 or later',
+);
+const ofReplicas = errorReply(`ERR REPLCONF is not supported: ${replication}`);
+const noLength = errorReply(
+  'ERR the length of the file is not known ahead: send REPLCONF capa eof',
+);
+const tooMany = errorReply(
+  `ERR this server is sending ${exportsMax} exports already: try again later, or at another one`,
+);
+
+function replconf(_context: ServerContext, session: Session, args: readonly Buffer[]): Reply {
+  if (args.length % 2 === 0) return errors.syntax;
+  const wishes: SyncWishes = { ...session.syncWishes };
+  for (let at = 1; at < args.length; at += 2) {
+    const refusal = takeWish(wishes, args[at]!, args[at + 1]!);
+    if (refusal !== undefined) return refusal;
+  }
+  session.syncWishes = wishes;
+  return okReply;
+}
+
+/** No word that counts is longer, and errors show no more. */
+const wordBytesMax = 128;
+
+function takeWish(wishes: SyncWishes, option: Buffer, given: Buffer): Reply | undefined {
+  const value = lowerCase(given.subarray(0, wordBytesMax));
+  switch (lowerCase(option.subarray(0, wordBytesMax))) {
+    case 'capa':
+      if (value === 'eof') wishes.takesMark = true;
+      return undefined;
+    case 'rdb-only':
+      if (value !== '0' && value !== '1') return errors.notInteger;
+      wishes.isOnlyFile = value === '1';
+      return undefined;
+    case 'rdb-filter-only':
+      if (value !== 'functions') {
+        return errorReply(`ERR Unsupported rdb-filter-only option: ${shown(given)}`);
+      }
+      wishes.isOnlyLibraries = true;
+      return undefined;
+    case 'holt-export':
+      wishes.exportFormat = rdbFormats.find((format) => format === value);
+      return wishes.exportFormat === undefined
+        ? errorReply(`ERR expected one of ${rdbFormats.join(', ')}`)
+        : undefined;
+    default:
+      return ofReplicas;
+  }
+}
+
+function shown(word: Buffer): string {
+  return word.toString('utf8', 0, wordBytesMax);
+}
+
+function sync({ cluster, isProxy, topology }: ServerContext, session: Session): Reply {
+  const { isOnlyFile, takesMark, isOnlyLibraries = false, exportFormat } = session.syncWishes ?? {};
+  const { exports } = cluster;
+  if (isOnlyFile !== true || exports === undefined) return noReplica;
+  if (takesMark !== true) return noLength;
+  if (exports.isFull) return tooMany;
+  const isOfHolt = exportFormat !== undefined;
+  void transferRdb({
+    exports,
+    request: {
+      group: isProxy || isOfHolt ? undefined : topology.group,
+      format: exportFormat ?? rdbFormats[0],
+      isOnlyLibraries,
+      user: session.userName,
+      address: session.address,
+    },
+    stream: session.client!.toByteStream!(),
+    wantsSummary: isOfHolt,
+    whyToStop: () => whyToStop(session),
+    timers: nodeTimers,
+  });
+  // It is never sent.
+  return okReply;
+}
+
+/** Whoever loses a right loses it at once. */
+function whyToStop({ isClosing, permissions }: Session): string | undefined {
+  if (isClosing) return 'the server is stopping, or the user was removed';
+  const isRefused = permissions && refusalOf(permissions, { name: 'sync', keySpecs: [] }, [], 0);
+  return isRefused ? 'the user may not use SYNC any more' : undefined;
+}
+
+export const syncCommands = [
+  {
+    name: 'replconf',
+    arity: -1,
+    flags: ['admin', 'noscript', 'loading', 'stale', 'allow_busy'],
+    categories: ['@admin', '@slow', '@dangerous'],
+    tips: [],
+    group: 'server',
+    since: '3.0.0',
+    summary: 'Say what SYNC is to send.',
+    complexity: 'O(1)',
+    isBarrier: false,
+    run: replconf,
+  },
+  {
+    name: 'sync',
+    arity: 1,
+    flags: ['admin', 'noscript', 'no_async_loading', 'no_multi'],
+    categories: ['@admin', '@slow', '@dangerous'],
+    tips: [],
+    group: 'server',
+    since: '1.0.0',
+    summary: 'Send the data as an RDB file, for `redis-cli --rdb`.',
+    complexity: 'O(N) for N bytes of data, in the background',
+    // The file follows all replies, and has the client's earlier writes.
+    isBarrier: true,
+    run: sync,
+  },
+] as const satisfies readonly ServerCommand[];

@@ -1,0 +1,74 @@
+// The side of the exporting server in the connection to one replica (`messages.ts`).
+
+import type { Connection, Timers } from '../../raft/index.js';
+import type {
+  RecordCounts,
+  RecordOptions,
+  RecordSelection,
+  SnapshotSurvey,
+} from '../../sqlite-sm/index.js';
+import type { Answer, Question } from './messages.js';
+import { PartChannel } from './part-channel.js';
+import type { WriteChunk } from './rdb-file.js';
+
+/** Chunks that are requested ahead, to hide the round trip. No more are ever in memory. */
+const chunksAhead = 4;
+
+/** Its methods reject with the reason why the replica cannot go on. */
+export class AskedPart {
+  readonly #channel: PartChannel<Question, Answer>;
+  readonly #arrived: (Answer | Buffer)[] = [];
+  #trouble: string | undefined;
+  #wake = (): void => {};
+
+  constructor(connection: Connection, timers: Pick<Timers, 'every'>) {
+    this.#channel = new PartChannel<Question, Answer>(connection, timers, {
+      onReceived: (answer) => {
+        if (!Buffer.isBuffer(answer) && answer.kind === 'failed') return this.close(answer.reason);
+        this.#arrived.push(answer);
+        this.#wake();
+      },
+      onClose: (reason) => {
+        this.#trouble = reason;
+        this.#wake();
+      },
+    });
+    this.#channel.start();
+  }
+
+  async open(options: RecordOptions): Promise<SnapshotSurvey> {
+    this.#channel.send({ kind: 'open', options });
+    const answer = await this.#next();
+    if (!Buffer.isBuffer(answer) && answer.kind === 'survey') return answer.survey;
+    throw new Error('it does not say what it has');
+  }
+
+  async read(selection: RecordSelection, write: WriteChunk): Promise<RecordCounts> {
+    this.#channel.send({ kind: 'select', selection });
+    for (let ahead = 0; ahead < chunksAhead; ahead++) this.#channel.send({ kind: 'next' });
+    for (;;) {
+      const answer = await this.#next();
+      if (!Buffer.isBuffer(answer)) {
+        if (answer.kind === 'end') return answer.counts;
+        throw new Error('it sends no records');
+      }
+      await write(answer);
+      this.#channel.send({ kind: 'next' });
+    }
+  }
+
+  close(reason = 'it is not needed any more'): void {
+    this.#channel.close(reason);
+  }
+
+  async #next(): Promise<Answer | Buffer> {
+    for (;;) {
+      const answer = this.#arrived.shift();
+      if (answer !== undefined) return answer;
+      if (this.#trouble !== undefined) throw new Error(this.#trouble);
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+      });
+    }
+  }
+}

@@ -1,0 +1,214 @@
+// The exports of a server: each asks a replica of every group for a snapshot, and passes the
+// records on as one RDB file. Nothing of it is written to a disk but the snapshots.
+
+import type { Connection, Timers } from '../../raft/index.js';
+import { type RdbFormat, type RecordOptions, slotsIn } from '../../sqlite-sm/index.js';
+import type { ClusterView, PlacedReplica } from '../cluster/index.js';
+import { AskedPart } from './asked-part.js';
+import {
+  type ExportSummary,
+  type Part,
+  slotsLackedBy,
+  type WriteChunk,
+  writeRdbFile,
+} from './rdb-file.js';
+
+export interface ExportRequest {
+  /** Undefined: all groups. */
+  readonly group: number | undefined;
+  readonly format: RdbFormat;
+  readonly isOnlyLibraries: boolean;
+  /** Who asks, for the log. */
+  readonly user: string;
+  readonly address: string;
+}
+
+export interface ExportsOptions {
+  readonly serverNumber: number;
+  readonly view: Pick<ClusterView, 'map' | 'group' | 'slotsOf' | 'leaderOf' | 'healthOf'>;
+  /** To `servePart` of a replica, which may be one of this server. Calls back once. */
+  readonly connect: (
+    group: number,
+    to: PlacedReplica,
+    done: (error: Error | undefined, connection: Connection | undefined) => void,
+  ) => void;
+  readonly timers: Pick<Timers, 'after' | 'every'>;
+  readonly nowMs: () => number;
+  readonly onEvent: (level: 'info' | 'warn', text: string, fields: object) => void;
+}
+
+/** Each takes a snapshot of every group, and may keep it for long. */
+export const exportsMax = 4;
+
+export class Exports {
+  readonly #options: ExportsOptions;
+  #count = 0;
+
+  constructor(options: ExportsOptions) {
+    this.#options = options;
+  }
+
+  /** No other export may begin now. */
+  get isFull(): boolean {
+    return this.#count >= exportsMax;
+  }
+
+  /** Rejects with a sentence. `signal` ends it early, and has an error as its reason. */
+  async run(
+    request: ExportRequest,
+    write: WriteChunk,
+    signal: AbortSignal,
+  ): Promise<ExportSummary> {
+    const { nowMs, onEvent } = this.#options;
+    const { group, format, isOnlyLibraries, user, address } = request;
+    const options = { format, isOnlyLibraries, nowMs: nowMs() };
+    const gathering = new Gathering(this.#options, options, signal);
+    const who = { user, address, ofGroup: group };
+    this.#count += 1;
+    onEvent('info', 'an export begins', who);
+    try {
+      const parts = group === undefined ? await gathering.all() : [await gathering.one(group)];
+      const summary = await writeRdbFile(parts, write);
+      const { warnings, keys, byteLength } = summary;
+      for (const text of warnings) onEvent('warn', `in an export, ${text}`, who);
+      onEvent('info', 'an export is complete', { ...who, keys, bytes: byteLength });
+      return summary;
+    } catch (cause) {
+      const error = (signal.aborted ? signal.reason : cause) as Error;
+      onEvent('warn', `an export has failed: ${error.message}`, who);
+      throw error;
+    } finally {
+      this.#count -= 1;
+      gathering.close();
+    }
+  }
+}
+
+interface OpenPart extends Part {
+  close(): void;
+}
+
+/** So often the replicas of a group are asked: it may be electing a leader. */
+const attemptsMax = 10;
+/** So often groups are asked again because slots have moved. */
+const roundsMax = 20;
+const pauseMs = 500;
+
+/** Gets the snapshots for one export. */
+class Gathering {
+  readonly #server: ExportsOptions;
+  readonly #options: RecordOptions;
+  readonly #asked = new Set<AskedPart>();
+  #isClosed = false;
+
+  constructor(server: ExportsOptions, options: RecordOptions, signal: AbortSignal) {
+    this.#server = server;
+    this.#options = options;
+    signal.addEventListener('abort', () => this.close());
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const asked of this.#asked) asked.close();
+  }
+
+  /**
+   * All groups take their snapshots at once. Still a slot may have left one group before its
+   * snapshot, and come to another after that one's. Then the slot's owner is asked again.
+   */
+  async all(): Promise<Part[]> {
+    const { view } = this.#server;
+    const parts = new Map<number, OpenPart>();
+    for (let round = 1; ; round += 1) {
+      const found = [...parts.values()].sort((one, other) => one.group - other.group);
+      const lacked = slotsLackedBy(found);
+      // A group that this server has not heard of may have taken writes for what it was handed.
+      const targets = found.flatMap(({ survey }) => survey.at.moves?.outgoing ?? []);
+      const unasked = targets.map(({ target }) => target).filter((group) => !parts.has(group));
+      if (lacked.length === 0 && unasked.length === 0) return found;
+      if (round > roundsMax) {
+        throw new Error(
+          'some hash slots are in no group, or keep moving: see `holt cluster status`',
+        );
+      }
+      if (round > 1) await this.#pause();
+      const isLacked = slotsIn(lacked);
+      const groups = view.map.groups.filter(({ group }) => {
+        const hasLacked = view
+          .slotsOf(group)
+          .some(([first, last]) => isLacked.subarray(first, last + 1).includes(1));
+        return hasLacked || unasked.includes(group);
+      });
+      await Promise.all(
+        groups.map(async ({ group }) => {
+          parts.get(group)?.close();
+          parts.set(group, await this.one(group));
+        }),
+      );
+    }
+  }
+
+  async one(group: number): Promise<OpenPart> {
+    for (let attempt = 1; ; attempt += 1) {
+      const troubles: string[] = [];
+      for (const replica of this.#replicasOf(group)) {
+        try {
+          return await this.#open(group, replica);
+        } catch (error) {
+          troubles.push(`server ${replica.serverNumber}: ${(error as Error).message}`);
+        }
+        this.#checkOpen();
+      }
+      if (attempt === attemptsMax) {
+        throw new Error(`no replica of group ${group} gives a snapshot (${troubles.join('; ')})`);
+      }
+      await this.#pause();
+    }
+  }
+
+  /** That of this server needs no network, and the leader has the most work. */
+  #replicasOf(group: number): PlacedReplica[] {
+    const { view, serverNumber } = this.#server;
+    const rankOf = (replica: PlacedReplica): number => {
+      if (replica.role !== 'voter' || view.healthOf(replica.replicaId) !== 'online') return 3;
+      if (replica.serverNumber === serverNumber) return 0;
+      return replica.replicaId === view.leaderOf(group)?.replicaId ? 2 : 1;
+    };
+    return (view.group(group)?.replicas ?? []).toSorted((a, b) => rankOf(a) - rankOf(b));
+  }
+
+  async #open(group: number, replica: PlacedReplica): Promise<OpenPart> {
+    const { connect, timers } = this.#server;
+    const asked = await new Promise<AskedPart>((resolve, reject) =>
+      connect(group, replica, (error, connection) =>
+        connection === undefined ? reject(error) : resolve(new AskedPart(connection, timers)),
+      ),
+    );
+    this.#asked.add(asked);
+    try {
+      this.#checkOpen();
+      const survey = await asked.open(this.#options);
+      const read: Part['read'] = (selection, write) =>
+        asked
+          .read(selection, write)
+          .catch((cause: Error) => {
+            const where = `group ${group} at server ${replica.serverNumber}`;
+            throw new Error(`${where}: ${cause.message}`, { cause });
+          })
+          .finally(() => asked.close());
+      return { group, survey, read, close: () => asked.close() };
+    } catch (error) {
+      asked.close();
+      throw error;
+    }
+  }
+
+  async #pause(): Promise<void> {
+    await new Promise<void>((resolve) => this.#server.timers.after(pauseMs, resolve));
+    this.#checkOpen();
+  }
+
+  #checkOpen(): void {
+    if (this.#isClosed) throw new Error('the export has ended');
+  }
+}

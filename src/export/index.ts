@@ -1,0 +1,13 @@
+// The data of the cluster as an RDB file, for Redis and Valkey. See README.md.
+
+export { type ExportRequest, Exports, type ExportsOptions, exportsMax } from './exports.js';
+export { exportTopic } from './messages.js';
+export {
+  counted,
+  type ExportSummary,
+  type Part,
+  slotsLackedBy,
+  type WriteChunk,
+  writeRdbFile,
+} from './rdb-file.js';
+export { type KeptSnapshot, servePart, type TakeSnapshot } from './served-part.js';

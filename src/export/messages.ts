@@ -1,0 +1,29 @@
+// What a server that exports and a replica say to each other. The replica passes most of it on, to
+// and from the thread that reads the snapshot.
+//
+//   open    ▶   the replica takes a snapshot with all that was acknowledged
+//           ◀   survey
+//   select  ▶
+//   next    ▶   once for each chunk, and a few ahead
+//           ◀   a chunk of records, as bytes; after the last one: end
+//           ◀   failed, at any time
+
+import type {
+  RecordCounts,
+  RecordOptions,
+  RecordSelection,
+  SnapshotSurvey,
+} from '../../sqlite-sm/index.js';
+
+/** Tells these connections from those of proxies, at the bus port of a replica. */
+export const exportTopic = 1;
+
+export type Question =
+  | { readonly kind: 'open'; readonly options: RecordOptions }
+  | { readonly kind: 'select'; readonly selection: RecordSelection }
+  | { readonly kind: 'next' };
+
+export type Answer =
+  | { readonly kind: 'survey'; readonly survey: SnapshotSurvey }
+  | { readonly kind: 'end'; readonly counts: RecordCounts }
+  | { readonly kind: 'failed'; readonly reason: string };

@@ -1,0 +1,154 @@
+// Puts an RDB file together from the snapshots of several groups.
+//
+//   │ head │ records of group 1 │ records of group 2 │ … │ notes │ end, checksum │
+//
+// The head has the version, so all snapshots are surveyed before the first byte. Each hash slot and
+// each library is taken from one of them.
+
+import {
+  Crc64,
+  fileEnd,
+  fileHead,
+  fileNote,
+  firstUndividedDatabase,
+  firstVersions,
+  holdersOf,
+  type RecordCounts,
+  type RecordSelection,
+  rangesOf,
+  type SlotRange,
+  type SnapshotSurvey,
+} from '../../sqlite-sm/index.js';
+
+/** The snapshot of one group. */
+export interface Part {
+  readonly group: number;
+  readonly survey: SnapshotSurvey;
+  /** Called once. */
+  read(selection: RecordSelection, write: WriteChunk): Promise<RecordCounts>;
+}
+
+/** Resolves when the next chunk may come. */
+export type WriteChunk = (chunk: Buffer) => Promise<void>;
+
+/** It may travel as JSON. */
+export interface ExportSummary {
+  readonly keys: number;
+  readonly libraries: number;
+  readonly version: number;
+  readonly byteLength: number;
+  /** Sentences on what the file lacks, or what a Redis needs to load it. */
+  readonly warnings: readonly string[];
+}
+
+/** Slots that are in none of the snapshots. */
+export function slotsLackedBy(parts: readonly Part[]): SlotRange[] {
+  return slotsOf(holdersIn(parts), 0);
+}
+
+function holdersIn(parts: readonly Part[]): Uint16Array {
+  return holdersOf(parts.map(({ group, survey }) => ({ group, at: survey.at })));
+}
+
+function slotsOf(holders: Uint16Array, group: number): SlotRange[] {
+  return rangesOf(Uint8Array.from(holders, (holder) => (holder === group ? 1 : 0)));
+}
+
+/** Throws what `write` and the parts throw. */
+export async function writeRdbFile(
+  parts: readonly Part[],
+  write: WriteChunk,
+): Promise<ExportSummary> {
+  const holders = holdersIn(parts);
+  const { chosen, warnings: lacks } = chooseLibraries(parts);
+  const version = Math.max(
+    chosen.size > 0 ? firstVersions.libraries : firstVersions.keys,
+    ...parts.map(({ survey }) => survey.version),
+  );
+  const checksum = new Crc64();
+  let byteLength = 0;
+  const add: WriteChunk = (chunk) => {
+    checksum.add(chunk);
+    byteLength += chunk.length;
+    return write(chunk);
+  };
+  await add(fileHead(version));
+  const counts: RecordCounts[] = [];
+  for (const part of parts) {
+    const libraries = [...chosen].flatMap(([name, { group }]) =>
+      group === part.group ? name : [],
+    );
+    counts.push(await part.read({ slots: slotsOf(holders, part.group), libraries }, add));
+  }
+  const sum = (name: keyof RecordCounts): number =>
+    counts.reduce((total, each) => total + each[name], 0);
+  if (sum('untimedFields') > 0) lacks.push(untimedText(sum('untimedFields'), sum('untimedHashes')));
+  for (const text of lacks) await add(fileNote(text));
+  const end = fileEnd(checksum);
+  await write(end);
+  const databaseMax = Math.max(0, ...counts.map((each) => each.databaseMax));
+  return {
+    keys: sum('keys'),
+    libraries: chosen.size,
+    version,
+    byteLength: byteLength + end.length,
+    warnings: databaseMax < firstUndividedDatabase ? lacks : [...lacks, databasesText(databaseMax)],
+  };
+}
+
+function untimedText(fields: number, hashes: number): string {
+  return (
+    `${counted(fields, 'field')} in ${counted(hashes, 'hash', 'hashes')} will not expire one by ` +
+    'one, because Redis 7.2 has no times for fields. `holt export --for redis-7.4` and ' +
+    '`--for valkey-9` keep the times'
+  );
+}
+
+function databasesText(databaseMax: number): string {
+  return (
+    `database ${databaseMax} has keys: Redis and Valkey load the file only with ` +
+    `\`databases ${databaseMax + 1}\` or more`
+  );
+}
+
+export function counted(count: number, one: string, several = `${one}s`): string {
+  return `${count} ${count === 1 ? one : several}`;
+}
+
+interface Chosen {
+  readonly group: number;
+  readonly digest: string;
+}
+
+/**
+ * A base port loads a library into all groups, but the port of a replica only into its own. Redis
+ * refuses a file in which two libraries, or two functions, have the same name.
+ */
+function chooseLibraries(parts: readonly Part[]): {
+  readonly chosen: ReadonlyMap<string, Chosen>;
+  readonly warnings: string[];
+} {
+  const chosen = new Map<string, Chosen>();
+  const functionGroups = new Map<string, number>();
+  const warnings: string[] = [];
+  const refused = new Set<string>();
+  for (const { group, survey } of parts) {
+    for (const { name, digest, functions } of survey.libraries) {
+      const known = chosen.get(name);
+      if (known?.digest === digest || refused.has(digest)) continue;
+      const taken = functions.find((each) => functionGroups.has(each));
+      if (known === undefined && taken === undefined) {
+        chosen.set(name, { group, digest });
+        for (const each of functions) functionGroups.set(each, group);
+        continue;
+      }
+      refused.add(digest);
+      const other =
+        known === undefined
+          ? `group ${functionGroups.get(taken!)} has the function ${taken} in another library`
+          : `group ${known.group} has another one of this name`;
+      warnings.push(`the library ${name} of group ${group} is left out: ${other}`);
+    }
+  }
+  return { chosen, warnings };
+}

@@ -1,0 +1,75 @@
+// The side of a replica in an export: it takes a snapshot, and keeps it while its records are read.
+
+import type { Connection, Timers } from '../../raft/index.js';
+import type { RecordOptions } from '../../sqlite-sm/index.js';
+import { readInThread, type SnapshotReading } from './export-thread.js';
+import type { Answer, Question } from './messages.js';
+import { PartChannel } from './part-channel.js';
+
+export interface KeptSnapshot {
+  readonly directory: string;
+  /** Called every second. Returns a reason when the snapshot cannot be kept any longer. */
+  renew(): string | undefined;
+  release(): void;
+}
+
+/** Calls back once: with a snapshot that has all writes acknowledged until now, or a reason. */
+export type TakeSnapshot = (done: (outcome: KeptSnapshot | string) => void) => void;
+
+const renewMs = 1000;
+
+/** Everything is released when the connection ends, which the other side brings about. */
+export function servePart(
+  connection: Connection,
+  take: TakeSnapshot,
+  timers: Pick<Timers, 'every'>,
+): void {
+  let isOpened = false;
+  let isOver = false;
+  let reading: SnapshotReading | undefined;
+  let release = (): void => {};
+  const channel = new PartChannel<Answer, Question>(connection, timers, {
+    onReceived(question) {
+      if (Buffer.isBuffer(question)) channel.close('it sent records');
+      else if (question.kind !== 'open') reading?.ask(question);
+      else if (!isOpened) open(question.options);
+    },
+    onClose: end,
+  });
+  channel.start();
+
+  function open(options: RecordOptions): void {
+    isOpened = true;
+    take((snapshot) => {
+      if (typeof snapshot === 'string') return answer({ kind: 'failed', reason: snapshot });
+      if (isOver) return snapshot.release();
+      const cancelRenewal = timers.every(renewMs, () => {
+        const reason = snapshot.renew();
+        if (reason !== undefined) answer({ kind: 'failed', reason });
+      });
+      release = () => {
+        cancelRenewal();
+        snapshot.release();
+      };
+      try {
+        reading = readInThread(snapshot.directory, options, answer);
+      } catch (error) {
+        answer({ kind: 'failed', reason: `it has no thread: ${(error as Error).message}` });
+      }
+    });
+  }
+
+  function answer(given: Answer | Buffer): void {
+    if (isOver) return;
+    if (!Buffer.isBuffer(given) && given.kind !== 'survey') end();
+    channel.send(given);
+  }
+
+  function end(): void {
+    if (isOver) return;
+    isOver = true;
+    reading?.close();
+    reading = undefined;
+    release();
+  }
+}
