@@ -34,6 +34,7 @@ export interface ExportsOptions {
   ) => void;
   readonly timers: Pick<Timers, 'after' | 'every'>;
   readonly nowMs: () => number;
+  readonly monotonicMs: () => number;
   readonly onEvent: (level: 'info' | 'warn', text: string, fields: object) => void;
 }
 
@@ -88,8 +89,8 @@ interface OpenPart extends Part {
   close(): void;
 }
 
-/** So often the replicas of a group are asked: it may be electing a leader. */
-const attemptsMax = 10;
+/** So long the replicas of a group are asked again: it may be electing a leader. */
+const patienceMs = 10_000;
 /** So often groups are asked again because slots have moved. */
 const roundsMax = 20;
 const pauseMs = 500;
@@ -149,7 +150,8 @@ class Gathering {
   }
 
   async one(group: number): Promise<OpenPart> {
-    for (let attempt = 1; ; attempt += 1) {
+    const untilMs = this.#server.monotonicMs() + patienceMs;
+    for (;;) {
       const troubles: string[] = [];
       for (const replica of this.#replicasOf(group)) {
         try {
@@ -159,7 +161,7 @@ class Gathering {
         }
         this.#checkOpen();
       }
-      if (attempt === attemptsMax) {
+      if (this.#server.monotonicMs() >= untilMs) {
         throw new Error(`no replica of group ${group} gives a snapshot (${troubles.join('; ')})`);
       }
       await this.#pause();

@@ -1,7 +1,7 @@
 // The snapshots that a replica takes for exports. Each follows a confirmed read, so it has every
 // write that was acknowledged before, also at a follower, and at a leader that was deposed unawares.
 
-import type { RaftNode, Snapshot } from '../../raft/index.js';
+import type { RaftNode, Snapshot, Timers } from '../../raft/index.js';
 import { isErrorReply } from '../../resp/index.js';
 import { PendingRead, type ReplyTarget, Session, type SnapshotLeases } from '../client/index.js';
 import type { DiskWatch } from '../disk/index.js';
@@ -14,9 +14,12 @@ export interface ExportingReplica {
   >;
   readonly leases: SnapshotLeases;
   readonly disk: Pick<DiskWatch, 'isLow'>;
+  readonly timers: Pick<Timers, 'after'>;
 }
 
 const notConfirmed = 'no leader confirms that it has all writes';
+/** A replica that stops does not answer all its reads. */
+const confirmMsMax = 30_000;
 /** A read that needs no slot. Its reply does not matter. */
 const anyRead = [Buffer.from('dbsize')];
 
@@ -28,6 +31,11 @@ export function snapshotsForExports(replica: ExportingReplica): TakeSnapshot {
         done(snapshot === undefined ? error!.message : keep(replica, snapshot)),
       );
     if (!node.isServing && !node.servesFollowerReads) return done(notConfirmed);
+    let isAnswered = false;
+    const cancelTimeout = replica.timers.after(confirmMsMax, () => {
+      isAnswered = true;
+      done(notConfirmed);
+    });
     const reader: ReplyTarget = {
       session: new Session({
         id: 0,
@@ -41,8 +49,10 @@ export function snapshotsForExports(replica: ExportingReplica): TakeSnapshot {
       isDirty: true,
       flush() {},
       destroy() {},
-      settle(pending, reply) {
-        pending.isSettled = true;
+      settle(_read, reply) {
+        if (isAnswered) return;
+        isAnswered = true;
+        cancelTimeout();
         if (isErrorReply(reply)) done(notConfirmed);
         // A snapshot that is already under way may be older than the read.
         else if (node.snapshotStatus.isTaking) node.takeSnapshot(take);

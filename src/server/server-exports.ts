@@ -37,6 +37,7 @@ export function serverExports(server: {
     },
     timers: nodeTimers,
     nowMs: () => nodeClock.wallMs(),
+    monotonicMs: () => nodeClock.monotonicMs(),
     onEvent: (level, text, fields) => log[level](fields, text),
   });
 }

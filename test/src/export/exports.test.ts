@@ -38,6 +38,7 @@ async function run(slotsOfGroups: SlotRange[][], plays: Behaviour[][]) {
   let openCount = 0;
   const exports = new Exports({
     ...{ serverNumber: 1, view, timers, nowMs: () => 0, onEvent: () => {} },
+    monotonicMs: () => world.nowMs,
     connect(group, _to, done) {
       const play = plays[group - 1]!;
       const behaviour = play.length > 1 ? play.shift()! : play[0]!;
@@ -116,7 +117,7 @@ describe('An export', () => {
   });
 
   it('goes to the next replica when one refuses or is silent', async () => {
-    const { selections, tookMs } = await run([all], [['refuses', 'silent', {}]]);
+    const { selections, tookMs } = await run([all], [['refuses', 'refuses', 'silent', {}]]);
     assert.deepEqual(selections, [taking(1, all)]);
     assert(tookMs >= silentPeriodsMax * 1000);
   });

@@ -9,6 +9,7 @@ import {
   type ExportingReplica,
   snapshotsForExports,
 } from '../../../src/replica/export-snapshots.js';
+import { ManualTimers } from '../../sqlite-sm/machine-fixture.js';
 
 function setUp({ isServing = true, isTaking = false } = {}) {
   const reads: PendingRead[] = [];
@@ -27,9 +28,10 @@ function setUp({ isServing = true, isTaking = false } = {}) {
   };
   const leases = new SnapshotLeases(acquire, { after: () => () => {} });
   const outcomes: (KeptSnapshot | string)[] = [];
-  snapshotsForExports({ node, leases, disk })((outcome) => outcomes.push(outcome));
+  const timers = new ManualTimers();
+  snapshotsForExports({ node, leases, disk, timers })((outcome) => outcomes.push(outcome));
   return {
-    ...{ takers, held, disk, leases, outcomes },
+    ...{ takers, held, disk, leases, outcomes, timers },
     answerRead: (reply: Reply) => reads[0]!.connection.settle(reads[0]!, reply),
     finish(path: string) {
       status.newest = { path, manifest: { snapshotId: path } } as Snapshot;
@@ -54,7 +56,10 @@ describe('The snapshot for an export', () => {
   it('is not taken when no leader confirms', () => {
     const deposed = setUp();
     deposed.answerRead(errorReply('MOVED 0 127.0.0.1:7001'));
-    for (const { takers, outcomes } of [deposed, setUp({ isServing: false })]) {
+    const late = setUp();
+    late.timers.fire();
+    late.answerRead(0);
+    for (const { takers, outcomes } of [deposed, late, setUp({ isServing: false })]) {
       assert.deepEqual([takers, outcomes], [[], ['no leader confirms that it has all writes']]);
     }
   });
