@@ -1,5 +1,5 @@
 // The snapshots that a replica takes for exports. Each follows a confirmed read, so it has every
-// write that was acknowledged before, also at a follower, and at a leader that was deposed unawares.
+// write that was acknowledged before. A replica that is cut off takes none.
 
 import type { RaftNode, Snapshot, Timers } from '../../raft/index.js';
 import { isErrorReply } from '../../resp/index.js';

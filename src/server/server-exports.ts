@@ -1,6 +1,5 @@
 // Connects the exports of a server with the replicas of the cluster.
 
-import type { Logger } from 'pino';
 import { dialOwner, type Network, nodeChance, nodeClock, nodeTimers } from '../../raft/index.js';
 import type { ClusterView, ServerRecord } from '../cluster/index.js';
 import { Exports, exportTopic } from '../export/index.js';
@@ -13,7 +12,7 @@ export function serverExports(server: {
   readonly findReplica: (replicaId: string) => Replica | undefined;
   readonly busSecret: string;
   readonly network: Network;
-  readonly log: Logger;
+  readonly log: Record<'info' | 'warn', (fields: object, text: string) => void>;
 }): Exports {
   const { self, view, network, log } = server;
   return new Exports({

@@ -97,8 +97,8 @@ export function randomData(seed: number, keysOfDatabase: number): RandomData {
   };
 }
 
-/** They tell how memory is laid out, or are missing in Redis 7.0. */
-const unstableFields = ['radix-tree-keys', 'radix-tree-nodes', 'active-time'];
+/** They tell how memory is laid out, or are missing or computed otherwise in some versions. */
+const unstableFields = ['radix-tree-keys', 'radix-tree-nodes', 'active-time', 'lag'];
 
 function comparable(reply: unknown): unknown {
   if (!Array.isArray(reply)) return reply;
