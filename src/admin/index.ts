@@ -9,6 +9,7 @@ export {
   furthestOfEach,
   leftOut,
   type PastGroup,
+  writeGroup,
   writeGroups,
 } from './past-groups.js';
 export { missingSlots } from './past-moves.js';

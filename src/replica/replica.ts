@@ -23,6 +23,7 @@ import {
   type Subscriptions,
 } from '../client/index.js';
 import type { ClusterMap, ClusterTroubles, GroupLeadership } from '../cluster/index.js';
+import { servePart } from '../export/index.js';
 import {
   type GroupReport,
   type GroupStep,
@@ -37,6 +38,7 @@ import {
 } from '../metadata/index.js';
 import type { Settings, SettingsChange } from '../options/index.js';
 import type { Users } from '../users/index.js';
+import { snapshotsForExports } from './export-snapshots.js';
 import type { GroupVersion } from './group-version.js';
 import type { GroupView } from './group-view.js';
 import type { Housekeeping } from './housekeeping.js';
@@ -335,6 +337,13 @@ export class Replica {
   /** The proxy of a server, which may be this one, connects to this replica. */
   acceptProxy(from: ReplicaId, connection: Connection): void {
     this.#parts.gate.links.accept(from, connection);
+  }
+
+  /** A server, which may be this one, wants the keys of this group for an RDB file. */
+  acceptExport(connection: Connection): void {
+    const { node, ownRoom } = this.#parts;
+    const take = snapshotsForExports({ node, offer: this.snapshotOffer, disk: ownRoom.disk });
+    servePart(connection, take, nodeTimers);
   }
 
   // ---------------------------------------------------------------------------- changes

@@ -34,6 +34,7 @@ import {
   Subscriptions,
 } from '../client/index.js';
 import { ClusterView } from '../cluster/index.js';
+import { exportTopic } from '../export/index.js';
 import { checkFor, networkOn, parseBind, Settings } from '../options/index.js';
 import { Users } from '../users/index.js';
 import { ApplyingNote } from './applying-note.js';
@@ -70,8 +71,9 @@ export async function startReplica(
   const peerNames: PeerNames = new Map();
   // Others can connect from now on, and proxies are sent away until there is a replica.
   let replica: Replica | undefined;
-  const onOwnerConnection = (from: ReplicaId, connection: Connection): void => {
+  const onOwnerConnection = (from: ReplicaId, connection: Connection, topic: number): void => {
     if (replica === undefined) connection.destroy();
+    else if (topic === exportTopic) replica.acceptExport(connection);
     else replica.acceptProxy(from, connection);
   };
   const bus = await listenOnBus(config, events.network, log, peerNames, onOwnerConnection);

@@ -16,6 +16,7 @@ import { scriptCommands } from './script.js';
 import { sentinelCommands } from './sentinel.js';
 import { adminCommands } from './server.js';
 import { slowlogCommands } from './slowlog.js';
+import { syncCommands } from './sync.js';
 import { lowerCase, type ServerCommand } from './table.js';
 import { transactionCommands } from './transaction.js';
 import { waitCommands } from './wait.js';
@@ -38,6 +39,7 @@ export const serverCommands: readonly ServerCommand[] = [
   ...scriptCommands,
   ...sentinelCommands,
   ...slowlogCommands,
+  ...syncCommands,
   ...waitCommands,
 ];
 

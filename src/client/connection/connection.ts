@@ -17,6 +17,7 @@ import {
   RequestParser,
 } from '../../../resp/index.js';
 import { limits } from '../../options/index.js';
+import type { ByteStream } from '../rdb-transfer.js';
 import { ParkedReads } from './parked-reads.js';
 import { PendingCommand, PendingRead, type ReplyTarget, WatchRead } from './pending-command.js';
 import type { Session } from './session.js';
@@ -92,6 +93,7 @@ export class Connection implements ReplyTarget {
   #isBlockedBriefly = false;
   /** The command that blocks has its reply, which `unblock` brings: messages follow it. */
   #isReplyDue = false;
+  #isByteStream = false;
   #isOutputFull = false;
   #isPaused = false;
   #isProcessing = false;
@@ -234,7 +236,7 @@ export class Connection implements ReplyTarget {
    * but does not wait for one that blocks. The caller makes sure that `flush` follows.
    */
   push(reply: SharedReply): void {
-    if (this.#isClosed) return;
+    if (this.#isClosed || this.#isByteStream) return;
     const mustWait = this.#isProcessing || this.session.isInExec || this.#isReplyDue;
     if (mustWait) this.#pushes.push(reply);
     else this.#addPush(reply);
@@ -270,6 +272,23 @@ export class Connection implements ReplyTarget {
     this.#isBlocked = true;
     this.#isBlockedBriefly = isBrief;
     this.#endIfNobodyWaits();
+  }
+
+  /** The command that is being dispatched blocks for ever. Earlier ones must be answered. */
+  toByteStream(): ByteStream {
+    this.#write();
+    this.#isByteStream = true;
+    this.#pushes = [];
+    this.block(new PendingCommand(this));
+    const socket = this.#socket;
+    return {
+      isClosed: () => socket.destroyed,
+      write: (bytes, done) => {
+        this.#owner.onBytesOut(bytes.length);
+        socket.write(bytes, () => done());
+      },
+      destroy: () => this.destroy(),
+    };
   }
 
   /** The command that blocks was executed. The caller makes sure that `unblock` follows. */

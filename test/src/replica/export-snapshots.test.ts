@@ -1,77 +1,81 @@
 // When a replica takes the snapshot for an export, and how long it keeps it.
 
 import assert from 'node:assert/strict';
-import type { Snapshot, SnapshotTaken } from '../../../raft/index.js';
-import { errorReply, type Reply } from '../../../resp/index.js';
-import { type PendingRead, SnapshotLeases } from '../../../src/client/index.js';
+import type { RaftNode, Snapshot, SnapshotTaken } from '../../../raft/index.js';
+import { SnapshotLeases } from '../../../src/client/index.js';
 import type { KeptSnapshot } from '../../../src/export/index.js';
-import {
-  type ExportingReplica,
-  snapshotsForExports,
-} from '../../../src/replica/export-snapshots.js';
-import { ManualTimers } from '../../sqlite-sm/machine-fixture.js';
+import { settleConfirmations } from '../../../src/replica/confirmation.js';
+import { snapshotsForExports } from '../../../src/replica/export-snapshots.js';
+import { snapshotOffer } from '../../../src/replica/snapshot-offer.js';
 
-function setUp({ isServing = true, isTaking = false } = {}) {
-  const reads: PendingRead[] = [];
+function setUp({ isTaking = false } = {}) {
+  const reads: unknown[] = [];
   const takers: SnapshotTaken[] = [];
   const held = new Set<string>();
   const status = { isTaking, newest: undefined as Snapshot | undefined };
   const disk = { isLow: false };
   const node = {
-    ...{ isServing, servesFollowerReads: false, snapshotStatus: status },
-    requestRead: (read: PendingRead) => reads.push(read),
+    ...{ isServing: true, snapshotStatus: status },
+    requestRead: (read: unknown) => reads.push(read),
     takeSnapshot: (done: SnapshotTaken) => takers.push(done),
-  } as unknown as ExportingReplica['node'];
+  } as unknown as RaftNode;
   const acquire = ({ path }: Snapshot) => {
     held.add(path);
     return () => void held.delete(path);
   };
   const leases = new SnapshotLeases(acquire, { after: () => () => {} });
   const outcomes: (KeptSnapshot | string)[] = [];
-  const timers = new ManualTimers();
-  snapshotsForExports({ node, leases, disk, timers })((outcome) => outcomes.push(outcome));
+  const take = snapshotsForExports({ node, offer: snapshotOffer(node, leases), disk });
+  take((outcome) => outcomes.push(outcome));
   return {
-    ...{ takers, held, disk, leases, outcomes, timers },
-    answerRead: (reply: Reply) => reads[0]!.connection.settle(reads[0]!, reply),
+    ...{ takers, held, disk, leases, outcomes },
+    confirm(isCurrent: boolean) {
+      settleConfirmations(reads, isCurrent);
+      return new Promise(setImmediate);
+    },
     finish(path: string) {
       status.newest = { path, manifest: { snapshotId: path } } as Snapshot;
       for (const done of takers.splice(0)) done(undefined, status.newest);
+      return new Promise(setImmediate);
     },
   };
 }
 
 describe('The snapshot for an export', () => {
-  it('begins after a confirmed read, and after one that was under way', () => {
-    const { takers, held, outcomes, answerRead, finish } = setUp({ isTaking: true });
-    assert.equal(takers.length, 0);
-    answerRead(0);
-    finish('earlier');
+  it('begins after a confirmed read, and after one that was under way', async () => {
+    const { held, outcomes, confirm, finish } = setUp({ isTaking: true });
+    await finish('before the read');
+    await confirm(true);
+    await finish('under way');
     assert.equal(outcomes.length, 0);
-    finish('later');
+    await finish('later');
     assert.deepEqual([...held], ['later']);
     (outcomes[0] as KeptSnapshot).release();
     assert.equal(held.size, 0);
   });
 
-  it('is not taken when no leader confirms', () => {
-    const deposed = setUp();
-    deposed.answerRead(errorReply('MOVED 0 127.0.0.1:7001'));
-    const late = setUp();
-    late.timers.fire();
-    late.answerRead(0);
-    for (const { takers, outcomes } of [deposed, late, setUp({ isServing: false })]) {
-      assert.deepEqual([takers, outcomes], [[], ['no leader confirms that it has all writes']]);
-    }
+  it('is not taken when no leader confirms', async () => {
+    const { takers, outcomes, confirm } = setUp();
+    await confirm(false);
+    assert.deepEqual([takers, outcomes], [[], ['no leader confirms that it has all writes']]);
   });
 
-  it('is given up when it takes room on a disk that is nearly full', () => {
-    const { disk, leases, outcomes, answerRead, finish } = setUp();
-    answerRead(0);
-    finish('kept');
+  it('says why it has failed', async () => {
+    const { takers, outcomes, confirm } = setUp();
+    await confirm(true);
+    takers[0]!(new Error('there is no room'), undefined);
+    await new Promise(setImmediate);
+    assert.deepEqual(outcomes, ['there is no room']);
+  });
+
+  it('is given up when it takes room on a disk that is nearly full', async () => {
+    const { disk, leases, outcomes, confirm, finish } = setUp();
+    await confirm(true);
+    await finish('kept');
     const kept = outcomes[0] as KeptSnapshot;
     disk.isLow = true;
     assert.equal(kept.renew(), undefined);
-    finish('newer');
+    await finish('newer');
     assert.equal(kept.renew(), 'its disk is nearly full');
     disk.isLow = false;
     assert.equal(kept.renew(), undefined);
