@@ -8,9 +8,11 @@ import {
   clusterCommands,
   commandLineOptions,
   endWithReader,
+  exportOptions,
   membersCommands,
   runAdopt,
   runBackup,
+  runExport,
   runHealth,
   runImport,
   runInit,
@@ -246,6 +248,12 @@ const program = yargs(hideBin(process.argv))
         })
         .options(accessOptions),
     (args) => runImport(args),
+  )
+  .command(
+    'export',
+    'Write all data into an RDB file, which Redis and Valkey load',
+    (command) => command.options(exportOptions).options(accessOptions),
+    (args) => runExport(args),
   )
   .command(
     'recover',

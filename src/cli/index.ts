@@ -5,6 +5,7 @@ export { runAdopt } from './adopt.js';
 export { runBackup } from './backup.js';
 export { endWithReader } from './closed-pipe.js';
 export { clusterCommands } from './cluster.js';
+export { exportOptions, runExport } from './export.js';
 export { runHealth } from './health.js';
 export { runImport } from './import.js';
 export { runInit } from './init.js';

@@ -12,6 +12,7 @@ import type { ErrorReply } from '../../resp/index.js';
 import type { ScriptCounts } from '../../sqlite-sm/index.js';
 import type { ClusterTroubles, Shard, Topology } from '../cluster/index.js';
 import type { DiskWatch } from '../disk/index.js';
+import type { Exports } from '../export/index.js';
 import type {
   Answer,
   ClusterRequest,
@@ -210,6 +211,8 @@ export interface ClusterAccess {
   ask(request: ClusterRequest, done: (answer: Answer) => void): void;
   /** Asks a server that leads a group to let another replica lead. `done` is called once. */
   handOver(server: number, request: HandOver, done: GroupStepDone): void;
+  /** Left out where there are no files, as in the simulator. */
+  readonly exports?: Exports;
   /** Writes a line to the server's log. */
   audit(record: AuditRecord): void;
 }

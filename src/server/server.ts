@@ -30,6 +30,7 @@ import {
   isProofOfAsking,
 } from '../cluster/index.js';
 import { DirectoryError, lockDirectory } from '../disk/index.js';
+import type { Exports } from '../export/index.js';
 import type { Answer } from '../metadata/index.js';
 import {
   askToJoin,
@@ -65,6 +66,7 @@ import {
 import { joinCluster } from './join.js';
 import { availableMemoryBytes, clientsMaxOf, serverProcess } from './process-facts.js';
 import { bootId, groupDirectory } from './server-directory.js';
+import { serverExports } from './server-exports.js';
 
 export class Server {
   readonly #log: Logger;
@@ -172,6 +174,9 @@ export class Server {
         if (cluster === undefined) done('this server is still starting');
         else cluster.handOver(server, request, done);
       },
+      get exports() {
+        return exports;
+      },
       audit: (record) => auditLog.info(record, 'a change was asked for'),
     };
     if (map.isEncrypted) network.refusePlain();
@@ -186,6 +191,10 @@ export class Server {
     };
     const view = new ClusterView(map);
     const messages = messagesBetween(identity.clusterId, self, view, options, network, log);
+    const exports: Exports = serverExports({
+      ...{ self, view, network, log, busSecret: options.busSecret },
+      findReplica: (replicaId) => replicas.find(replicaId),
+    });
     const replicas = new HostedReplicas(
       {
         options,
