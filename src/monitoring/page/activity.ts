@@ -1,0 +1,106 @@
+// What servers do, from the differences between their vitals. Only the monotonic clock of one run
+// counts, so a restart or a wall clock that jumps makes no peak.
+
+import type { ReplicaVitals, Vitals } from '../vitals.js';
+import type { Told } from './vitals-exchange.js';
+
+export interface Activity {
+  /** Since the vitals before. */
+  readonly requestsPerSecond: number;
+  readonly errorsPerSecond: number;
+  /** Requests in a second, by the buckets of their durations. */
+  readonly durations: readonly number[];
+  /** Of the last seconds, from 0 to 1. It is 0 while too few of them were seen. */
+  readonly stalledShare: number;
+  /** The snapshots that it sends, as far as they have been seen to advance. */
+  readonly transfers: readonly {
+    readonly group: number;
+    readonly server: number;
+    readonly bytesPerSecond: number;
+  }[];
+}
+
+export interface Heard extends Told {
+  /** Left out until there are two vitals to compare. */
+  readonly activity?: Activity;
+}
+
+const windowMs = 10_000;
+
+/** The vitals of the last seconds, of the servers that still answer. */
+export class RecentVitals {
+  #byServer = new Map<number, readonly Vitals[]>();
+
+  add(answers: readonly Told[]): Heard[] {
+    const before = this.#byServer;
+    this.#byServer = new Map();
+    return answers.map((told) => {
+      const { server, vitals } = told;
+      if (vitals === undefined) return told;
+      const earlier = (before.get(server) ?? []).filter(({ runId, monotonicMs }) => {
+        const agoMs = vitals.monotonicMs - monotonicMs;
+        return runId === vitals.runId && agoMs > 0 && agoMs <= windowMs;
+      });
+      this.#byServer.set(server, [...earlier, vitals]);
+      return earlier.length === 0 ? told : { ...told, activity: activityOf(earlier, vitals) };
+    });
+  }
+}
+
+function activityOf(earlier: readonly Vitals[], now: Vitals): Activity {
+  const [oldest, last] = [earlier[0]!, earlier.at(-1)!];
+  const seconds = (now.monotonicMs - last.monotonicMs) / 1000;
+  const seenMs = now.monotonicMs - oldest.monotonicMs;
+  const { count, errorCount, durations } = last.requests;
+  return {
+    requestsPerSecond: (now.requests.count - count) / seconds,
+    errorsPerSecond: (now.requests.errorCount - errorCount) / seconds,
+    durations: now.requests.durations.map((each, at) => (each - (durations[at] ?? 0)) / seconds),
+    stalledShare: seenMs < windowMs / 2 ? 0 : (now.stalledMs - oldest.stalledMs) / seenMs,
+    transfers: now.replicas.flatMap((replica) => transferRates(replica, earlier, now.monotonicMs)),
+  };
+}
+
+function transferRates(
+  { group, transfers }: ReplicaVitals,
+  earlier: readonly Vitals[],
+  nowMs: number,
+): Activity['transfers'] {
+  return transfers.flatMap(({ server, doneBytes, totalBytes }) => {
+    for (const { replicas, monotonicMs } of earlier) {
+      const then = replicas
+        .find((each) => each.group === group)
+        ?.transfers.find((each) => each.server === server && each.totalBytes === totalBytes);
+      if (then === undefined || then.doneBytes >= doneBytes) continue;
+      const bytesPerSecond = ((doneBytes - then.doneBytes) * 1000) / (nowMs - monotonicMs);
+      return [{ group, server, bytesPerSecond }];
+    }
+    return [];
+  });
+}
+
+/**
+ * The duration that this share of all requests stays below; null without requests. Within a bucket
+ * they count as evenly spread. Beyond the last bound, it is that bound.
+ */
+export function percentileMs(
+  activities: readonly Pick<Activity, 'durations'>[],
+  boundsMs: readonly number[],
+  share: number,
+): number | null {
+  const counts = Array.from({ length: boundsMs.length + 1 }, (_, at) =>
+    sum(activities, ({ durations }) => durations[at] ?? 0),
+  );
+  let left = share * sum(counts, (count) => count);
+  if (left === 0) return null;
+  for (const [at, upper] of boundsMs.entries()) {
+    const [count, lower] = [counts[at]!, boundsMs[at - 1] ?? 0];
+    if (left <= count) return lower + ((upper - lower) * left) / count;
+    left -= count;
+  }
+  return boundsMs.at(-1)!;
+}
+
+export function sum<Item>(items: readonly Item[], numberOf: (item: Item) => number): number {
+  return items.reduce((total, item) => total + numberOf(item), 0);
+}

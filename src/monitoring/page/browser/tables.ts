@@ -1,0 +1,78 @@
+// Moves, groups, hot keys and slow commands.
+
+import { bar, element, show, sign } from './dom.js';
+import type { Overview } from './overview.js';
+
+type Cell = Node | string;
+
+export function showTables(overview: Overview): void {
+  const { moves, moreMoves, groups, groupCount, hotKeys, slowCommands, hasKeys } = overview;
+  const hidden = hasKeys ? '' : 'Keys are hidden from a user who may not run SLOWLOG GET.';
+  const moreGroups = groupCount - groups.length;
+  show(
+    'tables',
+    moves.length > 0 &&
+      table(
+        'On the move',
+        ['What', 'Done', 'Progress'],
+        moves.map(({ title, share, text }) => [title, share ? bar(share, 'Done') : '', text]),
+        moreMoves > 0 ? `And ${moreMoves} more: holt cluster moves shows all.` : '',
+      ),
+    table(
+      'Groups',
+      ['Group', 'Slots', 'Leader', 'Keys', 'State'],
+      groups.map(({ group, slots, leader, keys, state, level }) => [
+        `${group}`,
+        slots,
+        leader === null ? '–' : `server ${leader}`,
+        keys,
+        element('span', { class: level }, sign(level), state),
+      ]),
+      moreGroups > 0 ? `And ${moreGroups} more. Those in trouble come first.` : '',
+    ),
+    table(
+      'Hot keys',
+      ['Key', 'Uses/s', 'Share'],
+      hotKeys.map(({ name, database, perSecond, share, level }) => [
+        element(
+          'span',
+          { title: name },
+          sign(level),
+          code(name),
+          database > 0 && ` db ${database}`,
+        ),
+        perSecond,
+        share,
+      ]),
+      hotKeys.length > 0 ? hidden : 'No key stands out.',
+    ),
+    table(
+      'Slow commands',
+      ['Command', 'Took', 'Server', 'Ago'],
+      slowCommands.map(({ command, took, server, ago }) => [
+        element('span', { title: command }, code(command)),
+        took,
+        `${server}`,
+        ago,
+      ]),
+      slowCommands.length > 0 ? hidden : 'No command was slow.',
+    ),
+  );
+}
+
+function table(title: string, heads: string[], rows: Cell[][], note: string): HTMLElement {
+  const row = (tag: string, cells: Cell[]): HTMLElement =>
+    element('tr', {}, ...cells.map((cell) => element(tag, {}, cell)));
+  return element(
+    'section',
+    { class: 'box', 'data-key': title, 'aria-label': title },
+    element('h2', {}, title),
+    rows.length > 0 &&
+      element('table', {}, row('th', heads), ...rows.map((cells) => row('td', cells))),
+    note && element('p', { class: 'quiet' }, note),
+  );
+}
+
+function code(text: string): HTMLElement {
+  return element('code', {}, text);
+}

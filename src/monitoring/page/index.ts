@@ -1,0 +1,3 @@
+// The page for a person on a server's HTTP port. See README.md.
+
+export { Page, type PageSources } from './page.js';

@@ -1,0 +1,120 @@
+// Everything that the page shows, from the facts. Lists are cut, so that it stays small with a
+// thousand groups.
+
+import { durationBoundsMs } from '../../client/index.js';
+import { percentileMs, sum } from './activity.js';
+import type { Figures, GroupRow, HotKeyRow, Overview, SlowCommandRow } from './browser/overview.js';
+import type { Facts, GroupFacts } from './facts.js';
+import { movesOf } from './moves.js';
+import { markOf, serverCards, worstFirst } from './server-cards.js';
+import { isHot, keyText, troublesOf } from './troubles/index.js';
+import {
+  counted,
+  countText,
+  durationText,
+  listed,
+  percentText,
+  slotsText,
+  visibleText,
+} from './wording.js';
+
+const rowsMax = 6;
+const groupRowsMax = 8;
+
+export function overviewOf(facts: Facts, mayReadKeys: boolean): Overview {
+  const troubles = troublesOf(facts, mayReadKeys);
+  const moves = movesOf(facts);
+  const groups = facts.groups.map((group) => groupRow(group, facts.lost));
+  return {
+    clusterId: facts.status.clusterId,
+    self: facts.self,
+    summary: summaryOf(facts),
+    troubles,
+    figures: figuresOf(facts),
+    servers: serverCards(facts, troubles),
+    groupCount: groups.length,
+    groups: groups.length > groupRowsMax ? worstFirst(groups).slice(0, groupRowsMax) : groups,
+    moves: moves.slice(0, rowsMax),
+    moreMoves: Math.max(0, moves.length - rowsMax),
+    hotKeys: hotKeyRows(facts, mayReadKeys),
+    slowCommands: slowCommandRows(facts, mayReadKeys),
+    hasKeys: mayReadKeys,
+  };
+}
+
+function summaryOf({ servers, groups }: Facts): string {
+  const parts = [counted(servers.length, 'server'), counted(groups.length, 'group')];
+  // A sum without some groups would look like a loss of data.
+  if (groups.some(({ led }) => led === undefined)) return parts.join(' · ');
+  const keys = sum(groups, ({ led }) => led!.keys);
+  return [...parts, counted(keys, 'key')].join(' · ');
+}
+
+function figuresOf({ servers, groups }: Facts): Figures {
+  const all = servers.flatMap(({ activity }) => activity ?? []);
+  const lags = groups.flatMap(({ led }) => (led === undefined ? [] : [lagOf(led)]));
+  return {
+    requests: all.length === 0 ? null : sum(all, (each) => each.requestsPerSecond),
+    errors: all.length === 0 ? null : sum(all, (each) => each.errorsPerSecond),
+    p50: percentileMs(all, durationBoundsMs, 0.5),
+    p99: percentileMs(all, durationBoundsMs, 0.99),
+    lag: lags.length === 0 ? null : Math.max(...lags),
+  };
+}
+
+/** The lag of a server that is down grows without end, and would hide that of the others. */
+function lagOf({ members }: NonNullable<GroupFacts['led']>): number {
+  return Math.max(0, ...members.map((each) => (each.isConnected ? each.lagEntries : 0)));
+}
+
+function groupRow(facts: GroupFacts, lost: ReadonlySet<number>): GroupRow {
+  const { group, slots, leader, replicas, led } = facts;
+  const row = { group, slots: slotsText(slots), leader, keys: led ? countText(led.keys) : '–' };
+  const marked = (mark: string): number[] =>
+    replicas.filter((each) => markOf(facts, each, lost) === mark).map(({ server }) => server);
+  const [failed, behind] = [marked('failed'), marked('behind')];
+  if (replicas.some(({ differsAt }) => differsAt !== undefined)) {
+    return { ...row, state: 'replicas differ', level: 'failure' };
+  }
+  if (replicas.every(({ held }) => held)) return { ...row, state: 'stuck', level: 'failure' };
+  if (leader === null && slots.length > 0) return { ...row, state: 'no leader', level: 'failure' };
+  if (failed.length > 0) {
+    return { ...row, state: `without ${listed('server', failed)}`, level: 'warning' };
+  }
+  if (behind.length > 0) {
+    return { ...row, state: `${listed('server', behind)} behind`, level: 'warning' };
+  }
+  const moving = marked('moving').length;
+  const whole = counted(replicas.length, 'replica');
+  return { ...row, state: moving === 0 ? whole : `${whole}, ${moving} on the move` };
+}
+
+function hotKeyRows({ hotKeys }: Facts, mayReadKeys: boolean): HotKeyRow[] {
+  return hotKeys.slice(0, rowsMax).map((key) => ({
+    name: mayReadKeys ? keyText(key) : '(hidden)',
+    database: key.database,
+    perSecond: countText(key.perSecond),
+    share: percentText(key.share),
+    ...(isHot(key) && { level: 'warning' }),
+  }));
+}
+
+/** The age of each is by the clock of its own server, which need not agree with any other. */
+function slowCommandRows({ servers }: Facts, mayReadKeys: boolean): SlowCommandRow[] {
+  return servers
+    .flatMap(({ server, vitals }) =>
+      (vitals?.slowCommands ?? []).map((command) => ({
+        ...command,
+        server,
+        agoSeconds: vitals!.wallMs / 1000 - command.at,
+      })),
+    )
+    .sort((a, b) => a.agoSeconds - b.agoSeconds)
+    .slice(0, rowsMax)
+    .map(({ words, microseconds, server, agoSeconds }) => ({
+      command: visibleText((mayReadKeys ? words : words.slice(0, 1)).join(' '), 100),
+      took: `${(microseconds / 1000).toFixed(microseconds < 10_000 ? 1 : 0)} ms`,
+      server,
+      ago: durationText(agoSeconds),
+    }));
+}

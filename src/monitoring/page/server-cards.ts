@@ -1,0 +1,108 @@
+// The map: each server with its replicas, and with what may run out there.
+
+import type { Vitals } from '../vitals.js';
+import type { Gauge, ReplicaMark, ServerCard, Trouble } from './browser/overview.js';
+import type { Facts, GroupFacts, ServerFacts } from './facts.js';
+import { levelOf, type Resource } from './troubles/index.js';
+import { bytesText, counted, countText, durationText } from './wording.js';
+
+/** More servers than this are not seen at a glance, so those in trouble come first. */
+const inOrderMax = 6;
+
+/** `troubles`: the worst first. */
+export function serverCards(facts: Facts, troubles: readonly Trouble[]): ServerCard[] {
+  const replicas = replicasByServer(facts);
+  const cards = facts.servers.map((server): ServerCard => {
+    const { address, zone, vitals } = server;
+    const level = troubles.find(({ servers }) => servers?.includes(server.server))?.level;
+    return {
+      server: server.server,
+      host: address.slice(0, address.lastIndexOf(':')),
+      httpPort: vitals?.httpPort ?? 0,
+      about: [address, zone, vitals?.version ?? server.version].filter(Boolean).join(' · '),
+      state: stateOf(server),
+      ...(level && { level }),
+      replicas: replicas.get(server.server)!,
+      gauges: vitals === undefined ? [] : gaugesOf(server, vitals),
+      note: noteOf(server),
+    };
+  });
+  return cards.length > inOrderMax ? worstFirst(cards) : cards;
+}
+
+export function worstFirst<Item extends Pick<ServerCard, 'level'>>(items: readonly Item[]): Item[] {
+  return ['failure', 'warning', undefined].flatMap((each) =>
+    items.filter(({ level }) => level === each),
+  );
+}
+
+export function markOf(
+  { leader }: GroupFacts,
+  { server, state, held, differsAt }: GroupFacts['replicas'][number],
+  lost: ReadonlySet<number>,
+): ReplicaMark {
+  if (lost.has(server) || held !== undefined || differsAt !== undefined) return 'failed';
+  if (server === leader) return 'leader';
+  if (state === 'behind') return 'behind';
+  return ['starting', 'joining', 'leaving'].includes(state) ? 'moving' : 'follower';
+}
+
+function replicasByServer({ servers, groups, lost }: Facts): Map<number, ServerCard['replicas']> {
+  const all = new Map<number, ServerCard['replicas']>(servers.map(({ server }) => [server, {}]));
+  for (const group of groups) {
+    for (const replica of group.replicas) {
+      const [marks = {}, mark] = [all.get(replica.server), markOf(group, replica, lost)];
+      marks[mark] ??= [];
+      marks[mark].push(group.group);
+    }
+  }
+  return all;
+}
+
+function stateOf({ state, isLost, isDrained, vitals }: ServerFacts): string {
+  if (isLost) return state === 'down' ? 'down' : 'no answer';
+  if (vitals !== undefined && vitals.readiness !== 'ready') return vitals.readiness;
+  if (state === 'leaving') return state;
+  return isDrained ? 'drained' : 'up';
+}
+
+function noteOf({ isLost, vitals, activity, failure, version = '0.0.0' }: ServerFacts): string {
+  if (vitals !== undefined) {
+    const requests = activity && `${countText(activity.requestsPerSecond)} requests/s`;
+    return [requests, counted(vitals.clients.count, 'client')].filter(Boolean).join(' · ');
+  }
+  if (isLost) return 'No figures: it cannot be reached.';
+  if (failure !== undefined) return `No figures: ${failure}`;
+  return /^0\.[0-3]\./.test(version)
+    ? 'No figures: servers tell them from release 0.4.0 on.'
+    : 'No figures: it has not answered this server yet.';
+}
+
+function gaugesOf(server: ServerFacts, vitals: Vitals): Gauge[] {
+  const { disk, memory, certificateSecondsLeft, backup } = vitals;
+  const gauges: Gauge[] = [];
+  const add = (resource: Resource, name: string, text: string, share?: number): void => {
+    const level = levelOf(server, resource);
+    const filled = share !== undefined && {
+      share: Math.round(100 * Math.min(1, share || 0)) / 100,
+    };
+    gauges.push({ name, text, ...filled, ...(level && { level }) });
+  };
+  const addLimit = (resource: Resource, name: string, used: number, limit: number): void => {
+    if (limit > 0) add(resource, name, `${bytesText(used)} of ${bytesText(limit)}`, used / limit);
+  };
+  // The bar is full where writes are refused.
+  const usableBytes = disk.totalBytes - disk.minFreeBytes;
+  const diskShare = disk.isLow ? 1 : (disk.totalBytes - disk.freeBytes) / Math.max(1, usableBytes);
+  add('disk', 'Disk', `${bytesText(disk.freeBytes)} free`, diskShare);
+  addLimit('memory', 'Memory', memory.neededBytes, memory.limitBytes);
+  addLimit('data', 'Data', memory.dataBytes, memory.maxBytes);
+  if (certificateSecondsLeft !== undefined) {
+    const left = `${durationText(certificateSecondsLeft)} left`;
+    add('certificate', 'Certificate', certificateSecondsLeft > 0 ? left : 'expired');
+  }
+  if (backup !== undefined) {
+    add('backup', 'Backup', backup.hasFailed ? 'failed' : `${durationText(backup.ageSeconds)} ago`);
+  }
+  return gauges;
+}

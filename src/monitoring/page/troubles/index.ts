@@ -1,0 +1,16 @@
+// Everything that is wrong, each with what to do about it. A cause that many servers or groups have
+// is told once.
+
+import type { Trouble } from '../browser/overview.js';
+import type { Facts } from '../facts.js';
+import { clusterTroubles } from './of-cluster.js';
+import { serverTroubles } from './of-servers.js';
+
+export { isHot, keyText } from './of-cluster.js';
+export { levelOf, type Resource } from './of-servers.js';
+
+/** The worst first. */
+export function troublesOf(facts: Facts, mayReadKeys: boolean): Trouble[] {
+  const all = [...clusterTroubles(facts, mayReadKeys), ...serverTroubles(facts)];
+  return all.toSorted((a, b) => Number(a.level !== 'failure') - Number(b.level !== 'failure'));
+}

@@ -1,0 +1,246 @@
+// What is wrong with the cluster as a whole, with its groups, and with what its clients do.
+
+import type { HotKey } from '../../../client/index.js';
+import type { Trouble } from '../browser/overview.js';
+import type { Facts, GroupFacts } from '../facts.js';
+import { counted, countText, listed, percentText, subject, visibleText } from '../wording.js';
+
+type Replica = GroupFacts['replicas'][number];
+type Finder = (facts: Facts, mayReadKeys: boolean) => Trouble | undefined;
+
+/** Causes come before their effects. */
+const finders: readonly Finder[] = [
+  differingReplicas,
+  noMajority,
+  lostServers,
+  leaderlessGroups,
+  heldReplicas,
+  unfitReplicas,
+  replicasBehind,
+  noGroups,
+  pausedMoves,
+  hotKey,
+];
+
+export function clusterTroubles(facts: Facts, mayReadKeys: boolean): Trouble[] {
+  return finders.flatMap((find) => find(facts, mayReadKeys) ?? []);
+}
+
+export function isHot({ share, perSecond }: HotKey): boolean {
+  return share >= 0.25 && perSecond >= 100;
+}
+
+export function keyText({ name }: HotKey): string {
+  return visibleText(name, 100);
+}
+
+function differingReplicas(facts: Facts): Trouble | undefined {
+  const found = replicasWith(facts, ({ differsAt }) => differsAt !== undefined);
+  if (found === undefined) return undefined;
+  const { group, replica, groups, servers } = found;
+  const isAll = group.replicas.every(({ differsAt }) => differsAt !== undefined);
+  const place = `${group.group} ${replica.server}`;
+  const which = isAll
+    ? 'no replica agrees with another'
+    : `that on server ${replica.server} differs`;
+  return {
+    id: 'differing',
+    level: 'failure',
+    title: `The replicas of ${listed('group', groups)} do not have the same data`,
+    detail: `In group ${group.group}, ${which} since entry ${replica.differsAt} or before.`,
+    advice: isAll
+      ? 'Take a backup from each replica, compare them, and restore one (docs/operations.md).'
+      : 'Take a backup from each replica as evidence (docs/operations.md). Then replace it:',
+    ...(!isAll && {
+      command: ['remove', 'add']
+        .map((verb) => holt(facts, `${verb}-replica ${place}`))
+        .join(' && '),
+    }),
+    servers,
+  };
+}
+
+function noMajority({ status, servers, self }: Facts): Trouble | undefined {
+  if (status.isCurrent) return undefined;
+  const reached = servers.filter(({ isLost }) => !isLost).length;
+  if (2 * reached > servers.length) {
+    return {
+      id: 'metadata',
+      level: 'warning',
+      title: 'The metadata group has no leader',
+      detail: `Changes of the cluster are refused, and the map is what server ${self} knows.`,
+      advice: 'An election takes seconds. If this lasts, start the servers that do not answer.',
+    };
+  }
+  return {
+    id: 'majority',
+    level: 'failure',
+    title: `No majority: server ${self} reaches ${reached} of ${servers.length} servers`,
+    detail: 'The others are down, or this one is cut off from them.',
+    advice:
+      'Start them, or repair the network: nothing that was acknowledged is lost. Only if they ' +
+      'are gone for good, see `holt recover` in docs/backup.md.',
+  };
+}
+
+function lostServers(facts: Facts): Trouble | undefined {
+  const servers = [...facts.lost];
+  if (servers.length === 0) return undefined;
+  const start =
+    servers.length === 1 ? 'Start it again: it catches up.' : 'Start them again: they catch up.';
+  const common = { id: 'lost', level: 'failure', servers } as const;
+  if (!facts.status.isCurrent) {
+    const title = subject('server', servers, 'does not answer', 'do not answer');
+    return { ...common, title, advice: `${start} The log of a server says why it has ended.` };
+  }
+  const { length } = facts.groups.filter(({ replicas }) =>
+    replicas.some(({ server }) => servers.includes(server)),
+  );
+  return {
+    ...common,
+    title: subject('server', servers, 'is down', 'are down'),
+    ...(length > 0 && {
+      detail: `${counted(length, 'group')} ${length === 1 ? 'lacks' : 'lack'} a replica.`,
+    }),
+    advice: `${start} If a server is gone for good, have its replicas made on others:`,
+    command: holt(facts, `remove-server ${servers[0]}`),
+  };
+}
+
+function leaderlessGroups(facts: Facts): Trouble | undefined {
+  const groups = facts.groups.filter(isLeaderless).map(({ group }) => group);
+  if (groups.length === 0) return undefined;
+  return {
+    id: 'leaderless',
+    level: 'failure',
+    title: subject('group', groups, 'has no leader', 'have no leader'),
+    detail: 'Commands for keys there wait, and then fail.',
+    advice:
+      'An election takes seconds. If this lasts, most replicas of the group are down or cannot ' +
+      'reach each other: start their servers, and check the network between them.',
+  };
+}
+
+/** A group that is being made or removed serves nobody yet, or any more. */
+function isLeaderless({ leader, slots }: GroupFacts): boolean {
+  return leader === null && slots.length > 0;
+}
+
+function heldReplicas(facts: Facts, mayReadKeys: boolean): Trouble | undefined {
+  const isHeld = ({ held }: Replica): boolean => held !== undefined;
+  const stopped = facts.groups.filter(({ replicas }) => replicas.every(isHeld));
+  const found = replicasWith(stopped.length > 0 ? { groups: stopped } : facts, isHeld);
+  if (found === undefined) return undefined;
+  const { group, replica, groups, servers } = found;
+  const { index, record } = replica.held!;
+  const common = {
+    id: 'held',
+    ...(mayReadKeys && record !== undefined && { quote: visibleText(record.text, 200) }),
+    servers,
+  };
+  if (stopped.length === 0) {
+    return {
+      ...common,
+      level: 'warning',
+      title: `${subject('server', servers, 'waits', 'wait')} at a command that ends a replica`,
+      detail: `It is in entry ${index} of group ${group.group}. The other replicas go on.`,
+      advice: 'The replica takes over their state by itself. See its log for a lack of memory.',
+    };
+  }
+  return {
+    ...common,
+    level: 'failure',
+    title: `${subject('group', groups, 'waits', 'wait')} at a command that ends all replicas`,
+    detail: 'No client is served there. What was stored before is safe.',
+    advice: 'Upgrade, or give the servers more memory. Otherwise see what leaving it out would do:',
+    command: holt(facts, `leave-out ${group.group} ${index} --dry-run`),
+  };
+}
+
+function unfitReplicas(facts: Facts): Trouble | undefined {
+  const found = replicasWith(facts, ({ trouble }) => trouble !== undefined);
+  if (found === undefined) return undefined;
+  const { group, replica, groups, servers } = found;
+  return {
+    id: 'unfit',
+    level: 'warning',
+    title: `${subject('server', servers, 'cannot', 'cannot')} vote in ${listed('group', groups)}`,
+    detail: `Server ${replica.server}: ${replica.trouble}.`,
+    advice: 'Remove that cause, or take the replica away and add it on another server:',
+    command: holt(facts, `remove-replica ${group.group} ${replica.server}`),
+    servers,
+  };
+}
+
+function replicasBehind(facts: Facts): Trouble | undefined {
+  const { lost } = facts;
+  const found = replicasWith(
+    facts,
+    ({ state, server, held }) => state === 'behind' && !lost.has(server) && held === undefined,
+  );
+  if (found === undefined) return undefined;
+  const { groups, servers } = found;
+  return {
+    id: 'behind',
+    level: 'warning',
+    title: `${subject('server', servers, 'is', 'are')} behind in ${listed('group', groups)}`,
+    advice:
+      'After a start or a burst of writes this passes by itself. If the lag does not fall, check ' +
+      'the disk of the server and its network to the leader.',
+    servers,
+  };
+}
+
+function noGroups(facts: Facts): Trouble | undefined {
+  if (facts.groups.length > 0 || !facts.status.isCurrent) return undefined;
+  return {
+    id: 'no-groups',
+    level: 'warning',
+    title: 'The cluster has no groups, so it stores nothing yet',
+    advice: 'When all servers have joined, make the first one:',
+    command: holt(facts, `create --groups 1 --replicas ${Math.min(3, facts.servers.length)}`),
+  };
+}
+
+function pausedMoves(facts: Facts): Trouble | undefined {
+  if (!facts.status.areMovesPaused || facts.status.moves === undefined) return undefined;
+  return {
+    id: 'paused',
+    level: 'warning',
+    title: 'Moves of slots are paused',
+    advice: 'The slots stay where they are until you let them go on:',
+    command: holt(facts, 'resume-moves'),
+  };
+}
+
+function hotKey({ hotKeys: [key] }: Facts, mayReadKeys: boolean): Trouble | undefined {
+  if (key === undefined || !isHot(key)) return undefined;
+  return {
+    id: 'hot-key',
+    level: 'warning',
+    title: `A hot key gets ${percentText(key.share)} of the load`,
+    ...(mayReadKeys && { quote: keyText(key) }),
+    detail: `It is used ${countText(key.perSecond)} times a second, in database ${key.database}.`,
+    advice:
+      'One leader serves a key, so more groups do not help. If latency suffers, divide it into ' +
+      'several keys, or let clients cache it (CLIENT TRACKING).',
+  };
+}
+
+/** The first such replica, and the groups and servers of all of them. */
+function replicasWith(facts: Pick<Facts, 'groups'>, isSuch: (replica: Replica) => boolean) {
+  const all = facts.groups.flatMap((group) =>
+    group.replicas.filter(isSuch).map((replica) => ({ group, replica })),
+  );
+  if (all[0] === undefined) return undefined;
+  return {
+    ...all[0],
+    groups: [...new Set(all.map(({ group }) => group.group))],
+    servers: [...new Set(all.map(({ replica }) => replica.server))].sort((a, b) => a - b),
+  };
+}
+
+function holt({ servers, self }: Facts, words: string): string {
+  const own = servers.find(({ server }) => server === self) ?? servers[0];
+  return `holt cluster ${words} --connect ${own?.address}`;
+}

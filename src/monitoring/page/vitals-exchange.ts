@@ -1,0 +1,131 @@
+// Asks all servers for their vitals, and answers when another one asks.
+//
+// The exchange wants an answer at once, and vitals take a moment. So a server answers with those
+// that it took at the last question, and takes new ones. If it has none that are recent, it says so
+// and is asked again. Other ports, and servers of earlier releases, give an empty answer.
+
+import type { Timers } from '../../../raft/index.js';
+import type { Reply } from '../../../resp/index.js';
+import type { ExchangeMember, MessageExchange } from '../../client/index.js';
+import type { Vitals } from '../vitals.js';
+
+export interface VitalsSources {
+  readonly server: number;
+  readonly messages: MessageExchange;
+  readonly vitals: () => Promise<Vitals>;
+  readonly monotonicMs: () => number;
+  readonly timers: Pick<Timers, 'after'>;
+}
+
+/** The answer of a server. It travels as JSON. */
+export interface Told {
+  readonly server: number;
+  /** Left out when it has none that are recent. */
+  readonly vitals?: Vitals;
+  /** The time since they were taken. */
+  readonly ageMs: number;
+  /** Why it could not take any. */
+  readonly failure?: string;
+}
+
+const question = Buffer.from('vitals');
+const ageMsMax = 3000;
+/** The pages of many servers may ask at the same time. */
+const takingMsMin = 500;
+const askAgainMs = 100;
+/** The page goes on without the vitals of its own server after this time. */
+const ownMsMax = 1000;
+
+export class VitalsExchange {
+  readonly #sources: VitalsSources;
+  readonly #member: ExchangeMember;
+  #last: (Pick<Told, 'vitals' | 'failure'> & { readonly atMs: number }) | undefined;
+  #taking: Promise<void> | undefined;
+
+  constructor(sources: VitalsSources) {
+    this.#sources = sources;
+    this.#member = sources.messages.join({
+      deliver: () => 0,
+      answer: (words) => this.#answer(words),
+    });
+  }
+
+  /** The answers of the servers that gave one, with that of this server. */
+  async askAll(): Promise<Told[]> {
+    const [others] = await Promise.all([this.#askOthers(), this.#takeOwn()]);
+    return [this.#told(), ...others];
+  }
+
+  stop(): void {
+    this.#member.leave();
+  }
+
+  async #askOthers(): Promise<Told[]> {
+    const first = await this.#ask();
+    if (first.every(({ vitals, failure }) => (vitals ?? failure) !== undefined)) return first;
+    await new Promise<void>((resolve) => this.#sources.timers.after(askAgainMs, resolve));
+    return this.#ask();
+  }
+
+  #ask(): Promise<Told[]> {
+    return new Promise((resolve) =>
+      this.#member.ask([question], (answers) => resolve(answers.flatMap(readTold))),
+    );
+  }
+
+  #takeOwn(): Promise<void> {
+    return new Promise((resolve) => {
+      const cancel = this.#sources.timers.after(ownMsMax, resolve);
+      this.#take().then(() => {
+        cancel();
+        resolve();
+      });
+    });
+  }
+
+  #answer([word]: readonly Buffer[]): Reply {
+    if (word === undefined || !word.equals(question)) return [];
+    const told = this.#told();
+    this.#take();
+    return [Buffer.from(JSON.stringify(told))];
+  }
+
+  #told(): Told {
+    const { server, monotonicMs } = this.#sources;
+    if (this.#last === undefined) return { server, ageMs: 0 };
+    const { atMs, ...taken } = this.#last;
+    const ageMs = monotonicMs() - atMs;
+    return ageMs > ageMsMax ? { server, ageMs: 0 } : { server, ageMs, ...taken };
+  }
+
+  /** Never rejects: a server must not end because somebody looks at it. */
+  #take(): Promise<void> {
+    const { vitals, monotonicMs } = this.#sources;
+    if (this.#last !== undefined && monotonicMs() - this.#last.atMs < takingMsMin) {
+      return Promise.resolve();
+    }
+    this.#taking ??= Promise.resolve()
+      .then(vitals)
+      .then(
+        (taken) => ({ vitals: taken }),
+        (error: Error) => ({ failure: error.message }),
+      )
+      .then((taken) => {
+        this.#last = { ...taken, atMs: monotonicMs() };
+        this.#taking = undefined;
+      });
+    return this.#taking;
+  }
+}
+
+/** This runs where the bytes of another server arrive, so it must not throw. */
+function readTold(answer: Reply): Told[] {
+  const [text] = Array.isArray(answer) ? answer : [];
+  if (!Buffer.isBuffer(text)) return [];
+  try {
+    const told = JSON.parse(text.toString()) as Told | null;
+    return typeof told?.server === 'number' ? [told] : [];
+  } catch {
+    return [];
+  }
+}
