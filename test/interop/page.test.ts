@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { type Browser, chromium, type Locator, type Page } from 'playwright-core';
+import { MadeUpCluster } from '../src/monitoring/page/made-up.js';
 import { ClusterUnderTest, runHolt, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually, pause } from './eventually.js';
 import { freeBasePorts } from './free-ports.js';
@@ -74,9 +75,9 @@ describe('The page', () => {
     });
   }
 
-  async function picture(name: string): Promise<void> {
+  async function picture(name: string, of = page): Promise<void> {
     const directory = process.env.HOLT_PICTURES;
-    if (directory) await page.screenshot({ path: join(directory, `${name}.png`), fullPage: true });
+    if (directory) await of.screenshot({ path: join(directory, `${name}.png`), fullPage: true });
   }
 
   async function call(server: number, ...commands: (string | number)[][]): Promise<unknown[]> {
@@ -149,6 +150,22 @@ describe('The page', () => {
     await other.close();
   });
 
+  it('has a lost server first among 31, and finds one of a thousand groups', async () => {
+    const large = new MadeUpCluster(31, 1000);
+    large.kill(20);
+    const other = await browser.newPage({ viewport: { width: 1280, height: 900 } });
+    await other.route('**/overview.json', (route) => route.fulfill({ json: large.overview() }));
+    await other.goto(origin(1));
+    const servers = other.getByRole('article', { name: /^Server / });
+    await sees(servers.first(), /^Server 20\s+down/);
+    await picture('large', other);
+    await other.getByLabel('Find group').fill('32');
+    await sees(other.locator('output'), /^server 1 leads, server 2 follows, server 3 follows$/);
+    assert.equal(await servers.count(), 3);
+    await picture('found', other);
+    await other.close();
+  });
+
   it('finds a full disk', async () => {
     await call(3, ['CONFIG', 'SET', 'min-free-disk', '1000gb']);
     await sees(verdict(), /^The disk is full on server 3.*What to do: Free space/s);
@@ -173,7 +190,10 @@ describe('The page', () => {
 
   it('finds a killed server, and keeps the focus while the page changes', async () => {
     await cluster.server(3).kill9();
-    await sees(verdict(), /Server 3 is down.*holt cluster remove-server 3 --connect 127/s);
+    await sees(
+      verdict(),
+      /Server 3 is down.*holt cluster remove-server 3 --dry-run --connect 127/s,
+    );
     await sees(box('Server 3'), /down/);
     await sees(region('Groups'), /without server 3/);
     await page.keyboard.press('Tab');

@@ -90,7 +90,9 @@ function groupRow(facts: GroupFacts, lost: ReadonlySet<number>): GroupRow {
 }
 
 function hotKeyRows({ hotKeys }: Facts, mayReadKeys: boolean): HotKeyRow[] {
-  return hotKeys.slice(0, rowsMax).map((key) => ({
+  // Below that, the counts of a server are no more than chance.
+  const used = hotKeys.filter(({ share, perSecond }) => share >= 0.01 && perSecond >= 1);
+  return used.slice(0, rowsMax).map((key) => ({
     name: mayReadKeys ? keyText(key) : '(hidden)',
     database: key.database,
     perSecond: countText(key.perSecond),

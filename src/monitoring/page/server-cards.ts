@@ -4,7 +4,7 @@ import type { Vitals } from '../vitals.js';
 import type { Gauge, ReplicaMark, ServerCard, Trouble } from './browser/overview.js';
 import type { Facts, GroupFacts, ServerFacts } from './facts.js';
 import { levelOf, type Resource } from './troubles/index.js';
-import { bytesText, counted, countText, durationText } from './wording.js';
+import { bytesText, counted, durationText } from './wording.js';
 
 /** More servers than this are not seen at a glance, so those in trouble come first. */
 const inOrderMax = 6;
@@ -14,13 +14,16 @@ export function serverCards(facts: Facts, troubles: readonly Trouble[]): ServerC
   const replicas = replicasByServer(facts);
   const cards = facts.servers.map((server): ServerCard => {
     const { address, zone, vitals } = server;
-    const level = troubles.find(({ servers }) => servers?.includes(server.server))?.level;
+    const trouble = troubles.find(({ servers }) => servers?.includes(server.server));
+    const isReady = vitals === undefined || vitals.readiness === 'ready';
+    const level = trouble?.level ?? (isReady ? undefined : 'warning');
+    const state = stateOf(server);
     return {
       server: server.server,
       host: address.slice(0, address.lastIndexOf(':')),
       httpPort: vitals?.httpPort ?? 0,
       about: [address, zone, vitals?.version ?? server.version].filter(Boolean).join(' · '),
-      state: stateOf(server),
+      state: state === 'up' && trouble !== undefined ? 'up, in trouble' : state,
       ...(level && { level }),
       replicas: replicas.get(server.server)!,
       gauges: vitals === undefined ? [] : gaugesOf(server, vitals),
@@ -68,7 +71,7 @@ function stateOf({ state, isLost, isDrained, vitals }: ServerFacts): string {
 
 function noteOf({ isLost, vitals, activity, failure, version = '0.0.0' }: ServerFacts): string {
   if (vitals !== undefined) {
-    const requests = activity && `${countText(activity.requestsPerSecond)} requests/s`;
+    const requests = activity && `${counted(Math.round(activity.requestsPerSecond), 'request')}/s`;
     return [requests, counted(vitals.clients.count, 'client')].filter(Boolean).join(' · ');
   }
   if (isLost) return 'No figures: it cannot be reached.';

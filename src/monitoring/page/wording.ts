@@ -24,7 +24,7 @@ export function countText(count: number): string {
 }
 
 export function percentText(share: number): string {
-  return share < 0.01 ? '< 1 %' : `${Math.round(100 * share)} %`;
+  return `${Math.round(100 * share)} %`;
 }
 
 /** `1 group`, `1,000 groups`. */

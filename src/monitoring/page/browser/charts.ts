@@ -9,14 +9,39 @@ interface Chart {
   /** The second line is dashed. Each with the word behind its figure. */
   readonly lines: readonly (readonly [keyof Figures, string])[];
   readonly text: (value: number) => string;
-  /** The axis reaches at least this far, so that a quiet line looks quiet. */
-  readonly topMin: number;
+  readonly scale: uPlot.Scale;
+  readonly axis: uPlot.Axis;
 }
 
 const compact = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 });
 const count = (value: number): string => Math.round(value).toLocaleString('en');
 const time = (ms: number): string =>
   ms < 1000 ? `${Number(ms.toPrecision(2))} ms` : `${Number((ms / 1000).toFixed(1))} s`;
+
+/** The axis reaches 10 at least, so that a quiet line looks quiet. */
+const counts: Omit<Chart, 'title' | 'lines'> = {
+  text: count,
+  scale: { range: (_, __, most) => [0, Math.max(10, 1.1 * (most ?? 0))] },
+  axis: { space: 24, values: (_, all) => all.map((value) => compact.format(value)) },
+};
+
+/** In powers of ten, because one election would flatten all else for minutes. */
+const times: Omit<Chart, 'title' | 'lines'> = {
+  text: time,
+  scale: {
+    distr: 3,
+    range: (_, least, most) => [
+      10 ** Math.floor(Math.log10(Math.min(1, least || 1))),
+      10 ** Math.ceil(Math.log10(Math.max(10, most || 1))),
+    ],
+  },
+  axis: {
+    splits: (_, __, least, most) =>
+      [0.01, 0.1, 1, 10, 100, 1000, 10_000].filter((ms) => ms > least / 2 && ms < most * 2),
+    filter: (_, all) => all,
+    values: (_, all) => all.map(time),
+  },
+};
 
 const charts: readonly Chart[] = [
   {
@@ -25,8 +50,7 @@ const charts: readonly Chart[] = [
       ['requests', 'in all'],
       ['errors', 'errors'],
     ],
-    text: count,
-    topMin: 10,
+    ...counts,
   },
   {
     title: 'Latency',
@@ -34,10 +58,9 @@ const charts: readonly Chart[] = [
       ['p50', 'p50'],
       ['p99', 'p99'],
     ],
-    text: time,
-    topMin: 1,
+    ...times,
   },
-  { title: 'Lag of the slowest replica', lines: [['lag', 'entries']], text: count, topMin: 10 },
+  { title: 'Lag of the slowest replica', lines: [['lag', 'entries']], ...counts },
 ];
 
 const keptSeconds = 300;
@@ -78,12 +101,13 @@ function showValues(at: number, index: number | null | undefined): void {
   show(`values-${at}`, ...values);
 }
 
-function plotOf({ title, lines, text, topMin }: Chart, at: number): uPlot {
+function plotOf({ title, lines, scale, axis }: Chart, at: number): uPlot {
   const area = element('div', { class: 'plot', 'aria-hidden': 'true' });
   const values = element('p', { id: `values-${at}`, class: 'values' });
   const box = { class: 'box', 'aria-label': title };
   byId('charts').append(element('article', box, element('h2', {}, title), values, area));
-  const axis = { stroke: colour('quiet'), font: '11px system-ui', ticks: { show: false } };
+  const font = `11px ${getComputedStyle(document.body).fontFamily}`;
+  const labels = { stroke: colour('quiet'), font, ticks: { show: false } };
   const height = 110;
   const options: uPlot.Options = {
     width: area.clientWidth,
@@ -93,36 +117,39 @@ function plotOf({ title, lines, text, topMin }: Chart, at: number): uPlot {
     cursor: { y: false, drag: { x: false }, points: { show: false } },
     scales: {
       x: { time: false, range: (_, least) => [Math.min(-60, least ?? 0), 0] },
-      y: { range: (_, __, most) => [0, Math.max(topMin, 1.1 * (most ?? 0))] },
+      y: scale,
     },
     axes: [
       {
-        ...axis,
+        ...labels,
         size: 20,
         grid: { show: false },
         incrs: [30, 60, 120],
         values: (_, all) =>
           all.map((s) => (s ? `${s % 60 ? `${-s} s` : `${-s / 60} min`}` : 'now')),
       },
-      {
-        ...axis,
-        size: 50,
-        space: 24,
-        grid: { stroke: colour('line'), width: 1 },
-        values: (_, all) =>
-          all.map((value) => (text === time ? time(value) : compact.format(value))),
-      },
+      { ...labels, ...axis, size: 50, grid: { stroke: colour('line'), width: 1 } },
     ],
     series: [
       {},
-      { stroke: colour('accent'), fill: colour('wash'), width: 2, points: { show: false } },
-      { stroke: colour('second'), dash: [5, 4], width: 1.5, points: { show: false } },
+      { stroke: colour('accent'), fill: colour('wash'), width: 2, points: dots('accent') },
+      { stroke: colour('second'), dash: [5, 4], width: 1.5, points: dots('second') },
     ].slice(0, lines.length + 1),
     hooks: { setCursor: [({ cursor }) => showValues(at, cursor.idx)] },
   };
   const plot = new uPlot(options, undefined, area);
   new ResizeObserver(() => plot.setSize({ width: area.clientWidth, height })).observe(area);
   return plot;
+}
+
+/** A figure between two gaps is on no line. */
+function dots(name: string): uPlot.Series.Points {
+  const filter = ({ data }: uPlot, line: number): number[] =>
+    points.flatMap((_, at) => {
+      const has = (step: number): boolean => typeof data[line]![at + step] === 'number';
+      return has(0) && !has(-1) && !has(1) ? [at] : [];
+    });
+  return { show: false, size: 4, fill: colour(name), filter };
 }
 
 /** It is looked up for each drawing, so that the charts follow a change to dark or light. */

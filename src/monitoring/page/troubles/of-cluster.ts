@@ -79,7 +79,7 @@ function noMajority({ status, servers, self }: Facts): Trouble | undefined {
     detail: 'The others are down, or this one is cut off from them.',
     advice:
       'Start them, or repair the network: nothing that was acknowledged is lost. Only if they ' +
-      'are gone for good, see `holt recover` in docs/backup.md.',
+      'are gone for good, read about holt recover in docs/backup.md.',
   };
 }
 
@@ -102,8 +102,8 @@ function lostServers(facts: Facts): Trouble | undefined {
     ...(length > 0 && {
       detail: `${counted(length, 'group')} ${length === 1 ? 'lacks' : 'lack'} a replica.`,
     }),
-    advice: `${start} If a server is gone for good, have its replicas made on others:`,
-    command: holt(facts, `remove-server ${servers[0]}`),
+    advice: `${start} Only if a server is gone for good, remove it. To see what that would do:`,
+    command: holt(facts, `remove-server ${servers[0]} --dry-run`),
   };
 }
 

@@ -108,7 +108,7 @@ const rules: readonly Rule[] = [
     advice: 'Raise maxclients, or find the application that leaves connections open:',
     command: () => 'CLIENT LIST',
   },
-  ...expiryRules('certificate', 14, {
+  ...expiryRules('certificate', 7, {
     name: 'The certificate',
     secondsOf: (vitals) => vitals.certificateSecondsLeft,
     advice: 'Replace the files of tls-cert-file and tls-key-file. The server reads them by itself.',
@@ -154,7 +154,8 @@ const rules: readonly Rule[] = [
       const groups = replicas.filter((each) => each.hasSnapshotFailed).map(({ group }) => group);
       return `The log of ${listed('group', groups)} grows until one succeeds.`;
     },
-    advice: 'Make room on the disk: it is tried again by itself. The log of the server has more.',
+    advice:
+      'See that the disk has room: it is tried again by itself. The log of the server says why.',
   },
   {
     id: 'stalls',

@@ -45,6 +45,16 @@ describe('The overview of the page', () => {
     assert(length < 30_000, `${length} bytes`);
   });
 
+  it('has no keys among the hot ones that do not stand out', () => {
+    const cluster = new MadeUpCluster();
+    cluster.vitals(1).hotKeys = [
+      { database: 0, name: 'often', perSecond: 200, share: 0.02 },
+      { database: 0, name: 'seldom', perSecond: 50, share: 0.005 },
+    ];
+    const names = cluster.overview().hotKeys.map(({ name }) => name);
+    assert.deepEqual(names, ['often']);
+  });
+
   it('leaves out the lag of a replica that is not connected', () => {
     const cluster = new MadeUpCluster();
     cluster.vitals(1).replicas[0]!.members = [

@@ -22,7 +22,7 @@ describe('The troubles on the page', () => {
     cluster.kill(2);
     assert.deepEqual(cluster.titles, ['failure: Server 2 is down']);
     assert.equal(first().detail, '3 groups lack a replica.');
-    assert.equal(first().command, 'holt cluster remove-server 2 --connect 10.0.0.1:7000');
+    assert.equal(first().command, 'holt cluster remove-server 2 --dry-run --connect 10.0.0.1:7000');
   });
 
   it('do not believe in a leader that was last heard of before the majority was lost', () => {
@@ -82,8 +82,8 @@ describe('The troubles on the page', () => {
     [{ memory: { ...memory, maxBytes: 2.1 * GiB } }, 'warning: The data is near maxmemory'],
     [{ memory: { ...memory, maxBytes: 2 * GiB, policy: 'allkeys-lru' } }, undefined],
     [{ clients: { count: 950, max: 1000 } }, 'warning: Connections run out'],
-    [{ certificateSecondsLeft: 15 * day, authoritySecondsLeft: 31 * day }, undefined],
-    [{ certificateSecondsLeft: 13 * day }, 'warning: The certificate expires soon'],
+    [{ certificateSecondsLeft: 8 * day, authoritySecondsLeft: 31 * day }, undefined],
+    [{ certificateSecondsLeft: 6 * day }, 'warning: The certificate expires soon'],
     [{ certificateSecondsLeft: -1 }, 'failure: The certificate has expired'],
     [{ authoritySecondsLeft: 29 * day }, 'warning: The certificate of the authority expires soon'],
     [{ backup }, undefined],
@@ -94,7 +94,7 @@ describe('The troubles on the page', () => {
       'warning: The hook of the last backup has failed',
     ],
   ] as const) {
-    it(`have ${title ? `"${title}"` : `nothing for ${JSON.stringify(changes)}`}`, () => {
+    it(`have ${title ? `"${title}"` : `nothing for ${Object.keys(changes)} within bounds`}`, () => {
       Object.assign(cluster.vitals(2), changes);
       assert.deepEqual(cluster.titles, title ? [`${title} on server 2`] : []);
     });
