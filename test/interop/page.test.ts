@@ -234,8 +234,9 @@ describe('The page', () => {
     await sees(verdict(), /^Server 1, which serves this page, does not answer.*\d+ s old/s);
     await sees(page.getByRole('banner'), /not live/);
     await picture('silent');
-    await Promise.all(cluster.servers.map(start));
-    await sees(verdict(), /^All is well$/);
+    await start(cluster.server(1));
+    await sees(verdict(), /^No majority/);
+    await sees(page.getByRole('banner'), /live from server 1/);
   });
 });
 

@@ -26,12 +26,22 @@ export interface Heard extends Told {
 }
 
 const windowMs = 10_000;
+/** A server may miss one question or two, as during a long command. */
+const missedMax = 2;
 
 /** The vitals of the last seconds, of the servers that still answer. */
 export class RecentVitals {
   #byServer = new Map<number, readonly Vitals[]>();
+  /** For each of the last questions, the servers that have answered. */
+  #answered: readonly ReadonlySet<number>[] = [];
+
+  isSilent(server: number): boolean {
+    return this.#answered.length > missedMax && !this.#answered.some((each) => each.has(server));
+  }
 
   add(answers: readonly Told[]): Heard[] {
+    const answered = new Set(answers.map(({ server }) => server));
+    this.#answered = [...this.#answered.slice(-missedMax), answered];
     const before = this.#byServer;
     this.#byServer = new Map();
     return answers.map((told) => {

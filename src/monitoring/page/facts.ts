@@ -21,6 +21,10 @@ export interface Facts {
 export interface ServerFacts extends ServerStatus, Partial<Omit<Heard, 'server'>> {
   /** It is down, or nobody can tell and it does not answer. */
   readonly isLost: boolean;
+  /** Its release tells no vitals, as far as the status knows it. */
+  readonly isEarlier: boolean;
+  /** It has not answered for some seconds, though it should, and does not count as lost. */
+  readonly isSilent: boolean;
 }
 
 export interface GroupFacts extends GroupStatus {
@@ -28,13 +32,20 @@ export interface GroupFacts extends GroupStatus {
   readonly led: ReplicaVitals | undefined;
 }
 
-export function factsOf(self: number, status: ClusterStatus, heard: readonly Heard[]): Facts {
+export function factsOf(
+  self: number,
+  status: ClusterStatus,
+  heard: readonly Heard[],
+  isSilent: (server: number) => boolean,
+): Facts {
   const heardBy = new Map(heard.map((each) => [each.server, each]));
-  const servers = status.servers.map((server) => ({
-    ...server,
-    ...heardBy.get(server.server),
-    isLost: status.isCurrent ? server.state === 'down' : !heardBy.has(server.server),
-  }));
+  const servers = status.servers.map((each): ServerFacts => {
+    const { server, state, version = '0.1.0' } = each;
+    const isLost = status.isCurrent ? state === 'down' : !heardBy.has(server);
+    const isEarlier = /^0\.[0-3]\./.test(version);
+    const isMissed = !isLost && !isEarlier && isSilent(server);
+    return { ...each, ...heardBy.get(server), isLost, isEarlier, isSilent: isMissed };
+  });
   const told = new Map<number, Map<number, ReplicaVitals>>();
   for (const { server, vitals } of servers) {
     for (const replica of vitals?.replicas ?? []) {

@@ -26,7 +26,8 @@ function slotMove({ from, to, slots, progress }: SlotMoveStatus, isPaused: boole
 
 function replicaMoves({ group, leader, led, replicas }: GroupFacts, { servers }: Facts): Move[] {
   return replicas.flatMap(({ server, state, trouble }): Move[] => {
-    const title = `Replica of group ${group} ${state === 'leaving' ? 'from' : 'to'} server ${server}`;
+    const direction = state === 'leaving' ? 'from' : 'to';
+    const title = `Replica of group ${group} ${direction} server ${server}`;
     const transfer = led?.transfers.find((each) => each.server === server);
     if (transfer !== undefined) {
       const rate = servers

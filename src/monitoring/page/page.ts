@@ -78,6 +78,7 @@ export class Page {
 
   async #gather(): Promise<Facts> {
     const [status, told] = await Promise.all([this.#status.get(), this.#exchange.askAll()]);
-    return factsOf(this.#sources.server, status, this.#recent.add(told));
+    const heard = this.#recent.add(told);
+    return factsOf(this.#sources.server, status, heard, (each) => this.#recent.isSilent(each));
   }
 }

@@ -62,23 +62,23 @@ function replicasByServer({ servers, groups, lost }: Facts): Map<number, ServerC
   return all;
 }
 
-function stateOf({ state, isLost, isDrained, vitals }: ServerFacts): string {
-  if (isLost) return state === 'down' ? 'down' : 'no answer';
+function stateOf({ state, isLost, isSilent, isDrained, vitals }: ServerFacts): string {
+  if (isLost || isSilent) return state === 'down' ? 'down' : 'no answer';
   if (vitals !== undefined && vitals.readiness !== 'ready') return vitals.readiness;
   if (state === 'leaving') return state;
   return isDrained ? 'drained' : 'up';
 }
 
-function noteOf({ isLost, vitals, activity, failure, version = '0.0.0' }: ServerFacts): string {
+function noteOf({ isLost, isEarlier, vitals, activity, failure }: ServerFacts): string {
   if (vitals !== undefined) {
     const requests = activity && `${counted(Math.round(activity.requestsPerSecond), 'request')}/s`;
     return [requests, counted(vitals.clients.count, 'client')].filter(Boolean).join(' · ');
   }
   if (isLost) return 'No figures: it cannot be reached.';
   if (failure !== undefined) return `No figures: ${failure}`;
-  return /^0\.[0-3]\./.test(version)
+  return isEarlier
     ? 'No figures: servers tell them from release 0.4.0 on.'
-    : 'No figures: it has not answered this server yet.';
+    : 'No figures: it has not answered.';
 }
 
 function gaugesOf(server: ServerFacts, vitals: Vitals): Gauge[] {

@@ -10,7 +10,7 @@ export function showTables(overview: Overview): void {
   const hidden = hasKeys ? '' : 'Keys are hidden from a user who may not run SLOWLOG GET.';
   const moreGroups = groupCount - groups.length;
   show(
-    'tables',
+    'moves',
     moves.length > 0 &&
       table(
         'On the move',
@@ -18,6 +18,9 @@ export function showTables(overview: Overview): void {
         moves.map(({ title, share, text }) => [title, share ? bar(share, 'Done') : '', text]),
         moreMoves > 0 ? `And ${moreMoves} more: holt cluster moves shows all.` : '',
       ),
+  );
+  show(
+    'tables',
     table(
       'Groups',
       ['Group', 'Slots', 'Leader', 'Keys', 'State'],

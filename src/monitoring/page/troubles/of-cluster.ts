@@ -15,6 +15,7 @@ const finders: readonly Finder[] = [
   lostServers,
   leaderlessGroups,
   heldReplicas,
+  silentServers,
   unfitReplicas,
   replicasBehind,
   noGroups,
@@ -104,6 +105,20 @@ function lostServers(facts: Facts): Trouble | undefined {
     }),
     advice: `${start} Only if a server is gone for good, remove it. To see what that would do:`,
     command: holt(facts, `remove-server ${servers[0]} --dry-run`),
+  };
+}
+
+function silentServers(facts: Facts): Trouble | undefined {
+  const servers = facts.servers.filter(({ isSilent }) => isSilent).map(({ server }) => server);
+  if (servers.length === 0) return undefined;
+  return {
+    id: 'silent',
+    level: 'warning',
+    title: `${subject('server', servers, 'does', 'do')} not answer server ${facts.self}`,
+    advice:
+      'During a start this passes by itself. Otherwise see whether the process hangs, and check ' +
+      'the network between the servers.',
+    servers,
   };
 }
 
@@ -215,12 +230,13 @@ function pausedMoves(facts: Facts): Trouble | undefined {
 
 function hotKey({ hotKeys: [key] }: Facts, mayReadKeys: boolean): Trouble | undefined {
   if (key === undefined || !isHot(key)) return undefined;
+  const where = key.database === 0 ? '' : ` in database ${key.database}`;
+  const uses = `is used ${countText(key.perSecond)} times a second${where}.`;
   return {
     id: 'hot-key',
     level: 'warning',
     title: `A hot key gets ${percentText(key.share)} of the load`,
-    ...(mayReadKeys && { quote: keyText(key) }),
-    detail: `It is used ${countText(key.perSecond)} times a second, in database ${key.database}.`,
+    ...(mayReadKeys ? { quote: keyText(key), detail: uses } : { detail: `It ${uses}` }),
     advice:
       'One leader serves a key, so more groups do not help. If latency suffers, divide it into ' +
       'several keys, or let clients cache it (CLIENT TRACKING).',

@@ -76,7 +76,8 @@ export class MadeUpCluster {
 
   /** As server 1 shows it. */
   overview(mayReadKeys = true): Overview {
-    return overviewOf(factsOf(1, this.status, [...this.heard.values()]), mayReadKeys);
+    const isSilent = (server: number): boolean => !this.heard.has(server);
+    return overviewOf(factsOf(1, this.status, [...this.heard.values()], isSilent), mayReadKeys);
   }
 
   get titles(): string[] {

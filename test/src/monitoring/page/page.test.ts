@@ -1,5 +1,5 @@
 // The pages of three servers in one process, with their hubs, and time that the test has in its
-// hands. Server 3 has no page, as one of an earlier release.
+// hands. Server 3 has no page, as one that is starting or of an earlier release.
 
 import assert from 'node:assert/strict';
 import type { Connection } from '../../../../raft/effects/effects.js';
@@ -134,6 +134,15 @@ describe('The page of a server', () => {
     }
     assert.deepEqual([ids[0], ids.at(-1)], ['', 'lost,metadata']);
     assert.equal(work.filter((each) => each === 'status').length, 2);
+  });
+
+  it('warns of a server that should answer, and has not done so three times', async () => {
+    const titles: string[] = [];
+    for (let second = 0; second < 3; second += 1) {
+      titles.push((await within(overview())).troubles.map(({ title }) => title).join());
+      await world.runWithPromises(1000, () => false);
+    }
+    assert.deepEqual(titles, ['', '', 'Server 3 does not answer server 1']);
   });
 
   it('says why a server cannot take its vitals', async () => {
