@@ -7,7 +7,7 @@ import type { Figures } from './overview.js';
 interface Chart {
   readonly title: string;
   /** The second line is dashed. Each with the word behind its figure. */
-  readonly lines: readonly (readonly [keyof Figures, string])[];
+  readonly lines: readonly (readonly [name: keyof Figures, word: string, singular?: string])[];
   readonly text: (value: number) => string;
   readonly scale: uPlot.Scale;
   readonly axis: uPlot.Axis;
@@ -48,7 +48,7 @@ const charts: readonly Chart[] = [
     title: 'Requests a second',
     lines: [
       ['requests', 'in all'],
-      ['errors', 'errors'],
+      ['errors', 'errors', 'error'],
     ],
     ...counts,
   },
@@ -60,7 +60,7 @@ const charts: readonly Chart[] = [
     ],
     ...times,
   },
-  { title: 'Lag of the slowest replica', lines: [['lag', 'entries']], ...counts },
+  { title: 'Lag of the slowest replica', lines: [['lag', 'entries', 'entry']], ...counts },
 ];
 
 const keptSeconds = 300;
@@ -93,10 +93,11 @@ export function showFigures(figures: Figures): void {
 function showValues(at: number, index: number | null | undefined): void {
   const { lines, text } = charts[at]!;
   const figures = points.at(index ?? -1)?.figures;
-  const values = lines.map(([name, word], line) => {
+  const values = lines.map(([name, word, singular = word], line) => {
     const value = figures?.[name] ?? null;
-    const figure = element('b', {}, value === null ? '–' : text(value));
-    return element('span', { class: `line-${line}` }, figure, ` ${word}`);
+    const shown = value === null ? '–' : text(value);
+    const unit = shown === '1' ? singular : word;
+    return element('span', { class: `line-${line}` }, element('b', {}, shown), ` ${unit}`);
   });
   show(`values-${at}`, ...values);
 }
