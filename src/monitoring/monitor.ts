@@ -16,6 +16,7 @@ import { HttpPort } from './http-port.js';
 import { LoopWatch } from './loop-watch.js';
 import { ownVitals } from './own-vitals.js';
 import { paced } from './paced.js';
+import { Page, type PageSources } from './page/index.js';
 import { type Readiness, readinessOf, type ServerState } from './readiness.js';
 import { answerRequest, type Routes } from './routes.js';
 import { rulesOf, senderOf } from './sender.js';
@@ -31,7 +32,7 @@ export interface MonitorOptions {
 }
 
 /** The parts of a server that has started. */
-export interface Monitored {
+export interface Monitored extends Pick<PageSources, 'view' | 'messages'> {
   readonly proxy: MeasuredPort & { readonly context: ServerContext };
   readonly replicas: { readonly ports: readonly MeasuredPort[]; standings(): readonly Standing[] };
   readonly metadata: { readonly leaderId: string | undefined };
@@ -52,6 +53,7 @@ export class Monitor {
   #phase: ServerState['phase'] = 'starting';
   #wasReady = false;
   #monitored: Monitored | undefined;
+  #page: Page | undefined;
   #port: HttpPort | undefined;
   #cancelRetry: (() => void) | undefined;
   #isClosed = false;
@@ -109,6 +111,17 @@ export class Monitor {
   attach(monitored: Monitored): void {
     this.#monitored = monitored;
     this.#phase = 'running';
+    const { topology, cluster } = monitored.proxy.context;
+    // Also without an HTTP port: the pages of other servers ask this one.
+    this.#page = new Page({
+      server: topology.self.serverNumber,
+      view: monitored.view,
+      cluster,
+      messages: monitored.messages,
+      vitals: () => this.vitals(),
+      monotonicMs,
+      timers: nodeTimers,
+    });
     this.#cancelLooks = nodeTimers.every(lookMs, () => {
       const hasLeader = monitored.metadata.leaderId !== undefined;
       const sight = { hasLeader, lagEntries: 0, isLoading: false, isHeld: false };
@@ -119,6 +132,7 @@ export class Monitor {
   /** The server begins to stop. */
   detach(): void {
     this.#phase = 'stopping';
+    this.#page?.stop();
   }
 
   close(): void {
@@ -164,7 +178,7 @@ export class Monitor {
           : {
               rules: rulesOf(this.#monitored!.proxy.context, request),
               metrics: this.#metrics,
-              page: async () => undefined,
+              page: (path, mayReadKeys) => this.#page!.answer(path, mayReadKeys),
             },
     };
     try {

@@ -295,7 +295,7 @@ export class Server {
     // The changes since the start of the proxy began.
     proxy.changeSettings(settings);
     backups.start({ self, view, secrets, replicas, minFreeDisk: () => settings.minFreeDisk });
-    monitor.attach({ proxy, replicas, metadata: cluster });
+    monitor.attach({ proxy, replicas, metadata: cluster, view, messages });
     return new Server(
       log,
       options.dir,
