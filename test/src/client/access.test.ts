@@ -12,7 +12,8 @@ describe('Users at a port', () => {
   function setUsers(...lines: string[]): void {
     const users = lines.map((line) => {
       const [name, ...rules] = line.split(' ') as [string, ...string[]];
-      return changeUser(newUser(name), hashedRules(['on', '>pw', ...rules]));
+      // Without `madeAt` it would be a user of `aclfile`, and not of the cluster.
+      return changeUser({ ...newUser(name), madeAt: 1 }, hashedRules(['on', '>pw', ...rules]));
     });
     gate.users.replace([defaultUser(''), ...users]);
     for (const { connection } of gate.clients) {
