@@ -59,16 +59,18 @@ export async function runBackupJob(job: BackupJob, effects: JobEffects): Promise
     const hook = await readHookOutcome(job);
     report({ kind: 'found', newest, hook });
     if (unlock === undefined) return report({ kind: 'locked' });
+    // What cannot be removed keeps no backup from being taken, and is reported after it.
+    const errors = removeUnfinished(job);
     try {
-      removeUnfinished(job);
       if (isWanted(job, newest, effects.clock.wallMs())) {
-        newest = await takeBackup(job, (records[0]?.sequence ?? 0) + 1, effects);
-        await removeOutdated(job, [newest, ...records], report);
+        newest = await takeBackup(job, records[0], effects);
+        errors.push(...(await removeOutdated(job, [newest, ...records], report)));
       }
     } catch (error) {
       // An earlier backup may still wait for the hook.
-      fail(error);
+      errors.unshift(error);
     }
+    if (errors.length > 0) fail(errors[0]);
     if (job.hook !== '' && isHookOwed(newest, hook)) await callHook(job, newest!.name, report);
   } catch (error) {
     fail(error);
@@ -94,24 +96,32 @@ function unfinishedPath(job: BackupJob): string {
   return join(workDirectory(job), `unfinished-${randomBytes(4).toString('hex')}`);
 }
 
-/** The rename comes first, so that no part of it is ever found under its name. */
-function discard(job: BackupJob, path: string): void {
+/**
+ * The rename comes first, so that no part of it is ever found under its name. Returns the error,
+ * if there is one.
+ */
+function discard(job: BackupJob, path: string): Error | undefined {
   const trash = unfinishedPath(job);
-  fs.renameSync(path, trash);
-  nodeFiles.syncDirectorySync(job.directory);
-  fs.rmSync(trash, { recursive: true, force: true });
+  try {
+    fs.renameSync(path, trash);
+    nodeFiles.syncDirectorySync(job.directory);
+    fs.rmSync(trash, { recursive: true, force: true });
+    return undefined;
+  } catch (cause) {
+    return new DirectoryError(`Cannot remove "${path}": ${(cause as Error).message}`, { cause });
+  }
 }
 
-function removeUnfinished(job: BackupJob): void {
+/** Returns the errors. */
+function removeUnfinished(job: BackupJob): unknown[] {
   const work = workDirectory(job);
-  for (const name of fs.readdirSync(work)) {
-    if (/^unfinished-|\.tmp$/.test(name)) discard(job, join(work, name));
-  }
+  const names = fs.readdirSync(work).filter((name) => /^unfinished-|\.tmp$/.test(name));
+  return names.flatMap((name) => discard(job, join(work, name)) ?? []);
 }
 
 async function takeBackup(
   job: BackupJob,
-  sequence: number,
+  previous: BackupRecord | undefined,
   { source, users: askUsers, clock, report, onBytes }: JobEffects,
 ): Promise<BackupRecord> {
   const { directory: disk, clusterId, minFreeBytes } = job;
@@ -137,6 +147,7 @@ async function takeBackup(
     verify(directory, users);
     const name = backupName(begunMs, randomBytes(4).toString('hex'));
     const durationMs = Math.round(clock.monotonicMs() - sinceMs);
+    const sequence = Math.max((previous?.sequence ?? 0) + 1, begunMs);
     const backup = { format: 1, name, clusterId, sequence, begunMs, durationMs, files } as const;
     onDisk(disk, () => {
       writeRecord(directory, backup);
@@ -159,12 +170,13 @@ function verify(directory: string, users: string | undefined): void {
   }
 }
 
-/** `records`: newest first. */
+/** `records`: newest first. Returns the errors. */
 async function removeOutdated(
   job: BackupJob,
   records: readonly BackupRecord[],
   report: JobEffects['report'],
-): Promise<void> {
+): Promise<Error[]> {
+  const errors: Error[] = [];
   const backups = [];
   for (const record of records) {
     backups.push({ name: record.name, isWhole: await isWhole(job.directory, record) });
@@ -173,9 +185,11 @@ async function removeOutdated(
     const path = join(job.directory, name);
     // The operator may have taken it away meanwhile.
     if (!fs.existsSync(path)) continue;
-    onDisk(job.directory, () => discard(job, path));
-    report({ kind: 'removed', name });
+    const error = discard(job, path);
+    if (error === undefined) report({ kind: 'removed', name });
+    else errors.push(error);
   }
+  return errors;
 }
 
 async function callHook(job: BackupJob, name: string, report: JobEffects['report']): Promise<void> {

@@ -15,7 +15,10 @@ export interface BackupRecord {
   /** That of its directory. */
   readonly name: string;
   readonly clusterId: string;
-  /** Higher than that of every earlier backup in the directory, whatever the clocks say. */
+  /**
+   * Higher than that of every earlier backup in the directory, whatever the clocks say. It is at
+   * least `begunMs`, so that backups which were elsewhere meanwhile find their places.
+   */
   readonly sequence: number;
   /** Since 1970. */
   readonly begunMs: number;

@@ -125,6 +125,61 @@ describe('A job of scheduled backups', () => {
     assert.deepEqual(visible(), [names[3], names[2]]);
   });
 
+  it('does not prefer old backups that come back to those that were taken meanwhile', async () => {
+    const job = { keep: 3 };
+    const takeLater = (): Promise<string> => {
+      wallMs += hourMs;
+      return take(job);
+    };
+    const old = [await takeLater(), await takeLater(), await takeLater()];
+    // As when a disk is replaced, and filled again from the copies of the hook.
+    const away = join(directory, '..', 'away');
+    fs.renameSync(directory, away);
+    const meanwhile = [await takeLater(), await takeLater()];
+    for (const name of old) fs.renameSync(join(away, name), join(directory, name));
+    const last = await takeLater();
+    assert.deepEqual(visible(), [...meanwhile, last]);
+  });
+
+  /** `fs[action]` fails for that path while `use` runs. Permissions would not stop root. */
+  async function refusing<Result>(
+    action: 'rmSync' | 'renameSync',
+    isRefused: (path: string) => boolean,
+    use: () => Promise<Result>,
+  ): Promise<Result> {
+    const real = fs[action] as (path: string, other: unknown) => void;
+    const refuse = (path: string, other: unknown): void => {
+      if (!isRefused(path)) return real(path, other);
+      throw Object.assign(new Error(`EACCES: ${path}`), { code: 'EACCES', syscall: action });
+    };
+    Object.assign(fs, { [action]: refuse });
+    return use().finally(() => Object.assign(fs, { [action]: real }));
+  }
+
+  it('takes a backup although a leftover cannot be removed, and tells of that', async () => {
+    const first = await take();
+    for (const name of ['unfinished-0000', 'unfinished-0001']) fs.mkdirSync(join(work(), name));
+    fs.writeFileSync(join(work(), 'unfinished-0000', 'stuck'), '');
+    const hasStuck = (path: string): boolean => fs.existsSync(join(path, 'stuck'));
+    const reports = await refusing('rmSync', hasStuck, run);
+    assert.deepEqual(
+      reports.map(({ kind }) => kind),
+      ['found', 'begun', 'made', 'removed', 'failed'],
+    );
+    assert.equal(visible().length, 1);
+    assert(!visible().includes(first));
+    assert.equal(unfinished().length, 1);
+  });
+
+  it('removes the other old backups when one cannot be removed, and tells of that', async () => {
+    const [stuck] = [await take({ keep: 2 }), await take({ keep: 2 })];
+    const reports = await refusing('renameSync', (path) => path.endsWith(stuck), run);
+    const [made, failed] = [reports[2]!, reports.at(-1)!];
+    assert(made.kind === 'made' && failed.kind === 'failed');
+    assert(failed.reason.includes(stuck), failed.reason);
+    assert.deepEqual(visible(), [stuck, made.backup.name].sort());
+  });
+
   it('removes nothing that the schedule of this cluster has not made under that name', async () => {
     const foreign = await take({ clusterId: 'd'.repeat(32) });
     const own = join(directory, await take());
