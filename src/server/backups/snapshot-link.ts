@@ -21,6 +21,7 @@ export class SnapshotLink {
   /** Oldest first. */
   readonly #asked: Asked[] = [];
   #closeReason: string | undefined;
+  #hasHeard = false;
   /** Counted in ticks, because this process itself may have been held up by its disk. */
   #silentMs = 0;
   #unansweredMs = 0;
@@ -30,7 +31,8 @@ export class SnapshotLink {
     const cancelTicks = timers.every(waitingMs, () => this.#tick());
     connection.onClose((reason) => {
       cancelTicks();
-      this.#closeReason ??= `the connection was lost: ${reason}`;
+      const hint = this.#hasHeard ? '' : '. A server before release 0.4.0 always hangs up here';
+      this.#closeReason ??= `the connection was lost: ${reason}${hint}`;
       for (const { reject } of this.#asked.splice(0)) reject(new Error(this.#closeReason));
     });
     connection.onData((chunk) => this.#onData(chunk));
@@ -67,6 +69,7 @@ export class SnapshotLink {
   }
 
   #onData(chunk: Buffer): void {
+    this.#hasHeard = true;
     this.#silentMs = 0;
     try {
       this.#reader.feed(chunk, (frame) => this.#onFrame(frame));

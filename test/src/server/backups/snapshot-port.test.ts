@@ -76,6 +76,17 @@ describe('Snapshots for scheduled backups', () => {
     assert.equal(leases, 1);
   });
 
+  it('name earlier releases as a reason only if the server hangs up without a word', async () => {
+    const [near, far] = connectInProcess(setImmediate);
+    far.onData(() => far.destroy());
+    const unheard = new SnapshotLink(near, { every: () => () => {} });
+    await assert.rejects(unheard.begin('here'), /was lost.*before release 0\.4\.0/);
+    const heard = connect();
+    await heard.link.begin('here');
+    heard.near.destroy();
+    await assert.rejects(heard.link.read('data.db', 0), /was lost(?!.*release)/);
+  });
+
   it('are taken only of a state that is confirmed, which may take some attempts', async () => {
     const never = connect({ confirmState: async () => false });
     await assert.rejects(never.link.begin('here'), /is behind, or its group has no leader/);
