@@ -13,6 +13,7 @@ import type { PendingRead } from './connection/pending-command.js';
 import { readThroughBuffer } from './connection/read-buffer.js';
 import { Session } from './connection/session.js';
 import type { Dispatcher } from './dispatcher.js';
+import type { AccessLog } from './statistics/access-log.js';
 import type { Statistics } from './statistics/statistics.js';
 import type { KeyTracking } from './subscriptions/key-tracking.js';
 import type { Subscriptions } from './subscriptions/subscriptions.js';
@@ -38,6 +39,7 @@ export interface ClientPortOptions {
   /** Kept up to date here. */
   readonly clients: ConnectedClients;
   readonly statistics: Statistics;
+  readonly accessLog: AccessLog;
   readonly subscriptions: Subscriptions;
   readonly tracking: KeyTracking;
   readonly blocked: BlockedClients;

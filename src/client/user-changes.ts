@@ -7,9 +7,12 @@ import { findCommand, mayUseChannel, refusalOf } from '../../sqlite-sm/index.js'
 import type { Users } from '../users/index.js';
 import { refusalReply } from './access.js';
 import type { BlockedClients } from './blocked/blocked-clients.js';
+import { clientLine } from './client-line.js';
 import type { Connection } from './connection/connection.js';
 import type { Session } from './connection/session.js';
 import { userIsGoneReply } from './error-replies.js';
+import type { AccessLog } from './statistics/access-log.js';
+import type { Statistics } from './statistics/statistics.js';
 import type { KeyTracking } from './subscriptions/key-tracking.js';
 import type { Subscriptions } from './subscriptions/subscriptions.js';
 
@@ -18,6 +21,9 @@ interface PortOfClients {
   readonly blocked: BlockedClients;
   readonly subscriptions: Subscriptions;
   readonly tracking: KeyTracking;
+  readonly statistics: Statistics;
+  readonly accessLog: AccessLog;
+  readonly nowMs: () => number;
 }
 
 export function takeUser(connection: Connection, port: PortOfClients): void {
@@ -36,7 +42,7 @@ export function takeUser(connection: Connection, port: PortOfClients): void {
   if (session.permissions === undefined) return;
   if (!mayListenOn(session)) return connection.destroy();
   if (session.tracking !== undefined) port.tracking.makeForget(session);
-  endForbiddenWait(connection, port.blocked);
+  endForbiddenWait(connection, port);
 }
 
 /** The user was removed, perhaps by this client: it still gets the replies to its commands. */
@@ -65,11 +71,21 @@ function mayListenOn({ permissions, subscriptions, isMonitor }: Session): boolea
 
 const monitor = { name: 'monitor', keySpecs: [] } as const;
 
-function endForbiddenWait(connection: Connection, blocked: BlockedClients): void {
+function endForbiddenWait(connection: Connection, port: PortOfClients): void {
+  const { blocked, statistics, accessLog } = port;
   const { permissions, userName } = connection.session;
   const waiting = blocked.commandOf(connection);
   const command = waiting && findCommand(waiting.args[0]!);
   if (permissions === undefined || waiting === undefined || command === undefined) return;
   const refusal = refusalOf(permissions, command, waiting.args, waiting.db);
-  if (refusal !== undefined) blocked.refuse(connection, refusalReply(refusal, userName));
+  // Only SORT has such options, and it does not wait.
+  if (refusal === undefined || refusal.lacks === 'option') return;
+  const { lacks: reason, name: object } = refusal;
+  const reply = refusalReply(refusal, userName);
+  blocked.refuse(connection, reply, () => {
+    statistics.of(command.name).rejectedCalls += 1;
+    statistics.countError(reply.text);
+    const line = clientLine(connection, port.nowMs());
+    accessLog.add({ reason, context: 'toplevel', object, userName, clientLine: line });
+  });
 }

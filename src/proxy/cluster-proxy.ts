@@ -139,6 +139,7 @@ export class ClusterProxy {
       certificates: config.process.certificates,
       clients: this.#connected,
       statistics,
+      accessLog: this.#measurements.accessLog,
       subscriptions: this.#subscriptions,
       tracking: this.#watch.tracking,
       blocked: this.#gate.blocked,

@@ -293,6 +293,7 @@ function assemble(
     certificates: config.process.certificates,
     clients: connected,
     statistics: measurements.statistics,
+    accessLog: measurements.accessLog,
     subscriptions,
     tracking: watch.tracking,
     blocked: gate.blocked,

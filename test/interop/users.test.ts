@@ -140,6 +140,7 @@ describe('Users at real servers', () => {
     it('commands that wait', async () => {
       const waiting = await connections();
       const key = keyOfFirstGroup;
+      for (const each of waiting) await each.call('CONFIG', 'RESETSTAT');
       const replies = waiting.map((each) => each.call('BLPOP', key, '0'));
       await eventually('both wait', async () => {
         const all = await Promise.all(
@@ -158,7 +159,17 @@ describe('Users at real servers', () => {
         '-NOPERM No permissions to access a key',
       ]);
       assert.equal(await waiting[0]!.call('PING'), 'PONG');
-      for (const each of waiting) each.close();
+      for (const each of waiting) {
+        const info = String(await each.call('INFO', 'commandstats', 'errorstats'));
+        assert.match(info, /cmdstat_blpop:.*rejected_calls=1,failed_calls=0/);
+        assert.match(info, /errorstat_NOPERM:count=1\r/);
+        const [entry] = (await each.call('ACL', 'LOG', '1')) as unknown[][];
+        assert.deepEqual(entry!.slice(0, 10).map(String), [
+          ...['count', '1', 'reason', 'key', 'context', 'toplevel'],
+          ...['object', key, 'username', 'eve'],
+        ]);
+        each.close();
+      }
     });
 
     it('subscriptions', async () => {

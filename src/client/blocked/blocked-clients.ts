@@ -118,11 +118,17 @@ export class BlockedClients {
     return record && decodeCommand(record, 0);
   }
 
-  /** Ends a wait for which the client has no right any more. What is decided soon goes on. */
-  refuse(connection: Connection, error: ErrorReply): void {
+  /**
+   * Ends a wait for which the client has no right any more. What is decided soon goes on, so
+   * `onRefused` is called only if the client gets the error.
+   */
+  refuse(connection: Connection, error: ErrorReply, onRefused?: () => void): void {
     const blocking = this.#clients.get(connection)?.blocking;
     if (blocking === undefined || blocking.isBrief || blocking.outlivesLeadership) return;
-    this.#stop(connection, () => error);
+    this.#stop(connection, () => {
+      onRefused?.();
+      return error;
+    });
   }
 
   forget(connection: Connection): void {

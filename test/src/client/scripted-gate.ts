@@ -138,6 +138,7 @@ export class Gate {
     () => 128,
     () => 0,
   );
+  readonly nowMs = (): number => 0;
   readonly clients: Client[] = [];
   readonly blocked = new BlockedClients({ after: () => () => {} });
   readonly tracking = new KeyTracking({
