@@ -54,13 +54,15 @@ const categories = [
   'scripting',
 ];
 
+function tooManyArguments(args: readonly Buffer[]): Reply {
+  const given = args[1]!.toString();
+  return errorReply(
+    `ERR unknown subcommand or wrong number of arguments for '${given}'. Try ACL HELP.`,
+  );
+}
+
 function cat(context: ServerContext, _session: Session, args: readonly Buffer[]): Reply {
-  if (args.length > 3) {
-    const given = args[1]!.toString();
-    return errorReply(
-      `ERR unknown subcommand or wrong number of arguments for '${given}'. Try ACL HELP.`,
-    );
-  }
+  if (args.length > 3) return tooManyArguments(args);
   if (args[2] === undefined) return categories;
   const category = lowerCase(args[2]);
   if (!categories.includes(category)) {
@@ -117,11 +119,14 @@ function shownDatabases({ databases }: UserGrant): (readonly [Reply, Reply])[] {
 
 /** Returns random bits as hexadecimal digits, 256 by default. */
 function genpass(_context: ServerContext, _session: Session, args: readonly Buffer[]): Reply {
-  if (args.length > 3) return wrongArity('acl|genpass');
+  if (args.length > 3) return tooManyArguments(args);
   const bits = args[2] === undefined ? 256 : parseCount(args[2]);
   if (bits === undefined) return errors.notInteger;
   if (bits < 1 || bits > passwordBitsMax) {
-    return errorReply(`ERR ACL GENPASS makes passwords of 1 to ${passwordBitsMax} bits`);
+    return errorReply(
+      'ERR ACL GENPASS argument must be the number of bits for the output password, ' +
+        `a positive number up to ${passwordBitsMax}`,
+    );
   }
   const digits = Math.ceil(bits / 4);
   return randomBytes(Math.ceil(digits / 2))

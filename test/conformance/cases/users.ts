@@ -15,6 +15,9 @@ import {
 } from '../conformance-case.js';
 
 const wrongPassword = error('WRONGPASS invalid username-password pair or user is disabled.');
+const wrongBits = error(
+  'ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to 4096',
+);
 /** Redis 7.0 does not name the user. */
 const noCommand = (name: string) =>
   textMatching(
@@ -524,8 +527,12 @@ export const userCases: readonly ConformanceCase[] = [
   {
     name: 'ACL GENPASS, HELP and LOAD: what they refuse',
     steps: [
-      ['ACL GENPASS -1', textMatching(/^-ERR ACL GENPASS /)],
-      ['ACL GENPASS 4097', textMatching(/^-ERR ACL GENPASS /)],
+      ['ACL GENPASS -1', wrongBits],
+      ['ACL GENPASS 4097', wrongBits],
+      [
+        'ACL GENPASS 1 2',
+        error("ERR unknown subcommand or wrong number of arguments for 'GENPASS'. Try ACL HELP."),
+      ],
       ['ACL HELP x', wrongArity('acl|help')],
       ['ACL LOAD', textMatching(/^-ERR This Redis instance is not configured to use an ACL file/)],
     ],
