@@ -208,6 +208,20 @@ describe('wire', () => {
     }
   });
 
+  it('keeps nothing of a chunk, whose memory the bus uses for the next one', () => {
+    const all = Object.values(messages);
+    const stream = Buffer.concat(all.map(encode));
+    for (const chunkBytes of [100, 4096, stream.length]) {
+      const { reader, packets } = new Receiver();
+      const memory = Buffer.alloc(chunkBytes);
+      for (let at = 0; at < stream.length; at += chunkBytes) {
+        assert.equal(reader.feed(memory.subarray(0, stream.copy(memory, 0, at))), undefined);
+        memory.fill(0xff);
+      }
+      for (const [at, message] of all.entries()) assertSame(packets[at], message);
+    }
+  });
+
   it('lays rows and payloads out where a frame wants them', () => {
     const [packet] = received([encode(append)]);
     const { buffer } = packet!.block!;
