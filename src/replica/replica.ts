@@ -208,9 +208,11 @@ export class Replica {
   }
 
   #checkStanding(nowMs: number): void {
-    const { node, guard, standing } = this.#parts;
+    const { node, machine, guard, standing } = this.#parts;
     const sight = {
       hasLeader: node.leaderId !== undefined,
+      isVoter: this.#isVoter,
+      appliedIndex: machine.appliedIndex,
       lagEntries: node.lagEntries,
       isLoading:
         node.isInstalling || node.isReceivingSnapshot || (node.isLeader && !node.isServing),
@@ -227,9 +229,12 @@ export class Replica {
 
   /** Undefined while it does not vote: the group does not depend on it then. */
   get standing(): Standing | undefined {
-    const { group, standing } = this.#parts;
-    const { voters, self } = group.topology;
-    return voters.includes(self) ? standing.standing : undefined;
+    return this.#isVoter ? this.#parts.standing.standing : undefined;
+  }
+
+  get #isVoter(): boolean {
+    const { voters, self } = this.#parts.group.topology;
+    return voters.includes(self);
   }
 
   /** See `MeasuredPort`. */

@@ -22,12 +22,32 @@ describe('StandingWatch', () => {
     const pass = watching();
     assert.deepEqual(pass(20_000, { hasLeader: false }), ['starting']);
     assert.deepEqual(pass(300), ['starting']);
-    assert.deepEqual(pass(60_000, { lagEntries: 257 }), ['behind']);
-    assert.deepEqual(pass(100, { lagEntries: 256 }), ['ready']);
+    assert.deepEqual(pass(60_000, { lagEntries: 257 }), ['starting', 'behind']);
+    assert.deepEqual(pass(100, { appliedIndex: 257, lagEntries: 256 }), ['ready']);
+  });
+
+  it('is not ready before it has all that it had missed, however few entries these are', () => {
+    const pass = watching();
+    assert.deepEqual(pass(3000, { appliedIndex: 10, lagEntries: 150 }), ['starting', 'behind']);
+    assert.deepEqual(pass(1000, { appliedIndex: 159, lagEntries: 30 }), ['behind']);
+    assert.deepEqual(pass(100, { appliedIndex: 160, lagEntries: 40 }), ['ready']);
+  });
+
+  it('is not behind while the first leader of a new group commits its first entry', () => {
+    const pass = watching();
+    assert.deepEqual(pass(300, { isLoading: true }), ['starting']);
+    assert.deepEqual(pass(1000), ['starting', 'ready']);
+  });
+
+  it('is not behind for what it lacked as a learner, unless that lasts', () => {
+    const pass = watching();
+    assert.deepEqual(pass(60_000, { isVoter: false, isLoading: true }), ['starting']);
+    assert.deepEqual(pass(2000, { lagEntries: 900 }), ['starting']);
+    assert.deepEqual(pass(100, { lagEntries: 900 }), ['behind']);
   });
 
   it('is behind while it loads a snapshot after its start', () => {
-    assert.deepEqual(watching()(2000, { isLoading: true }), ['behind']);
+    assert.deepEqual(watching()(3000, { isLoading: true }), ['starting', 'behind']);
   });
 
   it('stays ready through a burst, and not through a lag of ten seconds', () => {
@@ -47,7 +67,7 @@ describe('StandingWatch', () => {
     assert.deepEqual(pass(30_000, { hasLeader: false }), ['electing']);
     assert.deepEqual(pass(100, { hasLeader: false }), ['leaderless']);
     assert.deepEqual(pass(1000, { lagEntries: 1000 }), ['behind']);
-    assert.deepEqual(pass(100), ['ready']);
+    assert.deepEqual(pass(100, { appliedIndex: 1000 }), ['ready']);
   });
 
   it('is leaderless as well when it has never had a leader', () => {
