@@ -21,6 +21,8 @@ export interface CollectorOptions {
 }
 
 const turnMs = 1;
+/** More than there are commands. Scripts make up errors, and may do so anew after each reset. */
+const keptSeriesMax = 1000;
 
 export class Collector {
   readonly #options: CollectorOptions;
@@ -58,6 +60,10 @@ export class Collector {
       totals.add(readings);
     }
     for (const [port, last] of this.#last) this.#keep(last, present.get(port));
+    for (const series of this.#kept.series) {
+      if (series.size <= keptSeriesMax) continue;
+      for (const labels of [...series.keys()].slice(keptSeriesMax)) series.delete(labels);
+    }
     this.#last = present;
     totals.addTotals(this.#kept);
     return { totals, ports: [...present.values()] };

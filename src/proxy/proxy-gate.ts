@@ -173,9 +173,7 @@ export class ProxyGate {
     const { statistics, times } = this.#options;
     statistics.keyspace.add({ hits, misses, expired, ...removed });
     for (const [name, microseconds, counts] of commands) {
-      const command = statistics.of(String(name));
-      command.microseconds += microseconds;
-      command.histogram.addCounts(counts);
+      statistics.of(String(name)).addToldTimes(microseconds, counts);
     }
     for (const [number, at, microseconds, args] of slow) {
       const session = this.links.sessionOf(group, number);
@@ -188,7 +186,10 @@ export class ProxyGate {
     const { statistics } = this.#options;
     if (isErrorReply(reply)) {
       statistics.countError(reply.text);
-      if (pending.statistics !== undefined) pending.statistics.failedCalls += 1;
+      if (pending.statistics !== undefined) {
+        pending.statistics.failedCalls += 1;
+        pending.statistics.passedFailedCalls += 1;
+      }
       if (reply.text.startsWith('UNCERTAIN')) statistics.uncertainReplies += 1;
     }
     pending.connection.settle(pending, reply);

@@ -105,6 +105,23 @@ describe('Metrics and health', () => {
     assert(commits! >= 64, `${commits}`);
     for (const server of cluster.servers) await server.call('CONFIG', 'RESETSTAT');
     assert.deepEqual(await counted(), expected);
+    for (const server of cluster.servers) {
+      await atBase(server, (client) => client.call('CONFIG', 'RESETSTAT'));
+    }
+    assert.deepEqual(await counted(), expected);
+  });
+
+  it('counts transactions once, whether the base port or a group executes them', async () => {
+    const names = ['total{cmd="watch"}', 'total{cmd="exec"}', 'latencies_usec_count{cmd="exec"}'];
+    const counted = () => sums(...names.map((name) => `redis_commands_${name}`));
+    await atBase(cluster.server(1), async (client) => {
+      for (const words of [['MULTI'], ['PING'], ['EXEC']]) await client.call(...words);
+      assert.deepEqual(await counted(), [0, 1, 1]);
+      for (const words of [['WATCH', 'n'], ['MULTI'], ['INCR', 'n'], ['EXEC'], ['INFO', 'all']]) {
+        await client.call(...words);
+      }
+      assert.deepEqual(await counted(), [1, 2, 2]);
+    });
   });
 
   it('counts the time for which a command was held, and a loop that was blocked', async () => {
@@ -185,7 +202,7 @@ describe('Metrics and health', () => {
     third.launch(httpArguments(third));
     await untilReady(third);
     const applied = Number((await third.info('raft')).get('raft_applied_index'));
-    assert(applied >= values.get('holt_raft_commit_index{group="1"}')! - 256);
+    assert(applied >= values.get('holt_raft_commit_index{group="1"}')!);
   });
 
   it('without a majority a server says so at once, and is not ready after 30 s', async () => {

@@ -27,11 +27,32 @@ export class CommandStatistics {
   failedCalls = 0;
   /** The distribution of the execution time. */
   readonly histogram = new TimeHistogram();
+  /** At a proxy: those of `failedCalls` that it had passed to a group. */
+  passedFailedCalls = 0;
+  /** `microseconds` without what groups have told. A difference could fall, by rounding. */
+  ownMicroseconds = 0;
+  #toldHistogram: TimeHistogram | undefined;
 
   /** Called when the command was executed. */
   addTime(microseconds: number): void {
     this.microseconds += microseconds;
+    this.ownMicroseconds += microseconds;
     this.histogram.add(microseconds);
+  }
+
+  /** At a proxy: a group tells the times of commands that it has executed. */
+  addToldTimes(microseconds: number, counts: readonly number[]): void {
+    this.microseconds += microseconds;
+    this.histogram.addCounts(counts);
+    this.#toldHistogram ??= new TimeHistogram();
+    this.#toldHistogram.addCounts(counts);
+  }
+
+  /** The counts of `histogram` without what groups have told. */
+  get ownCounts(): readonly number[] {
+    const { counts } = this.histogram;
+    const told = this.#toldHistogram?.counts;
+    return told === undefined ? counts : counts.map((count, at) => count - told[at]!);
   }
 }
 

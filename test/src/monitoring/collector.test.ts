@@ -63,6 +63,20 @@ describe('Collector', () => {
     ]);
   });
 
+  it('keeps a limited number of errors, whatever scripts make up between resets', async () => {
+    const port = new Port(1, {});
+    const server = serverWith(port);
+    for (; port.resetCount < 50; port.resetCount++) {
+      const codes = Array.from({ length: 100 }, (_, at) => `E${port.resetCount}x${at}`);
+      port.values = { redis_errors_total: codes.map((code) => [label('err', code), 1]) };
+      await server.lines();
+    }
+    port.values = {};
+    const lines = await server.lines();
+    assert.equal(lines.length, 1000);
+    assert.equal(lines[0], 'redis_errors_total{err="E0x0"} 1');
+  });
+
   it('keeps what a replica had counted when it leaves, and none of its gauges', async () => {
     const values = { redis_keyspace_hits_total: 5, redis_connected_clients: 2 };
     const server = serverWith(

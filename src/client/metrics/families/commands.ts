@@ -21,22 +21,22 @@ function commandLabel(name: string): string {
   return text;
 }
 
-/** `isPassedOn`: a proxy has sent such commands to groups. Undefined adds nothing. */
+/** Undefined adds nothing. */
 function byCommand(
-  value: (counts: CommandStatistics, isPassedOn: boolean) => number | Buckets | undefined,
+  value: (counts: CommandStatistics, isProxy: boolean) => number | Buckets | undefined,
 ) {
   return ({ statistics, isProxy }: ServerContext): readonly Sample[] => {
     const samples: Sample[] = [];
     for (const [name, counts] of statistics.commands) {
-      const found = value(counts, isProxy === true && counts.passedCalls > 0);
+      const found = value(counts, isProxy === true);
       if (found !== undefined) samples.push([commandLabel(name), found]);
     }
     return samples;
   };
 }
 
-const executionTimes = byCommand(({ histogram, microseconds }, isPassedOn) =>
-  isPassedOn || microseconds === 0 ? undefined : histogram.counts.concat(microseconds),
+const executionTimes = byCommand((counts) =>
+  counts.ownMicroseconds === 0 ? undefined : counts.ownCounts.concat(counts.ownMicroseconds),
 );
 
 function errorsOfClients({ statistics }: ServerContext): readonly Sample[] {
@@ -54,17 +54,17 @@ export const commandFamilies: readonly Family[] = [
   {
     ...{ ...ofCommands, name: 'redis_commands_total' },
     meaning: 'Commands that were executed at this server, whichever server their clients asked',
-    read: byCommand(({ calls, passedCalls }, isPassedOn) => calls - (isPassedOn ? passedCalls : 0)),
+    read: byCommand(({ calls, passedCalls }, isProxy) => calls - (isProxy ? passedCalls : 0)),
   },
   {
     ...{ ...ofCommands, name: 'redis_commands_duration_seconds_total' },
     meaning: 'Time to execute them, without waiting for disks and other servers',
-    read: byCommand(({ microseconds }, isPassedOn) => (isPassedOn ? 0 : microseconds / 1e6)),
+    read: byCommand(({ ownMicroseconds }) => ownMicroseconds / 1e6),
   },
   {
     ...{ ...ofCommands, name: 'redis_commands_failed_calls_total' },
     meaning: 'Those that ended in an error',
-    read: byCommand(({ failedCalls }, isPassedOn) => (isPassedOn ? 0 : failedCalls)),
+    read: byCommand(({ failedCalls, passedFailedCalls }) => failedCalls - passedFailedCalls),
   },
   {
     ...{ ...ofCommands, name: 'redis_commands_rejected_calls_total' },

@@ -36,10 +36,12 @@ const server: readonly Family[] = [
   ofField('proxy_open_links', 'holt_proxy_open_links', 'server'),
   ofField('proxy_unanswered_commands', 'holt_proxy_unanswered_commands', 'server'),
   {
-    ...{ name: 'holt_proxy_commands_total', type: 'counter', from: 'server' },
+    ...{ name: 'holt_proxy_commands_total', type: 'counter', from: 'ports' },
     meaning: 'Commands that the base port has passed to groups',
-    read: ({ statistics }) =>
-      [...statistics.commands.values()].reduce((sum, { passedCalls }) => sum + passedCalls, 0),
+    read: ({ statistics: { commands }, isProxy }) =>
+      isProxy === true
+        ? [...commands.values()].reduce((sum, { passedCalls }) => sum + passedCalls, 0)
+        : undefined,
   },
 ];
 
