@@ -83,6 +83,8 @@ export class HttpPort {
       requireHostHeader: false,
     };
     this.#http = http.createServer(settings, (request, response) => this.#serve(request, response));
+    // Node.js would answer an unknown `Expect` itself, past the limit of `pipelinedMax`.
+    this.#http.on('checkExpectation', (request, response) => this.#serve(request, response));
   }
 
   /** As `host:port`. */

@@ -100,6 +100,13 @@ describe('HttpPort', () => {
     assert.equal(asked.length, httpLimits.pipelinedMax);
   });
 
+  it('takes no more of them when they expect something unknown', async () => {
+    await open({ requestMs: 1000 });
+    const { received } = await connect('GET /a HTTP/1.1\r\nExpect: more\r\n\r\n'.repeat(1000));
+    const answers = (await received).match(/HTTP\/1\.1 /g) ?? [];
+    assert(answers.length <= httpLimits.pipelinedMax, `${answers.length}`);
+  });
+
   it('refuses what is no HTTP, huge headers, tunnels, and TLS without a certificate', async () => {
     await open();
     const answerTo = async (sent: string | Buffer) => (await connect(sent)).received;
