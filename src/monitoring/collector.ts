@@ -29,6 +29,7 @@ export class Collector {
   #last = new Map<MeasuredPort, PortReadings>();
   /** What ports had counted before they left or were reset. */
   readonly #kept = new Totals();
+  #lastTotals = new Totals();
   #running: Promise<unknown> = Promise.resolve();
 
   constructor(options: CollectorOptions) {
@@ -66,6 +67,9 @@ export class Collector {
     }
     this.#last = present;
     totals.addTotals(this.#kept);
+    // Seconds that are added in another order may come out lower in their last digit.
+    totals.raiseTo(this.#lastTotals, isSummedCounter);
+    this.#lastTotals = totals;
     return { totals, ports: [...present.values()] };
   }
 

@@ -33,6 +33,20 @@ export class Totals {
     }
   }
 
+  /** Raises each value, and the sum of each histogram, to at least that of `floor`. */
+  raiseTo(floor: Totals, isMeant: (family: Family) => boolean): void {
+    for (const [at, family] of metricFamilies.entries()) {
+      if (!isMeant(family)) continue;
+      const series = this.series[at]!;
+      for (const [labels, value] of series) {
+        const least = floor.series[at]!.get(labels);
+        if (least === undefined) continue;
+        if (typeof value === 'number') series.set(labels, Math.max(value, least as number));
+        else value[value.length - 1] = Math.max(value.at(-1)!, (least as Buckets).at(-1)!);
+      }
+    }
+  }
+
   /** Of a family without labels; undefined when it does not apply. */
   numberOf(name: string): number | undefined {
     return this.#of(name) as number | undefined;

@@ -63,6 +63,19 @@ describe('Collector', () => {
     ]);
   });
 
+  it('lets no sum of seconds fall by rounding when a replica leaves', async () => {
+    const port = (seconds: number) =>
+      new Port(1, {
+        holt_raft_log_write_duration_seconds: [['', bucketsWith(durationBoundsMs, {}, seconds)]],
+        redis_commands_duration_seconds_total: [[label('cmd', 'set'), seconds]],
+      });
+    const server = serverWith(...[0.1, 0.2, 0.3].map(port));
+    const before = await server.lines();
+    server.ports = server.ports.slice(1);
+    assert.deepEqual(await server.lines(), before);
+    assert.deepEqual(await server.lines(), before);
+  });
+
   it('keeps a limited number of errors, whatever scripts make up between resets', async () => {
     const port = new Port(1, {});
     const server = serverWith(port);
