@@ -78,14 +78,14 @@ groups:
           summary: "Names and short values nearly fill value-memory at {{ $labels.instance }}."
           description: "Raise `value-memory`, delete keys, or add servers and groups."
       - alert: HoltMaxmemoryNear
-        expr: redis_memory_used_dataset_bytes > 0.9 * (redis_memory_max_bytes > 0) and on (job, instance) redis_instance_info{maxmemory_policy="noeviction"}
+        expr: redis_memory_used_dataset_bytes > 0.9 * (redis_memory_max_bytes > 0) and on (job, instance) redis_instance_info{maxmemory_policy="noeviction"} and on (job, instance) holt_ready
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "The data at {{ $labels.instance }} is near maxmemory, where writes are refused."
           description: "Raise `maxmemory`, delete keys, or choose a `maxmemory-policy` that evicts."
       - alert: HoltClientsNearLimit
-        expr: redis_connected_clients > 0.9 * redis_max_clients
+        expr: redis_connected_clients > 0.9 * redis_max_clients and on (job, instance) holt_ready
         for: 5m
         labels: { severity: warning }
         annotations:

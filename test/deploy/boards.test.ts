@@ -38,6 +38,10 @@ describe('Boards and alerts', () => {
     }
   });
 
+  it('no alert is raised for a Redis whose exporter the same Prometheus scrapes', () => {
+    for (const { name, expr } of alerts) assert.match(expr, /holt/, name);
+  });
+
   it('the dashboard uses metrics and labels that exist', () => {
     assert(panelQueries.length >= 20);
     for (const { title, expr, legendFormat } of panelQueries) checkQuery(title, expr, legendFormat);

@@ -41,10 +41,14 @@ const troubles: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   HoltMemoryRunsOut: { holt_value_memory_needed_bytes: '95', holt_value_memory_limit_bytes: '100' },
   HoltMaxmemoryNear: {
-    ...{ redis_memory_used_dataset_bytes: '95', redis_memory_max_bytes: '100' },
+    ...{ redis_memory_used_dataset_bytes: '95', redis_memory_max_bytes: '100', holt_ready: '1' },
     'redis_instance_info maxmemory_policy="noeviction"': '1',
   },
-  HoltClientsNearLimit: { redis_connected_clients: '95', redis_max_clients: '100' },
+  HoltClientsNearLimit: {
+    redis_connected_clients: '95',
+    redis_max_clients: '100',
+    holt_ready: '1',
+  },
   HoltSlowRequests: slow('holt_request_duration_seconds'),
   HoltSlowDisk: slow('holt_raft_log_write_duration_seconds'),
   HoltEventLoopStalls: { holt_event_loop_stalled_seconds_total: '0+10' },
