@@ -86,6 +86,8 @@ export class HostedReplicas {
   #retryTimer: NodeJS.Timeout | undefined;
   /** Groups whose replica waits for its port or for descriptors. */
   readonly #waiting = new Set<number>();
+  /** Groups whose replica is to be added and has not run yet, so that nothing depends on it. */
+  readonly #coming = new Set<number>();
   /** Groups whose replica has to be stopped before it can be started again. */
   readonly #failed = new Set<number>();
   readonly #firstPort: FirstPort;
@@ -141,7 +143,8 @@ export class HostedReplicas {
   /** Of the replicas that vote, and of those that cannot be started. */
   standings(): readonly Standing[] {
     const running = [...this.#replicas.values()].flatMap((replica) => replica.standing ?? []);
-    return this.#waiting.size + this.#failed.size > 0 ? [...running, 'stuck'] : running;
+    const isAnyWaiting = [...this.#waiting].some((group) => !this.#coming.has(group));
+    return isAnyWaiting || this.#failed.size > 0 ? [...running, 'stuck'] : running;
   }
 
   samples(): readonly ReplicaSample[] {
@@ -248,6 +251,7 @@ export class HostedReplicas {
       log.info({ group, replicaId }, 'the replica was removed from its group: removing its files');
       await this.#stopReplica(group);
       this.#waiting.delete(group);
+      this.#coming.delete(group);
       // The replica is removed from the list before its files are, so that a start never finds it
       // listed without them.
       this.#list(
@@ -294,6 +298,7 @@ export class HostedReplicas {
       ),
       this.#identity.groups.map((each) => (each.group === group ? { ...each, members } : each)),
     );
+    if (!placed.isFounder) this.#coming.add(group);
     return this.#startReplica(group);
   }
 
@@ -377,6 +382,7 @@ export class HostedReplicas {
       this.#replicas.set(group, replica);
       nodeDescriptors.count(descriptorsOfReplica);
       this.#waiting.delete(group);
+      this.#coming.delete(group);
       // The news that the other replicas have had, before and during the start of this one.
       replica.onMap(this.#map);
       replica.changeSettings(settings());
