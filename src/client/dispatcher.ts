@@ -425,6 +425,7 @@ export class Dispatcher {
     if (this.#times.add(counts, microseconds)) {
       this.#times.addSlow(command, microseconds, session, args);
     }
+    connection.spend(microseconds);
     connection.parser.authenticated = session.isAuthenticated;
     this.#countIfFailed(counts, reply);
     return reply;

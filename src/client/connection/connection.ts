@@ -95,6 +95,9 @@ export class Connection implements ReplyTarget {
   #isReplyDue = false;
   #isByteStream = false;
   #isOutputFull = false;
+  /** The time of its server commands since it last gave way to other clients. */
+  #spentMicroseconds = 0;
+  #isGivingWay = false;
   #isPaused = false;
   #isProcessing = false;
   #isClosed = false;
@@ -413,7 +416,23 @@ export class Connection implements ReplyTarget {
   }
 
   get #mayDispatch(): boolean {
-    return !this.#isClosed && !this.#isOutputFull && !this.#isBlocked && !this.session.isClosing;
+    const isWaiting = this.#isOutputFull || this.#isBlocked || this.#isGivingWay;
+    return !this.#isClosed && !isWaiting && !this.session.isClosing;
+  }
+
+  /**
+   * A server command of this client has taken so long. These run as they arrive, and a socket
+   * brings megabytes in a turn: a pipeline of INFO would keep the loop for a minute.
+   */
+  spend(microseconds: number): void {
+    this.#spentMicroseconds += microseconds;
+    if (this.#spentMicroseconds < turnMicroseconds || this.#isGivingWay) return;
+    this.#isGivingWay = true;
+    setImmediate(() => {
+      this.#spentMicroseconds = 0;
+      this.#isGivingWay = false;
+      this.resume();
+    });
   }
 
   /** The held command waits only for earlier ones of this connection. */
@@ -481,7 +500,8 @@ export class Connection implements ReplyTarget {
   }
 
   #pauseOrResume(): void {
-    const isWaiting = this.#held !== undefined || this.#isOutputFull || this.#isBlocked;
+    const isWaiting =
+      this.#held !== undefined || this.#isOutputFull || this.#isBlocked || this.#isGivingWay;
     const mustPause = isWaiting && this.parser.bufferedBytes > limits.inputPauseBytes;
     if (mustPause === this.#isPaused || this.#isClosed) return;
     this.#isPaused = mustPause;
@@ -556,6 +576,9 @@ export class Connection implements ReplyTarget {
 function isSeveral(reply: Reply): boolean {
   return typeof reply === 'object' && reply !== null && 'kind' in reply && reply.kind === 'several';
 }
+
+/** A connection gives way when its server commands have taken this long. */
+const turnMicroseconds = 1000;
 
 /** Answered commands are removed when there are this many, because the others have to be moved. */
 const forgetCountMin = 256;

@@ -122,6 +122,9 @@ export class Gate {
   readonly harness = new MachineHarness();
   readonly topology = new Topology(1, members, ids[0]!, allSlots);
   readonly dispatcher: Dispatcher;
+  /** By which the clock goes on whenever it is read. */
+  microsecondsOfCommand = 0;
+  #microseconds = 0;
   readonly statistics = new Statistics(0);
   readonly settings = new Settings(defaultOptions);
   readonly slowLog = new SlowLog(() => 128);
@@ -204,7 +207,7 @@ export class Gate {
       }),
       blocked: this.blocked,
       nowMs: () => 0,
-      nowMicroseconds: () => 0,
+      nowMicroseconds: () => (this.#microseconds += this.microsecondsOfCommand),
     });
   }
 
