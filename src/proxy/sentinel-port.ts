@@ -38,8 +38,6 @@ export function attachSentinel(
   });
   // Jedis sends its password to whichever address is in such a message.
   subscriptions.isReserved = (channel) =>
-    channel.length === switchMaster.length &&
-    channel.equals(switchMaster) &&
-    sentinel.names.length > 0;
+    channel.length === switchMaster.length && channel.equals(switchMaster) && sentinel.isInUse;
   return sentinel;
 }

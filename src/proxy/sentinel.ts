@@ -78,6 +78,11 @@ export class Sentinel implements SentinelView {
     return this.#options.settings.sentinelNames.split(/\s+/).filter((name) => name !== '');
   }
 
+  /** A client has asked some server. */
+  get isInUse(): boolean {
+    return this.#cancelTicks !== undefined && this.names.length > 0;
+  }
+
   get master(): SentinelServer | undefined {
     const server = this.#leader ?? (this.isElecting ? undefined : this.#selfIfServing);
     return server && this.#shown(server, false);

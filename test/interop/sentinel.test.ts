@@ -91,13 +91,15 @@ describe('Base ports as Sentinels', () => {
     }
   });
 
-  it('is unknown at replicas, and to StackExchange.Redis, which asks every server', async () => {
+  it('is unknown at replicas, and to the programs that ask every server', async () => {
     const masters = ['SENTINEL', 'masters'];
     assert.equal(await master.call(...masters), unknownCommand);
     const library = ['CLIENT', 'SETINFO', 'lib-name', 'SE.Redis'];
     assert.equal(await askBasePort(master, library, masters), unknownCommand);
     const name = ['CLIENT', 'SETNAME', 'web-1(SE.Redis-v2.6.66)'];
     assert.equal(await askBasePort(master, name, masters), unknownCommand);
+    const insight = ['CLIENT', 'SETNAME', 'redisinsight-common-658a47c1'];
+    assert.equal(await askBasePort(master, insight, masters), unknownCommand);
   });
 
   it('passes on no message of a client on +switch-master', async () => {

@@ -18,15 +18,16 @@ const noMaster = errorReply('CLUSTERDOWN This server reaches no majority: ask an
 /** Undefined: for this client there is no such command. */
 function sentinelOf({ sentinel }: ServerContext, session?: Session): SentinelView | undefined {
   if (sentinel === undefined || sentinel.names.length === 0) return undefined;
-  return session !== undefined && isStackExchange(session) ? undefined : sentinel;
+  return session !== undefined && isProbing(session) ? undefined : sentinel;
 }
 
 /**
- * StackExchange.Redis 2 sends SENTINEL MASTERS to every server, and takes one that answers for a
- * Sentinel without data. Only INFO corrects that, which its user may not be allowed.
+ * StackExchange.Redis 2 and Redis Insight send SENTINEL MASTERS to every server, and take one that
+ * answers for a Sentinel without data.
  */
-function isStackExchange({ libraryName, name }: Session): boolean {
-  return libraryName.startsWith('SE.Redis') || name.includes('(SE.Redis-v');
+function isProbing({ libraryName, name }: Session): boolean {
+  const isStackExchange = libraryName.startsWith('SE.Redis') || name.includes('(SE.Redis-v');
+  return isStackExchange || name.startsWith('redisinsight');
 }
 
 function isOpenToAll(context: ServerContext): boolean {

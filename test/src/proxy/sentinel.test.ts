@@ -172,7 +172,9 @@ describe('Sentinel', () => {
     assert.equal(asked.told.length, 2);
     const other = new Fixture();
     assert.equal(other.sentinel.hear([Buffer.from('client'), Buffer.from('list')]), false);
+    assert.equal(other.sentinel.isInUse, false);
     assert.equal(other.sentinel.hear(asked.told[1]!), true);
+    assert.equal(other.sentinel.isInUse, true);
     other.leader = 'm3';
     assert.equal(other.pass(100)[0], '+switch-master main host2 8000 host3 8000');
   });
