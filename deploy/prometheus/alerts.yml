@@ -145,6 +145,13 @@ groups:
         annotations:
           summary: "The last good backup of {{ $labels.instance }} is older than two periods."
           description: "Read the reason in its log, and take one with `holt backup` meanwhile."
+      - alert: HoltBackupsFail
+        expr: holt_backup_last_status == 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "The backups of {{ $labels.instance }} fail, or old ones cannot be removed."
+          description: "Read the reason in its log, and look at the room and the rights in `backup-dir`."
       - alert: HoltBackupHookFails
         expr: holt_backup_hook_last_status == 0
         for: 10m

@@ -57,6 +57,7 @@ const troubles: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   HoltSlotMoveStalled: { holt_slot_move_left_bytes: '1000', holt_slot_move_bytes_per_second: '0' },
   HoltCertificateEndsSoon: { holt_tls_certificate_left_seconds: '86400' },
   HoltBackupTooOld: { holt_backup_age_seconds: '7300', holt_backup_every_seconds: '3600' },
+  HoltBackupsFail: { holt_backup_last_status: '0' },
   HoltBackupHookFails: { holt_backup_hook_last_status: '0' },
 };
 
