@@ -1,12 +1,15 @@
 // `holt server`: runs a server until it is told to stop.
 
+import { isatty } from 'node:tty';
 import v8 from 'node:v8';
-import { pino } from 'pino';
+import { type DestinationStream, pino } from 'pino';
 import { RaftError } from '../../raft/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { Server } from '../server/index.js';
 import { watchNpmParent } from './npm-parent.js';
+import { hasColours, readableLine } from './readable-log.js';
 import { resolveOptions, unknownVariables } from './resolve-options.js';
+import { ServiceManager } from './service-manager.js';
 
 /**
  * How much V8's heap may grow beyond the live objects before all of it is scanned again, in
@@ -24,8 +27,7 @@ export async function runServer(args: Readonly<Record<string, unknown>>): Promis
   const options = resolveOptions(args, process.env);
   const log = pino(
     { level: options.logLevel, base: null, timestamp: pino.stdTimeFunctions.isoTime },
-    // Synchronous, because the last line before the process ends is the most important one.
-    pino.destination({ fd: 1, sync: true }),
+    logDestination(),
   );
 
   for (const [variable, text] of unknownVariables(process.env)) log.warn({ variable }, text);
@@ -39,6 +41,8 @@ export async function runServer(args: Readonly<Record<string, unknown>>): Promis
   process.on('uncaughtException', (error) => die(error, 'ending: a mistake of ours'));
   process.on('unhandledRejection', (error) => die(error, 'ending: a mistake of ours'));
 
+  const manager = new ServiceManager((text) => log.warn(text));
+  manager.starting();
   let server: Server;
   try {
     server = await Server.start(options, log, (error) => die(error, `ending: ${error.message}`));
@@ -51,11 +55,21 @@ export async function runServer(args: Readonly<Record<string, unknown>>): Promis
     if (isStopping) return;
     isStopping = true;
     log.info({ signal }, 'stopping');
-    server.stop().then(
+    Promise.all([server.stop(), manager.stopping()]).then(
       () => process.exit(0),
       (error) => die(error, 'could not stop cleanly'),
     );
   }
   process.on('SIGTERM', stop);
   process.on('SIGINT', stop);
+  manager.ready();
+}
+
+/** Standard output: text for a person at a terminal, and JSON for everything else. */
+function logDestination(): DestinationStream {
+  // Synchronous, because the last line before the process ends is the most important one.
+  const output = pino.destination({ fd: 1, sync: true });
+  if (!isatty(1)) return output;
+  const isColoured = hasColours(process.env);
+  return { write: (json) => output.write(readableLine(json, isColoured)) };
 }
