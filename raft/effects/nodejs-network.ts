@@ -2,7 +2,9 @@
 
 import net from 'node:net';
 import type { Connection, Listener, Network } from './effects.js';
+import { nodeTimers } from './nodejs.js';
 import { nodeDescriptors } from './nodejs-descriptors.js';
+import { peerLookup } from './nodejs-names.js';
 import { reuseReadBuffer } from './nodejs-read-buffer.js';
 
 interface Address {
@@ -11,6 +13,7 @@ interface Address {
 }
 
 const connectTimeoutMs = 3_000;
+const lookup = peerLookup(nodeTimers);
 
 export const nodeNetwork: Network = {
   listen(address, onConnection, done) {
@@ -52,7 +55,7 @@ export function connectSocket(
   address: Address,
   done: (error: Error | undefined, socket: net.Socket | undefined) => void,
 ): void {
-  const socket = net.connect({ ...address, noDelay: true });
+  const socket = net.connect({ ...address, lookup, noDelay: true });
   // For a host with several addresses the error has no text, only a code.
   const onError = (error: NodeJS.ErrnoException): void =>
     done(error.message === '' ? new Error(error.code) : error, undefined);
