@@ -10,4 +10,18 @@
 const threadCount = 99 + 5;
 
 process.env.UV_THREADPOOL_SIZE ??= String(threadCount);
+
+// Process 1, as in a container, is not ended by a signal for which it has no handler. A server
+// would miss a request to stop while it starts, and other commands always.
+if (process.pid === 1) {
+  for (const [signal, number] of [
+    ['SIGINT', 2],
+    ['SIGTERM', 15],
+  ] as const) {
+    process.on(signal, () => {
+      if (process.listenerCount(signal) === 1) process.exit(128 + number);
+    });
+  }
+}
+
 import('./main.js');

@@ -11,7 +11,8 @@ import type { ClusterStatus, Preview } from '../metadata/index.js';
 import { parseAddress } from '../options/index.js';
 import { type AccessArguments, accessOf, accessOptions } from './access.js';
 import { movesText, previewText, statusText, troubles } from './cluster-text.js';
-import { initFirstServer } from './init.js';
+import { initFirstServer, initOwnServer } from './init.js';
+import { resolveOptions } from './resolve-options.js';
 
 interface ConnectArguments extends AccessArguments {
   readonly connect?: string | undefined;
@@ -41,6 +42,11 @@ const dryRun = {
   describe: 'Show what would move, and change nothing',
 } as const;
 
+/** As in a container, where every command has the variables of the server. */
+function hasServerVariables(): boolean {
+  return process.env.HOLT_DIR !== undefined || process.env.HOLT_CONFIG !== undefined;
+}
+
 export function clusterCommands(command: Argv): Argv {
   return command
     .option('connect', { type: 'string', describe: 'host:port of any server' })
@@ -58,21 +64,34 @@ export function clusterCommands(command: Argv): Argv {
         init
           .option('dir', {
             type: 'string',
-            demandOption: true,
-            describe: 'Where to make the directory server-1',
+            demandOption: !hasServerVariables(),
+            implies: 'server',
+            describe:
+              'Where to make the directory server-1. Without any option: make that of HOLT_DIR, ' +
+              'for the server of HOLT_JOIN_AS',
           })
           .option('server', {
             type: 'string',
-            demandOption: true,
+            demandOption: !hasServerVariables(),
+            implies: 'dir',
             describe: 'host:port of the server (its base port)',
           })
           .option('announce', {
             type: 'string',
+            implies: 'dir',
             describe: 'host:port that clients are told instead',
           })
-          .option('zone', { type: 'string', describe: 'Zone of the server, such as its rack' }),
-      (args) => {
-        process.stdout.write(`${initFirstServer(args)}\n`);
+          .option('zone', {
+            type: 'string',
+            implies: 'dir',
+            describe: 'Zone of the server, such as its rack',
+          }),
+      ({ dir, server: address, announce, zone }) => {
+        const directory =
+          dir === undefined || address === undefined
+            ? initOwnServer(resolveOptions({}, process.env))
+            : initFirstServer({ dir, server: address, announce, zone });
+        process.stdout.write(`${directory}\n`);
       },
     )
     .command(

@@ -17,9 +17,15 @@ import {
 } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { fitsMessage, setUpMetadata, writeMap } from '../metadata/index.js';
-import { addressText, canonicalHost, parseServerAddress } from '../options/index.js';
+import {
+  addressText,
+  canonicalHost,
+  parseServerAddress,
+  type ServerOptions,
+} from '../options/index.js';
 import {
   firstMap,
+  founderAddress,
   type Identity,
   identityPath,
   lentPortsWarning,
@@ -132,6 +138,20 @@ export function initFirstServer(args: {
   return directory!;
 }
 
+/**
+ * Like `initFirstServer`, in the directory and with the address that the options of a server give.
+ * Throws `DirectoryError`.
+ */
+export function initOwnServer(options: ServerOptions): string {
+  const { dir: directory, busSecret } = options;
+  const [identity] = newIdentities([founderAddress(options)], { groups: 0, replicas: 1 });
+  // A server that waits has read its secret already, and must have the same after a restart.
+  const needsSecret = busSecret === '' && options.join === '';
+  warnOfPorts([identity!]);
+  makeServer({ directory, identity: identity! }, needsSecret ? newSecret() : undefined);
+  return directory;
+}
+
 /** A server that has no directory yet. */
 export interface PlannedServer {
   readonly directory: string;
@@ -203,14 +223,25 @@ function baseText({ host, basePort }: ServerAddress): string {
  */
 export function makeServers(servers: readonly PlannedServer[], users?: readonly User[]): void {
   warnOfPorts(servers.map(({ identity }) => identity));
-  const secret = `${newBusSecret()}\n`;
-  for (const { directory, identity } of servers) {
-    fs.mkdirSync(directory, { recursive: true });
+  const secret = newSecret();
+  for (const server of servers) makeServer(server, secret, users);
+}
+
+function newSecret(): string {
+  return `${newBusSecret()}\n`;
+}
+
+function makeServer(
+  { directory, identity }: PlannedServer,
+  secret: string | undefined,
+  users?: readonly User[],
+): void {
+  fs.mkdirSync(directory, { recursive: true });
+  if (secret !== undefined)
     fs.writeFileSync(join(directory, 'bus-secret'), secret, { mode: 0o600 });
-    setUpMetadata(directory, identity.clusterId, serverOf(identity), identity.servers);
-    if (users !== undefined) writeMap(nodeFiles, directory, { ...firstMap(identity), users });
-    writeIdentity(directory, identity);
-  }
+  setUpMetadata(directory, identity.clusterId, serverOf(identity), identity.servers);
+  if (users !== undefined) writeMap(nodeFiles, directory, { ...firstMap(identity), users });
+  writeIdentity(directory, identity);
 }
 
 /** The range of this machine is most likely that of the others, too. */

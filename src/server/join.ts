@@ -4,10 +4,14 @@
 //
 // The server has no replicas until some are placed on it. Later starts read `identity.json`, and
 // the option only guards against a wrong directory.
+//
+// With `join-wait`, containers can all start at once and alike: each tries until there is a cluster
+// that takes it, or until `holt cluster init` has given it an identity.
 
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { basename, join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type EncryptedNetwork, nodeFiles } from '../../raft/index.js';
 import type { ServerAddress, ServerRecord } from '../cluster/index.js';
 import { askIntroduction, type Introduction, IntroductionError } from '../cluster/index.js';
@@ -31,6 +35,10 @@ import {
 } from './identity.js';
 
 const idsName = 'joining.json';
+const retryMs = 1000;
+
+/** Unlike a wrong option or directory, this may pass. */
+class NotJoinedError extends DirectoryError {}
 
 /** Takes messages for the server's log. */
 interface JoinLog {
@@ -43,6 +51,7 @@ export type JoinOptions = Pick<
   | 'dir'
   | 'join'
   | 'joinAs'
+  | 'joinWait'
   | 'zone'
   | 'announceHost'
   | 'announceBasePort'
@@ -51,6 +60,11 @@ export type JoinOptions = Pick<
   | 'tlsKeyFile'
   | 'tlsKeyFilePass'
 > & { readonly busSecrets: readonly string[]; readonly network?: EncryptedNetwork };
+
+type OwnOptions = Pick<
+  ServerOptions,
+  'dir' | 'joinAs' | 'zone' | 'announceHost' | 'announceBasePort'
+>;
 
 export type AskToJoin = (request: JoinRequest) => Promise<Answer>;
 
@@ -63,22 +77,49 @@ export async function joinCluster(
   log: JoinLog,
   ask: AskToJoin,
 ): Promise<Identity> {
+  const isNew = !fs.existsSync(identityPath(options.dir));
+  if (isNew) assertUnused(options.dir);
+  if (!isNew || options.joinWait === 'no') return tryToJoin(options, log, ask);
+  // A wrong option is not worth waiting for.
+  ownAddress(options);
+  for (let told = ''; ; await sleep(retryMs)) {
+    try {
+      return await tryToJoin(options, log, ask);
+    } catch (error) {
+      if (!(error instanceof NotJoinedError)) throw error;
+      if (error.message !== told) log.warn(`waiting: ${error.message}${hintFor(error)}`);
+      told = error.message;
+    }
+  }
+}
+
+function hintFor({ cause }: NotJoinedError): string {
+  const isAlone = cause instanceof IntroductionError && cause.isUnreachable;
+  return isAlone ? ' (a new cluster begins with `holt cluster init` at one of its servers)' : '';
+}
+
+async function tryToJoin(options: JoinOptions, log: JoinLog, ask: AskToJoin): Promise<Identity> {
   const { dir } = options;
-  const known = fs.existsSync(identityPath(dir)) ? readIdentity(dir) : undefined;
-  if (known === undefined) assertUnused(dir);
+  // Read after the answer, because `holt cluster init` may write it meanwhile.
+  const readKnown = (): Identity | undefined =>
+    fs.existsSync(identityPath(dir)) ? readIdentity(dir) : undefined;
   let member: Introduction;
   try {
-    // A server that has joined can start without an answer, which is not worth the password.
-    member = await askMember(known === undefined ? options : { ...options, requirepass: '' });
+    // A server that has joined can start without an answer, which is not worth the password. One
+    // that waits would say it again and again, to whoever has an outdated address of the name.
+    const mayTellPassword = readKnown() === undefined && options.joinWait === 'no';
+    member = await askMember(mayTellPassword ? options : { ...options, requirepass: '' });
   } catch (error) {
     if (!(error instanceof IntroductionError)) throw error;
+    const known = readKnown();
     // The server has its identity, and must be able to start when the server it once asked is gone.
     if (known === undefined || !error.isUnreachable) {
-      throw new DirectoryError(`Cannot join: ${error.message}`, { cause: error });
+      throw new NotJoinedError(`Cannot join: ${error.message}`, { cause: error });
     }
     log.warn(`starting without asking a server of the cluster: ${error.message}`);
     return known;
   }
+  const known = readKnown();
   if (known === undefined) return makeIdentity(options, member, log, ask);
   if (known.clusterId === member.clusterId) return known;
   throw new DirectoryError(
@@ -98,7 +139,6 @@ async function makeIdentity(
   const wanted = numberOf(dir) ?? 0;
   const newcomer: ServerRecord = {
     ...ownAddress(options),
-    ...(options.zone !== '' && { zone: options.zone }),
     serverNumber: wanted,
     ...ownIds(dir),
   };
@@ -110,7 +150,7 @@ async function makeIdentity(
     answer = await ask({ ...request, newcomer: { ...newcomer, serverNumber: 0 } });
   }
   if (answer.kind === 'refused') {
-    throw new DirectoryError(`Cannot join the cluster of ${options.join}: ${answer.text}`);
+    throw new NotJoinedError(`Cannot join the cluster of ${options.join}: ${answer.text}`);
   }
   const { server, map } = answer.value as JoinValue;
   writeMap(nodeFiles, dir, map);
@@ -171,15 +211,16 @@ function certificateOf({ tlsCertFile, tlsKeyFile, tlsKeyFilePass: passphrase }: 
   return { cert, key, ...(passphrase !== '' && { passphrase }) };
 }
 
-/** The address at which other servers reach this one, and clients by default. */
-function ownAddress({ joinAs, announceHost, announceBasePort }: JoinOptions): ServerAddress {
+/** The address at which other servers reach this one, and clients by default; its zone. */
+function ownAddress(options: OwnOptions): ServerAddress {
+  const { joinAs, zone, announceHost, announceBasePort } = options;
   if (joinAs === '') {
     throw new DirectoryError(
       'Option join-as is missing: ' +
         'host:port of this server, its base port, where the others reach it',
     );
   }
-  const address = parseServerAddress(joinAs);
+  const address = { ...parseServerAddress(joinAs), ...(zone !== '' && { zone }) };
   if (announceHost === '' && announceBasePort === 0) return address;
   return {
     ...address,
@@ -190,21 +231,42 @@ function ownAddress({ joinAs, announceHost, announceBasePort }: JoinOptions): Se
   };
 }
 
+/**
+ * The address of a server that is to begin a new cluster instead of joining one. It may be waiting
+ * meanwhile. Throws `DirectoryError` when its directory shows that there is a cluster already.
+ */
+export function founderAddress(options: OwnOptions): ServerAddress {
+  const { dir } = options;
+  const names = fs.existsSync(dir) ? fs.readdirSync(dir) : [];
+  const refusal = (reason: string): DirectoryError =>
+    new DirectoryError(`Cannot make a new cluster: "${dir}" ${reason}`);
+  if (fs.existsSync(identityPath(dir))) throw refusal('has a server already');
+  if (names.includes(idsName)) {
+    throw refusal(
+      "belongs to a server that has found a cluster. The server's log says why it waits",
+    );
+  }
+  const found = names.filter((name) => !neutralName.test(name));
+  if (found.length > 0) throw refusal(`has ${found.slice(0, 3).join(', ')}. Give an empty one`);
+  return ownAddress(options);
+}
+
 /** A directory called `server-4` is meant to be that of server 4. */
 function numberOf(directory: string): number | undefined {
   const match = /^server-([1-9]\d{0,4})$/.exec(basename(resolve(directory)));
   return match === null ? undefined : Number(match[1]);
 }
 
-/**
- * Files that may be in the directory of a new server: from the tool that starts it, or from a start
- * that failed.
- */
-const harmlessName =
-  /^(bus-secret|log|pid|lock.*|joining\.json|map\.json|directory|(identity|joining|map)\.json(\..*)?\.tmp)$/;
+/** Files that say nothing of a cluster: of the tool that starts a server, or of a new volume. */
+const neutralName = /^(bus-secret|log|pid|lock.*|lost\+found)$/;
+/** Files of an attempt to join that did not come to its end. */
+const attemptName =
+  /^(joining\.json|map\.json|directory|(identity|joining|map)\.json(\..*)?\.tmp)$/;
 
 function assertUnused(directory: string): void {
-  const found = fs.readdirSync(directory).filter((name) => !harmlessName.test(name));
+  const found = fs
+    .readdirSync(directory)
+    .filter((name) => !neutralName.test(name) && !attemptName.test(name));
   if (found.length === 0) return;
   throw new DirectoryError(
     `Cannot join with "${directory}": ` +

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
-import { initCluster, layoutSize, serverAddresses } from '../../../src/cli/init.js';
+import { initCluster, initOwnServer, layoutSize, serverAddresses } from '../../../src/cli/init.js';
+import { resolveOptions } from '../../../src/cli/resolve-options.js';
 import { readIdentity } from '../../../src/server/identity.js';
 
 describe('holt init', () => {
@@ -35,6 +36,38 @@ describe('holt init', () => {
         ],
       );
     }
+  });
+
+  describe('by the variables of a server', () => {
+    function init(variables: Record<string, string> = {}): string {
+      const all = { HOLT_DIR: dir, HOLT_JOIN_AS: 'one.example:7000', ...variables };
+      return initOwnServer(resolveOptions({}, all));
+    }
+
+    it('makes that very directory, with the address and zone of the server and no groups', () => {
+      fs.mkdirSync(join(dir, 'lost+found'));
+      assert.equal(init({ HOLT_ZONE: 'a', HOLT_ANNOUNCE_BASE_PORT: '31000' }), dir);
+      const { servers, groups } = readIdentity(dir);
+      assert.deepEqual(groups, []);
+      assert.deepEqual(
+        servers.map(({ host, basePort, zone, announced }) => [host, basePort, zone, announced]),
+        [['one.example', 7000, 'a', { host: 'one.example', basePort: 31_000 }]],
+      );
+      assert.match(fs.readFileSync(join(dir, 'bus-secret'), 'utf8'), /^[0-9a-f]{64}\n$/);
+    });
+
+    it('leaves the bus secret as the server has it', () => {
+      fs.writeFileSync(join(dir, 'bus-secret'), 'shared\n');
+      init();
+      assert.equal(fs.readFileSync(join(dir, 'bus-secret'), 'utf8'), 'shared\n');
+    });
+
+    it('refuses a directory with a server, or with what is left of one', () => {
+      init();
+      assert.throws(init, /has a server already/);
+      fs.rmSync(join(dir, 'identity.json'));
+      assert.throws(init, /has directory\. Give an empty one/);
+    });
   });
 
   it('makes what servers can read, with names and zones as long as they may be', () => {

@@ -7,6 +7,8 @@ import net from 'node:net';
 import os from 'node:os';
 import { join } from 'node:path';
 import { nodeFiles } from '../../../raft/index.js';
+import { initOwnServer } from '../../../src/cli/init.js';
+import { resolveOptions } from '../../../src/cli/resolve-options.js';
 import type { ServerRecord } from '../../../src/cluster/cluster-map.js';
 import {
   type Introduction,
@@ -24,6 +26,7 @@ import {
   serverOf,
 } from '../../../src/server/identity.js';
 import { type JoinOptions, joinCluster } from '../../../src/server/join.js';
+import { eventually } from '../../interop/eventually.js';
 
 const [member] = newIdentities([
   { host: '127.0.0.1', basePort: 7000 },
@@ -98,6 +101,7 @@ describe('A server that joins', () => {
       dir: directory,
       join: `127.0.0.1:${port}`,
       joinAs: '127.0.0.1:7200',
+      joinWait: 'no' as const,
       zone: '',
       announceHost: '',
       announceBasePort: 0,
@@ -158,6 +162,54 @@ describe('A server that joins', () => {
       [newcomers[0]!.serverId, newcomers[0]!.directoryReplicaId],
       [serverId, directoryReplicaId],
     );
+  });
+
+  it('takes a new volume, which has a lost+found', async () => {
+    fs.mkdirSync(join(directory, 'lost+found'));
+    assert.equal((await joinIt()).clusterId, member!.clusterId);
+  });
+
+  describe('with join-wait', () => {
+    function beginCluster(): string {
+      const variables = { HOLT_DIR: directory, HOLT_JOIN_AS: 'one:7200', HOLT_JOIN: 'any:7000' };
+      return initOwnServer(resolveOptions({}, variables));
+    }
+
+    it('tries until it is taken, with the same ids, and says once why it waits', async () => {
+      refusal = 'its address is that of server 2';
+      const joined = joinIt({ joinWait: 'yes' });
+      await eventually('it has asked twice', () => newcomers.length >= 2);
+      assert.throws(beginCluster, /belongs to a server that has found a cluster/);
+      refusal = undefined;
+      assert.equal((await joined).serverId, newcomers[0]!.serverId);
+      assert.equal(warnings.length, 1);
+      assert.match(warnings[0]!, /^waiting: Cannot join .*: its address is that of server 2$/);
+    });
+
+    it('becomes the first server of a cluster only when it is told to', async () => {
+      await stopServer();
+      const joined = joinIt({ joinWait: 'yes' });
+      await eventually('it waits', () => warnings.length > 0);
+      assert.match(warnings[0]!, /^waiting: .*a new cluster begins with `holt cluster init`/);
+      assert.deepEqual(fs.readdirSync(directory), []);
+      beginCluster();
+      assert.deepEqual(await joined, readIdentity(directory));
+      assert.equal(serverOf(await joined).host, 'one');
+    });
+
+    it('does not say the password to one that does not know the bus secret', async () => {
+      isOfEarlierRelease = true;
+      await joinIt({ joinWait: 'yes', requirepass: 'of clients' });
+      assert.doesNotMatch(asked, /of clients/);
+    });
+
+    it('does not wait for a wrong option or directory to become right', async () => {
+      await stopServer();
+      assert.match(await refusalOf({ joinWait: 'yes', joinAs: '' }), /join-as is missing/);
+      assert.match(await refusalOf({ joinWait: 'yes', join: 'nowhere' }), /expected host:port/);
+      fs.mkdirSync(join(directory, 'group-1'));
+      assert.match(await refusalOf({ joinWait: 'yes' }), /no identity.json, but group-1/);
+    });
   });
 
   it('names its zone', async () => {
