@@ -10,6 +10,7 @@ import os from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { eventually } from './eventually.js';
 import { freeBasePorts } from './free-ports.js';
+import { npmEnvironment } from './npm-environment.js';
 import { RespConnection } from './resp-connection.js';
 import { type ProgramResult, runProgram } from './run-program.js';
 
@@ -48,26 +49,17 @@ describe('Holt installed in an empty directory', function () {
   this.timeout(2 * npmDeadlineMs);
   let directory: string;
   let repository: string;
+  let environment: NodeJS.ProcessEnv;
 
   before(() => {
     directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-install-'));
     repository = join(directory, 'repository');
     copyCheckout(repository);
-    keepSqlite(join(directory, 'prebuilds'));
+    environment = npmEnvironment(join(directory, 'prebuilds'));
   });
   after(() => fs.rmSync(directory, { recursive: true, force: true }));
 
   function npm(args: readonly string[], cwd: string): Promise<ProgramResult> {
-    const environment = {
-      ...process.env,
-      // What npm has told the tests is not meant for others.
-      ...Object.fromEntries(
-        Object.keys(process.env)
-          .filter((name) => /^npm_(lifecycle|package|command)/.test(name))
-          .map((name) => [name, undefined]),
-      ),
-      npm_config_better_sqlite3_local_prebuilds: join(directory, 'prebuilds'),
-    };
     return runProgram('npm', ['--prefix', cwd, ...args], {
       environment,
       deadlineMs: npmDeadlineMs,
@@ -116,21 +108,6 @@ function copyCheckout(repository: string): void {
   git(['add', '.'], repository);
   const author = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
   git([...author, 'commit', '--quiet', '--message', 'test'], repository);
-}
-
-/**
- * SQLite is installed ready-made where its authors have it for the machine, and otherwise compiled,
- * which takes minutes. Here it is ready-made from this checkout.
- */
-function keepSqlite(prebuilds: string): void {
-  const sqlite = join(root, 'node_modules/better-sqlite3');
-  const { version } = JSON.parse(fs.readFileSync(join(sqlite, 'package.json'), 'utf8'));
-  const platform = `node-v${process.versions.modules}-${process.platform}-${process.arch}`;
-  fs.mkdirSync(prebuilds);
-  execFileSync('tar', [
-    ...['-czf', join(prebuilds, `better-sqlite3-v${version}-${platform}.tar.gz`)],
-    ...['-C', sqlite, 'build/Release/better_sqlite3.node'],
-  ]);
 }
 
 /** All that is there can be reached from the programs and the libraries, or tells of them. */

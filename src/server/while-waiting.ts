@@ -1,0 +1,26 @@
+// Keeps the HTTP port open while a new server waits for its cluster. Otherwise an orchestrator
+// would take it for dead, and start it again and again.
+
+import fs from 'node:fs';
+import type { ServerCertificates } from '../client/index.js';
+import { Monitor } from '../monitoring/index.js';
+import type { ServerOptions } from '../options/index.js';
+import type { Logger } from '../replica/index.js';
+import { type Identity, identityPath } from './identity.js';
+
+/** The port is closed again when `join` has ended, for the server to open it. */
+export async function aliveWhileWaiting(
+  options: ServerOptions,
+  certificates: ServerCertificates | undefined,
+  log: Logger,
+  join: () => Promise<Identity>,
+): Promise<Identity> {
+  if (options.joinWait === 'no' || fs.existsSync(identityPath(options.dir))) return join();
+  const monitor = new Monitor({ settings: () => options, ownNames: [], certificates, log });
+  try {
+    await monitor.listen();
+    return await join();
+  } finally {
+    monitor.close();
+  }
+}

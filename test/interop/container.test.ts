@@ -1,0 +1,50 @@
+// The image of the Containerfile: built, and run as a cluster. It takes root, and the packages
+// debootstrap and dnsmasq-base.
+
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import os from 'node:os';
+import { join } from 'node:path';
+import { findEnclosure } from '../chaos/enclosure.js';
+import { checkout } from './container/containerfile.js';
+import { buildImage } from './container/image.js';
+
+describe('The image', function () {
+  this.timeout(1_800_000);
+  let directory: string;
+  let root: string;
+
+  before(async () => {
+    directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-container-'));
+    root = await buildImage(directory);
+  });
+  after(() => fs.rmSync(directory, { recursive: true, force: true }));
+
+  it('has nothing that only the build needs', () => {
+    const modules = join(root, 'opt/holt/node_modules');
+    assert(fs.existsSync(join(modules, 'pino')));
+    for (const name of ['typescript', 'mocha', 'better-sqlite3/deps']) {
+      assert(!fs.existsSync(join(modules, name)), name);
+    }
+  });
+
+  it('runs as a cluster whose addresses change', async () => {
+    const enclosure = findEnclosure();
+    if ('reason' in enclosure) assert.fail(`No namespaces can be made: ${enclosure.reason}`);
+    const [program, ...args] = [
+      ...enclosure.prefix,
+      ...[
+        process.execPath,
+        '--enable-source-maps',
+        join(checkout, 'node_modules/mocha/bin/mocha.js'),
+      ],
+      ...['--no-config', '--bail', '--exit', '--timeout', '300000'],
+      join(import.meta.dirname, 'container/scenario.js'),
+    ];
+    const env = { ...process.env, IMAGE_ROOT: root, HOST_DIRECTORY: directory };
+    const scenario = spawn(program!, args, { env, stdio: ['ignore', 'inherit', 'inherit'] });
+    assert.deepEqual(await once(scenario, 'close'), [0, null]);
+  });
+});
