@@ -7,6 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Argv } from 'yargs';
 import { AdminError, ask } from '../cluster/index.js';
+import { DirectoryError } from '../disk/index.js';
 import type { ClusterStatus, Preview } from '../metadata/index.js';
 import { parseAddress } from '../options/index.js';
 import { type AccessArguments, accessOf, accessOptions } from './access.js';
@@ -47,6 +48,22 @@ function hasServerVariables(): boolean {
   return process.env.HOLT_DIR !== undefined || process.env.HOLT_CONFIG !== undefined;
 }
 
+/** Returns the directory. Throws `DirectoryError`. */
+function initServer(
+  args: Readonly<Record<'dir' | 'server' | 'announce' | 'zone', string | undefined>>,
+): string {
+  const { dir, server: address, announce, zone } = args;
+  if (dir !== undefined && address !== undefined) {
+    return initFirstServer({ dir, server: address, announce, zone });
+  }
+  if ((dir ?? address ?? announce ?? zone) === undefined) {
+    return initOwnServer(resolveOptions({}, process.env));
+  }
+  throw new DirectoryError(
+    'Give both --dir and --server, or no option for the server of HOLT_DIR and HOLT_JOIN_AS',
+  );
+}
+
 export function clusterCommands(command: Argv): Argv {
   return command
     .option('connect', { type: 'string', describe: 'host:port of any server' })
@@ -65,7 +82,6 @@ export function clusterCommands(command: Argv): Argv {
           .option('dir', {
             type: 'string',
             demandOption: !hasServerVariables(),
-            implies: 'server',
             describe:
               'Where to make the directory server-1. Without any option: make that of HOLT_DIR, ' +
               'for the server of HOLT_JOIN_AS',
@@ -73,25 +89,15 @@ export function clusterCommands(command: Argv): Argv {
           .option('server', {
             type: 'string',
             demandOption: !hasServerVariables(),
-            implies: 'dir',
             describe: 'host:port of the server (its base port)',
           })
           .option('announce', {
             type: 'string',
-            implies: 'dir',
             describe: 'host:port that clients are told instead',
           })
-          .option('zone', {
-            type: 'string',
-            implies: 'dir',
-            describe: 'Zone of the server, such as its rack',
-          }),
-      ({ dir, server: address, announce, zone }) => {
-        const directory =
-          dir === undefined || address === undefined
-            ? initOwnServer(resolveOptions({}, process.env))
-            : initFirstServer({ dir, server: address, announce, zone });
-        process.stdout.write(`${directory}\n`);
+          .option('zone', { type: 'string', describe: 'Zone of the server, such as its rack' }),
+      (args) => {
+        process.stdout.write(`${initServer(args)}\n`);
       },
     )
     .command(

@@ -74,6 +74,11 @@ describe('Three containers', () => {
     return stdout;
   }
 
+  /** A new leader of the metadata group refuses changes until it has heard from the servers. */
+  async function change(...args: readonly string[]): Promise<void> {
+    await eventually(`holt cluster ${args.join(' ')}`, () => cluster(...args));
+  }
+
   /** The number of the server with this name, when it is up. */
   async function numberOf(at: number): Promise<string> {
     const status = await cluster('status');
@@ -159,10 +164,12 @@ describe('Three containers', () => {
   });
 
   it('become a cluster after `holt cluster init` in one of them', async () => {
+    const mixed = await containers[0]!.exec('holt', 'cluster', 'init', '--zone', 'a');
+    assert.match(mixed.stderr, /Give both --dir and --server, or no option/);
     const { code, stdout, stderr } = await containers[0]!.exec('holt', 'cluster', 'init');
     assert.deepEqual([code, stdout, stderr], [0, '/data\n', '']);
     for (const at of names.keys()) await eventually(`${names[at]} is up`, () => numberOf(at));
-    await cluster('create', '--groups', '2');
+    await change('create', '--groups', '2');
     clusterClient = new Cluster([{ host: serviceName, port: 7001 }], {
       redisOptions: { password, commandTimeout: 2000, connectTimeout: 2000, socketTimeout: 2000 },
     });
@@ -178,13 +185,16 @@ describe('Three containers', () => {
       return true;
     });
     for (const subcommand of ['NODES', 'SHARDS']) {
-      const reply = JSON.stringify(await clusterClient!.call('CLUSTER', subcommand));
+      const reply = JSON.stringify(
+        await eventually('it answers', () => clusterClient!.call('CLUSTER', subcommand)),
+      );
       assert(names.every((name) => reply.includes(name)) && !reply.includes('10.78.'), reply);
     }
   });
 
   it('heal when a leader vanishes and comes back at another address, with slow names', async () => {
-    const [leader] = (await clusterClient!.cluster('SLOTS'))[0]![2]!;
+    const slots = await eventually('it answers', () => clusterClient!.cluster('SLOTS'));
+    const [leader] = slots[0]![2]!;
     const at = names.indexOf(leader);
     await containers[at]!.vanish();
     host.setSlowNames(true);
@@ -223,10 +233,10 @@ describe('Three containers', () => {
     assert.equal(init.code, 1);
     assert.match(init.stderr, /has found a cluster/);
 
-    for (const group of ['1', '2']) await cluster('remove-replica', group, '1');
-    await cluster('remove-server', '1');
+    for (const group of ['1', '2']) await change('remove-replica', group, '1');
+    await change('remove-server', '1');
     assert.equal(await eventually('it has joined', () => numberOf(0)), '4');
-    for (const group of ['1', '2']) await cluster('add-replica', group, '4');
+    for (const group of ['1', '2']) await change('add-replica', group, '4');
     await assertWhole();
   });
 
