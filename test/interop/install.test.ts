@@ -135,7 +135,7 @@ function checkFiles(project: string): void {
     visit(`dist/${library}/index.js`);
     visit(`dist/${library}/index.d.ts`);
   }
-  const told = /^(docs\/.*|[^/]+\/(README|DESIGN)\.md|[A-Z]+(\.md)?|package\.json)$/;
+  const told = /^((docs|deploy)\/.*|[^/]+\/(README|DESIGN)\.md|[A-Z]+(\.md)?|package\.json)$/;
   const others = fs
     .readdirSync(holt, { recursive: true, encoding: 'utf8' })
     .filter((path) => !fs.statSync(join(holt, path)).isDirectory())
