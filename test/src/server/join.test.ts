@@ -199,7 +199,10 @@ describe('A server that joins', () => {
 
     it('does not say the password to one that does not know the bus secret', async () => {
       isOfEarlierRelease = true;
-      await joinIt({ joinWait: 'yes', requirepass: 'of clients' });
+      const joined = joinIt({ joinWait: 'yes', requirepass: 'of clients' });
+      await eventually('it has an answer', () => warnings.length + newcomers.length > 0);
+      isOfEarlierRelease = false;
+      await joined;
       assert.doesNotMatch(asked, /of clients/);
     });
 
