@@ -53,7 +53,7 @@ describe('holt init', () => {
         servers.map(({ host, basePort, zone, announced }) => [host, basePort, zone, announced]),
         [['one.example', 7000, 'a', { host: 'one.example', basePort: 31_000 }]],
       );
-      assert.match(fs.readFileSync(join(dir, 'bus-secret'), 'utf8'), /^[0-9a-f]{64}\n$/);
+      assert.match(fs.readFileSync(join(dir, 'bus-secret'), 'utf8'), /^encrypted-[0-9a-f]{64}\n$/);
     });
 
     it('leaves the bus secret as the server has it', () => {
