@@ -77,6 +77,14 @@ export const serverOptionTable = {
       'With `join`: the host and base port at which the other servers reach this one. A ' +
       'directory called server-N makes it server N; otherwise it gets the next number',
   },
+  'join-wait': {
+    type: 'choice',
+    default: 'no',
+    choices: ['no', 'yes'],
+    meaning:
+      'With `join`: whether a new server that cannot join yet waits and tries again, instead of ' +
+      'ending. Meanwhile `holt cluster init` can make it the first server of a new cluster',
+  },
   zone: {
     type: 'text',
     default: '',

@@ -15,6 +15,7 @@ export {
   serverOf,
   writeIdentity,
 } from './identity.js';
+export { founderAddress } from './join.js';
 export { lentPortsWarning } from './lent-ports.js';
 export { holtVersion, Server } from './server.js';
 export { bootId, groupDirectory } from './server-directory.js';

@@ -67,6 +67,7 @@ import { joinCluster } from './join.js';
 import { availableMemoryBytes, clientsMaxOf, serverProcess } from './process-facts.js';
 import { bootId, groupDirectory } from './server-directory.js';
 import { serverExports } from './server-exports.js';
+import { aliveWhileWaiting } from './while-waiting.js';
 
 export class Server {
   readonly #log: Logger;
@@ -107,12 +108,16 @@ export class Server {
         onRefused: (from, reason) => log.warn({ from }, `refused a connection: ${reason}`),
       });
       secrets.watch((values) => network.changeSecrets(values));
+      const certificates = openCertificates(options, log);
       const identity = isJoining
-        ? await joinCluster({ ...options, busSecrets: secrets.values, network }, log, (request) =>
-            askToJoin(request, { ...nodeEffects, network }),
+        ? await aliveWhileWaiting(options, certificates, log, () =>
+            joinCluster({ ...options, busSecrets: secrets.values, network }, log, (request) =>
+              askToJoin(request, { ...nodeEffects, network }),
+            ),
           )
         : readIdentity(directory);
-      return await Server.#run(identity, options, { secrets, network }, log, onFatal, unlock);
+      const opened = { secrets, network, certificates };
+      return await Server.#run(identity, options, opened, log, onFatal, unlock);
     } catch (error) {
       secrets.stop();
       unlock();
@@ -123,13 +128,16 @@ export class Server {
   static async #run(
     identity: Identity,
     options: ServerOptions,
-    { secrets, network }: BetweenServers,
+    {
+      secrets,
+      network,
+      certificates,
+    }: BetweenServers & { certificates: ServerCertificates | undefined },
     log: Logger,
     onFatal: (error: Error) => void,
     unlock: () => void,
   ): Promise<Server> {
     const clientsMax = clientsMaxOf(nodeDescriptors.max, identity.replicas.length);
-    const certificates = openCertificates(options, log);
     const map = readMap(nodeFiles, options.dir, identity.clusterId) ?? firstMap(identity);
     const firstUsers = readFirstUsers(options, map);
     const hasUsers = (): boolean => view.map.users !== undefined;
