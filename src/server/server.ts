@@ -5,81 +5,64 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { getHeapStatistics } from 'node:v8';
 import type { Logger } from 'pino';
 import {
-  dialOwner,
   EncryptedNetwork,
-  type Network,
-  nodeChance,
-  nodeClock,
   nodeDescriptors,
   nodeEffects,
   nodeFiles,
   nodeTimers,
-  type RaftOptions,
-  resolveRaftOptions,
 } from '../../raft/index.js';
-import type { ClusterAccess, ProcessFacts } from '../client/index.js';
-import { ServerCertificates } from '../client/index.js';
-import type { ClusterMap, ServerRecord } from '../cluster/index.js';
+import type { ClusterAccess, ServerCertificates } from '../client/index.js';
+import type { ClusterMap } from '../cluster/index.js';
 import {
   announcedMembers,
   ClusterView,
   introductionText,
   isProofOfAsking,
 } from '../cluster/index.js';
-import { DirectoryError, lockDirectory } from '../disk/index.js';
+import { lockDirectory } from '../disk/index.js';
 import type { Exports } from '../export/index.js';
 import type { Answer } from '../metadata/index.js';
-import {
-  askToJoin,
-  dialMetadata,
-  Metadata,
-  messagesTopic,
-  metadataMember,
-  readMap,
-} from '../metadata/index.js';
+import { askToJoin, Metadata, metadataMember, readMap } from '../metadata/index.js';
 import { Monitor } from '../monitoring/index.js';
 import type { ServerOptions, SettingsChange } from '../options/index.js';
-import { exposedHost, parseBind, tlsObstacleOf } from '../options/index.js';
-import type { Connect } from '../proxy/index.js';
-import { ClusterProxy, connectInProcess } from '../proxy/index.js';
-import { MessageHub } from '../pubsub/index.js';
-import type { ReplicaConfig } from '../replica/index.js';
+import { parseBind } from '../options/index.js';
+import { ClusterProxy } from '../proxy/index.js';
+import type { MessageHub } from '../pubsub/index.js';
 import { memoryBudget } from '../replica/index.js';
 import { warnOfAddresses } from './address-warnings.js';
 import { ServerBackups } from './backups/index.js';
 import { BusSecrets } from './bus-secrets.js';
 import { askAfterFirstUsers, bringFirstUsers, readFirstUsers } from './first-users.js';
 import { HostedReplicas } from './hosted-replicas.js';
-import {
-  firstMap,
-  type HostedReplica,
-  type Identity,
-  initialMembership,
-  ownMember,
-  portsOf,
-  readIdentity,
-  serverOf,
-} from './identity.js';
+import { firstMap, type Identity, portsOf, readIdentity, serverOf } from './identity.js';
 import { joinCluster } from './join.js';
-import { availableMemoryBytes, clientsMaxOf, serverProcess } from './process-facts.js';
-import { bootId, groupDirectory } from './server-directory.js';
+import { clientsMaxOf, serverProcess } from './process-facts.js';
+import { checkProtection, openCertificates } from './protection.js';
+import { metadataOptions, replicaConfig } from './raft-configs.js';
+import { groupDirectory } from './server-directory.js';
 import { serverExports } from './server-exports.js';
+import { limitMemory, warnOfLimit } from './server-limits.js';
+import { connectTo, messagesBetween } from './server-links.js';
 import { aliveWhileWaiting } from './while-waiting.js';
 
+/** What has to be stopped. */
+interface ServerParts {
+  readonly log: Logger;
+  readonly directory: string;
+  readonly unlock: () => void;
+  readonly cluster: Metadata;
+  readonly replicas: HostedReplicas;
+  readonly proxy: ClusterProxy;
+  readonly messages: MessageHub;
+  readonly secrets: BusSecrets;
+  readonly monitor: Monitor;
+  readonly backups: ServerBackups;
+}
+
 export class Server {
-  readonly #log: Logger;
-  readonly #directory: string;
-  readonly #unlock: () => void;
-  readonly #cluster: Metadata;
-  readonly #replicas: HostedReplicas;
-  readonly #proxy: ClusterProxy;
-  readonly #messages: MessageHub;
-  readonly #secrets: BusSecrets;
-  readonly #monitor: Monitor;
-  readonly #backups: ServerBackups;
+  readonly #parts: ServerParts;
 
   /**
    * Opens the directory and starts its replicas. `onFatal` is called when one of them cannot
@@ -304,58 +287,30 @@ export class Server {
     proxy.changeSettings(settings);
     backups.start({ self, view, secrets, replicas, minFreeDisk: () => settings.minFreeDisk });
     monitor.attach({ proxy, replicas, metadata: cluster, view, messages });
-    return new Server(
-      log,
-      options.dir,
-      unlock,
-      cluster,
-      replicas,
-      proxy,
-      messages,
-      secrets,
-      monitor,
-      backups,
-    );
+    const parts = { cluster, replicas, proxy, messages, secrets, monitor, backups };
+    return new Server({ log, directory: options.dir, unlock, ...parts });
   }
 
-  private constructor(
-    log: Logger,
-    directory: string,
-    unlock: () => void,
-    cluster: Metadata,
-    replicas: HostedReplicas,
-    proxy: ClusterProxy,
-    messages: MessageHub,
-    secrets: BusSecrets,
-    monitor: Monitor,
-    backups: ServerBackups,
-  ) {
-    this.#log = log;
-    this.#directory = directory;
-    this.#unlock = unlock;
-    this.#cluster = cluster;
-    this.#replicas = replicas;
-    this.#proxy = proxy;
-    this.#messages = messages;
-    this.#secrets = secrets;
-    this.#monitor = monitor;
-    this.#backups = backups;
+  private constructor(parts: ServerParts) {
+    this.#parts = parts;
   }
 
   async stop(): Promise<void> {
-    this.#monitor.detach();
-    this.#backups.stop();
+    const { log, directory, unlock, cluster, replicas, proxy, messages, secrets } = this.#parts;
+    const { monitor, backups } = this.#parts;
+    monitor.detach();
+    backups.stop();
     // The proxy stops first, while the replicas can still answer.
-    await this.#proxy.stop();
+    await proxy.stop();
     // Both stop at the same time, because a new replica may be waiting for an answer of the
     // metadata group.
-    await Promise.all([this.#replicas.stop(), this.#cluster.stop()]);
-    this.#messages.stop();
-    this.#secrets.stop();
-    this.#monitor.close();
-    this.#log.info('server stopped');
-    this.#unlock();
-    fs.rmSync(pidPath(this.#directory), { force: true });
+    await Promise.all([replicas.stop(), cluster.stop()]);
+    messages.stop();
+    secrets.stop();
+    monitor.close();
+    log.info('server stopped');
+    unlock();
+    fs.rmSync(pidPath(directory), { force: true });
   }
 }
 
@@ -363,74 +318,6 @@ export class Server {
 interface BetweenServers {
   readonly secrets: BusSecrets;
   readonly network: EncryptedNetwork;
-}
-
-/** How the proxy connects to the leader of a group: within the process, or over the bus. */
-function connectTo(
-  clusterId: string,
-  { directoryReplicaId }: ServerRecord,
-  view: ClusterView,
-  replicas: HostedReplicas,
-  options: ServerOptions,
-  network: Network,
-): Connect {
-  return (to, done) => {
-    const own = replicas.find(to.replicaId);
-    if (own !== undefined) {
-      const [proxyEnd, groupEnd] = connectInProcess((callback) => nodeTimers.atTurnEnd(callback));
-      own.acceptProxy(directoryReplicaId, groupEnd);
-      return done(undefined, proxyEnd);
-    }
-    const found = view.map.groups.find(({ replicas: placed }) => placed.includes(to));
-    if (found === undefined) return done(new Error('the group is gone'), undefined);
-    dialOwner(
-      {
-        identity: { clusterId, group: found.group, replicaId: directoryReplicaId },
-        secret: Buffer.from(options.busSecret),
-        network,
-        timers: nodeTimers,
-        chance: nodeChance,
-      },
-      { replicaId: to.replicaId, host: to.host, port: to.busPort },
-      done,
-    );
-  };
-}
-
-/**
- * Messages of clients between all servers, which connect through the port of the metadata group.
- */
-function messagesBetween(
-  clusterId: string,
-  { serverNumber, directoryReplicaId: replicaId }: ServerRecord,
-  view: ClusterView,
-  { busSecret: secret }: ServerOptions,
-  network: Network,
-  log: Logger,
-): MessageHub {
-  const effects = { network, timers: nodeTimers, chance: nodeChance };
-  const dial = dialMetadata({ clusterId, replicaId, secret }, effects, messagesTopic);
-  return new MessageHub({
-    serverNumber,
-    view,
-    dial: (server, done) => dial(metadataMember(server), done),
-    timers: nodeTimers,
-    monotonicMs: () => nodeClock.monotonicMs(),
-    onEvent: (level, text, fields) => log[level](fields, text),
-  });
-}
-
-/** Throws `DirectoryError` when the options or the files do not fit together. */
-function openCertificates(options: ServerOptions, log: Logger): ServerCertificates | undefined {
-  const obstacle = tlsObstacleOf(options);
-  if (obstacle !== undefined) {
-    throw new DirectoryError(`Option ${obstacle.option}: ${obstacle.reason}`);
-  }
-  return ServerCertificates.open(
-    options,
-    (level, text, fields) => log[level](fields, text),
-    () => nodeClock.wallMs(),
-  );
 }
 
 const stillStarting: Answer = {
@@ -451,121 +338,6 @@ function introduce(
     secrets.values[0]!,
     nonce,
   );
-}
-
-function warnOfLimit(log: Logger, asked: number, maxclients: number): void {
-  const openFiles = nodeDescriptors.max;
-  log.warn(
-    { maxclients, openFiles },
-    `maxclients is ${maxclients} and not ${asked}: ` +
-      `a process may have ${openFiles} files open here. ` +
-      'Raise that limit (ulimit -n) for more clients',
-  );
-}
-
-/**
- * The share of the memory that the process may use, which is less in a container than on the
- * machine.
- */
-const valueMemoryShare = 0.4;
-
-function limitMemory({
-  valueMemory,
-  maxmemory,
-}: Pick<ServerOptions, 'valueMemory' | 'maxmemory'>): void {
-  memoryBudget.limitBytes =
-    valueMemory === 0 ? Math.floor(valueMemoryShare * availableMemoryBytes()) : valueMemory;
-  memoryBudget.dataLimitBytes = maxmemory === 0 ? Number.POSITIVE_INFINITY : maxmemory;
-  memoryBudget.timeExcess(nodeClock);
-}
-
-/**
- * Like the protected mode of Redis: a server that other machines can reach needs a password and a
- * secret.
- */
-function checkProtection(options: ServerOptions): void {
-  checkHttpProtection(options);
-  const addresses = parseBind(options.bind);
-  if (addresses.length === 0) {
-    throw new DirectoryError(`Cannot listen: bind is "${options.bind}", which names no address`);
-  }
-  const exposed = exposedHost(addresses);
-  if (exposed === undefined) return;
-  if (options.requirepass === '') {
-    throw new DirectoryError(
-      `Cannot listen on ${exposed} without a password: give one by --requirepass-file or ` +
-        'HOLT_REQUIREPASS, or bind to loopback',
-    );
-  }
-  if (options.busSecret === '') {
-    throw new DirectoryError(
-      `Cannot listen on ${exposed} without a bus secret: give one by --bus-secret-file or ` +
-        'HOLT_BUS_SECRET, the same on all servers, or bind to loopback',
-    );
-  }
-}
-
-/** The page shows names of keys, and without a password it would show them to everybody. */
-function checkHttpProtection({ httpPort, httpBind, requirepass }: ServerOptions): void {
-  if (httpPort === 0) return;
-  const addresses = parseBind(httpBind);
-  if (addresses.length === 0) {
-    throw new DirectoryError(`Cannot listen: http-bind is "${httpBind}", which names no address`);
-  }
-  const exposed = exposedHost(addresses);
-  if (exposed === undefined || requirepass !== '') return;
-  throw new DirectoryError(
-    `Cannot open the HTTP port on ${exposed} without a password: give one by --requirepass-file ` +
-      'or HOLT_REQUIREPASS, or leave http-bind on loopback',
-  );
-}
-
-/** The metadata is small and seldom written, so its log can be shorter than that of a group. */
-function metadataOptions(options: ServerOptions): Partial<RaftOptions> {
-  return {
-    electionTimeoutMilliseconds: options.electionTimeoutMs,
-    heartbeatPeriodMilliseconds: options.heartbeatPeriodMs,
-    maxSegmentFileSize: metadataSegmentBytes,
-    snapshotMinLogSize: 4 * metadataSegmentBytes,
-  };
-}
-
-const metadataSegmentBytes = 4 * 1024 * 1024;
-
-function replicaConfig(
-  options: ServerOptions,
-  identity: Identity,
-  hosted: HostedReplica,
-  map: ClusterMap,
-  server: ProcessFacts,
-): ReplicaConfig {
-  const { group, replicaId, born } = hosted;
-  return {
-    directory: groupDirectory(options.dir, group),
-    clusterId: identity.clusterId,
-    group,
-    replicaId,
-    voteFile: born!,
-    basePort: serverOf(identity).basePort,
-    map,
-    self: ownMember(identity, group),
-    membership: initialMembership(identity, group),
-    options,
-    raft: resolveRaftOptions({
-      electionTimeoutMilliseconds: options.electionTimeoutMs,
-      heartbeatPeriodMilliseconds: options.heartbeatPeriodMs,
-      maxSegmentFileSize: options.maxSegmentFileSize,
-      uncertainAfterMilliseconds: options.electionHoldMs,
-      followerReadTimeoutMilliseconds: options.followerReadTimeoutMs,
-      readMode: options.readMode === 'lease' ? 'lease' : 'readIndex',
-      snapshotMinLogSize: options.snapshotMinLogSize,
-      snapshotPeriodSeconds: options.snapshotPeriodSeconds,
-      snapshotsKept: options.snapshotsKept,
-    }),
-    bootId: bootId(),
-    process: server,
-    memoryBytes: availableMemoryBytes() + getHeapStatistics().heap_size_limit,
-  };
 }
 
 function pidPath(directory: string): string {

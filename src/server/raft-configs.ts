@@ -1,0 +1,65 @@
+// What the replicas of a server, and its replica of the metadata group, take from its options.
+
+import { getHeapStatistics } from 'node:v8';
+import { type RaftOptions, resolveRaftOptions } from '../../raft/index.js';
+import type { ProcessFacts } from '../client/index.js';
+import type { ClusterMap } from '../cluster/index.js';
+import type { ServerOptions } from '../options/index.js';
+import type { ReplicaConfig } from '../replica/index.js';
+import {
+  type HostedReplica,
+  type Identity,
+  initialMembership,
+  ownMember,
+  serverOf,
+} from './identity.js';
+import { availableMemoryBytes } from './process-facts.js';
+import { bootId, groupDirectory } from './server-directory.js';
+
+/** The metadata is small and seldom written, so its log can be shorter than that of a group. */
+export function metadataOptions(options: ServerOptions): Partial<RaftOptions> {
+  return {
+    electionTimeoutMilliseconds: options.electionTimeoutMs,
+    heartbeatPeriodMilliseconds: options.heartbeatPeriodMs,
+    maxSegmentFileSize: metadataSegmentBytes,
+    snapshotMinLogSize: 4 * metadataSegmentBytes,
+  };
+}
+
+const metadataSegmentBytes = 4 * 1024 * 1024;
+
+export function replicaConfig(
+  options: ServerOptions,
+  identity: Identity,
+  hosted: HostedReplica,
+  map: ClusterMap,
+  server: ProcessFacts,
+): ReplicaConfig {
+  const { group, replicaId, born } = hosted;
+  return {
+    directory: groupDirectory(options.dir, group),
+    clusterId: identity.clusterId,
+    group,
+    replicaId,
+    voteFile: born!,
+    basePort: serverOf(identity).basePort,
+    map,
+    self: ownMember(identity, group),
+    membership: initialMembership(identity, group),
+    options,
+    raft: resolveRaftOptions({
+      electionTimeoutMilliseconds: options.electionTimeoutMs,
+      heartbeatPeriodMilliseconds: options.heartbeatPeriodMs,
+      maxSegmentFileSize: options.maxSegmentFileSize,
+      uncertainAfterMilliseconds: options.electionHoldMs,
+      followerReadTimeoutMilliseconds: options.followerReadTimeoutMs,
+      readMode: options.readMode === 'lease' ? 'lease' : 'readIndex',
+      snapshotMinLogSize: options.snapshotMinLogSize,
+      snapshotPeriodSeconds: options.snapshotPeriodSeconds,
+      snapshotsKept: options.snapshotsKept,
+    }),
+    bootId: bootId(),
+    process: server,
+    memoryBytes: availableMemoryBytes() + getHeapStatistics().heap_size_limit,
+  };
+}
