@@ -156,7 +156,7 @@ function describe(
   const argument = at === 0 ? '' : (args[at] as Buffer).toString('latin1', 0, shownBytesMax);
   switch (obstacle - at) {
     case noDatabase:
-      if (name === 'flushall') return { lacks: 'database', name: 'all' };
+      if (ofAllDatabases.has(name)) return { lacks: 'database', name: 'all' };
       if (ofFirstDatabase.has(name)) return { lacks: 'database', name: '0' };
       return { lacks: 'database', name: at === 0 ? String(database) : argument };
     case noKey:
@@ -272,6 +272,9 @@ const databaseArguments: Readonly<Record<string, readonly number[]>> = {
   swapdb: [1, 2],
 };
 
+/** They delete or give away the keys of every database. */
+const ofAllDatabases: ReadonlySet<string> = new Set(['flushall', 'sync']);
+
 /** They tell of database 0, whichever is selected. */
 const ofFirstDatabase: ReadonlySet<string> = new Set([
   'cluster|countkeysinslot',
@@ -287,7 +290,7 @@ function forbiddenDatabase(
   args: readonly Buffer[],
   selected: number,
 ): number {
-  if (name === 'flushall') return allowed.size === databaseCount ? -1 : 0;
+  if (ofAllDatabases.has(name)) return allowed.size === databaseCount ? -1 : 0;
   if (ofFirstDatabase.has(name)) return allowed.has(0) ? -1 : 0;
   if ((keySpecs.length > 0 || concernsDatabase === true) && !allowed.has(selected)) return 0;
   if (Object.hasOwn(databaseArguments, name)) {

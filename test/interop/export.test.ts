@@ -308,6 +308,16 @@ describe('Exports', () => {
       assert.match(await failedExport(...access, '--user', 'application'), /NOPERM .*'replconf'/);
     });
 
+    it('a user that is limited to some databases gets no file', async () => {
+      const user = ['tenant', 'on', '>secret', '~*', 'db=0,3', '+@all'];
+      await writeAll(holt, [['ACL', 'SETUSER', ...user]]);
+      assert.match(String(await holt.call('ACL', 'DRYRUN', 'tenant', 'SYNC')), /database/);
+      const passwordFile = join(directory, 'password of tenant');
+      fs.writeFileSync(passwordFile, 'secret\n');
+      const login = ['--user', 'tenant', '--password-file', passwordFile];
+      assert.match(await failedExport('--connect', server.address, ...login), /NOPERM .*database/);
+    });
+
     it('a user that loses the right loses the export', async () => {
       await writeMuch();
       await writeAll(holt, [['ACL', 'SETUSER', 'former', 'on', '>secret', '+sync', '+replconf']]);
