@@ -7,6 +7,7 @@ import type { ClusterView, PlacedReplica } from '../cluster/index.js';
 import { AskedPart } from './asked-part.js';
 import {
   type ExportSummary,
+  handOversBeyond,
   type Part,
   slotsLackedBy,
   type WriteChunk,
@@ -124,8 +125,7 @@ class Gathering {
       const found = [...parts.values()].sort((one, other) => one.group - other.group);
       const lacked = slotsLackedBy(found);
       // A group that this server has not heard of may have taken writes for what it was handed.
-      const targets = found.flatMap(({ survey }) => survey.at.moves?.outgoing ?? []);
-      const unasked = targets.map(({ target }) => target).filter((group) => !parts.has(group));
+      const unasked = handOversBeyond(found).map(({ target }) => target);
       if (lacked.length === 0 && unasked.length === 0) return found;
       if (round > roundsMax) {
         throw new Error(

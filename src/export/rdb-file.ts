@@ -46,6 +46,16 @@ export function slotsLackedBy(parts: readonly Part[]): SlotRange[] {
   return slotsOf(holdersIn(parts), 0);
 }
 
+/** Groups that have handed slots over to one without a snapshot, which may have taken writes. */
+export function handOversBeyond(parts: readonly Part[]): { group: number; target: number }[] {
+  const groups = new Set(parts.map(({ group }) => group));
+  return parts
+    .flatMap(({ group, survey }) =>
+      (survey.at.moves?.outgoing ?? []).map(({ target }) => ({ group, target })),
+    )
+    .filter(({ target }) => !groups.has(target));
+}
+
 function holdersIn(parts: readonly Part[]): Uint16Array {
   return holdersOf(parts.map(({ group, survey }) => ({ group, at: survey.at })));
 }
@@ -61,6 +71,7 @@ export async function writeRdbFile(
 ): Promise<ExportSummary> {
   const holders = holdersIn(parts);
   const { chosen, warnings: lacks } = chooseLibraries(parts);
+  for (const { group, target } of handOversBeyond(parts)) lacks.push(handedOverText(group, target));
   const version = Math.max(
     chosen.size > 0 ? firstVersions.libraries : firstVersions.keys,
     ...parts.map(({ survey }) => survey.version),
@@ -94,6 +105,13 @@ export async function writeRdbFile(
     byteLength: byteLength + end.length,
     warnings: databaseMax < firstUndividedDatabase ? lacks : [...lacks, databasesText(databaseMax)],
   };
+}
+
+function handedOverText(group: number, target: number): string {
+  return (
+    `group ${group} has handed hash slots over to group ${target}, which the file has nothing ` +
+    'of: what was written to them there is missing'
+  );
 }
 
 function untimedText(fields: number, hashes: number): string {
