@@ -125,7 +125,9 @@ async function tryToJoin(options: JoinOptions, log: JoinLog, ask: AskToJoin): Pr
   throw new DirectoryError(
     `Cannot join the cluster of ${options.join} with "${dir}": ` +
       `it holds server ${known.serverNumber} of cluster ${known.clusterId}, ` +
-      `and the other one is ${member.clusterId}. Give an empty directory`,
+      `and the other one is ${member.clusterId}. ` +
+      'Keep this one, which may have data, and check who answers at the address of the option ' +
+      'join. To join that cluster, give another directory, which is empty',
   );
 }
 

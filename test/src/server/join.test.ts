@@ -300,6 +300,7 @@ describe('A server that joins', () => {
       await refusalOf(),
       /^Cannot join the cluster of \S+ with "\S+": it holds server 3 of cluster \w+, and the other one is d+\./,
     );
+    assert.match(await refusalOf(), /Keep this one, which may have data, and check .* option join/);
   });
 
   it('is refused when its bus secret is not that of the cluster', async () => {
