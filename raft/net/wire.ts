@@ -175,31 +175,35 @@ function messageFields(message: Message): readonly number[] {
 }
 
 function decodeMessage(header: Buffer, entries: readonly Entry[]): Message | undefined {
-  const envelope = {
-    from: header.toString('hex', 28, 48),
-    to: header.toString('hex', 48, 68),
-    term: readUint64(header, 72),
-  };
+  // Each message names these itself. `...envelope` in front would give every message a shape of its
+  // own, which takes V8 microseconds and slows down all code that reads messages.
+  const from = header.toString('hex', 28, 48);
+  const to = header.toString('hex', 48, 68);
+  const term = readUint64(header, 72);
   const field = (at: number): number => readUint64(header, 88 + at * 8);
   const code = header.readUInt8(5);
   switch (code) {
     case kindCodes.preVote:
-      return { ...envelope, kind: 'preVote', lastIndex: field(0), lastTerm: field(1) };
+      return { from, to, term, kind: 'preVote', lastIndex: field(0), lastTerm: field(1) };
     case kindCodes.preVoteReply:
-      return { ...envelope, kind: 'preVoteReply', granted: field(0) === 1 };
+      return { from, to, term, kind: 'preVoteReply', granted: field(0) === 1 };
     case kindCodes.vote:
       return {
-        ...envelope,
+        from,
+        to,
+        term,
         kind: 'vote',
         lastIndex: field(0),
         lastTerm: field(1),
         isTransfer: field(2) === 1,
       };
     case kindCodes.voteReply:
-      return { ...envelope, kind: 'voteReply', granted: field(0) === 1 };
+      return { from, to, term, kind: 'voteReply', granted: field(0) === 1 };
     case kindCodes.append:
       return {
-        ...envelope,
+        from,
+        to,
+        term,
         kind: 'append',
         prevIndex: field(0),
         prevTerm: field(1),
@@ -209,7 +213,9 @@ function decodeMessage(header: Buffer, entries: readonly Entry[]): Message | und
     case kindCodes.appendReply:
     case appendRejectedCode:
       return {
-        ...envelope,
+        from,
+        to,
+        term,
         kind: 'appendReply',
         rejected: code === appendRejectedCode,
         index: field(0),
@@ -219,7 +225,7 @@ function decodeMessage(header: Buffer, entries: readonly Entry[]): Message | und
         incarnation: field(4),
       };
     case kindCodes.heartbeat:
-      return { ...envelope, kind: 'heartbeat', commit: field(0), round: field(1) };
+      return { from, to, term, kind: 'heartbeat', commit: field(0), round: field(1) };
     case kindCodes.heartbeatReply: {
       const groupLimit = field(4);
       const memory = {
@@ -230,7 +236,9 @@ function decodeMessage(header: Buffer, entries: readonly Entry[]): Message | und
       };
       const heldIndex = readUint64(header, heldIndexOffset);
       return {
-        ...envelope,
+        from,
+        to,
+        term,
         kind: 'heartbeatReply',
         round: field(0),
         ...(memory.limitBytes > 0 && { memory }),
@@ -239,10 +247,12 @@ function decodeMessage(header: Buffer, entries: readonly Entry[]): Message | und
       };
     }
     case kindCodes.timeoutNow:
-      return { ...envelope, kind: 'timeoutNow' };
+      return { from, to, term, kind: 'timeoutNow' };
     case kindCodes.readIndex:
       return {
-        ...envelope,
+        from,
+        to,
+        term,
         kind: 'readIndex',
         sequence: field(0),
         incarnation: field(1),
@@ -250,7 +260,9 @@ function decodeMessage(header: Buffer, entries: readonly Entry[]): Message | und
       };
     case kindCodes.readIndexReply:
       return {
-        ...envelope,
+        from,
+        to,
+        term,
         kind: 'readIndexReply',
         sequence: field(0),
         incarnation: field(1),
@@ -405,7 +417,9 @@ export class PacketReader {
         if (typeof configuration === 'string') return configuration;
         entries.push({ ...row, payload, configuration });
       } else {
-        entries.push({ ...row, payload });
+        // Without `...`, as in `decodeMessage`.
+        const { index, term, stamp, kind, byteLength, checksum } = row;
+        entries.push({ index, term, stamp, kind, byteLength, checksum, payload });
       }
       offset += row.byteLength;
     }
