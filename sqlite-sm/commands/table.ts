@@ -494,20 +494,68 @@ export function register(row: DataCommand): Command {
     );
     assert(spec.keyStep >= 1, `${row.name}: keys do not advance`);
   }
-  const { subcommands: _rows, ...own } = row;
-  const facts = { ...own, isWrite, isOfServerCommand: row.name.includes('|') };
-  const base = subcommands === undefined ? facts : { ...facts, subcommands };
+  const isOfServerCommand = row.name.includes('|');
+  const facts = { isWrite, isOfServerCommand, subcommands, ...keyRangeOf(row) };
+  const command: Record<keyof Command, unknown> = blankCommand();
+  return Object.assign(command, row, facts) as Command;
+}
+
+/**
+ * All commands have the same properties in the same order, so that V8 gives them one shape. A
+ * request reads some thirty of them, and with a shape for each row every one would be looked up in
+ * a hash table.
+ */
+function blankCommand(): Record<keyof Command, undefined> {
+  return {
+    name: undefined,
+    arity: undefined,
+    arguments: undefined,
+    flags: undefined,
+    categories: undefined,
+    keySpecs: undefined,
+    keyFlags: undefined,
+    tips: undefined,
+    group: undefined,
+    applyVersion: undefined,
+    since: undefined,
+    summary: undefined,
+    complexity: undefined,
+    run: undefined,
+    keyEvents: undefined,
+    replyAtCommit: undefined,
+    awaits: undefined,
+    lengthAfter: undefined,
+    constantReply: undefined,
+    isLogged: undefined,
+    isScript: undefined,
+    runsScripts: undefined,
+    isLocal: undefined,
+    concernsDatabase: undefined,
+    readsOtherKeys: undefined,
+    movesSlots: undefined,
+    begin: undefined,
+    subcommands: undefined,
+    isWrite: undefined,
+    isOfServerCommand: undefined,
+    firstKey: undefined,
+    lastKey: undefined,
+    keyStep: undefined,
+    hasCountedKeys: undefined,
+  };
+}
+
+function keyRangeOf(row: DataCommand): Omit<Required<KeyRange>, 'keySpecs'> {
   const ranges = row.keySpecs.filter((each) => !each.isCounted && each.find === undefined);
   const hasCountedKeys = ranges.length < row.keySpecs.length;
   const spec = ranges[0];
   const lastSpec = ranges.at(-1);
   if (spec === undefined || lastSpec === undefined) {
-    return { ...base, firstKey: 0, lastKey: 0, keyStep: 0, hasCountedKeys };
+    return { firstKey: 0, lastKey: 0, keyStep: 0, hasCountedKeys };
   }
   // The old form of COMMAND INFO has one range for all specs, so they must follow each other.
   for (const [i, { beginIndex }] of ranges.entries()) {
     assert.equal(beginIndex, spec.beginIndex + i, `${row.name}: a gap between its keys`);
   }
   const lastKey = lastSpec.lastKey < 0 ? lastSpec.lastKey : lastSpec.beginIndex + lastSpec.lastKey;
-  return { ...base, firstKey: spec.beginIndex, lastKey, keyStep: spec.keyStep, hasCountedKeys };
+  return { firstKey: spec.beginIndex, lastKey, keyStep: spec.keyStep, hasCountedKeys };
 }
