@@ -24,3 +24,4 @@ export {
 export { encodeReply, type ProtocolVersion, ReplyBuffer } from './reply-encoder.js';
 export { RequestParser } from './request-parser.js';
 export { defaultRequestLimits, type RequestLimits } from './request-scanner.js';
+export { viewOf } from './views.js';

@@ -9,6 +9,7 @@
 import type { Buffer } from 'node:buffer';
 import { commandName } from './command-name.js';
 import type { Fifo } from './fifo.js';
+import { viewOf } from './views.js';
 
 const carriageReturn = 0x0d;
 const digitZero = 0x30;
@@ -18,13 +19,17 @@ let headerEnd = 0;
 
 /** Appends the `count` requests in `bytes` to `ready`, and returns where they end. */
 export function takeRequests(bytes: Buffer, count: number, ready: Fifo<Buffer[]>): number {
+  const { buffer, byteOffset } = bytes;
   let at = 0;
   for (let left = count; left > 0; left--) {
     const args = new Array<Buffer>(lengthAt(bytes, at));
     for (let i = 0; i < args.length; i++) {
       const length = lengthAt(bytes, headerEnd);
       const end = headerEnd + length;
-      args[i] = i === 0 ? commandName(bytes, headerEnd, end) : bytes.subarray(headerEnd, end);
+      args[i] =
+        i === 0
+          ? commandName(bytes, headerEnd, end)
+          : viewOf(buffer, byteOffset + headerEnd, length);
       headerEnd = end + 2;
     }
     at = headerEnd;

@@ -51,7 +51,7 @@
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
-import { commandName } from '../resp/index.js';
+import { commandName, viewOf } from '../resp/index.js';
 import { FatalMachineError } from './errors.js';
 
 /** A command that may change state: every replica runs it. */
@@ -312,15 +312,17 @@ export function encodeNumbered(
 
 /**
  * Reads the record at `offset`, of any kind. Throws `FatalMachineError` (`corruptEntry`) when the
- * bytes are not exactly one well-formed record.
+ * bytes are not exactly one well-formed record. `memory` is the payload's `buffer`, for callers
+ * that decode many records: see `viewOf`.
  */
 export function decodeRecord(
   payload: Buffer,
   offset: number,
+  memory = payload.buffer,
 ): DecodedCommand | DecodedTransaction | DecodedNumbered {
   return payload[offset + 4] === numberedKind
-    ? decodeNumbered(payload, offset)
-    : decodePlain(payload, offset);
+    ? decodeNumbered(payload, offset, memory)
+    : decodePlain(payload, offset, memory);
 }
 
 /**
@@ -363,13 +365,17 @@ function numbersAt(payload: Buffer, offset: number): CommandNumbers {
   };
 }
 
-function decodePlain(payload: Buffer, offset: number): DecodedCommand | DecodedTransaction {
+function decodePlain(
+  payload: Buffer,
+  offset: number,
+  memory: ArrayBufferLike,
+): DecodedCommand | DecodedTransaction {
   return payload[offset + 4] === transactionKind
     ? decodeTransaction(payload, offset)
-    : decodeCommand(payload, offset);
+    : decodeCommand(payload, offset, memory);
 }
 
-function decodeNumbered(payload: Buffer, offset: number): DecodedNumbered {
+function decodeNumbered(payload: Buffer, offset: number, memory: ArrayBufferLike): DecodedNumbered {
   const end = recordEnd(payload, offset, numberedHeadBytes);
   if (payload.readUIntLE(offset + 5, 3) !== 0) {
     throw malformed(offset, 'its reserved bytes are set');
@@ -377,7 +383,7 @@ function decodeNumbered(payload: Buffer, offset: number): DecodedNumbered {
   const { session, number, confirmed } = numbersAt(payload, offset);
   // Cut at its end, so that the record cannot reach beyond it.
   const own = end === payload.length ? payload : payload.subarray(0, end);
-  const record = decodePlain(own, offset + numberedHeadBytes);
+  const record = decodePlain(own, offset + numberedHeadBytes, memory);
   if (record.end !== end) throw malformed(offset, `${end - record.end} bytes follow its record`);
   return { kind: numberedKind, session, number, confirmed, record, end };
 }
@@ -449,7 +455,11 @@ function decodeTransaction(payload: Buffer, offset: number): DecodedTransaction 
  * Reads the command at `offset`. Throws `FatalMachineError` (`corruptEntry`) when the bytes are not
  * exactly one well-formed command.
  */
-export function decodeCommand(payload: Buffer, offset: number): DecodedCommand {
+export function decodeCommand(
+  payload: Buffer,
+  offset: number,
+  memory = payload.buffer,
+): DecodedCommand {
   const end = recordEnd(payload, offset, headBytes);
   const kind = payload[offset + 4];
   if (kind !== writeKind && kind !== readKind) throw malformed(offset, `its kind is ${kind}`);
@@ -463,13 +473,17 @@ export function decodeCommand(payload: Buffer, offset: number): DecodedCommand {
   }
 
   const args = new Array<Buffer>(count);
+  const { byteOffset } = payload;
   let position = offset + headBytes;
   for (let i = 0; i < count; i++) {
     const start = position + argumentLengthBytes;
     if (start > end) throw malformed(offset, `argument ${i} starts behind its end`);
     position = start + payload.readUInt32LE(position);
     if (position > end) throw malformed(offset, `argument ${i} ends behind its end`);
-    args[i] = i === 0 ? commandName(payload, start, position) : payload.subarray(start, position);
+    args[i] =
+      i === 0
+        ? commandName(payload, start, position)
+        : viewOf(memory, byteOffset + start, position - start);
   }
   if (payload[offset + userAt] !== 0) {
     const permissions = readPermissions(payload, offset, position, end);

@@ -60,12 +60,13 @@ export class RecordsAhead {
     let { end } = records[0]!;
     if (end === payload.length) return;
     const db = databaseOf(records[0]!);
+    const { buffer } = payload;
     const names: Buffer[] = [];
     addName(names, records[0]!, db, isSilent);
     while (records.length < prefetchedMax && end < payload.length) {
       let record: DecodedRecord;
       try {
-        record = decodeRecord(payload, end);
+        record = decodeRecord(payload, end, buffer);
       } catch {
         break;
       }
