@@ -7,7 +7,6 @@ import { hashKind } from '../kinds/hash.js';
 import { List, listKind } from '../kinds/list.js';
 import { PlainSet, setKind } from '../kinds/set.js';
 import { type SortedSet, sortedSetKind } from '../kinds/sorted-set.js';
-import { visitText } from '../memory/listpack.js';
 import { byBytes, byNumbers, ManyTexts } from '../memory/many-texts.js';
 import { parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
@@ -160,10 +159,8 @@ function textsOf(
   };
   if (first === end) return texts;
   if (value instanceof List) {
-    value.visit(isBackwards ? value.count - 1 - first : first, isBackwards, (bytes, at) => {
-      visitText(bytes, at, add);
-      return texts.count < end - first;
-    });
+    const index = isBackwards ? value.count - 1 - first : first;
+    value.addRange({ add }, index, end - first, isBackwards);
   } else if (value instanceof PlainSet) {
     value.visit(add);
   } else {

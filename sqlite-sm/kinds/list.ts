@@ -11,20 +11,23 @@ import {
   type ElementBlock,
   endOf,
   keepsLeading,
+  type OnElements,
   type Positions,
   type RowLog,
   splice,
   tellRows,
+  walkFrom,
   withoutEqual,
 } from '../memory/element-block.js';
 import {
+  addTexts,
   elementByteLength,
-  elementEnd,
   listpackFrameBytes,
   type OnElement,
   packElement,
   readElement,
   seekElement,
+  type Texts,
   walkBackwards,
   walkForwards,
   writeElement,
@@ -104,12 +107,15 @@ export class List implements Collection, RowLog {
 
   /** A copy. Undefined: there is no such element. */
   at(index: number): Buffer | undefined {
-    let element: Buffer | undefined;
-    this.visit(index, false, (bytes, start) => {
-      element = readElement(bytes, start);
-      return false;
-    });
-    return element;
+    const isThere = index >= 0 && index < this.count;
+    this.body.owner.budget.visit(isThere ? 1 : 0);
+    return isThere ? this.#read(index) : undefined;
+  }
+
+  #read(index: number): Buffer {
+    if (this.#quicklist !== undefined) return this.#quicklist.read(index);
+    const { bytes, start, end, count } = this.#block;
+    return readElement(bytes, seekElement(bytes, start, end, count, index));
   }
 
   /** Copies of `length` elements, from `index` on, in their order or in the other direction. */
@@ -131,20 +137,33 @@ export class List implements Collection, RowLog {
    */
   visit(index: number, isBackwards: boolean, onElement: OnElement): void {
     let visited = 0;
-    this.#visit(index, isBackwards, (...element) => {
+    const onEach: OnElement = (bytes, start, end) => {
       visited++;
-      return onElement(...element);
-    });
+      return onElement(bytes, start, end);
+    };
+    const walk = isBackwards ? walkBackwards : walkForwards;
+    this.#walkBlocks(index, isBackwards, (bytes, start, end) => walk(bytes, start, end, onEach));
     this.body.owner.budget.visit(visited);
   }
 
-  #visit(index: number, isBackwards: boolean, onElement: OnElement): void {
-    if (this.#quicklist !== undefined) return this.#quicklist.walk(index, isBackwards, onElement);
-    const { bytes, start, end, count } = this.#block;
-    if (index < 0 || index >= count) return;
-    const at = seekElement(bytes, start, end, count, index);
-    if (isBackwards) walkBackwards(bytes, start, elementEnd(bytes, at), onElement);
-    else walkForwards(bytes, at, end, onElement);
+  /**
+   * As `range`, into a reply. The elements must be there. Each block has one loop, because calls
+   * back for each element would cost more than copying it.
+   */
+  addRange(texts: Texts, index: number, length: number, isBackwards: boolean): void {
+    if (length <= 0) return;
+    let left = length;
+    this.#walkBlocks(index, isBackwards, (bytes, start, end) => {
+      left -= addTexts(texts, bytes, start, end, left, isBackwards);
+      return left > 0;
+    });
+    this.body.owner.budget.visit(length);
+  }
+
+  #walkBlocks(index: number, isBackwards: boolean, onElements: OnElements): void {
+    if (this.#quicklist !== undefined) this.#quicklist.walkBlocks(index, isBackwards, onElements);
+    else if (index >= 0 && index < this.count)
+      walkFrom(this.#block, index, isBackwards, onElements);
   }
 
   // ---------------------------------------------------------------------------- changes
@@ -172,6 +191,16 @@ export class List implements Collection, RowLog {
       byteLength = 0;
     }
     if (next.length > 0) this.push(next, false);
+  }
+
+  /** As `range` and `drop` of one element, without a walk. The list must have one. */
+  pop(isLeft: boolean): Buffer {
+    const { budget } = this.body.owner;
+    const element = this.#read(isLeft ? 0 : this.count - 1);
+    budget.write(element.length);
+    budget.visit(1);
+    this.drop(1, isLeft);
+    return element;
   }
 
   /** Takes out `count` elements at one end. The list must have as many. */

@@ -52,6 +52,20 @@ export interface ChangedBlock {
   readonly trailing: number;
 }
 
+/** Elements that lie one behind the other; false ends the walk. */
+export type OnElements = (bytes: Buffer, start: number, end: number) => boolean;
+
+/** Calls back with the element at `index` and all behind it, or all in front of it. */
+export function walkFrom(
+  { bytes, start, end, count }: ElementBlock,
+  index: number,
+  isBackwards: boolean,
+  onElements: OnElements,
+): boolean {
+  const at = seekElement(bytes, start, end, count, index);
+  return isBackwards ? onElements(bytes, start, elementEnd(bytes, at)) : onElements(bytes, at, end);
+}
+
 /** `values` take the place of so many elements from `index` on. */
 export function splice(
   block: ElementBlock,

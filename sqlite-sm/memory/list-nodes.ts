@@ -1,10 +1,10 @@
 // The nodes of a long list with what is in them: each change can be taken back.
 
 import type { Buffer } from 'node:buffer';
-import type { ElementBlock } from './element-block.js';
-import { type ListNode, NodeSequence } from './node-sequence.js';
+import type { ElementBlock, Positions } from './element-block.js';
+import { ListNode, NodeSequence } from './node-sequence.js';
 import { Slabs, slabBlockBytesMax } from './slabs.js';
-import type { Undo } from './undo.js';
+import type { Undo, UndoStep } from './undo.js';
 
 /** Most long lists are not very long. */
 const slabsOptions = { firstSlabBytes: 4096, firstSlabBlocks: 1, growth: 2, keepsLast: false };
@@ -78,30 +78,13 @@ export class ListNodes {
   // ---------------------------------------------------------------------------- changes
 
   /** `changes` with a block of its own: the old one is free when the command is done. */
-  change(
-    number: number,
-    before: ListNode,
-    changes: Partial<ListNode>,
-    overwritten?: SavedBytes,
-  ): void {
-    // Merging two objects whose properties differ would take longer than all the rest.
-    const node: ListNode = {
-      block: changes.block ?? before.block,
-      capacity: changes.capacity ?? before.capacity,
-      start: changes.start ?? before.start,
-      end: changes.end ?? before.end,
-      count: changes.count ?? before.count,
-      position: changes.position ?? before.position,
-    };
+  change(number: number, before: ListNode, changes: Partial<ListNode>): void {
+    const node = changedNode(before, changes);
     this.#nodes.set(number, node);
     const isMadeAnew = changes.block !== undefined;
     this.#undo.push({
       undo: () => {
         if (isMadeAnew) this.#free(node);
-        if (overwritten !== undefined) {
-          const { bytes, base } = this.locateToWrite(before);
-          bytes.set(overwritten.bytes, base + overwritten.start);
-        }
         this.#nodes.set(number, before);
       },
       settle: () => {
@@ -110,8 +93,26 @@ export class ListNodes {
     });
   }
 
+  /**
+   * A node has more or fewer elements in the same block. This is all that most pushes and pops do,
+   * so it does without the merging and the closures of `change`.
+   */
+  resize(number: number, before: ListNode, node: ListNode, overwritten?: SavedBytes): void {
+    this.#nodes.set(number, node);
+    this.#undo.push(new Resizing(this, number, before, overwritten));
+  }
+
+  undoResizing(number: number, before: ListNode, overwritten: SavedBytes | undefined): void {
+    if (overwritten !== undefined) {
+      const { bytes, base } = this.locateToWrite(before);
+      bytes.set(overwritten.bytes, base + overwritten.start);
+    }
+    this.#nodes.set(number, before);
+  }
+
   /** Before the node that has this number now, or at the end. */
-  insert(number: number, node: ListNode): void {
+  insert(number: number, made: NewBlock, { position, count }: Positions): void {
+    const node = new ListNode(made, made.start, made.end, count, position);
     this.#nodes.insert(number, node);
     this.#undo.push({
       undo: () => {
@@ -140,8 +141,8 @@ export class ListNodes {
   /** A block with these bytes alone. */
   make(pieces: readonly Uint8Array[]): NewBlock {
     const byteLength = pieces.reduce((sum, piece) => sum + piece.length, 0);
-    const made = { ...this.allocate(byteLength), start: 0, end: byteLength };
-    const { bytes, start } = this.locate({ ...made, position: 0, count: 0 });
+    const made = this.allocate(byteLength, 0, byteLength);
+    const { bytes, start } = this.locate(new ListNode(made, 0, byteLength, 0, 0));
     let at = start;
     for (const piece of pieces) {
       bytes.set(piece, at);
@@ -150,11 +151,12 @@ export class ListNodes {
     return made;
   }
 
-  /** Empty. */
-  allocate(capacity: number): Pick<ListNode, 'block' | 'capacity'> {
+  /** The caller writes the elements from `start` to `end`. */
+  allocate(capacity: number, start: number, end: number): NewBlock {
     const slabs = this.#slabs;
     const isLarge = capacity > slabBlockBytesMax;
-    return { block: isLarge ? slabs.allocateLarge(capacity) : slabs.allocate(capacity), capacity };
+    const block = isLarge ? slabs.allocateLarge(capacity) : slabs.allocate(capacity);
+    return { block, capacity, start, end };
   }
 
   #free({ block, capacity }: ListNode): void {
@@ -175,4 +177,39 @@ export class ListNodes {
     const { position, count } = node;
     return { bytes, base, start: base + node.start, end: base + node.end, position, count };
   }
+}
+
+class Resizing implements UndoStep {
+  readonly #nodes: ListNodes;
+  readonly #number: number;
+  readonly #before: ListNode;
+  readonly #overwritten: SavedBytes | undefined;
+
+  constructor(
+    nodes: ListNodes,
+    number: number,
+    before: ListNode,
+    overwritten: SavedBytes | undefined,
+  ) {
+    this.#nodes = nodes;
+    this.#number = number;
+    this.#before = before;
+    this.#overwritten = overwritten;
+  }
+
+  undo(): void {
+    this.#nodes.undoResizing(this.#number, this.#before, this.#overwritten);
+  }
+
+  settle(): void {}
+}
+
+function changedNode(before: ListNode, changes: Partial<ListNode>): ListNode {
+  return new ListNode(
+    { block: changes.block ?? before.block, capacity: changes.capacity ?? before.capacity },
+    changes.start ?? before.start,
+    changes.end ?? before.end,
+    changes.count ?? before.count,
+    changes.position ?? before.position,
+  );
 }

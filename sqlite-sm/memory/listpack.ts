@@ -77,17 +77,13 @@ export function readElement(bytes: Buffer, start: number): Buffer {
   return copy;
 }
 
-/** Calls back with the place of the element's text; that of an integer is made for the call. */
-export function visitText(
-  bytes: Buffer,
-  start: number,
-  onText: (bytes: Buffer, start: number, end: number) => void,
-): void {
+/** Adds the text of an element; that of an integer is made for the call. */
+function addAnyText(texts: Texts, bytes: Buffer, start: number): void {
   const head = bytes[start] as number;
   const isString = head >= string6 && (head < integer13 || (head >= string12 && head <= string32));
   if (isString) {
     const headBytes = head < integer13 ? 1 : head < string32 ? 2 : 5;
-    onText(bytes, start + headBytes, start + bodyBytes(bytes, start));
+    texts.add(bytes, start + headBytes, start + bodyBytes(bytes, start));
     return;
   }
   const integer = readInteger(bytes, start, head) as Integer;
@@ -100,10 +96,10 @@ export function visitText(
       integerText[at] = zero + rest - 10 * tenth;
       rest = tenth;
     } while (rest > 0);
-    onText(integerText, at, integerText.length);
+    texts.add(integerText, at, integerText.length);
   } else {
     const text = Buffer.from(String(integer), 'latin1');
-    onText(text, 0, text.length);
+    texts.add(text, 0, text.length);
   }
 }
 
@@ -164,6 +160,45 @@ export function seekElement(
   let at = end;
   for (let i = count; i > index; i--) at = elementStart(bytes, at);
   return at;
+}
+
+/** Takes copies of texts, as a `BulkWriter` does. */
+export interface Texts {
+  add(bytes: Buffer, start: number, end: number): void;
+}
+
+/** Adds the texts of up to `limit` elements, from the first or the last on. Returns how many. */
+export function addTexts(
+  texts: Texts,
+  bytes: Buffer,
+  start: number,
+  end: number,
+  limit: number,
+  isBackwards: boolean,
+): number {
+  let count = 0;
+  if (isBackwards) {
+    for (let at = end; at > start && count < limit; count++) {
+      at = elementStart(bytes, at);
+      addText(texts, bytes, at);
+    }
+  } else {
+    for (let at = start; at < end && count < limit; count++) at = addText(texts, bytes, at);
+  }
+  return count;
+}
+
+/** Returns where the element ends. */
+function addText(texts: Texts, bytes: Buffer, start: number): number {
+  const head = bytes[start] as number;
+  // Most elements are short strings, with a head and a length behind them of one byte each.
+  if (head >= string6 && head < integer13) {
+    const end = start + 1 + (head & 0x3f);
+    texts.add(bytes, start + 1, end);
+    return end + 1;
+  }
+  addAnyText(texts, bytes, start);
+  return elementEnd(bytes, start);
 }
 
 export function countElements(bytes: Buffer, start: number, end: number): number {

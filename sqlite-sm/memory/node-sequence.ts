@@ -8,8 +8,14 @@
 
 import assert from 'node:assert/strict';
 
-/** Elements that lie one behind the other in one block. */
-export interface ListNode {
+/**
+ * Elements that lie one behind the other in one block.
+ *
+ * It is a class so that all nodes have one shape for good. `...` gives each result a shape of its
+ * own, and that of a literal is replaced when positions outgrow small integers: code that V8 has
+ * compiled before then converts every object that it makes.
+ */
+export class ListNode {
   /** In the slabs: see `quicklist.ts`. */
   readonly block: number;
   /** The length of the block in bytes. */
@@ -20,13 +26,36 @@ export interface ListNode {
   readonly count: number;
   /** The position of the first element; the others follow it. */
   readonly position: number;
+
+  constructor(
+    { block, capacity }: Block,
+    start: number,
+    end: number,
+    count: number,
+    position: number,
+  ) {
+    this.block = block;
+    this.capacity = capacity;
+    this.start = start;
+    this.end = end;
+    this.count = count;
+    this.position = position;
+  }
 }
+
+type Block = Pick<ListNode, 'block' | 'capacity'>;
 
 interface Run {
   length: number;
   elementCount: number;
   words: Uint32Array;
   positions: Float64Array;
+}
+
+/** The run of a node, and its place there. No tuple: V8 would take that apart with an iterator. */
+interface Place {
+  readonly run: Run;
+  readonly at: number;
 }
 
 const runNodesMax = 256;
@@ -67,12 +96,12 @@ export class NodeSequence {
   }
 
   at(number: number): ListNode {
-    const [run, at] = this.#find(number);
+    const { run, at } = this.#find(number);
     return readNode(run, at);
   }
 
   set(number: number, node: ListNode): void {
-    const [run, at] = this.#find(number);
+    const { run, at } = this.#find(number);
     this.#count(run, readNode(run, at), -1);
     writeNode(run, at, node);
     this.#count(run, node, 1);
@@ -80,7 +109,7 @@ export class NodeSequence {
 
   /** Before the node that has this number now, or at the end. */
   insert(number: number, node: ListNode): void {
-    const [run, at] = this.#findRoom(number);
+    const { run, at } = this.#findRoom(number);
     if (run.length * wordsPerNode === run.words.length) lengthen(run);
     move(run, at, at + 1);
     run.length++;
@@ -93,7 +122,7 @@ export class NodeSequence {
   remove(from: number, to: number): ListNode[] {
     const removed: ListNode[] = [];
     while (removed.length < to - from) {
-      const [run, at] = this.#find(from);
+      const { run, at } = this.#find(from);
       const end = Math.min(run.length, at + to - from - removed.length);
       for (let next = at; next < end; next++) {
         const node = readNode(run, next);
@@ -124,6 +153,12 @@ export class NodeSequence {
   /** The number of the node that has this element, and how many elements are before that node. */
   findElement(index: number): { readonly number: number; readonly before: number } {
     assert(index >= 0 && index < this.#elementCount, 'There is no such element');
+    // Pops want the last node, and the search in a run below begins at its first.
+    const last = this.#runs[this.#runs.length - 1] as Run;
+    const lastCount = last.words[wordsPerNode * (last.length - 1) + countWord] as number;
+    if (index >= this.#elementCount - lastCount) {
+      return { number: this.#length - 1, before: this.#elementCount - lastCount };
+    }
     const isNearEnd = index > this.#elementCount / 2;
     let runAt = isNearEnd ? this.#runs.length : 0;
     let number = isNearEnd ? this.#length : 0;
@@ -173,37 +208,36 @@ export class NodeSequence {
     this.#byteLength += sign * (end - start);
   }
 
-  /** The run of a node, and its place there. */
-  #find(number: number): [Run, number] {
+  #find(number: number): Place {
     assert(number >= 0 && number < this.#length, 'There is no such node');
     if (number > this.#length / 2) {
       let end = this.#length;
       for (let runAt = this.#runs.length - 1; ; runAt--) {
         const run = this.#runs[runAt] as Run;
         end -= run.length;
-        if (number >= end) return [run, number - end];
+        if (number >= end) return { run, at: number - end };
       }
     }
     let rest = number;
     for (let runAt = 0; ; runAt++) {
       const run = this.#runs[runAt] as Run;
-      if (rest < run.length) return [run, rest];
+      if (rest < run.length) return { run, at: rest };
       rest -= run.length;
     }
   }
 
-  #findRoom(number: number): [Run, number] {
+  #findRoom(number: number): Place {
     if (number === this.#length) {
       let last = this.#runs.at(-1);
       if (last === undefined || last.length === runNodesMax) {
         last = makeRun(last === undefined ? firstRunNodes : runNodesMax);
         this.#runs.push(last);
       }
-      return [last, last.length];
+      return { run: last, at: last.length };
     }
     const found = this.#find(number);
-    if (found[0].length < runNodesMax) return found;
-    this.#split(found[0]);
+    if (found.run.length < runNodesMax) return found;
+    this.#split(found.run);
     return this.#find(number);
   }
 
@@ -247,14 +281,13 @@ function move(run: Run, from: number, to: number): void {
 
 function readNode({ words, positions }: Run, at: number): ListNode {
   const word = wordsPerNode * at;
-  return {
-    block: words[word] as number,
-    capacity: words[word + 1] as number,
-    start: words[word + 2] as number,
-    end: words[word + 3] as number,
-    count: words[word + countWord] as number,
-    position: positions[at] as number,
-  };
+  return new ListNode(
+    { block: words[word] as number, capacity: words[word + 1] as number },
+    words[word + 2] as number,
+    words[word + 3] as number,
+    words[word + countWord] as number,
+    positions[at] as number,
+  );
 }
 
 function writeNode({ words, positions }: Run, at: number, node: ListNode): void {

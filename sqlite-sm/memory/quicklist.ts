@@ -22,9 +22,11 @@ import {
   endOf,
   keepsLeading,
   leave,
+  type OnElements,
   type RowLog,
   splice,
   tellRows,
+  walkFrom,
   withoutEqual,
 } from './element-block.js';
 import { ListNodes, type SavedBytes } from './list-nodes.js';
@@ -40,8 +42,8 @@ import {
   writeElement,
 } from './listpack.js';
 import { freeBefore, freeBehind, gap, gapMin, makeRoom, spread } from './node-positions.js';
-import type { ListNode } from './node-sequence.js';
-import type { Undo } from './undo.js';
+import { ListNode } from './node-sequence.js';
+import type { Undo, UndoStep } from './undo.js';
 
 /** Longer elements have a node of their own. */
 const nodeBytesMax = 2048;
@@ -54,6 +56,15 @@ export class Quicklist implements Large {
   readonly #nodes: ListNodes;
   /** The running command has taken out elements that an undo may want. */
   #hasDropped = false;
+  /** Made once, because every pop needs it. */
+  readonly #endOfDrops: UndoStep = {
+    undo: () => {
+      this.#hasDropped = false;
+    },
+    settle: () => {
+      this.#hasDropped = false;
+    },
+  };
   /** The log of the caller that changes the list. It is set before each change. */
   rows: RowLog = noRows;
 
@@ -100,8 +111,7 @@ export class Quicklist implements Large {
         before++;
       } while (at < end && elementEnd(bytes, at) - from <= nodeBytesMax);
       const made = this.#nodes.make([bytes.subarray(from, at)]);
-      this.#nodes.insert(this.#nodes.length, {
-        ...made,
+      this.#nodes.insert(this.#nodes.length, made, {
         position: position + first,
         count: before - first,
       });
@@ -131,37 +141,33 @@ export class Quicklist implements Large {
 
   /** A copy. The element must be there. */
   read(index: number): Buffer {
-    let found: Buffer | undefined;
-    this.walk(index, false, (bytes, start) => {
-      found = readElement(bytes, start);
-      return false;
-    });
-    return found as Buffer;
+    const { number, before } = this.#nodes.findElement(index);
+    const { bytes, start, end, count } = this.#nodes.locate(this.#nodes.at(number));
+    return readElement(bytes, seekElement(bytes, start, end, count, index - before));
   }
 
-  /** From an element on, to the last or to the first. */
-  walk(index: number, isBackwards: boolean, onElement: OnElement): void {
+  /** From an element on, to the last or to the first: each call has those of one node. */
+  walkBlocks(index: number, isBackwards: boolean, onElements: OnElements): void {
     if (index < 0 || index >= this.length) return;
     const nodes = this.#nodes;
-    let { number, before } = nodes.findElement(index);
-    const first = nodes.at(number);
-    const { bytes, start, end } = this.#nodes.locate(first);
-    const at = seekElement(bytes, start, end, first.count, index - before);
-    if (isBackwards) {
-      let isGoingOn = walkBackwards(bytes, start, elementEnd(bytes, at), onElement);
-      while (isGoingOn && number > 0) {
-        number--;
-        const node = this.#nodes.locate(nodes.at(number));
-        isGoingOn = walkBackwards(node.bytes, node.start, node.end, onElement);
-      }
-    } else {
-      let isGoingOn = walkForwards(bytes, at, end, onElement);
-      while (isGoingOn && number < nodes.length - 1) {
-        number++;
-        const node = this.#nodes.locate(nodes.at(number));
-        isGoingOn = walkForwards(node.bytes, node.start, node.end, onElement);
-      }
+    const { number, before } = nodes.findElement(index);
+    let isGoingOn = walkFrom(
+      nodes.locate(nodes.at(number)),
+      index - before,
+      isBackwards,
+      onElements,
+    );
+    const step = isBackwards ? -1 : 1;
+    for (let next = number + step; isGoingOn && next >= 0 && next < nodes.length; next += step) {
+      const { bytes, start, end } = nodes.locate(nodes.at(next));
+      isGoingOn = onElements(bytes, start, end);
     }
+  }
+
+  /** As `walkBlocks`, one by one. */
+  walk(index: number, isBackwards: boolean, onElement: OnElement): void {
+    const walk = isBackwards ? walkBackwards : walkForwards;
+    this.walkBlocks(index, isBackwards, (bytes, start, end) => walk(bytes, start, end, onElement));
   }
 
   // ---------------------------------------------------------------------------- ends
@@ -206,7 +212,9 @@ export class Quicklist implements Large {
       this.rows.put(endOf(node) + next - first, value);
     }
     if (next === first) return next;
-    this.#nodes.change(number, node, { end, count: node.count + next - first }, overwritten);
+    const { start, position } = node;
+    const count = node.count + next - first;
+    this.#nodes.resize(number, node, new ListNode(node, start, end, count, position), overwritten);
     return next;
   }
 
@@ -225,10 +233,10 @@ export class Quicklist implements Large {
       writeElement(bytes, base + start, value);
       this.rows.put(node.position - 1 - (next - first), value);
     }
-    const count = next - first;
-    if (count === 0) return next;
-    const position = node.position - count;
-    this.#nodes.change(0, node, { start, position, count: node.count + count }, overwritten);
+    if (next === first) return next;
+    const position = node.position - (next - first);
+    const count = node.count + next - first;
+    this.#nodes.resize(0, node, new ListNode(node, start, node.end, count, position), overwritten);
     return next;
   }
 
@@ -262,29 +270,25 @@ export class Quicklist implements Large {
     const byteLength = elementByteLength(value);
     const capacity = byteLength > nodeBytesMax / 2 ? byteLength : nodeBytesMax;
     const edge = isLeft ? capacity : 0;
-    const block = this.#nodes.allocate(capacity);
-    this.#nodes.insert(number, { ...block, start: edge, end: edge, count: 0, position });
+    this.#nodes.insert(number, this.#nodes.allocate(capacity, edge, edge), { position, count: 0 });
   }
 
   #dropInNode(number: number, node: ListNode, count: number, isLeft: boolean): void {
     const { bytes, base, start, end } = this.#nodes.locate(node);
     const at = seekElement(bytes, start, end, node.count, isLeft ? count : node.count - count);
     const left = node.count - count;
-    const position = isLeft ? node.position + count : node.position;
-    leave(this.rows, node, { position, count: left });
-    const changes = { start: node.start, end: node.end, position, count: left };
-    changes[isLeft ? 'start' : 'end'] = at - base;
-    this.#nodes.change(number, node, changes);
+    const next = isLeft
+      ? new ListNode(node, at - base, node.end, left, node.position + count)
+      : new ListNode(node, node.start, at - base, left, node.position);
+    leave(this.rows, node, next);
+    this.#nodes.resize(number, node, next);
     this.#noteDropped();
   }
 
   #noteDropped(): void {
     if (this.#hasDropped) return;
     this.#hasDropped = true;
-    const end = (): void => {
-      this.#hasDropped = false;
-    };
-    this.#undo.push({ undo: end, settle: end });
+    this.#undo.push(this.#endOfDrops);
   }
 
   // ---------------------------------------------------------------------------- the middle
@@ -359,7 +363,7 @@ export class Quicklist implements Large {
     this.#nodes.change(number, node, { ...first, count: offset });
     const position = node.position + offset;
     const count = node.count - offset;
-    this.#nodes.insert(number + 1, { ...second, position, count });
+    this.#nodes.insert(number + 1, second, { position, count });
   }
 
   #insertBetween(number: number, value: Uint8Array): void {
@@ -370,7 +374,7 @@ export class Quicklist implements Large {
       return this.#insertBetween(number, value);
     }
     const position = before + Math.floor(free / 2);
-    this.#nodes.insert(number, { ...this.#nodes.make([packElement(value)]), count: 1, position });
+    this.#nodes.insert(number, this.#nodes.make([packElement(value)]), { position, count: 1 });
     this.rows.put(position, value);
   }
 
@@ -396,7 +400,7 @@ export class Quicklist implements Large {
     const position = isLeadingKept ? node.position : node.position - more;
     const next = { ...this.#nodes.make(changed.pieces), count, position };
     this.#nodes.change(number, node, next);
-    tellRows(this.rows, node, this.#nodes.locate(next), changed);
+    tellRows(this.rows, node, this.#nodes.locate(this.#nodes.at(number)), changed);
   }
 
   /** A node that gets no more pushes keeps only the room that it needs. */

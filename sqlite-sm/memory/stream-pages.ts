@@ -225,13 +225,10 @@ export class StreamPages {
       this.#trimPage(last, node);
     }
     const capacity = byteLength > pageBytesMax / 2 ? byteLength : pageBytesMax;
-    const node = {
-      ...this.#nodes.allocate(capacity),
-      ...{ start: 0, end: byteLength, count: 1, position: number },
-    };
-    const { bytes, base } = this.#nodes.locate(node);
+    const made = this.#nodes.allocate(capacity, 0, byteLength);
+    this.#nodes.insert(last + 1, made, { position: number, count: 1 });
+    const { bytes, base } = this.#nodes.locate(this.#nodes.at(last + 1));
     writeRecord(bytes, base, 0, name, value);
-    this.#nodes.insert(last + 1, node);
   }
 
   /** It gets no more entries, and keeps only the room that it needs. */

@@ -6,7 +6,7 @@ import { BulkWriter, errors, nullArrayReply, okReply, wrongArity } from '../../.
 import type { Keyspace } from '../../keyspace.js';
 import { type List, listKind } from '../../kinds/list.js';
 import { isElement } from '../../memory/element-block.js';
-import { packElement, visitText } from '../../memory/listpack.js';
+import { packElement } from '../../memory/listpack.js';
 import { parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
@@ -46,13 +46,17 @@ function push(isLeft: boolean, isForExisting: boolean): DataCommand['run'] {
 function pop(isLeft: boolean): DataCommand['run'] {
   return (keyspace, args) => {
     if (args.length > 3) return wrongArity(isLeft ? 'lpop' : 'rpop');
-    const [, name, countText] = args as [Buffer, Buffer, Buffer?];
+    const countText = args[2];
     const count = countText === undefined ? 1 : parseInteger(countText);
     if (count === undefined || count < 0) return notPositive;
-    const list = keyspace.edit(name, listKind);
+    const list = keyspace.edit(args[1] as Buffer, listKind);
     if (list === null) return errors.wrongType;
     if (list.count === 0) return countText === undefined ? null : nullArrayReply;
-    if (countText === undefined) return take(keyspace, list, 1, isLeft)[0] as Buffer;
+    if (countText === undefined) {
+      const element = list.pop(isLeft);
+      keyspace.save(list, listKind);
+      return element;
+    }
     const taken = Math.min(Number(count), list.count);
     const reply = bulksOf(keyspace, list, isLeft ? 0 : list.count - 1, taken, !isLeft);
     list.drop(taken, isLeft);
@@ -196,15 +200,7 @@ function bulksOf(
   isBackwards: boolean,
 ): Reply {
   const elements = new BulkWriter(budget);
-  if (length > 0) {
-    let left = length;
-    const add = (bytes: Buffer, from: number, to: number): void => elements.add(bytes, from, to);
-    list.visit(first, isBackwards, (bytes, from) => {
-      visitText(bytes, from, add);
-      left--;
-      return left > 0;
-    });
-  }
+  list.addRange(elements, first, length, isBackwards);
   return elements.reply('array');
 }
 
