@@ -11,6 +11,7 @@
 // from the rows written by then.
 
 import type { Buffer } from 'node:buffer';
+import { viewOf } from '../../resp/index.js';
 import type { Database, RowStatement, SqlValue, WriteStatement } from '../database.js';
 import { codeMask, kinds } from '../kinds/index.js';
 import type { ElementTable, Kind } from '../kinds/kind.js';
@@ -31,6 +32,8 @@ const runBytesMax = 32 * 1024 * 1024;
  * reclaiming.
  */
 const removedAtOnceMax = 1000;
+/** Elements that one statement puts. Running a statement costs more than the row that it writes. */
+const putAtOnce = 32;
 
 /** Deleted collections whose elements are still in the file. Not state. */
 const deadCollectionsTable = `CREATE TABLE IF NOT EXISTS dead_collections ( -- deleted bit by bit
@@ -88,11 +91,12 @@ export class ElementTables {
   }
 
   flush(): void {
-    const changes = withoutDropped(this.#slices.flatMap(changesOf));
+    const changes = withoutDropped(changesOf(this.#slices));
     this.#slices = [];
     this.#byteLength = 0;
     let start = 0;
-    for (const [at, change] of changes.entries()) {
+    for (let at = 0; at < changes.length; at++) {
+      const change = changes[at] as Change;
       const { kind } = change;
       if (kind !== copyElementsKind && kind !== removeRangeKind) continue;
       this.#writeAll(changes.slice(start, at));
@@ -103,13 +107,13 @@ export class ElementTables {
     this.#writeAll(changes.slice(start));
   }
 
-  #copy({ slice, offset, collection, number }: Change): void {
-    this.#of(slice.readUInt8(offset + 1)).copy.run(collection, number);
+  #copy({ kindCode, collection, number }: Change): void {
+    this.#of(kindCode).copy.run(collection, number);
   }
 
-  #removeRange({ slice, offset, collection, number }: Change): void {
-    const end = slice.readDoubleLE(offset + 40);
-    this.#of(slice.readUInt8(offset + 1)).removeRange.run(collection, number, end);
+  #removeRange({ kindCode, slice, offset, collection, number }: Change): void {
+    const end = slice.fields.getFloat64(offset + 40, true);
+    this.#of(kindCode).removeRange.run(collection, number, end);
   }
 
   #writeAll(changes: Change[]): void {
@@ -119,37 +123,36 @@ export class ElementTables {
     for (const { collection, kind } of changes) {
       if (kind === dropElementsKind) dropped.add(collection);
     }
-    for (const [i, change] of changes.entries()) {
-      const { collection, number, kind } = change;
+    const last = changes.filter(({ collection, number, kind }, i) => {
       const next = changes[i + 1];
       const isLast = next?.collection !== collection || next.number !== number;
-      const isDrop = kind === dropElementsKind;
-      if (isDrop || (isLast && !dropped.has(collection))) this.#write(change);
+      return kind === dropElementsKind || (isLast && !dropped.has(collection));
+    });
+    for (let start = 0; start < last.length; ) {
+      const end = endOfSeries(last, start);
+      this.#writeSeries(last, start, end);
+      start = end;
     }
   }
 
-  #write({ kind, slice, offset, collection, number }: Change): void {
-    const kindCode = slice.readUInt8(offset + 1);
+  /** Pushes and pops, and all new elements, come in series, which take few statements. */
+  #writeSeries(changes: readonly Change[], start: number, end: number): void {
+    const { kind, kindCode, collection, number } = changes[start] as Change;
+    const statements = this.#of(kindCode);
     if (kind === dropElementsKind) {
       if (!this.removeSome(kindCode, collection)) this.#leave(collection, kindCode);
-      return;
+    } else if (kind === putElementKind) {
+      for (let at = start; at < end; ) {
+        const count = end - at >= putAtOnce ? putAtOnce : 1;
+        const values: SqlValue[] = [collection, number + (at - start)];
+        for (let i = 0; i < count; i++) addContents(values, changes[at++] as Change, statements);
+        (count === 1 ? statements.put : statements.putSeries).run(...values);
+      }
+    } else if (end - start === 1) {
+      statements.removeOne.run(collection, number);
+    } else {
+      statements.removeRange.run(collection, number, number + (end - start));
     }
-    const { put, removeOne, hasValue, hasDetail } = this.#of(kindCode);
-    if (kind !== putElementKind) {
-      removeOne.run(collection, number);
-      return;
-    }
-    const nameStart = offset + rowHeadBytes;
-    const valueStart = nameStart + slice.readUInt32LE(offset + 4);
-    const columns: SqlValue[] = [collection, number, slice.subarray(nameStart, valueStart)];
-    if (hasValue) {
-      columns.push(slice.subarray(valueStart, valueStart + slice.readUInt32LE(offset + 8)));
-    }
-    if (hasDetail) {
-      const detail = slice.readDoubleLE(offset + 40);
-      columns.push(Number.isNaN(detail) ? null : detail);
-    }
-    put.run(...columns);
   }
 
   /**
@@ -194,32 +197,87 @@ export class ElementTables {
 
 type DeadCollection = readonly [collection: number, kindCode: number];
 
+/** Rows, with what a `Buffer` is slow to give for each of them. */
+interface Slice {
+  readonly memory: ArrayBufferLike;
+  readonly byteOffset: number;
+  readonly fields: DataView;
+}
+
 interface Change {
   /** As in row-codec.ts. */
   readonly kind: number;
-  readonly slice: Buffer;
+  readonly kindCode: number;
+  readonly slice: Slice;
   readonly offset: number;
   readonly collection: number;
   readonly number: number;
 }
 
-function changesOf(slice: Buffer): Change[] {
+function changesOf(slices: readonly Buffer[]): Change[] {
   const changes: Change[] = [];
-  for (let offset = 0; offset < slice.length; ) {
-    changes.push({
-      kind: slice.readUInt8(offset),
-      slice,
-      offset,
-      collection: slice.readDoubleLE(offset + 24),
-      number: slice.readDoubleLE(offset + 16),
-    });
-    offset += rowByteLength(slice.readUInt32LE(offset + 4), slice.readUInt32LE(offset + 8));
+  for (const { buffer: memory, byteOffset, length } of slices) {
+    const fields = new DataView(memory, byteOffset, length);
+    const slice = { memory, byteOffset, fields };
+    for (let offset = 0; offset < length; ) {
+      const change = {
+        kind: fields.getUint8(offset),
+        kindCode: fields.getUint8(offset + 1),
+        slice,
+        offset,
+        collection: fields.getFloat64(offset + 24, true),
+        number: fields.getFloat64(offset + 16, true),
+      };
+      // An element that changes again and again is not kept and sorted each time.
+      if (isPutAgain(changes.at(-1), change)) changes.pop();
+      changes.push(change);
+      const nameLength = fields.getUint32(offset + 4, true);
+      offset += rowByteLength(nameLength, fields.getUint32(offset + 8, true));
+    }
   }
   return changes;
 }
 
+function isPutAgain(before: Change | undefined, { kind, collection, number }: Change): boolean {
+  if (kind !== putElementKind || before?.kind !== putElementKind) return false;
+  return before.collection === collection && before.number === number;
+}
+
+/** A series is the same change of elements of one collection whose numbers follow each other. */
+function endOfSeries(changes: readonly Change[], start: number): number {
+  const { kind, collection, number } = changes[start] as Change;
+  let end = start + 1;
+  for (; end < changes.length; end++) {
+    const next = changes[end] as Change;
+    const isNext = next.collection === collection && next.number === number + (end - start);
+    if (!isNext || next.kind !== kind) break;
+  }
+  return end;
+}
+
+/** Adds the columns behind collection and number. */
+function addContents(
+  values: SqlValue[],
+  { slice, offset }: Change,
+  { hasValue, hasDetail }: Statements,
+): void {
+  const { memory, byteOffset, fields } = slice;
+  const nameStart = byteOffset + offset + rowHeadBytes;
+  const nameLength = fields.getUint32(offset + 4, true);
+  values.push(viewOf(memory, nameStart, nameLength));
+  if (hasValue) {
+    values.push(viewOf(memory, nameStart + nameLength, fields.getUint32(offset + 8, true)));
+  }
+  if (hasDetail) {
+    const detail = fields.getFloat64(offset + 40, true);
+    values.push(Number.isNaN(detail) ? null : detail);
+  }
+}
+
 interface Statements {
   readonly put: WriteStatement;
+  /** `putAtOnce` elements whose numbers follow each other. */
+  readonly putSeries: WriteStatement;
   readonly removeOne: WriteStatement;
   readonly removeRange: WriteStatement;
   readonly numberAt: RowStatement<number>;
@@ -249,7 +307,13 @@ function withoutDropped(changes: readonly Change[]): Change[] {
 function prepareStatements(database: Database, elements: ElementTable): Statements {
   const { table, collection, value, detail } = elements;
   const columns = elementColumns(elements);
+  const contents = columns.slice(2);
+  const series = Array.from({ length: putAtOnce }, (_, i) => `(${i}, ${contents.map(() => '?')})`);
   return {
+    putSeries: database.prepareWrite(
+      `INSERT OR REPLACE INTO ${table} (${columns.join(', ')})
+       SELECT ?, ? + column1, ${contents.map((_, i) => `column${i + 2}`)} FROM (VALUES ${series})`,
+    ),
     put: database.prepareWrite(
       `INSERT OR REPLACE INTO ${table} (${columns.join(', ')}) VALUES (${columns.map(() => '?')})`,
     ),
