@@ -4,6 +4,7 @@
 // rounded by JavaScript, which does it as C does.
 
 import type { Buffer } from 'node:buffer';
+import { parseInteger } from './integers.js';
 
 const decimalPattern = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
 const hexPattern = /^([+-]?)0x([\da-f]*)\.?([\da-f]*)(?:p([+-]?\d+))?$/i;
@@ -11,6 +12,9 @@ const infinityPattern = /^([+-]?)inf(?:inity)?$/i;
 
 /** `undefined`: no number, NaN, or out of range at either end. */
 export function parseDouble(text: Buffer): number | undefined {
+  // Most scores are integers, which need neither a string nor patterns.
+  const integer = parseInteger(text);
+  if (typeof integer === 'number') return integer;
   const source = text.toString('latin1');
   const value = readDouble(source);
   if (value === undefined) return undefined;

@@ -42,7 +42,11 @@ export function parseInteger(text: Uint8Array): Integer | undefined {
 }
 
 export function formatInteger(value: Integer): Buffer {
-  return Buffer.from(String(value), 'latin1');
+  const digits = String(value);
+  const text = Buffer.allocUnsafe(digits.length);
+  // `Buffer.from` would call native code, which costs more than twenty bytes.
+  for (let i = 0; i < digits.length; i++) text[i] = digits.charCodeAt(i);
+  return text;
 }
 
 export function add(left: Integer, right: Integer): Integer | undefined {

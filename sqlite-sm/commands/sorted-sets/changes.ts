@@ -49,6 +49,8 @@ function parseAddition(args: readonly Buffer[]): {
   readonly options: AddOptions;
   readonly pairs: readonly Buffer[];
 } {
+  // No option begins with a digit, and most commands have none.
+  if (isDigit((args[2] as Buffer)[0])) return { options: noOptions, pairs: args.slice(2) };
   const options = { ...noOptions };
   let at = 2;
   for (; at < args.length; at++) {
@@ -57,6 +59,10 @@ function parseAddition(args: readonly Buffer[]): {
     options[name] = true;
   }
   return { options, pairs: args.slice(at) };
+}
+
+function isDigit(byte: number | undefined): boolean {
+  return byte !== undefined && byte >= 0x30 && byte <= 0x39;
 }
 
 function zincrby(keyspace: Keyspace, args: readonly Buffer[]): Reply {
