@@ -21,6 +21,7 @@ import { Session } from '../../../src/client/connection/session.js';
 import type { Dispatcher } from '../../../src/client/dispatcher.js';
 import { ExecutionTimes } from '../../../src/client/execution-times.js';
 import type { ServerContext } from '../../../src/client/server-context.js';
+import { AccessLog } from '../../../src/client/statistics/access-log.js';
 import { LatencyMonitor } from '../../../src/client/statistics/latency-monitor.js';
 import { SlowLog } from '../../../src/client/statistics/slow-log.js';
 import { Statistics } from '../../../src/client/statistics/statistics.js';
@@ -416,6 +417,10 @@ export class ScriptedProxy {
       replica: withoutReplica(this.view, snapshots),
       statistics: this.statistics,
       slowLog: this.slowLog,
+      accessLog: new AccessLog(
+        () => 128,
+        () => world.nowMs,
+      ),
       settings: new Settings({ ...defaultOptions, enableDebugCommand: 'yes' }),
     } as unknown as ServerContext);
   }
