@@ -48,14 +48,15 @@ export class Collector {
     const totals = new Totals();
     const present = new Map<MeasuredPort, PortReadings>();
     let turnEndMs = monotonicMs() + turnMs;
-    let open = new Set(ports());
-    for (const port of [...open]) {
+    const all = ports();
+    let open = all;
+    for (const port of all) {
       if (monotonicMs() >= turnEndMs) {
         await nextTurn();
         turnEndMs = monotonicMs() + turnMs;
-        open = new Set(ports());
+        open = ports();
       }
-      if (!open.has(port)) continue;
+      if (!open.includes(port)) continue;
       const readings = await new Promise<PortReadings>((send) => port.read(wantsDetails, send));
       present.set(port, readings);
       totals.add(readings);

@@ -5,21 +5,25 @@ import { type Buckets, type Family, metricFamilies, type PortReadings } from '..
 /** By labels. */
 export type Series = Map<string, number | number[]>;
 
+/** The rows have many shapes, which V8 reads slowly, and each is needed for each port. */
+const merges = metricFamilies.map(({ from, merge: how }) => ({ isOfGroup: from === 'group', how }));
+
 export class Totals {
   /** By the order of `metricFamilies`. */
   readonly series: readonly Series[] = metricFamilies.map(() => new Map());
 
-  add({ group, readings }: PortReadings, isMeant: (family: Family) => boolean = () => true): void {
+  add({ group, readings }: PortReadings, isMeant?: (family: Family) => boolean): void {
     const groupLabel = `group="${group}"`;
-    for (const [at, family] of metricFamilies.entries()) {
+    for (let at = 0; at < readings.length; at++) {
       const reading = readings[at];
-      if (reading === undefined || !isMeant(family)) continue;
+      if (reading === undefined || isMeant?.(metricFamilies[at]!) === false) continue;
       const series = this.series[at]!;
-      const own = family.from === 'group' ? groupLabel : '';
-      if (typeof reading === 'number') merge(family, series, own, reading);
+      const { isOfGroup, how } = merges[at]!;
+      const own = isOfGroup ? groupLabel : '';
+      if (typeof reading === 'number') merge(how, series, own, reading);
       else {
-        for (const [labels, value] of reading) {
-          merge(family, series, own === '' ? labels : `${own},${labels}`, value);
+        for (const sample of reading) {
+          merge(how, series, isOfGroup ? `${own},${sample[0]}` : sample[0], sample[1]);
         }
       }
     }
@@ -28,7 +32,7 @@ export class Totals {
   addTotals(other: Totals): void {
     for (const [at, family] of metricFamilies.entries()) {
       for (const [labels, value] of other.series[at]!) {
-        merge(family, this.series[at]!, labels, value);
+        merge(family.merge, this.series[at]!, labels, value);
       }
     }
   }
@@ -63,11 +67,16 @@ export class Totals {
   }
 }
 
-function merge(family: Family, series: Series, labels: string, value: number | Buckets): void {
+function merge(
+  how: Family['merge'],
+  series: Series,
+  labels: string,
+  value: number | Buckets,
+): void {
   const known = series.get(labels);
   if (known === undefined) series.set(labels, typeof value === 'number' ? value : value.slice());
   else if (typeof known !== 'number') {
     for (let at = 0; at < known.length; at++) known[at]! += (value as Buckets)[at]!;
-  } else if (family.merge === undefined) series.set(labels, known + (value as number));
-  else series.set(labels, Math[family.merge](known, value as number));
+  } else if (how === undefined) series.set(labels, known + (value as number));
+  else series.set(labels, Math[how](known, value as number));
 }

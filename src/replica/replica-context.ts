@@ -61,7 +61,7 @@ export function replicaContext(parts: ContextParts): ServerContext {
     },
     serverCommands,
     replica: {
-      raft: () => ({ ...node.status(), isServing: node.isServing }),
+      raft: () => Object.assign(node.status(), { isServing: node.isServing }),
       links: () => bus.links,
       members: memberAdministration(parts),
       takeOver: () => takeOver(parts),

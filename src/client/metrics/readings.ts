@@ -58,16 +58,22 @@ export interface MeasuredPort {
 
 const slowCommandsMax = 10;
 
+/** Chosen once, because a server reads up to a hundred ports for each scrape. */
+const readers = metricFamilies.map(({ from, read }, at) => ({ at, from, read }));
+const proxyReaders = readers.filter(({ from }) => from === 'server' || from === 'ports');
+const replicaReaders = readers.filter(({ from }) => from !== 'server');
+
 /** `nowMs`: by the monotonic clock. */
 export function readPort(live: ServerContext, wantsDetails: boolean, nowMs: number): PortReadings {
   const context = atOneMoment(live);
-  const isProxy = context.isProxy === true;
+  const readings = new Array<Reading>(metricFamilies.length).fill(undefined);
+  for (const { at, read } of context.isProxy === true ? proxyReaders : replicaReaders) {
+    readings[at] = read(context);
+  }
   return {
     group: context.topology.group,
     resetCount: context.statistics.resetCount,
-    readings: metricFamilies.map(({ from, read }) =>
-      from === 'ports' || (from === 'server') === isProxy ? read(context) : undefined,
-    ),
+    readings,
     ...(wantsDetails && { details: detailsOf(context, nowMs) }),
   };
 }

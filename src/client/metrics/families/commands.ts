@@ -27,17 +27,20 @@ function byCommand(
 ) {
   return ({ statistics, isProxy }: ServerContext): readonly Sample[] => {
     const samples: Sample[] = [];
-    for (const [name, counts] of statistics.commands) {
+    statistics.commands.forEach((counts, name) => {
       const found = value(counts, isProxy === true);
       if (found !== undefined) samples.push([commandLabel(name), found]);
-    }
+    });
     return samples;
   };
 }
 
-const executionTimes = byCommand((counts) =>
-  counts.ownMicroseconds === 0 ? undefined : counts.ownCounts.concat(counts.ownMicroseconds),
-);
+const executionTimes = byCommand((counts) => {
+  if (counts.ownMicroseconds === 0) return undefined;
+  const buckets = counts.ownCounts.slice();
+  buckets.push(counts.ownMicroseconds);
+  return buckets;
+});
 
 function errorsOfClients({ statistics }: ServerContext): readonly Sample[] {
   return [...statistics.errors].flatMap(([code, count]): Sample[] => {

@@ -61,11 +61,12 @@ export function ofField(
 ): Family {
   const metric = fields.get(field);
   if (metric === undefined || !('read' in metric)) throw new Error(`INFO has no field ${field}`);
+  const readField = metric.read;
   return {
     ...{ name, from, field, meaning: `${field} of INFO: ${metric.meaning}` },
     type: metric.kind === 'counter' ? 'counter' : 'gauge',
     read: (context) => {
-      const value = metric.read(context);
+      const value = readField(context);
       if (typeof value === 'string') return wordValues[value] ?? Number(value) * scale;
       return value === undefined ? undefined : value * scale;
     },
@@ -87,7 +88,10 @@ export function ofDurations(
     survivesReset: true,
     read: (context) => {
       const durations = durationsOf(context);
-      return durations && [['', [...durations.counts, durations.totalMs / 1000]]];
+      if (durations === undefined) return undefined;
+      const buckets = durations.counts.slice();
+      buckets.push(durations.totalMs / 1000);
+      return [['', buckets]];
     },
   };
 }

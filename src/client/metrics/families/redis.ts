@@ -106,9 +106,12 @@ function byDatabase(value: (counts: ReturnType<ServerContext['keyspace']>) => nu
   return ({ keyspace, replica, isProxy }: ServerContext): readonly Sample[] => {
     if (isProxy === true || replica.raft().role !== 'leader') return [[databaseLabels[0]!, 0]];
     const samples: Sample[] = [];
-    for (const [database, labels] of databaseLabels.entries()) {
+    // Mostly database 0 has all keys, and the others need no look.
+    let left = replica.progress?.keyCount() ?? 0;
+    for (let database = 0; database < databaseCount && left > 0; database++) {
       const counts = keyspace(database);
-      if (counts.keys > 0) samples.push([labels, value(counts)]);
+      if (counts.keys > 0) samples.push([databaseLabels[database]!, value(counts)]);
+      left -= counts.keys;
     }
     return samples;
   };
