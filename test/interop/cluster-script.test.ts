@@ -241,7 +241,10 @@ describe('cluster script', function () {
     const environment = { ...process.env, HOLT_LOG_LEVLE: 'debug' };
     const { code, stdout, stderr } = await runProgram(script, args, { environment, deadlineMs });
     assert.equal(code, 0, stderr);
-    assert.match(stdout, /^warning: HOLT_LOG_LEVLE is no option.*did you mean HOLT_LOG_LEVEL\?/m);
+    assert.match(
+      stdout,
+      /^warning: HOLT_LOG_LEVLE is not an option.*did you mean HOLT_LOG_LEVEL\?/m,
+    );
     await status();
   });
 

@@ -10,6 +10,7 @@ import os from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ClusterUnderTest, type ServerUnderTest } from './cluster-under-test.js';
+import { eventually } from './eventually.js';
 import { runProgram } from './run-program.js';
 import { leaderAndProxy } from './uninterrupted.js';
 
@@ -111,6 +112,7 @@ describe('Clients of other languages', () => {
         await leader.exited();
         await leader.start();
         await cluster.converged();
+        await untilAllAreShown(cluster);
       });
     });
   }
@@ -124,6 +126,19 @@ describe('Clients of other languages', () => {
     }
   });
 });
+
+/**
+ * For a moment after its start, other servers leave a server out of CLUSTER SLOTS. The next test is
+ * about the loss of one server, not of a second one right after the first.
+ */
+async function untilAllAreShown({ servers, groups }: ClusterUnderTest): Promise<void> {
+  for (const replica of servers.flatMap((server) => groups.map((group) => server.replica(group)))) {
+    await eventually(`${replica.address} shows all replicas`, async () => {
+      const ranges = (await replica.call('CLUSTER', 'SLOTS')) as unknown[][];
+      return ranges.every((range) => range.length === 2 + servers.length);
+    });
+  }
+}
 
 async function compileHiredisProgram(): Promise<void> {
   const source = join(programs, 'hiredis_client.c');
