@@ -131,7 +131,7 @@ async function copyGroup(
 ): Promise<SnapshotManifest> {
   const { directory, disk } = place;
   const underWay = join(directory, 'under-way');
-  let trouble: unknown;
+  const troubles: DirectoryError[] = [];
   for (const replica of replicas) {
     try {
       progress.begin(`${title}: ${replica} takes a snapshot`);
@@ -144,10 +144,14 @@ async function copyGroup(
     } catch (error) {
       if (!(error instanceof DirectoryError) || error instanceof DiskError) throw error;
       fs.rmSync(underWay, { recursive: true, force: true });
-      trouble ??= error;
+      troubles.push(error);
     }
   }
-  throw trouble ?? new DirectoryError(`Cannot back up ${title}: it has no replica`);
+  const [first] = troubles;
+  if (first === undefined) throw new DirectoryError(`Cannot back up ${title}: it has no replica`);
+  // That the first one is down does not say why the others could not stand in.
+  const reasons = new Set(troubles.map(({ message }) => message));
+  throw reasons.size === 1 ? first : new DirectoryError([...reasons].join('. '), { cause: first });
 }
 
 async function copySnapshot(
