@@ -35,11 +35,11 @@ export function readableLine(json: string, isColoured: boolean): string {
     isColoured ? `\x1b[${style}m${text}\x1b[0m` : text;
   const { level, time, msg = '', ...fields } = JSON.parse(json) as Record<string, unknown>;
   const { name, style } = levels.get(level as number) ?? { name: String(level), style: faint };
-  const trace: string[] = [];
+  let trace: string[] = [];
   if (hasStack(fields.err)) {
     // The stack begins with type and message.
     const { stack, type, message, ...more } = fields.err;
-    trace.push(...traceLines(stack));
+    trace = traceLines(stack);
     fields.err = Object.keys(more).length > 0 ? more : undefined;
   }
   const pairs = Object.entries(fields)

@@ -14,6 +14,11 @@ function shown(write: (log: Logger) => void, isColoured = false): string {
 }
 
 describe('The log at a terminal', () => {
+  it('takes an error whose message has very many lines', () => {
+    const err = new Error('a\n'.repeat(300_000));
+    assert(shown((log) => log.error({ err }, 'failed')).split('\n').length > 300_000);
+  });
+
   it('has time, level, text and fields', () => {
     const fields = {
       port: 7001,
