@@ -110,7 +110,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Server {{ $labels.instance }} serves nobody for a tenth of the time."
+          summary: "The event loop of {{ $labels.instance }} is blocked for a tenth of the time."
           description: "Find the long commands with `SLOWLOG GET`; if there are none, the machine lacks processor time or swaps."
       - alert: HoltUncertainReplies
         expr: increase(holt_uncertain_replies_total[10m]) > 0

@@ -145,7 +145,7 @@ export const serverOptionTable = {
     isMutable: true,
     meaning:
       'Whether SENTINEL and `SUBSCRIBE +switch-master` need a user, as other commands do. `no`: ' +
-      'whoever reaches a base port learns the addresses of the servers',
+      'any client of a base port can read the addresses of the servers',
   },
   requirepass: {
     type: 'text',

@@ -155,7 +155,7 @@ export const cpuSection: MetricSection = {
     {
       name: 'event_loop_stalls',
       kind: 'counter',
-      meaning: 'How often the process served nobody for 100 ms or more',
+      meaning: 'How often the event loop was blocked for 100 ms or more',
       read: ({ process }) => process.health?.stalls().count,
     },
     {
