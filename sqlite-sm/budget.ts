@@ -53,6 +53,8 @@ export class Budget {
   readonly #ofRecord: Allowance = { ...unlimited };
   /** The steps and bytes that the running command may still use. */
   left: Allowance = unlimited;
+  /** Steps of a record, where it has fewer than `recordLimits` says. */
+  stepsMax: number | undefined;
   /** What the last record has cost. */
   lastSteps = 0;
   #replacedBytes = 0;
@@ -60,7 +62,7 @@ export class Budget {
   /** A record follows. There is no limit between two records. */
   begin(bytes = recordLimits.bytes): void {
     const allowance = this.#ofRecord;
-    allowance.steps = recordLimits.steps;
+    allowance.steps = this.stepsMax ?? recordLimits.steps;
     allowance.bytes = bytes;
     this.left = allowance;
   }

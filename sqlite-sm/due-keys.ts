@@ -7,15 +7,35 @@ import type { Keys } from './memory/keys.js';
 
 /** When one `removeDue` has deleted values of this size, it leaves the rest to the next. */
 const dueBytesMax = 4 * 1024 * 1024;
+/** Behind so many due keys of held slots, the others wait for the release. */
+const heldKeysMax = 10_000;
 
 /** Whether `removeDue` would delete something at this stamp. */
 export function hasDue(keyspace: Keyspace, stampMs: number): boolean {
   return keyspace.databases.all.some((keys) => {
     const first = keys.orders.firstToExpire;
-    if (first !== undefined && (keys.expiresMs(first) as number) <= stampMs) return true;
-    const withElements = keys.orders.firstWithElementsDue;
-    return withElements !== undefined && keyspace.areElementsDue(keys, withElements, stampMs);
+    const mayBeDue = first !== undefined && (keys.expiresMs(first) as number) <= stampMs;
+    if (mayBeDue && dueKeys(keyspace, keys, stampMs, 1).length > 0) return true;
+    return firstWithElementsDue(keyspace, keys, stampMs) !== undefined;
   });
+}
+
+/** Up to `limit`. Keys of held slots stay: the parts of a round have seen them at an earlier time. */
+function dueKeys({ rounds }: Keyspace, keys: Keys, stampMs: number, limit: number): number[] {
+  const due: number[] = [];
+  let heldCount = 0;
+  keys.orders.walkExpiries((entry) => {
+    if ((keys.expiresMs(entry) as number) > stampMs) return false;
+    if (rounds.isHeld(keys.slot(entry))) return ++heldCount < heldKeysMax;
+    return due.push(entry) < limit;
+  });
+  return due;
+}
+
+function firstWithElementsDue(keyspace: Keyspace, keys: Keys, stampMs: number): number | undefined {
+  const entry = keys.orders.firstWithElementsDue;
+  if (entry === undefined || keyspace.rounds.isHeld(keys.slot(entry))) return undefined;
+  return keyspace.areElementsDue(keys, entry, stampMs) ? entry : undefined;
 }
 
 /**
@@ -26,8 +46,8 @@ export function removeDue(keyspace: Keyspace, limit: number): number {
   let count = removeDueKeys(keyspace, limit);
   for (const keys of keyspace.databases.all) {
     for (;;) {
-      const entry = keys.orders.firstWithElementsDue;
-      if (entry === undefined || !keyspace.areElementsDue(keys, entry, keyspace.stampMs)) break;
+      const entry = firstWithElementsDue(keyspace, keys, keyspace.stampMs);
+      if (entry === undefined) break;
       if (count === limit) return count;
       count += removeDueElements(keyspace, keys, entry, limit - count);
     }
@@ -39,12 +59,7 @@ function removeDueKeys(keyspace: Keyspace, limit: number): number {
   let count = 0;
   let bytes = 0;
   for (const keys of keyspace.databases.all) {
-    const due: number[] = [];
-    keys.orders.walkExpiries((entry) => {
-      if ((keys.expiresMs(entry) as number) > keyspace.stampMs) return false;
-      return due.push(entry) < limit - count;
-    });
-    for (const entry of due) {
+    for (const entry of dueKeys(keyspace, keys, keyspace.stampMs, limit - count)) {
       if (bytes >= dueBytesMax) return count;
       // Groups with replicas of older releases go on as these do.
       const isOld = keyspace.applyVersion < 3;

@@ -16,6 +16,7 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import {
+  type ErrorReply,
   errorReply,
   isBulks,
   nullArrayReply,
@@ -48,6 +49,7 @@ import type { KeyspaceCounts } from './keyspace-counts.js';
 import { leftOutReply } from './left-out.js';
 import { keptReplyBytesMax, takenBefore } from './proxy-sessions.js';
 import { RecordsAhead } from './records-ahead.js';
+import { HeldSlotError, heldSlot } from './rounds/open-rounds.js';
 import { RowTooLongError, rowTooLong } from './row-limit.js';
 import { correctedApplyVersion } from './schema.js';
 
@@ -143,6 +145,7 @@ export class EntryRunner {
     this.#options = options;
     this.#keyspace = keyspace;
     this.#ahead = new RecordsAhead(keyspace);
+    keyspace.runInPart = (command) => this.#execute(command, keyspace.stampMs);
   }
 
   /** `goOn` runs it. Without a sink only the writes are run, and what is numbered. */
@@ -393,6 +396,7 @@ export class EntryRunner {
       keyspace.rollBack(counter);
       if (error instanceof RowTooLongError) return rowTooLong;
       if (error instanceof BeyondBudgetError) return beyondBudget;
+      if (error instanceof HeldSlotError) return heldSlot;
       Object.assign(keyspace.budget.left, { steps, bytes });
       return this.#runAgain(command, decoded, stamp, error);
     }
@@ -401,6 +405,7 @@ export class EntryRunner {
   #run(command: Command, { db, args }: ExecutableCommand, stamp: number): Reply {
     const keyspace = this.#keyspace;
     keyspace.enter(db, stamp, stamp);
+    keyspace.usePartTime();
     keyspace.isNoTouch = this.#isNoTouch;
     keyspace.permissions = this.#permissions;
     keyspace.budget.beginCommand();
@@ -529,6 +534,6 @@ function commandsOf({ kind, payload }: MachineEntry): Buffer {
   return kind === 'command' ? payload : payload.subarray(0, 0);
 }
 
-export function internalError(commandName: string): Reply {
+export function internalError(commandName: string): ErrorReply {
   return errorReply(`ERR internal error in '${commandName}' command`);
 }

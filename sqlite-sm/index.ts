@@ -51,6 +51,7 @@ export {
   openSessionCommand as openDoorCommand,
 } from './commands/internal/proxy-sessions.js';
 export { raiseVersionArgs, raiseVersionCommand } from './commands/internal/raise-version.js';
+export { roundArgs } from './commands/internal/rounds.js';
 export { findSlotMoveCommand, slotMoveArgs } from './commands/internal/slot-moves.js';
 export { takeSlotsArgs, takeSlotsCommand } from './commands/internal/take-slots.js';
 export {
@@ -185,9 +186,23 @@ export {
   type SnapshotSurvey,
 } from './rdb/snapshot-records.js';
 export { redisVersion } from './redis-version.js';
+export type { Loan } from './rounds/open-rounds.js';
+export {
+  type ChangedContents,
+  type Debt,
+  type DecidedCommand,
+  type Decision,
+  packRelease,
+  type Release,
+} from './rounds/round-records.js';
+export type { RoundWork } from './rounds/round-work.js';
+export { type PartOutcome, type Trial, tooMuchContent } from './rounds/trial.js';
+export { keyInOtherDatabase, type NamedKey, usedKeys } from './rounds/used-keys.js';
+export type { Workbench } from './rounds/workbench.js';
 export {
   applyVersionMax,
   correctedApplyVersion,
+  roundsApplyVersion,
   undividedApplyVersion,
   usersApplyVersion,
 } from './schema.js';

@@ -49,8 +49,8 @@ export function keyEventsOf({ command, args, reply, changes }: ExecutedCommand):
   if (changes === 'all') return [];
   const events: KeyEvent[] = [];
   const classOfGroup = classes[command.group] ?? 'g';
-  const tell: Tell = (event, { database, name }) => {
-    const eventClass = classesOfEvents.get(event) ?? classOfGroup;
+  const tell: Tell = (event, { database, name }, given) => {
+    const eventClass = given ?? classesOfEvents.get(event) ?? classOfGroup;
     events.push({ eventClass, event, database, name });
   };
   const keys = changedKeys(changes, tell);

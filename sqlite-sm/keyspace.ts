@@ -12,9 +12,10 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../resp/index.js';
-import { databaseCount, type Shortage, shortages } from './command-codec.js';
+import { type DecodedCommand, databaseCount, type Shortage, shortages } from './command-codec.js';
 import type { DatabaseChanges } from './databases.js';
 import type { StoredState } from './disk/disk.js';
+import type { DrawnNumbers } from './drawn-numbers.js';
 import type { KeyFinderOptions } from './key-finder.js';
 import { entryColumn, type KeyHead, type KeyLength, typeColumn } from './key-head.js';
 import type { ElementChanges } from './kinds/body.js';
@@ -26,6 +27,8 @@ import type { Keys } from './memory/keys.js';
 import { ProxySessions } from './proxy-sessions.js';
 import { chooseRanks, seededRandom } from './random-ranks.js';
 import { ReleasedStrings } from './released-strings.js';
+import { HeldSlotError, OpenRounds } from './rounds/open-rounds.js';
+import { idOfKey } from './rounds/used-keys.js';
 import { correctedApplyVersion, stringType, undividedApplyVersion } from './schema.js';
 import { type FoundFunction, LibraryStore } from './scripts/library-store.js';
 import { ScriptStore } from './scripts/script-store.js';
@@ -84,6 +87,8 @@ export interface KeyspaceChanges extends DatabaseChanges {
 
 export interface KeyspaceOptions extends KeyFinderOptions {
   readonly changes: KeyspaceChanges;
+  /** Those of another keyspace, which are only called. Left out: it has its own. */
+  readonly libraries?: LibraryStore;
 }
 
 export class Keyspace extends ReleasedStrings {
@@ -96,6 +101,13 @@ export class Keyspace extends ReleasedStrings {
   readonly scripts: ScriptStore;
   readonly libraries: LibraryStore;
   readonly leftOut = new LeftOutRecords();
+  readonly rounds: OpenRounds;
+  /** Set while a part of a round runs (rounds/trial.ts). */
+  part: { readonly timeMs: number; readonly seeds: DrawnNumbers } | undefined;
+  /** Runs a write of that part as a command of its own. Set by the owner. */
+  runInPart!: (command: Pick<DecodedCommand, 'kind' | 'db' | 'args'>) => void;
+  /** Set where only the keys are there that the commands name, by `idOfKey` (rounds/workbench.ts). */
+  declared: ReadonlySet<string> | undefined;
   /** Set by the owner, who knows all commands. */
   scriptRunner!: ScriptRunner;
   /** The calls of the running script; undefined while `onKeyChanges` is not set. */
@@ -114,7 +126,8 @@ export class Keyspace extends ReleasedStrings {
     this.#options = options;
     this.sessions = new ProxySessions(this.undo);
     this.scripts = new ScriptStore(this.undo);
-    this.libraries = new LibraryStore(this.undo);
+    this.libraries = options.libraries ?? new LibraryStore(this.undo);
+    this.rounds = new OpenRounds(this.undo);
     this.random = options.random;
   }
 
@@ -131,12 +144,26 @@ export class Keyspace extends ReleasedStrings {
 
   /** Whether there are no other groups for the keys of the selected database. */
   get isWhole(): boolean {
+    if (this.declared !== undefined) return false;
     return this.ownedSlots.isAlone || undividedSlot(this.db) !== undefined;
   }
 
-  /** A machine that is used without a cluster owns no slots, and has all keys. */
+  /**
+   * A machine that is used without a cluster owns no slots, and has all keys. Throws
+   * `HeldSlotError`: the leader keeps commands from held slots only as far as they name their keys.
+   */
   owns(db: number, name: Buffer): boolean {
+    if (this.declared !== undefined) return this.declared.has(idOfKey({ db, name }));
+    const mayBeHeld = this.rounds.loans.length > 0 && this.part === undefined;
+    if (mayBeHeld && this.rounds.isHeld(slotOf(db, name))) throw new HeldSlotError();
     return this.ownedSlots.isAlone || this.ownedSlots.has(slotOf(db, name));
+  }
+
+  /** After `enter`. The time of a part is that of its loan, whatever has happened since. */
+  usePartTime(): void {
+    if (this.part === undefined) return;
+    this.stampMs = this.part.timeMs;
+    this.nowMs = this.part.timeMs;
   }
 
   /** It never goes back. */
@@ -162,6 +189,7 @@ export class Keyspace extends ReleasedStrings {
     this.databases.load(spaces);
     this.ownedSlots.load(ownedSlots);
     this.slotMoves.load(slotMoves ?? '');
+    this.rounds.load(stored.rounds);
     this.sessions.load(sessions);
     this.scripts.load(stored.scripts);
     this.libraries.load(stored.libraries, applyVersion >= correctedApplyVersion);
@@ -278,7 +306,7 @@ export class Keyspace extends ReleasedStrings {
    * counter, which SCAN shows in its cursors, can predict them.
    */
   drawRanks(size: number, count: number): number[] {
-    return chooseRanks(seededRandom(this.numbers.draw()), size, count);
+    return chooseRanks(seededRandom((this.part?.seeds ?? this.numbers).draw()), size, count);
   }
 
   /** How `idleSeconds` and `frequency` measure uses: one of them has no meaning. */
@@ -432,12 +460,14 @@ export class Keyspace extends ReleasedStrings {
   /**
    * Deletes a key of this database, by its id, if it still has this version. Returns whether it
    * did. Hidden keys stay: of a collection that is on its way here, only the rest would be left.
+   * So do those of held slots.
    */
   evict(id: number, version: number): boolean {
     const { keys } = this;
     const entry = keys.orders.findId(id);
     if (entry < 0 || keys.entries.version(entry) !== version) return false;
-    if (this.slotMoves.isHidden(keys.slot(entry))) return false;
+    const slot = keys.slot(entry);
+    if (this.slotMoves.isHidden(slot) || this.rounds.isHeld(slot)) return false;
     this.removeEntry(keys, entry);
     this.counts.evicted += 1;
     return true;

@@ -398,6 +398,7 @@ export class LiveState {
         spaces: this.#keyspace.databases.all.map(({ space }) => space),
         ownedSlots: this.#keyspace.ownedSlots.ranges,
         slotMoves: this.#keyspace.slotMoves.text,
+        rounds: this.#keyspace.rounds.bytes,
         leftOut: this.#keyspace.leftOut.passed,
         ...this.#keyspace.sessions.takeChanged(),
         ...this.#keyspace.scripts.takeChanged(),

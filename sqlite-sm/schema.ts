@@ -8,6 +8,7 @@
 //   owned_slots  the hash slots that the group serves
 //   slot_moves   what is remembered of slots that move to or from another group
 //                (moves/slot-moves.ts)
+//   rounds       commands over several groups that are not over (rounds/open-rounds.ts)
 //   left_out     records of the log that were not executed, from the first one on (left-out.ts)
 //   doors        sessions of the proxies that send to the group, with the replies that are kept for
 //                them (proxy-sessions.ts)
@@ -53,12 +54,14 @@ export const usersApplyVersion = 5;
  * looks at members from everywhere in a set.
  */
 export const alignedApplyVersion = 5;
+/** From here on groups lend slots to each other, for commands over several of them. */
+export const roundsApplyVersion = 6;
 /**
  * The newest version that this program can apply. A file with a higher one was written by a newer
  * program. Each release that has new commands, or changes what applying one does, has the next
  * number.
  */
-export const applyVersionMax = 5;
+export const applyVersionMax = 6;
 /** From here on there are values with elements, and tables for them: see disk/element-tables.ts. */
 export const elementsApplyVersion = 2;
 
@@ -132,6 +135,12 @@ const ownedSlotsTable = `CREATE TABLE owned_slots ( -- only keys of these are se
 export const slotMovesTable = `CREATE TABLE IF NOT EXISTS slot_moves (
   id INTEGER PRIMARY KEY CHECK (id = 1), -- there is one row
   state TEXT NOT NULL -- JSON: moves of slots to and from other groups
+)`;
+
+/** Made when a round is first open at a write-back. */
+export const roundsTable = `CREATE TABLE IF NOT EXISTS rounds ( -- commands over several groups
+  id INTEGER PRIMARY KEY CHECK (id = 1), -- there is one row
+  state BLOB NOT NULL -- slots that are lent and releases that are owed; empty when there are none
 )`;
 
 /** Made for the first record. */

@@ -75,6 +75,8 @@ import type { SlotRange } from './owned-slots.js';
 import type { Refusal } from './permissions.js';
 import type { ProxySession } from './proxy-sessions.js';
 import { ReleasedMachine } from './released-machine.js';
+import { HeldSlotError, heldSlot } from './rounds/open-rounds.js';
+import { RoundWork } from './rounds/round-work.js';
 import { readFormOf } from './scripts/promised-reads.js';
 import type { ScriptMessage } from './scripts/script-calls.js';
 import { ScriptRunner } from './scripts/script-runner.js';
@@ -138,6 +140,9 @@ export class SqliteStateMachine extends ReleasedMachine {
   /** Called when a script that is answered here may not do something, because its user may not. */
   onScriptRefusal: ((refusal: Refusal) => void) | undefined;
 
+  /** For commands over several groups. */
+  readonly rounds: RoundWork;
+
   readonly #options: MachineOptions;
   readonly #commands: CommandTable;
   readonly #counts: KeyspaceCounts;
@@ -192,6 +197,11 @@ export class SqliteStateMachine extends ReleasedMachine {
       onNewElements: (db, name) => this.onNewElements?.(db, name),
       onFlush: (db) => this.onFlush?.(db),
       onMiss: (db, name) => this.onMiss?.(db, name),
+    });
+    this.rounds = new RoundWork({
+      ...{ state: this.#state, commands: this.#commands, counts: this.#counts },
+      random: options.random,
+      onCommandFailure: (error, name) => options.onCommandFailure?.(error, name),
     });
   }
 
@@ -411,8 +421,8 @@ export class SqliteStateMachine extends ReleasedMachine {
    */
   chooseVictims(search: VictimSearch): readonly Victim[] {
     if (this.isInstalling || this.isMidEntry) return [];
-    const { databases, slotMoves } = this.#keyspace;
-    const isHidden = (slot: number): boolean => slotMoves.isHidden(slot);
+    const { databases, slotMoves, rounds } = this.#keyspace;
+    const isHidden = (slot: number): boolean => slotMoves.isHidden(slot) || rounds.isHeld(slot);
     const { random } = this.#options;
     return chooseVictims(databases.all, isHidden, this.#state.accesses, random, search);
   }
@@ -561,6 +571,7 @@ export class SqliteStateMachine extends ReleasedMachine {
     } catch (error) {
       if (isFatal(error)) throw this.#state.fail(error);
       if (error instanceof BeyondBudgetError) return beyondBudget;
+      if (error instanceof HeldSlotError) return heldSlot;
       const name = isSlice ? read.commandName : read.name;
       this.#options.onCommandFailure?.(error, name);
       return internalError(name);

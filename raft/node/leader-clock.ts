@@ -49,6 +49,11 @@ export class LeaderClock {
     this.#stamps = undefined;
   }
 
+  /** As `StampClock.raise`, for this leadership. */
+  raise(stampMs: number): void {
+    this.#stamps?.raise(stampMs, this.#clock.monotonicMs());
+  }
+
   /** As leader: the stamp of an entry sealed now. */
   nowMs(): number {
     assert(this.#stamps !== undefined, 'Only a leader gives stamps');

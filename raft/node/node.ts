@@ -561,6 +561,14 @@ export class RaftNode {
     return this.#clock.nowMs();
   }
 
+  /**
+   * As leader: no entry from now on has an earlier stamp. For what follows from an entry of another
+   * group, whose clock may be ahead.
+   */
+  raiseStamp(stampMs: number): void {
+    this.#clock.raise(stampMs);
+  }
+
   status(): RaftStatus {
     const { identity, transport, machine, journal } = this.#config;
     return statusOf({

@@ -29,6 +29,12 @@ export class StampClock {
     this.#offsetMs = offsetMs;
   }
 
+  /** No later stamp is below this one. */
+  raise(stampMs: number, monotonicMs: number): void {
+    this.at(monotonicMs);
+    this.#stampMs = Math.max(this.#stampMs, stampMs);
+  }
+
   /** The stamp at `monotonicMs`, a whole number of milliseconds. Never decreases. */
   at(monotonicMs: number): number {
     const elapsed = Math.max(0, monotonicMs - this.#monotonicMs);

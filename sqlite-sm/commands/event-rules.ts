@@ -3,6 +3,7 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../resp/index.js';
+import type { EventClass } from '../key-events.js';
 
 /** A key that a command has changed. */
 export interface ChangedKey {
@@ -21,7 +22,12 @@ export interface ChangingCommand {
   readonly keys: readonly ChangedKey[];
 }
 
-export type Tell = (event: string, key: ChangedKey) => void;
+/** Without a class, the event has its usual one. */
+export type Tell = (
+  event: string,
+  key: Pick<ChangedKey, 'database' | 'name'>,
+  eventClass?: EventClass,
+) => void;
 
 /** The events of each key, besides `new` and `del`; or a function that tells all there are. */
 export type KeyEvents = readonly string[] | ((command: ChangingCommand, tell: Tell) => void);

@@ -34,10 +34,10 @@ const flushRefusal = errorReply(
 /**
  * Keys of these slots may be served here again, or by the other group. The leader holds FLUSHALL
  * and FLUSHDB back for that moment. So only a flush in a script meets it, or a flush that waited
- * too long.
+ * too long. The same holds for slots that are lent to a round.
  */
-function isHandingOver({ slotMoves }: Keyspace): boolean {
-  return slotMoves.outgoing.length > 0;
+function isHandingOver({ slotMoves, rounds }: Keyspace): boolean {
+  return slotMoves.outgoing.length > 0 || rounds.loans.length > 0;
 }
 
 /**

@@ -1,12 +1,12 @@
 // The contents of live.db besides keys: the row of `meta`, and the tables `databases`,
-// `owned_slots`, `slot_moves`, `left_out`, `doors`, `scripts` and `libraries`. All of it is read at
-// a start, and changes are written with every write-back.
+// `owned_slots`, `slot_moves`, `rounds`, `left_out`, `doors`, `scripts` and `libraries`. All of it
+// is read at a start, and changes are written with every write-back.
 
 import { databaseCount } from '../command-codec.js';
 import type { Database, WriteStatement } from '../database.js';
 import type { RecordPlace } from '../left-out.js';
 import type { SlotRange } from '../owned-slots.js';
-import { firstSpaceOf, leftOutTable, readMeta, slotMovesTable } from '../schema.js';
+import { firstSpaceOf, leftOutTable, readMeta, roundsTable, slotMovesTable } from '../schema.js';
 import type { SessionRow, StateHead, StoredState, WriteBackHead } from './disk.js';
 import { readLibraries, saveLibraries } from './library-table.js';
 import { readScripts, ScriptTable } from './script-table.js';
@@ -19,6 +19,7 @@ export class StateTables {
   #spaces: readonly number[];
   #ownedSlots: readonly SlotRange[];
   #slotMoves: string;
+  #hasRounds: boolean;
   #leftOutCount: number;
 
   /** `found`: the result of `readState`. */
@@ -29,6 +30,7 @@ export class StateTables {
     this.#spaces = found.spaces;
     this.#ownedSlots = found.ownedSlots;
     this.#slotMoves = found.slotMoves ?? '';
+    this.#hasRounds = found.rounds !== undefined;
     this.#leftOutCount = found.leftOut?.length ?? 0;
   }
 
@@ -44,6 +46,7 @@ export class StateTables {
     if (head.libraries !== undefined) saveLibraries(this.#database, head.libraries);
     this.#saveOwnedSlots(head.ownedSlots);
     this.#saveSlotMoves(head.slotMoves ?? '');
+    this.#saveRounds(head.rounds ?? new Uint8Array());
     this.#saveLeftOut(head.leftOut ?? []);
     this.#saveMeta(head);
     return this.#saveSpaces(head.spaces);
@@ -67,6 +70,13 @@ export class StateTables {
     this.#database.execute(slotMovesTable);
     this.#database.prepareWrite('INSERT OR REPLACE INTO slot_moves VALUES (1, ?)').run(text);
     this.#slotMoves = text;
+  }
+
+  #saveRounds(bytes: Uint8Array): void {
+    if (bytes.length === 0 && !this.#hasRounds) return;
+    this.#database.execute(roundsTable);
+    this.#database.prepareWrite('INSERT OR REPLACE INTO rounds VALUES (1, ?)').run(bytes);
+    this.#hasRounds = bytes.length > 0;
   }
 
   /** None is ever removed. */
@@ -102,6 +112,7 @@ export function readState(database: Database): StoredState {
     applyVersion,
     spaces: readSpaces(database),
     ...readSlots(database),
+    ...readRounds(database),
     ...readLeftOut(database),
     sessions: readSessions(database),
     scripts: readScripts(database),
@@ -129,6 +140,12 @@ function hasTable(database: Database, name: string): boolean {
     `SELECT name FROM sqlite_schema WHERE name = '${name}'`,
   );
   return names.get() !== undefined;
+}
+
+export function readRounds(database: Database): Pick<StateHead, 'rounds'> {
+  if (!hasTable(database, 'rounds')) return {};
+  const rounds = database.prepareColumn<Buffer>('SELECT state FROM rounds').get();
+  return rounds === undefined || rounds.length === 0 ? {} : { rounds };
 }
 
 function readLeftOut(database: Database): Pick<StateHead, 'leftOut'> {

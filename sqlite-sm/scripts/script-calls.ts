@@ -38,6 +38,10 @@ const wrongArgumentCount = errorReply('ERR Wrong number of args calling Redis co
 const notAllowed = errorReply('ERR This Redis command is not allowed from script');
 const readonlyScript = errorReply('ERR Write commands are not allowed from read-only scripts.');
 const foreignKey = errorReply('ERR Script attempted to access a non local key in a cluster node');
+const undeclaredKey = errorReply(
+  'ERR A script with keys of several groups can only use the keys that it declares. One that ' +
+    'finds keys as it goes needs one hash tag for all, or an undivided database (16 to 31)',
+);
 export const beyondMaxmemory = errorReply(
   "OOM command not allowed when used memory > 'maxmemory'.",
 );
@@ -287,7 +291,11 @@ export class ScriptCalls {
     if (shortage !== undefined) return shortage;
     if (command.isWrite) this.#hasWritten = true;
     const keys = commandKeys(command, args);
-    if (!keys.every((key) => keyspace.owns(keyspace.db, key))) return foreignKey;
+    const isDeclaredOnly = keyspace.declared !== undefined;
+    if (isDeclaredOnly && keys.length === 0) return undeclaredKey;
+    if (!keys.every((key) => keyspace.owns(keyspace.db, key))) {
+      return isDeclaredOnly ? undeclaredKey : foreignKey;
+    }
     this.#spendFor(command, keys);
     return undefined;
   }

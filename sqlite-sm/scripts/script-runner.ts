@@ -49,6 +49,8 @@ export const scriptLimits = {
 };
 /** The reply of a script is there several times: as values, as bytes, and as it is sent. */
 const replyBytesMax = 64 * 1024 * 1024;
+/** All commands over several groups wait for such a script, and only a leader runs it. */
+const crossingStepsMax = 5_000_000;
 /** The limits in a group with replicas of older releases. */
 const releasedLimits = { steps: 5_000_000, bytes: 128 * 1024 * 1024 };
 
@@ -196,7 +198,7 @@ export class ScriptRunner {
     }
     const { random } = keyspace;
     const counter = keyspace.numbers.last;
-    const limits = isCorrected(keyspace) ? scriptLimits : releasedLimits;
+    const limits = limitsOf(keyspace);
     const heap = new Heap(limits);
     const isReadonly = isRead || promisesReads;
     const { permissions } = keyspace;
@@ -246,6 +248,11 @@ export class ScriptRunner {
 
 function isCorrected({ applyVersion }: Keyspace): boolean {
   return applyVersion >= correctedApplyVersion;
+}
+
+function limitsOf(keyspace: Keyspace): HeapLimits {
+  if (keyspace.declared !== undefined) return { ...scriptLimits, steps: crossingStepsMax };
+  return isCorrected(keyspace) ? scriptLimits : releasedLimits;
 }
 
 function globalsOf(keyspace: Keyspace): typeof presentGlobals {

@@ -3,6 +3,7 @@
 import type { ErrorReply } from '../../resp/index.js';
 import type { Command } from '../../sqlite-sm/index.js';
 import type { PendingCommand, PendingRead, ReplyTarget } from './connection/pending-command.js';
+import type { Session } from './connection/session.js';
 
 /** A command that several groups carry out, each a part of it. */
 export interface SpreadCommand {
@@ -48,6 +49,11 @@ export interface CommandLog {
   readonly batchBuffer: Buffer;
   /** As in `RaftNode`. Omitted: records do not stay together, so none can refer to another. */
   offsetOfNext?(byteLength: number): number | undefined;
+  /**
+   * Whether a command for the slot could overtake the unanswered writes of its client, because they
+   * take different ways. EXEC counts as a write. Omitted: there is one way.
+   */
+  wouldOvertake?(session: Session, slot: number, isWrite: boolean): boolean;
   /** Only while `isServing` or `servesFollowerReads`. */
   requestRead(context: PendingRead): void;
 }

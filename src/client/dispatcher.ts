@@ -524,6 +524,10 @@ export class Dispatcher {
     // Reads may follow reads. A read that follows an unfinished write is put into an entry, like
     // the write. A follower, where that can only be a write of a lost leadership, has no entries.
     if (isBehindWrite && !log.isServing) return this.#hold(connection, 'order');
+    if (isBehindWrite && route.kind === 'here') {
+      const overtakes = log.wouldOvertake?.(connection.session, route.slot, command.isWrite);
+      if (overtakes === true) return this.#hold(connection, 'order');
+    }
     const isLogged = command.isWrite || isBehindWrite;
     this.#statistics.hotKeys.see(connection.session.database, keys);
     const isSum = spread !== undefined && spread.parts.length > 1 && command.name === 'dbsize';

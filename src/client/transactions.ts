@@ -262,6 +262,9 @@ export class Transactions {
     }
     if (route.kind === 'notMember') return this.#refuseExec(connection, notMemberReply);
     if (route.kind !== 'here') return this.#gate.redirect(connection, route);
+    if (connection.hasPending && log.wouldOvertake?.(session, route.slot, true) === true) {
+      return this.#gate.hold(connection, 'order');
+    }
     // They were queued when there was room, or no leader.
     const permissions = transaction.runsScripts ? session.scriptPermissions : undefined;
     const { applyVersion } = transaction;

@@ -7,6 +7,7 @@
 //   not yet by the stamp that is applied            and then the read runs again
 //   the replica is in the middle of an entry        run when the entry is applied
 //   the state is being replaced by a snapshot       the client is sent to another replica
+//   the slot is lent to a round                     run when it is released
 //   another group owns the slot                     the client is sent there
 //
 // A read may run later than necessary. It then sees newer state, which is allowed.
@@ -39,6 +40,8 @@ export interface ConfirmedReadsOptions {
   readonly nowMicroseconds: () => number;
   /** False while there is no readable state. */
   readonly isReadable: () => boolean;
+  /** True: its slots are lent to a round, and it is run again later. */
+  readonly holdsBack?: (pending: PendingRead) => boolean;
   /** Sends the client to another replica. */
   readonly redirect: (pending: PendingRead) => void;
   readonly settle: (pending: PendingRead, reply: Reply) => void;
@@ -104,6 +107,7 @@ export class ConfirmedReads {
     if (!connection.isClosed && flow?.hasRoom === false) return flow.park(pending);
     // The read was parked, or is between two slices.
     if (!this.#options.isReadable()) return this.#options.redirect(pending);
+    if (this.#options.holdsBack?.(pending) === true) return;
     if (pending.isSlotOpen && !this.#options.machine.ownsSlot(pending.slot)) {
       return this.#options.redirect(pending);
     }

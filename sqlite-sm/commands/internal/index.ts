@@ -5,6 +5,7 @@ import { evictCommand } from './evict.js';
 import { expireDueCommand } from './expire-due.js';
 import { closeSessionCommand, openSessionCommand } from './proxy-sessions.js';
 import { raiseVersionCommand } from './raise-version.js';
+import { roundCommands } from './rounds.js';
 import { slotMoveCommands } from './slot-moves.js';
 import { takeSlotsCommand } from './take-slots.js';
 
@@ -16,4 +17,5 @@ export const internalCommands: readonly DataCommand[] = [
   openSessionCommand,
   closeSessionCommand,
   ...slotMoveCommands,
+  ...roundCommands,
 ];

@@ -12,7 +12,7 @@ import type { Keyspace } from '../../keyspace.js';
 import { putArrivedKeys } from '../../moves/arrived-keys.js';
 import { takeScripts } from '../../moves/moved-scripts.js';
 import { purgeSlots } from '../../moves/purge-slots.js';
-import type { SlotRange } from '../../owned-slots.js';
+import { type SlotRange, slotsIn } from '../../owned-slots.js';
 import { parseInteger } from '../../values/integers.js';
 import { type Command, CommandTable, type DataCommand } from '../table.js';
 import { parseSlots } from './take-slots.js';
@@ -98,6 +98,9 @@ function handOver(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     return move.target === target && move.number === number;
   });
   if (isKnown) return 1;
+  const given = slotsIn(slots);
+  const isLent = keyspace.rounds.loans.some((loan) => loan.slots.some((slot) => given[slot] === 1));
+  if (isLent) return slotsInUse;
   return slotMoves.handOver({ target, number, slots }, keyspace.stampMs) ? 1 : notOwned;
 }
 

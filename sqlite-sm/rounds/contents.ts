@@ -1,0 +1,90 @@
+// Whole keys on their way to the crossing group and back, in the format of keys that move.
+
+import { Buffer } from 'node:buffer';
+import type { Keyspace } from '../keyspace.js';
+import type { Element } from '../kinds/element.js';
+import type { Keys } from '../memory/keys.js';
+import { putArrivedKeys } from '../moves/arrived-keys.js';
+import { type KeyPiece, packPieces, unpackPieces } from '../moves/moved-keys.js';
+import { stringType } from '../schema.js';
+import { slotCount } from '../slot.js';
+import type { NamedKey } from './used-keys.js';
+
+/**
+ * Bytes that a group sends in a round. All rounds wait while they are copied, which takes about a
+ * tenth of a second for so many bytes in short elements.
+ */
+export const contentBytesMax = 8 * 1024 * 1024;
+/** What a key or an element counts besides its bytes. */
+const headBytes = 48;
+
+export class TooMuchContentError extends Error {}
+
+/** Collects keys as they are now. A key that does not exist is a piece, too. */
+export class ContentPacker {
+  readonly #keyspace: Keyspace;
+  readonly #pieces: KeyPiece[] = [];
+  #bytesLeft: number;
+
+  constructor(keyspace: Keyspace, bytesMax: number) {
+    this.#keyspace = keyspace;
+    this.#bytesLeft = bytesMax;
+  }
+
+  /** Throws `TooMuchContentError`, before it has copied more than the limit. */
+  add({ db, name }: NamedKey): void {
+    const keys = this.#keyspace.databases.all[db] as Keys;
+    const entry = keys.find(name);
+    this.#spend(name.length);
+    if (entry < 0) {
+      this.#pieces.push({ kind: 'removed', head: { db, name } });
+      return;
+    }
+    const version = keys.entries.version(entry);
+    const head = { db, name, type: keys.type(entry), version, expiry: keys.expiry(entry) };
+    if (head.type !== stringType) {
+      this.#pieces.push({ kind: 'elements', head, elements: this.#elementsOf(keys, entry) });
+      return;
+    }
+    this.#spend(keys.stringLength(entry));
+    this.#pieces.push({ kind: 'string', head, value: Buffer.from(keys.blocks.peekValue(entry)) });
+  }
+
+  pack(): Buffer {
+    return packPieces(this.#pieces);
+  }
+
+  #elementsOf(keys: Keys, entry: number): Element[] {
+    const collection = this.#keyspace.collections.at(keys, entry);
+    if (collection.count * headBytes > this.#bytesLeft) throw new TooMuchContentError();
+    const elements: Element[] = [];
+    collection.walk(Number.NEGATIVE_INFINITY, ({ number, name, value, detail }) => {
+      this.#spend(name.length + (value?.length ?? 0));
+      // What a walk shows is valid only during the call.
+      elements.push({
+        number,
+        name: Buffer.from(name),
+        value: value && Buffer.from(value),
+        detail,
+      });
+      return true;
+    });
+    return elements;
+  }
+
+  #spend(byteLength: number): void {
+    this.#bytesLeft -= headBytes + byteLength;
+    if (this.#bytesLeft < 0) throw new TooMuchContentError();
+  }
+}
+
+/** Replaces keys by those of `ContentPacker.pack`. They get new versions, as after any write. */
+export function putContents(keyspace: Keyspace, packed: Buffer): void {
+  const pieces = unpackPieces(packed).map((piece) =>
+    piece.kind === 'removed'
+      ? piece
+      : { ...piece, head: { ...piece.head, version: keyspace.numbers.draw() } },
+  );
+  putArrivedKeys(keyspace, [[0, slotCount - 1]], packPieces(pieces));
+  for (const { head } of pieces) keyspace.onNewElements(head.db, head.name);
+}

@@ -1,0 +1,37 @@
+// The keys that a command uses, each with its database.
+
+import type { Buffer } from 'node:buffer';
+import { databaseCount } from '../command-codec.js';
+import { isWord } from '../commands/arguments.js';
+import { arityFits, type Command, commandKeys } from '../commands/table.js';
+import { parseInteger } from '../values/integers.js';
+
+export interface NamedKey {
+  readonly db: number;
+  readonly name: Buffer;
+}
+
+export function usedKeys(command: Command, db: number, args: readonly Buffer[]): NamedKey[] {
+  const keys = commandKeys(command, args).map((name) => ({ db, name }));
+  const other = keyInOtherDatabase(command, args);
+  return other === undefined ? keys : [...keys, other];
+}
+
+/** The target of MOVE, and of COPY with DB. In an undivided database it has another slot. */
+export function keyInOtherDatabase(
+  command: Command,
+  args: readonly Buffer[],
+): NamedKey | undefined {
+  const isMove = command.name === 'move';
+  if ((!isMove && command.name !== 'copy') || !arityFits(command, args.length)) return undefined;
+  const at = isMove ? 1 : args.findLastIndex((arg, place) => place > 2 && isWord(arg, 'db'));
+  const text = at < 0 ? undefined : args[at + 1];
+  const db = text === undefined ? undefined : parseInteger(text);
+  if (typeof db !== 'number' || db < 0 || db >= databaseCount) return undefined;
+  return { db, name: args[isMove ? 1 : 2] as Buffer };
+}
+
+/** Tells the keys of all databases apart. */
+export function idOfKey({ db, name }: NamedKey): string {
+  return `${db} ${name.toString('latin1')}`;
+}

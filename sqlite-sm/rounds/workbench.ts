@@ -1,0 +1,198 @@
+// Runs the transactions of a round that need the contents of several groups at once, such as
+// RENAME or a script, in a keyspace that has nothing but their keys.
+//
+//   contents of the groups ─▶ begin ─▶ run, run, … ─▶ changesOf each group ─▶ end
+//
+// Only the leader of the crossing group does this. Its log gets the results, so neither a clock nor
+// chance has to be shared, and a script that ends the process does not end the next leader, too.
+
+import type { Buffer } from 'node:buffer';
+import type { Reply } from '../../resp/index.js';
+import { recordLimits } from '../budget.js';
+import type { DecodedTransaction } from '../command-codec.js';
+import type { CommandTable } from '../commands/table.js';
+import { EntryRunner, type RunnerOptions } from '../entry-runner.js';
+import type { ExecutedCommand } from '../key-changes.js';
+import { type KeyEvent, keyEventsOf } from '../key-events.js';
+import { Keyspace, type KeyspaceChanges } from '../keyspace.js';
+import { KeyspaceCounts } from '../keyspace-counts.js';
+import { AccessClock } from '../memory/access-clock.js';
+import { putArrivedKeys } from '../moves/arrived-keys.js';
+import type { Refusal } from '../permissions.js';
+import type { ScriptMessage } from '../scripts/script-calls.js';
+import { ScriptRunner } from '../scripts/script-runner.js';
+import { slotCount } from '../slot.js';
+import { ContentPacker, contentBytesMax, TooMuchContentError } from './contents.js';
+import type { ChangedContents, EvaluatedScript } from './round-records.js';
+import { decodePart, roundShare } from './trial.js';
+import { idOfKey, type NamedKey } from './used-keys.js';
+
+/** Commands such as SUNIONSTORE make more than they get. */
+const changedBytesMax = 4 * contentBytesMax;
+const refusalsMax = 10;
+
+export interface WorkbenchOptions extends Pick<RunnerOptions, 'onCommandFailure'> {
+  /** The state of the crossing group, for its scripts and functions. */
+  readonly state: Keyspace;
+  readonly commands: CommandTable;
+  readonly random: () => number;
+}
+
+export interface WorkedTransaction {
+  readonly replies: Reply;
+  /** What its scripts may not do, for ACL LOG. */
+  readonly refusals: readonly Refusal[];
+}
+
+export class Workbench {
+  /** What scripts have published since `begin`. */
+  messages: ScriptMessage[] = [];
+  readonly state: Keyspace;
+  readonly #keyspace: Keyspace;
+  readonly #runner: EntryRunner;
+  #timeMs = 0;
+  #changed = new Map<string, NamedKey>();
+  #events: KeyEvent[] = [];
+  #refusals: Refusal[] = [];
+
+  constructor({ state, commands, random, onCommandFailure }: WorkbenchOptions) {
+    this.state = state;
+    const keyspace = new Keyspace({
+      ...{ changes: unsaved(), random, accesses: new AccessClock(random) },
+      ...{ libraries: state.libraries, onNewElements: ignore, onFlush: ignore, onMiss: ignore },
+    });
+    keyspace.budget.stepsMax = recordLimits.steps * roundShare;
+    keyspace.scriptRunner = new ScriptRunner(commands, {
+      publish: (message) => this.messages.push(message),
+      onRefusal: (refusal) => {
+        if (this.#refusals.length < refusalsMax) this.#refusals.push(refusal);
+      },
+    });
+    this.#keyspace = keyspace;
+    const onKeyChanges = (executed: ExecutedCommand): void => this.#onKeyChanges(executed);
+    this.#runner = new EntryRunner(
+      {
+        ...{ commands, counts: new KeyspaceCounts(), transactionReplyBytesMax: undefined },
+        ...{ givesBulks: false, onRecord: ignore, onKeyChanges: () => onKeyChanges },
+        onCommandFailure,
+      },
+      keyspace,
+    );
+  }
+
+  /** `contents`: those of the trials. `timeMs`: the latest time of their groups. */
+  begin(contents: readonly Buffer[], timeMs: number): void {
+    const keyspace = this.#keyspace;
+    this.#timeMs = timeMs;
+    keyspace.applyVersion = this.state.applyVersion;
+    // At no time: a key whose elements are all due has to expire where a command finds it.
+    keyspace.enter(0, 0, 0);
+    for (const packed of contents) putArrivedKeys(keyspace, [[0, slotCount - 1]], packed);
+    keyspace.settle();
+  }
+
+  /** `record`: a transaction that watches nothing. It may use these keys, and no others. */
+  run(record: Buffer, keys: readonly NamedKey[]): WorkedTransaction {
+    this.#keyspace.declared = new Set(keys.map(idOfKey));
+    this.#borrowScripts(decodePart(record));
+    let replies: Reply = null;
+    const entry = { index: 0, term: 0, stamp: this.#timeMs, payload: record };
+    this.#runner.begin(
+      { ...entry, kind: 'command' },
+      {
+        reply: (_position, reply) => {
+          replies = reply;
+        },
+      },
+    );
+    this.#runner.goOn();
+    this.#runner.rethrowSinkFailure();
+    return { replies, refusals: this.#refusals.splice(0) };
+  }
+
+  hasChanged(key: NamedKey): boolean {
+    return this.#changed.has(idOfKey(key));
+  }
+
+  /** The changed keys by their groups. Undefined when they are too large. */
+  changesBy(groupOf: (key: NamedKey) => number): Map<number, ChangedContents> | undefined {
+    const groups = new Map<number, { packer: ContentPacker; events: KeyEvent[] }>();
+    try {
+      for (const key of this.#changed.values()) {
+        const group = groupOf(key);
+        if (!groups.has(group)) {
+          groups.set(group, {
+            packer: new ContentPacker(this.#keyspace, changedBytesMax),
+            events: [],
+          });
+        }
+        groups.get(group)?.packer.add(key);
+      }
+    } catch (error) {
+      if (error instanceof TooMuchContentError) return undefined;
+      throw error;
+    }
+    for (const event of this.#events) {
+      groups.get(groupOf({ db: event.database, name: event.name }))?.events.push(event);
+    }
+    return new Map(
+      [...groups].map(([group, { packer, events }]) => [group, { keys: packer.pack(), events }]),
+    );
+  }
+
+  /** Those that came with EVAL, and that the group does not know. */
+  get newScripts(): EvaluatedScript[] {
+    const { scripts } = this.state;
+    return [...this.#keyspace.scripts.rows].filter(({ sha1 }) => scripts.find(sha1) === undefined);
+  }
+
+  /** Forgets everything. */
+  end(): void {
+    const keyspace = this.#keyspace;
+    for (const keys of keyspace.databases.all) {
+      while (keys.orders.count > 0) keys.remove(keys.orders.at(0));
+    }
+    keyspace.settle();
+    keyspace.scripts.load([]);
+    this.messages = [];
+    this.#changed = new Map();
+    this.#events = [];
+  }
+
+  #borrowScripts({ commands }: DecodedTransaction): void {
+    const keyspace = this.#keyspace;
+    for (const { args } of commands) {
+      // Whatever the command: only a digest is found.
+      const digest = args[1]?.length === 40 ? args[1].toString('latin1').toLowerCase() : '';
+      const script = this.state.scripts.find(digest);
+      if (script !== undefined) keyspace.scripts.add(digest, script.source, true);
+    }
+    keyspace.settle();
+  }
+
+  #onKeyChanges(executed: ExecutedCommand): void {
+    // Commands about all keys are refused here.
+    if (executed.changes === 'all') return;
+    for (const { database: db, name } of executed.changes) {
+      this.#changed.set(idOfKey({ db, name }), { db, name });
+    }
+    for (const event of keyEventsOf(executed)) this.#events.push(event);
+  }
+}
+
+function ignore(): void {}
+
+/** Nothing of this keyspace goes to a file. */
+function unsaved(): KeyspaceChanges {
+  return {
+    ...{ onChange: ignore, onRemoved: ignore, onRemovalUndone: ignore, observers: new Set() },
+    onFlushAll: () => ignore,
+    readValue: (): never => {
+      throw new Error('All values of a workbench are in memory');
+    },
+    elements: {
+      ...{ put: ignore, remove: ignore, removeRange: ignore, drop: ignore, copy: ignore },
+      ...{ settle: ignore, rollBack: ignore },
+    },
+  };
+}
