@@ -70,6 +70,10 @@ export function voterMemoryFullReply(serverNumber: number): ErrorReply {
 export const handingOverReply = errorReply(
   'TRYAGAIN Some slots are being handed over to another group: nothing was deleted',
 );
+/** The round that has them cannot end, because a group has no leader. */
+export const slotsHeldReply = errorReply(
+  'CLUSTERDOWN Slots are held for a command over several groups, and one of these has no leader',
+);
 export const keyTooLong = errorReply(
   `ERR key is longer than the limit of ${limits.keyBytesMax} bytes`,
 );

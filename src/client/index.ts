@@ -48,6 +48,7 @@ export {
   refusedUnheardReply,
   saveInProgressReply,
   slotNotServedReply,
+  slotsHeldReply,
   uncertainReply,
   unknownElsewhereReply,
 } from './error-replies.js';

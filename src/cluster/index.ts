@@ -39,7 +39,7 @@ export {
   newBusSecret,
 } from './introduction.js';
 export { allMembers, groupMemberOf, memberOf } from './members.js';
-export { ReplicaRouter, type Route, type Router } from './route.js';
+export { type HeldSlotSet, ReplicaRouter, type Route, type Router } from './route.js';
 export {
   type Announce,
   lossSeenBy,

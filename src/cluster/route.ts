@@ -47,23 +47,37 @@ interface RoutedSession {
   readonly isReadonly: boolean;
 }
 
+/** Slots that are lent to a round. Their commands wait as they do for a leader. */
+export interface HeldSlotSet {
+  readonly isAny: boolean;
+  has(slot: number): boolean;
+}
+
+const noneHeld: HeldSlotSet = { isAny: false, has: () => false };
+
 /**
  * The router of a replica. It serves what its group owns when it leads, and reads as a follower.
  */
 export class ReplicaRouter implements Router {
   readonly #topology: Topology;
   readonly #log: { readonly isServing: boolean; readonly servesFollowerReads: boolean };
+  readonly #held: HeldSlotSet;
 
   constructor(
     topology: Topology,
     log: { readonly isServing: boolean; readonly servesFollowerReads: boolean },
+    held = noneHeld,
   ) {
+    this.#held = held;
     this.#topology = topology;
     this.#log = log;
   }
 
   route(keys: readonly Uint8Array[], isRead: boolean, session: RoutedSession): Route {
     const route = routeOf(keys, this.#topology, this.#log.isServing);
+    if (route.kind === 'here' && this.#held.isAny) {
+      if (keys.length === 0 || this.#held.has(route.slot)) return noLeader;
+    }
     if (!isRead) return route;
     // A command about all keys of a node is meant for this node. As in Redis it needs no READONLY.
     return routeOfRead(route, keys.length === 0 ? readonlySession : session, this.#log);
@@ -71,6 +85,7 @@ export class ReplicaRouter implements Router {
 
   routeOfSlot(slot: number, isRead: boolean, session: RoutedSession): Route {
     const route = routeOfSlot(slot, this.#topology, this.#log.isServing);
+    if (route.kind === 'here' && this.#held.isAny && this.#held.has(slot)) return noLeader;
     return isRead ? routeOfRead(route, session, this.#log) : route;
   }
 

@@ -25,6 +25,9 @@
 //   ping       number and body: what the proxy wants (`PingBody`)
 //   wait       number: of the wait; body: the record of a command that waits for its keys
 //   leave      number: of a wait that is over
+//   moment     as `read`, for a transaction of reads (crossing/moment-reads.ts)
+//   crossing   as `command`, to the crossing group; body: crossing/requests.ts
+//   round      as `read`, from the leader of another group; body: ../replica/rounds/messages.ts
 //
 //   group ─▶ proxy
 //   opened        number: of the last command taken; body: session u64, kept replies
@@ -82,6 +85,10 @@ export const frameKind = Object.freeze({
    */
   wait: 8,
   leave: 9,
+  /** These three are only for leaders that know `roundsApplyVersion`. */
+  moment: 10,
+  crossing: 11,
+  round: 12,
   opened: 17,
   reply: 18,
   notLeader: 19,

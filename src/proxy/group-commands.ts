@@ -1,5 +1,6 @@
-// Commands that a replica has for another group: the steps by which slots move there. They go the
-// way of a proxy's commands, so the leader is found, and each takes effect at most once.
+// A link to a group for what no client has sent as it is: the steps by which slots move there, and
+// rounds. They go the way of a proxy's commands, so the leader is found, and each command takes
+// effect at most once.
 
 import type { Timers } from '../../raft/index.js';
 import type { Reply } from '../../resp/index.js';
@@ -15,6 +16,13 @@ export interface GroupCommandsOptions
     'group' | 'view' | 'connect' | 'incarnation' | 'server' | 'monotonicMs' | 'settings' | 'onEvent'
   > {
   readonly timers: Pick<Timers, 'atTurnEnd' | 'every'>;
+  readonly onAnswers?: () => void;
+  readonly onOpen?: () => void;
+}
+
+/** A group keeps one link for each id. This one is for the second link of a server or replica. */
+export function otherIdOf(id: Buffer): Buffer {
+  return Buffer.from(id.map((byte, at) => (at === 0 ? ~byte : byte)));
 }
 
 export class GroupCommands {
@@ -36,8 +44,8 @@ export class GroupCommands {
       onNews: ignore,
       onNewsLost: ignore,
       settle: (pending, reply) => this.#answer(pending, reply),
-      onAnswers: ignore,
-      onOpen: ignore,
+      onAnswers: options.onAnswers ?? ignore,
+      onOpen: options.onOpen ?? ignore,
       onRoom: ignore,
       onCall: ignore,
       onNotOwner: (_link, { pending }) => this.#answer(pending, null),
@@ -50,12 +58,25 @@ export class GroupCommands {
   send(args: readonly Buffer[], done: (reply: Reply) => void): void {
     const record = Buffer.allocUnsafe(commandByteLength(args));
     encodeCommand(record, 0, writeKind, 0, args);
-    const refusal = this.#link.isOpen ? this.#link.refusalOf(record) : undefined;
+    this.call(frameKind.command, record, done);
+  }
+
+  get isOpen(): boolean {
+    return this.#link.isOpen;
+  }
+
+  wake(): void {
+    this.#link.wake();
+  }
+
+  /** As `send`, for a frame of any kind that is answered. */
+  call(kind: number, body: Buffer, done: (reply: Reply) => void): void {
+    const refusal = this.#link.isOpen ? this.#link.refusalOf(body, kind) : undefined;
     if (refusal !== undefined) return done(refusal);
     const pending = new PendingCommand(noClient);
     this.#callbacks.set(pending, done);
     this.#link.wake();
-    this.#link.send(frameKind.command, record, pending);
+    this.#link.send(kind, body, pending);
   }
 
   stop(): void {

@@ -40,6 +40,7 @@ import {
   encodeCommand,
   numberedKind,
   readKind,
+  roundsApplyVersion,
 } from '../../sqlite-sm/index.js';
 import type {
   DispatchedScripts,
@@ -55,6 +56,7 @@ import {
   linksLostReply,
   refusedUnheardReply,
   uncertainReply,
+  unknownElsewhereReply,
   WatchRead,
 } from '../client/index.js';
 import type { ClusterView, PlacedReplica } from '../cluster/index.js';
@@ -229,7 +231,10 @@ export class GroupLink {
   }
 
   /** The answer to a record that the leader does not know. As `knows`. */
-  refusalOf(bytes: Buffer): ErrorReply | undefined {
+  refusalOf(bytes: Buffer, kind: number = frameKind.command): ErrorReply | undefined {
+    if (kind >= frameKind.moment) {
+      return this.knows(roundsApplyVersion) ? undefined : unknownElsewhereReply;
+    }
     const record = decodeRecord(bytes, 0);
     const isKnown = record.kind === numberedKind || this.knows(versionOf(record, bytes.length));
     return isKnown ? undefined : unknownReply(record);
@@ -673,7 +678,7 @@ export class GroupLink {
     if (this.#knownVersion >= applyVersionMax) return;
     for (const { number, piece, start, end } of this.#sent.list()) {
       const record = piece.buffer.subarray(start + frameHeadBytes, end);
-      const refusal = this.refusalOf(record);
+      const refusal = this.refusalOf(record, piece.buffer[start + 4]);
       if (refusal !== undefined) this.#settle(number, refusal);
     }
   }

@@ -11,6 +11,7 @@ import type {
   SpreadOf,
 } from '../client/index.js';
 import type { Route, Router } from '../cluster/index.js';
+import { Crossing, type CrossingOptions, crossingSlot } from './crossing/crossing.js';
 import { frameKind, savingDetail } from './frames.js';
 import { GroupLink, type GroupLinkOptions } from './group-link.js';
 import { KeyWaits } from './key-waits.js';
@@ -19,6 +20,7 @@ import { Redirects } from './redirects.js';
 const noLeader: Route = Object.freeze({ kind: 'noLeader' });
 const busy: Route = Object.freeze({ kind: 'busy' });
 const spread: Route = Object.freeze({ kind: 'spread' });
+const crosses: Route = Object.freeze({ kind: 'here', slot: crossingSlot });
 
 const dbsizeArgs = [Buffer.from('dbsize')];
 const dbsizeRecord = Buffer.alloc(commandByteLength(dbsizeArgs));
@@ -29,6 +31,7 @@ export interface GroupLinksOptions
     GroupLinkOptions,
     'group' | 'nextLinkNumber' | 'onCall' | 'onNotOwner' | 'isBehindRedirected'
   > {
+  readonly timers: CrossingOptions['timers'];
   /** Splits commands whose keys belong to several groups. */
   readonly spreadOf: SpreadOf;
 }
@@ -44,6 +47,8 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
   readonly #options: Omit<GroupLinkOptions, 'group'>;
   readonly #links = new Map<number, GroupLink>();
   readonly #redirects: Redirects;
+  /** Commands whose keys are in several groups. */
+  readonly crossing: Crossing;
   /** Clients that wait for keys. */
   readonly keys = new KeyWaits((slot) => this.#linkTo(slot));
   readonly #endViewChanges: () => void;
@@ -51,7 +56,7 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
   /** The value that the groups were last told. */
   #isPaused = false;
   /** The link at which room was last reserved. */
-  #reserved: GroupLink | undefined;
+  #reserved: GroupLink | Crossing | undefined;
 
   constructor(options: GroupLinksOptions) {
     let linkNumber = 0;
@@ -59,14 +64,20 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
       linkNumber += 1;
       return linkNumber;
     };
+    this.crossing = new Crossing({ ...options, linkOf: (group) => this.#linkOf(group) });
     this.#redirects = new Redirects({
       ...options,
+      crossing: this.crossing,
       linkOf: (group) => this.#links.get(group),
       route: (slots) => this.#routeOf(slots),
     });
     this.#options = {
       ...options,
       nextLinkNumber,
+      onOpen: () => {
+        this.crossing.tick();
+        options.onOpen();
+      },
       onCall: (number) => this.keys.onCall(number),
       onNotOwner: (link, command, owners) => {
         this.#redirects.add(link, command, owners);
@@ -102,6 +113,7 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
     this.#tellPause();
     if (this.#options.wantsNews()) this.#wakeAll();
     for (const link of this.#links.values()) link.tick();
+    this.crossing.tick();
     this.#goOn();
   }
 
@@ -164,11 +176,12 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
   stop(): void {
     this.#endViewChanges();
     for (const link of this.#links.values()) link.stop();
+    this.crossing.stop();
   }
 
   // ---------------------------------------------------------------------------- the way
 
-  route(keys: readonly Uint8Array[], isRead: boolean): Route {
+  route(keys: readonly Uint8Array[], isRead: boolean, session?: object): Route {
     if (this.#redirects.isActive) {
       const isHeld =
         keys.length === 0 ? !isRead : keys.some((key) => this.#redirects.isHeld(keySlot(key)));
@@ -176,9 +189,11 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
       if (this.#redirects.isFull) return busy;
     }
     const [first, second] = keys;
-    return first === undefined || second !== undefined
-      ? this.#routeOf(keys.map((key) => keySlot(key)))
-      : this.#routeOfSlot(keySlot(first));
+    if (first !== undefined && second === undefined) return this.#routeOfSlot(keySlot(first));
+    const route = this.#routeOf(keys.map((key) => keySlot(key)));
+    // Its parts would overtake what the client has sent while there were rounds.
+    const isBehind = first !== undefined && this.crossing.isBusyWith(session as Session);
+    return route === spread && isBehind ? this.#routeOfSlot(crossingSlot) : route;
   }
 
   routeOfSlot(slot: number): Route {
@@ -193,11 +208,12 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
       if (owners.length === 0) return noLeader;
       return owners.length === 1 ? this.#routeOfSlot(owners[0]!.slots[0]![0]) : spread;
     }
-    const isOfOneGroup = others.every((other) => this.join(slot, other) !== undefined);
-    return isOfOneGroup ? this.#routeOfSlot(slot) : spread;
+    if (others.every((other) => this.#haveOneOwner(slot, other))) return this.#routeOfSlot(slot);
+    return this.crossing.isUsable ? this.#routeOfSlot(crossingSlot) : spread;
   }
 
   #routeOfSlot(slot: number): Route {
+    if (slot === crossingSlot) return this.crossing.hasRoom ? crosses : busy;
     const link = this.#linkTo(slot);
     if (link === undefined) return noLeader;
     if (!link.isOpen) {
@@ -208,9 +224,25 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
     return link.hasRoom ? { kind: 'here', slot } : busy;
   }
 
-  /** While there is one group, its log accepts commands with keys of any slots. */
+  /** The log of a group accepts commands with keys of any of its slots. */
   join(slot: number, other: number): number | undefined {
-    return slot === other || this.#options.view.map.groups.length === 1 ? slot : undefined;
+    const { view } = this.#options;
+    if (slot === other || view.map.groups.length === 1) return slot;
+    // Only `slot` is looked at later, and earlier commands of the client may wait for the other.
+    const isHeld = this.#redirects.isActive && this.#redirects.isHeld(other);
+    if (!isHeld && this.#haveOneOwner(slot, other)) return slot;
+    return this.crossing.isUsable ? crossingSlot : undefined;
+  }
+
+  #haveOneOwner(slot: number, other: number): boolean {
+    const { view } = this.#options;
+    const owner = view.ownerOf(slot);
+    return slot === other || (owner !== undefined && owner === view.ownerOf(other));
+  }
+
+  wouldOvertake(session: Session, slot: number, isWrite: boolean): boolean {
+    if (!this.crossing.isBusyWith(session)) return slot === crossingSlot;
+    return slot !== crossingSlot || !isWrite || this.#redirects.isActive;
   }
 
   /** Undefined when no group owns the slot. */
@@ -233,14 +265,14 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
    * Called only after a route `here`. The group may still refuse a command that its leader knows.
    */
   has(version: number, slot: number): boolean {
-    return this.#linkTo(slot)!.knows(version);
+    return slot === crossingSlot || this.#linkTo(slot)!.knows(version);
   }
 
   use(): void {}
 
   /** Called only after a route `here` to the slot of the command. */
   reserve(byteLength: number, pending: PendingCommand): number {
-    this.#reserved = this.#linkTo(pending.slot)!;
+    this.#reserved = this.#wayOf(pending);
     return this.#reserved.reserve(byteLength, pending);
   }
 
@@ -249,7 +281,11 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
   }
 
   requestRead(pending: PendingRead): void {
-    this.#linkTo(pending.slot)!.requestRead(pending);
+    this.#wayOf(pending).requestRead(pending);
+  }
+
+  #wayOf({ slot }: PendingCommand): GroupLink | Crossing {
+    return slot === crossingSlot ? this.crossing : this.#linkTo(slot)!;
   }
 
   /**

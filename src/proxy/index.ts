@@ -2,14 +2,34 @@
 
 export { ClusterProxy } from './cluster-proxy.js';
 export {
+  type Division,
+  divide,
+  hasWrites,
+  type Part,
+  recordOf,
+  refusalOfCrossing,
+} from './crossing/division.js';
+export type { LinkRounds, RoundCall } from './crossing/link-rounds.js';
+export {
+  type CrossingRequest,
+  notKnown,
+  packAnswer,
+  putOff,
+  readRequest,
+  readTransaction,
+  recordWithUser,
+} from './crossing/requests.js';
+export {
   type Frame,
   FrameError,
   FrameReader,
   frameHeadBytes,
+  frameKind,
   writeFrameHead,
 } from './frames.js';
-export { GroupCommands } from './group-commands.js';
+export { GroupCommands, otherIdOf } from './group-commands.js';
 export { packKeyCounts, packTtls, packUndivided } from './group-keyspaces.js';
 export type { Connect } from './group-link.js';
 export { connectInProcess } from './in-process.js';
 export { LinkPort } from './link-port.js';
+export { isGrowing, isOfKeyspace, slotsOf, versionOf } from './records.js';

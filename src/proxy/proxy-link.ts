@@ -7,13 +7,7 @@
 // invalid command would end every replica that applies it.
 
 import type { ReplicaId } from '../../raft/index.js';
-import {
-  type ErrorReply,
-  errorReply,
-  isErrorReply,
-  okReply,
-  type Reply,
-} from '../../resp/index.js';
+import { errorReply, isErrorReply, okReply, type Reply } from '../../resp/index.js';
 import {
   applyVersionMax,
   type DecodedCommand,
@@ -51,10 +45,13 @@ import {
   type ReplyTarget,
   ScriptPermissions,
   Session,
+  slotsHeldReply,
   WatchedKey,
   WatchRead,
 } from '../client/index.js';
 import { limits } from '../options/index.js';
+import { type LinkRounds, MomentRead } from './crossing/link-rounds.js';
+import { readTransaction } from './crossing/requests.js';
 import { ExecutedCommands } from './executed-commands.js';
 import {
   callFrame,
@@ -85,6 +82,7 @@ import {
   hasScripts,
   isAboutAllKeys,
   isGrowing,
+  looksAtAllKeys,
   slotsOf,
   unknownReply,
   versionOf,
@@ -116,6 +114,8 @@ export interface LinkGroup {
   readonly statistics: Pick<Statistics, 'of' | 'keyspace'>;
   /** Runs reads that had waited until the proxy took earlier replies. */
   readonly runReads: (reads: readonly PendingRead[]) => void;
+  /** Omitted: the group takes part in no round. */
+  readonly rounds?: LinkRounds;
   readonly markDirty: (link: ProxyLink) => void;
   /** A proxy has begun or ceased to want news about keys. */
   readonly onWantsNews?: () => void;
@@ -149,7 +149,7 @@ class LinkWatch extends WatchRead {
   number = 0;
 }
 
-type Numbered = LinkCommand | LinkRead | LinkWatch;
+type Numbered = LinkCommand | LinkRead | LinkWatch | MomentRead;
 
 /** The command came in this frame. */
 function numbered<Kind extends Numbered>(pending: Kind, { number, detail }: Frame): Kind {
@@ -354,6 +354,9 @@ export class ProxyLink implements ReplyTarget {
       case frameKind.read:
       case frameKind.versions:
       case frameKind.keyspace:
+      case frameKind.moment:
+      case frameKind.crossing:
+      case frameKind.round:
         if (this.#waiting.length > 0 || !this.#take(frame)) this.#waiting.push(frame);
         return;
       default:
@@ -446,18 +449,69 @@ export class ProxyLink implements ReplyTarget {
       return true;
     }
     if (log.pendingBytes > limits.pendingBytesMax) return false;
-    const { kind, number, body } = frame;
+    const { kind, body } = frame;
+    if (kind >= frameKind.moment) return this.#takeForRounds(frame);
     const record = decodeRecord(body, 0);
     if (record.end !== body.length || record.kind === numberedKind) {
       throw new FrameError('a record is none');
     }
     if (this.#owner.room.isHandingOver && isAboutAllKeys(record)) return false;
-    const before = kind === frameKind.command ? this.#lastTaken : 0;
-    if (number <= Math.max(this.#lastNumber, before))
-      throw new FrameError(`number ${number} comes too late`);
-    this.#lastNumber = number;
-    if (record.kind === transactionKind) this.#takeTransaction(frame, record);
+    // Reads wait when they run.
+    const held = kind === frameKind.command ? this.#heldSlotsOf(record) : undefined;
+    if (held !== undefined && !this.#owner.rounds!.held.isLong) return false;
+    this.#takeNumber(frame);
+    if (held !== undefined) this.#sendBackHeld(frame.number, held);
+    else if (record.kind === transactionKind) this.#takeTransaction(frame, record);
     else this.#takeCommand(frame, record);
+    return true;
+  }
+
+  #takeNumber({ kind, number }: Frame): void {
+    const isNumbered = kind === frameKind.command || kind === frameKind.crossing;
+    if (number <= Math.max(this.#lastNumber, isNumbered ? this.#lastTaken : 0)) {
+      throw new FrameError(`number ${number} comes too late`);
+    }
+    this.#lastNumber = number;
+  }
+
+  /** Its slots, if it has to wait for a round. */
+  #heldSlotsOf(record: DecodedCommand | DecodedTransaction): readonly number[] | undefined {
+    const held = this.#owner.rounds?.held;
+    if (held?.isAny !== true) return undefined;
+    const slots = slotsOf(record);
+    return slots.some((slot) => held.has(slot)) || looksAtAllKeys(record) ? slots : undefined;
+  }
+
+  /** The round takes long. The command waits at its proxy, so that those behind it go on. */
+  #sendBackHeld(number: number, slots: readonly number[]): void {
+    if (slots.length === 0) return this.#answer(number, slotsHeldReply);
+    for (const slot of slots) this.#sentBack.set(slot, number);
+    this.#frames.push(notOwnerFrame(number, new Map(slots.map((slot) => [slot, 0]))));
+    this.#owner.markDirty(this);
+  }
+
+  #takeForRounds(frame: Frame): true {
+    const { rounds, log } = this.#owner;
+    const { kind, number, body } = frame;
+    if (rounds === undefined) throw new FrameError('it asks for a round');
+    this.#takeNumber(frame);
+    if (kind === frameKind.moment) {
+      const read = numbered(new MomentRead(this, body, readTransaction(body)), frame);
+      const slots = read.neededSlots;
+      if (this.#ownsAll(slots, number)) log.requestRead(read);
+      else this.#sendBack(number, slots);
+      return true;
+    }
+    const call = {
+      body,
+      link: this,
+      numbers: () => ({ session: this.#sessionId, number, confirmed: this.#confirmed }),
+      answer: (reply: Reply) => {
+        if (!this.#isClosed) this.#answer(number, reply);
+      },
+    };
+    if (kind === frameKind.crossing) rounds.onRequest(call);
+    else rounds.onMessage(call);
     return true;
   }
 
@@ -468,9 +522,9 @@ export class ProxyLink implements ReplyTarget {
     const slots = slotsOf(record);
     if (!this.#ownsAll(slots, number)) return this.#sendBack(number, slots);
     const version = versionOf(record, body.length);
-    if (!this.#has(version)) return this.#refuse(number, unknownReply(record));
+    if (!this.#has(version)) return this.#answer(number, unknownReply(record));
     const refusal = command.isWrite ? this.#owner.room.refusalOf(command, db, args) : undefined;
-    if (refusal !== undefined) return this.#refuse(number, refusal);
+    if (refusal !== undefined) return this.#answer(number, refusal);
     if (kind === frameKind.command) {
       const pending = numbered(new LinkCommand(this, db), frame);
       pending.repliesAtCommit = command.replyAtCommit?.(args) === true;
@@ -498,10 +552,10 @@ export class ProxyLink implements ReplyTarget {
     const slots = slotsOf(record);
     if (!this.#ownsAll(slots, number)) return this.#sendBack(number, slots);
     const version = versionOf(record, body.length);
-    if (!this.#has(version)) return this.#refuse(number, unknownReply(record));
+    if (!this.#has(version)) return this.#answer(number, unknownReply(record));
     const { refusal } = this.#owner.room;
     if (refusal !== undefined && record.commands.some(isGrowing)) {
-      return this.#refuse(number, refusal);
+      return this.#answer(number, refusal);
     }
     const pending = numbered(new LinkCommand(this), frame);
     this.#timeLater(pending, executedTransaction);
@@ -545,9 +599,9 @@ export class ProxyLink implements ReplyTarget {
     this.#owner.markDirty(this);
   }
 
-  /** The number of the command is not used again. */
-  #refuse(number: number, refusal: ErrorReply): void {
-    this.#addReply(number, refusal);
+  /** Without an entry of its own. The number of the command is not used again. */
+  #answer(number: number, reply: Reply): void {
+    this.#addReply(number, reply);
     this.#owner.markDirty(this);
   }
 
@@ -610,6 +664,11 @@ export class ProxyLink implements ReplyTarget {
       const others = [...evicted, ...scriptCounts, expired, ...undividedCounts(), saved];
       const slots = ownedSlots().flat();
       reply = [...keyCounts(), ...this.#executed.take(), ...ttls(), ...others, slots];
+    }
+    if (pending instanceof MomentRead && !isErrorReply(reply)) {
+      const { log, rounds } = this.#owner;
+      const lastChange = rounds!.lastChangeOf(pending.keys, pending.clockMs);
+      reply = [log.appliedIndex, Math.min(lastChange, Number.MAX_SAFE_INTEGER), reply];
     }
     if (pending instanceof LinkWatch && reply === okReply) {
       reply = pending.watched.map(({ version }) => version);

@@ -8,11 +8,14 @@ import {
   correctedApplyVersion,
   type DecodedCommand,
   type DecodedTransaction,
+  decodeRecord,
   findCommand,
   findSlotMoveCommand,
   findSubcommand,
+  keyInOtherDatabase,
   needsRoom,
   numberedByteLength,
+  numberedKind,
   readKind,
   slotOf,
   transactionKind,
@@ -23,7 +26,7 @@ import { concernsAllKeys, limitedUserReply, unknownElsewhereReply } from '../cli
 import { FrameError } from './frames.js';
 
 /** Throws unless a client may send the command, or a group whose slots move here. */
-export function commandOf({ args, kind }: DecodedCommand): Command {
+export function commandOf({ args, kind }: Pick<DecodedCommand, 'args' | 'kind'>): Command {
   const command = findCommand(args[0]!) ?? findSlotMoveCommand(args[0]!);
   if (command === undefined) throw new FrameError('it sends an unknown command');
   if (command.isWrite === (kind === readKind)) throw new FrameError('a record is of another kind');
@@ -52,7 +55,7 @@ export function unknownReply({ permissions }: DecodedCommand | DecodedTransactio
 }
 
 /** Whether the command is refused when there is no room. */
-export function isGrowing(record: DecodedCommand): boolean {
+export function isGrowing(record: Pick<DecodedCommand, 'args' | 'kind'>): boolean {
   const command = commandOf(record);
   return needsRoom(findSubcommand(command, record.args) ?? command);
 }
@@ -71,8 +74,28 @@ export function hasScripts(record: DecodedCommand | DecodedTransaction): boolean
 /** For a transaction, those of the watched keys and of its commands. */
 export function slotsOf(record: DecodedCommand | DecodedTransaction): readonly number[] {
   if (record.kind !== transactionKind) {
-    return commandSlots(commandOf(record), record.db, record.args);
+    const command = commandOf(record);
+    const slots = commandSlots(command, record.db, record.args);
+    const other = keyInOtherDatabase(command, record.args);
+    return other === undefined ? slots : [...slots, slotOf(other.db, other.name)];
   }
   const watched = record.watched.map(({ db, name }) => slotOf(db, name));
   return [...watched, ...record.commands.flatMap(slotsOf)];
+}
+
+/** The proxy wrote this record itself, so it is valid. */
+export function decodeOwn(record: Buffer): DecodedCommand | DecodedTransaction {
+  const decoded = decodeRecord(record, 0);
+  if (decoded.kind === numberedKind) throw new Error('A proxy has sent a numbered record');
+  return decoded;
+}
+
+/** Whether it has a command that sees or changes keys which it does not name, as DBSIZE does. */
+export function looksAtAllKeys(record: DecodedCommand | DecodedTransaction): boolean {
+  if (record.kind === transactionKind) return record.commands.some(looksAtAllKeys);
+  return isOfKeyspace(commandOf(record));
+}
+
+export function isOfKeyspace({ keySpecs, subcommands, categories }: Command): boolean {
+  return keySpecs.length === 0 && subcommands === undefined && categories.includes('@keyspace');
 }

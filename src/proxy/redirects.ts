@@ -12,19 +12,19 @@
 // commands for the slot wait here.
 
 import type { Reply } from '../../resp/index.js';
-import {
-  commandByteLength,
-  decodeRecord,
-  encodeCommand,
-  numberedKind,
-  transactionKind,
-} from '../../sqlite-sm/index.js';
+import { commandByteLength, encodeCommand, transactionKind } from '../../sqlite-sm/index.js';
 import type { SpreadOf } from '../client/index.js';
-import { crossSlotReply, PendingCommand, slotNotServedReply } from '../client/index.js';
+import {
+  crossSlotReply,
+  PendingCommand,
+  PendingRead,
+  slotNotServedReply,
+} from '../client/index.js';
 import type { ClusterMap, ClusterView, Route } from '../cluster/index.js';
+import { type Crossing, crossingSlot } from './crossing/crossing.js';
 import { frameHeadBytes, frameKind, type SlotOwners } from './frames.js';
 import { type GroupLink, unansweredBytesMax } from './group-link.js';
-import { commandOf, slotsOf } from './records.js';
+import { commandOf, decodeOwn, slotsOf } from './records.js';
 import type { SentCommand } from './sent-commands.js';
 
 export interface RedirectsOptions {
@@ -34,6 +34,7 @@ export interface RedirectsOptions {
   /** The route by the map, without regard to commands that wait. */
   readonly route: (slots: readonly number[]) => Route;
   readonly spreadOf: SpreadOf;
+  readonly crossing: Pick<Crossing, 'buffer' | 'requestRead' | 'reserve'>;
   readonly settle: (pending: PendingCommand, reply: Reply) => void;
   readonly settings: { readonly electionHoldMs: number };
   readonly monotonicMs: () => number;
@@ -52,6 +53,8 @@ interface Redirected {
    */
   readonly againMs: number;
   readonly untilMs: number;
+  /** It is on its way through a round, and only keeps later commands for its slots behind it. */
+  readonly isCrossing?: true;
 }
 
 /** The group may be about to receive the slot. */
@@ -142,6 +145,8 @@ export class Redirects {
       const ranges = ofGroup.map((slot) => [slot, slot] as const);
       if (group > 0) this.#options.view.hearOwner(ranges, group);
     }
+    // Its read is divided anew.
+    if (kind === frameKind.moment) return this.#options.settle(pending, null);
     const isDecidedSoon = groups.size === 1 && groups.has(0);
     const againMs = nowMs + (isDecidedSoon ? 0 : againAfterMs);
     this.#wait({ pending, kind, record, slots, from, againMs, untilMs });
@@ -168,12 +173,14 @@ export class Redirects {
   #goOn(command: Redirected): void {
     const { route, settle, monotonicMs } = this.#options;
     const { pending, slots, untilMs } = command;
+    if (command.isCrossing) return pending.isSettled ? undefined : this.#wait(command);
     if (untilMs <= monotonicMs()) return settle(pending, slotNotServedReply);
     const isHeld = slots.some((slot) => this.isHeld(slot));
     if (isHeld || !this.#isWorthTrying(command)) return this.#wait(command);
     const to = route(this.#haveOneOwner(slots) ? slots.slice(0, 1) : slots);
     if (to.kind === 'spread') return this.#split(command);
     if (to.kind !== 'here') return this.#wait(command);
+    if (to.slot === crossingSlot) return this.#cross(command);
     const owner = this.#owner(to.slot)!;
     // The group may have a leader of an older release, and end the link over what it does not know.
     const refusal = owner.refusalOf(command.record);
@@ -202,6 +209,16 @@ export class Redirects {
   }
 
   /** The keys of the command belonged to one group, and now belong to several. */
+  #cross(command: Redirected): void {
+    const { crossing } = this.#options;
+    const { pending, record } = command;
+    if (pending instanceof PendingRead) return crossing.requestRead(pending, record);
+    crossing.reserve(record.length, pending);
+    crossing.buffer.set(record);
+    this.#wait({ ...command, isCrossing: true });
+  }
+
+  /** The same, while a group has no rounds. */
   #split({ pending, kind, record, untilMs }: Redirected): void {
     const { spreadOf, settle } = this.#options;
     const decoded = decodeOwn(record);
@@ -228,11 +245,4 @@ export class Redirects {
 
 function recordOf({ piece, start, end }: SentCommand): Buffer {
   return piece.buffer.subarray(start + frameHeadBytes, end);
-}
-
-/** The proxy wrote this record itself, so it is valid. */
-function decodeOwn(record: Buffer) {
-  const decoded = decodeRecord(record, 0);
-  if (decoded.kind === numberedKind) throw new Error('A proxy has sent a numbered record');
-  return decoded;
 }

@@ -102,7 +102,7 @@ export class SentCommands {
     piece.end = offset + recordBytes;
     piece.unanswered += 1;
     this.#sessions[number % sessionsKept] = pending.connection.session;
-    const isNumbered = kind === frameKind.command;
+    const isNumbered = kind === frameKind.command || kind === frameKind.crossing;
     const { end } = piece;
     const losses = { lostLeaders: 0, lostLinks: 0 };
     this.#commands.push({ number, isNumbered, pending, piece, start, end, ...losses });

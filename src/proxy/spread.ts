@@ -1,9 +1,9 @@
-// Commands whose keys belong to several groups, or that concern all keys. Each group gets a part,
+// Commands that concern all keys, or whose keys belong to several groups. Each group gets a part,
 // and the replies to the parts are merged.
 //
-// Each key is read and written as always, but the whole is not atomic. When some parts of a write
-// took effect and others did not, the client gets an error that says so, never one that means that
-// nothing happened.
+// A round (crossing/) runs the parts of a command with keys as a whole. Other commands, and all
+// while a group has no rounds, are not atomic. When some parts of such a write took effect and
+// others did not, the client gets an error that says so, never one that means that nothing happened.
 
 import {
   type ErrorReply,
@@ -33,7 +33,7 @@ interface Part {
   readonly places: readonly number[];
 }
 
-interface Spread {
+export interface Spread {
   readonly parts: readonly Part[];
   /** Called when none of the replies is an error. */
   readonly merge: (replies: readonly Reply[]) => Reply;
@@ -110,6 +110,17 @@ function spreadOf(
       ? partsByGroup(command, args, view)
       : owners(view).map(({ slot }) => ({ slot, args: argsOfPart(command, args), places: [] }));
   return { parts, merge: (replies) => merge(replies, parts, random) };
+}
+
+/** Of a command with keys. Undefined when they have to be together. */
+export function spreadOfKeys(
+  command: Command,
+  args: readonly Buffer[],
+  view: ClusterView,
+): Spread | undefined {
+  if (!command.tips.includes('request_policy:multi_shard')) return undefined;
+  const spread = spreadOf(command, args, view, () => 0);
+  return 'kind' in spread ? undefined : spread;
 }
 
 /** For commands without keys. Digests are added before they become text. */

@@ -23,6 +23,7 @@ import type { ReplicaGate } from './replica-gate.js';
 import type { Logger } from './replica-state.js';
 import type { ReplicatedMachine } from './replicated-machine.js';
 import type { RoomWatch } from './room-watch.js';
+import type { Rounds } from './rounds/rounds.js';
 import { logSnapshot } from './snapshot-log.js';
 
 export interface RaftObserverOptions {
@@ -42,6 +43,7 @@ export interface LogUsers {
   readonly gate: ReplicaGate;
   readonly roomWatch: RoomWatch;
   readonly slots: MovingSlots;
+  readonly rounds: Pick<Rounds, 'onLeadershipChange'>;
 }
 
 export class RaftObserver implements RaftNodeEvents {
@@ -61,7 +63,7 @@ export class RaftObserver implements RaftNodeEvents {
 
   onLeadershipChange(): void {
     const { log, events, group, machine, watch, keyChanges } = this.#options;
-    const { node, gate, slots } = this.#users!;
+    const { node, gate, slots, rounds } = this.#users!;
     const { term, leaderId, isServing } = node;
     log.info({ term, leaderId, isServing }, 'leadership changed');
     if (isServing && !this.#wasServing) machine.forgetUses(node.nowMs());
@@ -73,6 +75,7 @@ export class RaftObserver implements RaftNodeEvents {
     else events.onLeadership({ group: group.topology.group, term, leaderId });
     gate.onLeadershipChange();
     slots.onLeadershipChange(node.isLeader);
+    rounds.onLeadershipChange();
   }
 
   onMembershipChange(membership: Membership): void {

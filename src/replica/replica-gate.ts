@@ -25,10 +25,18 @@ import {
 } from '../client/index.js';
 import { ReplicaRouter, type Topology } from '../cluster/index.js';
 import type { ServerOptions } from '../options/index.js';
-import { LinkPort, packKeyCounts, packTtls, packUndivided } from '../proxy/index.js';
+import {
+  LinkPort,
+  type LinkRounds,
+  packKeyCounts,
+  packTtls,
+  packUndivided,
+} from '../proxy/index.js';
 import { ConfirmedReads } from './confirmed-reads.js';
 import type { GroupVersion } from './group-version.js';
 import { Replies } from './replies.js';
+import { HeldReads } from './rounds/held-reads.js';
+import { HeldSlots } from './rounds/held-slots.js';
 import { ScriptWatch } from './script-watch.js';
 import type { ServedSlots } from './served-slots.js';
 
@@ -65,8 +73,13 @@ export class ReplicaGate {
   /** Proxies connect here. */
   readonly links: LinkPort;
   readonly scripts: ScriptWatch;
+  /** Slots that are lent to rounds. */
+  readonly held: HeldSlots;
+  /** Made after this object. Without it, proxies that ask for a round are disconnected. */
+  rounds: Pick<LinkRounds, 'onRequest' | 'onMessage'> | undefined;
   readonly #options: ReplicaGateOptions;
   readonly #reads: ConfirmedReads;
+  readonly #heldReads: HeldReads;
   readonly #keys: KeyWaiters;
   /** As of the last applied entry. */
   #ownedSlots: readonly SlotRange[] = [];
@@ -103,7 +116,15 @@ export class ReplicaGate {
       settings,
       monotonicMs,
     });
+    this.held = new HeldSlots(machine.rounds, monotonicMs);
+    this.#heldReads = new HeldReads({
+      ...{ rounds: machine.rounds, settings, timers, monotonicMs },
+      run: (reads) => this.runReads(reads),
+      settle: (pending, reply) => this.replies.settle(pending, reply),
+      flush: () => this.waiting.flush(),
+    });
     this.#reads = new ConfirmedReads({
+      holdsBack: (pending) => this.#heldReads.holdsBack(pending),
       machine,
       statistics,
       times,
@@ -148,6 +169,12 @@ export class ReplicaGate {
       },
       statistics,
       runReads: (reads) => this.runReads(reads),
+      rounds: {
+        held: this.held,
+        lastChangeOf: (keys, nowMs) => machine.rounds.lastChangeOf(keys, nowMs),
+        onRequest: (call) => (this.rounds ? this.rounds.onRequest(call) : call.link.destroy()),
+        onMessage: (call) => (this.rounds ? this.rounds.onMessage(call) : call.link.destroy()),
+      },
       markDirty: (link) => this.waiting.markDirty(link),
       onWantsScripts: () => this.scripts.onUse(),
     });
@@ -157,7 +184,7 @@ export class ReplicaGate {
   dispatcher(context: ServerContext): Dispatcher {
     const { node: log, topology, versions, room, clock, timers, measurements } = this.#options;
     const { statistics, times, nowMicroseconds } = measurements;
-    const router = new ReplicaRouter(topology, log);
+    const router = new ReplicaRouter(topology, log, this.held);
     return new Dispatcher({
       log,
       router,
@@ -230,11 +257,20 @@ export class ReplicaGate {
     }
     this.#reads.onApplied();
     this.replies.onApplied();
+    if (this.held.noticeReleases()) this.onSlotsFree();
+    this.links.onRoom();
+  }
+
+  /** Commands and reads that have waited for a round go on. */
+  onSlotsFree(): void {
+    this.#heldReads.goOn();
+    this.replies.onSlotsTaken();
     this.links.onRoom();
   }
 
   stop(): void {
     this.links.stop();
     this.replies.stop();
+    this.#heldReads.stop();
   }
 }

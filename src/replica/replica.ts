@@ -52,6 +52,7 @@ import type { ReplicaConfig, ReplicaEvents } from './replica-config.js';
 import type { ReplicaGate } from './replica-gate.js';
 import type { Logger } from './replica-state.js';
 import type { RoomWatch } from './room-watch.js';
+import type { Rounds } from './rounds/rounds.js';
 import { type SnapshotOffer, snapshotOffer } from './snapshot-offer.js';
 import type { StandingWatch } from './standing.js';
 
@@ -80,6 +81,7 @@ export interface ReplicaParts {
   readonly housekeeping: Housekeeping;
   readonly leases: SnapshotLeases;
   readonly slots: MovingSlots;
+  readonly rounds: Rounds;
   readonly standing: StandingWatch;
   readonly context: ServerContext;
 }
@@ -123,6 +125,7 @@ export class Replica {
     node.start();
     housekeeping.start();
     slots.start();
+    this.#parts.rounds.start();
     roomWatch.start(gate);
     this.#loopCheckedMs = nodeClock.monotonicMs();
     this.#cancels = [
@@ -158,6 +161,7 @@ export class Replica {
     leases.stop();
     housekeeping.stop();
     slots.stop();
+    this.#parts.rounds.stop();
     roomWatch.stop();
     keyChanges.onServing(false);
     await new Promise<void>((resolve) => machine.close(resolve));
@@ -294,9 +298,15 @@ export class Replica {
 
   /** For the metadata group; undefined while this replica does not lead. */
   report(): GroupReport | undefined {
-    const { config, node, machine, slots, versions } = this.#parts;
+    const { config, node, machine, slots, rounds, versions } = this.#parts;
     const isTooOld = (replicaId: ReplicaId): boolean => versions.isBeyond(replicaId);
-    const report = reportOf(config.group, node, config.replicaId, slots.report, isTooOld);
+    const report = reportOf(
+      config.group,
+      node,
+      config.replicaId,
+      rounds.addTo(slots.report),
+      isTooOld,
+    );
     return report && { ...report, applyVersion: machine.applyVersion };
   }
 

@@ -55,6 +55,7 @@ import { ReplicaGate } from './replica-gate.js';
 import { type Logger, openReplicaState, type ReplicaState } from './replica-state.js';
 import { ReplicatedMachine } from './replicated-machine.js';
 import { RoomWatch } from './room-watch.js';
+import { Rounds } from './rounds/rounds.js';
 import { ServedSlots } from './served-slots.js';
 import { StandingWatch } from './standing.js';
 import { bufferPool } from './thread-memory.js';
@@ -269,6 +270,15 @@ function assemble(
     onDecided: () => gate.replies.onSlotsTaken(),
     onEvent: (level, fields, text) => log[level](fields, text),
   });
+  const rounds = new Rounds({
+    ...{ group, replicaId, machine, log: node, gate, owns, versions, cluster, timers },
+    room: roomWatch.room,
+    connect: events.connect,
+    settings: settings.values,
+    clock: nodeClock,
+    chance: nodeChance,
+    onEvent,
+  });
   const housekeeping = new Housekeeping({
     machine,
     log: node,
@@ -306,7 +316,7 @@ function assemble(
   const parts = {
     ...{ config, log, events, node, machine, guard, leftOut, group: view, versions, gate, clients },
     ...{ connected, users, subscriptions, watch, keyChanges, settings, measurements },
-    ...{ ownRoom, roomWatch, housekeeping, leases, slots, standing: new StandingWatch() },
+    ...{ ownRoom, roomWatch, housekeeping, leases, slots, rounds, standing: new StandingWatch() },
   };
   const context = replicaContext({ ...parts, bus, snapshots });
   const dispatcher = gate.dispatcher(context);
@@ -315,7 +325,7 @@ function assemble(
   // happens before the replica is started.
   keyChanges.attach({ watch, links: gate.links, scripts: gate.scripts });
   replicated.attach(node, gate.replies);
-  observer.attach({ node, gate, roomWatch, slots });
+  observer.attach({ node, gate, roomWatch, slots, rounds });
   return new Replica({ ...parts, context, dispatcher });
 }
 

@@ -1,0 +1,374 @@
+// Commands and transactions whose keys are in several groups, at a proxy. README.md has their way.
+//
+//   reads ───────────────▶ all groups at once (moment-reads.ts) ──keys have changed──┐
+//   writes, EXEC ─▶ the lane of the client ─▶ the crossing group ◀───────────────────┘
+//                          ▲───────── put off ────────┘
+//
+// A round may put off any transaction, so a client has one under way at a time. What it has sent
+// meanwhile follows as one transaction, as far as that gives the same replies.
+
+import type { Timers } from '../../../raft/index.js';
+import { isErrorReply, okReply, type Reply } from '../../../resp/index.js';
+import {
+  addPermissions,
+  commandByteLength,
+  decodeCommand,
+  encodeCommand,
+  readKind,
+  roundsApplyVersion,
+  slotOf,
+  transactionKind,
+} from '../../../sqlite-sm/index.js';
+import type { PendingRead, Session, SpreadOf, WatchedKey } from '../../client/index.js';
+import {
+  clusterDownReply,
+  crossSlotReply,
+  PendingCommand,
+  refusedUnheardReply,
+  slotNotServedReply,
+  unknownElsewhereReply,
+  WatchRead,
+} from '../../client/index.js';
+import { frameKind } from '../frames.js';
+import { GroupCommands, otherIdOf } from '../group-commands.js';
+import { type GroupLink, type GroupLinkOptions, unansweredBytesMax } from '../group-link.js';
+import { commandOf, decodeOwn } from '../records.js';
+import { type Division, divide, hasWrites, refusalOfCrossing } from './division.js';
+import { type Asked, askedBy, type Job } from './jobs.js';
+import { MomentReads } from './moment-reads.js';
+import { notKnown, packRequest, putOff, readAnswer } from './requests.js';
+import { StandIn } from './stand-in.js';
+
+/** Stands for the slots of a command when they are in several groups. */
+export const crossingSlot = -1;
+
+export interface CrossingOptions
+  extends Pick<
+    GroupLinkOptions,
+    | 'view'
+    | 'connect'
+    | 'incarnation'
+    | 'server'
+    | 'monotonicMs'
+    | 'settings'
+    | 'scripts'
+    | 'settle'
+    | 'onAnswers'
+    | 'onRoom'
+    | 'onEvent'
+  > {
+  readonly timers: Pick<Timers, 'atTurnEnd' | 'every'>;
+  /** The link of all other commands. */
+  readonly linkOf: (group: number) => GroupLink;
+  readonly spreadOf: SpreadOf;
+}
+
+export class CrossingCounts {
+  /** Commands and transactions that were answered: by a round, and by reads that held nothing. */
+  inRounds = 0;
+  readAtOnce = 0;
+  /** How often a round has put one off. */
+  putOff = 0;
+}
+
+/** The commands of a client, in their order. */
+interface Lane {
+  readonly session: Session | undefined;
+  jobs: Job[];
+}
+
+const jobsMax = 16 * 1024;
+/** Commands, and their bytes, that follow as one transaction. */
+const joinedCommandsMax = 1000;
+const joinedBytesMax = 1024 * 1024;
+/** A read joins a round after so many tries. The first may only have learned of newer entries. */
+const readTriesMax = 3;
+/** After so many tries, each further one waits for the next tick. */
+const promptTriesMax = 3;
+/** For so long after a group has said that it has no rounds, none is asked for. */
+const notKnownMs = 1000;
+
+export class Crossing {
+  readonly counts = new CrossingCounts();
+  /** The memory for the record that `reserve` has made room for. */
+  buffer: Buffer = Buffer.alloc(0);
+  readonly #options: CrossingOptions;
+  readonly #reads: MomentReads;
+  /** To the groups that have been the crossing group. */
+  readonly #links = new Map<number, GroupCommands>();
+  readonly #lanes = new Map<Session, Lane>();
+  /** Lanes that go on at the end of the turn, and at the next tick. */
+  #ready: Lane[] = [];
+  #resting: Lane[] = [];
+  #jobCount = 0;
+  #byteLength = 0;
+  #isFull = false;
+  #notKnownUntilMs = 0;
+
+  constructor(options: CrossingOptions) {
+    this.#options = options;
+    this.#reads = new MomentReads(options.linkOf);
+  }
+
+  /** False during an upgrade: then commands are split as far as they can be, and are not atomic. */
+  get isUsable(): boolean {
+    if (this.#notKnownUntilMs === 0) return true;
+    if (this.#options.monotonicMs() >= this.#notKnownUntilMs) this.#notKnownUntilMs = 0;
+    return this.#notKnownUntilMs === 0;
+  }
+
+  get hasRoom(): boolean {
+    const hasRoom = this.#jobCount < jobsMax && this.#byteLength <= unansweredBytesMax;
+    if (!hasRoom) this.#isFull = true;
+    return hasRoom;
+  }
+
+  /** Whether writes or transactions of the client are not answered. */
+  isBusyWith(session: Session): boolean {
+    return this.#lanes.size > 0 && this.#lanes.has(session);
+  }
+
+  /** Makes room in `buffer` for the record of a write or a transaction, which the caller fills. */
+  reserve(byteLength: number, pending: PendingCommand): number {
+    const { session } = pending.connection;
+    const job = this.#jobOf(byteLength, pending);
+    const lane = this.#lanes.get(session);
+    if (lane !== undefined) lane.jobs.push(job);
+    else this.#lanes.set(session, this.#goOnSoon({ session, jobs: [job] }));
+    return 0;
+  }
+
+  /** `record`: that of the read, if it was sent to a group before. */
+  requestRead(pending: PendingRead, record?: Buffer): void {
+    if (pending instanceof WatchRead) return this.#watch(pending);
+    const { database, permissions } = pending;
+    const { args } = record === undefined ? pending : decodeCommand(record, 0);
+    const job = this.#jobOf(commandByteLength(args) + (permissions?.length ?? 0), pending);
+    encodeCommand(job.record, 0, readKind, database, args);
+    if (permissions !== undefined) addPermissions(job.record, 0, permissions);
+    this.#goOnSoon({ session: undefined, jobs: [job] });
+  }
+
+  /** Called regularly, and when a link has opened. */
+  tick(): void {
+    for (const lane of this.#resting.splice(0)) this.#goOnSoon(lane);
+  }
+
+  stop(): void {
+    this.#resting = [];
+    this.#ready = [];
+    for (const link of this.#links.values()) link.stop();
+  }
+
+  #jobOf(byteLength: number, pending: PendingCommand): Job {
+    this.buffer = Buffer.allocUnsafe(byteLength);
+    this.#jobCount += 1;
+    this.#byteLength += byteLength;
+    const { monotonicMs, settings } = this.#options;
+    const untilMs = monotonicMs() + settings.electionHoldMs;
+    return { pending, record: this.buffer, untilMs, tries: 0, readTries: 0, isAlone: false };
+  }
+
+  #goOnSoon(lane: Lane): Lane {
+    if (this.#ready.push(lane) > 1) return lane;
+    this.#options.timers.atTurnEnd(() => {
+      for (const each of this.#ready.splice(0)) this.#goOn(each);
+      this.#options.onAnswers();
+    });
+    return lane;
+  }
+
+  // ---------------------------------------------------------------------------- one try
+
+  #goOn(lane: Lane): void {
+    const { view } = this.#options;
+    const job = lane.jobs[0]!;
+    const asked = askedBy(decodeOwn(job.record));
+    const refusal = refusalOfCrossing(asked);
+    if (refusal !== undefined) return this.#answer(lane, [refusal]);
+    const division = divide(asked, view);
+    if (division === undefined) return this.#rest(lane);
+    if (!this.isUsable) return this.#split(lane);
+    const isRead = !hasWrites(asked) && !division.needsContents && job.readTries < readTriesMax;
+    if (isRead) this.#read(lane, asked, division);
+    else this.#ask(lane, division.needsContents ? [asked] : this.#joined(lane, asked));
+  }
+
+  #read(lane: Lane, asked: Asked, division: Division): void {
+    const job = lane.jobs[0]!;
+    const links = [...division.parts.keys()].map(this.#options.linkOf);
+    for (const link of links) if (!link.isOpen) link.wake();
+    if (!links.every((link) => link.isOpen && link.hasRoom)) return this.#rest(lane);
+    if (!links.every((link) => link.knows(roundsApplyVersion))) return this.#onNotKnown(lane);
+    job.readTries += 1;
+    this.#reads.read(job.pending, division, (replies) => {
+      if (replies === undefined) return void this.#goOnSoon(lane);
+      this.counts.readAtOnce += 1;
+      this.#answer(lane, [asked.replyOf(replies)]);
+    });
+  }
+
+  /** The first job of the lane, and those behind it that can be one transaction with it. */
+  #joined({ jobs }: Lane, first: Asked): Asked[] {
+    const joined = [first];
+    if (jobs[0]!.isAlone || first.watched.length > 0) return joined;
+    let commandCount = first.commands.length;
+    let byteLength = jobs[0]!.record.length;
+    for (let at = 1; at < jobs.length; at += 1) {
+      const { record, isAlone } = jobs[at]!;
+      byteLength += record.length;
+      if (isAlone || byteLength > joinedBytesMax) break;
+      const next = askedBy(decodeOwn(record));
+      commandCount += next.commands.length;
+      if (commandCount > joinedCommandsMax || next.watched.length > 0) break;
+      if (refusalOfCrossing(next) !== undefined) break;
+      if (divide(next, this.#options.view)?.needsContents !== false) break;
+      joined.push(next);
+    }
+    return joined;
+  }
+
+  /** `joined`: the first jobs of the lane. */
+  #ask(lane: Lane, joined: readonly Asked[]): void {
+    const link = this.#crossingLink();
+    if (link?.isOpen !== true) return this.#rest(lane);
+    const commands = joined.flatMap((asked) => asked.commands);
+    const request = packRequest({ ...joined[0]!, commands }, lane.jobs[0]!.tries);
+    link.call(frameKind.crossing, request, (answer) => {
+      if (answer === putOff || answer === refusedUnheardReply) return this.#putOff(lane);
+      if (answer === notKnown || answer === unknownElsewhereReply) return this.#onNotKnown(lane);
+      this.#onAnswer(lane, joined, answer);
+    });
+  }
+
+  #onAnswer(lane: Lane, joined: readonly Asked[], answer: Reply): void {
+    const { replies, refusals } = readAnswer(answer);
+    const jobs = lane.jobs.slice(0, joined.length);
+    if (jobs.length > 1 && isErrorReply(replies) && !replies.text.startsWith('UNCERTAIN')) {
+      for (const job of jobs) job.isAlone = true;
+      return void this.#goOnSoon(lane);
+    }
+    const { session } = jobs[0]!.pending.connection;
+    if (refusals.length > 0) this.#options.scripts?.onRefusals?.(session, refusals);
+    // News of their keys comes on other links, and may have come before this.
+    for (const { pending } of jobs) if (pending.tracked) pending.tracked.isUntold = true;
+    this.counts.inRounds += jobs.length;
+    let end = 0;
+    const own = joined.map(({ commands, replyOf }) => {
+      end += commands.length;
+      return replyOf(Array.isArray(replies) ? replies.slice(end - commands.length, end) : replies);
+    });
+    this.#answer(lane, own);
+  }
+
+  /** To the group with the lowest number that owns slots. */
+  #crossingLink(): GroupCommands | undefined {
+    const { view, server, onAnswers } = this.#options;
+    let group = Number.POSITIVE_INFINITY;
+    for (const each of view.map.groups)
+      if (each.slots.length > 0) group = Math.min(group, each.group);
+    if (!Number.isFinite(group)) return undefined;
+    if (!this.#links.has(group)) {
+      // Numbers are taken in the order of decisions, so they need a session of their own.
+      const own = { group, server: otherIdOf(server), onAnswers, onOpen: () => this.tick() };
+      this.#links.set(group, new GroupCommands({ ...this.#options, ...own }));
+    }
+    const link = this.#links.get(group)!;
+    link.wake();
+    return link;
+  }
+
+  // ---------------------------------------------------------------------------- outcomes
+
+  #putOff(lane: Lane): void {
+    const job = lane.jobs[0]!;
+    job.tries += 1;
+    this.counts.putOff += 1;
+    if (job.tries <= promptTriesMax) this.#goOnSoon(lane);
+    else this.#rest(lane);
+  }
+
+  /** The first job had no effect, and is tried again unless its time is up or its client has left. */
+  #rest(lane: Lane): void {
+    const { pending, untilMs } = lane.jobs[0]!;
+    const isOver = pending.connection.isClosed || this.#options.monotonicMs() >= untilMs;
+    if (isOver) this.#answer(lane, [clusterDownReply]);
+    else this.#resting.push(lane);
+  }
+
+  /** Answers the first jobs of the lane. */
+  #answer(lane: Lane, replies: readonly Reply[]): void {
+    const jobs = lane.jobs.splice(0, replies.length);
+    if (lane.jobs.length > 0) this.#goOnSoon(lane);
+    else if (lane.session !== undefined) this.#lanes.delete(lane.session);
+    for (const [at, { pending, record }] of jobs.entries()) {
+      this.#jobCount -= 1;
+      this.#byteLength -= record.length;
+      this.#options.settle(pending, replies[at] as Reply);
+    }
+    const hasMuch = this.#jobCount > jobsMax / 2 || this.#byteLength > unansweredBytesMax / 2;
+    if (!this.#isFull || hasMuch) return;
+    this.#isFull = false;
+    this.#options.timers.atTurnEnd(this.#options.onRoom);
+  }
+
+  #onNotKnown(lane: Lane): void {
+    this.#notKnownUntilMs = this.#options.monotonicMs() + notKnownMs;
+    this.#goOnSoon(lane);
+  }
+
+  /** As the dispatcher does while this is not usable. */
+  #split(lane: Lane): void {
+    const { pending, record } = lane.jobs[0]!;
+    const decoded = decodeOwn(record);
+    if (decoded.kind === transactionKind) return this.#answer(lane, [crossSlotReply]);
+    const spread = this.#options.spreadOf(commandOf(decoded), decoded.args);
+    if ('kind' in spread) return this.#answer(lane, [spread]);
+    const target = new StandIn(pending.connection, (reply) => this.#answer(lane, [reply]));
+    const whole = new PendingCommand(target);
+    whole.isWrite = pending.isWrite;
+    const gathering = spread.gather(whole);
+    for (const { slot, args } of spread.parts) {
+      const part = new PendingCommand(gathering, pending.database, slot);
+      part.tracked = pending.tracked;
+      gathering.add(part);
+      const own = Buffer.allocUnsafe(commandByteLength(args));
+      encodeCommand(own, 0, decoded.kind, decoded.db, args);
+      const kind = decoded.kind === readKind ? frameKind.read : frameKind.command;
+      this.#linkTo(slot)!.send(kind, own, part);
+    }
+  }
+
+  /** Versions need not be of one moment: EXEC fails if one of them has changed since. */
+  #watch(whole: WatchRead): void {
+    const { settle, onAnswers, timers } = this.#options;
+    const byLink = new Map<GroupLink | undefined, WatchedKey[]>();
+    for (const key of whole.watched) {
+      const link = this.#linkTo(slotOf(key.db, key.name));
+      if (!byLink.has(link)) byLink.set(link, []);
+      byLink.get(link)!.push(key);
+    }
+    if (byLink.size === 0 || byLink.has(undefined)) {
+      return timers.atTurnEnd(() => {
+        settle(whole, byLink.size === 0 ? okReply : slotNotServedReply);
+        onAnswers();
+      });
+    }
+    const replies: Reply[] = [];
+    const target = new StandIn(whole.connection, (reply) => {
+      if (replies.push(reply) === byLink.size) settle(whole, replies.find(isErrorReply) ?? okReply);
+    });
+    for (const [link, keys] of byLink) {
+      const { db, name } = keys[0]!;
+      link!.requestRead(new WatchRead(target, db, slotOf(db, name), [], keys));
+    }
+  }
+
+  /** The link is open, or opens now. Undefined when no group owns the slot. */
+  #linkTo(slot: number): GroupLink | undefined {
+    const owner = this.#options.view.ownerOf(slot);
+    const link = owner && this.#options.linkOf(owner.group);
+    link?.wake();
+    return link;
+  }
+}

@@ -1,0 +1,162 @@
+// Divides a transaction among the groups that own its keys.
+//
+//   parts      each command needs one group, or can be split as MSET is. A group gets its commands
+//   contents   a command needs keys of several groups at once, or is a script. A group gets the
+//              names of its keys, and the crossing group runs the transaction
+
+import type { ErrorReply, Reply } from '../../../resp/index.js';
+import { errorReply, isErrorReply } from '../../../resp/index.js';
+import {
+  type Command,
+  commandByteLength,
+  type DecodedCommand,
+  type DecodedTransaction,
+  encodeCommand,
+  encodeTransaction,
+  type NamedKey,
+  readKind,
+  slotOf,
+  transactionByteLength,
+  usedKeys,
+  writeKind,
+} from '../../../sqlite-sm/index.js';
+import type { ClusterView } from '../../cluster/index.js';
+import { commandOf } from '../records.js';
+import { spreadOfKeys } from '../spread.js';
+
+export type Call = Pick<DecodedCommand, 'kind' | 'db' | 'args'>;
+type Watched = DecodedTransaction['watched'];
+
+/** A command alone is a transaction of one. */
+export interface CrossingTransaction {
+  readonly watched: Watched;
+  readonly commands: readonly Call[];
+  /** What its scripts may do; undefined: everything. */
+  readonly permissions?: Buffer | undefined;
+}
+
+/** The share of one group. */
+export interface Part {
+  readonly watched: Watched[number][];
+  readonly commands: Call[];
+  /** Of watched keys and of commands. A slot may be there twice. */
+  readonly slots: number[];
+}
+
+export interface Division {
+  readonly needsContents: boolean;
+  /** By group. */
+  readonly parts: ReadonlyMap<number, Part>;
+  /** Those of the commands. */
+  readonly keys: readonly NamedKey[];
+  /** Without `needsContents`: the replies of the transaction, from those of each part. */
+  merge(repliesOf: (group: number) => readonly Reply[]): Reply[];
+}
+
+const withoutKeys = errorReply(
+  'CROSSSLOT A transaction with keys of several groups cannot have a command about all keys',
+);
+
+/** The error for a transaction that no round can run. */
+export function refusalOfCrossing({ commands }: CrossingTransaction): ErrorReply | undefined {
+  const isAboutAll = ({ db, args, kind }: Call): boolean => {
+    const command = commandOf({ args, kind });
+    return !command.hasCountedKeys && usedKeys(command, db, args).length === 0;
+  };
+  return commands.some(isAboutAll) ? withoutKeys : undefined;
+}
+
+/** Where the replies of a command are: in which parts, and at which places. */
+interface Sources {
+  readonly places: readonly (readonly [group: number, place: number])[];
+  readonly merge: (replies: readonly Reply[]) => Reply;
+}
+
+const onlyReply = ([reply]: readonly Reply[]): Reply => reply!;
+const existsName = Buffer.from('exists');
+
+/** Undefined while a slot has no owner. */
+export function divide(transaction: CrossingTransaction, view: ClusterView): Division | undefined {
+  const groupOf = ({ db, name }: NamedKey): number => view.ownerOf(slotOf(db, name))?.group ?? 0;
+  const calls = transaction.commands.map((call) => {
+    const command = commandOf(call);
+    const keys = usedKeys(command, call.db, call.args);
+    return { call, keys, pieces: piecesOf(command, call, keys.map(groupOf), view) };
+  });
+  const parts = new Map<number, Part>();
+  const partOf = (group: number): Part => {
+    if (!parts.has(group)) parts.set(group, { watched: [], commands: [], slots: [] });
+    return parts.get(group)!;
+  };
+  for (const key of transaction.watched) partOf(groupOf(key)).watched.push(key);
+  const keys = calls.flatMap((each) => each.keys);
+  for (const key of [...transaction.watched, ...keys]) {
+    partOf(groupOf(key)).slots.push(slotOf(key.db, key.name));
+  }
+  if (parts.has(0)) return undefined;
+  if (calls.some(({ pieces }) => pieces === undefined)) {
+    for (const key of keys) {
+      partOf(groupOf(key)).commands.push({
+        kind: readKind,
+        db: key.db,
+        args: [existsName, key.name],
+      });
+    }
+    return { needsContents: true, parts, keys, merge: () => [] };
+  }
+  const sources: Sources[] = calls.map(({ call, pieces }) => ({
+    places: pieces!.each.map(({ group, args }) => {
+      return [group, partOf(group).commands.push({ kind: call.kind, db: call.db, args }) - 1];
+    }),
+    merge: pieces!.merge,
+  }));
+  const merge: Division['merge'] = (repliesOf) =>
+    sources.map(({ places, merge: mergeOne }) => {
+      const replies = places.map(([group, place]) => repliesOf(group)[place] as Reply);
+      return replies.find(isErrorReply) ?? mergeOne(replies);
+    });
+  return { needsContents: false, parts, keys, merge };
+}
+
+interface Pieces {
+  readonly each: readonly { readonly group: number; readonly args: readonly Buffer[] }[];
+  readonly merge: Sources['merge'];
+}
+
+/** `groups`: those of its keys. Undefined: it needs their contents. */
+function piecesOf(
+  command: Command,
+  { args }: Call,
+  groups: readonly number[],
+  view: ClusterView,
+): Pieces | undefined {
+  const [group] = groups;
+  // A script may use keys that it does not name, which are not held.
+  if (group === undefined || command.isScript === true) return undefined;
+  if (groups.every((other) => other === group))
+    return { each: [{ group, args }], merge: onlyReply };
+  const spread = spreadOfKeys(command, args, view);
+  if (spread === undefined) return undefined;
+  const each = spread.parts.map((part) => ({
+    group: view.ownerOf(part.slot)?.group ?? 0,
+    args: part.args,
+  }));
+  return { each, merge: spread.merge };
+}
+
+export function hasWrites({ commands }: Pick<CrossingTransaction, 'commands'>): boolean {
+  return commands.some(({ kind }) => kind === writeKind);
+}
+
+/** As `encodeTransaction`, with room for `moreBytes` behind it. */
+export function recordOf({ watched, commands }: CrossingTransaction, moreBytes = 0): Buffer {
+  let commandBytes = 0;
+  for (const { args } of commands) commandBytes += commandByteLength(args);
+  const byteLength = transactionByteLength(watched, commandBytes);
+  const record = Buffer.allocUnsafe(byteLength + moreBytes);
+  let offset = byteLength - commandBytes;
+  for (const { kind, db, args } of commands) offset = encodeCommand(record, offset, kind, db, args);
+  const written = record.subarray(byteLength - commandBytes, byteLength);
+  encodeTransaction(record, 0, watched, commands.length, written);
+  return record;
+}

@@ -1,0 +1,51 @@
+// A client's command or transaction over several groups, as a transaction, and the way back from
+// the replies of that to the client's.
+
+import { isErrorReply, okReply, type Reply } from '../../../resp/index.js';
+import {
+  type DecodedCommand,
+  type DecodedTransaction,
+  transactionKind,
+} from '../../../sqlite-sm/index.js';
+import type { PendingCommand } from '../../client/index.js';
+import { commandOf } from '../records.js';
+import type { CrossingTransaction } from './division.js';
+
+export interface Job {
+  readonly pending: PendingCommand;
+  /** The client's. It is filled after `reserve`, and read at the end of the turn. */
+  readonly record: Buffer;
+  /** From this time on, on the monotonic clock, it is not tried again. */
+  readonly untilMs: number;
+  /** How often it was put off, and how often it read keys that changed meanwhile. */
+  tries: number;
+  readTries: number;
+  /** With others it was refused, so it is tried alone. */
+  isAlone: boolean;
+}
+
+export interface Asked extends CrossingTransaction {
+  /** `replies`: one for each command, a null array or an error. */
+  replyOf(replies: Reply): Reply;
+}
+
+const msetName = Buffer.from('mset');
+
+export function askedBy(record: DecodedCommand | DecodedTransaction): Asked {
+  if (record.kind === transactionKind) return { ...record, replyOf: (replies) => replies };
+  const { kind, db, args, permissions } = record;
+  if (commandOf(record).name !== 'msetnx' || args.length % 2 === 0) {
+    const replyOf = (replies: Reply): Reply => (Array.isArray(replies) ? replies[0] : replies);
+    return { watched: [], commands: [record], permissions, replyOf };
+  }
+  // A key that does not exist has the version 0, so no value has to travel.
+  const names = args.filter((_, at) => at % 2 === 1);
+  return {
+    watched: names.map((name) => ({ db, name, version: 0 })),
+    commands: [{ kind, db, args: [msetName, ...args.slice(1)] }],
+    replyOf: (replies) => {
+      if (!Array.isArray(replies)) return isErrorReply(replies) ? replies : 0;
+      return replies[0] === okReply ? 1 : replies[0];
+    },
+  };
+}

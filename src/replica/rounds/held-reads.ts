@@ -1,0 +1,76 @@
+// Confirmed reads whose slots are lent to a round, at the leader and at followers. They wait for the
+// release: the clients of the round may have been answered, and its writes are not here yet.
+
+import type { Timers } from '../../../raft/index.js';
+import type { Reply } from '../../../resp/index.js';
+import { findCommand, type RoundWork } from '../../../sqlite-sm/index.js';
+import { type PendingRead, slotsHeldReply } from '../../client/index.js';
+import { isOfKeyspace } from '../../proxy/index.js';
+
+export interface HeldReadsOptions {
+  readonly rounds: Pick<RoundWork, 'loans' | 'isHeld'>;
+  readonly settings: { readonly electionHoldMs: number };
+  readonly timers: Pick<Timers, 'every'>;
+  readonly monotonicMs: () => number;
+  readonly run: (reads: readonly PendingRead[]) => void;
+  readonly settle: (pending: PendingRead, reply: Reply) => void;
+  readonly flush: () => void;
+}
+
+const checkMs = 50;
+/** Plain clients do not try again, so they wait longer, as they do for a leader. */
+const holdsOfProxies = 4;
+
+export class HeldReads {
+  readonly #options: HeldReadsOptions;
+  #waiting: PendingRead[] = [];
+  /** When each is given up, on the monotonic clock. */
+  readonly #untilMs = new WeakMap<PendingRead, number>();
+  #cancelChecks: (() => void) | undefined;
+
+  constructor(options: HeldReadsOptions) {
+    this.#options = options;
+  }
+
+  /** Returns true when the read has to wait. It is then run again, or answered with an error. */
+  holdsBack(pending: PendingRead): boolean {
+    const { rounds, settings, timers, monotonicMs } = this.#options;
+    if (rounds.loans.length === 0) return false;
+    const slots = pending.neededSlots;
+    const isHeld =
+      slots.length > 0
+        ? slots.some((slot) => rounds.isHeld(slot))
+        : pending.args.length > 0 && isOfKeyspace(findCommand(pending.args[0]!)!);
+    if (!isHeld) return false;
+    if (!this.#untilMs.has(pending)) {
+      const holds = pending.connection.asksAgain === true ? holdsOfProxies : 1;
+      this.#untilMs.set(pending, monotonicMs() + holds * settings.electionHoldMs);
+    }
+    this.#waiting.push(pending);
+    this.#cancelChecks ??= timers.every(checkMs, () => this.#check());
+    return true;
+  }
+
+  /** A loan has ended. */
+  goOn(): void {
+    if (this.#waiting.length > 0) this.#options.run(this.#waiting.splice(0));
+  }
+
+  stop(): void {
+    this.#cancelChecks?.();
+    this.#cancelChecks = undefined;
+  }
+
+  #check(): void {
+    const { monotonicMs, settle, flush } = this.#options;
+    // A snapshot may have replaced the state, with its loans.
+    this.goOn();
+    const nowMs = monotonicMs();
+    const isLate = (pending: PendingRead): boolean => this.#untilMs.get(pending)! <= nowMs;
+    const late = this.#waiting.filter(isLate);
+    this.#waiting = this.#waiting.filter((pending) => !isLate(pending));
+    if (this.#waiting.length === 0) this.stop();
+    for (const pending of late) settle(pending, slotsHeldReply);
+    flush();
+  }
+}

@@ -1,0 +1,164 @@
+// The leader of a group lends slots to rounds, and gets them back.
+//
+//   hold ─▶ parts that cannot run here are refused at once ─▶ entry ─▶ trial ─▶ answer
+//   release ─▶ entry ─▶ answer
+//   a loan that lasts ─▶ ask the crossing group ──never──▶ release, with no part
+//
+// No timeout frees a slot: the crossing group may have decided, and answered its clients.
+
+import type { Reply } from '../../../resp/index.js';
+import {
+  type Loan,
+  type PartOutcome,
+  packRelease,
+  roundArgs,
+  roundsApplyVersion,
+  type SqliteStateMachine,
+} from '../../../sqlite-sm/index.js';
+import { type CommandVersions, type Room, uncertainReply } from '../../client/index.js';
+import type { ClusterView } from '../../cluster/index.js';
+import {
+  FrameError,
+  type RoundCall,
+  readTransaction,
+  refusalOfCrossing,
+  slotsOf,
+  versionOf,
+} from '../../proxy/index.js';
+import { type HeldSlots, longMs } from './held-slots.js';
+import {
+  type AskedPart,
+  type HoldMessage,
+  never,
+  noRounds,
+  packHeld,
+  type ReleaseMessage,
+} from './messages.js';
+import type { RoundLog } from './round-log.js';
+
+export interface LenderOptions {
+  readonly group: number;
+  readonly machine: Pick<SqliteStateMachine, 'rounds' | 'timeMs'>;
+  readonly log: RoundLog;
+  readonly held: HeldSlots;
+  /** Whether the group owns a slot, and is not handing it over. */
+  readonly owns: (slot: number) => boolean;
+  readonly versions: CommandVersions;
+  readonly room: Pick<Room, 'refusal' | 'shortage'>;
+  readonly cluster: Pick<ClusterView, 'group' | 'map'>;
+  /** Commands that waited for slots may go on. */
+  readonly onFree: () => void;
+}
+
+const later: PartOutcome = { kind: 'later' };
+const noContents = Buffer.alloc(0);
+
+export class Lender {
+  readonly #options: LenderOptions;
+  /** Loans that are being asked about, or released after "never". */
+  readonly #asking = new Set<number>();
+
+  constructor(options: LenderOptions) {
+    this.#options = options;
+  }
+
+  hold(call: RoundCall, message: HoldMessage): void {
+    const { log, held, versions } = this.#options;
+    const checked = message.parts.map((part) => this.#check(part));
+    const version = checked.reduce((max, part) => Math.max(max, part.version), roundsApplyVersion);
+    if (!versions.has(version, 0)) return call.answer(noRounds);
+    const places: number[] = [];
+    const parts: Buffer[] = [];
+    const slots = new Set<number>();
+    for (const [at, { refusal, slots: ofPart }] of checked.entries()) {
+      places.push(refusal === undefined ? parts.push(message.parts[at]!.record) - 1 : -1);
+      if (refusal === undefined) for (const slot of ofPart) slots.add(slot);
+    }
+    const answer = (loan: Loan | undefined): void => {
+      const { machine, room } = this.#options;
+      const fetchedFrom = places.filter(
+        (place, at) => place >= 0 && at < message.fetchedFrom,
+      ).length;
+      const trial = loan && machine.rounds.try(loan, fetchedFrom);
+      const outcomes = checked.map(({ refusal }, at) => refusal ?? trial?.outcomes[places[at]!]);
+      call.answer(
+        packHeld({
+          ...{
+            loan: loan?.number ?? 0,
+            timeMs: loan?.timeMs ?? 0,
+            shortage: room.shortage,
+            places,
+          },
+          outcomes: outcomes.map((outcome) => outcome ?? later),
+          contents: trial?.contents ?? noContents,
+        }),
+      );
+    };
+    if (parts.length === 0) return answer(undefined);
+    const { round, crossingGroup, stampMs } = message;
+    const list = [...slots];
+    versions.use(version);
+    log.hear(stampMs);
+    held.close(list);
+    log.propose(roundArgs.hold({ round, crossingGroup, slots: list, parts }), (number) => {
+      held.open(list);
+      const loan = this.#options.machine.rounds.loans.find((each) => each.number === number);
+      if (loan === undefined) this.#options.onFree();
+      if (!call.link.isClosed) answer(loan);
+    });
+  }
+
+  /** Throws `FrameError`: an entry with an invalid part would end every replica. */
+  #check({ record, isGrowing }: AskedPart) {
+    const { owns, held, room } = this.#options;
+    const part = readTransaction(record);
+    if (refusalOfCrossing(part) !== undefined) throw new FrameError('a part names no keys');
+    const slots = slotsOf(part);
+    const isFree = slots.every((slot) => owns(slot) && !held.has(slot));
+    const reply = isGrowing ? room.refusal : undefined;
+    const refusal: PartOutcome | undefined = !isFree ? later : reply && { kind: 'refused', reply };
+    return { slots, refusal, version: versionOf(part, record.length) };
+  }
+
+  /** Also for a loan that is not known here: only an entry shows that no newer leader has it. */
+  release(call: RoundCall, { stampMs, release }: ReleaseMessage): void {
+    const { log, machine, versions } = this.#options;
+    if (!versions.has(roundsApplyVersion, 0)) return call.answer(uncertainReply);
+    versions.use(roundsApplyVersion);
+    log.hear(stampMs);
+    log.propose(roundArgs.release(release), (reply) => {
+      call.answer(typeof reply === 'number' ? machine.timeMs : uncertainReply);
+    });
+  }
+
+  /** To be called every so often while this replica serves. */
+  look(): void {
+    const { machine, held } = this.#options;
+    for (const loan of machine.rounds.loans) {
+      if (held.ageMs(loan) >= longMs && !this.#asking.has(loan.number)) this.#ask(loan);
+    }
+  }
+
+  #ask({ number, round, crossingGroup }: Loan): void {
+    const { log, group } = this.#options;
+    this.#asking.add(number);
+    const done = (): void => void this.#asking.delete(number);
+    const onAnswer = (answer: Reply): void => {
+      if (answer !== never || !log.isServing) return done();
+      log.propose(roundArgs.release(packRelease({ loan: number, parts: [] })), done);
+    };
+    if (this.#isGone(crossingGroup)) onAnswer(never);
+    else log.send(crossingGroup, { kind: 'ask', round, group, loan: number }, onAnswer);
+  }
+
+  /**
+   * A group is removed only when it owes nothing. Numbers of groups rise, so a map that is too old
+   * to have this one has no later one either.
+   */
+  #isGone(group: number): boolean {
+    const { cluster } = this.#options;
+    return (
+      cluster.group(group) === undefined && cluster.map.groups.some((each) => each.group > group)
+    );
+  }
+}

@@ -1,0 +1,118 @@
+// The log of a replica and its links to other groups, as both sides of a round use them.
+
+import type { RaftNode, Timers } from '../../../raft/index.js';
+import type { Reply } from '../../../resp/index.js';
+import {
+  commandByteLength,
+  encodeCommand,
+  type SqliteStateMachine,
+  writeKind,
+} from '../../../sqlite-sm/index.js';
+import { PendingCommand, type ReplyTarget, Session } from '../../client/index.js';
+import { frameKind, type GroupCommands } from '../../proxy/index.js';
+import { packMessage, type RoundMessage } from './messages.js';
+
+export interface RoundLogOptions {
+  readonly log: Pick<
+    RaftNode,
+    'isServing' | 'term' | 'nowMs' | 'raiseStamp' | 'reserve' | 'batchBuffer'
+  >;
+  readonly machine: Pick<SqliteStateMachine, 'isMidEntry'>;
+  readonly timers: Pick<Timers, 'atTurnEnd'>;
+  readonly connect: (group: number) => GroupCommands;
+  /** Sends the answers that are ready. */
+  readonly flush: () => void;
+}
+
+const noSession = new Session({
+  ...{ id: 0, address: '', localAddress: '', nowMs: 0, isAuthenticated: true },
+});
+
+export class RoundLog {
+  readonly #options: RoundLogOptions;
+  readonly #links = new Map<number, GroupCommands>();
+  #isStopped = false;
+
+  constructor(options: RoundLogOptions) {
+    this.#options = options;
+  }
+
+  get isServing(): boolean {
+    return this.#options.log.isServing && !this.#isStopped;
+  }
+
+  get term(): number {
+    return this.#options.log.term;
+  }
+
+  /** Only while it serves. */
+  nowMs(): number {
+    return this.#options.log.nowMs();
+  }
+
+  /**
+   * Later entries follow from one of another group. With their stamps in order, the logs of all
+   * groups up to any time have no effect without its cause.
+   */
+  hear(stampMs: number): void {
+    this.#options.log.raiseStamp(stampMs);
+  }
+
+  /**
+   * Only while it serves. `done` is called between two entries, with the reply when the command was
+   * applied here. Undefined: it may or may not be applied by a later leader.
+   */
+  propose(args: readonly Buffer[], done: (reply: Reply | undefined) => void): void {
+    const { log } = this.#options;
+    const target: ReplyTarget = {
+      ...{ session: noSession, isClosed: false, isDirty: true, asksAgain: true },
+      settle: (_pending, reply) => this.atTurnEnd(() => done(reply)),
+      destroy: () => this.atTurnEnd(() => done(undefined)),
+      flush: () => {},
+    };
+    const offset = log.reserve(commandByteLength(args), new PendingCommand(target));
+    encodeCommand(log.batchBuffer, offset, writeKind, 0, args);
+  }
+
+  /** At the end of a turn in which no entry is half applied. */
+  atTurnEnd(callback: () => void): void {
+    const { timers, machine, flush } = this.#options;
+    timers.atTurnEnd(() => {
+      if (this.#isStopped) return;
+      if (machine.isMidEntry) return this.atTurnEnd(callback);
+      callback();
+      flush();
+    });
+  }
+
+  /** Whether its leader can be asked now. If not, it is looked for. */
+  reaches(group: number): boolean {
+    const link = this.#linkTo(group);
+    link.wake();
+    return link.isOpen;
+  }
+
+  /** `done` is called once, at the end of a turn. The message is repeated for a new leader. */
+  send(group: number, message: RoundMessage, done: (answer: Reply) => void): void {
+    this.#linkTo(group).call(frameKind.round, packMessage(message), (answer) =>
+      this.atTurnEnd(() => done(answer)),
+    );
+  }
+
+  /** Messages without an answer get an error. */
+  disconnect(): void {
+    const links = [...this.#links.values()];
+    this.#links.clear();
+    for (const link of links) link.stop();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.disconnect();
+  }
+
+  #linkTo(group: number): GroupCommands {
+    if (!this.#links.has(group)) this.#links.set(group, this.#options.connect(group));
+    return this.#links.get(group)!;
+  }
+}
