@@ -20,7 +20,7 @@ export function hasDue(keyspace: Keyspace, stampMs: number): boolean {
   });
 }
 
-/** Up to `limit`. Keys of held slots stay: the parts of a round have seen them at an earlier time. */
+/** Up to `limit`. Keys of held slots stay: a round has seen them at an earlier time. */
 function dueKeys({ rounds }: Keyspace, keys: Keys, stampMs: number, limit: number): number[] {
   const due: number[] = [];
   let heldCount = 0;

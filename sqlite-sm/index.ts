@@ -1,6 +1,7 @@
 // The replicated state machine of Holt: Redis commands on a keyspace in memory, which SQLite
 // follows. See README.md.
 
+export { beyondBudget } from './budget.js';
 export {
   addPermissions,
   type CommandKind,
@@ -33,6 +34,7 @@ export {
   writeKind,
 } from './command-codec.js';
 export * as arg from './commands/argument-docs.js';
+export type { EventClass, KeyEvent } from './commands/event-rules.js';
 export { commandTable, dataCommands, findCommand } from './commands/index.js';
 export { evictArgs, evictCommand } from './commands/internal/evict.js';
 export { expireDueCommand } from './commands/internal/expire-due.js';
@@ -117,6 +119,7 @@ export type {
 export {
   type MachineEntry,
   type ReplySink,
+  replyTooLong,
   transactionReplyBytesMax,
 } from './entry-runner.js';
 export { type FatalMachineCode, FatalMachineError } from './errors.js';
@@ -135,7 +138,7 @@ export {
   type SnapshotSlots,
 } from './inspect.js';
 export type { ExecutedCommand } from './key-changes.js';
-export { type EventClass, type KeyEvent, keyEventsOf } from './key-events.js';
+export { keyEventsOf } from './key-events.js';
 export type { KeyChange } from './keyspace.js';
 export { KeyspaceCounts } from './keyspace-counts.js';
 export type { RecordPlace } from './left-out.js';
@@ -186,6 +189,7 @@ export {
   type SnapshotSurvey,
 } from './rdb/snapshot-records.js';
 export { redisVersion } from './redis-version.js';
+export type { NamedKey } from './rounds/named-key.js';
 export type { Loan } from './rounds/open-rounds.js';
 export {
   type ChangedContents,
@@ -196,8 +200,8 @@ export {
   type Release,
 } from './rounds/round-records.js';
 export type { RoundWork } from './rounds/round-work.js';
-export { type PartOutcome, type Trial, tooMuchContent } from './rounds/trial.js';
-export { keyInOtherDatabase, type NamedKey, usedKeys } from './rounds/used-keys.js';
+export { beyondRound, type PartOutcome, type Trial, tooMuchContent } from './rounds/trial.js';
+export { keyInOtherDatabase, usedKeys } from './rounds/used-keys.js';
 export type { Workbench } from './rounds/workbench.js';
 export {
   applyVersionMax,

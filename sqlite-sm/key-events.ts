@@ -4,21 +4,16 @@
 // Most commands have one event for each key that they change, called like the command, and `del`
 // after it when the key is gone. The rows of the others say what they have (`keyEvents`).
 
-import type { Buffer } from 'node:buffer';
-import { type ChangedKey, type Tell, tellOfKey } from './commands/event-rules.js';
+import {
+  type ChangedKey,
+  type EventClass,
+  type KeyEvent,
+  type Tell,
+  tellOfKey,
+} from './commands/event-rules.js';
 import type { CommandGroup } from './commands/table.js';
 import type { ExecutedCommand } from './key-changes.js';
 import type { KeyChange } from './keyspace.js';
-
-/** The letters of the option. `K` and `E` are no classes, and `A` stands for several. */
-export type EventClass = '$' | 'd' | 'e' | 'g' | 'h' | 'l' | 'm' | 'n' | 's' | 't' | 'x' | 'z';
-
-export interface KeyEvent {
-  readonly eventClass: EventClass;
-  readonly event: string;
-  readonly database: number;
-  readonly name: Buffer;
-}
 
 const classes: Readonly<Partial<Record<CommandGroup, EventClass>>> = {
   string: '$',

@@ -27,8 +27,8 @@ import type { Keys } from './memory/keys.js';
 import { ProxySessions } from './proxy-sessions.js';
 import { chooseRanks, seededRandom } from './random-ranks.js';
 import { ReleasedStrings } from './released-strings.js';
+import { idOfKey } from './rounds/named-key.js';
 import { HeldSlotError, OpenRounds } from './rounds/open-rounds.js';
-import { idOfKey } from './rounds/used-keys.js';
 import { correctedApplyVersion, stringType, undividedApplyVersion } from './schema.js';
 import { type FoundFunction, LibraryStore } from './scripts/library-store.js';
 import { ScriptStore } from './scripts/script-store.js';
@@ -106,7 +106,7 @@ export class Keyspace extends ReleasedStrings {
   part: { readonly timeMs: number; readonly seeds: DrawnNumbers } | undefined;
   /** Runs a write of that part as a command of its own. Set by the owner. */
   runInPart!: (command: Pick<DecodedCommand, 'kind' | 'db' | 'args'>) => void;
-  /** Set where only the keys are there that the commands name, by `idOfKey` (rounds/workbench.ts). */
+  /** On a workbench: the keys that the commands name, by `idOfKey`. No others are there. */
   declared: ReadonlySet<string> | undefined;
   /** Set by the owner, who knows all commands. */
   scriptRunner!: ScriptRunner;

@@ -3,7 +3,16 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../resp/index.js';
-import type { EventClass } from '../key-events.js';
+
+/** The letters of the option. `K` and `E` are no classes, and `A` stands for several. */
+export type EventClass = '$' | 'd' | 'e' | 'g' | 'h' | 'l' | 'm' | 'n' | 's' | 't' | 'x' | 'z';
+
+export interface KeyEvent {
+  readonly eventClass: EventClass;
+  readonly event: string;
+  readonly database: number;
+  readonly name: Buffer;
+}
 
 /** A key that a command has changed. */
 export interface ChangedKey {

@@ -8,7 +8,7 @@ import { putArrivedKeys } from '../moves/arrived-keys.js';
 import { type KeyPiece, packPieces, unpackPieces } from '../moves/moved-keys.js';
 import { stringType } from '../schema.js';
 import { slotCount } from '../slot.js';
-import type { NamedKey } from './used-keys.js';
+import type { NamedKey } from './named-key.js';
 
 /**
  * Bytes that a group sends in a round. All rounds wait while they are copied, which takes about a

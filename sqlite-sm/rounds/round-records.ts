@@ -6,7 +6,7 @@
 import { Buffer } from 'node:buffer';
 import { packedReply, type Reply, unpackReply } from '../../resp/index.js';
 import type { CommandNumbers } from '../command-codec.js';
-import type { EventClass, KeyEvent } from '../key-events.js';
+import type { EventClass, KeyEvent } from '../commands/event-rules.js';
 
 /** For the group that lends slots. */
 export interface Hold {

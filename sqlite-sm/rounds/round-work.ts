@@ -5,11 +5,11 @@ import { internalError, type RunnerOptions } from '../entry-runner.js';
 import { isFatal } from '../error-kinds.js';
 import type { KeyspaceCounts } from '../keyspace-counts.js';
 import type { LiveState } from '../live-state.js';
+import type { NamedKey } from './named-key.js';
 import type { Loan } from './open-rounds.js';
 import type { Debt } from './round-records.js';
 import { SlotChanges } from './slot-changes.js';
 import { type Trial, tryLoan } from './trial.js';
-import type { NamedKey } from './used-keys.js';
 import { Workbench } from './workbench.js';
 
 export interface RoundWorkOptions extends Pick<RunnerOptions, 'onCommandFailure'> {

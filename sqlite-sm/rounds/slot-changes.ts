@@ -10,7 +10,7 @@ import type { Keys } from '../memory/keys.js';
 import type { SlotRange } from '../owned-slots.js';
 import { slotCount, slotOf } from '../slot.js';
 import type { KeyObserver } from '../write-back.js';
-import type { NamedKey } from './used-keys.js';
+import type { NamedKey } from './named-key.js';
 
 export class SlotChanges implements KeyObserver {
   readonly #appliedIndex: () => number;
@@ -28,8 +28,8 @@ export class SlotChanges implements KeyObserver {
   }
 
   /**
-   * The keys have not changed after this entry. Infinity: one has expired by `nowMs`, which no entry
-   * tells.
+   * The keys have not changed after this entry. Infinity: one has expired by `nowMs`, which no
+   * entry tells.
    */
   lastOf(keyspace: Keyspace, named: readonly NamedKey[], nowMs: number): number {
     const { databases, ownedSlots } = keyspace;

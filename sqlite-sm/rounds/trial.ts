@@ -20,8 +20,8 @@ import { isFatal } from '../error-kinds.js';
 import type { Keyspace } from '../keyspace.js';
 import { RowTooLongError, rowTooLong } from '../row-limit.js';
 import { ContentPacker, contentBytesMax, TooMuchContentError } from './contents.js';
+import { idOfKey } from './named-key.js';
 import type { Loan } from './open-rounds.js';
-import { idOfKey } from './used-keys.js';
 
 /**
  * The share of a record's steps that a round has in one group. Only the leader is busy meanwhile,

@@ -5,11 +5,7 @@ import { databaseCount } from '../command-codec.js';
 import { isWord } from '../commands/arguments.js';
 import { arityFits, type Command, commandKeys } from '../commands/table.js';
 import { parseInteger } from '../values/integers.js';
-
-export interface NamedKey {
-  readonly db: number;
-  readonly name: Buffer;
-}
+import type { NamedKey } from './named-key.js';
 
 export function usedKeys(command: Command, db: number, args: readonly Buffer[]): NamedKey[] {
   const keys = commandKeys(command, args).map((name) => ({ db, name }));
@@ -29,9 +25,4 @@ export function keyInOtherDatabase(
   const db = text === undefined ? undefined : parseInteger(text);
   if (typeof db !== 'number' || db < 0 || db >= databaseCount) return undefined;
   return { db, name: args[isMove ? 1 : 2] as Buffer };
-}
-
-/** Tells the keys of all databases apart. */
-export function idOfKey({ db, name }: NamedKey): string {
-  return `${db} ${name.toString('latin1')}`;
 }

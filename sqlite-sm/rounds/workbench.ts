@@ -10,10 +10,11 @@ import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../resp/index.js';
 import { recordLimits } from '../budget.js';
 import type { DecodedTransaction } from '../command-codec.js';
+import type { KeyEvent } from '../commands/event-rules.js';
 import type { CommandTable } from '../commands/table.js';
 import { EntryRunner, type RunnerOptions } from '../entry-runner.js';
 import type { ExecutedCommand } from '../key-changes.js';
-import { type KeyEvent, keyEventsOf } from '../key-events.js';
+import { keyEventsOf } from '../key-events.js';
 import { Keyspace, type KeyspaceChanges } from '../keyspace.js';
 import { KeyspaceCounts } from '../keyspace-counts.js';
 import { AccessClock } from '../memory/access-clock.js';
@@ -23,9 +24,9 @@ import type { ScriptMessage } from '../scripts/script-calls.js';
 import { ScriptRunner } from '../scripts/script-runner.js';
 import { slotCount } from '../slot.js';
 import { ContentPacker, contentBytesMax, TooMuchContentError } from './contents.js';
+import { idOfKey, type NamedKey } from './named-key.js';
 import type { ChangedContents, EvaluatedScript } from './round-records.js';
 import { decodePart, roundShare } from './trial.js';
-import { idOfKey, type NamedKey } from './used-keys.js';
 
 /** Commands such as SUNIONSTORE make more than they get. */
 const changedBytesMax = 4 * contentBytesMax;

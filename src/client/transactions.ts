@@ -12,7 +12,9 @@ import {
   commandKeys,
   commandSlots,
   encodeTransaction,
+  keyInOtherDatabase,
   setShortage,
+  slotOf,
   transactionByteLength,
   undividedApplyVersion,
   undividedSlot,
@@ -130,7 +132,10 @@ export class Transactions {
   ): boolean {
     const overflow = this.#overflow(connection, transaction, args);
     if (overflow !== undefined) return this.#gate.refuse(connection, overflow);
-    for (const needed of commandSlots(command, transaction.database, args)) {
+    const slots = commandSlots(command, transaction.database, args);
+    // A replica runs MOVE where its key is, and answers with an error if the target is elsewhere.
+    const other = this.#context.isProxy === true ? keyInOtherDatabase(command, args) : undefined;
+    for (const needed of other === undefined ? slots : [...slots, slotOf(other.db, other.name)]) {
       const slot = this.#join(transaction.slot, needed);
       if (slot === undefined) transaction.isCrossSlot = true;
       else transaction.slot = slot;

@@ -64,7 +64,15 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
       linkNumber += 1;
       return linkNumber;
     };
-    this.crossing = new Crossing({ ...options, linkOf: (group) => this.#linkOf(group) });
+    this.crossing = new Crossing({
+      ...options,
+      linkOf: (group) => this.#linkOf(group),
+      settle: (pending, reply) => {
+        options.settle(pending, reply);
+        // Commands may wait behind one that was sent back.
+        if (this.#redirects.isActive) this.#goOnSoon();
+      },
+    });
     this.#redirects = new Redirects({
       ...options,
       crossing: this.crossing,

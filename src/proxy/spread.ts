@@ -3,7 +3,8 @@
 //
 // A round (crossing/) runs the parts of a command with keys as a whole. Other commands, and all
 // while a group has no rounds, are not atomic. When some parts of such a write took effect and
-// others did not, the client gets an error that says so, never one that means that nothing happened.
+// others did not, the client gets an error that says so, never one that means that nothing
+// happened.
 
 import {
   type ErrorReply,

@@ -8,36 +8,37 @@
 // meanwhile follows as one transaction, as far as that gives the same replies.
 
 import type { Timers } from '../../../raft/index.js';
-import { isErrorReply, okReply, type Reply } from '../../../resp/index.js';
+import { type ErrorReply, errorReply, isErrorReply, type Reply } from '../../../resp/index.js';
 import {
   addPermissions,
+  beyondBudget,
+  beyondRound,
   commandByteLength,
   decodeCommand,
   encodeCommand,
   readKind,
+  replyTooLong,
   roundsApplyVersion,
-  slotOf,
   transactionKind,
 } from '../../../sqlite-sm/index.js';
-import type { PendingRead, Session, SpreadOf, WatchedKey } from '../../client/index.js';
+import type { PendingRead, Session, SpreadOf } from '../../client/index.js';
 import {
   clusterDownReply,
   crossSlotReply,
-  PendingCommand,
+  type PendingCommand,
   refusedUnheardReply,
-  slotNotServedReply,
   unknownElsewhereReply,
   WatchRead,
 } from '../../client/index.js';
 import { frameKind } from '../frames.js';
 import { GroupCommands, otherIdOf } from '../group-commands.js';
 import { type GroupLink, type GroupLinkOptions, unansweredBytesMax } from '../group-link.js';
-import { commandOf, decodeOwn } from '../records.js';
+import { decodeOwn } from '../records.js';
 import { type Division, divide, hasWrites, refusalOfCrossing } from './division.js';
 import { type Asked, askedBy, type Job } from './jobs.js';
 import { MomentReads } from './moment-reads.js';
 import { notKnown, packRequest, putOff, readAnswer } from './requests.js';
-import { StandIn } from './stand-in.js';
+import { sendParts, watchInGroups } from './separate-parts.js';
 
 /** Stands for the slots of a command when they are in several groups. */
 export const crossingSlot = -1;
@@ -76,6 +77,17 @@ interface Lane {
   readonly session: Session | undefined;
   jobs: Job[];
 }
+
+/**
+ * Keys of a command or transaction in a round. Leaders go through them several times without a
+ * pause, and their followers must not miss them for long.
+ */
+const keysMax = 100_000;
+const tooManyKeys = errorReply(
+  `ERR A command or transaction over several groups can have up to ${keysMax} keys. Nothing was ` +
+    'done. Give its keys one hash tag, or use an undivided database (16 to 31)',
+);
+const beyondLimits = new Set([beyondBudget, beyondRound, replyTooLong].map(({ text }) => text));
 
 const jobsMax = 16 * 1024;
 /** Commands, and their bytes, that follow as one transaction. */
@@ -188,7 +200,8 @@ export class Crossing {
     if (refusal !== undefined) return this.#answer(lane, [refusal]);
     const division = divide(asked, view);
     if (division === undefined) return this.#rest(lane);
-    if (!this.isUsable) return this.#split(lane);
+    if (!this.isUsable) return this.#split(lane, crossSlotReply);
+    if (division.keys.length > keysMax) return this.#split(lane, tooManyKeys);
     const isRead = !hasWrites(asked) && !division.needsContents && job.readTries < readTriesMax;
     if (isRead) this.#read(lane, asked, division);
     else this.#ask(lane, division.needsContents ? [asked] : this.#joined(lane, asked));
@@ -204,7 +217,7 @@ export class Crossing {
     this.#reads.read(job.pending, division, (replies) => {
       if (replies === undefined) return void this.#goOnSoon(lane);
       this.counts.readAtOnce += 1;
-      this.#answer(lane, [asked.replyOf(replies)]);
+      this.#answerOrSplit(lane, [asked.replyOf(replies)]);
     });
   }
 
@@ -258,7 +271,15 @@ export class Crossing {
       end += commands.length;
       return replyOf(Array.isArray(replies) ? replies.slice(end - commands.length, end) : replies);
     });
-    this.#answer(lane, own);
+    this.#answerOrSplit(lane, own);
+  }
+
+  /** A lone MGET may have a longer reply than a transaction may. Its parts are not refused. */
+  #answerOrSplit(lane: Lane, replies: readonly Reply[]): void {
+    const [reply] = replies as [Reply];
+    const isTooLong = replies.length === 1 && isErrorReply(reply) && beyondLimits.has(reply.text);
+    if (isTooLong && !lane.jobs[0]!.pending.isWrite) this.#split(lane, reply);
+    else this.#answer(lane, replies);
   }
 
   /** To the group with the lowest number that owns slots. */
@@ -288,7 +309,7 @@ export class Crossing {
     else this.#rest(lane);
   }
 
-  /** The first job had no effect, and is tried again unless its time is up or its client has left. */
+  /** The first job had no effect. It is tried again while there is time and a client. */
   #rest(lane: Lane): void {
     const { pending, untilMs } = lane.jobs[0]!;
     const isOver = pending.connection.isClosed || this.#options.monotonicMs() >= untilMs;
@@ -317,54 +338,27 @@ export class Crossing {
     this.#goOnSoon(lane);
   }
 
-  /** As the dispatcher does while this is not usable. */
-  #split(lane: Lane): void {
+  /** As the dispatcher does while this is not usable. `refusal`: for what cannot be split. */
+  #split(lane: Lane, refusal: ErrorReply): void {
     const { pending, record } = lane.jobs[0]!;
     const decoded = decodeOwn(record);
-    if (decoded.kind === transactionKind) return this.#answer(lane, [crossSlotReply]);
-    const spread = this.#options.spreadOf(commandOf(decoded), decoded.args);
-    if ('kind' in spread) return this.#answer(lane, [spread]);
-    const target = new StandIn(pending.connection, (reply) => this.#answer(lane, [reply]));
-    const whole = new PendingCommand(target);
-    whole.isWrite = pending.isWrite;
-    const gathering = spread.gather(whole);
-    for (const { slot, args } of spread.parts) {
-      const part = new PendingCommand(gathering, pending.database, slot);
-      part.tracked = pending.tracked;
-      gathering.add(part);
-      const own = Buffer.allocUnsafe(commandByteLength(args));
-      encodeCommand(own, 0, decoded.kind, decoded.db, args);
-      const kind = decoded.kind === readKind ? frameKind.read : frameKind.command;
-      this.#linkTo(slot)!.send(kind, own, part);
-    }
+    if (decoded.kind === transactionKind) return this.#answer(lane, [refusal]);
+    const ways = { spreadOf: this.#options.spreadOf, linkTo: (slot: number) => this.#linkTo(slot) };
+    const error = sendParts(pending, decoded, ways, (reply) => this.#answer(lane, [reply]));
+    if (error !== undefined) this.#answer(lane, [error === crossSlotReply ? refusal : error]);
   }
 
-  /** Versions need not be of one moment: EXEC fails if one of them has changed since. */
   #watch(whole: WatchRead): void {
     const { settle, onAnswers, timers } = this.#options;
-    const byLink = new Map<GroupLink | undefined, WatchedKey[]>();
-    for (const key of whole.watched) {
-      const link = this.#linkTo(slotOf(key.db, key.name));
-      if (!byLink.has(link)) byLink.set(link, []);
-      byLink.get(link)!.push(key);
-    }
-    if (byLink.size === 0 || byLink.has(undefined)) {
-      return timers.atTurnEnd(() => {
-        settle(whole, byLink.size === 0 ? okReply : slotNotServedReply);
-        onAnswers();
-      });
-    }
-    const replies: Reply[] = [];
-    const target = new StandIn(whole.connection, (reply) => {
-      if (replies.push(reply) === byLink.size) settle(whole, replies.find(isErrorReply) ?? okReply);
+    const done = (reply: Reply): void => settle(whole, reply);
+    const reply = watchInGroups(whole, (slot) => this.#linkTo(slot), done);
+    if (reply === undefined) return;
+    timers.atTurnEnd(() => {
+      done(reply);
+      onAnswers();
     });
-    for (const [link, keys] of byLink) {
-      const { db, name } = keys[0]!;
-      link!.requestRead(new WatchRead(target, db, slotOf(db, name), [], keys));
-    }
   }
 
-  /** The link is open, or opens now. Undefined when no group owns the slot. */
   #linkTo(slot: number): GroupLink | undefined {
     const owner = this.#options.view.ownerOf(slot);
     const link = owner && this.#options.linkOf(owner.group);

@@ -1,5 +1,5 @@
-// Confirmed reads whose slots are lent to a round, at the leader and at followers. They wait for the
-// release: the clients of the round may have been answered, and its writes are not here yet.
+// Confirmed reads whose slots are lent to a round, at the leader and at followers. They wait for
+// the release: the clients of the round may have been answered, and its writes are not here yet.
 
 import type { Timers } from '../../../raft/index.js';
 import type { Reply } from '../../../resp/index.js';

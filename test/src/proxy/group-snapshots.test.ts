@@ -31,7 +31,7 @@ describe('A save at a proxy', () => {
   beforeEach(() => {
     proxy = new ScriptedProxy([0, 8191], [8192, 16383]);
     client = proxy.client();
-    for (const { replicas } of proxy.groups) for (const each of replicas) each.appliedIndex = 5;
+    for (const { replicas } of proxy.groups) for (const each of replicas) each.shownIndex = 5;
   });
   afterEach(() => {
     proxy.close();

@@ -1,7 +1,7 @@
 // A proxy whose map of the slots is not what the groups have agreed on.
 
 import assert from 'node:assert/strict';
-import { keySlot, type SlotRange } from '../../../sqlite-sm/index.js';
+import { keySlot, roundsApplyVersion, type SlotRange } from '../../../sqlite-sm/index.js';
 import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { type PlainClient, ScriptedProxy } from './scripted-groups.js';
 
@@ -15,7 +15,7 @@ describe('A proxy that asks a group for a slot of another one', () => {
   beforeEach(() => {
     proxy = new ScriptedProxy([0, 8191], [8192, 16383]);
     client = proxy.client();
-    assert.equal(client.ask('MSET a 1 b 1 c 1 d 1'), '+OK');
+    assert.equal(client.ask('SET a 1', 'SET b 1', 'SET c 1', 'SET d 1'), '+OK +OK +OK +OK');
   });
   afterEach(() => {
     proxy.close();
@@ -27,6 +27,10 @@ describe('A proxy that asks a group for a slot of another one', () => {
     const [first, second] = proxy.groups;
     first!.owns = (slot) => slot <= 8191 && slot !== slotOfB;
     second!.owns = (slot) => slot > 8191 || slot === slotOfB;
+  }
+
+  function withoutRounds(): void {
+    for (const group of proxy.groups) group.knownVersion = roundsApplyVersion - 1;
   }
 
   function mapB(): void {
@@ -80,7 +84,8 @@ describe('A proxy that asks a group for a slot of another one', () => {
     assert.equal(client.ask('GET b'), '$1 1', 'it has not taken effect');
   });
 
-  it('splits a command anew whose keys were of one group', () => {
+  it('splits a command anew whose keys were of one group, while there are no rounds', () => {
+    withoutRounds();
     moveB();
     client.send('MSET b 2 c 2', 'DEL b c', 'MSET b 3 c 3', 'MGET c b');
     const other = proxy.client();
@@ -116,6 +121,7 @@ describe('A proxy that asks a group for a slot of another one', () => {
   });
 
   it('learns from the group who owns each slot of a command, before there is a newer map', () => {
+    withoutRounds();
     moveB();
     proxy.groups[0]!.ownerOf = (slot) => (slot === slotOfB ? 2 : undefined);
     client.send('MSET c 2 b 2', 'MGET c b');

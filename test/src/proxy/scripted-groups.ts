@@ -9,14 +9,20 @@ import type { Socket } from 'node:net';
 import type { Connection as PeerConnection } from '../../../raft/effects/effects.js';
 import type { Snapshot, SnapshotTaken } from '../../../raft/index.js';
 import type { Reply } from '../../../resp/index.js';
-import { applyVersionMax, type SlotRange, takeSlotsArgs } from '../../../sqlite-sm/index.js';
+import {
+  applyVersionMax,
+  raiseVersionArgs,
+  type SlotRange,
+  takeSlotsArgs,
+} from '../../../sqlite-sm/index.js';
 import { KeyWaiters } from '../../../src/client/blocked/key-waiters.js';
+import type { CommandVersions } from '../../../src/client/command-log.js';
 import { Connection } from '../../../src/client/connection/connection.js';
 import type {
   PendingCommand,
   PendingRead,
 } from '../../../src/client/connection/pending-command.js';
-import { type HandingOver, roomOf } from '../../../src/client/connection/room.js';
+import { type HandingOver, type Room, roomOf } from '../../../src/client/connection/room.js';
 import { Session } from '../../../src/client/connection/session.js';
 import type { Dispatcher } from '../../../src/client/dispatcher.js';
 import { ExecutionTimes } from '../../../src/client/execution-times.js';
@@ -31,10 +37,15 @@ import { Subscriptions } from '../../../src/client/subscriptions/subscriptions.j
 import { ClusterView } from '../../../src/cluster/cluster-view.js';
 import { Settings } from '../../../src/options/settings.js';
 import { packKeyCounts, packTtls, packUndivided } from '../../../src/proxy/group-keyspaces.js';
+import type { Connect } from '../../../src/proxy/group-link.js';
 import { LinkPort } from '../../../src/proxy/link-port.js';
 import { withoutReplica } from '../../../src/proxy/proxy-context.js';
 import { ProxyGate } from '../../../src/proxy/proxy-gate.js';
+import { ProxyLink } from '../../../src/proxy/proxy-link.js';
 import { ConfirmedReads } from '../../../src/replica/confirmed-reads.js';
+import { HeldReads } from '../../../src/replica/rounds/held-reads.js';
+import { HeldSlots } from '../../../src/replica/rounds/held-slots.js';
+import { Rounds } from '../../../src/replica/rounds/rounds.js';
 import { type Meddle, SimConnection } from '../../faults/sim-connection.js';
 import { SimWorld } from '../../faults/sim-world.js';
 import { encodeRequest } from '../../interop/resp-connection.js';
@@ -99,10 +110,13 @@ class ScriptedReplica {
   readonly port: LinkPort;
   readonly disk = { isLow: false };
   readonly servesFollowerReads = false;
-  appliedIndex = 0;
+  /** In the place of the index of the last entry. */
+  shownIndex: number | undefined;
   pendingBytes = 0;
   batchBuffer = Buffer.alloc(0);
   isServing = false;
+  /** Its group commits nothing, until `goOn`. */
+  isStalled = false;
   taken: Taken[] = [];
   readonly snapshots = new ScriptedSnapshots();
   readonly #group: ScriptedGroup;
@@ -110,6 +124,11 @@ class ScriptedReplica {
   readonly #reads: ConfirmedReads;
   readonly #keyWaiters: KeyWaiters;
   readonly #times = timesOf();
+  readonly #held: HeldSlots;
+  readonly #heldReads: HeldReads;
+  readonly #room: Room;
+  readonly #versions: CommandVersions;
+  rounds: Rounds | undefined;
 
   constructor(group: ScriptedGroup, replicaId: string, world: SimWorld) {
     this.#group = group;
@@ -123,7 +142,25 @@ class ScriptedReplica {
       atTurnEnd: (callback) => world.after(0, callback),
     });
     const statistics = new Statistics(0);
+    const monotonicMs = () => world.nowMs;
+    this.#held = new HeldSlots(machine.rounds, monotonicMs);
+    this.#heldReads = new HeldReads({
+      ...{ rounds: machine.rounds, settings: defaultOptions, monotonicMs, flush: () => {} },
+      timers: world.timersFor(() => true),
+      run: (reads) => this.#reads.run(reads),
+      settle: (pending, reply) => this.#settle(pending, reply),
+    });
+    this.#versions = { has: (version) => version <= group.knownVersion, use: () => {} };
+    this.#room = roomOf({
+      disk: this.disk,
+      data: { isFull: false },
+      memory: { isExhausted: false },
+      voters: { fullServer: undefined },
+      lengthOf: () => 0,
+      handingOver: () => group.handingOver(),
+    });
     this.#reads = new ConfirmedReads({
+      holdsBack: (pending) => this.#heldReads.holdsBack(pending),
       machine,
       statistics,
       times: this.#times,
@@ -144,7 +181,13 @@ class ScriptedReplica {
       log: this,
       owns: (slot) => group.owns(slot),
       ownerOf: (slot) => group.ownerOf(slot),
-      versions: { has: (version) => version <= group.knownVersion, use: () => {} },
+      versions: this.#versions,
+      rounds: {
+        held: this.#held,
+        lastChangeOf: (keys, nowMs) => machine.rounds.lastChangeOf(keys, nowMs),
+        onRequest: (call) => this.rounds!.onRequest(call),
+        onMessage: (call) => this.rounds!.onMessage(call),
+      },
       keys: this.#keyWaiters,
       ownsAny: () => machine.ownedSlots.length > 0,
       sessionOf: (session) => machine.proxySession(session),
@@ -154,14 +197,7 @@ class ScriptedReplica {
       ownedSlots: () => machine.ownedSlots,
       scripts: () => machine.scriptCounts,
       snapshots: this.snapshots,
-      room: roomOf({
-        disk: this.disk,
-        data: { isFull: false },
-        memory: { isExhausted: false },
-        voters: { fullServer: undefined },
-        lengthOf: () => 0,
-        handingOver: () => group.handingOver(),
-      }),
+      room: this.#room,
       statistics,
       onWantsNews: () => {},
       keptNews: () => group.keptNews,
@@ -169,6 +205,43 @@ class ScriptedReplica {
       markDirty: (link) => world.after(0, () => link.flush()),
       onEvent: (_level, text, fields) => assert.fail(`${text} ${JSON.stringify(fields)}`),
     });
+  }
+
+  /** It takes part in rounds from now on. */
+  join(cluster: ClusterView, connect: Connect): void {
+    const [group, world] = [this.#group, this.#world];
+    const use = (version: number) => {
+      if (group.harness.machine.applyVersion < version)
+        group.harness.run(...raiseVersionArgs(version));
+    };
+    this.rounds = new Rounds({
+      ...{ group: group.group, replicaId: this.replicaId.repeat(20), cluster, connect, log: this },
+      ...{ machine: group.harness.machine, room: this.#room, settings: defaultOptions },
+      versions: { ...this.#versions, use },
+      owns: (slot) => group.owns(slot),
+      gate: {
+        ...{ held: this.#held, rounds: undefined, links: this.port },
+        waiting: { flush: () => {} } as never,
+        onSlotsFree: () => this.#onApplied(),
+      },
+      timers: world.timersFor(() => true),
+      clock: { monotonicMs: () => world.nowMs },
+      chance: world.chance(),
+      onEvent: () => {},
+    });
+    this.rounds.start();
+  }
+
+  get appliedIndex(): number {
+    return this.shownIndex ?? this.#group.harness.machine.appliedIndex;
+  }
+
+  nowMs(): number {
+    return this.#group.harness.nowMs;
+  }
+
+  raiseStamp(stampMs: number): void {
+    this.#group.harness.nowMs = Math.max(this.nowMs(), stampMs);
   }
 
   get term(): number {
@@ -200,10 +273,19 @@ class ScriptedReplica {
     const { taken } = this;
     this.taken = [];
     this.isServing = false;
+    // Links end when they hear of the new leader.
+    for (const { pending } of taken)
+      if (!(pending.connection instanceof ProxyLink)) pending.connection.destroy();
     return taken;
   }
 
+  goOn(): void {
+    this.isStalled = false;
+    this.#apply();
+  }
+
   #apply(): void {
+    if (this.isStalled) return;
     const { taken } = this;
     this.taken = [];
     if (taken.length === 0) return;
@@ -216,6 +298,12 @@ class ScriptedReplica {
       }
       this.#settle(pending, reply);
     });
+    this.#onApplied();
+  }
+
+  #onApplied(): void {
+    this.#held.noticeReleases();
+    this.#heldReads.goOn();
     this.port.onRoom();
   }
 
@@ -270,7 +358,10 @@ export class ScriptedGroup {
     if (fate === 'kept' && taken.length > 0) this.apply(taken.map(({ record }) => record));
     this.replicas[at]!.isServing = true;
     this.keptNews = [];
-    for (const { port } of this.replicas) port.onLeadershipChange();
+    for (const { port, rounds } of this.replicas) {
+      port.onLeadershipChange();
+      rounds?.onLeadershipChange();
+    }
   }
 
   /** The event of a key, as a command causes it. */
@@ -385,6 +476,9 @@ export class ScriptedProxy {
         })),
       })),
     });
+    for (const replica of this.groups.flatMap(({ replicas }) => replicas)) {
+      replica.join(this.view, ({ replicaId }, done) => this.connect(replicaId, done));
+    }
     this.#gate = new ProxyGate({
       view: this.view,
       connect: ({ replicaId }, done) => this.connect(replicaId, done),
@@ -443,6 +537,10 @@ export class ScriptedProxy {
     return told;
   }
 
+  get crossingCounts() {
+    return this.#gate.links.crossing.counts;
+  }
+
   get unansweredCount(): number {
     return this.#gate.links.unansweredCount;
   }
@@ -460,6 +558,7 @@ export class ScriptedProxy {
 
   close(): void {
     this.#gate.stop();
+    for (const { rounds } of this.groups.flatMap(({ replicas }) => replicas)) rounds?.stop();
     for (const { harness } of this.groups) harness.machine.close();
   }
 

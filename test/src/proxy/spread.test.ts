@@ -1,6 +1,7 @@
 // Commands over several groups, as a plain client sees them.
 
 import assert from 'node:assert/strict';
+import { roundsApplyVersion } from '../../../sqlite-sm/index.js';
 import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { type PlainClient, ScriptedProxy } from './scripted-groups.js';
 
@@ -162,7 +163,12 @@ describe('A proxy before two groups', () => {
     assert.match(client.ask('object help x'), /^-ERR wrong number of arguments for 'object\|help'/);
   });
 
-  it('says CROSSSLOT where a command cannot be split, and within transactions', () => {
+  function withoutRounds(): void {
+    for (const group of proxy.groups) group.knownVersion = roundsApplyVersion - 1;
+  }
+
+  it('says CROSSSLOT without rounds where a command cannot be split, and in transactions', () => {
+    withoutRounds();
     const crossSlot = /^-CROSSSLOT /;
     assert.match(client.ask('RENAME a b'), crossSlot);
     assert.match(client.ask('MSETNX a 1 b 2'), crossSlot);
@@ -186,7 +192,8 @@ describe('A proxy before two groups', () => {
     assert.equal(client.ask('MULTI', 'INCR a', 'EXEC', 'GET a'), '+OK +QUEUED *-1 $1 4');
   });
 
-  it('says of a write that some groups refused that it is uncertain', () => {
+  it('says without rounds of a write that some groups refused that it is uncertain', () => {
+    withoutRounds();
     client.ask('MSET a 1 b 1');
     proxy.groups[0]!.leader!.disk.isLow = true;
     assert.match(

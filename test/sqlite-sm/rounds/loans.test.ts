@@ -1,0 +1,186 @@
+import assert from 'node:assert/strict';
+import { recordLimits } from '../../../sqlite-sm/budget.js';
+import {
+  evictArgs,
+  expireDueCommand,
+  findCommand,
+  keySlot,
+  type Loan,
+  packRelease,
+  roundArgs,
+  slotMoveArgs,
+  takeSlotsArgs,
+} from '../../../sqlite-sm/index.js';
+import { randomExpiringHashCommand } from '../kinds/hash-commands.js';
+import { randomListCommand } from '../kinds/list-commands.js';
+import { randomSetCommand } from '../kinds/set-commands.js';
+import { randomSortedSetCommand } from '../kinds/sorted-set-commands.js';
+import { RandomStreamCommands } from '../kinds/stream-commands.js';
+import {
+  encodeBatch,
+  encodeTransactionRecord,
+  MachineHarness,
+  readKind,
+  removeDirectories,
+  SeededRandom,
+  show,
+  writeKind,
+} from '../machine-fixture.js';
+
+/** All keys with the tag `{t}` are lent. */
+describe('A loan', () => {
+  const slot = keySlot(Buffer.from('t'));
+  const { steps } = recordLimits;
+  let harness: MachineHarness;
+
+  function newGroup(): MachineHarness {
+    const group = new MachineHarness();
+    group.raiseVersion();
+    group.run(...takeSlotsArgs([[0, 16_000]]));
+    return group;
+  }
+
+  beforeEach(() => {
+    harness = newGroup();
+  });
+  afterEach(() => {
+    recordLimits.steps = steps;
+    harness.machine.close();
+    removeDirectories();
+  });
+
+  function recordOf(command: string[]): Buffer {
+    const isWrite = findCommand(Buffer.from(command[0]!))!.isWrite;
+    return encodeBatch([command], { kind: isWrite ? writeKind : readKind });
+  }
+
+  function hold(...transactions: string[][][]): Loan {
+    const parts = transactions.map((commands) => encodeTransactionRecord(commands.map(recordOf)));
+    const number = harness.run(
+      ...roundArgs.hold({ round: 'r', crossingGroup: 1, slots: [slot], parts }),
+    );
+    return harness.machine.rounds.loans.find((loan) => loan.number === number)!;
+  }
+
+  function tried(loan: Loan) {
+    return harness.machine.rounds.try(loan, loan.parts.length).outcomes.map((outcome) => {
+      if (outcome.kind === 'ran') return outcome.replies.map(show);
+      return outcome.kind === 'refused' ? outcome.reply.text : outcome.kind;
+    });
+  }
+
+  function release({ number }: Loan, parts: number[]) {
+    return harness.run(...roundArgs.release(packRelease({ loan: number, parts })));
+  }
+
+  it('runs the chosen parts at its release, once', () => {
+    const loan = hold([['INCR', '{t}']], [['INCRBY', '{t}', '10']], [['INCRBY', '{t}', '100']]);
+    assert.deepEqual(tried(loan), [[1], [11], [111]]);
+    assert.deepEqual([release(loan, [0, 2]), release(loan, [0, 2])], [1, 0]);
+    assert.equal(harness.run('GET', '{t}'), '101');
+  });
+
+  it('is not given for slots that are lent, or of another group', () => {
+    const parts = [encodeTransactionRecord([])];
+    const holdOf = (slots: number[]) =>
+      roundArgs.hold({ round: 'r', crossingGroup: 1, slots, parts });
+    hold([]);
+    assert.deepEqual([harness.run(...holdOf([1, slot])), harness.run(...holdOf([16_001]))], [0, 0]);
+  });
+
+  it('comes to what its trial has shown, after other commands, much time and a restart', () => {
+    harness.run('SADD', '{t}s', ...Array.from({ length: 500 }, (_, at) => `m${at}`));
+    harness.run('SET', '{t}', '5', 'PX', '100');
+    const loan = hold([
+      ['SPOP', '{t}s', '3'],
+      ['INCR', '{t}'],
+      ['PERSIST', '{t}'],
+      ['XADD', '{t}x', '*', 'a', 'b'],
+    ]);
+    const [[popped, count, , id]] = tried(loan) as [[string[], number, number, string]];
+    harness.run('SET', 'other', '1', 'PX', '1');
+    harness.nowMs += 1000;
+    // Slots that come from a group whose clock is ahead move the time as well.
+    const move = harness.run(...slotMoveArgs.begin(2, [[16_001, 16_001]])) as number;
+    harness.run(...slotMoveArgs.finish(move, 0, harness.nowMs + 1000, 0));
+    assert.equal(harness.run(expireDueCommand.name), 1);
+    assert(!harness.machine.hasDueKeys(harness.nowMs));
+    const digest = harness.machine.digest();
+    harness.reopen();
+    assert.equal(harness.machine.digest(), digest);
+    release(loan, [0]);
+    assert.deepEqual(harness.run('SMISMEMBER', '{t}s', ...popped), [0, 0, 0]);
+    assert.deepEqual([count, harness.run('GET', '{t}')], [6, '6']);
+    assert.deepEqual(harness.run('XRANGE', '{t}x', '-', '+'), [[id, ['a', 'b']]]);
+    harness.reopen();
+    assert.deepEqual(harness.machine.rounds.loans, []);
+  });
+
+  it('keeps its keys from eviction, flushes, scripts and a hand-over', () => {
+    harness.run('SET', '{t}', '1');
+    const search = { policy: 'allkeys-random', samples: 5, bytes: 1000 } as const;
+    const victims = harness.machine.chooseVictims(search);
+    assert.equal(victims.length, 1);
+    const loan = hold([['INCR', '{t}']]);
+    assert.equal(harness.run(...evictArgs(victims)), 0);
+    assert.deepEqual(harness.machine.chooseVictims(search), []);
+    const script = "redis.call('SET', 'free', 1) return redis.pcall('DEL', '{t}')";
+    for (const command of [
+      ['FLUSHALL'],
+      ['EVAL', script, '0'],
+      slotMoveArgs.handOver(2, 1, [[slot, slot]]),
+    ]) {
+      assert.match(harness.run(...command) as string, /^-TRYAGAIN /);
+    }
+    assert.match(
+      harness.read('EVAL_RO', "return redis.call('GET', '{t}')", '0') as string,
+      /^-TRYAGAIN /,
+    );
+    release(loan, [0]);
+    assert.deepEqual(harness.run('MGET', '{t}', 'free'), ['2', null]);
+  });
+
+  it('refuses a part that takes too long by itself, and puts off those that it has held up', () => {
+    recordLimits.steps = 10_000_000;
+    harness.run('MSET', '{t}1', 'a'.repeat(9000), '{t}2', 'b'.repeat(9000));
+    const long = [['LCS', '{t}1', '{t}2', 'LEN']];
+    const first = hold(long, [['INCR', '{t}']]);
+    const [refusal, next] = tried(first);
+    assert.match(refusal as string, /^ERR This takes more time or memory than .* several groups/);
+    assert.equal(next, 'later');
+    release(first, []);
+    assert.deepEqual(tried(hold([['INCR', '{t}']], long)), [[1], 'later']);
+  });
+
+  it('leaves the leader as its followers are, whatever it tries', () => {
+    const [follower, plain] = [newGroup(), newGroup()];
+    const random = new SeededRandom(6);
+    const streams = new RandomStreamCommands();
+    const keys = (kind: string) => [`{t}${kind}1`, `{t}${kind}2`];
+    const makers = [
+      () => randomListCommand(random, random.pick(keys('l')), keys('l')),
+      () => randomSetCommand(random, keys('s')),
+      () => randomSortedSetCommand(random, keys('z')),
+      () => randomExpiringHashCommand(random, random.pick(keys('h'))),
+      () => streams.next(random, random.pick(keys('x')), keys('x')),
+      () => ['APPEND', random.pick(keys('a')), 'x'.repeat(random.below(3000))],
+      () => ['RENAME', ...keys(random.pick([...'lszhxa']))],
+    ];
+    const isAlike = ([name]: string[]) =>
+      !/RAND|SPOP|SCAN|^EVAL/i.test(name!) && findCommand(Buffer.from(name!));
+    for (let count = 0; count < 1000; count += 1) {
+      const commands = Array.from({ length: 8 }, () => random.pick(makers)()).filter(isAlike);
+      const loan = hold(commands);
+      follower.machine.apply(harness.lastEntry());
+      const [replies] = tried(loan);
+      const isReleased = random.below(3) > 0;
+      if (isReleased) assert.deepEqual(replies, plain.runBatch(commands), JSON.stringify(commands));
+      release(loan, isReleased ? [0] : []);
+      follower.machine.apply(harness.lastEntry());
+      if (count % 10 === 0) assert.equal(harness.machine.digest(), follower.machine.digest());
+    }
+    harness.reopen();
+    assert.equal(harness.machine.digest(), follower.machine.digest());
+    for (const { machine } of [follower, plain]) machine.close();
+  });
+});
