@@ -1,27 +1,33 @@
-// Measures how much clients notice while slots move to another group.
+// Measures how fast slots move to another group, and how much clients notice.
 //
-//   node dist/bench/slot-moves.bench.js [MiB of data] [base port]
+//   node dist/bench/slot-moves.bench.js [--mebibytes 1024] [--small-keys 1000000] [--seconds 40]
+//     [--works large,idle,small] [--holt ../before] [--rounds 1] [--port 21000]
 //
-// Three servers get two groups with half of the slots each. The same clients replace values for 40
-// seconds first, so that snapshots are among them, and then from the order to move slots until that
-// is done:
+// Three servers get two groups with half of the slots each. The same clients replace values for
+// some seconds first, so that snapshots are among them, and then from the order to move slots until
+// that is done:
 //
-//   - values of 4 KiB (1024 MiB by default), as fast as it goes, while half of the slots move
-//   - 30,000 small values a second, in pipelines, while all slots move
+//   large   values of 4 KiB, as fast as it goes, while half of the slots move
+//   idle    the same values and no clients
+//   small   30,000 small values a second, in pipelines, while all slots move
 //
+// Each work has new servers. With `--holt` the build of that checkout takes turns with this one.
 // A pause is the time for which some slots are served by no group, as the leader logs it.
 
 import fs from 'node:fs';
 import os from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
 import { RespClient } from '../cluster-scripts/resp-client.js';
 import { logPath } from '../cluster-scripts/server-process.js';
+import { cpuSeconds } from './cpu-time.js';
 import { RunningGroup } from './group/running-group.js';
 import { type LoadOptions, loadOptions } from './load/options.js';
 import type { LoadResult } from './load/result.js';
 import { runLoad } from './load/run.js';
+import { median } from './median.js';
 
 /** The part of `HOLT CLUSTER STATUS` that is needed. */
 interface ClusterStatus {
@@ -33,97 +39,129 @@ interface ClusterStatus {
   readonly moves?: unknown;
 }
 
-const mebibytes = Number(process.argv[2] ?? 1024);
-const basePort = Number(process.argv[3] ?? 21_000);
-const largeBytes = 4096;
-const smallBytes = 64;
-const smallKeys = 1_000_000;
-const smallPerSecond = 30_000;
-const clients = 50;
-const pipeline = 16;
+interface Work {
+  readonly title: string;
+  readonly keys: number;
+  readonly valueBytes: number;
+  /** Undefined: there are no clients during the move. */
+  readonly clients: Partial<LoadOptions> | undefined;
+  /** The group that gets all slots. It has half of them. */
+  readonly target: number;
+}
+
+const { values: given } = parseArgs({
+  options: {
+    mebibytes: { type: 'string', default: '1024' },
+    'small-keys': { type: 'string', default: '1000000' },
+    seconds: { type: 'string', default: '40' },
+    works: { type: 'string', default: 'large,idle,small' },
+    holt: { type: 'string' },
+    rounds: { type: 'string', default: '1' },
+    port: { type: 'string', default: '21000' },
+  },
+});
+const basePort = Number(given.port);
+const seconds = Number(given.seconds);
 const timeoutMs = 60_000;
 const pollMs = 100;
-const seconds = 40;
-const warmUpSeconds = 5;
 const program = fileURLToPath(new URL('../src/holt.cjs', import.meta.url));
 
-const directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-slot-moves-'));
-const group = await RunningGroup.start({
-  ...{ directory: join(directory, 'cluster'), basePort, groups: 1, program, options: [] },
-});
-try {
-  await measure();
-} finally {
-  await group.dispose();
-  fs.rmSync(directory, { recursive: true, force: true });
+const large = { keys: (Number(given.mebibytes) * 1024 * 1024) / 4096, valueBytes: 4096, target: 2 };
+const works: Readonly<Record<string, Work>> = {
+  large: { ...large, title: `values of 4 KiB, half of ${given.mebibytes} MiB move`, clients: {} },
+  idle: { ...large, title: 'the same values without clients', clients: undefined },
+  small: {
+    title: `30,000 SETs/s of 64 B, half of ${given['small-keys']} keys move`,
+    keys: Number(given['small-keys']),
+    valueBytes: 64,
+    clients: { pipeline: 16, ratePerSecond: 30_000 },
+    target: 2,
+  },
+};
+
+for (const name of given.works.split(',')) {
+  const work = works[name];
+  if (work === undefined) throw new Error(`--works takes ${Object.keys(works)}, not "${name}"`);
+  console.log(work.title);
+  const ratios: number[] = [];
+  for (let round = 0; round < Number(given.rounds); round++) {
+    console.log('  this build');
+    const tookSeconds = await measure(program, work);
+    if (given.holt === undefined) continue;
+    console.log(`  ${given.holt}`);
+    ratios.push((await measure(resolve(given.holt, 'dist/src/holt.cjs'), work)) / tookSeconds);
+  }
+  if (ratios.length === 0) continue;
+  const each = ratios.map((ratio) => ratio.toFixed(2)).join(', ');
+  console.log(`  rate of the move ÷ that of ${given.holt}: ${median(ratios).toFixed(2)} (${each})`);
 }
 
-async function measure(): Promise<void> {
+/** Returns the seconds that the move took. */
+async function measure(program: string, work: Work): Promise<number> {
+  const directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-slot-moves-'));
+  const group = await RunningGroup.start({
+    ...{ directory: join(directory, 'cluster'), basePort, groups: 2, program, options: [] },
+  });
   const client = new RespClient({ host: '127.0.0.1', port: basePort }, timeoutMs);
-  await untilDone(client, () => client.command('HOLT', 'CLUSTER', 'ADD-GROUP', '3'));
-  await untilDone(client, async () => {
-    const { groups, moves } = await statusOf(client);
-    const isReady = groups.every(({ leader, slots }) => leader !== null && slots.length > 0);
-    return groups.length === 2 && isReady && moves === undefined;
-  });
-  const keys = (mebibytes * 1024 * 1024) / largeBytes;
-  const large = { leastBytes: largeBytes, mostBytes: largeBytes };
-  console.log(`values of 4 KiB, half of ${mebibytes} MiB move`);
-  console.log('  wanted: ratio ≥ 0.6, 40 MB/s, pauses of 50 ms at p99');
-  await measureMove(client, { keys, valueSize: large }, ['2', '0', '8191']);
-
-  await client.command('FLUSHALL');
-  const small = { leastBytes: smallBytes, mostBytes: smallBytes };
-  const load = { keys: smallKeys, valueSize: small, pipeline, ratePerSecond: smallPerSecond };
-  console.log(`${smallPerSecond} SETs/s of ${smallBytes} B, all ${smallKeys} keys move`);
-  console.log('  wanted: ratio ≥ 0.5');
-  await measureMove(client, load, ['1', '0', '16383']);
-  client.close();
+  try {
+    await group.settledLeader();
+    return await measureMove(group, client, work);
+  } finally {
+    client.close();
+    await group.dispose();
+    fs.rmSync(directory, { recursive: true, force: true });
+  }
 }
 
-/** `move`: the target, the first and the last slot. */
-async function measureMove(
-  client: RespClient,
-  given: Partial<LoadOptions> & { readonly keys: number },
-  move: readonly string[],
-): Promise<void> {
-  const options = { mix: { set: 1 }, clients, ...given };
-  const { ratePerSecond: _, ...asFastAsItGoes } = options;
+async function measureMove(group: RunningGroup, client: RespClient, work: Work): Promise<number> {
+  const { keys, valueBytes, clients, target } = work;
+  const options = {
+    ...{ mix: { set: 1 }, clients: 50, keys, isCluster: true },
+    valueSize: { leastBytes: valueBytes, mostBytes: valueBytes },
+    port: group.portOf(await group.leader()),
+  };
   await runLoad(
-    loadOptions({
-      ...{ ...asFastAsItGoes, port: basePort },
-      ...{ requests: given.keys, distribution: 'sequential' },
-    }),
+    loadOptions({ ...options, pipeline: 16, requests: keys, distribution: 'sequential' }),
   );
-  // Leaderships are spread when all has been calm.
-  await sleep(5000);
-  const port = group.portOf(await group.leader());
-  const load = loadOptions({
-    ...{ ...options, port, isCluster: true },
-    ...{ seconds, warmUpSeconds },
-  });
-  const without = await runLoad(load);
+  const pids = group.servers.map((server) => group.pid(server));
+  const load = clients && loadOptions({ ...options, ...clients, seconds });
+  // Without clients, the servers write what they have got to live.db meanwhile.
+  await (load ? runLoad({ ...load, seconds: seconds / 8 }) : sleep(3000));
+  const cpuAtFirst = cpuSeconds(pids);
+  const without = load && (await runLoad(load));
 
-  const earlier = pausesInLogs().length;
+  const cpuBefore = cpuSeconds(pids);
   const ended = new AbortController();
-  const loading = runLoad({ ...load, seconds: 600, warmUpSeconds: 0 }, ended.signal);
+  const loading = load && runLoad({ ...load, seconds: 600 }, ended.signal);
   const beganMs = performance.now();
-  await client.command('HOLT', 'CLUSTER', 'MOVE-SLOTS', ...move);
+  await client.command('HOLT', 'CLUSTER', 'MOVE-SLOTS', String(target), '0', '16383');
   await untilDone(client, async () => (await statusOf(client)).moves === undefined);
   const tookSeconds = (performance.now() - beganMs) / 1000;
   ended.abort();
   const during = await loading;
-  const pauses = pausesInLogs()
-    .slice(earlier)
-    .sort((a, b) => a - b);
-  const at = (share: number): number => pauses[Math.ceil(pauses.length * share) - 1] ?? Number.NaN;
-  console.log(`  before:  ${lineOf(without)}`);
-  console.log(`  moving:  ${lineOf(during)}`);
-  console.log(`  requests/s with ÷ without: ${ratio(during, without)}`);
-  console.log(`  it took ${tookSeconds.toFixed(1)} s`);
+  let cpu = cpuSeconds(pids) - cpuBefore;
+
+  const moved = keys / 2;
+  if (without && during) {
+    const cpuOfSet = (cpuBefore - cpuAtFirst) / without.requests;
+    cpu -= cpuOfSet * during.requests;
+    const share = during.requestsPerSecond / without.requestsPerSecond;
+    console.log(`    before:  ${lineOf(without)}; ${(cpuOfSet * 1e6).toFixed(0)} µs a SET`);
+    console.log(`    moving:  ${lineOf(during)}`);
+    console.log(`    requests/s with ÷ without: ${share.toFixed(2)}`);
+  }
+  const megabytes = (moved * valueBytes) / 1e6;
   console.log(
-    `  ${pauses.length} pauses: median ${at(0.5)} ms, p99 ${at(0.99)} ms, longest ${at(1)} ms`,
+    `    ${tookSeconds.toFixed(1)} s: ${(megabytes / tookSeconds).toFixed(1)} MB/s, ` +
+      `${(moved / tookSeconds).toFixed(0)} keys/s; ` +
+      `${((cpu / moved) * 1e6).toFixed(0)} µs of the servers' processor time a key`,
   );
+  const pauses = pausesInLogs(group).sort((a, b) => a - b);
+  const at = (share: number): number => pauses[Math.ceil(pauses.length * share) - 1] ?? Number.NaN;
+  console.log(
+    `    ${pauses.length} pauses: median ${at(0.5)} ms, p99 ${at(0.99)} ms, longest ${at(1)} ms`,
+  );
+  return tookSeconds;
 }
 
 /** Asks until it is so. An error counts as no. */
@@ -141,7 +179,7 @@ async function statusOf(client: RespClient): Promise<ClusterStatus> {
 }
 
 /** In the order in which they ended. */
-function pausesInLogs(): number[] {
+function pausesInLogs(group: RunningGroup): number[] {
   const moves = group.servers.flatMap((server) => {
     const lines = fs.readFileSync(logPath(server), 'utf8').split('\n');
     return lines
@@ -155,8 +193,4 @@ function lineOf({ requestsPerSecond, p50Ms, p99Ms, maxMs, errors }: LoadResult):
   const latency = [p50Ms, p99Ms, maxMs].map((ms) => ms.toFixed(1)).join(', ');
   const text = `${requestsPerSecond.toFixed(0)} SET/s; p50, p99 and longest: ${latency} ms`;
   return Object.keys(errors).length === 0 ? text : `${text}; errors: ${JSON.stringify(errors)}`;
-}
-
-function ratio(one: LoadResult, other: LoadResult): string {
-  return (one.requestsPerSecond / other.requestsPerSecond).toFixed(2);
 }
