@@ -41,6 +41,11 @@ interface Named {
 
 /** The bytes of a piece or an element besides names and values, roughly. */
 const headBytes = 48;
+/**
+ * Keys and elements in a batch. The target stores a batch at once, while its clients wait, and for
+ * short values that time depends on their number.
+ */
+const itemsMax = 4096;
 /** Longer strings are cut. Groups with a member of release 0.1.0 take all others. */
 const wholeBytesMax = 64 * 1024 * 1024;
 
@@ -56,6 +61,8 @@ export class SlotCopy {
   readonly #changed = new Map<string, Named>();
   #long: LongKey | undefined;
   #hasParts = false;
+  /** The batch that is being made has room for so many keys and elements. */
+  #itemsLeft = 0;
   readonly #onEnd: (copy: SlotCopy) => void;
 
   /** `keyspace` returns the present keyspace. */
@@ -110,16 +117,19 @@ export class SlotCopy {
   }
 
   /**
-   * The next keys, packed, of about this size; undefined when the target has everything as of now.
+   * The next keys, packed: about this size, or less when they are short. Undefined when the target
+   * has everything as of now.
    */
   next(bytesMax: number): Buffer | undefined {
     const pieces: KeyPiece[] = [];
     let bytes = 0;
-    while (bytes < bytesMax) {
+    this.#itemsLeft = itemsMax;
+    while (bytes < bytesMax && this.#itemsLeft > 0) {
       const piece = this.#nextPiece(bytesMax - bytes);
       if (piece === undefined) break;
       pieces.push(piece);
       bytes += byteLengthOf(piece);
+      this.#itemsLeft -= 'elements' in piece ? Math.max(1, piece.elements.length) : 1;
     }
     this.#hasParts = pieces.some(({ kind }) => kind === 'moreBytes');
     return pieces.length === 0 ? undefined : packPieces(pieces);
@@ -241,7 +251,7 @@ export class SlotCopy {
     this.#keyspace()
       .collections.at(keys, entry)
       .walk(from, (element) => {
-        if (bytes >= bytesMax && elements.length > 0) {
+        if ((bytes >= bytesMax || elements.length >= this.#itemsLeft) && elements.length > 0) {
           this.#long = { db, name, version, from: element.number };
           return false;
         }

@@ -71,9 +71,19 @@ export interface SlotMoverOptions {
 
 /** Keys that move together. Their slots are handed over at once. */
 const keysMax = 10_000;
+/**
+ * A batch of the first round. Beside clients a commit takes long whatever its size, so large
+ * batches move more in the same time. But clients of the target wait behind each. With its last
+ * value, this size usually fits a buffer of 1 MiB.
+ */
+const copyBatchBytes = 960 * 1024;
+/** Such batches on their way: the target writes one while it stores another. */
+const copyBatchesMax = 2;
+/** A batch of changes. They are short, because the hand-over waits for the last ones. */
 const batchBytes = 256 * 1024;
-/** Batches that are on their way. */
 const batchesMax = 4;
+/** With a limit for the rate, a batch has about what may be sent in this time. */
+const pacedBatchSeconds = 0.1;
 /** The last changes, which clients wait for. */
 const lastBytesMax = 256 * 1024;
 /** When so many bytes of changes have not made them fewer, clients wait for more. */
@@ -288,7 +298,7 @@ export class SlotMover {
         done(reply === batch ? undefined : notTaken(reply));
       });
     });
-    yield* this.#sendWhile(term, copy, batches, () => !copy.isRoundDone, true);
+    yield* this.#sendAllOnce(term, copy, batches);
     yield* this.#sendChanges(term, { target, number, slots }, copy, batches);
     this.#check(term);
     if (!copy.isNearlyDone(this.#lastBytesMax)) {
@@ -325,22 +335,15 @@ export class SlotMover {
     return slots.every(([first, last]) => !wanted.subarray(first, last + 1).includes(0));
   }
 
-  /** At most until there is nothing to send. `isPaced`: not faster than `bytesPerSecondMax`. */
-  *#sendWhile(
-    term: number,
-    copy: SlotCopy,
-    batches: Batches,
-    isWanted: () => boolean,
-    isPaced = false,
-  ): Procedure {
+  /** The first round, which leaves time to clients and keeps to `bytesPerSecondMax`. */
+  *#sendAllOnce(term: number, copy: SlotCopy, batches: Batches): Procedure {
     const { machine, monotonicMs } = this.#options;
     let { counter } = machine;
-    while (isWanted()) {
-      const keys = this.#nextKeys(term, copy);
+    while (!copy.isRoundDone) {
+      const keys = this.#nextKeys(term, copy, this.#copyBatchBytes);
       if (keys === undefined) return;
       const sentMs = monotonicMs();
-      yield* batches.send(keys);
-      if (!isPaced) continue;
+      yield* batches.send(keys, copyBatchesMax);
       // Clients that write get half of the time. Each write draws numbers from the counter.
       if (machine.counter !== counter) {
         counter = machine.counter;
@@ -351,10 +354,26 @@ export class SlotMover {
     }
   }
 
-  #nextKeys(term: number, copy: SlotCopy): Buffer | undefined {
+  /** An operator who limits the rate wants a move that clients do not notice. */
+  get #copyBatchBytes(): number {
+    const rate = this.#options.bytesPerSecondMax();
+    if (rate === 0) return copyBatchBytes;
+    return Math.min(Math.max(Math.floor(rate * pacedBatchSeconds), batchBytes), copyBatchBytes);
+  }
+
+  /** At most until there is nothing to send. */
+  *#sendWhile(term: number, copy: SlotCopy, batches: Batches, isWanted: () => boolean): Procedure {
+    while (isWanted()) {
+      const keys = this.#nextKeys(term, copy);
+      if (keys === undefined) return;
+      yield* batches.send(keys);
+    }
+  }
+
+  #nextKeys(term: number, copy: SlotCopy, bytesMax = batchBytes): Buffer | undefined {
     this.#check(term);
     if (copy.isLost) throw new MoveFailed('keys were flushed');
-    return copy.next(batchBytes);
+    return copy.next(bytesMax);
   }
 
   /** So many bytes were sent just now. */
@@ -502,8 +521,8 @@ class Batches {
     this.#send = send;
   }
 
-  /** Goes on when there is room for another one. */
-  *send(keys: Buffer): Procedure {
+  /** Goes on when fewer than `underWayMax` are on their way. */
+  *send(keys: Buffer, underWayMax = batchesMax): Procedure {
     this.count += 1;
     this.byteLength += keys.length;
     this.#underWay += 1;
@@ -512,7 +531,7 @@ class Batches {
       this.#trouble ??= trouble;
       this.#onAnswer();
     });
-    yield* this.#untilFewerThan(batchesMax);
+    yield* this.#untilFewerThan(underWayMax);
   }
 
   *done(): Procedure {

@@ -159,6 +159,27 @@ describe('A group that gets slots', () => {
     assert.equal(harness().run(...slotMoveArgs.takeKeys(number, 2, second)), 2);
   });
 
+  it('puts a limited number of short keys and elements into a batch, however large it may be', () => {
+    const source = new MachineHarness();
+    source.raiseVersion();
+    const names = Array.from({ length: 10_000 }, (_, i) => `n${i}`);
+    source.run('MSET', ...names.flatMap((name) => [name, 'x']));
+    source.run('RPUSH', 'list', ...names);
+    const number = begin();
+    const copy = source.machine.copySlots([all]);
+    const counts: number[] = [];
+    for (let keys = copy.next(8_000_000); keys !== undefined; keys = copy.next(8_000_000)) {
+      const items = unpackPieces(keys).map((each) => ('elements' in each ? each.elements : each));
+      counts.push(items.flat().length);
+      harness().run(...slotMoveArgs.takeKeys(number, counts.length, keys));
+    }
+    source.machine.close();
+    assert.deepEqual(counts, [4096, 4096, 4096, 4096, 3616]);
+    assert.equal(harness().run(...slotMoveArgs.finish(number, counts.length, 0, 0)), 1);
+    assert.equal(harness().run('DBSIZE'), 10_001);
+    assert.deepEqual(harness().run('LRANGE', 'list', '0', '-1'), names);
+  });
+
   it('takes a string that is longer than an entry, also when it starts again meanwhile', () => {
     const source = new MachineHarness();
     source.raiseVersion();

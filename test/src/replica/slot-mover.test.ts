@@ -306,6 +306,25 @@ describe('The mover of slots', () => {
     });
   }
 
+  for (const [rate, leastBytes, mostBytes] of [
+    [0, 900_000, 1024 * 1024],
+    [5_000_000, 490_000, 520_000],
+    [100_000, 250_000, 280_000],
+  ] as const) {
+    it(`copies in batches of up to ${mostBytes} bytes when the rate is ${rate}`, async () => {
+      const [source] = world.groups;
+      for (let i = 0; i < 400; i += 1) source.harness.run('SET', `key${i}`, 'x'.repeat(10_000));
+      world.bytesPerSecondMax = rate;
+      let longest = 0;
+      world.isLost = (args) => {
+        longest = Math.max(longest, ...args.map(({ length }) => length));
+        return false;
+      };
+      await moveAll();
+      assert(longest >= leastBytes && longest <= mostBytes, String(longest));
+    });
+  }
+
   it('waits for a better moment when the target is slow, but not for ever', async () => {
     const [source] = world.groups;
     world.answerMs = 100;
