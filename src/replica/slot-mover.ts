@@ -105,6 +105,11 @@ const retryMs = 100;
  * `redis-cli --cluster reshard` orders one slot after another, and each move takes some entries.
  */
 const gatherMs = 200;
+/**
+ * While clients write, the mover rests after a batch for this share of the time that it took. That
+ * is short, because clients are also served for most of the time in which a batch is on its way.
+ */
+const restShare = 1 / 4;
 /** A batch that took longer has met trouble, and not only clients. */
 const restMsMax = 250;
 /**
@@ -344,11 +349,11 @@ export class SlotMover {
       if (keys === undefined) return;
       const sentMs = monotonicMs();
       yield* batches.send(keys, copyBatchesMax);
-      // Clients that write get half of the time. Each write draws numbers from the counter.
+      // Each write of a client draws numbers from the counter.
       if (machine.counter !== counter) {
         counter = machine.counter;
         yield* batches.done();
-        yield* this.#pause(Math.min(monotonicMs() - sentMs, restMsMax));
+        yield* this.#pause(Math.min((monotonicMs() - sentMs) * restShare, restMsMax));
       }
       yield* this.#keepRate(keys.length);
     }

@@ -306,6 +306,18 @@ describe('The mover of slots', () => {
     });
   }
 
+  it('rests for a quarter of the time that a batch took', async () => {
+    const [source] = world.groups;
+    for (let i = 0; i < 400; i += 1) source.harness.run('SET', `key${i}`, 'x'.repeat(10_000));
+    world.answerMs = 20;
+    world.isLost = () => {
+      if (source.harness.machine.ownsSlot(0)) source.harness.run('SET', 'key1', 'new');
+      return false;
+    };
+    await moveAll();
+    assert.deepEqual(world.pausesMs.slice(1), [5, 5, 5, 5, 5]);
+  });
+
   for (const [rate, leastBytes, mostBytes] of [
     [0, 900_000, 1024 * 1024],
     [5_000_000, 490_000, 520_000],
