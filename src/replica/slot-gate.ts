@@ -24,7 +24,7 @@ export class SlotGate {
     return this.#closedCount > 0 || this.#machine.outgoingMoves.length > 0;
   }
 
-  /** In the same turn as the entry is appended. */
+  /** At the latest in the turn in which the entry is appended. */
   close(slots: readonly SlotRange[]): void {
     for (const [first, last] of slots) this.#isClosed.fill(1, first, last + 1);
     this.#closedCount += 1;

@@ -12,6 +12,7 @@ import { isErrorReply, type Reply } from '../../resp/index.js';
 import {
   commandByteLength,
   encodeCommand,
+  type Loan,
   type OutgoingMove,
   type SlotCopy,
   type SlotRange,
@@ -43,6 +44,7 @@ export type MovedMachine = Pick<
   | 'counter'
   | 'timeMs'
   | 'countInSlot'
+  | 'rounds'
 >;
 
 export interface SlotMoverOptions {
@@ -433,14 +435,33 @@ export class SlotMover {
   *#handOver(term: number, move: OutgoingMove): Procedure {
     const { gate, machine } = this.#options;
     const { target, number, slots } = move;
-    yield* wait((applied) => {
-      this.#propose(slotMoveArgs.handOver(target, number, slots), applied);
-      gate.close(slots);
-    });
-    gate.open(slots);
+    const isApplied = (): boolean => machine.outgoingMoves.some((each) => isSame(each, move));
+    // Closed slots are lent to no further round, but one may be in the log already.
+    gate.close(slots);
+    try {
+      for (let tries = 0; tries < 2 && !isApplied(); tries += 1) {
+        yield* this.#untilReleased(slots);
+        this.#check(term);
+        yield* wait((applied) => {
+          this.#propose(slotMoveArgs.handOver(target, number, slots), applied);
+        });
+      }
+    } finally {
+      gate.open(slots);
+    }
     this.#check(term);
-    const isApplied = machine.outgoingMoves.some((each) => isSame(each, move));
-    if (!isApplied) throw new MoveFailed('the group does not own the slots any more');
+    if (isApplied()) return;
+    this.#options.onDecided();
+    throw new MoveFailed('the slots are lent to a round, or the group does not own them any more');
+  }
+
+  /** Or until clients have waited for too long. */
+  *#untilReleased(slots: readonly SlotRange[]): Procedure {
+    const { machine, monotonicMs } = this.#options;
+    const moving = slotsIn(slots);
+    const isLent = ({ slots: lent }: Loan): boolean => lent.some((slot) => moving[slot] === 1);
+    const untilMs = monotonicMs() + promptMsMax;
+    while (machine.rounds.loans.some(isLent) && monotonicMs() < untilMs) yield* this.#pause(1);
   }
 
   /** The target alone knows what has become of slots that were handed over. */

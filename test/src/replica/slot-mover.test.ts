@@ -3,12 +3,20 @@
 
 import assert from 'node:assert/strict';
 import type { Reply } from '../../../resp/index.js';
-import { keySlot, type SlotRange, takeSlotsArgs, writeKind } from '../../../sqlite-sm/index.js';
+import {
+  keySlot,
+  packRelease,
+  roundArgs,
+  type SlotRange,
+  takeSlotsArgs,
+  writeKind,
+} from '../../../sqlite-sm/index.js';
 import type { InternalCommand, ProposalLog } from '../../../src/replica/housekeeping.js';
 import { SlotGate } from '../../../src/replica/slot-gate.js';
 import { SlotMover, type TargetGroup } from '../../../src/replica/slot-mover.js';
 import {
   encodeBatch,
+  encodeTransactionRecord,
   MachineHarness,
   removeDirectories,
   SeededRandom,
@@ -398,6 +406,22 @@ describe('The mover of slots', () => {
     assert.equal(target.harness.run('STRLEN', 'long'), large);
     assert.equal(target.harness.run('GETRANGE', 'long', '-1', '-1'), 'x');
     assert(longest < 1024 * 1024, `An entry has ${longest} bytes`);
+  });
+
+  it('waits for a round that has some of the slots, and takes its writes along', async () => {
+    const [source, target] = world.groups;
+    const { harness } = source;
+    const parts = [encodeTransactionRecord([encodeBatch([['SET', 'b', 'of the round']])])];
+    const slots = [keySlot(Buffer.from('b'))];
+    const hold = roundArgs.hold({ round: 'r', crossingGroup: 2, slots, parts });
+    const loan = harness.run(...hold) as number;
+    world.onPause = () => {
+      if (!source.gate.isHandingOver) return;
+      harness.run(...roundArgs.release(packRelease({ loan, parts: [0] })));
+    };
+    await moveAll();
+    assert.equal(target.harness.run('GET', 'b'), 'of the round');
+    assert(!world.events.includes('slots have not moved, and will be tried again'));
   });
 
   it('moves a large value that clients change all the time', async () => {
