@@ -96,6 +96,12 @@ export interface ServerContext {
   readonly clusterCounts?: () => ClusterCounts;
   /** At a proxy: its links to the leaders of groups. */
   readonly links?: { readonly openCount: number; readonly unansweredCount: number };
+  /** At a proxy: commands with keys of several groups. See `CrossingCounts`. */
+  readonly crossing?: {
+    readonly inRounds: number;
+    readonly readAtOnce: number;
+    readonly putOff: number;
+  };
   /** At a proxy: for clients that ask it as a Redis Sentinel. */
   readonly sentinel?: SentinelView;
   /** Blocks the whole process. Milliseconds. */
@@ -139,6 +145,17 @@ export interface ReplicaContext {
     readonly keyCount: () => number;
     readonly slotMoves: () => readonly SlotProgress[];
   };
+  /** Omitted at a proxy. */
+  readonly rounds?: RoundFacts;
+}
+
+/** What a replica has seen of rounds since its start. */
+export interface RoundFacts {
+  readonly decidedCount: () => number;
+  readonly endedLoans: () => { readonly count: number; readonly totalMs: number };
+  readonly heldSlotCount: () => number;
+  /** 0 without a loan. */
+  readonly oldestLoanMs: () => number;
 }
 
 /** Whether a replica has caught up with its group: see `src/replica/standing.ts`. */

@@ -246,6 +246,7 @@ export class ClusterProxy {
       scripts: () => keyspaces.scripts,
       clusterCounts: () => clusterCounts(view),
       links: this.#gate.links,
+      crossing: this.#gate.links.crossing.counts,
       sentinel: this.#sentinel,
       sleep: () => {},
       serverCommands,

@@ -19,6 +19,7 @@ export interface ContextParts
     | 'measurements'
     | 'node'
     | 'ownRoom'
+    | 'rounds'
     | 'settings'
     | 'slots'
     | 'standing'
@@ -85,6 +86,15 @@ export function replicaContext(parts: ContextParts): ServerContext {
         lagEntries: () => node.lagEntries,
         keyCount: () => machine.totalKeyCount,
         slotMoves: () => parts.slots.progress,
+      },
+      rounds: {
+        decidedCount: () => parts.rounds.decidedCount,
+        endedLoans: () => ({ count: gate.held.endedCount, totalMs: gate.held.heldMs }),
+        heldSlotCount: () => machine.rounds.loans.reduce((sum, { slots }) => sum + slots.length, 0),
+        oldestLoanMs: () => {
+          const [oldest] = machine.rounds.loans;
+          return oldest === undefined ? 0 : gate.held.ageMs(oldest);
+        },
       },
     },
   };

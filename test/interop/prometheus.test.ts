@@ -55,6 +55,7 @@ const troubles: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   HoltUncertainReplies: { holt_uncertain_replies_total: '0+1' },
   HoltSnapshotsFail: { redis_rdb_last_bgsave_status: '0', holt_ready: '1' },
   HoltSlotMoveStalled: { holt_slot_move_left_bytes: '1000', holt_slot_move_bytes_per_second: '0' },
+  HoltSlotsStayHeld: { holt_rounds_oldest_loan_seconds: '45' },
   HoltCertificateEndsSoon: { holt_tls_certificate_left_seconds: '86400' },
   HoltBackupTooOld: { holt_backup_age_seconds: '7300', holt_backup_every_seconds: '3600' },
   HoltBackupsFail: { holt_backup_last_status: '0' },

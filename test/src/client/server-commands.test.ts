@@ -107,9 +107,10 @@ function proxyContext(): ServerContext {
   const view = new ClusterView({ clusterId, revision: 1, servers: [], groups: [] });
   const links = { openCount: 1, unansweredCount: 2 };
   const topology = new Topology(0, members, ids[0]!, allSlots);
-  const { progress: _, ...replica } = context().replica;
+  const { progress: _, rounds: __, ...replica } = context().replica;
+  const crossing = { inRounds: 30, readAtOnce: 20, putOff: 10 };
   const counts = () => clusterCounts(view);
-  return { ...context(), isProxy: true, topology, replica, links, clusterCounts: counts };
+  return { ...context(), isProxy: true, topology, replica, links, crossing, clusterCounts: counts };
 }
 
 /** The replica `b`, which follows `a`. */
@@ -210,6 +211,12 @@ function context(statistics = new Statistics(0)): ServerContext {
         lagEntries: () => 1,
         keyCount: () => 5,
         slotMoves: () => [],
+      },
+      rounds: {
+        decidedCount: () => 9,
+        endedLoans: () => ({ count: 8, totalMs: 1999.7 }),
+        heldSlotCount: () => 3,
+        oldestLoanMs: () => 500.2,
       },
       keysInSlot: () => 4,
       namesInSlot: (_slot, limit) =>
@@ -584,6 +591,17 @@ describe('Server commands', () => {
     assert.match(all, /^used_cpu_user:2\.500000\r$/m);
   });
 
+  it('INFO rounds has commands at a proxy, and rounds and loans at a replica', () => {
+    const lines = (of: ServerContext) => infoText(of, ['rounds']).trim().split('\r\n').slice(1);
+    assert.deepEqual(lines(proxyContext()), [
+      ...['crossing_commands:30', 'crossing_reads:20', 'crossing_put_off:10'],
+    ]);
+    assert.deepEqual(lines(context()), [
+      ...['rounds_decided:9', 'rounds_loans:8', 'rounds_held_ms:2000'],
+      ...['rounds_held_slots:3', 'rounds_oldest_loan_ms:500'],
+    ]);
+  });
+
   it('the readings of a port are plain data, with what concerns that port', () => {
     const [replica, proxy] = [context(), proxyContext()].map((each) => readPort(each, true, 0));
     assert.deepEqual(structuredClone([replica, proxy]), [replica, proxy]);
@@ -595,6 +613,9 @@ describe('Server commands', () => {
     assert.deepEqual(read('redis_cpu_user_seconds_total'), [undefined, 2.5]);
     assert.deepEqual(read('holt_backup_last_status'), [undefined, 0]);
     assert.deepEqual(read('redis_blocked_clients'), [2, 2]);
+    assert.deepEqual(read('holt_crossing_commands_total'), [undefined, 30]);
+    assert.deepEqual(read('holt_rounds_held_seconds_total'), [2, undefined]);
+    assert.deepEqual(read('holt_rounds_oldest_loan_seconds'), [0.5, undefined]);
     assert.deepEqual(read('redis_rdb_last_bgsave_status'), [1, undefined]);
     assert.deepEqual(read('holt_tls_certificate_left_seconds'), [undefined, undefined]);
   });

@@ -165,6 +165,17 @@ const data: readonly Family[] = [
   ofMoves('holt_slot_move_bytes_per_second', 'How fast it goes', 'bytesPerSecond'),
 ];
 
+const rounds: readonly Family[] = [
+  ofField('crossing_commands', 'holt_crossing_commands_total', 'server'),
+  ofField('crossing_reads', 'holt_crossing_reads_total', 'server'),
+  ofField('crossing_put_off', 'holt_crossing_put_off_total', 'server'),
+  ofField('rounds_decided', 'holt_rounds_decided_total', 'replicas', { survivesReset: true }),
+  ofField('rounds_loans', 'holt_rounds_loans_total', 'group'),
+  ofField('rounds_held_ms', 'holt_rounds_held_seconds_total', 'group', { scale: 1e-3 }),
+  ofField('rounds_held_slots', 'holt_rounds_held_slots', 'group'),
+  ofField('rounds_oldest_loan_ms', 'holt_rounds_oldest_loan_seconds', 'group', { scale: 1e-3 }),
+];
+
 /** A server without a schedule has none of these, so that no alert speaks of it. */
 function ofBackups(field: string, name = `holt_${field}`): Family {
   const family = ofField(field, name, 'server');
@@ -183,4 +194,12 @@ const backups: readonly Family[] = [
   ofBackups('backup_hook_last_status'),
 ];
 
-export const holtFamilies: readonly Family[] = [server, room, cluster, raft, data, backups].flat();
+export const holtFamilies: readonly Family[] = [
+  server,
+  room,
+  cluster,
+  raft,
+  data,
+  rounds,
+  backups,
+].flat();
