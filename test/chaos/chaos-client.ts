@@ -156,8 +156,8 @@ export class ChaosClient {
   }
 
   /**
-   * Over keys of several groups: the whole is not one moment, but each is read or written as if
-   * alone.
+   * Over keys of several groups. Each is judged in the history of its own epoch; `bank.ts` checks
+   * that the whole is one moment.
    */
   #spread(epochs: readonly Epoch[]): Request {
     const { number, random } = this.#options;

@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { commandsOf } from '../checkers/transaction.js';
 import { randomInteger, seededRandom } from '../faults/seeded-random.js';
 import { pause, within } from '../interop/eventually.js';
+import { Bank } from './bank.js';
 import { ChaosClient } from './chaos-client.js';
 import { ChaosCluster, healMsMax, runHolt } from './chaos-cluster.js';
 import { agreedContents } from './contents.js';
@@ -66,6 +67,8 @@ export class ChaosRun {
   readonly #totals = new Totals();
   readonly #findings: string[] = [];
   #cluster: ChaosCluster | undefined;
+  /** Only with several groups. */
+  #bank: Bank | undefined;
   /** Those of this round. */
   #epochs: Epoch[] = [];
   /** In use, one for each group. */
@@ -120,6 +123,11 @@ export class ChaosRun {
     if (smallDiskOf !== undefined) this.#tell(`the small disk is that of server ${smallDiskOf}`);
     const watch = new Watch(this.#clients, this.#totals, (words) => this.#tell(words));
     try {
+      if (groups > 1) {
+        const onFinding = (words: string): void => void this.#findings.push(words);
+        this.#bank = new Bank({ cluster: this.#cluster, seed: this.#options.seed, onFinding });
+        await this.#bank.open();
+      }
       const endMs = this.#elapsedMs + minutes * 60_000;
       do await this.#round(watch);
       while (this.#elapsedMs < endMs);
@@ -131,7 +139,12 @@ export class ChaosRun {
   }
 
   get summary(): readonly string[] {
-    return this.#totals.lines(this.#clients, this.#elapsedMs / 1000);
+    const lines = this.#totals.lines(this.#clients, this.#elapsedMs / 1000);
+    return this.#bank === undefined ? lines : [...lines, this.#bank.summary];
+  }
+
+  get #allClients(): readonly Pick<ChaosClient, 'start' | 'stop' | 'completed'>[] {
+    return [...this.#clients, ...(this.#bank?.tellers ?? [])];
   }
 
   // ---------------------------------------------------------------------------- a round
@@ -145,7 +158,7 @@ export class ChaosRun {
     this.#beginEpochs();
     const epochs = setInterval(() => this.#beginEpochs(), epochMs);
     watch.begin();
-    for (const client of this.#clients) client.start();
+    for (const client of this.#allClients) client.start();
     try {
       await Promise.all(plan.map((planned) => this.#trouble(planned)));
       this.#stopIfWrong();
@@ -153,7 +166,7 @@ export class ChaosRun {
     } finally {
       clearInterval(epochs);
       watch.end();
-      await Promise.all(this.#clients.map((client) => client.stop()));
+      await Promise.all(this.#allClients.map((client) => client.stop()));
     }
     await this.#judgeRound();
   }
@@ -184,12 +197,12 @@ export class ChaosRun {
   /** Everybody serves again, and every client hears an answer. */
   async #heal(): Promise<void> {
     const begunAtMs = performance.now();
-    const before = this.#clients.map(({ completed }) => completed);
+    const before = this.#allClients.map(({ completed }) => completed);
     try {
       await this.#cluster!.heal();
       await this.#cluster!.healed();
       await within(healMsMax, 'every client hears an answer', () =>
-        this.#clients.every(({ completed }, at) => completed > before[at]!),
+        this.#allClients.every(({ completed }, at) => completed > before[at]!),
       );
     } catch (error) {
       const { message, cause } = error as Error;
@@ -223,6 +236,7 @@ export class ChaosRun {
       if (this.#settled.size <= settledMax) break;
       this.#settled.delete(key);
     }
+    await this.#bank?.audit((keys) => this.#agreedContents(keys));
     this.#stopIfWrong();
   }
 
