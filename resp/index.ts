@@ -21,7 +21,7 @@ export {
   unpackReply,
   unpackToSend,
 } from './reply-codec.js';
-export { encodeReply, type ProtocolVersion, ReplyBuffer } from './reply-encoder.js';
+export { type ByteSink, encodeReply, type ProtocolVersion, ReplyBuffer } from './reply-encoder.js';
 export { RequestParser } from './request-parser.js';
 export { defaultRequestLimits, type RequestLimits } from './request-scanner.js';
 export { viewOf } from './views.js';

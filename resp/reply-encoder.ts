@@ -10,9 +10,10 @@
 //   value    [100000 bytes ──────────]                          piece 2, not copied
 //
 // Ownership matters here: what `take` returns belongs to the socket. This file never writes into it
-// again, although it may use the free rest of the same chunk, which no piece covers. No memory is
-// reused, so it does not matter when a socket has finished with it. In the other direction, a value
-// that was appended as bytes must not be changed until it is written.
+// again, although it may use the free rest of the same chunk, which no piece covers. So it does not
+// matter when a socket has finished with it. Only memory that `writeTo` has emptied is used again.
+// In the other direction, a value that was appended as bytes must not be changed until it is
+// written.
 //
 // reply.ts says how the two protocols represent each value. The wire format:
 // https://redis.io/docs/latest/develop/reference/protocol-spec/
@@ -29,9 +30,16 @@ import {
   type Reply,
   type TaggedReply,
 } from './reply.js';
+import { viewOf } from './views.js';
 
 /** The protocol version of a client: 2 until it sends HELLO 3. */
 export type ProtocolVersion = 2 | 3;
+
+/** Takes bytes without keeping their memory. */
+export interface ByteSink {
+  /** Copies as many of these bytes as it can, and returns how many. */
+  writeNow(bytes: Buffer, start: number, length: number): number;
+}
 
 /**
  * Values of at least this many bytes are not copied. On a loopback socket a turn with one value
@@ -62,6 +70,9 @@ const slabChunkBytesMax = 16 * 1024;
  * taken.
  */
 const idleChunkBytesMax = 1024;
+
+/** The same for a chunk that `writeTo` has emptied: all of it serves the next replies. */
+const reusedChunkBytesMax = 8 * 1024;
 
 /** Type byte, the digits of a 64-bit number with sign, line end. */
 const headerBytesMax = 1 + 20 + 2;
@@ -177,12 +188,27 @@ export class ReplyBuffer {
     const pieces = this.#pieces;
     this.#pieces = [];
     this.#piecesBytes = 0;
-    if (this.#chunk.length > idleChunkBytesMax) {
-      this.#chunk = noBytes;
-      this.#start = 0;
-      this.#end = 0;
-    }
+    if (this.#chunk.length > idleChunkBytesMax) this.#dropChunk();
     return pieces;
+  }
+
+  /**
+   * Offers what was appended to `sink`, if it is one piece. What is left stays for `take`. The next
+   * replies are written into the same memory, so a busy connection allocates none.
+   */
+  writeTo(sink: ByteSink): void {
+    const length = this.#end - this.#start;
+    if (this.#piecesBytes > 0 || length === 0) return;
+    const written = sink.writeNow(this.#chunk, this.#start, length);
+    if (written < length) this.#start += written;
+    else if (this.#chunk.length > reusedChunkBytesMax) this.#dropChunk();
+    else this.#end = this.#start;
+  }
+
+  #dropChunk(): void {
+    this.#chunk = noBytes;
+    this.#start = 0;
+    this.#end = 0;
   }
 
   #appendTagged(reply: TaggedReply, protocol: ProtocolVersion): void {
@@ -367,7 +393,7 @@ export class ReplyBuffer {
     const written = this.#end - this.#start;
     const size = Math.max(chunkBytesMin, written + bytes, Math.min(2 * written, chunkBytesMax));
     const larger = allocate(size);
-    this.#chunk.copy(larger, 0, this.#start, this.#end);
+    if (written > 0) this.#chunk.copy(larger, 0, this.#start, this.#end);
     this.#chunk = larger;
     this.#start = 0;
     this.#end = written;
@@ -395,15 +421,19 @@ export function encodeReply(reply: Reply, protocol: ProtocolVersion): Buffer {
   return Buffer.concat(buffer.take());
 }
 
-/** The unused rest of the slab from which small chunks are cut. */
-let slab = noBytes;
+/** The slab from which small chunks are cut, and the size of its unused rest. */
+let slab: ArrayBufferLike = noBytes.buffer;
+let slabBytesLeft = 0;
 
 /** Unused memory for one chunk. */
 function allocate(bytes: number): Buffer {
   if (bytes > slabChunkBytesMax) return Buffer.allocUnsafeSlow(bytes);
-  if (bytes > slab.length) slab = Buffer.allocUnsafeSlow(slabBytes);
-  const chunk = slab.subarray(0, bytes);
-  slab = slab.subarray(bytes);
+  if (bytes > slabBytesLeft) {
+    slab = Buffer.allocUnsafeSlow(slabBytes).buffer;
+    slabBytesLeft = slabBytes;
+  }
+  const chunk = viewOf(slab, slabBytes - slabBytesLeft, bytes);
+  slabBytesLeft -= bytes;
   return chunk;
 }
 

@@ -8,7 +8,7 @@ import { addressText, type BindAddress, listenOnEach, outputLimitsOf } from '../
 import type { Users } from '../users/index.js';
 import type { BlockedClients } from './blocked/blocked-clients.js';
 import type { ConnectedClients } from './connected-clients.js';
-import { Connection } from './connection/connection.js';
+import { Connection, type ConnectionOwner } from './connection/connection.js';
 import type { PendingRead } from './connection/pending-command.js';
 import { readThroughBuffer } from './connection/read-buffer.js';
 import { Session } from './connection/session.js';
@@ -58,6 +58,8 @@ export class ClientPort {
   /** Clients at all ports of this process. */
   static #clientCount = 0;
   readonly #options: ClientPortOptions;
+  /** One for all connections: V8 inlines a call only when it always reaches the same function. */
+  readonly #owner: ConnectionOwner;
   /** One for each address. */
   #servers: readonly net.Server[] = [];
   #dispatcher: Dispatcher | undefined;
@@ -68,6 +70,7 @@ export class ClientPort {
 
   constructor(options: ClientPortOptions) {
     this.#options = options;
+    this.#owner = this.#makeOwner();
     this.#nextId = options.firstId ?? 1;
   }
 
@@ -211,9 +214,16 @@ export class ClientPort {
       user: users.default,
     });
     this.#nextId += 1;
+    const connection = new Connection(socket, session, this.#owner);
+    ClientPort.#clientCount += 1;
+    this.#options.clients.add(connection);
+  }
+
+  #makeOwner(): ConnectionOwner {
+    const { statistics, settings, users } = this.#options;
     const onRefused = ({ session: { address } }: Connection, reason: string): void =>
       this.#warnOfClient('refusing a client', reason, { address, reason });
-    const connection = new Connection(socket, session, {
+    return {
       takeFirst: (from, raw, first) => {
         const { certificates } = this.#options;
         return takeFirstBytes({ settings, certificates, users, onRefused }, from, raw, first);
@@ -242,9 +252,7 @@ export class ClientPort {
         statistics.netOutputBytes += count;
         statistics.socketWrites += 1;
       },
-    });
-    ClientPort.#clientCount += 1;
-    this.#options.clients.add(connection);
+    };
   }
 }
 

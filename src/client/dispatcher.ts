@@ -200,6 +200,9 @@ export class Dispatcher {
 
   /** False when the command has to be dispatched again later (see `Holds`). */
   dispatch(connection: Connection, args: Buffer[]): boolean {
+    // One look at the clock serves all commands that have arrived together.
+    if (connection.hasNewInput) connection.session.lastCommandAtMs = this.#nowMs();
+    connection.hasNewInput = false;
     const isTaken = this.#dispatch(connection, args);
     if (connection.session.tracking?.isCachingGiven === true && isTaken) {
       this.#forgetCaching(connection.session, args);
@@ -745,7 +748,6 @@ export class Dispatcher {
     const { session } = connection;
     session.commandCount += 1;
     session.lastCommand = name;
-    session.lastCommandAtMs = this.#nowMs();
     this.#statistics.commandsProcessed += 1;
     const counts = this.#statistics.of(name);
     counts.calls += 1;

@@ -215,6 +215,31 @@ describe('encodeReply', () => {
 });
 
 describe('ReplyBuffer', () => {
+  it('keeps the order and what `take` has returned, however much a sink takes (seed 1)', () => {
+    const random = seededRandom(1);
+    const below = (bound: number): number => Math.floor(random() * bound);
+    const buffer = new ReplyBuffer();
+    const wanted: Buffer[] = [];
+    const sent: Buffer[] = [];
+    let directCount = 0;
+    const writeNow = (bytes: Buffer, start: number, length: number): number => {
+      const taken = [0, below(length), length, length][below(4)]!;
+      sent.push(Buffer.from(bytes.subarray(start, start + taken)));
+      if (taken === length) directCount += 1;
+      return taken;
+    };
+    for (let step = 0; step < 3000; step += 1) {
+      const value = Buffer.alloc(below([10, 100, 3000, 20_000][below(4)]!), step);
+      buffer.append(value, 2);
+      wanted.push(Buffer.from(`$${value.length}\r\n`), value, Buffer.from('\r\n'));
+      if (below(2) === 0) continue;
+      buffer.writeTo({ writeNow });
+      if (buffer.byteLength > 0) sent.push(...buffer.take());
+    }
+    assert(Buffer.concat([...sent, ...buffer.take()]).equals(Buffer.concat(wanted)));
+    assert(directCount > 100);
+  });
+
   it('gives the small replies of a turn as one buffer', () => {
     const buffer = new ReplyBuffer();
     for (const { reply } of cases.filter(({ resp2 }) => resp2.length < 100))

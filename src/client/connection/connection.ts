@@ -18,6 +18,7 @@ import {
 } from '../../../resp/index.js';
 import { limits } from '../../options/index.js';
 import type { ByteStream } from '../rdb-transfer.js';
+import { DirectWrite } from './direct-write.js';
 import { ParkedReads } from './parked-reads.js';
 import { PendingCommand, PendingRead, type ReplyTarget, WatchRead } from './pending-command.js';
 import type { Session } from './session.js';
@@ -70,16 +71,21 @@ class QueuedPush extends PendingCommand {
   }
 }
 
+/** The queue of all connections without a command under way. Nothing is ever added to it. */
+const noCommands: PendingCommand[] = [];
+
 export class Connection implements ReplyTarget {
   readonly takesBulks = true;
   readonly flow: ParkedReads;
   readonly session: Session;
   readonly parser = new RequestParser();
   #socket: Socket;
+  /** Undefined with TLS, and until the first bytes tell. */
+  #direct: DirectWrite | undefined;
   readonly #owner: ConnectionOwner;
   readonly #output = new ReplyBuffer();
   /** Commands under way, oldest first, from #head on. */
-  #queue: PendingCommand[] = [];
+  #queue = noCommands;
   #head = 0;
   #pendingReads = 0;
   #loggedReads = 0;
@@ -108,6 +114,8 @@ export class Connection implements ReplyTarget {
   heldSince = 0;
   /** How often the owner has checked for idle clients since bytes arrived last. */
   idleChecks = 0;
+  /** Bytes have arrived since a command was dispatched. */
+  hasNewInput = false;
   /** In the owner's list of connections to be flushed. */
   isDirty = false;
 
@@ -124,6 +132,7 @@ export class Connection implements ReplyTarget {
     this.#listen(socket);
     socket.once('data', (first) => {
       if (owner.takeFirst?.(this, socket, first) === true) return;
+      this.#direct = DirectWrite.of(socket);
       socket.on('data', (chunk) => this.#onData(chunk));
       this.#onData(first);
     });
@@ -333,7 +342,8 @@ export class Connection implements ReplyTarget {
       else if (!next.isSilent) this.#output.append(next.reply, this.session.protocol);
       this.#head += 1;
     }
-    this.#queue.length = 0;
+    // Setting `length` would be a call into C++.
+    this.#queue = noCommands;
     this.#head = 0;
   }
 
@@ -384,19 +394,16 @@ export class Connection implements ReplyTarget {
   }
 
   #write(): void {
+    const { byteLength } = this.#output;
+    if (byteLength === 0) return;
+    if (this.#direct !== undefined) this.#output.writeTo(this.#direct);
+    if (this.#output.byteLength === 0) return this.#owner.onBytesOut(byteLength);
     const pieces = this.#output.take();
-    if (pieces.length === 0) return;
     if (this.#socket.writableLength > limits.outputBytesMax) return this.destroy();
-    let byteLength = 0;
-    if (pieces.length === 1) {
-      byteLength = pieces[0]!.length;
-      this.#socket.write(pieces[0]!);
-    } else {
+    if (pieces.length === 1) this.#socket.write(pieces[0]!);
+    else {
       this.#socket.cork();
-      for (const piece of pieces) {
-        byteLength += piece.length;
-        this.#socket.write(piece);
-      }
+      for (const piece of pieces) this.#socket.write(piece);
       this.#socket.uncork();
     }
     this.#owner.onBytesOut(byteLength);
@@ -409,6 +416,7 @@ export class Connection implements ReplyTarget {
   #onData(chunk: Buffer): void {
     this.#owner.onBytesIn(chunk.length);
     this.idleChecks = 0;
+    this.hasNewInput = true;
     if (this.session.isClosing) return;
     this.parser.feed(chunk);
     this.#process();

@@ -3,9 +3,11 @@
 
 import { Buffer } from 'node:buffer';
 import net from 'node:net';
+import { viewOf } from '../../../resp/index.js';
 
 /** As long as what Node.js reads at once without it. */
 const buffer = Buffer.allocUnsafeSlow(64 * 1024);
+const memory = buffer.buffer;
 
 interface Handle {
   readonly useUserBuffer?: unknown;
@@ -28,7 +30,9 @@ export function readThroughBuffer(accepted: net.Socket): net.Socket {
     onread: {
       buffer,
       callback(length: number): boolean {
-        socket.emit('data', Buffer.from(buffer.subarray(0, length)));
+        const chunk = Buffer.allocUnsafe(length);
+        chunk.set(viewOf(memory, 0, length));
+        socket.emit('data', chunk);
         return true;
       },
     },
