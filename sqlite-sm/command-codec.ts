@@ -53,6 +53,7 @@ import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import { commandName, viewOf } from '../resp/index.js';
 import { FatalMachineError } from './errors.js';
+import { putBytes } from './memory/name-hash.js';
 
 /** A command that may change state: every replica runs it. */
 export const writeKind = 1;
@@ -172,7 +173,7 @@ export function encodeCommand(
   let position = offset + headBytes;
   for (const arg of args) {
     position = target.writeUInt32LE(arg.length, position);
-    target.set(arg, position);
+    putBytes(target, position, arg);
     position += arg.length;
   }
   target.writeUInt32LE(position - offset, offset);
@@ -466,7 +467,7 @@ export function decodeCommand(
   const db = payload[offset + 5] as number;
   if (db >= databaseCount) throw malformed(offset, `its database number is ${db}`);
   const shortage = readShortage(payload, offset);
-  const count = payload.readUInt32LE(offset + 8);
+  const count = lengthAt(payload, offset + 8);
   // The count determines an allocation, so it is first checked against the number of bytes.
   if (count === 0 || count > (end - offset - headBytes) / argumentLengthBytes) {
     throw malformed(offset, `it claims ${count} arguments in ${end - offset} bytes`);
@@ -478,7 +479,7 @@ export function decodeCommand(
   for (let i = 0; i < count; i++) {
     const start = position + argumentLengthBytes;
     if (start > end) throw malformed(offset, `argument ${i} starts behind its end`);
-    position = start + payload.readUInt32LE(position);
+    position = start + lengthAt(payload, position);
     if (position > end) throw malformed(offset, `argument ${i} ends behind its end`);
     args[i] =
       i === 0
@@ -522,11 +523,18 @@ function recordEnd(payload: Buffer, offset: number, recordHeadBytes: number): nu
   if (left < recordHeadBytes) {
     throw malformed(offset, `${left} bytes are left, less than a record's head`);
   }
-  const length = payload.readUInt32LE(offset);
+  const length = lengthAt(payload, offset);
   if (length < recordHeadBytes || length > left) {
     throw malformed(offset, `its length is ${length} in a payload of ${payload.length} bytes`);
   }
   return offset + length;
+}
+
+/** As `readUInt32LE`, whose checks keep V8 from inlining it. The caller checks the bounds. */
+function lengthAt(bytes: Buffer, at: number): number {
+  return (
+    (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0
+  );
 }
 
 function malformed(offset: number, reason: string): FatalMachineError {

@@ -89,10 +89,10 @@ export class Blocks {
       return this.usedValue(entry);
     }
     if (!(info & usedFlag)) this.#entries.setInfo(entry, info | usedFlag);
-    const { bytes, words } = this.#locate(entry);
+    const memory = this.#locate(entry);
     const { offset } = this.#slabs;
-    const start = offset + nameLengthBytes + (words[offset >>> 2] as number);
-    return copyOf(bytes, start, this.#entries.valueLength(entry));
+    const start = offset + nameLengthBytes + (memory.words[offset >>> 2] as number);
+    return copyOf(memory, start, this.#entries.valueLength(entry));
   }
 
   /** As `value`, but valid until the next change only. */

@@ -1,6 +1,8 @@
 // Copies of names and values.
 
 import { Buffer } from 'node:buffer';
+import { viewOf } from '../../resp/index.js';
+import type { Memory } from './slabs.js';
 
 /**
  * Copies from one memory to another. For names of normal length a loop is faster than a native
@@ -24,21 +26,37 @@ export function copyBytes(
  */
 const pieceBytes = 64 * 1024;
 const cutBytesMax = 8 * 1024;
-let piece = Buffer.allocUnsafeSlow(0);
+/** Up to here a loop over words is faster than a native call. */
+const loopBytesMax = 256;
+let piece: ArrayBufferLike = new ArrayBuffer(0);
+let pieceWords = new Uint32Array(piece);
+/** In words. */
 let pieceEnd = 0;
 
-export function copyOf(bytes: Buffer, start: number, length: number): Buffer {
-  const copy = length <= cutBytesMax ? cut(length) : Buffer.allocUnsafeSlow(length);
-  copyBytes(bytes, start, copy, 0, length);
+export function copyOf({ bytes, words }: Memory, start: number, length: number): Buffer {
+  if (length > cutBytesMax) {
+    const copy = Buffer.allocUnsafeSlow(length);
+    bytes.copy(copy, 0, start, start + length);
+    return copy;
+  }
+  // Whole words are copied, so the copy begins as far into its first word as the original.
+  const first = start >>> 2;
+  const count = ((start + length + 3) >>> 2) - first;
+  const at = cut(count);
+  const copy = viewOf(piece, 4 * at + (start & 3), length);
+  const target = pieceWords;
+  if (length > loopBytesMax) bytes.copy(copy, 0, start, start + length);
+  else for (let i = 0; i < count; i++) target[at + i] = words[first + i] as number;
   return copy;
 }
 
-function cut(length: number): Buffer {
-  if (pieceEnd + length > piece.length) {
-    piece = Buffer.allocUnsafeSlow(pieceBytes);
+/** Returns the first of `count` unused words of `piece`. */
+function cut(count: number): number {
+  if (pieceEnd + count > pieceWords.length) {
+    piece = Buffer.allocUnsafeSlow(pieceBytes).buffer;
+    pieceWords = new Uint32Array(piece);
     pieceEnd = 0;
   }
-  const start = pieceEnd;
-  pieceEnd += length;
-  return piece.subarray(start, pieceEnd);
+  pieceEnd += count;
+  return pieceEnd - count;
 }

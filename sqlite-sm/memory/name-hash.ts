@@ -78,9 +78,9 @@ export function isSameName(name: Uint8Array, bytes: Buffer, offset: number): boo
   return true;
 }
 
-/** As `bytes.set(source, offset)`. */
+/** As `bytes.set(source, offset)`, which costs as much as a loop over some twenty bytes. */
 export function putBytes(bytes: Buffer, offset: number, source: Uint8Array): void {
   const { length } = source;
-  if (length > 64) bytes.set(source, offset);
+  if (length > 20) bytes.set(source, offset);
   else for (let i = 0; i < length; i++) bytes[offset + i] = source[i] as number;
 }

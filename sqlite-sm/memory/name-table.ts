@@ -31,6 +31,9 @@ const slotWords = 2;
 /** Shared by databases that never had a key, which are most of them. Never written. */
 const noSlots = new Uint32Array(slotWords * slotCount);
 
+/** What is read has to be written somewhere, or the compiler would leave out the reading. */
+const touched = new Int32Array(1);
+
 export class NameTable {
   readonly #slabs: Slabs;
   readonly #slotCount: number;
@@ -98,6 +101,10 @@ export class NameTable {
     for (let at = 0; at < count; at++) {
       const slot = slots[at]!;
       found[at] = this.count(slot) === 0 ? 0 : this.#segmentOf(slot, hashes[at]!);
+    }
+    // A loop of its own: a search that branches on what it reads waits for each segment in turn.
+    for (let at = 0; at < count; at++) {
+      if (this.count(slots[at]!) !== 0) touched[0] = touched[0]! ^ slabs.touch(found[at]!);
     }
     for (let at = 0; at < count; at++) {
       if (this.count(slots[at]!) === 0) continue;

@@ -25,6 +25,7 @@ export interface PrefetchOptions {
 }
 
 const found = new Uint32Array(prefetchedMax);
+const read = new Int32Array(prefetchedMax);
 
 export class Prefetch {
   readonly #options: PrefetchOptions;
@@ -49,11 +50,12 @@ export class Prefetch {
       this.#hashes[at] = hash(names[at]!);
     }
     table.findLikely(this.#slots, this.#hashes, length, found);
+    // What is read has to be written somewhere, or the compiler would leave out the reading.
     for (let at = 0; at < length; at++) {
-      if (found[at] === 0) continue;
-      const entry = found[at]! - 1;
-      // What is read has to be written somewhere, or the compiler would leave out the reading.
-      if (!(entries.info(entry) & largeFlag)) found[at] = slabs.peek(entries.block(entry));
+      read[at] = found[at] === 0 ? largeFlag : entries.info(found[at]! - 1);
+    }
+    for (let at = 0; at < length; at++) {
+      if (!(read[at]! & largeFlag)) read[at] = slabs.touch(entries.block(found[at]! - 1));
     }
   }
 

@@ -21,6 +21,7 @@ import { Buffer } from 'node:buffer';
 
 const slabBytes = 1024 * 1024;
 const unitBytes = 8;
+const cacheLineBytes = 64;
 const placeBits = 17;
 const placeMask = 2 ** placeBits - 1;
 const slabCountMax = 2 ** (32 - placeBits);
@@ -152,11 +153,14 @@ export class Slabs {
     return this.#slabs[reference >>> placeBits] as Slab;
   }
 
-  /** The first word of a block. */
-  peek(reference: number): number {
-    return this.#slabs[reference >>> placeBits]!.words[
-      ((reference & placeMask) * unitBytes) >>> 2
-    ]!;
+  /**
+   * Reads the beginning of a block, as far as the next line of the processor's cache, and returns a
+   * number without meaning.
+   */
+  touch(reference: number): number {
+    const { words, blockBytes } = this.#slabs[reference >>> placeBits]!;
+    const first = ((reference & placeMask) * unitBytes) >>> 2;
+    return words[first]! ^ words[first + (Math.min(blockBytes - 4, cacheLineBytes) >>> 2)]!;
   }
 
   /** Returns a reference to a new block of at least `byteLength` bytes, with undefined contents. */
@@ -195,8 +199,9 @@ export class Slabs {
     const candidates = this.#withRoom[slab.sizeClass] as number[];
     if (!slab.hasRoom) {
       slab.hasRoom = true;
-      // At the front, so that fuller slabs are used first and this one may become empty.
-      candidates.unshift(number);
+      // It is used next: no slab is fuller, and the processor has this block in its cache. When
+      // values are replaced, each new one gets the block of the one before.
+      candidates.push(number);
     }
     if (slab.blockCount > 0 || (candidates.length === 1 && this.#options.keepsLast)) return;
     this.#nextSlabBytes[slab.sizeClass] = slab.bytes.length;

@@ -30,6 +30,15 @@ describe('Slabs', () => {
     }
   });
 
+  it('give the block that was freed last in a full slab to the next value', () => {
+    const slabs = new Slabs();
+    const blocks = Array.from({ length: 30_000 }, () => slabs.allocate(100));
+    for (const block of [blocks[7]!, blocks[5000]!, blocks[15_000]!]) {
+      slabs.free(block);
+      assert.equal(slabs.allocate(100), block);
+    }
+  });
+
   it('waste no more than a sixteenth of a block', () => {
     for (let byteLength = 129; byteLength <= slabBlockBytesMax; byteLength += 61) {
       const slabs = new Slabs();
