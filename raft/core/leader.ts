@@ -17,6 +17,7 @@ import type { CoreOptions } from './options.js';
 import { Progress } from './progress.js';
 import { majorityValue } from './quorum.js';
 import { type ConfirmedRound, ReadIndexRounds } from './read-index.js';
+import { RoundAudience } from './round-audience.js';
 import type {
   AppendReply,
   Configuration,
@@ -61,6 +62,7 @@ export class Leader {
   /** Every other member, and removed members until they were told. */
   readonly #progress = new Map<ReplicaId, Progress>();
   readonly #rounds = new ReadIndexRounds();
+  readonly #audience = new RoundAudience();
   readonly #followerRequests = new FollowerRequests();
   /** Since the last look at who was heard from. */
   #quorumTicks = 0;
@@ -116,6 +118,7 @@ export class Leader {
       this.#heartbeatTicks + 1 < this.#heartbeatTicksMax(isCommonBeat) &&
       this.#quorumTicks + 1 < this.#options.electionTicks &&
       this.#transfer === undefined &&
+      this.#audience.isEveryone &&
       !this.#isRemoved
     );
   }
@@ -155,6 +158,9 @@ export class Leader {
     if (this.#transfer === undefined && this.#isRemoved) return false;
     for (const progress of this.#progress.values()) progress.onTick(this.#options.electionTicks);
     this.#forgetDeparted();
+    const mayLackAnswers = this.#rounds.isUnderWay && !this.#audience.isEveryone;
+    this.#audience.onTick();
+    if (mayLackAnswers) this.#broadcastHeartbeat();
     this.#heartbeatTicks += 1;
     this.#idleTicks += 1;
     if (this.#heartbeatTicks < this.#heartbeatTicksMax(isCommonBeat)) return true;
@@ -200,6 +206,8 @@ export class Leader {
     this.#heartbeatTicks = 0;
     for (const [to, progress] of this.#progress) {
       const commit = Math.min(progress.match, this.#log.commitIndex);
+      // Reads at a follower may wait for the commit index.
+      if (commit <= progress.toldCommit && !this.#audience.includes(to)) continue;
       progress.toldCommit = Math.max(progress.toldCommit, commit);
       this.#context.send({
         kind: 'heartbeat',
@@ -367,6 +375,10 @@ export class Leader {
     );
     const confirmed = this.#rounds.confirm(round);
     if (confirmed === undefined) return;
+    this.#audience.onConfirmed(
+      this.#configuration.voters,
+      (voter) => this.#progress.get(voter)?.round === round,
+    );
     this.#context.onConfirmed(confirmed);
     for (const request of this.#followerRequests.takeConfirmed(confirmed.round)) {
       this.#answer(request, confirmed.index);
