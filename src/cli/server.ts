@@ -20,10 +20,21 @@ import { ServiceManager } from './service-manager.js';
  */
 const heapGrowthPercent = 400;
 
+/**
+ * How many bytes of its bytecode a function runs before V8 considers optimising it; an eighth of
+ * the default. Most of Raft runs once for hundreds of commands, so the default leaves it
+ * unoptimised long after the code of the commands is fast.
+ */
+const interruptBudget = 8000;
+
 /** `args`: the command line as yargs returns it. */
 export async function runServer(args: Readonly<Record<string, unknown>>): Promise<void> {
   watchNpmParent(() => process.kill(process.pid, 'SIGTERM'));
   v8.setFlagsFromString(`--heap-growing-percent=${heapGrowthPercent}`);
+  // V8 11 is that of Node.js 20. Later ones count calls instead, and complain about the flag.
+  if (process.versions.v8.startsWith('11.')) {
+    v8.setFlagsFromString(`--interrupt-budget=${interruptBudget}`);
+  }
   const options = resolveOptions(args, process.env);
   const log = pino(
     { level: options.logLevel, base: null, timestamp: pino.stdTimeFunctions.isoTime },
