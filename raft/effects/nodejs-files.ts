@@ -147,7 +147,7 @@ class NodeFile implements FileHandle {
     ) {
       const aligned = takeAligned();
       if (aligned !== undefined) {
-        return this.#writeDirect(this.#direct, sources, aligned.subarray(0, total), position, done);
+        return this.#writeDirect(this.#direct, sources, aligned, position, done);
       }
     }
     this.#writeCached(sources, total, position, done);
@@ -160,17 +160,18 @@ class NodeFile implements FileHandle {
     position: number,
     done: Done,
   ): void {
-    let at = 0;
-    for (const source of sources) at += source.copy(aligned, at);
-    fs.write(descriptor, aligned, 0, aligned.length, position, (error, written) => {
-      giveAligned(aligned);
-      if (error === null && written === aligned.length) return done(undefined);
+    let total = 0;
+    for (const source of sources) total += source.copy(aligned, total);
+    // No view of the used part: V8 makes views of resizable buffers slowly.
+    fs.write(descriptor, aligned, 0, total, position, (error, written) => {
+      freeAligned!.push(aligned);
+      if (error === null && written === total) return done(undefined);
       if (error !== null && error.code !== 'EINVAL') return done(error);
       // The write was refused, or was short because the disk is nearly full. The write through the
       // page cache succeeds, or reports what is wrong. The descriptor stays open until the file is
       // closed, because another write may be under way in it.
       if (error !== null) this.#isDirectRefused = true;
-      this.#writeCached(sources, aligned.length, position, done);
+      this.#writeCached(sources, total, position, done);
     });
   }
 
@@ -261,9 +262,4 @@ function takeAligned(): Buffer | undefined {
     );
   }
   return freeAligned.pop();
-}
-
-/** Accepts any part of the buffer that begins at its beginning. */
-function giveAligned(part: Buffer): void {
-  freeAligned!.push(Buffer.from(part.buffer, part.byteOffset, alignedBytes));
 }

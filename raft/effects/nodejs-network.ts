@@ -87,6 +87,8 @@ export class NodeConnection implements Connection {
   }
 
   write(buffers: readonly Buffer[], sent: () => void): void {
+    // Most messages have no entries, and need not pass through the stream's queue.
+    if (buffers.length === 1) return void this.#socket.write(buffers[0]!, () => sent());
     this.#socket.cork();
     for (const [at, buffer] of buffers.entries()) {
       if (at === buffers.length - 1) this.#socket.write(buffer, () => sent());

@@ -2,6 +2,8 @@
 // own modules for effects: files, sockets and encryption are in the others.
 
 import { randomBytes } from 'node:crypto';
+// The global of this name is a getter, which optimised code has to call.
+import { performance } from 'node:perf_hooks';
 import type { Chance, Clock, Timers } from './effects.js';
 
 export const nodeClock: Clock = {

@@ -15,7 +15,7 @@
 import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
 import type { Block, BufferPool } from '../buffer-pool.js';
-import type { Configuration, LogIndex, Message, MessageKind } from '../core/index.js';
+import type { Configuration, LogIndex, Message, MessageKind, ReplicaId } from '../core/index.js';
 import {
   type Entry,
   entryCountMax,
@@ -26,7 +26,12 @@ import {
   writeUint64,
 } from '../entry.js';
 import { RaftError } from '../errors.js';
-import { type ReplicaIdentity, readIdentityBytes, writeIdentityBytes } from '../identity.js';
+import {
+  identityBytesLength,
+  type ReplicaIdentity,
+  readIdentityBytes,
+  writeIdentityBytes,
+} from '../identity.js';
 import { frameAlignment, frameHeaderBytes, writeEntryRows } from '../log/index.js';
 import { configurationOf, decodeMembership } from '../membership.js';
 
@@ -37,6 +42,9 @@ const magic = 0x4753_4d48;
 /** Version 2 has read-index requests. */
 const version = 2;
 const crcOffset = messageHeaderBytes - 4;
+/** The identity of the sender and the id of the receiver. */
+const endsOffset = 8;
+const endsBytes = identityBytesLength + 20;
 /** Term, wall clock and fields by kind: all u64 values of a header. */
 const numbersOffset = 72;
 const numbersEnd = 128;
@@ -86,13 +94,14 @@ export function encodeHeaderAndRows(
   head: PacketHead,
 ): Buffer {
   const rowsBytes = entries.length * entryRowBytes;
-  const target = Buffer.alloc(messageHeaderBytes + rowsBytes);
+  // From Node's pool: `Buffer.alloc` would ask the system for memory for each message.
+  const target = Buffer.allocUnsafe(messageHeaderBytes + rowsBytes).fill(0);
   writeEntryRows(target, messageHeaderBytes, entries);
   const payloadBytes = entries.reduce((sum, entry) => sum + entry.byteLength, 0);
   writeHeader(target, message, head, {
     entryCount: entries.length,
     bodyBytes: rowsBytes + payloadBytes,
-    rowsCrc: crc32(target.subarray(messageHeaderBytes)),
+    rowsCrc: rowsBytes === 0 ? 0 : crc32(target.subarray(messageHeaderBytes)),
   });
   return target;
 }
@@ -108,8 +117,7 @@ function writeHeader(target: Buffer, message: Message, head: PacketHead, body: B
   target.writeUInt32LE(magic, 0);
   target.writeUInt8(version, 4);
   target.writeUInt8(kindCode(message), 5);
-  writeIdentityBytes(target, 8, head.identity);
-  target.write(message.to, 48, 'hex');
+  target.set(endsOf(head.identity, message.to), endsOffset);
   writeUint64(target, 72, message.term);
   writeUint64(target, 80, head.wallMs);
   const fields = messageFields(message);
@@ -122,6 +130,27 @@ function writeHeader(target: Buffer, message: Message, head: PacketHead, body: B
     target.writeUInt8(Number(message.isBehind ?? 0), isBehindOffset);
   }
   target.writeUInt32LE(crc32(target.subarray(0, crcOffset)), crcOffset);
+}
+
+/** By sender and receiver. Converting ids from hexadecimal text costs more than a whole header. */
+const knownEnds = new WeakMap<ReplicaIdentity, Map<ReplicaId, Buffer>>();
+/** Ids are never used again, so those of earlier members have to go some time. */
+const knownReceiversMax = 64;
+
+/** The part of a header that names its sender and its receiver. */
+function endsOf(from: ReplicaIdentity, to: ReplicaId): Buffer {
+  let byReceiver = knownEnds.get(from);
+  const known = byReceiver?.get(to);
+  if (known !== undefined) return known;
+  if (byReceiver === undefined || byReceiver.size === knownReceiversMax) {
+    byReceiver = new Map();
+    knownEnds.set(from, byReceiver);
+  }
+  const ends = Buffer.alloc(endsBytes);
+  writeIdentityBytes(ends, 0, from);
+  ends.write(to, identityBytesLength, 'hex');
+  byReceiver.set(to, ends);
+  return ends;
 }
 
 function kindCode(message: Message): number {
@@ -174,11 +203,14 @@ function messageFields(message: Message): readonly number[] {
   }
 }
 
-function decodeMessage(header: Buffer, entries: readonly Entry[]): Message | undefined {
-  // Each message names these itself. `...envelope` in front would give every message a shape of its
-  // own, which takes V8 microseconds and slows down all code that reads messages.
-  const from = header.toString('hex', 28, 48);
-  const to = header.toString('hex', 48, 68);
+function decodeMessage(
+  header: Buffer,
+  from: ReplicaId,
+  to: ReplicaId,
+  entries: readonly Entry[],
+): Message | undefined {
+  // Each message names `from`, `to` and `term` itself. `...envelope` in front would give every
+  // message a shape of its own, which takes V8 microseconds and slows down all its readers.
   const term = readUint64(header, 72);
   const field = (at: number): number => readUint64(header, 88 + at * 8);
   const code = header.readUInt8(5);
@@ -286,6 +318,10 @@ export class PacketReader {
   readonly #expected: ReplicaIdentity;
   readonly #peer: ReplicaIdentity;
   readonly #header = Buffer.alloc(messageHeaderBytes);
+  /** Views of the header, made once. */
+  readonly #checked = this.#header.subarray(0, crcOffset);
+  readonly #ends = this.#header.subarray(endsOffset, endsOffset + endsBytes);
+  readonly #expectedEnds: Buffer;
   #headerFilled = 0;
   #block: Block | undefined;
   #bodyFilled = 0;
@@ -300,6 +336,7 @@ export class PacketReader {
     this.#pool = options.pool;
     this.#expected = options.self;
     this.#peer = options.peer;
+    this.#expectedEnds = endsOf(options.peer, options.self.replicaId);
     this.#onPacket = options.onPacket;
   }
 
@@ -334,18 +371,13 @@ export class PacketReader {
   #checkHeader(): string | undefined {
     const header = this.#header;
     if (header.readUInt32LE(0) !== magic) return 'a message without its magic number';
-    if (crc32(header.subarray(0, crcOffset)) !== header.readUInt32LE(crcOffset)) {
+    if (crc32(this.#checked) !== header.readUInt32LE(crcOffset)) {
       return 'a message with a damaged header';
     }
     if (header.readUInt8(4) !== version) return `messages of version ${header.readUInt8(4)}`;
-    const from = readIdentityBytes(header.subarray(8, 48));
-    const to = header.toString('hex', 48, 68);
-    if (
-      from.clusterId !== this.#peer.clusterId ||
-      from.group !== this.#peer.group ||
-      from.replicaId !== this.#peer.replicaId ||
-      to !== this.#expected.replicaId
-    ) {
+    if (!this.#ends.equals(this.#expectedEnds)) {
+      const from = readIdentityBytes(this.#ends);
+      const to = this.#ends.toString('hex', identityBytesLength);
       return (
         `a message from ${from.replicaId} to ${to}, ` +
         'which are not at the ends of this connection'
@@ -380,7 +412,12 @@ export class PacketReader {
     this.#bodyFilled = 0;
     const entries = block === undefined ? [] : this.#decodeEntries(block.buffer, bodyBytes);
     if (typeof entries === 'string') return entries;
-    const message = decodeMessage(this.#header, entries);
+    const message = decodeMessage(
+      this.#header,
+      this.#peer.replicaId,
+      this.#expected.replicaId,
+      entries,
+    );
     if (message === undefined) {
       return `a message of the unknown kind ${this.#header.readUInt8(5)}`;
     }
