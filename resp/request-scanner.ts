@@ -11,7 +11,7 @@
 //     └──other──▶ inline ──LF──▶ start: 'inline'
 //
 // Every state survives the end of a chunk, so a request may arrive in pieces of any size, and no
-// byte is scanned twice. The result does not depend on how the stream was cut.
+// byte is scanned again for a later one. The result does not depend on how the stream was cut.
 //
 // The scanner does not check the line feed after a length, nor the two bytes after a bulk: Redis
 // skips them unchecked, too.
@@ -71,6 +71,9 @@ const minus = 0x2d;
 const digitZero = 0x30;
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
+
+/** Lengths of so many digits are small integers to V8. */
+const plainDigitsMax = 8;
 
 /** The digits of a length have not begun. */
 const noDigits = -1;
@@ -146,6 +149,7 @@ export class RequestScanner {
     while (this.#position < chunk.length) {
       switch (this.#state) {
         case 'start':
+          if (this.#passPlainRequest(chunk)) return 'multibulk';
           this.#commandBytes = 0;
           this.#beginLine(chunk[this.#position] === asterisk ? 'arrayLength' : 'inline');
           break;
@@ -177,6 +181,42 @@ export class RequestScanner {
       if (this.#error !== undefined) return 'error';
     }
     return 'needMore';
+  }
+
+  /**
+   * Passes a request that is whole, within the limits and written as clients write it, which nearly
+   * all are, without the steps of the state machine. For any other it returns false and has changed
+   * nothing, so only the state machine refuses a request.
+   */
+  #passPlainRequest(chunk: Buffer): boolean {
+    const limits = this.#limits;
+    const start = this.#position;
+    const { length } = chunk;
+    if (!this.authenticated || chunk[start] !== asterisk) return false;
+    let at = start;
+    // The first header has the number of the others.
+    for (let headersLeft = 1; headersLeft > 0; headersLeft--) {
+      const lineStart = at;
+      const isFirst = lineStart === start;
+      if (at >= length || (!isFirst && chunk[at] !== dollar)) return false;
+      const digitsEnd = Math.min(length, at + 1 + plainDigitsMax);
+      let value = 0;
+      for (at++; at < digitsEnd; at++) {
+        const digit = chunk[at]! - digitZero;
+        if (digit < 0 || digit > 9) break;
+        value = value * 10 + digit;
+      }
+      const lineBytes = at - lineStart;
+      if (at === length || chunk[at] !== carriageReturn) return false;
+      if (lineBytes === 1 || lineBytes > limits.headerBytesMax) return false;
+      if (lineBytes > 2 && chunk[lineStart + 1] === digitZero) return false;
+      if (isFirst && (value === 0 || value > limits.argumentsMax)) return false;
+      if (isFirst) headersLeft += value;
+      at += isFirst ? 2 : value + 4;
+    }
+    if (at > length || at - start > limits.commandBytesMax) return false;
+    this.#position = at;
+    return true;
   }
 
   #beginLine(state: 'inline' | 'arrayLength' | 'bulkLength'): void {

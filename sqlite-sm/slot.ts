@@ -13,6 +13,8 @@ const openingBrace = 0x7b;
 const closingBrace = 0x7d;
 
 const crcTable = makeCrcTable();
+/** The CRC of each byte with a zero behind it. */
+const pairTable = crcTable.map((crc) => (crc << 8) ^ (crcTable[crc >> 8] as number));
 
 /**
  * Databases from this one on are undivided: all keys of one belong to the same slot, and so to the
@@ -37,9 +39,25 @@ export function undividedSlot(db: number): number | undefined {
 /** The slot of a key whose database is divided among the groups: 0 to 16383. */
 export function keySlot(key: Uint8Array): number {
   const { length } = key;
+  // Most keys have no brace, so one pass looks for it and computes their CRC. Each step waits for
+  // the one before, and so takes two bytes.
+  let crc = 0;
+  let at = 0;
+  for (; at + 1 < length; at += 2) {
+    const first = key[at] as number;
+    const second = key[at + 1] as number;
+    if (first === openingBrace || second === openingBrace) return slotWithBrace(key);
+    crc = (pairTable[(crc >> 8) ^ first] as number) ^ (crcTable[(crc & 0xff) ^ second] as number);
+  }
+  // A brace at the very end begins no tag.
+  return crc16(key, at, length, crc) & (slotCount - 1);
+}
+
+function slotWithBrace(key: Uint8Array): number {
+  const { length } = key;
   // Plain loops: for keys of normal length they are faster than a call of indexOf.
   let start = 0;
-  while (start < length && key[start] !== openingBrace) start++;
+  while (key[start] !== openingBrace) start++;
   start++;
   let end = start;
   while (end < length && key[end] !== closingBrace) end++;
@@ -47,8 +65,8 @@ export function keySlot(key: Uint8Array): number {
   return (hasTag ? crc16(key, start, end) : crc16(key, 0, length)) & (slotCount - 1);
 }
 
-function crc16(bytes: Uint8Array, start: number, end: number): number {
-  let crc = 0;
+function crc16(bytes: Uint8Array, start: number, end: number, before = 0): number {
+  let crc = before;
   for (let i = start; i < end; i++) {
     const index = ((crc >> 8) ^ (bytes[i] as number)) & 0xff;
     crc = ((crc << 8) & 0xffff) ^ (crcTable[index] as number);

@@ -46,7 +46,9 @@ export class RecordGuard {
   /** Up to here everything is noted. */
   #notedIndex: LogIndex;
   /** The record that is being applied, or was the last one. */
-  #applying: NotedPlace = { index: 0 };
+  #index: LogIndex = 0;
+  /** Undefined before the first record of the entry. */
+  #position: number | undefined;
   /** Entries that are tried once more, or without the record. */
   readonly #released = new Set<LogIndex>();
   #held: FatalRecord | undefined;
@@ -70,21 +72,28 @@ export class RecordGuard {
 
   /** To be called before an entry is applied, and when it is gone on with after a pause. */
   onEntry(index: LogIndex): void {
-    this.#applying = { index };
+    this.#index = index;
+    this.#position = undefined;
     if (index <= this.#notedIndex) this.#write(this.#applying);
   }
 
   /** Other groups have their turn in the middle of the entry, and may end the process meanwhile. */
   onPause(): void {
-    if (this.#applying.index <= this.#notedIndex) this.#write(undefined);
+    if (this.#index <= this.#notedIndex) this.#write(undefined);
   }
 
   /** To be called before each record of the entry. */
   onRecord(position: number): void {
-    const { index } = this.#applying;
-    this.#applying = { index, position };
-    const isSuspect = this.#fatal.some((record) => record.index === index);
+    this.#position = position;
+    // Every command comes here, so nothing is allocated unless a process has ended at a record.
+    if (this.#fatal.length === 0) return;
+    const isSuspect = this.#fatal.some((record) => record.index === this.#index);
     if (isSuspect) this.#write(this.#applying);
+  }
+
+  get #applying(): NotedPlace {
+    const position = this.#position;
+    return position === undefined ? { index: this.#index } : { index: this.#index, position };
   }
 
   /** The state has everything up to this entry: it was applied, or came with a snapshot. */

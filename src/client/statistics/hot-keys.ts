@@ -29,8 +29,8 @@ const nameBytesMax = 200;
 const windowMs = 5000;
 
 class Window {
-  /** By `database name`. */
-  readonly counts = new Map<string, number>();
+  /** By `database name`. Objects, so that a hundred counts can fall without a lookup each. */
+  readonly counts = new Map<string, { count: number }>();
   total = 0;
   readonly beganMs: number;
 
@@ -42,16 +42,24 @@ class Window {
     const { counts } = this;
     this.total += weight;
     const known = counts.get(id);
-    if (known !== undefined || counts.size < countedMax) {
-      counts.set(id, (known ?? 0) + weight);
+    if (known !== undefined) {
+      known.count += weight;
       return;
     }
-    const fall = Math.min(weight, ...counts.values());
-    for (const [other, count] of counts) {
-      if (count > fall) counts.set(other, count - fall);
-      else counts.delete(other);
-    }
-    if (weight > fall) counts.set(id, weight - fall);
+    const fall = counts.size < countedMax ? 0 : this.#makeRoom(weight);
+    if (weight > fall) counts.set(id, { count: weight - fall });
+  }
+
+  /** Returns by how much all counts have fallen. */
+  #makeRoom(weight: number): number {
+    const { counts } = this;
+    let fall = weight;
+    for (const { count } of counts.values()) fall = Math.min(fall, count);
+    counts.forEach((counted, id) => {
+      counted.count -= fall;
+      if (counted.count === 0) counts.delete(id);
+    });
+    return fall;
   }
 }
 
@@ -89,8 +97,10 @@ export class HotKeys {
 
   uses(nowMs: number): KeyUses {
     const seconds = Math.max(1, (nowMs - this.#earlier.beganMs) / 1000);
-    const counts = new Map(this.#earlier.counts);
-    for (const [id, count] of this.#present.counts) counts.set(id, (counts.get(id) ?? 0) + count);
+    const counts = new Map<string, number>();
+    for (const [id, { count }] of [...this.#earlier.counts, ...this.#present.counts]) {
+      counts.set(id, (counts.get(id) ?? 0) + count);
+    }
     const keys = [...counts]
       .sort(([, a], [, b]) => b - a)
       .slice(0, reportedMax)
