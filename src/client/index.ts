@@ -2,7 +2,8 @@
 
 export type { BackupFacts } from './backup-facts.js';
 export { BlockedClients } from './blocked/blocked-clients.js';
-export { BlockedPops } from './blocked/blocked-pops.js';
+export { BlockedPops, dividedReply, PopOfKeys } from './blocked/blocked-pops.js';
+export { withFewerKeys } from './blocked/fewer-keys.js';
 export type { KeyQueue, PopWait } from './blocked/key-queue.js';
 export type { KeyWaiter } from './blocked/key-wait.js';
 export { KeyWaiters } from './blocked/key-waiters.js';

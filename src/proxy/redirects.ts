@@ -16,8 +16,10 @@ import { commandByteLength, encodeCommand, transactionKind } from '../../sqlite-
 import type { SpreadOf } from '../client/index.js';
 import {
   crossSlotReply,
+  dividedReply,
   PendingCommand,
   PendingRead,
+  PopOfKeys,
   slotNotServedReply,
 } from '../client/index.js';
 import type { ClusterMap, ClusterView, Route } from '../cluster/index.js';
@@ -178,6 +180,8 @@ export class Redirects {
     const isHeld = slots.some((slot) => this.isHeld(slot));
     if (isHeld || !this.#isWorthTrying(command)) return this.#wait(command);
     const to = route(this.#haveOneOwner(slots) ? slots.slice(0, 1) : slots);
+    const isDivided = to.kind === 'spread' || (to.kind === 'here' && to.slot === crossingSlot);
+    if (isDivided && pending instanceof PopOfKeys) return settle(pending, dividedReply);
     if (to.kind === 'spread') return this.#split(command);
     if (to.kind !== 'here') return this.#wait(command);
     if (to.slot === crossingSlot) return this.#cross(command);

@@ -263,6 +263,7 @@ export class ReplicaGate {
 
   /** Commands and reads that have waited for a round go on. */
   onSlotsFree(): void {
+    this.blocked.onSlotsFree();
     this.#heldReads.goOn();
     this.replies.onSlotsTaken();
     this.links.onRoom();

@@ -26,6 +26,8 @@ export class BlockedClients {
   readonly #clients = new Map<Connection, BlockedClient>();
   /** The clients whose condition has to be checked. */
   readonly #asked = new Map<Connection, () => boolean>();
+  /** See `whenFree`. */
+  readonly #whenFree = new Set<() => void>();
 
   constructor(timers: Pick<Timers, 'after'>) {
     this.#timers = timers;
@@ -70,6 +72,27 @@ export class BlockedClients {
     for (const [connection, isDone] of [...this.#asked]) {
       if (isDone()) this.#answer(connection, this.#clients.get(connection)!.blocking.reply);
     }
+  }
+
+  /** Calls back once: at the next `onSlotsFree`, or after `ms` at the latest. */
+  whenFree(ms: number, callback: (isLate: boolean) => void): void {
+    const onFree = (): void => {
+      cancel();
+      callback(false);
+    };
+    const cancel = this.#timers.after(ms, () => {
+      this.#whenFree.delete(onFree);
+      callback(true);
+    });
+    this.#whenFree.add(onFree);
+  }
+
+  /** Slots that a round has held serve again. */
+  onSlotsFree(): void {
+    if (this.#whenFree.size === 0) return;
+    const callbacks = [...this.#whenFree];
+    this.#whenFree.clear();
+    for (const callback of callbacks) callback();
   }
 
   /** Answers a client that got what it was waiting for. */

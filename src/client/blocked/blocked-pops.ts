@@ -11,25 +11,44 @@
 //
 // Null is an answer about the state like any other. The server that gives it may have been
 // replaced as leader, or be a proxy whose leader has not called yet, so a read confirms it.
+//
+// At a proxy the keys of a pop may be in several groups. When any of these calls, reads find the
+// first key that exists, and the command goes to its group with that key alone. If nothing is left
+// there, the search goes on behind it.
 
-import { errors, isErrorReply, nullArrayReply, type Reply } from '../../../resp/index.js';
+import {
+  errors,
+  isErrorReply,
+  nullArrayReply,
+  type Reply,
+  simpleString,
+} from '../../../resp/index.js';
 import {
   type Awaited,
   type Command,
   commandByteLength,
+  decodeCommand,
   encodeCommand,
   readKind,
+  slotOf,
   writeKind,
 } from '../../../sqlite-sm/index.js';
 import type { Connection } from '../connection/connection.js';
 import { PendingCommand, PendingRead, type ReplyTarget } from '../connection/pending-command.js';
 import type { Session } from '../connection/session.js';
+import { unknownElsewhereReply } from '../error-replies.js';
 import { BlockedRead } from './blocked-reads.js';
+import { withFewerKeys } from './fewer-keys.js';
 import type { BlockedPopsOptions } from './key-queue.js';
+import { type Found, KeySearch } from './key-search.js';
 import type { KeyWaiter } from './key-wait.js';
 import { againMs, LeaderWait } from './leader-wait.js';
 
 const existsName = Buffer.from('exists');
+
+/** A pop with several keys. When they turn out to be in several groups, it gets `dividedReply`. */
+export class PopOfKeys extends PendingCommand {}
+export const dividedReply = simpleString('divided');
 
 export class BlockedPops {
   readonly #options: BlockedPopsOptions;
@@ -48,7 +67,7 @@ export class BlockedPops {
   ): void {
     const { blocked, keys } = this.#options;
     const { names, type, timeoutMs, stream } = awaited;
-    const { database, slot } = pending;
+    const { database } = pending;
     const record = Buffer.allocUnsafeSlow(commandByteLength(args));
     encodeCommand(record, 0, command.isWrite ? writeKind : readKind, database, args);
     if (!command.isWrite) {
@@ -57,9 +76,10 @@ export class BlockedPops {
     }
     // Members that do not know the command cannot be added while it waits.
     this.#options.versions.use(command.applyVersion ?? 1);
-    const pop = new BlockedPop(this.#options, connection, pending, command, record);
     // Views of what arrived would keep all that came with them.
     const copies = names.map((name) => Buffer.from(name));
+    const choices = stream === undefined && copies.length > 1 ? copies : undefined;
+    const pop = new BlockedPop(this.#options, connection, pending, command, record, choices);
     blocked.block(connection, pending, {
       timeoutMs,
       record,
@@ -70,7 +90,7 @@ export class BlockedPops {
       onTimeout: () => pop.confirm(copies),
       onEnd: () => pop.leave(),
     });
-    const wait = { database, slot, names: copies, type, record, ...(stream && { stream }) };
+    const wait = { database, names: copies, type, record, ...(stream && { stream }) };
     pop.waiter = keys.join(wait, () => pop.take());
   }
 }
@@ -83,7 +103,12 @@ class BlockedPop implements ReplyTarget {
   readonly #command: Command;
   readonly #record: Buffer;
   readonly #leader: LeaderWait;
+  /** The keys, if there are several and it takes from one of them. */
+  readonly #choices: readonly Buffer[] | undefined;
+  /** The place of the key, when the command in the log has only one of `#choices`. */
+  #place: number | undefined;
   waiter: KeyWaiter | undefined;
+  /** Its command is in the log, or the search for its key is under way. */
   isInLog = false;
   hasLooked = false;
   /** The reply to the command in the log, until `flush`. */
@@ -99,7 +124,9 @@ class BlockedPop implements ReplyTarget {
     pending: PendingCommand,
     command: Command,
     record: Buffer,
+    choices: readonly Buffer[] | undefined,
   ) {
+    this.#choices = choices;
     this.#options = options;
     this.#client = client;
     this.#pending = pending;
@@ -118,7 +145,7 @@ class BlockedPop implements ReplyTarget {
 
   /** There may be an element for the client. */
   take(): void {
-    const { log, versions, isPaused, timers } = this.#options;
+    const { isPaused, timers } = this.#options;
     if (this.#hasLeft || this.isInLog) return;
     // The client keeps its place.
     if (isPaused()) {
@@ -126,15 +153,67 @@ class BlockedPop implements ReplyTarget {
       return;
     }
     if (this.#leader.route(false, () => this.take()) === undefined) return;
-    const { slot, database, statistics } = this.#pending;
-    const attempt = new PendingCommand(this, database, slot);
+    if (this.#isDivided()) return this.#search(0);
+    const { slot, database } = this.#pending;
+    const Attempt = this.#choices === undefined ? PendingCommand : PopOfKeys;
+    this.#append(new Attempt(this, database, slot), this.#record);
+  }
+
+  #append(attempt: PendingCommand, record: Buffer): void {
+    const { log, versions } = this.#options;
     attempt.isWrite = true;
     attempt.command = this.#command;
-    attempt.statistics = statistics;
+    attempt.statistics = this.#pending.statistics;
     this.isInLog = true;
     versions.use(this.#command.applyVersion ?? 1);
-    const offset = log.reserve(this.#record.length, attempt);
-    log.batchBuffer.set(this.#record, offset);
+    const offset = log.reserve(record.length, attempt);
+    log.batchBuffer.set(record, offset);
+  }
+
+  /** Whether it is a pop whose keys cannot all go to the group of its slot. */
+  #isDivided(): boolean {
+    if (this.#choices === undefined) return false;
+    const { slot, database } = this.#pending;
+    if (this.#choices.every((name) => slotOf(database, name) === slot)) return false;
+    const route = this.#options.router.route(this.#choices, false, this.session);
+    const isOfFirst = route.kind === 'here' && route.slot === slotOf(database, this.#choices[0]!);
+    return !isOfFirst || route.slot !== slot;
+  }
+
+  #search(from: number): void {
+    const { log } = this.#options;
+    const { database } = this.#pending;
+    const names = this.#choices!;
+    if (log.wouldOvertake?.(this.session, slotOf(database, names[0]!), false) === true) {
+      return this.#takeLater();
+    }
+    this.isInLog = true;
+    new KeySearch(this.#options, this.#pending, names).start(from, (found) => this.#onKey(found));
+  }
+
+  #onKey(found: Found): void {
+    const { router, versions, isPaused } = this.#options;
+    this.isInLog = false;
+    if (this.#hasLeft || found === 'none') return this.#onReply(nullArrayReply);
+    if (found === 'notServed') return this.#takeLater();
+    if (typeof found !== 'number') return this.#onReply(found);
+    if (isPaused()) return this.take();
+    const { database } = this.#pending;
+    const slot = slotOf(database, this.#choices![found]!);
+    if (router.routeOfSlot(slot, false, this.session).kind !== 'here') return this.#takeLater();
+    const isKnown = versions.has(this.#command.applyVersion ?? 1, slot);
+    if (!isKnown) return this.#onReply(unknownElsewhereReply);
+    const args = withFewerKeys(this.#command, decodeCommand(this.#record, 0).args)([found]);
+    const record = Buffer.allocUnsafe(commandByteLength(args));
+    encodeCommand(record, 0, writeKind, database, args);
+    this.#place = found;
+    this.#append(new PendingCommand(this, database, slot), record);
+  }
+
+  /** Nothing was taken, and it is not known whether there is something. */
+  #takeLater(): void {
+    const isUnblocked = !this.#leader.isOver && this.#options.blocked.endIfOver(this.#client);
+    if (!isUnblocked) this.#leader.later(() => this.take());
   }
 
   /** The client's time is up. */
@@ -142,6 +221,7 @@ class BlockedPop implements ReplyTarget {
     this.#leader.isOver = true;
     if (this.#hasLeft || this.isInLog) return;
     if (this.#leader.route(false, () => this.confirm(names)) === undefined) return;
+    if (this.#isDivided()) return this.#search(0);
     const { slot, database } = this.#pending;
     const args = [existsName, ...names];
     this.#options.log.requestRead(new PendingRead(this, database, slot, args));
@@ -155,7 +235,8 @@ class BlockedPop implements ReplyTarget {
     }
     this.#reply = reply;
     // The news of changed keys comes at once, and has to wait until the client has this reply.
-    if (!this.#hasLeft && !this.#isNothing(reply)) this.#client.expectReply();
+    if (this.#hasLeft || reply === dividedReply) return;
+    if (!this.#isNothing(reply)) this.#client.expectReply();
   }
 
   /** Only now: while entries are applied nothing may come into the log. */
@@ -168,6 +249,15 @@ class BlockedPop implements ReplyTarget {
     if (reply === undefined) return;
     this.#reply = undefined;
     this.isInLog = false;
+    const place = this.#place;
+    this.#place = undefined;
+    if (this.#hasLeft) this.#onReply(reply);
+    else if (reply === dividedReply) this.#search(0);
+    else if (place !== undefined && this.#isNothing(reply)) this.#search(place + 1);
+    else this.#onReply(reply);
+  }
+
+  #onReply(reply: Reply): void {
     this.hasLooked = true;
     const { blocked } = this.#options;
     if (this.#hasLeft) this.waiter?.leave();

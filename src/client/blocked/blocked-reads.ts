@@ -109,9 +109,9 @@ export class BlockedRead implements ReplyTarget {
 
   #join(): void {
     const { names, type, stream } = this.#awaited;
-    const { database, slot } = this.#pending;
+    const { database } = this.#pending;
     const copies = names.map((name) => Buffer.from(name));
-    const wait = { database, slot, names: copies, type, record: this.#record };
+    const wait = { database, names: copies, type, record: this.#record };
     const { keys } = this.#options;
     this.#waiter = keys.join({ ...wait, ...(stream && { stream }) }, () => this.#read());
   }

@@ -7,8 +7,6 @@ import type { BlockedClients } from './blocked-clients.js';
 import type { KeyWait, KeyWaiter } from './key-wait.js';
 
 export interface PopWait extends KeyWait {
-  /** The slot of the keys. */
-  readonly slot: number;
   /** The command, as an entry would hold it. */
   readonly record: Buffer;
 }

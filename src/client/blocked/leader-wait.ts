@@ -1,7 +1,7 @@
 // Whether a command that has waited for its keys can be served here now.
 //
-// While there is no leader it is tried again. A client whose time is up gets an error at last, and
-// one whose keys have moved is sent to their group.
+// While there is no leader, or a round holds its slot, it is tried again. A client whose time is up
+// gets an error at last, and one whose keys have moved is sent to their group.
 
 import type { Route } from '../../cluster/index.js';
 import type { Connection } from '../connection/connection.js';
@@ -30,13 +30,21 @@ export class LeaderWait {
 
   /** Undefined when the command cannot be served now. `again` is called later if it may be then. */
   route(isRead: boolean, again: () => void): Extract<Route, { kind: 'here' }> | undefined {
-    const { router, timers, blocked } = this.#options;
+    const { router, blocked } = this.#options;
     const route = router.routeOfSlot(this.#pending.slot, isRead, this.#client.session);
     if (route.kind === 'here') return route;
-    if (this.isOver) this.#lateMs += againMs;
     if (route.kind === 'elsewhere') blocked.end(this.#client, movedReply(route));
-    else if (this.#lateMs > leaderMsMax) blocked.end(this.#client, clusterDownReply);
-    else timers.after(againMs, again);
+    else this.later(again);
     return undefined;
+  }
+
+  /** Calls `again` after a while, unless the client has waited for too long. */
+  later(again: () => void): void {
+    const { blocked } = this.#options;
+    if (this.#lateMs >= leaderMsMax) return blocked.end(this.#client, clusterDownReply);
+    blocked.whenFree(againMs, (isLate) => {
+      if (isLate && this.isOver) this.#lateMs += againMs;
+      again();
+    });
   }
 }

@@ -9,6 +9,7 @@ import {
 } from '../../../sqlite-sm/index.js';
 import type { PendingCommand } from '../../client/index.js';
 import { commandOf } from '../records.js';
+import { streamPartsOf } from '../stream-parts.js';
 import type { CrossingTransaction } from './division.js';
 
 export interface Job {
@@ -33,6 +34,8 @@ const msetName = Buffer.from('mset');
 
 export function askedBy(record: DecodedCommand | DecodedTransaction): Asked {
   if (record.kind === transactionKind) return { ...record, replyOf: (replies) => replies };
+  const streams = streamPartsOf(record);
+  if (streams !== undefined) return { watched: [], ...streams };
   const { kind, db, args, permissions } = record;
   if (commandOf(record).name !== 'msetnx' || args.length % 2 === 0) {
     const replyOf = (replies: Reply): Reply => (Array.isArray(replies) ? replies[0] : replies);

@@ -141,6 +141,11 @@ class ScriptedReplica {
       isCurrent: () => true,
       atTurnEnd: (callback) => world.after(0, callback),
     });
+    const tellOthers = machine.onNewElements;
+    machine.onNewElements = (database, name) => {
+      tellOthers?.(database, name);
+      this.#keyWaiters.onChange(database, name);
+    };
     const statistics = new Statistics(0);
     const monotonicMs = () => world.nowMs;
     this.#held = new HeldSlots(machine.rounds, monotonicMs);

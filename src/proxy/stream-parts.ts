@@ -1,0 +1,45 @@
+// XREAD and XREADGROUP with streams of several groups, as one command for each stream. So each
+// group reads its own, and no stream has to be copied to another group.
+
+import { isErrorReply, nullArrayReply, pairMapReply, type Reply } from '../../resp/index.js';
+import { commandKeys, type DecodedCommand } from '../../sqlite-sm/index.js';
+import { withFewerKeys } from '../client/index.js';
+import { commandOf } from './records.js';
+
+type Call = Pick<DecodedCommand, 'kind' | 'db' | 'args'>;
+type Streams = readonly (readonly [name: Reply, entries: Reply])[];
+
+export interface StreamParts {
+  readonly commands: readonly Call[];
+  /** `replies`: one for each command, or an error. */
+  replyOf(replies: Reply): Reply;
+}
+
+/** Undefined for other commands. */
+export function streamPartsOf({ kind, db, args }: Call): StreamParts | undefined {
+  const command = commandOf({ kind, args });
+  if (command.name !== 'xread' && command.name !== 'xreadgroup') return undefined;
+  // With wrong options it has no keys.
+  const keys = commandKeys(command, args);
+  if (keys.length < 2) return undefined;
+  const argsFor = withFewerKeys(command, args);
+  return {
+    commands: keys.map((_, place) => ({ kind, db, args: argsFor([place]) })),
+    replyOf: (replies) => (Array.isArray(replies) ? merged(replies, command.isWrite) : replies),
+  };
+}
+
+function merged(replies: readonly Reply[], isOfGroup: boolean): Reply {
+  const streams = replies.flatMap(streamsIn);
+  const error = replies.find(isErrorReply);
+  // Entries that count as delivered must reach the consumer, so the error has to wait.
+  const hasDelivered = isOfGroup && streams.some(([, entries]) => (entries as Reply[]).length > 0);
+  if (error !== undefined && !hasDelivered) return error;
+  return streams.length === 0 ? nullArrayReply : pairMapReply(streams);
+}
+
+function streamsIn(reply: Reply): Streams {
+  const isMap =
+    typeof reply === 'object' && reply !== null && 'entries' in reply && 'kind' in reply;
+  return isMap ? (reply.entries as Streams) : [];
+}
