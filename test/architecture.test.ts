@@ -112,6 +112,8 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
     may: [
       ...serverLayers.slice(0, at).map((lower) => new RegExp(`^src/${lower}/`)),
       /^(resp|raft|sqlite-sm)\/index\.ts$/,
+      // The thread of the databases loads only what it needs.
+      ...(name === 'disk' ? [/^(raft\/effects|sqlite-sm\/disk)\/index\.ts$/] : []),
       /^(pino|yargs|better-sqlite3|redis-parser)$/,
       /^node:/,
     ],

@@ -57,8 +57,13 @@ export class DiskThread {
 
 let thread: DiskThread | undefined;
 
+/** The thread of this process. It takes a while to start, during which the caller may go on. */
+export function startDiskThread(): DiskThread {
+  if (thread === undefined || thread.hasEnded) thread = new DiskThread();
+  return thread;
+}
+
 /** Opens a port to the thread of this process, for one replica. */
 export function connectToDiskThread(): DiskPort<Question, Answer> {
-  if (thread === undefined || thread.hasEnded) thread = new DiskThread();
-  return thread.connect();
+  return startDiskThread().connect();
 }

@@ -4,13 +4,13 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { type MessagePort, parentPort } from 'node:worker_threads';
-import { nodeClock, nodeTimers } from '../../raft/index.js';
+import { nodeClock, nodeTimers } from '../../raft/effects/index.js';
 import {
   type Answer,
   type MachineTimers,
   type Question,
   serveDisk,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/disk/index.js';
 import { diskPort } from './disk-port.js';
 import { machineFiles } from './files.js';
 

@@ -5,8 +5,8 @@ import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { nodeFiles } from '../../raft/index.js';
-import type { CopyProgress, MachineFiles } from '../../sqlite-sm/index.js';
+import { nodeFiles } from '../../raft/effects/index.js';
+import type { CopyProgress, MachineFiles } from '../../sqlite-sm/disk/index.js';
 import type { FreeBytes } from './disk-watch.js';
 
 /** The order: bytes durable under another name, rename, directory durable. */

@@ -2,7 +2,7 @@
 
 export { DirectoryError } from './directory-error.js';
 export { lockDirectory, lockForReading } from './directory-lock.js';
-export { connectToDiskThread } from './disk-thread.js';
+export { connectToDiskThread, startDiskThread } from './disk-thread.js';
 export { DiskWatch } from './disk-watch.js';
 export {
   copyFile,
