@@ -124,6 +124,7 @@ export {
   createStorage,
   hasTakenPart,
   openStorage,
+  openStorageInBackground,
   type Storage,
   type StorageOptions,
   voteFileIdentity,

@@ -8,7 +8,7 @@
 
 import { join } from 'node:path';
 import type { Chance, FileIdentity, Files, Timers } from './effects/effects.js';
-import { orClose, putBackAdvice, RaftError } from './errors.js';
+import { attempt, orClose, putBackAdvice, RaftError } from './errors.js';
 import type { ReplicaIdentity } from './identity.js';
 import {
   breakSeal,
@@ -49,7 +49,7 @@ export function createStorage(options: StorageOptions): FileIdentity {
   const { directory, identity, files } = options;
   files.makeDirectory(directory);
   const path = votePath(directory);
-  const journal = openJournal(options, { mustExist: false });
+  const journal = Journal.open(journalOptions(options, { mustExist: false }));
   journal.closeSync();
   // A start that ended before the replica was initialized has left files without contents.
   if (journal.lastFrameNumber > 0 || hasTakenPart(options)) {
@@ -70,7 +70,33 @@ export function createStorage(options: StorageOptions): FileIdentity {
  * `RaftError`.
  */
 export function openStorage(options: StorageOptions, recorded: FileIdentity): Storage {
-  const { directory, identity, files, timers } = options;
+  const seal = openSeal(options, recorded);
+  const journal = Journal.open(journalOptions(options, mustHave(seal)));
+  return addVoteFile(options, seal, journal);
+}
+
+/**
+ * As `openStorage`, but the log is read in the background, which is faster and lets the loop go on.
+ * Errors are thrown or passed to `done`.
+ */
+export function openStorageInBackground(
+  options: StorageOptions,
+  recorded: FileIdentity,
+  done: (error: Error | undefined, storage: Storage | undefined) => void,
+): void {
+  const seal = openSeal(options, recorded);
+  Journal.openInBackground(journalOptions(options, mustHave(seal)), (logError, journal) => {
+    if (journal === undefined) return done(logError, undefined);
+    let storage: Storage | undefined;
+    const error = attempt(() => {
+      storage = addVoteFile(options, seal, journal);
+    });
+    done(error, storage);
+  });
+}
+
+function openSeal(options: StorageOptions, recorded: FileIdentity): Seal | undefined {
+  const { directory, identity, files } = options;
   const path = votePath(directory);
   const found = files.stat(path);
   if (found !== undefined && !isSameFile(found, recorded)) {
@@ -84,8 +110,13 @@ export function openStorage(options: StorageOptions, recorded: FileIdentity): St
   }
   // Before anything is written, so that a directory which is refused stays as it was.
   const { sequence: votes, record } = lastWrite({ path, identity, files });
-  const seal = Seal.open({ directory, files, voteFile: found!, votes, record });
-  const journal = openJournal(options, { mustExist: true, durableFrames: seal?.frames });
+  return Seal.open({ directory, files, voteFile: found!, votes, record });
+}
+
+/** Closes the journal when it throws. */
+function addVoteFile(options: StorageOptions, seal: Seal | undefined, journal: Journal): Storage {
+  const { directory, identity, files, timers } = options;
+  const path = votePath(directory);
   return orClose(journal, () => {
     const voteFile = VoteFile.open({ path, identity, files }, seal);
     return orClose(voteFile, () => {
@@ -137,9 +168,12 @@ function votePath(directory: string): string {
   return join(directory, 'vote');
 }
 
-function openJournal(
-  options: StorageOptions,
-  more: Pick<JournalOptions, 'mustExist' | 'durableFrames'>,
-): Journal {
-  return Journal.open({ ...options, ...more, directory: join(options.directory, 'log') });
+type LogDemands = Pick<JournalOptions, 'mustExist' | 'durableFrames'>;
+
+function mustHave(seal: Seal | undefined): LogDemands {
+  return { mustExist: true, durableFrames: seal?.frames };
+}
+
+function journalOptions(options: StorageOptions, demands: LogDemands): JournalOptions {
+  return { ...options, ...demands, directory: join(options.directory, 'log') };
 }

@@ -35,11 +35,13 @@ import {
 } from './frame.js';
 import { type EntryLocation, LogIndexTable } from './log-index.js';
 import { checkDurable, type JournalOptions, openLog } from './opening.js';
+import { scanWithReadAhead } from './read-ahead.js';
 import {
   checkFollows,
   locateEntries,
   type ScannedFrame,
   type ScannedSegment,
+  type ScanResult,
   scanSegments,
 } from './recovery.js';
 import {
@@ -92,8 +94,26 @@ export class Journal {
   static open(options: JournalOptions): Journal {
     const scanned = openLog(options);
     const journal = new Journal(options, scanned);
-    orClose(journal, () => journal.#load(scanned));
+    orClose(journal, () => {
+      journal.#load(scanSegments(scanned, (found) => journal.#takeScanned(found)));
+    });
     return journal;
+  }
+
+  /** As `open`, but faster, and the loop goes on. Errors are thrown or passed to `done`. */
+  static openInBackground(
+    options: JournalOptions,
+    done: (error: Error | undefined, journal: Journal | undefined) => void,
+  ): void {
+    const scanned = openLog(options);
+    const journal = new Journal(options, scanned);
+    const onFrame = (found: ScannedFrame): void => journal.#takeScanned(found);
+    scanWithReadAhead(scanned, onFrame, (scanError, result) => {
+      const error = scanError ?? attempt(() => journal.#load(result!));
+      if (error === undefined) return done(undefined, journal);
+      journal.closeSync();
+      done(error, undefined);
+    });
   }
 
   private constructor(options: JournalOptions, scanned: readonly ScannedSegment[]) {
@@ -111,9 +131,8 @@ export class Journal {
     this.#segments = scanned.map((segment) => ({ ...segment, indexMax: 0 }));
   }
 
-  #load(scanned: readonly ScannedSegment[]): void {
+  #load(result: ScanResult): void {
     const options = this.#options;
-    const result = scanSegments(scanned, (found) => this.#takeScanned(found));
     checkDurable(options, result);
     if (result.isTornFrameDropped) {
       options.onWarning(

@@ -67,15 +67,29 @@ export function scanSegments(
   segments: readonly ScannedSegment[],
   onFrame: (found: ScannedFrame) => void,
 ): ScanResult {
+  // All segments are read into the same memory: fresh pages take longer than the reading.
+  const longest = segments.reduce((most, { byteLength }) => Math.max(most, byteLength), 0);
+  const memory = Buffer.allocUnsafeSlow(longest);
+  const steps = scanSteps(segments, onFrame);
+  let step = steps.next();
+  while (!step.done) {
+    const { file, byteLength } = step.value;
+    step = steps.next(memory.subarray(0, file.readSync(memory.subarray(0, byteLength), 0)));
+  }
+  return step.value;
+}
+
+/** `scanSegments` without the reading: yields each segment, and is given its bytes. */
+export function* scanSteps(
+  segments: readonly ScannedSegment[],
+  onFrame: (found: ScannedFrame) => void,
+): Generator<ScannedSegment, ScanResult, Buffer> {
   const first = segments[0]!;
   let expected = first.firstFrameNumber;
   let previousCrc = first.previousCrc;
   let last: ScannedFrame | undefined;
   let nextOffset = segmentHeaderBytes;
   let isTornFrameDropped = false;
-  // All segments are read into the same memory: fresh pages take longer than the reading.
-  const longest = segments.reduce((most, { byteLength }) => Math.max(most, byteLength), 0);
-  const memory = Buffer.allocUnsafeSlow(longest);
 
   for (const [at, segment] of segments.entries()) {
     if (last !== undefined && repeats(segment, last.frame)) {
@@ -83,8 +97,7 @@ export function scanSegments(
       previousCrc = last.frame.previousCrc;
     }
     checkSegmentFollows(segments[at - 1], segment, expected, previousCrc);
-    const read = segment.file.readSync(memory.subarray(0, segment.byteLength), 0);
-    const bytes = memory.subarray(0, read);
+    const bytes = yield segment;
     nextOffset = segmentHeaderBytes;
     for (let offset = segmentHeaderBytes; offset < bytes.length; ) {
       const block = bytes.subarray(offset);

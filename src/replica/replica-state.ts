@@ -11,7 +11,7 @@ import {
   nodeClock,
   nodeFiles,
   nodeTimers,
-  openStorage,
+  openStorageInBackground,
   type ReplicaIdentity,
   SnapshotStore,
   type Storage,
@@ -24,7 +24,7 @@ import {
   SqliteStateMachine,
   ThreadDisk,
 } from '../../sqlite-sm/index.js';
-import { connectToDiskThread, machineFiles } from '../disk/index.js';
+import { connectToDiskThread, machineFiles, startDiskThread } from '../disk/index.js';
 import { guardedTimers } from './guarded-timers.js';
 import { restoreProgress } from './restore-progress.js';
 import { memoryBudget } from './thread-memory.js';
@@ -55,10 +55,15 @@ export async function openReplicaState(options: ReplicaStateOptions): Promise<Re
   const { directory, identity, voteFile, maxSegmentFileSize, log } = options;
   const onWarning = (text: string): void => log.warn(text);
   const common = { identity, files: nodeFiles, chance: nodeChance, onWarning };
-  const storage = openStorage(
-    { ...common, directory, timers: nodeTimers, maxSegmentFileSize },
-    voteFile,
-  );
+  // It loads its modules while the log is read here.
+  startDiskThread();
+  const storage = await new Promise<Storage>((resolve, reject) => {
+    openStorageInBackground(
+      { ...common, directory, timers: nodeTimers, maxSegmentFileSize },
+      voteFile,
+      (error, opened) => (opened === undefined ? reject(error) : resolve(opened)),
+    );
+  });
   try {
     const snapshots = SnapshotStore.open({
       ...common,

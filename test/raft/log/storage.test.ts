@@ -1,14 +1,19 @@
 import assert from 'node:assert/strict';
-import type { FileIdentity } from '../../../raft/effects/effects.js';
+import type { FileHandle, FileIdentity, Files } from '../../../raft/effects/effects.js';
+import { entryRowBytes } from '../../../raft/entry.js';
+import { frameHeaderBytes } from '../../../raft/log/frame.js';
+import { segmentHeaderBytes } from '../../../raft/log/segment.js';
 import {
   createStorage,
   openStorage,
+  openStorageInBackground,
+  type Storage,
   type StorageOptions,
   voteFileIdentity,
 } from '../../../raft/storage.js';
 import { PowerLost } from '../../faults/faulty-files.js';
 import { randomBytes } from '../../faults/seeded-random.js';
-import { append, Disk, entriesOf, identity, raftError, readAll } from './journals.js';
+import { append, Disk, entriesOf, identity, raftError, readAll, segmentFile } from './journals.js';
 
 const directory = '/holt';
 
@@ -28,6 +33,82 @@ function initializedDisk(): { disk: Disk; recorded: FileIdentity } {
   const recorded = createStorage(optionsFor(disk));
   return { disk, recorded };
 }
+
+/** With 30 entries in several segments, after a power cut. */
+function writtenDisk(): { disk: Disk; recorded: FileIdentity } {
+  const { disk, recorded } = initializedDisk();
+  const { journal } = openStorage(optionsFor(disk), recorded);
+  for (const entry of entriesOf(1, 30, 1)) append(disk, journal, [entry]);
+  assert(journal.segmentCount > 4);
+  disk.powerCut('none');
+  return { disk, recorded };
+}
+
+/** Throws what `done` gets. */
+function openInBackground(
+  disk: Disk,
+  recorded: FileIdentity,
+  files = disk.files as Files,
+): Storage {
+  const calls: [Error | undefined, Storage | undefined][] = [];
+  openStorageInBackground({ ...optionsFor(disk), files }, recorded, (...call) => calls.push(call));
+  assert.equal(calls.length, 0);
+  disk.drain();
+  assert.equal(calls.length, 1);
+  const [error, storage] = calls[0]!;
+  if (storage === undefined) throw error;
+  return storage;
+}
+
+describe('storage that is opened in the background', () => {
+  it('has all entries, and takes more', () => {
+    const { disk, recorded } = writtenDisk();
+    append(disk, openInBackground(disk, recorded).journal, entriesOf(31, 32, 1));
+    disk.powerCut('none');
+    assert.deepEqual(readAll(disk, openInBackground(disk, recorded).journal), entriesOf(1, 32, 1));
+  });
+
+  for (const number of [1, 2, 3]) {
+    it(`refuses a payload that is damaged in segment ${number}`, () => {
+      const { disk, recorded } = writtenDisk();
+      const file = disk.files.open(segmentFile(number), 'durable');
+      file.writeSync(Buffer.from('!'), segmentHeaderBytes + frameHeaderBytes + entryRowBytes);
+      file.closeSync();
+      assert.throws(() => openInBackground(disk, recorded), raftError('DAMAGED', /was durable/));
+    });
+  }
+
+  it('reports a read that fails, and closes each file when its reads have ended', () => {
+    const { disk, recorded } = writtenDisk();
+    const failure = new Error('EIO');
+    const open = new Set<FileHandle>();
+    const files = Object.create(disk.files) as Files;
+    for (const name of ['stat', 'list', 'remove', 'syncDirectorySync'] as const) {
+      Object.assign(files, { [name]: (path: string) => disk.files[name](path) });
+    }
+    files.open = (path, mode) => {
+      const file = disk.files.open(path, mode);
+      const [read, close] = [file.read.bind(file), file.closeSync.bind(file)];
+      let reads = 0;
+      open.add(file);
+      file.read = (target, position, done) => {
+        reads += 1;
+        read(target, position, (error) => {
+          reads -= 1;
+          done(path === segmentFile(3) && position === 0 ? failure : error);
+        });
+      };
+      file.closeSync = () => {
+        assert.equal(reads, 0);
+        open.delete(file);
+        close();
+      };
+      return file;
+    };
+    assert.throws(() => openInBackground(disk, recorded, files), failure);
+    assert.equal(open.size, 0);
+  });
+});
 
 describe('storage', () => {
   it('opens what was created, also after a power cut', () => {
