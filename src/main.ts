@@ -283,8 +283,9 @@ const program = yargs(hideBin(process.argv))
     process.exit(2);
   });
 
+// Without `await`, with which `holt.cts` could not `require` this module.
 try {
-  await program.parseAsync();
+  program.parseAsync().catch(end);
 } catch (error) {
   // yargs passes on what a command throws before it returns a promise.
   end(error as Error);
