@@ -14,8 +14,12 @@ import { unpackRows } from './disk/row-unpacker.js';
 import type { MachineTimers } from './effects.js';
 import type { Keys } from './memory/keys.js';
 
-/** Size of the long values that a start reads before the server serves. */
-export const promptValueBytesMax = 256 * 1024 * 1024;
+/**
+ * Size of the long values that a start reads before the server serves. Each megabyte delays it by
+ * more than a millisecond, mostly for fresh memory, and a value that is missing costs a command
+ * only some microseconds.
+ */
+export const promptValueBytesMax = 32 * 1024 * 1024;
 
 /**
  * Longer values are read when they are asked for, because copying one takes longer than a slice.
