@@ -33,6 +33,12 @@ export interface ElementHead {
   readonly valueLength: number;
 }
 
+/**
+ * Longer data is copied with `fill`, which uses memcpy. With `copy`, V8 writes to shared memory
+ * byte by byte, which takes three times as long for 4 KiB.
+ */
+const filledBytesMin = 256;
+
 type MemoryKind = ArrayBufferConstructor | SharedArrayBufferConstructor;
 
 export class RowPacker {
@@ -128,8 +134,11 @@ export class RowPacker {
 
   /** Adds name and value of the last row, as far as they are packed, in any number of pieces. */
   addData(source: Buffer, start: number, byteLength: number): void {
-    source.copy(this.#bytes, this.#dataStart, start, start + byteLength);
+    const at = this.#dataStart;
+    const end = start + byteLength;
     this.#dataStart += byteLength;
+    if (byteLength < filledBytesMin) source.copy(this.#bytes, at, start, end);
+    else this.#bytes.fill(source.subarray(start, end), at, this.#dataStart);
   }
 
   /** Returns the packed rows. The packer cannot be used any more, except after `truncate`. */
