@@ -29,6 +29,8 @@ export const checkpointPages = 1000;
  * the disk.
  */
 const walBytesKept = 64 * 1024 * 1024;
+/** A shorter WAL is that of small commits, which soon write over it. */
+const droppedWalPagesMin = 2 * checkpointPages;
 /**
  * How much of the file is read through a mapping, from its beginning. 2 GiB is SQLite's maximum.
  */
@@ -221,6 +223,17 @@ export class Database {
     const { isBusy, frames, checkpointedFrames } = this.checkpoint('TRUNCATE');
     if (!isBusy && frames === 0 && checkpointedFrames === 0) return;
     throw new Error(`the WAL could not be emptied: ${checkpointedFrames} of ${frames} frames`);
+  }
+
+  /**
+   * Outside a transaction. Empties a long WAL if the main file has all of it. After a kill SQLite
+   * does not know which frames it had copied, so a start would read all and copy them again. And
+   * the kernel would write the WAL to the disk, may drop its pages, and then reads each one again
+   * when a frame covers a part of it.
+   */
+  dropCopiedWal(): void {
+    const { frames, checkpointedFrames } = this.checkpoint('NOOP');
+    if (frames >= droppedWalPagesMin && checkpointedFrames === frames) this.checkpoint('TRUNCATE');
   }
 
   /** Also rolls back an open transaction, as SQLite does. */

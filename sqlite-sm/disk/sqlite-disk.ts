@@ -161,6 +161,7 @@ export class SqliteDisk implements Disk {
     this.#at = this.#nextAt;
     this.#later(done);
     this.#snapshot?.onCommit();
+    this.#attempt(() => this.#store.live.database.dropCopiedWal());
     this.#reclaimer.start();
   }
 

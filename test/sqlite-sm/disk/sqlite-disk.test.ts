@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
+import fs from 'node:fs';
 import { keySlot } from '../../../sqlite-sm/index.js';
 import { elementsApplyVersion } from '../../../sqlite-sm/schema.js';
 import {
@@ -55,6 +56,20 @@ describe('SqliteDisk', () => {
       assert.deepEqual(querySql(directory, 'SELECT count(*) FROM keys'), [[model.storedCount]]);
     });
   }
+
+  it('leaves no WAL of a large write-back for the start after a kill', () => {
+    const directory = makeDirectory();
+    const model = new StateModel();
+    const { disk } = openDisk(directory);
+    for (let i = 0; i < 2500; i++) model.set(`key:${i}`, Buffer.alloc(4096, `${i} `));
+    model.writeBack(disk, new SeededRandom(1));
+    assert.equal(fs.statSync(`${directory}/live.db-wal`).size, 0);
+    const again = openDisk(copyTrustedAsAfterKill(directory));
+    disk.close();
+    assert.equal(again.startedFrom, 'live');
+    model.assertStored(again.state, again.disk);
+    again.disk.close();
+  });
 
   it('rolls a write-back that did not come to its end back', () => {
     const directory = makeDirectory();
