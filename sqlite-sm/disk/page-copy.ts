@@ -15,7 +15,7 @@
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
 import { pageBytes } from '../database.js';
-import type { MachineFile } from '../effects.js';
+import type { FileDone, MachineFile } from '../effects.js';
 
 /** A megabyte, which takes about a millisecond. */
 const slicePages = 256;
@@ -37,7 +37,9 @@ export class PageCopy {
   #nextPage = 0;
   /** The checksum of these pages. */
   #crc32 = 0;
-  readonly #buffer = Buffer.allocUnsafeSlow(slicePages * pageBytes);
+  readonly #slice = Buffer.allocUnsafeSlow(slicePages * pageBytes);
+  /** For `keep`, which may be called while a slice is being written. */
+  readonly #run = Buffer.allocUnsafeSlow(slicePages * pageBytes);
 
   constructor(options: PageCopyOptions) {
     this.#options = options;
@@ -54,16 +56,22 @@ export class PageCopy {
     return this.#crc32;
   }
 
-  copySlice(): void {
+  /** One at a time. `done` may be called before this returns. */
+  copySlice(done: FileDone): void {
     const { source, target, amend } = this.#options;
     const first = this.#nextPage;
-    const slice = this.#buffer.subarray(0, this.nextSliceBytes);
+    const slice = this.#slice.subarray(0, this.nextSliceBytes);
     readWhole(source, slice, first * pageBytes);
     this.#fetchKept(slice, first);
     if (first === 0) amend(slice);
-    target.writeSync(slice, first * pageBytes);
     this.#crc32 = crc32(slice, this.#crc32);
     this.#nextPage += slice.length / pageBytes;
+    // `write` bypasses the page cache, where finding fresh pages is most of the cost of a copy. But
+    // kept pages are in the cache, and the kernel would first write each of them by itself.
+    const hasKept = this.#isKept.subarray(first, this.#nextPage).includes(1);
+    if (!hasKept) return target.write([slice], first * pageBytes, done);
+    target.writeSync(slice, first * pageBytes);
+    done(undefined);
   }
 
   /**
@@ -80,7 +88,7 @@ export class PageCopy {
       const first = wanted[at] as number;
       let count = 1;
       while (count < slicePages && wanted[at + count] === first + count) count++;
-      const run = this.#buffer.subarray(0, count * pageBytes);
+      const run = this.#run.subarray(0, count * pageBytes);
       readWhole(source, run, first * pageBytes);
       target.writeSync(run, first * pageBytes);
       this.#isKept.fill(1, first, first + count);

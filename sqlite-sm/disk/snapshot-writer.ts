@@ -74,8 +74,8 @@ export class SnapshotWriter {
   #modifiedNs: bigint | undefined;
   #areCheckpointsOurs = false;
   #unsyncedBytes = 0;
-  /** A sync is under way; the copy continues when it ends. */
-  #isSyncing = false;
+  /** A sync or the write of a slice is under way; the copy continues when it ends. */
+  #isWaitingForFile = false;
   #cancelWait: (() => void) | undefined;
   #failure: Error | undefined;
   readonly #endCallbacks: (() => void)[] = [];
@@ -92,7 +92,8 @@ export class SnapshotWriter {
 
   /** To be called after every commit. */
   onCommit(): void {
-    if (this.#failure !== undefined || (this.#copying === undefined && this.#isSyncing)) return;
+    if (this.#failure !== undefined || (this.#copying === undefined && this.#isWaitingForFile))
+      return;
     try {
       if (this.#copying === undefined) this.#begin();
       else this.#checkpoint(this.#copying);
@@ -111,7 +112,7 @@ export class SnapshotWriter {
   }
 
   #goOnAfter(milliseconds: number): void {
-    if (this.#isSyncing) return;
+    if (this.#isWaitingForFile) return;
     this.#cancelWait?.();
     this.#cancelWait = this.#options.timers.after(milliseconds, () => {
       this.#cancelWait = undefined;
@@ -171,11 +172,16 @@ export class SnapshotWriter {
       return this.#sync(target, (error) => error);
     }
     const waitMs = pace.take(sliceBytes);
-    if (waitMs === 0) {
-      pages.copySlice();
-      this.#unsyncedBytes += sliceBytes;
-    }
-    this.#goOnAfter(waitMs);
+    if (waitMs > 0) return this.#goOnAfter(waitMs);
+    this.#unsyncedBytes += sliceBytes;
+    let isWritten = false;
+    pages.copySlice((error) => {
+      isWritten = true;
+      this.#failure ??= error;
+      this.#isWaitingForFile = false;
+      this.#goOnAfter(0);
+    });
+    this.#isWaitingForFile = !isWritten;
   }
 
   #checkpoint({ pages, wal }: Copying): void {
@@ -189,10 +195,10 @@ export class SnapshotWriter {
   }
 
   #sync(file: MachineFile, onFailure: (error: Error) => Error): void {
-    this.#isSyncing = true;
+    this.#isWaitingForFile = true;
     file.sync((error) => {
       if (error !== undefined) this.#failure = onFailure(error);
-      this.#isSyncing = false;
+      this.#isWaitingForFile = false;
       this.#goOn();
     });
   }

@@ -3,12 +3,14 @@ import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
 import { pageBytes } from '../../../sqlite-sm/database.js';
 import { PageCopy } from '../../../sqlite-sm/disk/page-copy.js';
-import type { MachineFile } from '../../../sqlite-sm/index.js';
+import type { FileDone, MachineFile } from '../../../sqlite-sm/index.js';
 import { SeededRandom } from '../machine-fixture.js';
 
 /** In memory. */
 class MemoryFile implements MachineFile {
   bytes: Buffer;
+  /** Carries out the write that is under way. */
+  endWrite: (() => void) | undefined;
 
   constructor(bytes: Buffer) {
     this.bytes = bytes;
@@ -28,8 +30,13 @@ class MemoryFile implements MachineFile {
     assert.fail('The copy works in its own thread');
   }
 
-  write(): void {
-    assert.fail('The copy works in its own thread');
+  write(sources: readonly Buffer[], position: number, done: FileDone): void {
+    assert.equal(this.endWrite, undefined);
+    this.endWrite = () => {
+      this.endWrite = undefined;
+      this.writeSync(Buffer.concat(sources), position);
+      done(undefined);
+    };
   }
 
   sync(): void {
@@ -59,6 +66,17 @@ class CopyUnderTest {
 
   get isWhole(): boolean {
     return this.copy.nextSliceBytes === 0;
+  }
+
+  copySlice(meanwhile: () => void = () => {}): void {
+    let calls = 0;
+    this.copy.copySlice((error) => {
+      assert.equal(error, undefined);
+      calls++;
+    });
+    meanwhile();
+    this.target.endWrite?.();
+    assert.equal(calls, 1);
   }
 
   /** Returns how many pages had to be kept. */
@@ -96,7 +114,7 @@ describe('PageCopy', () => {
   for (const pageCount of [1, 2, 255, 256, 257, 512, 513, 1000]) {
     it(`copies a file of ${pageCount} pages that stays as it is`, () => {
       const test = new CopyUnderTest(pageCount);
-      while (!test.isWhole) test.copy.copySlice();
+      while (!test.isWhole) test.copySlice();
       test.assertWhole();
     });
   }
@@ -114,7 +132,7 @@ describe('PageCopy', () => {
           pages.add(random.below(2) === 0 ? first + i : random.below(test.pageCount + 50));
         }
         test.overwrite(pages, value);
-        if (random.below(3) === 0) test.copy.copySlice();
+        if (random.below(3) === 0) test.copySlice();
       }
       test.assertWhole();
     });
@@ -122,11 +140,30 @@ describe('PageCopy', () => {
 
   it('keeps a page once, and only before it is copied', () => {
     const test = new CopyUnderTest(600);
-    test.copy.copySlice();
+    test.copySlice();
     assert.equal(test.overwrite(new Set([0, 255]), 7), 0);
     assert.equal(test.overwrite(new Set([255, 256, 257, 599, 600]), 7), 3);
     assert.equal(test.overwrite(new Set([256, 599]), 8), 0);
-    while (!test.isWhole) test.copy.copySlice();
+    while (!test.isWhole) test.copySlice();
+    test.assertWhole();
+  });
+
+  it('keeps pages while a slice is being written', () => {
+    const test = new CopyUnderTest(600);
+    test.copySlice(() => {
+      assert(test.target.endWrite !== undefined);
+      assert.equal(test.overwrite(new Set([0, 255, 300, 301]), 7), 2);
+    });
+    while (!test.isWhole) test.copySlice();
+    test.assertWhole();
+  });
+
+  it('writes a slice with kept pages through the page cache, and others past it', () => {
+    const test = new CopyUnderTest(600);
+    test.overwrite(new Set([511]), 7);
+    const arePast: boolean[] = [];
+    while (!test.isWhole) test.copySlice(() => arePast.push(test.target.endWrite !== undefined));
+    assert.deepEqual(arePast, [true, false, true]);
     test.assertWhole();
   });
 

@@ -142,7 +142,8 @@ describe('SqliteDisk.writeSnapshot', () => {
       assert(at >= before);
       // Or the test has not met what it is about.
       assert(test.model.index > at, `${test.model.index}`);
-      const writes = test.gate.counts.get('writeSync data.db') ?? 0;
+      const { counts } = test.gate;
+      const writes = (counts.get('writeSync data.db') ?? 0) + (counts.get('write data.db') ?? 0);
       const { size } = fs.statSync(`${snapshot.directory}/data.db`);
       assert(writes > size / 2 ** 20 + 1, `${writes} writes: none was kept`);
       assert(test.walBytes < walBytesMax, `The WAL has ${test.walBytes} bytes`);
@@ -182,7 +183,7 @@ describe('SqliteDisk.writeSnapshot', () => {
     test.writeBack();
     const before = test.model.index;
     const snapshot = test.start();
-    while ((test.gate.counts.get('writeSync data.db') ?? 0) === 0) test.step();
+    while ((test.gate.counts.get('write data.db') ?? 0) === 0) test.step();
     test.model.flushAll();
     test.model.set('later', Buffer.from('1'));
     test.model.writeBack(test.disk, test.random);
@@ -215,6 +216,17 @@ describe('SqliteDisk.writeSnapshot', () => {
     const slowestMs = ((size - 2 * appliedBytes) / (32 * 1024 * 1024)) * 1000;
     const tookMs = test.timers.nowMs - beginMs;
     assert(tookMs > slowestMs - 50 && tookMs < slowestMs + 50, `${tookMs} ms, not ${slowestMs}`);
+    test.assertHolds(snapshot);
+  });
+
+  it('holds its state when a long WAL is emptied meanwhile', () => {
+    const test = open();
+    const snapshot = test.start();
+    while ((test.gate.counts.get('write data.db') ?? 0) === 0) test.step();
+    test.model.set('long', Buffer.alloc(17_000_000));
+    test.writeBack();
+    assert.equal(test.walBytes, 0);
+    test.finishBeside(snapshot, 5);
     test.assertHolds(snapshot);
   });
 
@@ -271,7 +283,8 @@ describe('SqliteDisk.writeSnapshot', () => {
     ['the copy cannot be created', 'open', 'data.db', noSpace],
     ['the WAL cannot be opened', 'open', 'live.db-wal', ioError],
     ['live.db cannot be read', 'readSync', 'live.db', ioError],
-    ['the disk is full', 'writeSync', 'data.db', noSpace],
+    ['the disk is full for a slice', 'write', 'data.db', noSpace],
+    ['the disk is full for a page that is kept', 'writeSync', 'data.db', noSpace],
     ['the copy cannot be read again', 'readSync', 'data.db', ioError],
     ['the copy cannot be synced', 'sync', 'data.db', ioError],
   ] as const) {
@@ -285,7 +298,9 @@ describe('SqliteDisk.writeSnapshot', () => {
         return isFaulty && actual === operation && actualName === name ? error : undefined;
       };
       const failed = test.start();
-      test.finishBeside(failed, name === 'data.db' ? 5 : 1);
+      // Slices with pages that were kept are written with `writeSync`.
+      if (operation === 'write') test.finish(failed);
+      else test.finishBeside(failed, name === 'data.db' ? 5 : 1);
       assert.equal(failed.error?.message, `Cannot write the snapshot: ${error.message}`);
       assert.equal(failed.error?.cause, error);
       assert.equal(test.gate.pending, 0);
