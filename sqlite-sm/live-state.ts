@@ -225,7 +225,7 @@ export class LiveState {
     this.#appliedTerm = term;
     this.#lastStamp = stamp;
     this.isMidEntry = false;
-    this.#pace.onApplied(payload.length);
+    this.#pace.onApplied(payload.length, this.#writeBack.takeLongChanges());
     this.#disk.noteApplied(payload.length);
     this.#valueMemory.onApplied(payload.length);
     if (this.#isSaveDue) this.save();

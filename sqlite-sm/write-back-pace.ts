@@ -18,6 +18,17 @@ export const unsavedBytesMax = 256 * 1024 * 1024;
 /** The size at which it begins is at least this share of the maximum. */
 const unsavedShareMin = 0.75;
 const entryBytes = 256;
+/**
+ * Long values are applied again more than three times as fast as short commands, so this share of
+ * their size need not count.
+ */
+const longShareFree = 0.6;
+/**
+ * But waiting saves work only where they change again before they are written, so no more is free
+ * than this many times the size of such changes. In a large state there are few, and its start,
+ * which is the longest, stays as it is.
+ */
+const freePerRepeated = 2;
 export const waitMsMax = 60_000;
 
 export interface WriteBackLimits {
@@ -28,6 +39,15 @@ export interface WriteBackLimits {
 }
 
 const limitsDefault: WriteBackLimits = { unsavedBytesMax, waitMsMax, lookMs: 1000 };
+
+/** The size of the long strings that an entry has changed. */
+export interface LongChanges {
+  readonly bytes: number;
+  /** Of those that had changed before, since the last write-back began. */
+  readonly repeatedBytes: number;
+}
+
+const noLongChanges: LongChanges = { bytes: 0, repeatedBytes: 0 };
 
 export interface WriteBackPaceOptions {
   readonly clock: MachineClock;
@@ -43,6 +63,8 @@ export class WriteBackPace {
   /** A write-back begins when there are so many unsaved bytes. */
   #bytesMax: number;
   #unsavedBytes = 0;
+  #longBytes = 0;
+  #repeatedBytes = 0;
   /** The value at the last check. */
   #seenBytes = 0;
   #firstMs = 0;
@@ -55,13 +77,17 @@ export class WriteBackPace {
     this.#bytesMax = this.#chooseBytesMax();
   }
 
-  onApplied(payloadBytes: number): void {
+  onApplied(payloadBytes: number, long: LongChanges = noLongChanges): void {
     if (this.#cancelLook === undefined) {
       this.#firstMs = this.#options.clock.monotonicMs();
       this.#lookLater();
     }
     this.#unsavedBytes += entryBytes + payloadBytes;
-    if (this.#unsavedBytes >= this.#bytesMax) this.#begin();
+    // A short command, such as EXPIRE, may change a long value, too.
+    this.#longBytes += Math.min(payloadBytes, long.bytes);
+    this.#repeatedBytes += Math.min(payloadBytes, long.repeatedBytes);
+    const free = Math.min(longShareFree * this.#longBytes, freePerRepeated * this.#repeatedBytes);
+    if (this.#unsavedBytes - free >= this.#bytesMax) this.#begin();
   }
 
   /** A write-back has begun that includes everything applied so far. */
@@ -69,6 +95,8 @@ export class WriteBackPace {
     this.stop();
     this.#bytesMax = this.#chooseBytesMax();
     this.#unsavedBytes = 0;
+    this.#longBytes = 0;
+    this.#repeatedBytes = 0;
     this.#seenBytes = 0;
   }
 

@@ -42,6 +42,7 @@ import type { EntrySet } from './memory/entry-set.js';
 import { IdList } from './memory/id-list.js';
 import type { ChangeLog, Keys } from './memory/keys.js';
 import { stringType } from './schema.js';
+import type { LongChanges } from './write-back-pace.js';
 
 /** Size of a slice: a fraction of a millisecond's work. */
 const sliceBytesDefault = 256 * 1024;
@@ -51,6 +52,8 @@ const sliceBytesDefault = 256 * 1024;
  * than copying the rows.
  */
 const slicesMax = 2;
+/** From this length on, applying a SET is mostly copying its value. */
+const longValueBytesMin = 2048;
 
 export interface ChangedRows {
   readonly sessions: readonly SessionRow[];
@@ -102,6 +105,8 @@ export class WriteBack implements ChangeLog {
   #deleted = new IdList();
   #generation: number | undefined;
   #changeCount = 0;
+  #longBytes = 0;
+  #repeatedBytes = 0;
   #part: Part | undefined;
   /** The parts after `#part`. */
   #parts: Iterator<Part, undefined> = partsOf([]);
@@ -136,6 +141,14 @@ export class WriteBack implements ChangeLog {
     return this.#changeCount;
   }
 
+  /** Since the last call, for the pace. */
+  takeLongChanges(): LongChanges {
+    const changes = { bytes: this.#longBytes, repeatedBytes: this.#repeatedBytes };
+    this.#longBytes = 0;
+    this.#repeatedBytes = 0;
+    return changes;
+  }
+
   // ---------------------------------------------------------------------------- changes
 
   onChange(keys: Keys, entry: number): void {
@@ -145,6 +158,11 @@ export class WriteBack implements ChangeLog {
     if (info & this.#pendingFlag) {
       this.#handOver(keys, entry);
       info = keys.entries.info(entry);
+    }
+    const valueLength = keys.entries.valueLength(entry);
+    if (valueLength >= longValueBytesMin && ((info >>> typeShift) & typeMask) === stringType) {
+      this.#longBytes += valueLength;
+      if (info & this.#flag) this.#repeatedBytes += valueLength;
     }
     if (info & this.#flag) return;
     keys.entries.setInfo(entry, info | this.#flag);
