@@ -107,6 +107,16 @@ describe('Raft §5.2, leader election', () => {
     assert.equal(cluster.core('1').leaderId, undefined);
   });
 
+  it('the only voter leads after one tick, and one of two waits for its election timeout', () => {
+    const rolesAfterTick = [['1'], ['1', '2']].map((voters) => {
+      const cluster = new CoreCluster({ voters });
+      cluster.tick('1');
+      cluster.settle();
+      return cluster.core('1').role;
+    });
+    assert.deepEqual(rolesAfterTick, ['leader', 'follower']);
+  });
+
   it('a leader says so to all when it is elected, and then in every heartbeat period', () => {
     const cluster = new CoreCluster({ voters: five });
     cluster.elect('1');
