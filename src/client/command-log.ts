@@ -54,6 +54,8 @@ export interface CommandLog {
    * take different ways. EXEC counts as a write. Omitted: there is one way.
    */
   wouldOvertake?(session: Session, slot: number, isWrite: boolean): boolean;
+  /** Whether a read stays behind the unanswered reads of its client. Omitted: it does. */
+  admitsRead?(session: Session, slot: number, keys: readonly Buffer[]): boolean;
   /** Only while `isServing` or `servesFollowerReads`. */
   requestRead(context: PendingRead): void;
 }

@@ -531,6 +531,10 @@ export class Dispatcher {
       const overtakes = log.wouldOvertake?.(connection.session, route.slot, command.isWrite);
       if (overtakes === true) return this.#hold(connection, 'order');
     }
+    if (connection.hasPendingRead && route.kind === 'here') {
+      const isAdmitted = log.admitsRead?.(connection.session, route.slot, keys);
+      if (isAdmitted === false) return this.#hold(connection, 'order');
+    }
     const isLogged = command.isWrite || isBehindWrite;
     this.#statistics.hotKeys.see(connection.session.database, keys);
     const isSum = spread !== undefined && spread.parts.length > 1 && command.name === 'dbsize';

@@ -253,6 +253,10 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
     return slot !== crossingSlot || !isWrite || this.#redirects.isActive;
   }
 
+  admitsRead(session: Session, slot: number, keys: readonly Buffer[]): boolean {
+    return this.crossing.readOrder.admits(session, keys, slot === crossingSlot);
+  }
+
   /** Undefined when no group owns the slot. */
   #linkTo(slot: number): GroupLink | undefined {
     const owner = this.#options.view.ownerOf(slot);

@@ -216,9 +216,11 @@ export class Redirects {
   #cross(command: Redirected): void {
     const { crossing } = this.#options;
     const { pending, record } = command;
-    if (pending instanceof PendingRead) return crossing.requestRead(pending, record);
-    crossing.reserve(record.length, pending);
-    crossing.buffer.set(record);
+    if (pending instanceof PendingRead) crossing.requestRead(pending, record);
+    else {
+      crossing.reserve(record.length, pending);
+      crossing.buffer.set(record);
+    }
     this.#wait({ ...command, isCrossing: true });
   }
 

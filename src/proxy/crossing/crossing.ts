@@ -33,10 +33,11 @@ import {
 import { frameKind } from '../frames.js';
 import { GroupCommands, otherIdOf } from '../group-commands.js';
 import { type GroupLink, type GroupLinkOptions, unansweredBytesMax } from '../group-link.js';
-import { decodeOwn } from '../records.js';
+import { decodeOwn, slotsOf } from '../records.js';
 import { type Division, divide, hasWrites, refusalOfCrossing } from './division.js';
 import { type Asked, askedBy, type Job } from './jobs.js';
 import { MomentReads } from './moment-reads.js';
+import { ReadOrder } from './read-order.js';
 import { notKnown, packRequest, putOff, readAnswer } from './requests.js';
 import { sendParts, watchInGroups } from './separate-parts.js';
 
@@ -102,6 +103,7 @@ const notKnownMs = 1000;
 
 export class Crossing {
   readonly counts = new CrossingCounts();
+  readonly readOrder = new ReadOrder();
   /** The memory for the record that `reserve` has made room for. */
   buffer: Buffer = Buffer.alloc(0);
   readonly #options: CrossingOptions;
@@ -158,6 +160,7 @@ export class Crossing {
     const job = this.#jobOf(commandByteLength(args) + (permissions?.length ?? 0), pending);
     encodeCommand(job.record, 0, readKind, database, args);
     if (permissions !== undefined) addPermissions(job.record, 0, permissions);
+    this.readOrder.onBegun(pending.connection.session, slotsOf(decodeOwn(job.record)));
     this.#goOnSoon({ session: undefined, jobs: [job] });
   }
 
@@ -325,6 +328,7 @@ export class Crossing {
     for (const [at, { pending, record }] of jobs.entries()) {
       this.#jobCount -= 1;
       this.#byteLength -= record.length;
+      if (lane.session === undefined) this.readOrder.onAnswered(pending.connection.session);
       this.#options.settle(pending, replies[at] as Reply);
     }
     const hasMuch = this.#jobCount > jobsMax / 2 || this.#byteLength > unansweredBytesMax / 2;
