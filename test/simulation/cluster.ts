@@ -183,6 +183,7 @@ export class Cluster {
       memory: plan,
       evictions,
       flushes,
+      hasOtherGroups: plan.groups > 1,
       hasSlotMoves: plan.slotPlansPerSecond > 0,
       ...(plan.hasFatalCommands && { leftOut: () => this.leftOut }),
       diskMsMax: plan.diskMsMax,

@@ -8,7 +8,7 @@ type Command = readonly string[];
 
 export interface CollectionNames {
   readonly key: string;
-  /** Another key of the same type and hash tag. */
+  /** Another key of the same type. */
   readonly other: string;
   /** The name of an element. */
   readonly name: string;
@@ -223,13 +223,13 @@ export function isLeftToChance(key: string): boolean {
 
 export function drawCollection(
   pick: <Item>(items: readonly Item[]) => Item,
-  tag: string,
+  [tag, otherTag]: readonly [string, string],
   letters: readonly CollectionLetter[],
 ): CollectionNames {
   const letter = pick(letters);
   const [key, other] = pick([
-    [`${tag}${letter}1`, `${tag}${letter}2`],
-    [`${tag}${letter}2`, `${tag}${letter}1`],
+    [`${tag}${letter}1`, `${otherTag}${letter}2`],
+    [`${otherTag}${letter}2`, `${tag}${letter}1`],
   ] as const);
   return { key, other, name: pick(names), seconds: pick(['0.01', '0.2', '1']) };
 }

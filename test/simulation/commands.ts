@@ -10,6 +10,8 @@
 //   u…, v…   what scripts work on (`scripts.ts`)
 //   o…   streams and other types of which no model knows (`other-types.ts`)
 //
+// In runs with rounds, a client at a proxy may take the second key of a command from another tag.
+//
 // Values are never written twice, so that a value says who wrote it. Commands have the form that
 // the checkers know (`checkers/databases.ts`, `checkers/transaction.ts`); `requests.ts` has what is
 // sent.
@@ -34,6 +36,16 @@ import type { Requests } from './requests.js';
 
 /** A collection is read as a whole, thousands of times in a run, and all that is kept. */
 const elementBytesMax = 2_000;
+
+/** Always the same two: the search for an order takes all keys that ever meet as one part. */
+const partners: Readonly<Record<string, string>> = {
+  '{1}': '{3}',
+  '{2}': '{4}',
+  '{3}': '{1}',
+  '{4}': '{2}',
+  '{5}': '{6}',
+  '{6}': '{5}',
+};
 
 export interface CommandMix {
   readonly groups: number;
@@ -60,6 +72,8 @@ export interface CommandMix {
   readonly valueBytesMax: number;
   /** Where some keys are. The others are in database 0. */
   readonly otherDatabase: string;
+  /** The share of commands at proxies whose keys have two hash tags. Left out: none. */
+  readonly crossing?: number;
 }
 
 export class CommandSource {
@@ -67,6 +81,8 @@ export class CommandSource {
   readonly #mix: CommandMix;
   readonly #otherTypes: OtherTypes | undefined;
   #values = 0;
+  /** Of the command that is being drawn. */
+  #isCrossing = false;
 
   constructor(random: () => number, mix: CommandMix) {
     this.#random = random;
@@ -75,7 +91,15 @@ export class CommandSource {
     if (mix.otherTypes > 0) this.#otherTypes = new OtherTypes(randomInteger(random, 1, 2 ** 31));
   }
 
-  next(client: number): readonly string[] {
+  next(client: number, isAtProxy = false): readonly string[] {
+    const { crossing } = this.#mix;
+    this.#isCrossing = isAtProxy && crossing !== undefined && this.#random() < crossing;
+    const command = this.#next(client);
+    this.#isCrossing = false;
+    return command;
+  }
+
+  #next(client: number): readonly string[] {
     if (this.#random() < this.#mix.reads) return this.nextRead();
     if (this.#random() < this.#mix.expiring) return this.#nextExpiring(client);
     if (this.#random() < this.#mix.moving) return this.#nextMoving(client);
@@ -88,13 +112,13 @@ export class CommandSource {
     if (this.#random() < this.#mix.flushes) {
       return this.#pick([['FLUSHALL'], ['FLUSHDB'], ['FLUSHDB', this.#mix.otherDatabase]]);
     }
-    const { tag, register, counter, list } = this.#drawKeys();
+    const { tag, otherTag, register, counter, list } = this.#drawKeys();
     return this.#pick([
       ['SET', register, this.#value(client)],
       ['SET', register, this.#value(client)],
       ['SET', register, this.#value(client), 'NX'],
       ['GETSET', register, this.#value(client)],
-      ['MSET', `${tag}r1`, this.#value(client), `${tag}r2`, this.#value(client)],
+      ['MSET', `${tag}r1`, this.#value(client), `${otherTag}r2`, this.#value(client)],
       ['INCR', counter],
       ['INCRBY', counter, '3'],
       ['APPEND', list, `${this.#value(client, 0)};`],
@@ -103,7 +127,7 @@ export class CommandSource {
   }
 
   nextRead(): readonly string[] {
-    const { tag, register, counter, list } = this.#drawKeys();
+    const { tag, otherTag, register, counter, list } = this.#drawKeys();
     if (this.#random() < this.#mix.expiring) {
       const key = tag + this.#drawExpiringKey();
       return this.#pick([
@@ -117,11 +141,11 @@ export class CommandSource {
     if (this.#isForCollection()) return this.#pick(collectionReads(this.#drawCollection()));
     if (this.#random() < this.#mix.transactions) {
       return this.#pick([
-        ['MGET', `${tag}t1`, `${tag}t2`],
+        ['MGET', `${tag}t1`, `${otherTag}t2`],
         ['GET', `${tag}w`],
         transactionOf([
           ['GET', `${tag}t1`],
-          ['GET', `${tag}t2`],
+          ['GET', `${otherTag}t2`],
         ]),
       ]);
     }
@@ -129,7 +153,7 @@ export class CommandSource {
       ['GET', register],
       ['GET', counter],
       ['GET', list],
-      ['MGET', `${tag}r1`, `${tag}r2`],
+      ['MGET', `${tag}r1`, `${otherTag}r2`],
       ['STRLEN', list],
       ['EXISTS', register],
     ]);
@@ -154,8 +178,8 @@ export class CommandSource {
   #nextMoving(client: number): readonly string[] {
     const { key, other, elsewhere } = this.#drawMovingKeys();
     const position = String(randomInteger(this.#random, 0, 10 + this.#mix.valueBytesMax));
-    // Between a divided and an undivided database, a key would have to change its slot.
-    const isNear = Number(this.#mix.otherDatabase) < firstUndividedDatabase;
+    // Between a divided and an undivided database, a key changes its slot.
+    const isNear = this.#isCrossing || Number(this.#mix.otherDatabase) < firstUndividedDatabase;
     return this.#pick([
       ['SET', key, this.#value(client)],
       ['SET', key, this.#value(client)],
@@ -186,14 +210,15 @@ export class CommandSource {
 
   /** Both in one database; `elsewhere` is another. */
   #drawMovingKeys(): Readonly<Record<'key' | 'other' | 'elsewhere', string>> {
-    const { tag } = this.#drawKeys();
+    const { tag, otherTag } = this.#drawKeys();
     const { otherDatabase } = this.#mix;
     const databases = this.#random() < 0.3 ? [otherDatabase, '0'] : ['0', otherDatabase];
     const [database, elsewhere] = databases;
-    const [key, other] = this.#random() < 0.5 ? ['m1', 'm2'] : ['m2', 'm1'];
+    const keys = [`${tag}m1`, `${otherTag}m2`];
+    const [key, other] = this.#random() < 0.5 ? keys : keys.toReversed();
     return {
-      key: keyIn(database!, tag + key),
-      other: keyIn(database!, tag + other),
+      key: keyIn(database!, key!),
+      other: keyIn(database!, other!),
       elsewhere: elsewhere!,
     };
   }
@@ -214,13 +239,13 @@ export class CommandSource {
   }
 
   #drawCollection(): CollectionNames {
-    const { tag } = this.#drawKeys();
-    return drawCollection((items) => this.#pick(items), tag, this.#mix.collectionTypes);
+    const { tag, otherTag } = this.#drawKeys();
+    return drawCollection((items) => this.#pick(items), [tag, otherTag], this.#mix.collectionTypes);
   }
 
   #nextTransaction(client: number): readonly string[] {
-    const { tag } = this.#drawKeys();
-    const [a, b] = [`${tag}t1`, `${tag}t2`];
+    const { tag, otherTag } = this.#drawKeys();
+    const [a, b] = [`${tag}t1`, `${otherTag}t2`];
     return this.#pick([
       transactionOf([
         ['SET', a, this.#value(client)],
@@ -254,10 +279,11 @@ export class CommandSource {
     return this.#otherTypes.next(this.#drawKeys().tag);
   }
 
-  #drawKeys(): Readonly<Record<'tag' | 'register' | 'counter' | 'list', string>> {
+  #drawKeys(): Readonly<Record<'tag' | 'otherTag' | 'register' | 'counter' | 'list', string>> {
     const tag = `{${randomInteger(this.#random, 1, this.#mix.groups)}}`;
     const register = `${tag}r${randomInteger(this.#random, 1, 2)}`;
-    return { tag, register, counter: `${tag}c`, list: `${tag}l` };
+    const otherTag = this.#isCrossing ? partners[tag]! : tag;
+    return { tag, otherTag, register, counter: `${tag}c`, list: `${tag}l` };
   }
 
   #pick<Item>(items: readonly Item[]): Item {

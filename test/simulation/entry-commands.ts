@@ -1,7 +1,10 @@
 // The commands of an entry, for those who look at what a log says.
 
+import { crc32 } from 'node:zlib';
 import type { CommittedEntry } from '../../raft/index.js';
-import { decodeRecord } from '../../sqlite-sm/index.js';
+import { commandKeys, decodeRecord, findCommand, slotOf } from '../../sqlite-sm/index.js';
+import { readDecision, readHold, readRelease } from '../../sqlite-sm/rounds/round-records.js';
+import type { RoundStep } from '../checkers/loans.js';
 
 export interface EntryCommand {
   readonly db: number;
@@ -22,4 +25,24 @@ export function* commandsIn({
     if ('commands' in plain) yield* plain.commands;
     else yield plain;
   }
+}
+
+export function* roundStepsOf({ db, args }: EntryCommand): Generator<RoundStep> {
+  const name = String(args[0]);
+  if (name === 'holt|hold') yield { kind: 'hold', round: readHold(args[1]!).round };
+  else if (name === 'holt|release') yield { kind: 'release', ...releaseIn(args[1]!) };
+  else if (name === 'holt|decide') {
+    const { paid, debts } = readDecision(args[1]!);
+    for (const debt of paid) yield { kind: 'forget', ...debt };
+    for (const { group, release } of debts) yield { kind: 'owe', group, ...releaseIn(release) };
+  } else {
+    const command = findCommand(args[0]!);
+    const keys = command === undefined ? [] : commandKeys(command, args);
+    for (const key of keys) yield { kind: 'command', slot: slotOf(db, key) };
+  }
+}
+
+function releaseIn(bytes: Buffer): { readonly loan: number; readonly outcome: string } {
+  const { loan, parts, contents } = readRelease(bytes);
+  return { loan, outcome: [...parts, ...contents.map((each) => `#${crc32(each)}`)].join() };
 }

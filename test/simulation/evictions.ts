@@ -147,9 +147,12 @@ function isEviction({ args }: EntryCommand): boolean {
   return String(args[0]) === evictCommand.name;
 }
 
-/** A client may have deleted or emptied the key, or it is in one of the slots that have moved. */
+/** A client or a round may have deleted the key, or it is in one of the slots that have moved. */
 function mayTake({ args }: EntryCommand, name: Buffer): boolean {
-  return /^(?:flush|holt\|)/i.test(String(args[0])) || args.some((arg) => arg.equals(name));
+  return (
+    /^(?:flush|holt\|(?!hold|decide))/i.test(String(args[0])) ||
+    args.some((arg) => arg.equals(name))
+  );
 }
 
 function victimsOf({ db, args }: EntryCommand): readonly Victim[] {

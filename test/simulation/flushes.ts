@@ -7,9 +7,14 @@
 // is one for each key. The letters of its name say which command it was: `fLUShaLl`.
 
 import type { CommittedEntry } from '../../raft/index.js';
-import { needsNewerStamp, type SqliteStateMachine, slotOf } from '../../sqlite-sm/index.js';
+import {
+  type Loan,
+  needsNewerStamp,
+  type SqliteStateMachine,
+  slotOf,
+} from '../../sqlite-sm/index.js';
 import { databaseOf, isFlushed, nameOf } from '../checkers/databases.js';
-import { commandsIn, type EntryCommand } from './entry-commands.js';
+import { commandsIn, type EntryCommand, roundStepsOf } from './entry-commands.js';
 import { hashOf } from './expiring-fields.js';
 import type { History, Operation } from './history.js';
 
@@ -18,9 +23,10 @@ interface Before {
   readonly flushes: readonly EntryCommand[];
   readonly keys: readonly string[];
   readonly wasHandingOver: boolean;
+  readonly loans: readonly Loan[];
 }
 
-type Machine = Pick<SqliteStateMachine, 'ownsSlot' | 'outgoingMoves' | 'read'>;
+type Machine = Pick<SqliteStateMachine, 'ownsSlot' | 'outgoingMoves' | 'read' | 'rounds'>;
 
 export class Flushes {
   readonly #history: History;
@@ -67,13 +73,20 @@ export class Flushes {
     const commands = [...commandsIn(entry)];
     const flushes = commands.filter(({ args }) => this.#asked.has(String(args[0])));
     const wasHandingOver = machine.outgoingMoves.length > 0;
+    const { loans } = machine.rounds;
     const keys =
       flushes.length === 0
         ? []
         : this.#keys().filter((key) => mayBeThere(machine, key, entry.stamp, commands));
     return () => {
       if (isFirst())
-        this.#onApplied(group, entry.index, machine, { commands, flushes, keys, wasHandingOver });
+        this.#onApplied(group, entry.index, machine, {
+          commands,
+          flushes,
+          keys,
+          wasHandingOver,
+          loans,
+        });
     };
   }
 
@@ -81,7 +94,7 @@ export class Flushes {
     group: number,
     index: number,
     machine: Machine,
-    { commands, flushes, keys, wasHandingOver }: Before,
+    { commands, flushes, keys, wasHandingOver, loans }: Before,
   ): void {
     this.#appliedIndexes.set(group, index);
     if (commands.some(({ args }) => String(args[0]) === 'holt|take-keys')) this.onArrival(group);
@@ -89,7 +102,10 @@ export class Flushes {
     // It is refused while it is not decided who has some of the keys.
     if (wasHandingOver && isHandingOver) return;
     const isCertain = !wasHandingOver && !isHandingOver;
-    for (const { db, args } of flushes) {
+    for (const flush of flushes) {
+      const earlier = commands.slice(0, commands.indexOf(flush));
+      if (isLending(loans, earlier, machine.rounds.loans)) continue;
+      const { db, args } = flush;
       this.count += 1;
       const name = String(args[0]);
       const { invokedAt } = this.#asked.get(name)!;
@@ -102,6 +118,19 @@ export class Flushes {
   }
 }
 
+/** Whether slots are lent behind these commands of an entry: then a flush is refused. */
+function isLending(
+  before: readonly Loan[],
+  commands: readonly EntryCommand[],
+  after: readonly Loan[],
+): boolean {
+  const steps = commands.flatMap((command) => [...roundStepsOf(command)]);
+  return (
+    before.some(({ number }) => !steps.some((s) => s.kind === 'release' && s.loan === number)) ||
+    after.some(({ round }) => steps.some((step) => step.kind === 'hold' && step.round === round))
+  );
+}
+
 /** The key is there, or another command of the entry may make it. */
 function mayBeThere(
   machine: Machine,
@@ -111,7 +140,9 @@ function mayBeThere(
 ): boolean {
   const name = Buffer.from(hashOf(nameOf(key)));
   const db = Number(databaseOf(key));
-  if (!machine.ownsSlot(slotOf(db, name))) return false;
+  const slot = slotOf(db, name);
+  if (!machine.ownsSlot(slot)) return false;
+  if (machine.rounds.isHeld(slot)) return true;
   if (commands.some(({ args }) => args.some((arg) => arg.equals(name)))) return true;
   const reply = machine.read(db, [Buffer.from('EXISTS'), name], stampMs);
   return reply === 1 || reply === needsNewerStamp;

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { applyVersionMax } from '../../sqlite-sm/index.js';
 import { serverCommands } from '../../src/client/commands/index.js';
 import { Connection } from '../../src/client/connection/connection.js';
-import { roomOf } from '../../src/client/connection/room.js';
+import { type Room, roomOf } from '../../src/client/connection/room.js';
 import { Session } from '../../src/client/connection/session.js';
 import type { Dispatcher } from '../../src/client/dispatcher.js';
 import type { ServerContext } from '../../src/client/server-context.js';
@@ -18,7 +18,7 @@ import type { SimSocket } from './sim-socket.js';
 
 export interface GateOptions
   extends Omit<ReplicaGateOptions, 'onEvent' | 'room' | 'settings' | 'slots' | 'versions'> {
-  /** Omitted: no slots move. */
+  /** Omitted: there is one group. */
   readonly slots?: ServedSlots;
   /** A proxy broke the rules of its link. */
   readonly onTrouble: (text: string) => void;
@@ -27,21 +27,23 @@ export interface GateOptions
 }
 
 export class Gate extends ReplicaGate {
+  readonly room: Room;
   readonly #dispatcher: Dispatcher;
   #connections = 0;
 
   constructor({ onTrouble, disk, ...options }: GateOptions) {
     const { node, machine, topology, measurements, slots } = options;
+    const room = roomOf({
+      disk,
+      data: { isFull: false },
+      memory: { isExhausted: false },
+      voters: { fullServer: undefined },
+      lengthOf: (db, name) => machine.stringLength(db, name),
+      handingOver: () => slots?.handingOver ?? 'no',
+    });
     super({
       ...options,
-      room: roomOf({
-        disk,
-        data: { isFull: false },
-        memory: { isExhausted: false },
-        voters: { fullServer: undefined },
-        lengthOf: (db, name) => machine.stringLength(db, name),
-        handingOver: () => slots?.handingOver ?? 'no',
-      }),
+      room,
       // All servers of a simulation are of one build.
       versions: new GroupVersion({
         log: node,
@@ -52,6 +54,7 @@ export class Gate extends ReplicaGate {
       settings: defaultOptions,
       onEvent: (_level, text, fields) => onTrouble(`${text}: ${JSON.stringify(fields)}`),
     });
+    this.room = room;
     // What the clients of a simulation ask for needs no more.
     const context: Partial<ServerContext> = {
       topology,

@@ -2,17 +2,19 @@
 
 import assert from 'node:assert/strict';
 import { findLostWrites } from '../checkers/acknowledged-writes.js';
+import { findWrongSums } from '../checkers/balances.js';
 import {
   findReappearances,
   findWrongDeadlines,
   findWrongExpiries,
   type StoreTimes,
 } from '../checkers/expiry.js';
+import { findUnserializable } from '../checkers/ledgers.js';
 import { checkLinearizability, explain } from '../checkers/linearizability.js';
 import type { Operation } from '../checkers/operation.js';
 import { findStaleReads } from '../checkers/read-freshness.js';
 import { redisModel } from '../checkers/redis-model.js';
-import { withoutTransactions } from '../checkers/transaction.js';
+import { commandsOf, withoutTransactions } from '../checkers/transaction.js';
 import {
   isMovingKey,
   isOfChance,
@@ -20,6 +22,7 @@ import {
   isOfExpiringKey,
   isOfMovingKey,
 } from './commands.js';
+import { accounts, ledgers } from './crossing-commands.js';
 
 /**
  * Throws when something is wrong; the cheap checkers first, because they say more plainly what.
@@ -27,15 +30,22 @@ import {
  * search for an order ran out of steps.
  */
 export function judge(
-  history: readonly Operation[],
+  all: readonly Operation[],
   contents: ReadonlyMap<string, string>,
   times: StoreTimes,
 ): 'linearizable' | 'unknown' {
+  const ofAccounts = all.filter((operation) => isOf(accounts, operation));
+  const ofLedgers = all.filter((operation) => isOf(ledgers, operation));
+  const history = all.filter((operation) => !isOf(accounts, operation));
   const isPlain = ({ command }: Operation): boolean =>
     !isOfMovingKey(command) && !isOfCollection(command);
   const ofOneKey = withoutTransactions(history.filter(isPlain));
-  const staying = new Map([...contents].filter(([key]) => !isMovingKey(key)));
+  const staying = new Map(
+    [...contents].filter(([key]) => !isMovingKey(key) && !accounts.includes(key)),
+  );
   const findings = [
+    ...findWrongSums(ofAccounts, accounts),
+    ...findUnserializable(ofLedgers),
     ...findLostWrites(ofOneKey, staying),
     ...findStaleReads(ofOneKey),
     ...findReappearances(ofOneKey),
@@ -44,9 +54,16 @@ export function judge(
   ];
   assert(findings.length === 0, findings.join('\n'));
   const lasting = history.filter(
-    ({ command }) => !isOfExpiringKey(command) && !isOfChance(command),
+    (operation) =>
+      !isOfExpiringKey(operation.command) &&
+      !isOfChance(operation.command) &&
+      !isOf(ledgers, operation),
   );
   const verdict = checkLinearizability(lasting, redisModel(lasting));
   assert(verdict.kind !== 'violation', explain(verdict));
   return verdict.kind;
+}
+
+function isOf(keys: readonly string[], { command }: Operation): boolean {
+  return keys.includes(commandsOf(command)[0]![1]!);
 }

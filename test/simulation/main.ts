@@ -51,6 +51,10 @@ const given = await yargs(hideBin(process.argv))
     type: 'boolean',
     describe: 'Slots move between the groups; else in half of the runs',
   })
+  .option('rounds', {
+    type: 'boolean',
+    describe: 'Commands have keys of several groups; else in three runs of four',
+  })
   .option('fatal-commands', {
     type: 'boolean',
     describe: 'Some commands end every replica, until an operator has them left out',
@@ -66,6 +70,7 @@ const changes: PlanChanges = {
   ...(given.clients !== undefined && { clientsMax: given.clients }),
   ...(given.onlyStrings !== undefined && { onlyStrings: given.onlyStrings }),
   ...(given.slotMoves !== undefined && { slotMoves: given.slotMoves }),
+  ...(given.rounds !== undefined && { rounds: given.rounds }),
   ...(given.fatalCommands === true && { fatalCommands: true }),
 };
 const firstSeed = given.seed ?? randomInt(1, 2 ** 31);

@@ -87,6 +87,8 @@ export interface Plan {
   readonly company: number;
   /** How often slots are to move to another group. */
   readonly slotPlansPerSecond: number;
+  /** Clients with accounts and ledgers in all groups. 0: no command has keys of several groups. */
+  readonly crossingClients: number;
   /** Some commands end every replica, until an operator has them left out. */
   readonly hasFatalCommands?: true;
   /** How often each comes, in a second. */
@@ -104,6 +106,8 @@ export interface PlanChanges {
   readonly onlyStrings?: boolean;
   /** Slots move between groups, or do not. Left out: in half of the runs with several groups. */
   readonly slotMoves?: boolean;
+  /** Commands have keys of several groups, or do not. Left out: in three runs of four. */
+  readonly rounds?: boolean;
   /** Left out: none. */
   readonly fatalCommands?: true;
 }
@@ -205,6 +209,7 @@ export function drawPlan(random: () => number, changes: PlanChanges = {}): Plan 
     downMsMax: pick([30, 200, 1_000, 5_000]),
     company: pick([0, 0, 0.3]),
     slotPlansPerSecond: 0,
+    crossingClients: 0,
     rates,
   };
   const drawnTheme = random() < themedShare ? pick(themeNames.slice(1)) : 'everything';
@@ -271,10 +276,16 @@ export function withSlotMoves(plan: Plan, seed: number, { slotMoves }: PlanChang
   return { ...plan, slotPlansPerSecond: plansPerSecond[(seed >> 1) % plansPerSecond.length]! };
 }
 
+export function withRounds(plan: Plan, seed: number, { rounds, clientsMax }: PlanChanges): Plan {
+  if (plan.groups === 1 || !(rounds ?? (seed >> 2) % 4 !== 2)) return plan;
+  const crossingClients = Math.min(1 + (seed % 3), clientsMax ?? Number.POSITIVE_INFINITY);
+  return { ...plan, crossingClients, mix: { ...plan.mix, crossing: 0.7 } };
+}
+
 /** As words of a command line. */
 export function changeWords(changes: PlanChanges): string[] {
   const { groups, theme, without = [], safetyMs, clientsMax, onlyStrings, slotMoves } = changes;
-  const { fatalCommands } = changes;
+  const { fatalCommands, rounds } = changes;
   const words: string[] = [];
   if (groups !== undefined) words.push(`--groups ${groups}`);
   if (theme !== undefined) words.push(`--theme ${theme}`);
@@ -284,6 +295,7 @@ export function changeWords(changes: PlanChanges): string[] {
   if (onlyStrings) words.push('--only-strings');
   if (fatalCommands) words.push('--fatal-commands');
   if (slotMoves !== undefined) words.push(slotMoves ? '--slot-moves' : '--no-slot-moves');
+  if (rounds !== undefined) words.push(rounds ? '--rounds' : '--no-rounds');
   return words;
 }
 

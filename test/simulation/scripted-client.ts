@@ -27,7 +27,7 @@ interface Awaited {
 }
 
 /** What was asked has not taken effect, and never will. */
-export const definiteRefusal = /^-(MOVED|CLUSTERDOWN|MISCONF|EXECABORT|UNBLOCKED) /;
+export const definiteRefusal = /^-(MOVED|CLUSTERDOWN|TRYAGAIN|MISCONF|EXECABORT|UNBLOCKED) /;
 
 export class ScriptedClient {
   readonly #number: number;

@@ -51,6 +51,12 @@ export interface SimClientOptions {
   readonly delayMsMax: number;
 }
 
+/** What a run needs of a client of any kind. */
+export type Client = Pick<
+  SimClient,
+  'number' | 'start' | 'stop' | 'asked' | 'answeredUpTo' | 'completed' | 'isIdle' | 'socket'
+>;
+
 interface Awaited {
   readonly operation: Operation;
   readonly requests: Requests;
@@ -176,7 +182,7 @@ export class SimClient {
   #draw(): readonly string[] {
     const { number, source, isReader, isAtProxy } = this.#options;
     for (;;) {
-      const command = isReader ? source.nextRead() : source.next(number);
+      const command = isReader ? source.nextRead() : source.next(number, isAtProxy);
       // Undivided databases are at the base ports only.
       const isHere = isAtProxy === true || Number(databaseFor(command)) < firstUndividedDatabase;
       if (isHere) return command;

@@ -44,6 +44,8 @@ import { LeftOut } from '../../src/replica/left-out.js';
 import { MovingSlots } from '../../src/replica/moving-slots.js';
 import { RecordGuard } from '../../src/replica/record-guard.js';
 import { ReplicatedMachine } from '../../src/replica/replicated-machine.js';
+import { readMessage } from '../../src/replica/rounds/messages.js';
+import { Rounds } from '../../src/replica/rounds/rounds.js';
 import { ServedSlots } from '../../src/replica/served-slots.js';
 import { GarblingPool } from '../faults/garbling-pool.js';
 import { randomBytes, seededRandom } from '../faults/seeded-random.js';
@@ -101,6 +103,8 @@ export class SimProcess {
   #proxy: SimProxy | undefined;
   /** Undefined in runs where no slots move. */
   #slots: MovingSlots | undefined;
+  /** Undefined where there is one group. */
+  #rounds: Rounds | undefined;
   #news: NewsOfServer | undefined;
   /** Both undefined in runs where no command ends every replica. */
   #guard: RecordGuard | undefined;
@@ -159,7 +163,7 @@ export class SimProcess {
     const news = server.listen((callback) => timers.run(callback));
     this.#news = news;
     const { group } = identity;
-    const served = server.hasSlotMoves
+    const served = server.hasOtherGroups
       ? new ServedSlots({ group, machine, cluster: news.view, clock })
       : undefined;
     const topology = new Topology(
@@ -212,6 +216,7 @@ export class SimProcess {
           server.onLeadershipChange(node);
           gate.onLeadershipChange();
           this.#slots?.onLeadershipChange(node.isLeader);
+          this.#rounds?.onLeadershipChange();
           const { term, leaderId } = node;
           if (leaderId !== undefined) news.onLeadership({ term, leaderId });
           if (node.isLeader) news.onLed(server.slots, node.membership, term);
@@ -264,10 +269,14 @@ export class SimProcess {
     });
     this.#gate = gate;
     replicated.attach(node, gate.replies);
-    if (served !== undefined) this.#slots = this.#moveSlots(machine, news, node, served, gate);
+    if (served !== undefined) {
+      if (server.hasSlotMoves) this.#slots = this.#moveSlots(machine, news, node, served, gate);
+      this.#rounds = this.#joinRounds(news, served, gate);
+    }
     if (server.leftOut !== undefined) this.onLeftOut();
     node.start();
     this.#slots?.start();
+    this.#rounds?.start();
     this.#housekeeping = new Housekeeping({
       machine,
       log: node,
@@ -303,11 +312,10 @@ export class SimProcess {
     { replies }: Gate,
   ): MovingSlots {
     const server = this.#server;
-    const { world, clock, identity, number } = server;
+    const { world, clock, identity } = server;
     return new MovingSlots({
       group: identity.group,
-      // Sessions need another one than the proxies have.
-      replicaId: (128 + 16 * (identity.group - 1) + number).toString(16).repeat(20),
+      replicaId: this.#sessionId,
       machine,
       log,
       served,
@@ -323,13 +331,56 @@ export class SimProcess {
     });
   }
 
+  #joinRounds({ view }: NewsOfServer, served: ServedSlots, gate: Gate): Rounds {
+    const server = this.#server;
+    const { world, clock, identity } = server;
+    const { machine, node: log } = this;
+    const rounds = new Rounds({
+      group: identity.group,
+      replicaId: this.#sessionId,
+      machine,
+      log,
+      gate,
+      owns: (slot) => served.owns(slot),
+      versions: versionsOf(machine, log),
+      room: gate.room,
+      cluster: view,
+      connect: ({ replicaId }, done) => this.#connectProxy(this.#transport!, replicaId, done),
+      settings: defaultOptions,
+      timers: guardedTimers(this.timers, (error) => server.onFatal(error)),
+      clock,
+      chance: seededChance(world.seed * 4000 + world.eventCount),
+      onEvent: (_level, text, fields) =>
+        server.tell(`in rounds: ${text} ${JSON.stringify(fields)}`),
+    });
+    gate.rounds = {
+      onRequest: (call) => rounds.onRequest(call),
+      onMessage: (call) => {
+        if (server.onRoundMessage === undefined) return rounds.onMessage(call);
+        const body = Buffer.from(call.body);
+        const deliver = (): void => {
+          if (!call.link.isClosed) rounds.onMessage({ ...call, body });
+          gate.waiting.flush();
+        };
+        server.onRoundMessage(readMessage(body), () => this.timers.run(deliver));
+      },
+    };
+    return rounds;
+  }
+
+  /** For the links to other groups, whose sessions need another one than the proxies have. */
+  get #sessionId(): string {
+    const { identity, number } = this.#server;
+    return (128 + 16 * (identity.group - 1) + number).toString(16).repeat(20);
+  }
+
   /** From the metadata group, which may not know who leads now. */
   setSlotTasks(tasks: readonly SlotTask[]): void {
     if (this.node.isServing) this.#slots!.setTasks(tasks);
   }
 
   get slotReport(): MovingSlots['report'] {
-    return this.#slots!.report;
+    return this.#rounds!.addTo(this.#slots!.report);
   }
 
   #evict(machine: SqliteStateMachine, log: RaftNode, versions: CommandVersions): Eviction {
@@ -557,6 +608,12 @@ export class SimProcess {
     this.#server.world.after(ms, () => this.timers.resume());
   }
 
+  /** Its group holds slots, or owes a release. */
+  get hasOpenRounds(): boolean {
+    const { loans, debts } = this.machine.rounds;
+    return loans.length + debts.length > 0;
+  }
+
   /** The record at which this replica waits. */
   get held(): FatalRecord | undefined {
     return this.#guard?.held;
@@ -639,6 +696,7 @@ export class SimProcess {
       this.#gate!.waiting.flush();
       this.#housekeeping!.stop();
       this.#slots?.stop();
+      this.#rounds?.stop();
       // The last write-back comes when nothing may be asked of it any more.
       if (!this.machine.isInstalling) this.#server.onState(this.machine);
       this.#isClosing = true;

@@ -25,6 +25,7 @@ import type {
   StateSample,
 } from '../../sqlite-sm/index.js';
 import type { GroupMember } from '../../src/cluster/cluster-map.js';
+import type { RoundMessage } from '../../src/replica/rounds/messages.js';
 import { FaultyFiles, PowerLost } from '../faults/faulty-files.js';
 import type { SimNetwork } from '../faults/sim-network.js';
 import { SimClock, type SimWorld } from '../faults/sim-world.js';
@@ -84,6 +85,7 @@ export interface SimServerOptions {
   readonly memory: MemoryPlan;
   readonly evictions: Evictions;
   readonly flushes: Flushes;
+  readonly hasOtherGroups: boolean;
   readonly hasSlotMoves: boolean;
   /** Only where commands may end every replica: those that no replica executes. */
   readonly leftOut?: () => readonly RecordPlace[];
@@ -123,6 +125,8 @@ export class SimServer {
   pace = 1;
   /** Less room is left than must stay free. */
   isLow = false;
+  /** Comes between the links and the rounds. `deliver` may be called late, and again. */
+  onRoundMessage: ((message: RoundMessage, deliver: () => void) => void) | undefined;
   /** What goes wrong on the real files of the state machine. */
   machineFault: (operation: 'sync' | 'copy') => Error | undefined = () => undefined;
 
@@ -223,6 +227,10 @@ export class SimServer {
   /** The memory of one process. */
   get memory(): MemoryPlan {
     return this.#options.memory;
+  }
+
+  get hasOtherGroups(): boolean {
+    return this.#options.hasOtherGroups;
   }
 
   get hasSlotMoves(): boolean {

@@ -15,6 +15,7 @@ import { isErrorReply } from '../../resp/index.js';
 import { needsNewerStamp, SlicedRead, slotOf } from '../../sqlite-sm/index.js';
 import { databaseOf, nameOf } from '../checkers/databases.js';
 import type { StoreTimes } from '../checkers/expiry.js';
+import { Loans } from '../checkers/loans.js';
 import { SlotOwnership } from '../checkers/slot-ownership.js';
 import { randomInteger, seededRandom, shuffled } from '../faults/seeded-random.js';
 import { SimNetwork } from '../faults/sim-network.js';
@@ -23,6 +24,8 @@ import { show } from '../sqlite-sm/machine-fixture.js';
 import { Cluster, clockBoundsOf, messageAgeMsMax } from './cluster.js';
 import { isCollection, readOf } from './collections.js';
 import { CommandSource } from './commands.js';
+import { CrossingClient } from './crossing-client.js';
+import { accounts, CrossingCommands, ledgers } from './crossing-commands.js';
 import { Evictions } from './evictions.js';
 import { FatalCommands } from './fatal-commands.js';
 import { Flushes } from './flushes.js';
@@ -36,12 +39,13 @@ import {
   type PlanChanges,
   type TroubleName,
   withOtherTypes,
+  withRounds,
   withSlotMoves,
   withUndividedDatabase,
 } from './plan.js';
 import { requestsFor } from './requests.js';
 import { ScriptedClient } from './scripted-client.js';
-import { SimClient } from './sim-client.js';
+import { type Client, SimClient } from './sim-client.js';
 import type { SimServer } from './sim-server.js';
 import { assertNothingLeftOver, SlotMoves } from './slot-moves.js';
 import { Transcript } from './transcript.js';
@@ -91,6 +95,9 @@ export interface AmongGroups {
   readonly removedGroups: number;
   /** Databases that a group has emptied. */
   readonly flushes: number;
+  /** How often slots that were lent to a round came back with a change, and without. */
+  readonly loansUsed: number;
+  readonly loansUnused: number;
 }
 
 /** A run that went wrong, with all that is needed to understand it. */
@@ -109,6 +116,8 @@ export class SimulationFailure extends Error {
 
 /** Elections that end in a tie, commands that wait for their time to be up, and slow disks. */
 const progressMsMax = 40_000;
+/** A round costs as much as several commands. */
+const crossingPauseMsMin = 200;
 /** The share of batches of keys from another group that a FLUSHALL follows. */
 const flushedArrivals = 0.1;
 /** A move whose source has given it up is noticed after two minutes. */
@@ -121,7 +130,8 @@ const realMsMax = 600_000;
 export function simulate(seed: number, directory: string, changes: PlanChanges = {}): Outcome {
   const world = new SimWorld(seed, realMsMax);
   const drawn = withUndividedDatabase(drawPlan(world.random, changes), seed);
-  const plan = withSlotMoves(withOtherTypes(drawn, seed, changes), seed, changes);
+  const moving = withSlotMoves(withOtherTypes(drawn, seed, changes), seed, changes);
+  const plan = withRounds(moving, seed, changes);
   const transcript = new Transcript(world);
   const scratch = fs.mkdtempSync(join(directory, 'run-'));
   try {
@@ -139,11 +149,12 @@ class Simulation {
   readonly #transcript: Transcript;
   readonly #history = new History(() => clockBoundsOf(this.#servers));
   readonly #evictions = new Evictions(this.#history);
-  readonly #flushes = new Flushes(this.#history, () => this.#source.keys);
+  readonly #flushes = new Flushes(this.#history, () => this.#keys);
   readonly #groups: readonly Group[];
   readonly #slotOwnership = new SlotOwnership();
+  readonly #loans = new Loans();
   readonly #source: CommandSource;
-  readonly #clients: readonly SimClient[];
+  readonly #clients: readonly Client[];
   /** Undefined where no slots move. */
   readonly #slotMoves: SlotMoves | undefined;
   /** Empty where no command ends every replica. */
@@ -156,7 +167,7 @@ class Simulation {
     const network = new SimNetwork(world);
     const news = new MetadataNews(world);
     this.#groups = groupsOf(plan.groups).map((group) => {
-      const watcher = new Watchers(world.seed, this.#slotOwnership);
+      const watcher = new Watchers(world.seed, this.#slotOwnership, this.#loans);
       const [evictions, flushes] = [this.#evictions, this.#flushes];
       const options = {
         world,
@@ -189,10 +200,34 @@ class Simulation {
         usedSlots,
       });
     }
-    this.#clients = Array.from({ length: plan.writers + plan.readers }, (_, at) => {
+    const clients = Array.from({ length: plan.writers + plan.readers }, (_, at) => {
       const isReader = at >= plan.writers;
       return this.#newClient(at + 1, isReader);
     });
+    this.#clients = [...clients, ...this.#newCrossingClients(clients.length + 1)];
+  }
+
+  #newCrossingClients(firstNumber: number): readonly Client[] {
+    const { crossingClients, mix, clientPauseMsMax, clientDelayMsMax } = this.#plan;
+    const commands = new CrossingCommands(this.#world.random, mix.expiring > 0 ? mix.liveMsMax : 0);
+    return Array.from({ length: crossingClients }, (_, at) => {
+      return new CrossingClient({
+        number: firstNumber + at,
+        world: this.#world,
+        transcript: this.#transcript,
+        history: this.#history,
+        commands,
+        servers: () => this.#servers,
+        pauseMsMax: Math.max(crossingPauseMsMin, clientPauseMsMax),
+        delayMsMax: clientDelayMsMax,
+      });
+    });
+  }
+
+  /** Every key that a command may name. */
+  get #keys(): readonly string[] {
+    const crossing = this.#plan.crossingClients > 0 ? [...accounts, ...ledgers] : [];
+    return [...this.#source.keys, ...crossing];
   }
 
   #newClient(number: number, isReader: boolean): SimClient {
@@ -233,6 +268,7 @@ class Simulation {
           slotMoves: this.#slotOwnership.moveCount,
           removedGroups: this.#groups.length - this.#present.length,
           flushes: this.#flushes.count,
+          ...this.#loans.coverage,
         },
         leftOut: this.#fatalCommands.reduce((sum, { leftOutCount }) => sum + leftOutCount, 0),
         isLinearizable: verdict === 'linearizable',
@@ -413,7 +449,8 @@ class Simulation {
       const { role, term, commitIndex, appliedIndex, lastIndex } = server.node.status();
       return (
         `${server.name}: ${role} of term ${term}, log to ${lastIndex}, ` +
-        `${commitIndex} committed, ${appliedIndex} applied`
+        `${commitIndex} committed, ${appliedIndex} applied` +
+        (server.process.hasOpenRounds ? ', holds slots or owes a release' : '')
       );
     });
     return `The replicas never came to hold the same. ${states.join('; ')}`;
@@ -423,7 +460,7 @@ class Simulation {
   #readEverything(): ReadonlyMap<string, string> {
     const contents = new Map<string, string>();
     const leaders = this.#present.map(({ cluster }) => cluster.leader!.process);
-    for (const key of this.#source.keys) {
+    for (const key of this.#keys) {
       const slot = slotOfKey(key);
       const { machine, node } = leaders.find((leader) => leader.machine.ownsSlot(slot))!;
       const command = readOf(key);
@@ -441,6 +478,8 @@ class Simulation {
       this.#history.return(operation, shown);
       if (typeof shown === 'string' && !isCollection(key)) contents.set(key, shown);
     }
+    const balances = accounts.map((key) => contents.get(key) ?? null);
+    this.#history.return(this.#history.call(0, ['MGET', ...accounts]), balances);
     return contents;
   }
 }
@@ -464,7 +503,7 @@ function isGroupAtRest(cluster: Cluster): boolean {
   const { commitIndex, lastIndex } = leader.node.status();
   const { ownedSlots, hasMovedSlots } = leader.process.machine;
   const isNew = ownedSlots.length === 0 && !hasMovedSlots;
-  if (commitIndex !== lastIndex || isNew) return false;
+  if (commitIndex !== lastIndex || isNew || leader.process.hasOpenRounds) return false;
   return membersOf(cluster).every(
     (server) =>
       server.isRunning && !server.node.isInstalling && server.node.appliedIndex === lastIndex,

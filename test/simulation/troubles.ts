@@ -10,7 +10,7 @@ import { randomInteger, seededRandom, shuffled } from '../faults/seeded-random.j
 import type { SimWorld } from '../faults/sim-world.js';
 import type { Cluster } from './cluster.js';
 import { type Plan, type TroubleName, troubleNames } from './plan.js';
-import type { SimClient } from './sim-client.js';
+import type { Client } from './sim-client.js';
 import type { SimServer } from './sim-server.js';
 import type { Transcript } from './transcript.js';
 import type { Moment, Watchers } from './watchers.js';
@@ -19,7 +19,7 @@ export interface TroublesOptions {
   readonly world: SimWorld;
   readonly plan: Plan;
   readonly cluster: Cluster;
-  readonly clients: readonly SimClient[];
+  readonly clients: readonly Client[];
   readonly transcript: Transcript;
   readonly watchers: Watchers;
 }

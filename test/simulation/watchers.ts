@@ -19,10 +19,11 @@ import { CommittedEntries } from '../checkers/committed-entries.js';
 import { DurableMajority } from '../checkers/durable-majority.js';
 import { ElectionSafety } from '../checkers/election-safety.js';
 import { LeaderCompleteness } from '../checkers/leader-completeness.js';
+import { Loans, type RoundStep } from '../checkers/loans.js';
 import { type LogEntry, LogMatching } from '../checkers/log-matching.js';
 import { SlotOwnership, type SlotUse } from '../checkers/slot-ownership.js';
 import { StateMachineSafety } from '../checkers/state-machine-safety.js';
-import { commandsIn } from './entry-commands.js';
+import { commandsIn, roundStepsOf } from './entry-commands.js';
 import { Foresight } from './foresight.js';
 import type { SimProcess } from './sim-process.js';
 import type { DiskPart, SimServer, Watcher } from './sim-server.js';
@@ -50,6 +51,7 @@ export class Watchers implements Watcher {
   readonly #sampled = new Set<string>();
   readonly #foresight: Foresight;
   readonly #slotOwnership: SlotOwnership;
+  readonly #loans: Loans;
   /** What leaders knew at their last turn. */
   readonly #leaders = new Map<
     string,
@@ -63,10 +65,11 @@ export class Watchers implements Watcher {
   /** Told of what is sent and what is written, for troubles that wait for the right moment. */
   onMoment: (server: SimServer, moment: Moment) => void = () => {};
 
-  /** `slotOwnership`: of all groups. */
-  constructor(seed = 1, slotOwnership = new SlotOwnership()) {
+  /** `slotOwnership` and `loans`: of all groups. */
+  constructor(seed = 1, slotOwnership = new SlotOwnership(), loans = new Loans()) {
     this.#foresight = new Foresight(seed);
     this.#slotOwnership = slotOwnership;
+    this.#loans = loans;
   }
 
   get coverage(): Pick<Coverage, 'terms' | 'entries' | 'comparedStates' | 'foreseen'> {
@@ -111,6 +114,7 @@ export class Watchers implements Watcher {
     const contents = contentsOf({ term, kind, stamp, checksum: crc32(payload) });
     this.committedEntries.onEntry(server.name, index, contents);
     this.#slotOwnership.onEntry(server.identity.group, index, slotUsesIn(entry), machine);
+    this.#loans.onEntry(server.identity.group, entry, roundStepsIn(entry), machine);
     if (isOwn) this.acknowledged.onAnswered(index, term);
     else this.acknowledged.onApplied(server.name, index, term);
     if (index % digestEvery === 0) {
@@ -211,6 +215,10 @@ function* slotUsesIn(entry: CommittedEntry): Generator<SlotUse> {
       yield { kind: 'handOver', slots };
     }
   }
+}
+
+function* roundStepsIn(entry: CommittedEntry): Generator<RoundStep> {
+  for (const command of commandsIn(entry)) yield* roundStepsOf(command);
 }
 
 function contentsOf(entry: {

@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { Loans, type RoundStep } from './loans.js';
+
+const loan = { number: 7, round: 'r', slots: [5] };
+const hold: RoundStep = { kind: 'hold', round: 'r' };
+const write: RoundStep = { kind: 'command', slot: 5 };
+const owe: RoundStep = { kind: 'owe', group: 2, loan: 7, outcome: 'parts' };
+const forget: RoundStep = { kind: 'forget', group: 2, loan: 7 };
+const release = (outcome: string): RoundStep => ({ kind: 'release', loan: 7, outcome });
+
+/** Each is an entry: of the lender if the loans are given that it leaves, else of group 1. */
+function play(...entries: readonly (readonly [RoundStep[], (typeof loan)[]?])[]): void {
+  const checker = new Loans();
+  for (const [at, [steps, loans]] of entries.entries()) {
+    const machine = { rounds: { loans: loans ?? [] }, ownsSlot: (slot: number) => slot === 5 };
+    checker.onEntry(loans === undefined ? 1 : 2, { index: at + 1, stamp: at }, steps, machine);
+  }
+}
+
+describe('The checker of loans', () => {
+  const held: [RoundStep[], (typeof loan)[]] = [[write, hold], [loan]];
+
+  it('takes a round, and a release that comes again', () => {
+    play(held, [[owe]], [[release('parts'), write, release('')], []], [[forget]]);
+    play(held, [[release('')], []]);
+  });
+
+  it('finds a command for a held slot', () => {
+    assert.throws(() => play([[hold, write], [loan]]), /which is held/);
+    assert.throws(() => play(held, [[write, release('')], []]), /which is held/);
+  });
+
+  it('finds an end that was not decided', () => {
+    assert.throws(() => play(held, [[release('parts')], []]), /does not end as it was decided/);
+    assert.throws(() => play(held, [[owe]], [[release('')], []]), /does not end as/);
+    assert.throws(() => play(held, [[release('')], []], [[owe]]), /has had another end/);
+    assert.throws(() => play(held, [[], []]), /other loans than its log/);
+  });
+
+  it('finds a debt that is forgotten before it is paid', () => {
+    assert.throws(() => play(held, [[owe]], [[forget]]), /too early/);
+  });
+
+  it('finds a decision whose stamp is before that of the loan', () => {
+    const checker = new Loans();
+    const machineOf = (loans: (typeof loan)[]) => ({ rounds: { loans }, ownsSlot: () => true });
+    checker.onEntry(2, { index: 1, stamp: 10 }, [hold], machineOf([loan]));
+    const decide = (): void => checker.onEntry(1, { index: 1, stamp: 9 }, [owe], machineOf([]));
+    assert.throws(decide, /1 ms before its cause/);
+  });
+
+  it('finds a slot that is lent twice, or is not owned', () => {
+    const second = { ...loan, number: 8 };
+    assert.throws(() => play(held, [[hold], [loan, second]]), /lent a slot twice/);
+    assert.throws(() => play([[hold], [{ ...loan, slots: [6] }]]), /does not own/);
+  });
+});

@@ -1,0 +1,129 @@
+// Rounds, as the logs of all groups show them:
+//
+//   - a slot that is lent is owned, is in one loan only, and no command uses it meanwhile
+//   - a loan ends with what the log of the crossing group has decided, and with nothing if that has
+//     no decision; none is made after such an end
+//   - a debt is forgotten only when its loan has ended
+//   - the stamps of hold, decision, release and forgetting are in this order
+//
+// Each entry counts when the first replica of its group has applied it.
+
+import assert from 'node:assert/strict';
+
+/** What an entry does, in this order. An `outcome` is empty when nothing is to take effect. */
+export type RoundStep =
+  | { readonly kind: 'command'; readonly slot: number }
+  | { readonly kind: 'hold'; readonly round: string }
+  | { readonly kind: 'release'; readonly loan: number; readonly outcome: string }
+  | {
+      readonly kind: 'owe';
+      readonly group: number;
+      readonly loan: number;
+      readonly outcome: string;
+    }
+  | { readonly kind: 'forget'; readonly group: number; readonly loan: number };
+
+interface Loan {
+  readonly number: number;
+  readonly round: string;
+  readonly slots: readonly number[];
+}
+
+interface Entry {
+  readonly index: number;
+  readonly stamp: number;
+}
+
+interface Lender {
+  readonly rounds: { readonly loans: readonly Loan[] };
+  ownsSlot(slot: number): boolean;
+}
+
+export class Loans {
+  /** By group. */
+  readonly #groups = new Map<number, { readonly index: number; readonly loans: readonly Loan[] }>();
+  /** Outcomes, by the names of loans. */
+  readonly #decided = new Map<string, string>();
+  readonly #ended = new Map<string, string>();
+
+  /** Of the last entry that had to do with each loan. */
+  readonly #stamps = new Map<string, number>();
+
+  /** Loans that have ended with something taking effect, and without. */
+  get coverage(): { readonly loansUsed: number; readonly loansUnused: number } {
+    const loansUnused = [...this.#ended.values()].filter((outcome) => outcome === '').length;
+    return { loansUsed: this.#ended.size - loansUnused, loansUnused };
+  }
+
+  /** `machine` has just applied this entry of the group's log. */
+  onEntry(
+    group: number,
+    { index, stamp }: Entry,
+    steps: Iterable<RoundStep>,
+    machine: Lender,
+  ): void {
+    const known = this.#groups.get(group) ?? { index: 0, loans: [] };
+    if (index <= known.index) return;
+    const { loans } = machine.rounds;
+    this.#groups.set(group, { index, loans });
+    const open = new Set(known.loans);
+    const fresh = loans.filter(({ number }) => !known.loans.some((old) => old.number === number));
+    for (const step of steps) {
+      if (step.kind === 'command') {
+        const isHeld = [...open].some(({ slots }) => slots.includes(step.slot));
+        assert(!isHeld, `Group ${group} has taken a command for slot ${step.slot}, which is held`);
+      } else if (step.kind === 'hold') {
+        for (const loan of fresh.filter(({ round }) => round === step.round)) {
+          open.add(loan);
+          this.#onStamp(nameOf(group, loan.number), stamp);
+        }
+      } else if (step.kind === 'release') {
+        const loan = [...open].find(({ number }) => number === step.loan);
+        if (loan === undefined) continue;
+        open.delete(loan);
+        this.#onEnded(group, step);
+        this.#onStamp(nameOf(group, step.loan), stamp);
+      } else {
+        this.#onDebt(step);
+        this.#onStamp(nameOf(step.group, step.loan), stamp);
+      }
+    }
+    const numbersOf = (all: Iterable<Loan>): number[] => [...all].map(({ number }) => number);
+    assert.deepEqual(
+      numbersOf(loans),
+      numbersOf(open),
+      `Group ${group} has other loans than its log`,
+    );
+    const slots = loans.flatMap((loan) => [...new Set(loan.slots)]);
+    assert(new Set(slots).size === slots.length, `Group ${group} has lent a slot twice`);
+    const foreign = slots.find((slot) => !machine.ownsSlot(slot));
+    assert(foreign === undefined, `Group ${group} holds slot ${foreign}, which it does not own`);
+  }
+
+  #onStamp(name: string, stamp: number): void {
+    const earlyMs = (this.#stamps.get(name) ?? stamp) - stamp;
+    assert(earlyMs <= 0, `${name} has an entry that is ${earlyMs} ms before its cause`);
+    this.#stamps.set(name, stamp);
+  }
+
+  #onEnded(group: number, { loan, outcome }: Extract<RoundStep, { kind: 'release' }>): void {
+    const name = nameOf(group, loan);
+    assert(!this.#ended.has(name), `${name} has ended before`);
+    assert(outcome === (this.#decided.get(name) ?? ''), `${name} does not end as it was decided`);
+    this.#ended.set(name, outcome);
+  }
+
+  #onDebt(step: Extract<RoundStep, { kind: 'owe' | 'forget' }>): void {
+    const name = nameOf(step.group, step.loan);
+    const ended = this.#ended.get(name);
+    if (step.kind === 'forget')
+      return assert(ended !== undefined, `${name} is forgotten too early`);
+    const earlier = ended ?? this.#decided.get(name) ?? step.outcome;
+    assert(earlier === step.outcome, `${name} is decided after it has had another end`);
+    this.#decided.set(name, step.outcome);
+  }
+}
+
+function nameOf(group: number, loan: number): string {
+  return `Loan ${loan} of group ${group}`;
+}
