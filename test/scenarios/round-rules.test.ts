@@ -1,0 +1,224 @@
+// The rules of rounds, each at the moment at which it matters: messages of rounds are held back.
+
+import assert from 'node:assert/strict';
+import type { SimServer } from '../simulation/sim-server.js';
+import { playingWith, type SeveralGroups } from './several-groups.js';
+
+/** Keys of the first group, which is the crossing group, and of the second. */
+const [a, b] = ['{b}key', '{a}key'];
+const increments = [
+  ['INCR', a],
+  ['INCR', b],
+];
+/** A lender asks several times meanwhile, and due keys are looked for. */
+const longMs = 1_500;
+
+describe('A round', () => {
+  const scenario = (name: string, play: (groups: SeveralGroups) => void): void => {
+    it(name, playingWith(2, play)).timeout(600_000);
+  };
+
+  scenario('keeps its slots while it is under way, however long that takes', (groups) => {
+    const holds = groups.holdBack('hold', 1);
+    const asked = groups.client().transact(...increments);
+    groups.world.run(longMs);
+    holds.deliver();
+    assert.deepEqual(groups.replyTo(asked), [1, 1]);
+  });
+
+  scenario('keeps its slots until its release comes, and their reads wait', (groups) => {
+    const releases = groups.holdBack('release', 2);
+    assert.deepEqual(groups.replyTo(groups.client().transact(...increments)), [1, 1]);
+    const follower = groups.client(groups.followersOf(2)[0], 'replica');
+    follower.tell('READONLY');
+    const reads = [follower, groups.client()].map((client) => client.ask('GET', b));
+    groups.world.run(700);
+    releases.deliver();
+    for (const read of reads) assert.equal(groups.replyTo(read), '1');
+  });
+
+  scenario('holds its slots from the turn in which the entry is appended', (groups) => {
+    const { node } = groups.leaderOf(2);
+    const holds = groups.holdBack('hold', 2);
+    const asked = groups.client().transact(...increments);
+    groups.until('the message', () => holds.count > 0);
+    const write = groups.client(groups.leaderOf(2), 'replica');
+    for (const server of groups.followersOf(2)) server.slowMs = 20;
+    const { lastIndex } = node.status();
+    holds.deliver();
+    groups.until('the entry', () => node.status().lastIndex > lastIndex);
+    assert.equal(groups.replyTo(write.ask('SET', b, '10')), 'OK');
+    assert.deepEqual(groups.replyTo(asked), [1, 1]);
+  });
+
+  scenario('is not ended by a second copy of an earlier release', (groups) => {
+    const client = groups.client();
+    const first = groups.holdBack('release', 2);
+    groups.replyTo(client.transact(...increments));
+    groups.until('the message', () => first.count > 0);
+    const repeat = first.deliver();
+    groups.settle();
+    const holds = groups.holdBack('hold', 1);
+    const asked = client.transact(...increments);
+    groups.until('the loan', () => loansOf(groups.leaderOf(2)) > 0);
+    repeat();
+    groups.world.run(50);
+    holds.deliver();
+    assert.deepEqual(groups.replyTo(asked), [2, 2]);
+  });
+
+  scenario('gets no slot that the round of an earlier leader still holds', (groups) => {
+    const [holds, asks] = [groups.holdBack('hold', 1), groups.holdBack('ask', 1)];
+    const crossing = groups.leaderOf(1);
+    const asked = groups.client().transact(...increments);
+    groups.until('the loan', () => loansOf(groups.leaderOf(2)) > 0);
+    crossing.node.transferLeadership(undefined);
+    groups.leaderOf(1, crossing);
+    holds.deliver();
+    groups.world.run(500);
+    asks.deliver();
+    assert.deepEqual(groups.replyTo(asked), [1, 1]);
+  });
+
+  scenario('is answered only when its decision is committed', (groups) => {
+    const crossing = groups.leaderOf(1);
+    const holds = groups.holdBack('hold', 2);
+    const asked = groups.client(crossing).transact(...increments);
+    groups.until('the loan', () => loansOf(crossing) > 0);
+    for (const { id } of groups.followersOf(1)) groups.network.cut(crossing.id, id);
+    holds.deliver();
+    groups.world.run(100);
+    assert.equal(asked.reply, undefined);
+  });
+
+  scenario('takes effect once when the leader is lost that has its reply', (groups) => {
+    const crossing = groups.leaderOf(1);
+    const asked = groups.client().transact(...increments);
+    groups.until('the decision', () => crossing.process.machine.rounds.debts.length > 0);
+    crossing.losePower();
+    assert.deepEqual(groups.replyTo(asked), [1, 1]);
+  });
+
+  scenario('leaves out a command whose proxy has lost its link, and sends it again', (groups) => {
+    const proxy = groups.followersOf(1)[0]!;
+    const holds = groups.holdBack('hold', 1);
+    const client = groups.client(proxy);
+    const asked = client.transact(...increments);
+    groups.until('the loan', () => loansOf(groups.leaderOf(2)) > 0);
+    groups.network.isolate(proxy.id);
+    groups.network.rejoin(proxy.id);
+    groups.world.run(500);
+    holds.deliver();
+    assert.deepEqual(groups.replyTo(asked), [1, 1]);
+    assert.deepEqual(groups.replyTo(client.ask('MGET', a, b)), ['1', '1']);
+  });
+
+  scenario('is in the files of servers that are stopped in its middle', (groups) => {
+    const releases = groups.holdBack('release', 2);
+    groups.replyTo(groups.client().transact(...increments));
+    groups.world.run(50);
+    for (const server of groups.servers) server.stop();
+    groups.until('their end', () => groups.servers.every(({ isUp }) => !isUp));
+    releases.deliver();
+    groups.settle();
+    assert.deepEqual(groups.replyTo(groups.client().ask('MGET', a, b)), ['1', '1']);
+  });
+
+  scenario('hides from the others what a transaction wrote whose WATCH fails', (groups) => {
+    const [watcher, other] = [groups.client(), groups.client()];
+    groups.replyTo(watcher.tell('WATCH', a));
+    groups.replyTo(other.ask('SET', a, '0'));
+    // Both wait for a first round, and share the next.
+    const holds = groups.holdBack('hold', 2);
+    groups.client().transact(['SET', '{b}first', ''], ['SET', '{a}first', '']);
+    groups.until('the first round', () => holds.count > 0);
+    const aborted = [['MULTI'], ['INCR', b], ['EXEC']].map((words) => watcher.tell(...words));
+    groups.world.run(20);
+    const asked = other.transact(...increments);
+    groups.world.run(20);
+    holds.deliver();
+    assert.equal(groups.replyTo(aborted.at(-1)!), null);
+    assert.deepEqual(groups.replyTo(asked), [1, 1]);
+  });
+
+  scenario('takes its place among the commands of a pipeline', (groups) => {
+    const client = groups.client();
+    groups.replyTo(client.ask('MGET', a, b));
+    const asked = [client.transact(...increments), client.ask('INCR', b), client.ask('GET', a)];
+    assert.deepEqual(
+      asked.map((each) => groups.replyTo(each)),
+      [[1, 1], 2, '1'],
+    );
+  });
+
+  scenario('does not show in one half of a read that holds nothing', (groups) => {
+    const reader = groups.client();
+    groups.replyTo(reader.ask('MGET', a, b));
+    // The first group is read before the round, and the second after it.
+    const holds = groups.holdBack('hold', 1);
+    groups.client().transact(...increments);
+    groups.until('the loan', () => loansOf(groups.leaderOf(2)) > 0);
+    const read = reader.ask('MGET', a, b);
+    groups.world.run(20);
+    holds.deliver();
+    assert.deepEqual(groups.replyTo(read), ['1', '1']);
+  });
+
+  scenario('has the time and the chance of its loan when its parts run', (groups) => {
+    const client = groups.client();
+    const members = Array.from({ length: 100 }, (_, at) => `member ${at}`);
+    groups.replyTo(client.tell('SADD', '{a}set', ...members));
+    groups.replyTo(client.tell('SET', b, '10', 'PX', '500'));
+    const releases = groups.holdBack('release', 2);
+    const commands = [['MULTI'], ...increments, ['PERSIST', b], ['SPOP', '{a}set'], ['EXEC']];
+    const replies = groups.replyTo(commands.map((words) => client.tell(...words)).at(-1)!);
+    const [, sum, , popped] = replies as [number, number, number, string];
+    assert.equal(sum, 11);
+    groups.replyTo(client.tell('SET', '{d}other', 'draws a number'));
+    groups.world.run(longMs);
+    releases.deliver();
+    assert.equal(groups.replyTo(client.tell('GET', b)), '11');
+    assert.equal(groups.replyTo(client.tell('SISMEMBER', '{a}set', popped)), 0);
+  });
+
+  scenario('has its entries in the order of their stamps, whichever clocks are ahead', (groups) => {
+    for (const [group, aheadMs] of [
+      [1, 60_000],
+      [2, 600_000],
+    ] as const) {
+      for (const { clock, identity } of groups.servers) {
+        if (identity.group === group) clock.wallErrorMs = aheadMs;
+      }
+      groups.world.run(longMs);
+      groups.replyTo(groups.client().transact(...increments));
+      groups.settle();
+    }
+  });
+
+  scenario('is refused before its decision for want of room, and never after it', (groups) => {
+    const [client, lender] = [groups.client(), groups.leaderOf(2)];
+    const releases = groups.holdBack('release', 2);
+    groups.replyTo(client.transact(...increments));
+    lender.isLow = true;
+    releases.deliver();
+    assert.match(String(groups.replyTo(client.transact(...increments))), /^-MISCONF /);
+    assert.deepEqual(groups.replyTo(client.ask('MGET', a, b)), ['1', '1']);
+  });
+
+  scenario('keeps a script from flushing its slots, and from keys in them', (groups) => {
+    const client = groups.client(groups.leaderOf(2), 'replica');
+    groups.replyTo(client.ask('SET', b, '10'));
+    const releases = groups.holdBack('release', 2);
+    assert.deepEqual(groups.replyTo(groups.client().transact(...increments)), [1, 11]);
+    for (const words of ["'FLUSHALL'", `'DEL', '${b}'`]) {
+      const reply = groups.replyTo(client.tell('EVAL', `redis.call(${words})`, '1', '{d}other'));
+      assert.match(String(reply), /^-.*TRYAGAIN /);
+    }
+    releases.deliver();
+    assert.equal(groups.replyTo(client.ask('GET', b)), '11');
+  });
+});
+
+function loansOf({ process }: SimServer): number {
+  return process.machine.rounds.loans.length;
+}
