@@ -1,6 +1,9 @@
 // The rules of rounds, each at the moment at which it matters: messages of rounds are held back.
 
 import assert from 'node:assert/strict';
+import type { Reply } from '../../resp/index.js';
+import { evictArgs, slotCount, slotMoveArgs } from '../../sqlite-sm/index.js';
+import { never, packMessage } from '../../src/replica/rounds/messages.js';
 import type { SimServer } from '../simulation/sim-server.js';
 import { playingWith, type SeveralGroups } from './several-groups.js';
 
@@ -216,6 +219,58 @@ describe('A round', () => {
     }
     releases.deliver();
     assert.equal(groups.replyTo(client.ask('GET', b)), '11');
+  });
+
+  scenario('keeps its slots from an eviction and from a hand-over', (groups) => {
+    const { process } = groups.leaderOf(2);
+    const client = groups.client();
+    groups.replyTo(client.ask('SET', b, '10'));
+    groups.settle();
+    const victims = process.machine.chooseVictims({ policy: 'allkeys-lru', samples: 5, bytes: 1 });
+    assert.equal(victims.length, 1);
+    const releases = groups.holdBack('release', 2);
+    assert.deepEqual(groups.replyTo(client.transact(...increments)), [1, 11]);
+    process.propose(evictArgs(victims));
+    process.propose(slotMoveArgs.handOver(1, 1, [[slotCount / 2, slotCount - 1]]));
+    groups.world.run(50);
+    releases.deliver();
+    assert.equal(groups.replyTo(client.ask('GET', b)), '11');
+  });
+
+  scenario('keeps a crossing group from being removed that has given its slots away', (groups) => {
+    const { process } = groups.leaderOf(1);
+    const openMoves = () =>
+      process.rounds.addTo({ slots: [], slotTasks: [], dataBytes: 0, keys: 0 }).openMoves;
+    const releases = groups.holdBack('release', 2);
+    groups.replyTo(groups.client().transact(...increments));
+    groups.until('its own release', () => process.machine.rounds.loans.length === 0);
+    process.propose(slotMoveArgs.handOver(2, 1, process.machine.ownedSlots));
+    groups.until('the hand-over', () => process.machine.ownedSlots.length === 0);
+    assert.deepEqual(openMoves(), [2]);
+    releases.deliver();
+    groups.settle();
+    assert.equal(openMoves(), undefined);
+  });
+
+  scenario('is not called off by a leader that may have a successor', (groups) => {
+    const crossing = groups.leaderOf(1);
+    const answers: Reply[] = [];
+    const ask = (): void =>
+      crossing.process.rounds.onMessage({
+        body: packMessage({ kind: 'ask', round: 'of another leader', group: 2, loan: 1 }),
+        link: { isClosed: false, destroy: assert.fail },
+        numbers: assert.fail,
+        answer: (reply) => answers.push(reply),
+      });
+    ask();
+    groups.until('an answer', () => answers.length === 1);
+    groups.network.isolate(crossing.id);
+    ask();
+    groups.until('another answer', () => answers.length === 2);
+    assert.deepEqual(
+      answers.map((answer) => answer === never),
+      [true, false],
+    );
   });
 });
 

@@ -120,7 +120,7 @@ function readBoth(groups: SeveralGroups): readonly unknown[] {
 
 /**
  * One transaction after another, each of which `disturb` meets a step later, until one is over
- * before. In a step, the log of a replica grows or a leader applies an entry.
+ * before. In a step an entry is appended, reaches its first follower, or is applied by its leader.
  */
 function atEveryStep(groups: SeveralGroups, disturb: (client: ScriptedClient) => void): void {
   let before: unknown = null;
@@ -145,8 +145,12 @@ function atEveryStep(groups: SeveralGroups, disturb: (client: ScriptedClient) =>
   }
 }
 
-function progressOf({ servers }: SeveralGroups): string {
-  return servers
-    .map(({ node }) => [node.status().lastIndex, node.isLeader && node.appliedIndex])
-    .join();
+function progressOf(groups: SeveralGroups): string {
+  const lastIndexOf = ({ node }: SimServer): number => node.status().lastIndex;
+  const ofGroups = [1, 2].map((group) => {
+    const leader = groups.leaderOf(group);
+    const copied = Math.max(...groups.followersOf(group).map(lastIndexOf));
+    return [lastIndexOf(leader), copied, leader.node.appliedIndex];
+  });
+  return ofGroups.join();
 }

@@ -108,7 +108,8 @@ export class SeveralGroups {
   /** Waits for one, which is not `former`. Groups have numbers from 1. */
   leaderOf(group: number, former?: SimServer): SimServer {
     const { cluster } = this.#groups[group - 1]!;
-    this.until(`a leader of group ${group}`, () => ![undefined, former].includes(cluster.leader));
+    const isThere = (): boolean => ![undefined, former].includes(cluster.leader);
+    if (!isThere()) this.until(`a leader of group ${group}`, isThere);
     return cluster.leader!;
   }
 

@@ -132,6 +132,11 @@ export class SimProcess {
     return this.#machine;
   }
 
+  get rounds(): Rounds {
+    assert(this.#rounds !== undefined, 'There are no other groups');
+    return this.#rounds;
+  }
+
   get storage(): Storage {
     assert(this.#storage !== undefined, 'The process has not started');
     return this.#storage;
@@ -380,7 +385,7 @@ export class SimProcess {
   }
 
   get slotReport(): MovingSlots['report'] {
-    return this.#rounds!.addTo(this.#slots!.report);
+    return this.rounds.addTo(this.#slots!.report);
   }
 
   #evict(machine: SqliteStateMachine, log: RaftNode, versions: CommandVersions): Eviction {
@@ -629,9 +634,13 @@ export class SimProcess {
 
   /** The leader takes a command that ends every replica. */
   overflow(): void {
+    this.propose([Buffer.from(fatalCommand.name)]);
+  }
+
+  /** The leader takes the command without any check. */
+  propose(args: readonly Buffer[]): void {
     const { node } = this;
     if (!node.isServing) return;
-    const args = [Buffer.from(fatalCommand.name)];
     const offset = node.reserve(commandByteLength(args), new InternalCommand(() => {}));
     encodeCommand(node.batchBuffer, offset, writeKind, 0, args);
   }
