@@ -116,14 +116,16 @@ describe('A round', () => {
     assert.deepEqual(groups.replyTo(client.ask('MGET', a, b)), ['1', '1']);
   });
 
-  scenario('is in the files of servers that are stopped in its middle', (groups) => {
+  scenario('is in the files of snapshots that are taken in its middle', (groups) => {
     const releases = groups.holdBack('release', 2);
     groups.replyTo(groups.client().transact(...increments));
     groups.world.run(50);
-    for (const server of groups.servers) server.stop();
-    groups.until('their end', () => groups.servers.every(({ isUp }) => !isUp));
+    for (const { node } of groups.servers) node.takeSnapshot(() => {});
+    groups.world.run(200);
+    for (const server of groups.servers) server.losePower();
     releases.deliver();
     groups.settle();
+    assert(groups.servers.every(({ restoreCount }) => restoreCount > 0));
     assert.deepEqual(groups.replyTo(groups.client().ask('MGET', a, b)), ['1', '1']);
   });
 

@@ -53,7 +53,7 @@ const given = await yargs(hideBin(process.argv))
   })
   .option('rounds', {
     type: 'boolean',
-    describe: 'Commands have keys of several groups; else in three runs of four',
+    describe: 'Commands have keys of several groups; else in half of the runs',
   })
   .option('fatal-commands', {
     type: 'boolean',

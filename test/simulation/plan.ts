@@ -106,7 +106,7 @@ export interface PlanChanges {
   readonly onlyStrings?: boolean;
   /** Slots move between groups, or do not. Left out: in half of the runs with several groups. */
   readonly slotMoves?: boolean;
-  /** Commands have keys of several groups, or do not. Left out: in three runs of four. */
+  /** Commands have keys of several groups, or do not. Left out: in half of the runs. */
   readonly rounds?: boolean;
   /** Left out: none. */
   readonly fatalCommands?: true;
@@ -277,9 +277,12 @@ export function withSlotMoves(plan: Plan, seed: number, { slotMoves }: PlanChang
 }
 
 export function withRounds(plan: Plan, seed: number, { rounds, clientsMax }: PlanChanges): Plan {
-  if (plan.groups === 1 || !(rounds ?? (seed >> 2) % 4 !== 2)) return plan;
+  if (plan.groups === 1 || !(rounds ?? (seed >> 4) % 2 === 0)) return plan;
   const crossingClients = Math.min(1 + (seed % 3), clientsMax ?? Number.POSITIVE_INFINITY);
-  return { ...plan, crossingClients, mix: { ...plan.mix, crossing: 0.7 } };
+  // A second with rounds costs about twice as much. Who asks for them gets the whole run.
+  const shorterMs = Math.max(plan.safetyMs / 2, Math.min(plan.safetyMs, 5_000));
+  const safetyMs = rounds ? plan.safetyMs : shorterMs;
+  return { ...plan, safetyMs, crossingClients, mix: { ...plan.mix, crossing: 0.7 } };
 }
 
 /** As words of a command line. */

@@ -45,6 +45,11 @@ describe('Simulation', function () {
     });
   }
 
+  it('has commands over several groups take effect, while slots move', () => {
+    const { amongGroups } = simulate(15, directory, { groups: 3, safetyMs: 5_000 });
+    assert(amongGroups.loansUsed > 0 && amongGroups.slotMoves > 0, JSON.stringify(amongGroups));
+  });
+
   it('does the same again for the same seed', () => {
     const [first, second, other] = [1, 1, 2].map((seed) => simulate(seed, directory).hash);
     assert.equal(first, second);
