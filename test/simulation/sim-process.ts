@@ -347,6 +347,7 @@ export class SimProcess {
       log,
       gate,
       owns: (slot) => served.owns(slot),
+      ownerOf: (slot) => served.ownerOf(slot),
       versions: versionsOf(machine, log),
       room: gate.room,
       cluster: view,

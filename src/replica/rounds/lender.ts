@@ -28,6 +28,7 @@ import {
 import { type HeldSlots, longMs } from './held-slots.js';
 import {
   type AskedPart,
+  type Held,
   type HoldMessage,
   never,
   noRounds,
@@ -43,6 +44,8 @@ export interface LenderOptions {
   readonly held: HeldSlots;
   /** Whether the group owns a slot, and is not handing it over. */
   readonly owns: (slot: number) => boolean;
+  /** As in `LinkGroup`. */
+  readonly ownerOf: (slot: number) => number | undefined;
   readonly versions: CommandVersions;
   readonly room: Pick<Room, 'refusal' | 'shortage'>;
   readonly cluster: Pick<ClusterView, 'group' | 'map'>;
@@ -91,6 +94,7 @@ export class Lender {
           },
           outcomes: outcomes.map((outcome) => outcome ?? later),
           contents: trial?.contents ?? noContents,
+          moved: this.#movedOf(checked.flatMap((part) => (part.refusal ? part.slots : []))),
         }),
       );
     };
@@ -105,6 +109,14 @@ export class Lender {
       const loan = this.#options.machine.rounds.loans.find((each) => each.number === number);
       if (loan === undefined) this.#options.onFree();
       if (!call.link.isClosed) answer(loan);
+    });
+  }
+
+  #movedOf(slots: readonly number[]): Held['moved'] {
+    const { owns, ownerOf } = this.#options;
+    return [...new Set(slots)].flatMap((slot) => {
+      const group = owns(slot) ? 0 : (ownerOf(slot) ?? 0);
+      return group === 0 ? [] : [[slot, group] as const];
     });
   }
 

@@ -69,6 +69,8 @@ export interface Held {
   readonly places: readonly number[];
   /** As in `Trial`. */
   readonly contents: Buffer;
+  /** Slots that were asked for and have moved away, with their groups. The map says so later. */
+  readonly moved: readonly (readonly [slot: number, group: number])[];
 }
 
 export function packMessage(message: RoundMessage): Buffer {
@@ -115,27 +117,36 @@ export function readMessage(body: Buffer): RoundMessage {
 const changed = 0;
 const later = 1;
 
-export function packHeld({ loan, timeMs, shortage, outcomes, places, contents }: Held): Reply {
+export function packHeld(held: Held): Reply {
+  const { loan, timeMs, shortage, outcomes, places, contents, moved } = held;
   const packed = outcomes.map((outcome) => {
     if (outcome.kind === 'ran') return outcome.replies;
     if (outcome.kind === 'refused') return outcome.reply;
     return outcome.kind === 'changed' ? changed : later;
   });
-  return [loan, timeMs, shortage, packed, places, contents];
+  return [loan, timeMs, shortage, packed, places, contents, moved];
 }
 
-type PackedHeld = [number, number, Shortage, (Reply[] | ErrorReply | number)[], number[], Buffer];
+type PackedHeld = [
+  number,
+  number,
+  Shortage,
+  (Reply[] | ErrorReply | number)[],
+  number[],
+  Buffer,
+  Held['moved'],
+];
 
 /** Undefined: the answer is an error, or `noRounds`. */
 export function readHeld(answer: Reply): Held | undefined {
   if (!Array.isArray(answer)) return undefined;
-  const [loan, timeMs, shortage, packed, places, contents] = answer as PackedHeld;
+  const [loan, timeMs, shortage, packed, places, contents, moved] = answer as PackedHeld;
   const outcomes = packed.map((each): PartOutcome => {
     if (Array.isArray(each)) return { kind: 'ran', replies: each };
     if (isErrorReply(each)) return { kind: 'refused', reply: each };
     return { kind: each === changed ? 'changed' : 'later' };
   });
-  return { loan, timeMs, shortage, outcomes, places, contents };
+  return { loan, timeMs, shortage, outcomes, places, contents, moved };
 }
 
 function unpack(body: Buffer): Reply {

@@ -204,12 +204,13 @@ export class RoundLeader {
   }
 
   #hold(round: Round, name: string): Procedure {
-    const { log, group: crossingGroup } = this.#options;
+    const { log, cluster, group: crossingGroup } = this.#options;
     return this.#await([...round.asked.keys()], (onAnswered) => {
       const head = { kind: 'hold', round: name, crossingGroup, stampMs: log.nowMs() } as const;
       for (const [group, asked] of round.asked) {
         log.send(group, { ...head, ...asked }, (answer) => {
           const held = readHeld(answer);
+          for (const [slot, owner] of held?.moved ?? []) cluster.hearOwner([[slot, slot]], owner);
           if (onAnswered(group)) {
             if (held !== undefined) round.held.set(group, held);
             if (answer === noRounds || answer === unknownElsewhereReply) round.tooOld.add(group);

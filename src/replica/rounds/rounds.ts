@@ -12,7 +12,8 @@ import { readMessage } from './messages.js';
 import { RoundLeader } from './round-leader.js';
 import { RoundLog, type RoundLogOptions } from './round-log.js';
 
-export interface RoundsOptions extends Pick<LenderOptions, 'group' | 'owns' | 'versions' | 'room'> {
+export interface RoundsOptions
+  extends Pick<LenderOptions, 'group' | 'owns' | 'ownerOf' | 'versions' | 'room'> {
   readonly replicaId: string;
   readonly machine: SqliteStateMachine;
   readonly log: RoundLogOptions['log'];

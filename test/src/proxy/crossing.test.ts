@@ -268,6 +268,18 @@ describe('Commands over two groups', () => {
     assert.equal(client.take(), `${queued} *2 +OK +OK :2 +OK *2 $2 12 $-1`);
   });
 
+  it('hears from a lender where a slot has gone, before the map says so', () => {
+    const slot = keySlot(Buffer.from('c'));
+    const [source, target] = proxy.groups.map(({ harness }) => harness);
+    const number = target!.run(...slotMoveArgs.begin(1, [[slot, slot]])) as number;
+    source!.run(...slotMoveArgs.handOver(2, number, [[slot, slot]]));
+    target!.run(...slotMoveArgs.finish(number, 0, 0, source!.machine.counter));
+    source!.run(...slotMoveArgs.endHandOver(2, number, true));
+    proxy.groups[0]!.ownerOf = (asked) => (asked === slot ? 2 : 1);
+    assert.equal(client.ask('MSET a 1 b 2 c 3'), '+OK');
+    assert.equal(client.ask('MGET a b c'), '*3 $1 1 $1 2 $1 3');
+  });
+
   it('uses rounds when the last member of a group has come to know them', () => {
     proxy.groups[1]!.knownVersion = roundsApplyVersion - 1;
     assert.match(client.ask('RENAME a c'), /^-CROSSSLOT /);

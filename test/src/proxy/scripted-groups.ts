@@ -224,6 +224,7 @@ class ScriptedReplica {
       ...{ machine: group.harness.machine, room: this.#room, settings: defaultOptions },
       versions: { ...this.#versions, use },
       owns: (slot) => group.owns(slot),
+      ownerOf: (slot) => group.ownerOf(slot),
       gate: {
         ...{ held: this.#held, rounds: undefined, links: this.port },
         waiting: { flush: () => {} } as never,
