@@ -32,11 +32,13 @@ import {
   encodeCommand,
   findCommand,
   findSubcommand,
+  keyInOtherDatabase,
   type Refusal,
   readFormOf,
   readKind,
   refusalOf as refusalOfCommand,
   setShortage,
+  slotOf,
   undividedSlot,
   usersApplyVersion,
   versionOfCommand,
@@ -475,7 +477,7 @@ export class Dispatcher {
       if (key.length > limits.keyBytesMax) return this.#refuse(connection, keyTooLong);
     }
     const log = this.#log;
-    const route = this.#routeOf(connection, command, keys);
+    const route = this.#routeOf(connection, command, keys, args);
     if (route.kind === 'here') {
       const refusal = this.#versionRefusal(connection.session, command, route.slot, args);
       if (refusal !== undefined) return this.#refuse(connection, refusal);
@@ -571,8 +573,23 @@ export class Dispatcher {
     return isKnown ? undefined : unknownElsewhereReply;
   }
 
-  #routeOf({ session }: Connection, command: Command, keys: readonly Buffer[]): Route {
+  #routeOf(
+    { session }: Connection,
+    command: Command,
+    keys: readonly Buffer[],
+    args: readonly Buffer[],
+  ): Route {
     const isRead = !command.isWrite;
+    // At a proxy, the target of MOVE or COPY may be in the group of another database.
+    const other = this.#spreadOf === undefined ? undefined : keyInOtherDatabase(command, args);
+    if (other !== undefined) {
+      let slot: number | undefined = slotOf(other.db, other.name);
+      for (const key of keys) {
+        if (slot !== undefined)
+          slot = this.#router.join(slot, slotOf(selectedDatabase(session), key));
+      }
+      if (slot !== undefined) return this.#router.routeOfSlot(slot, isRead, session);
+    }
     const undivided = undividedSlot(selectedDatabase(session));
     if (undivided !== undefined && (keys.length > 0 || concernsDatabase(command))) {
       return this.#router.routeOfSlot(undivided, isRead, session);

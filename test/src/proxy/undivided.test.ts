@@ -29,10 +29,7 @@ describe('An undivided database before two groups', () => {
     assert.deepEqual(keyCounts(16), [0, 4]);
     assert.equal(client.ask('SELECT 18', 'MSET a 1 b 2'), '+OK +OK');
     assert.deepEqual(keyCounts(18), [2, 0]);
-    assert.equal(
-      client.ask('SELECT 0', 'MSET a 1 b 2', 'RENAME a b').slice(0, 19),
-      '+OK +OK -CROSSSLOT ',
-    );
+    assert.equal(client.ask('SELECT 0', 'MSET a 1 b 2'), '+OK +OK');
     assert.deepEqual(keyCounts(0), [1, 1]);
   });
 
@@ -66,7 +63,8 @@ describe('An undivided database before two groups', () => {
       ],
     );
     const apart = ['SELECT 0', 'SET b 1', 'SELECT 16', 'SET a 1'];
-    assert.match(client.ask('MULTI', ...apart, 'EXEC'), /-CROSSSLOT /);
+    assert.match(client.ask('MULTI', ...apart, 'EXEC'), /\*4 \+OK \+OK \+OK \+OK$/);
+    assert.deepEqual(keyCounts(0), [1, 0]);
   });
 
   it('gives clients an element of any of several keys', () => {
@@ -96,16 +94,17 @@ describe('An undivided database before two groups', () => {
     assert.equal(client.ask('SELECT 16', 'SET a 1', 'FLUSHALL', 'DBSIZE'), '+OK +OK +OK :0');
   });
 
-  it('gets a key of another database only where one group has both', () => {
+  it('gets a key of another database, whichever group has that', () => {
     client.ask('SELECT 0', 'SET a 1', 'SET b 2');
     assert.equal(client.ask('COPY a a DB 16', 'MOVE a 16'), ':1 :0');
-    assert.match(client.ask('COPY b b DB 16'), /^-CROSSSLOT In that database/);
-    assert.match(client.ask('MOVE b 16'), /^-CROSSSLOT In that database/);
+    client.send('COPY b c DB 16', 'MOVE b 16', 'GET b', 'SELECT 16', 'MGET b c');
+    proxy.world.run(1000);
+    assert.equal(client.take(), ':1 :1 $-1 +OK *2 $1 2 $1 2');
     assert.deepEqual(
       [keyCounts(0), keyCounts(16)],
       [
-        [1, 1],
         [0, 1],
+        [0, 3],
       ],
     );
   });
