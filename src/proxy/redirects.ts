@@ -55,6 +55,8 @@ interface Redirected {
    */
   readonly againMs: number;
   readonly untilMs: number;
+  /** Rises in the order in which commands were first sent back. */
+  readonly place: number;
   /** It is on its way through a round, and only keeps later commands for its slots behind it. */
   readonly isCrossing?: true;
 }
@@ -69,13 +71,13 @@ export class Redirects {
    * For each slot, the link that was used before, and the last command that may be for the slot.
    */
   readonly #leaving = new Map<number, { readonly link: GroupLink; readonly number: number }>();
-  /** In the order in which they are sent on. */
   #waiting: Redirected[] = [];
   /** The slots of the commands that wait. */
   #slots = new Set<number>();
   #byteLength = 0;
-  /** The time until which a command may be sent from one group to another. */
-  readonly #untilMs = new WeakMap<PendingCommand, number>();
+  /** What a command keeps when it is sent back again. */
+  readonly #kept = new WeakMap<PendingCommand, Pick<Redirected, 'untilMs' | 'place'>>();
+  #places = 0;
 
   constructor(options: RedirectsOptions) {
     this.#options = options;
@@ -138,7 +140,11 @@ export class Redirects {
     // The record is copied, so that its piece of memory can be released when the other commands in
     // it are answered.
     const record = Buffer.from(recordOf(command));
-    const untilMs = this.#untilMs.get(pending) ?? nowMs + this.#options.settings.electionHoldMs;
+    const kept = this.#kept.get(pending) ?? {
+      untilMs: nowMs + this.#options.settings.electionHoldMs,
+      place: ++this.#places,
+    };
+    this.#kept.set(pending, kept);
     const slots = slotsOf(decodeOwn(record));
     for (const slot of slots) this.#leave(slot, from);
     const groups = new Set(owners.values());
@@ -151,11 +157,10 @@ export class Redirects {
     if (kind === frameKind.moment) return this.#options.settle(pending, null);
     const isDecidedSoon = groups.size === 1 && groups.has(0);
     const againMs = nowMs + (isDecidedSoon ? 0 : againAfterMs);
-    this.#wait({ pending, kind, record, slots, from, againMs, untilMs });
+    this.#wait({ pending, kind, record, slots, from, againMs, ...kept });
   }
 
   #wait(command: Redirected): void {
-    this.#untilMs.set(command.pending, command.untilMs);
     this.#waiting.push(command);
     this.#byteLength += command.record.length;
     for (const slot of command.slots) this.#slots.add(slot);
@@ -165,7 +170,8 @@ export class Redirects {
   tick(): void {
     // Only here, because commands that these slots held back are tried again after this.
     for (const slot of this.#leaving.keys()) if (!this.#isLeaving(slot)) this.#leaving.delete(slot);
-    const waiting = this.#waiting;
+    // One that was sent on and has come back is still before those that have waited meanwhile.
+    const waiting = this.#waiting.sort((a, b) => a.place - b.place);
     this.#waiting = [];
     this.#byteLength = 0;
     this.#slots = new Set();
@@ -225,7 +231,7 @@ export class Redirects {
   }
 
   /** The same, while a group has no rounds. */
-  #split({ pending, kind, record, untilMs }: Redirected): void {
+  #split({ pending, kind, record, untilMs, place }: Redirected): void {
     const { spreadOf, settle } = this.#options;
     const decoded = decodeOwn(record);
     const isWhole = decoded.kind === transactionKind || kind === frameKind.versions;
@@ -243,8 +249,9 @@ export class Redirects {
       encodeCommand(own, 0, decoded.kind, decoded.db, args);
       const slots = slotsOf(decodeOwn(own));
       // It may be sent back again, and has no more time than the whole.
-      this.#untilMs.set(part, untilMs);
-      this.#goOn({ pending: part, kind, record: own, slots, from: undefined, againMs: 0, untilMs });
+      const kept = { untilMs, place };
+      this.#kept.set(part, kept);
+      this.#goOn({ pending: part, kind, record: own, slots, from: undefined, againMs: 0, ...kept });
     }
   }
 }
