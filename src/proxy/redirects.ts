@@ -71,6 +71,8 @@ export class Redirects {
    * For each slot, the link that was used before, and the last command that may be for the slot.
    */
   readonly #leaving = new Map<number, { readonly link: GroupLink; readonly number: number }>();
+  /** For each slot, the last command that was sent on. It may come back. */
+  readonly #sentOn = new Map<number, { readonly link: GroupLink; readonly number: number }>();
   #waiting: Redirected[] = [];
   /** The slots of the commands that wait. */
   #slots = new Set<number>();
@@ -170,6 +172,9 @@ export class Redirects {
   tick(): void {
     // Only here, because commands that these slots held back are tried again after this.
     for (const slot of this.#leaving.keys()) if (!this.#isLeaving(slot)) this.#leaving.delete(slot);
+    for (const [slot, { link, number }] of this.#sentOn) {
+      if (link.hasAnswered(number)) this.#sentOn.delete(slot);
+    }
     // One that was sent on and has come back is still before those that have waited meanwhile.
     const waiting = this.#waiting.sort((a, b) => a.place - b.place);
     this.#waiting = [];
@@ -190,12 +195,17 @@ export class Redirects {
     if (isDivided && pending instanceof PopOfKeys) return settle(pending, dividedReply);
     if (to.kind === 'spread') return this.#split(command);
     if (to.kind !== 'here') return this.#wait(command);
-    if (to.slot === crossingSlot) return this.#cross(command);
+    if (to.slot === crossingSlot) {
+      // A round would overtake what is on its way to a group.
+      const isBehind = slots.some((slot) => this.#sentOn.has(slot));
+      return isBehind ? this.#wait(command) : this.#cross(command);
+    }
     const owner = this.#owner(to.slot)!;
     // The group may have a leader of an older release, and end the link over what it does not know.
     const refusal = owner.refusalOf(command.record);
     if (refusal !== undefined) return settle(pending, refusal);
     owner.send(command.kind, command.record, pending);
+    for (const slot of slots) this.#sentOn.set(slot, { link: owner, number: owner.lastNumber });
   }
 
   #isWorthTrying({ slots, from, againMs }: Redirected): boolean {
