@@ -44,7 +44,10 @@ export function versionOf(record: DecodedCommand | DecodedTransaction, byteLengt
   const commands = record.kind === transactionKind ? record.commands : [record];
   let version = byteLength > releasedRecordBytesMax ? correctedApplyVersion : 1;
   for (const command of commands) {
-    version = Math.max(version, versionOfCommand(commandOf(command), command.db));
+    const found = commandOf(command);
+    // MOVE and COPY may name an undivided database.
+    const db = Math.max(command.db, keyInOtherDatabase(found, command.args)?.db ?? 0);
+    version = Math.max(version, versionOfCommand(found, db));
   }
   return record.permissions === undefined ? version : Math.max(version, usersApplyVersion);
 }
