@@ -169,6 +169,21 @@ describe('A round', () => {
     assert.deepEqual(groups.replyTo(read), ['1', '1']);
   });
 
+  scenario('does not show in a read, and lack in a later one of the same pipeline', (groups) => {
+    const reader = groups.client();
+    groups.replyTo(reader.ask('MGET', a, b));
+    const holds = groups.holdBack('hold', 1);
+    groups.client().transact(...increments);
+    groups.until('the loan', () => loansOf(groups.leaderOf(2)) > 0);
+    const reads = [reader.ask('MGET', a, b), reader.ask('GET', a)];
+    groups.world.run(20);
+    holds.deliver();
+    assert.deepEqual(
+      reads.map((read) => groups.replyTo(read)),
+      [['1', '1'], '1'],
+    );
+  });
+
   scenario('has the time and the chance of its loan when its parts run', (groups) => {
     const client = groups.client();
     const members = Array.from({ length: 100 }, (_, at) => `member ${at}`);
