@@ -156,6 +156,21 @@ describe('A round', () => {
     );
   });
 
+  scenario('leaves the commands in their order that it keeps waiting for long', (groups) => {
+    const releases = groups.holdBack('release', 2);
+    groups.replyTo(groups.client().transact(...increments));
+    groups.world.run(400);
+    // The first is sent back for its held slot, and the second only because it follows.
+    const [client, free] = [groups.client(), '{d}other'];
+    const asked = [client.transact(['INCR', b], ['INCR', free]), client.ask('INCR', free)];
+    groups.world.run(700);
+    releases.deliver();
+    assert.deepEqual(
+      asked.map((each) => groups.replyTo(each)),
+      [[2, 1], 2],
+    );
+  });
+
   scenario('does not show in one half of a read that holds nothing', (groups) => {
     const reader = groups.client();
     groups.replyTo(reader.ask('MGET', a, b));
