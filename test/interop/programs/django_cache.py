@@ -4,6 +4,7 @@ Threads at all ports keep values in the cache, for so long, and change a number 
 with 0 when each found what it should.
 """
 
+import os
 import sys
 import threading
 import time
@@ -11,11 +12,13 @@ import time
 from django.conf import settings
 
 seconds, *ports = (int(word) for word in sys.argv[1:])
+database = os.environ.get("DATABASE", "0")
+slots_move = "SLOTS_MOVE" in os.environ
 settings.configure(
     CACHES={
         "default" if at == 0 else f"port-{port}": {
             "BACKEND": "django_redis.cache.RedisCache",
-            "LOCATION": f"redis://127.0.0.1:{port}/1",
+            "LOCATION": f"redis://127.0.0.1:{port}/{database}",
             "KEY_PREFIX": "shop",
         }
         for at, port in enumerate(ports)
@@ -41,7 +44,11 @@ def work(name, thread):
         cache.set_many(values, timeout=60)
         assert cache.get_many([*values, f"{key}:c"]) == values
         assert cache.get_or_set(f"{key}:c", lambda: [count]) == [count]
-        assert cache.delete_pattern(f"{key}:*") == 3
+        deleted = cache.delete_pattern(f"{key}:*")
+        # SCAN may miss keys that move to another group meanwhile.
+        while slots_move and deleted < 3 and time.monotonic() < end + 10:
+            deleted += cache.delete_pattern(f"{key}:*")
+        assert deleted == 3, deleted
         assert cache.touch(key, 0.001) and cache.get(f"{key}:a", "gone") == "gone"
         with cache.lock("stock:lock", timeout=20, sleep=0.01):
             cache.set("stock", cache.get("stock", 0) + 1, timeout=None)

@@ -45,7 +45,7 @@ def work(seconds, ports):
     log = open(f"{os.environ['NOTES']}/log", "w+")
     workers = [
         subprocess.Popen(
-            [*command, "--url", f"redis://127.0.0.1:{port}/{database}"],
+            [*command, "--url", f"redis://127.0.0.1:{port}/{database}", "high", "default", "low"],
             cwd=os.path.dirname(os.path.abspath(__file__)),
             stdout=log,
             stderr=log,

@@ -39,7 +39,8 @@ def work(seconds, ports, directory)
   urls = ports.map { |port| "redis://127.0.0.1:#{port}/#{ENV.fetch("DATABASE", "0")}" }
   workers = urls.map do |url|
     # `timeout` ends them even if nobody else does.
-    program = %w[timeout 50 sidekiq --concurrency 5 --require] + [File.expand_path(__FILE__)]
+    program = %w[timeout 50 sidekiq --concurrency 5 -q critical -q default -q low --require]
+    program << File.expand_path(__FILE__)
     environment = { "REDIS_URL" => url, "ORDERS" => directory }
     spawn(environment, *program, %i[out err] => ["#{directory}/log", "a"])
   end
@@ -48,8 +49,8 @@ def work(seconds, ports, directory)
   count = 0
   while Time.now < ends
     # A failed job is tried again after up to ten seconds.
-    Order.perform_async(count, count < 5)
-    Order.perform_in(0.5, count + 1, false)
+    Order.set(queue: "critical").perform_async(count, count < 5)
+    Order.set(queue: "low").perform_in(0.5, count + 1, false)
     Order.perform_bulk([[count + 2, false], [count + 3, false]])
     count += 4
     sleep 0.05
@@ -67,8 +68,8 @@ def work(seconds, ports, directory)
   done = File.readlines("#{directory}/done").map(&:to_i)
   twice = done.tally.select { |_, times| times > 1 }
   expect "orders were done twice: #{twice}", done.sort == (0...count).to_a
-  sets = [Sidekiq::Queue, Sidekiq::RetrySet, Sidekiq::ScheduledSet, Sidekiq::DeadSet]
-  expect "something is left", sets.all? { |set| set.new.size == 0 }
+  sets = [Sidekiq::RetrySet, Sidekiq::ScheduledSet, Sidekiq::DeadSet].map(&:new)
+  expect "something is left", (Sidekiq::Queue.all + sets).all? { |set| set.size == 0 }
 end
 
 # Not when Sidekiq loads this for its workers.
