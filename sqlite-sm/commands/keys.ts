@@ -21,6 +21,9 @@ const beyondInt = errorReply(
 );
 /** The two databases do not have the same slot for it. */
 const elsewhere = errorReply('CROSSSLOT In that database the key belongs to another group');
+const undeclaredTarget = errorReply(
+  'CROSSSLOT A script with keys of several groups cannot move or copy a key to another database',
+);
 const noSuchDatabase = errorReply('ERR DB index is out of range');
 
 function del(keyspace: Keyspace, args: readonly Buffer[]): Reply {
@@ -101,7 +104,8 @@ function copy(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   }
   if (targetDb === keyspace.db && source.equals(target)) return sameObject;
 
-  if (isElsewhere(keyspace, targetDb, target)) return elsewhere;
+  const refusal = refusalOfTarget(keyspace, targetDb, target);
+  if (refusal !== undefined) return refusal;
 
   const head = keyspace.findHead(source);
   keyspace.countLookup(head, source);
@@ -126,7 +130,8 @@ function move(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const targetDb = parseDatabase(keyspace, dbText);
   if (typeof targetDb !== 'number') return targetDb;
   if (targetDb === keyspace.db) return sameObject;
-  if (isElsewhere(keyspace, targetDb, name)) return elsewhere;
+  const refusal = refusalOfTarget(keyspace, targetDb, name);
+  if (refusal !== undefined) return refusal;
   const head = keyspace.findHead(name);
   if (head === undefined || keyspace.findHeadIn(targetDb, name) !== undefined) return 0;
   keyspace.move(head, targetDb, name);
@@ -140,10 +145,17 @@ const moveEvents: KeyEvents = ({ keys }, tell) => {
   tell('move_to', target);
 };
 
-/** Between databases that are divided, a key keeps its slot. */
-function isElsewhere(keyspace: Keyspace, targetDb: number, name: Buffer): boolean {
+function refusalOfTarget(
+  keyspace: Keyspace,
+  targetDb: number,
+  name: Buffer,
+): ErrorReply | undefined {
+  // On a workbench every other key looks missing, also one of the same slot.
+  if (keyspace.declared !== undefined)
+    return keyspace.owns(targetDb, name) ? undefined : undeclaredTarget;
+  // Between databases that are divided, a key keeps its slot.
   const isSlotKept = Math.max(keyspace.db, targetDb) < firstUndividedDatabase;
-  return !isSlotKept && !keyspace.owns(targetDb, name);
+  return isSlotKept || keyspace.owns(targetDb, name) ? undefined : elsewhere;
 }
 
 function parseDatabase(keyspace: Keyspace, text: Buffer): number | ErrorReply {

@@ -211,6 +211,17 @@ describe('Commands over two groups', () => {
       assert.equal(client.ask('MGET a b'), '*2 $1 7 $2 13');
     });
 
+    it('keep a script from replacing a key of another database, which it cannot see', () => {
+      client.ask('SELECT 1', 'MSET a old b old', 'SELECT 0');
+      for (const call of ["'MOVE', KEYS[1], 1", "'COPY', KEYS[1], KEYS[2], 'DB', 1"]) {
+        const reply = client.askWords(['EVAL', `return redis.call(${call})`, '2', 'a', 'b']);
+        assert.match(reply, /^-CROSSSLOT /);
+      }
+      assert.equal(client.ask('GET a', 'SELECT 1', 'MGET a b'), '$2 10 +OK *2 $3 old $3 old');
+      // Outside a script the target is known beforehand.
+      assert.equal(client.ask('COPY a b DB 0', 'COPY a c DB 0'), ':0 :1');
+    });
+
     it('are refused beyond the limit, and others of their round are not', () => {
       client.ask(`SETRANGE d ${8 * 1024 * 1024} x`);
       const other = proxy.client();
