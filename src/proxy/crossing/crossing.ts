@@ -279,6 +279,10 @@ export class Crossing {
 
   /** A lone MGET may have a longer reply than a transaction may. Its parts are not refused. */
   #answerOrSplit(lane: Lane, replies: readonly Reply[]): void {
+    const { monotonicMs, settings } = this.#options;
+    // The time that it has spent in a lane that moves is no time without a leader.
+    const next = lane.jobs[replies.length];
+    if (next !== undefined) next.untilMs = monotonicMs() + settings.electionHoldMs;
     const [reply] = replies as [Reply];
     const isTooLong = replies.length === 1 && isErrorReply(reply) && beyondLimits.has(reply.text);
     if (isTooLong && !lane.jobs[0]!.pending.isWrite) this.#split(lane, reply);

@@ -17,7 +17,7 @@ export interface Job {
   /** The client's. It is filled after `reserve`, and read at the end of the turn. */
   readonly record: Buffer;
   /** From this time on, on the monotonic clock, it is not tried again. */
-  readonly untilMs: number;
+  untilMs: number;
   /** How often it was put off, and how often it read keys that changed meanwhile. */
   tries: number;
   readTries: number;

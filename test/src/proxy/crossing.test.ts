@@ -266,6 +266,21 @@ describe('Commands over two groups', () => {
     assert.equal(client.ask('MGET a b'), '*2 $2 10 $2 11');
   });
 
+  it('lets the rest of a long pipeline wait for an election', () => {
+    // A proxy waits four times as long.
+    proxy.settings.electionHoldMs = 375;
+    client.send(...Array.from({ length: 150 }, (_, at) => (at % 2 ? 'RENAME c a' : 'RENAME a c')));
+    proxy.world.run(1600);
+    const before = client.take();
+    assert(before.split(' ').length < 140);
+    proxy.groups[1]!.leader!.abdicate();
+    proxy.groups[1]!.replicas[0]!.port.onLeadershipChange();
+    proxy.world.run(1000);
+    proxy.groups[1]!.lead(1);
+    proxy.world.run(3000);
+    assert.equal(`${before} ${client.take()}`, Array(150).fill('+OK').join(' '));
+  });
+
   it('follows a slot that moves to the other group, in the order of the client', () => {
     const slot = keySlot(Buffer.from('c'));
     const [source, target] = proxy.groups.map(({ harness }) => harness);
