@@ -31,27 +31,32 @@ export class ContentPacker {
     this.#bytesLeft = bytesMax;
   }
 
-  /** Throws `TooMuchContentError`, before it has copied more than the limit. */
-  add({ db, name }: NamedKey): void {
-    const keys = this.#keyspace.databases.all[db] as Keys;
-    const entry = keys.find(name);
-    this.#spend(name.length);
-    if (entry < 0) {
-      this.#pieces.push({ kind: 'removed', head: { db, name } });
-      return;
-    }
-    const version = keys.entries.version(entry);
-    const head = { db, name, type: keys.type(entry), version, expiry: keys.expiry(entry) };
-    if (head.type !== stringType) {
-      this.#pieces.push({ kind: 'elements', head, elements: this.#elementsOf(keys, entry) });
-      return;
-    }
-    this.#spend(keys.stringLength(entry));
-    this.#pieces.push({ kind: 'string', head, value: Buffer.from(keys.blocks.peekValue(entry)) });
+  /**
+   * Returns the bytes that the key counts. Throws `TooMuchContentError`, before it has copied more
+   * than the limit.
+   */
+  add(key: NamedKey): number {
+    const before = this.#bytesLeft;
+    this.#pieces.push(this.#pieceOf(key));
+    return before - this.#bytesLeft;
   }
 
   pack(): Buffer {
     return packPieces(this.#pieces);
+  }
+
+  #pieceOf({ db, name }: NamedKey): KeyPiece {
+    const keys = this.#keyspace.databases.all[db] as Keys;
+    const entry = keys.find(name);
+    this.#spend(name.length);
+    if (entry < 0) return { kind: 'removed', head: { db, name } };
+    const version = keys.entries.version(entry);
+    const head = { db, name, type: keys.type(entry), version, expiry: keys.expiry(entry) };
+    if (head.type !== stringType) {
+      return { kind: 'elements', head, elements: this.#elementsOf(keys, entry) };
+    }
+    this.#spend(keys.stringLength(entry));
+    return { kind: 'string', head, value: Buffer.from(keys.blocks.peekValue(entry)) };
   }
 
   #elementsOf(keys: Keys, entry: number): Element[] {

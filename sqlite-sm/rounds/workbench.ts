@@ -30,6 +30,8 @@ import { decodePart, roundShare } from './trial.js';
 
 /** Commands such as SUNIONSTORE make more than they get. */
 const changedBytesMax = 4 * contentBytesMax;
+/** For all groups together: the releases that are owed are one row of live.db. */
+const allChangedBytesMax = 4 * changedBytesMax;
 const refusalsMax = 10;
 
 export interface WorkbenchOptions extends Pick<RunnerOptions, 'onCommandFailure'> {
@@ -118,6 +120,7 @@ export class Workbench {
   /** The changed keys by their groups. Undefined when they are too large. */
   changesBy(groupOf: (key: NamedKey) => number): Map<number, ChangedContents> | undefined {
     const groups = new Map<number, { packer: ContentPacker; events: KeyEvent[] }>();
+    let byteLength = 0;
     try {
       for (const key of this.#changed.values()) {
         const group = groupOf(key);
@@ -127,7 +130,8 @@ export class Workbench {
             events: [],
           });
         }
-        groups.get(group)?.packer.add(key);
+        byteLength += groups.get(group)?.packer.add(key) ?? 0;
+        if (byteLength > allChangedBytesMax) return undefined;
       }
     } catch (error) {
       if (error instanceof TooMuchContentError) return undefined;

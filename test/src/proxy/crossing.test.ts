@@ -30,6 +30,7 @@ describe('Commands over two groups', () => {
   });
 
   const transfer = ['MULTI', 'DECR a', 'INCR b', 'EXEC'];
+  const slotOfName = (name: string) => keySlot(Buffer.from(name));
   const queued = '+OK +QUEUED +QUEUED';
   const rounds = () => proxy.groups[0]!.leader!.rounds!.decidedCount;
   const loansOf = (at: number) => proxy.groups[at]!.harness.machine.rounds.loans;
@@ -234,6 +235,19 @@ describe('Commands over two groups', () => {
       assert.match(client.askWords(['EVAL', growing, '2', 'a', 'b']), /^-ERR The keys of this/);
       assert.equal(client.ask('EXISTS a c d'), ':1');
       assertNothingOpen();
+    });
+
+    it('are refused when what goes back to all groups is too much for one decision', () => {
+      const names = ['b', 'c', 'd', 'a', 'f'].sort((a, b) => slotOfName(a) - slotOfName(b));
+      const firsts = [0, ...names.slice(1).map(slotOfName), 16384];
+      const many = new ScriptedProxy(
+        ...names.map((_, at) => [firsts[at]!, firsts[at + 1]! - 1] as const),
+      );
+      for (const { harness } of many.groups) harness.raiseVersion();
+      const growing = names.map((name) => `SETRANGE ${name} 30000000 x`);
+      const replies = many.client().ask('MULTI', ...growing, 'COPY a b', 'EXEC', 'DBSIZE');
+      many.close();
+      assert.match(replies, /-ERR The keys of this command .* :0$/);
     });
   });
 
