@@ -35,7 +35,7 @@ import { GroupCommands, otherIdOf } from '../group-commands.js';
 import { type GroupLink, type GroupLinkOptions, unansweredBytesMax } from '../group-link.js';
 import { decodeOwn, slotsOf } from '../records.js';
 import { type Division, divide, hasWrites, refusalOfCrossing } from './division.js';
-import { type Asked, askedBy, type Job } from './jobs.js';
+import { type Asked, askedBy, type Job, keyCountOf } from './jobs.js';
 import { MomentReads } from './moment-reads.js';
 import { ReadOrder } from './read-order.js';
 import { notKnown, packRequest, putOff, readAnswer } from './requests.js';
@@ -198,13 +198,15 @@ export class Crossing {
   #goOn(lane: Lane): void {
     const { view } = this.#options;
     const job = lane.jobs[0]!;
-    const asked = askedBy(decodeOwn(job.record));
+    const record = decodeOwn(job.record);
+    // Before anything else is done with each of them.
+    if (keyCountOf(record) > keysMax) return this.#split(lane, tooManyKeys, record);
+    const asked = askedBy(record);
     const refusal = refusalOfCrossing(asked);
     if (refusal !== undefined) return this.#answer(lane, [refusal]);
     const division = divide(asked, view);
     if (division === undefined) return this.#rest(lane);
     if (!this.isUsable) return this.#split(lane, crossSlotReply);
-    if (division.keys.length > keysMax) return this.#split(lane, tooManyKeys);
     const isRead = !hasWrites(asked) && !division.needsContents && job.readTries < readTriesMax;
     if (isRead) this.#read(lane, asked, division);
     else this.#ask(lane, division.needsContents ? [asked] : this.#joined(lane, asked));
@@ -347,9 +349,8 @@ export class Crossing {
   }
 
   /** As the dispatcher does while this is not usable. `refusal`: for what cannot be split. */
-  #split(lane: Lane, refusal: ErrorReply): void {
-    const { pending, record } = lane.jobs[0]!;
-    const decoded = decodeOwn(record);
+  #split(lane: Lane, refusal: ErrorReply, decoded = decodeOwn(lane.jobs[0]!.record)): void {
+    const { pending } = lane.jobs[0]!;
     if (decoded.kind === transactionKind) return this.#answer(lane, [refusal]);
     const ways = { spreadOf: this.#options.spreadOf, linkTo: (slot: number) => this.#linkTo(slot) };
     const error = sendParts(pending, decoded, ways, (reply) => this.#answer(lane, [reply]));

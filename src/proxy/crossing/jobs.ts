@@ -3,6 +3,7 @@
 
 import { isErrorReply, okReply, type Reply } from '../../../resp/index.js';
 import {
+  commandKeys,
   type DecodedCommand,
   type DecodedTransaction,
   transactionKind,
@@ -28,6 +29,12 @@ export interface Job {
 export interface Asked extends CrossingTransaction {
   /** `replies`: one for each command, a null array or an error. */
   replyOf(replies: Reply): Reply;
+}
+
+/** The keys that its commands name. */
+export function keyCountOf(record: DecodedCommand | DecodedTransaction): number {
+  const commands = record.kind === transactionKind ? record.commands : [record];
+  return commands.reduce((sum, call) => sum + commandKeys(commandOf(call), call.args).length, 0);
 }
 
 const msetName = Buffer.from('mset');

@@ -162,6 +162,19 @@ describe('Commands over two groups', () => {
     assert.equal(client.ask('MGET k0 k999', 'DBSIZE'), '*2 $2 20 $2 20 :1002');
   });
 
+  it('goes through the keys of a command that is too long for a round only to split it', () => {
+    const names = Array.from({ length: 100_001 }, (_, at) => `k${at}`);
+    const { view } = proxy;
+    const ownerOf = view.ownerOf.bind(view);
+    let lookups = 0;
+    view.ownerOf = (slot) => {
+      lookups += 1;
+      return ownerOf(slot);
+    };
+    assert.equal(client.askWords(['DEL', ...names]), ':0');
+    assert(lookups < 2 * names.length, `${lookups} lookups`);
+  });
+
   it('splits a command with more keys than a round takes, and refuses such a transaction', () => {
     const names = Array.from({ length: 100_001 }, (_, at) => `k${at}`);
     const before = rounds();
