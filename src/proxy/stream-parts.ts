@@ -2,7 +2,7 @@
 // group reads its own, and no stream has to be copied to another group.
 
 import { isErrorReply, nullArrayReply, pairMapReply, type Reply } from '../../resp/index.js';
-import { commandKeys, type DecodedCommand } from '../../sqlite-sm/index.js';
+import { commandByteLength, commandKeys, type DecodedCommand } from '../../sqlite-sm/index.js';
 import { withFewerKeys } from '../client/index.js';
 import { commandOf } from './records.js';
 
@@ -15,13 +15,18 @@ export interface StreamParts {
   replyOf(replies: Reply): Reply;
 }
 
-/** Undefined for other commands. */
+/** Each command repeats the options, and a client chooses how long they are. */
+const repeatedBytesMax = 8 * 1024 * 1024;
+
+/** Undefined for other commands, and for one that has to stay whole. */
 export function streamPartsOf({ kind, db, args }: Call): StreamParts | undefined {
   const command = commandOf({ kind, args });
   if (command.name !== 'xread' && command.name !== 'xreadgroup') return undefined;
   // With wrong options it has no keys.
   const keys = commandKeys(command, args);
   if (keys.length < 2) return undefined;
+  const options = args.slice(0, -2 * keys.length);
+  if (commandByteLength(options) * keys.length > repeatedBytesMax) return undefined;
   const argsFor = withFewerKeys(command, args);
   return {
     commands: keys.map((_, place) => ({ kind, db, args: argsFor([place]) })),

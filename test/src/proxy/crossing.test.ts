@@ -184,6 +184,13 @@ describe('Commands over two groups', () => {
     assert.match(replies, /-ERR A command or transaction over several groups can have up to/);
   });
 
+  it('does not repeat long options of XREADGROUP for each of many streams', () => {
+    const names = Array.from({ length: 5000 }, (_, at) => `k${at}`);
+    const options = ['GROUP', 'g', 'c'.repeat(1024 * 1024), 'STREAMS'];
+    const reply = client.askWords(['XREADGROUP', ...options, ...names, ...names.map(() => '>')]);
+    assert.match(reply, /^-NOGROUP /);
+  });
+
   describe('that need contents', () => {
     it('move a key with its expiry, and give it a version that WATCH sees', () => {
       const watching = proxy.client();
