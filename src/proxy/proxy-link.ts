@@ -601,7 +601,7 @@ export class ProxyLink implements ReplyTarget {
 
   /** Without an entry of its own. The number of the command is not used again. */
   #answer(number: number, reply: Reply): void {
-    this.#addReply(number, reply);
+    this.#addReply(number, replyFrameLength(reply) > frameBytesMax ? tooLongReply : reply);
     this.#owner.markDirty(this);
   }
 

@@ -21,6 +21,7 @@ import {
   hasWrites,
   isGrowing,
   notKnown,
+  type Part,
   packAnswer,
   putOff,
   type RoundCall,
@@ -80,7 +81,8 @@ export class Round {
       const asked = this.asked.get(group)!;
       const { commands } = division.needsContents ? transaction : part;
       places.set(group, asked.parts.length);
-      asked.parts.push({ record: recordOf(part), isGrowing: commands.some(isGrowing) });
+      const needsRoom = commands.some(division.needsContents ? mayBringData : isGrowing);
+      asked.parts.push({ record: recordOf(part), isGrowing: needsRoom });
       if (!division.needsContents) asked.fetchedFrom = asked.parts.length;
     }
     return { ...entrant, places, answer: putOff, takesEffect: false };
@@ -206,6 +208,13 @@ export class Round {
       });
     return commands.sort((a, b) => a.number - b.number);
   }
+}
+
+/** Within one group these need no room. Between two they bring data to one of them. */
+const movers = /^(?:move|rename|renamenx|smove)$/i;
+
+function mayBringData(command: Part['commands'][number]): boolean {
+  return isGrowing(command) || movers.test(command.args[0]!.toString('latin1'));
 }
 
 interface Worked extends Pick<Outcome, 'scripts' | 'messages'> {

@@ -146,6 +146,7 @@ describe('Commands over two groups', () => {
   it('refuses the whole where one group has no room, and still deletes', () => {
     proxy.groups[1]!.leader!.disk.isLow = true;
     assert.match(client.ask('MSET a 1 b 1', 'DEL a c', 'GET b'), /^-MISCONF .* :1 \$2 10$/);
+    assert.match(client.ask('RENAME b a'), /^-MISCONF /);
   });
 
   it('refuses a command about all keys in such a transaction', () => {
