@@ -3,11 +3,12 @@
 import { Database, sqliteErrorCode } from './database.js';
 import { checkMarker, type MarkerVerdict } from './disk/marker.js';
 import { snapshotPath } from './disk/snapshot.js';
-import { readSlots } from './disk/stored-state.js';
+import { readRounds, readSlots } from './disk/stored-state.js';
 import { FatalMachineError } from './errors.js';
 import { type IncomingMove, type OutgoingMove, readMoves } from './moves/slot-moves.js';
 import type { SlotRange } from './owned-slots.js';
-import { readMeta } from './schema.js';
+import { type OpenRounds, readOpenRounds } from './rounds/open-rounds.js';
+import { readMeta, roundsApplyVersion } from './schema.js';
 import type { MachineOptions } from './state-machine.js';
 
 /** Whether a machine would go on with the database in this directory, and why. Changes nothing. */
@@ -78,6 +79,26 @@ export function readSnapshotSlots(directory: string): SnapshotSlots {
     if (slotMoves === '') return { slots };
     const { incoming, outgoing } = readMoves(slotMoves);
     return { slots, moves: { incoming, outgoing, counter } };
+  } finally {
+    database.close();
+  }
+}
+
+/** The commands over several groups in the state of a group. */
+export interface SnapshotRounds extends Pick<OpenRounds, 'loans' | 'debts'> {
+  /** False: the group has never taken part in one. */
+  readonly areKnown: boolean;
+  /** No loan so far has a higher number. */
+  readonly counter: number;
+}
+
+/** As `readSnapshotSlots`. */
+export function readSnapshotRounds(directory: string): SnapshotRounds {
+  const database = Database.openReadOnly(snapshotPath(directory));
+  try {
+    const { counter, applyVersion } = readMeta(database, 'the snapshot');
+    const areKnown = applyVersion >= roundsApplyVersion;
+    return { ...readOpenRounds(readRounds(database).rounds), areKnown, counter };
   } finally {
     database.close();
   }

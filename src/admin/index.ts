@@ -6,9 +6,11 @@ export {
   checkTime,
   checkWhole,
   endOf,
+  endRounds,
   furthestOfEach,
   leftOut,
   type PastGroup,
+  warningsOf,
   writeGroup,
   writeGroups,
 } from './past-groups.js';

@@ -1,10 +1,11 @@
 // The groups of a cluster as they were at some moment, each from a source of its own.
 
 import fs from 'node:fs';
-import { join } from 'node:path';
-import { slotCount, slotsIn } from '../../sqlite-sm/index.js';
+import { join, resolve, sep } from 'node:path';
+import { readSnapshotRounds, slotCount, slotsIn } from '../../sqlite-sm/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { endsOfMoves } from './past-moves.js';
+import { endsOfRounds, type GroupWithRounds, lastWholeEntries } from './past-rounds.js';
 import {
   type Bound,
   changePastState,
@@ -23,6 +24,8 @@ export interface PastGroup {
   readonly sourceIndex: number;
   /** The directory that contains its files. */
   readonly files: string;
+  /** A sentence for the operator, without its full stop. */
+  readonly warning?: string;
 }
 
 /** The last entry that a replica has, committed or not. */
@@ -84,6 +87,10 @@ export function leftOut({ log }: OpenSource, index: number): string {
   return `; left out: ${entries}, from ${new Date(next!.stamp).toISOString()} on`;
 }
 
+export function warningsOf(groups: readonly PastGroup[]): string[] {
+  return groups.flatMap(({ warning }) => warning ?? []);
+}
+
 /** Writes into directories of `scratch`, which the caller removes. Throws as `writePastState`. */
 export async function writeGroups(
   sources: readonly OpenSource[],
@@ -91,25 +98,90 @@ export async function writeGroups(
   scratch: string,
   listener: StepListener,
 ): Promise<PastGroup[]> {
-  const groups: PastGroup[] = [];
-  for (const source of sources) groups.push(await writeGroup(source, bound, scratch, listener));
+  const written: PastGroup[] = [];
+  for (const source of sources) written.push(await writeGroup(source, bound, scratch, listener));
+  const groups = await endRounds(sources, written, scratch, listener);
   const numbered = groups.map(({ at }, position) => ({ group: sources[position]!.group, at }));
-  const ends = endsOfMoves(numbered);
-  for (const [position, group] of groups.entries()) {
-    const { group: number } = sources[position]!;
-    const commands = ends.get(number);
-    if (commands === undefined) continue;
-    const own = join(scratch, `group-${number}`);
-    const [files, work] = [join(own, 'settled'), join(own, 'work')];
-    for (const path of [files, work]) fs.mkdirSync(path);
-    const at = await changePastState(group.files, group.at, commands, work, files);
-    for (const path of [group.files, work]) fs.rmSync(path, { recursive: true });
-    groups[position] = { ...group, at, files };
-  }
-  return groups;
+  return changeGroups(sources, groups, endsOfMoves(numbered), scratch);
 }
 
-/** The same for one group, whose moves of slots stay as they were. */
+/**
+ * Makes each command over several groups take effect in all of them or in none. `groups`: one for
+ * each source. Their files are only read, unless they are in `scratch`.
+ */
+export async function endRounds(
+  sources: readonly OpenSource[],
+  groups: readonly PastGroup[],
+  scratch: string,
+  listener: StepListener,
+): Promise<PastGroup[]> {
+  const withRounds = (list: readonly PastGroup[]): GroupWithRounds[] =>
+    list.map(({ at, files }, position) => {
+      const { group, log, snapshots } = sources[position]!;
+      const newest = snapshots.at(-1);
+      const isOverruled = newest?.manifest.index === at.index && isOther(newest, log);
+      return { group, log: isOverruled ? undefined : log, at, rounds: readSnapshotRounds(files) };
+    });
+  const whole = [...groups];
+  const lasts = groups.length > 1 ? lastWholeEntries(withRounds(groups)) : new Map();
+  for (const [position, source] of sources.entries()) {
+    const index = lasts.get(source.group);
+    if (index === undefined) continue;
+    whole[position] = await goBack(source, groups[position]!, index, scratch, listener);
+  }
+  return changeGroups(sources, whole, endsOfRounds(withRounds(whole)), scratch);
+}
+
+async function goBack(
+  source: OpenSource,
+  group: PastGroup,
+  index: number,
+  scratch: string,
+  listener: StepListener,
+): Promise<PastGroup> {
+  const lack = 'a transaction over several groups that the source of another group lacks';
+  const own = join(scratch, 'earlier');
+  try {
+    const earlier = await writeGroup(source, { kind: 'index', index }, own, listener);
+    removeWithin(scratch, group.files);
+    const warning =
+      `group ${source.group} ends at index ${index} instead of ${group.at.index}, because its ` +
+      `next entry is part of ${lack}`;
+    return { ...earlier, warning };
+  } catch (error) {
+    if (!(error instanceof DirectoryError)) throw error;
+    const warning =
+      `group ${source.group} has part of ${lack}, and no state from before it. SOME OF THESE ` +
+      'TRANSACTIONS MAY BE INCOMPLETE: newer sources for the other groups would help';
+    return { ...group, warning };
+  }
+}
+
+async function changeGroups(
+  sources: readonly OpenSource[],
+  groups: readonly PastGroup[],
+  commandsByGroup: ReadonlyMap<number, readonly (readonly Buffer[])[]>,
+  scratch: string,
+): Promise<PastGroup[]> {
+  const changed = [...groups];
+  for (const [position, group] of groups.entries()) {
+    const commands = commandsByGroup.get(sources[position]!.group);
+    if (commands === undefined) continue;
+    const own = fs.mkdtempSync(join(scratch, 'changed-'));
+    const [files, work] = [join(own, 'files'), join(own, 'work')];
+    for (const path of [files, work]) fs.mkdirSync(path);
+    const at = await changePastState(group.files, group.at, commands, work, files);
+    for (const path of [group.files, work]) removeWithin(scratch, path);
+    changed[position] = { ...group, at, files };
+  }
+  return changed;
+}
+
+function removeWithin(scratch: string, path: string): void {
+  if (resolve(path).startsWith(resolve(scratch) + sep)) fs.rmSync(path, { recursive: true });
+}
+
+/** The same for one group, whose rounds and moves of slots stay as they were. */
 export async function writeGroup(
   source: OpenSource,
   bound: Bound,

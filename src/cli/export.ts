@@ -11,10 +11,19 @@ import {
   type RdbFormat,
   type RecordCounts,
   rdbFormats,
+  readSnapshotSlots,
   SnapshotRecords,
   slotCount,
 } from '../../sqlite-sm/index.js';
-import { furthestOfEach, type OpenSource, openSources, writeGroup } from '../admin/index.js';
+import {
+  endRounds,
+  furthestOfEach,
+  type OpenSource,
+  openSources,
+  type PastGroup,
+  warningsOf,
+  writeGroup,
+} from '../admin/index.js';
 import { DirectoryError, makeScratch } from '../disk/index.js';
 import {
   counted,
@@ -143,14 +152,18 @@ async function exportSources(
     }
     checkOneCluster(opened);
     const options = { format, nowMs: Date.now(), isOnlyLibraries: false };
-    const parts: Part[] = [];
-    for (const source of furthestOfEach(opened)) {
-      const records = new SnapshotRecords(await stateOf(source, scratch, progress), options);
+    const sources = furthestOfEach(opened);
+    const states: PastGroup[] = [];
+    for (const source of sources) states.push(await stateOf(source, scratch, progress));
+    const groups = await endRounds(sources, states, scratch, progress);
+    const parts = groups.map(({ files }, position) => {
+      const records = new SnapshotRecords(files, options);
       snapshots.push(records);
-      parts.push(partOf(source.group, records));
-    }
+      return partOf(sources[position]!.group, records);
+    });
     checkWhole(parts);
-    return await writeRdbFile(parts, write);
+    const summary = await writeRdbFile(parts, write);
+    return { ...summary, warnings: [...warningsOf(groups), ...summary.warnings] };
   } finally {
     for (const each of [...snapshots, ...opened]) each.close();
   }
@@ -174,11 +187,19 @@ function checkOneCluster(sources: readonly OpenSource[]): void {
   }
 }
 
-/** The directory of a snapshot with all that the source has. A backup is read where it is. */
-async function stateOf(source: OpenSource, scratch: string, progress: Progress): Promise<string> {
+/** All that the source has. A backup is read where it is. */
+async function stateOf(
+  source: OpenSource,
+  scratch: string,
+  progress: Progress,
+): Promise<PastGroup> {
   const newest = source.snapshots.at(-1);
-  if (newest !== undefined && source.log === undefined) return newest.path;
-  return (await writeGroup(source, { kind: 'all' }, scratch, progress)).files;
+  if (newest === undefined || source.log !== undefined) {
+    return writeGroup(source, { kind: 'all' }, scratch, progress);
+  }
+  const { index, term, stamp } = newest.manifest;
+  const at = { index, term, stamp, ...readSnapshotSlots(newest.path) };
+  return { title: source.title, at, sourceIndex: index, files: newest.path };
 }
 
 function partOf(group: number, records: SnapshotRecords): Part {

@@ -20,6 +20,7 @@ import {
   openOwnSources,
   type PastGroup,
   usersIn,
+  warningsOf,
   writeGroups,
 } from '../admin/index.js';
 import { allMembers, groupMemberOf } from '../cluster/index.js';
@@ -136,6 +137,8 @@ async function replaceReplicas(
     nodeFiles.syncDirectorySync(directory);
     // Last, so that no replica can be started from the directory before.
     writeIdentity(directory, successor);
+    progress.end();
+    for (const text of warningsOf(groups)) process.stderr.write(`warning: ${text}\n`);
     return { successor, indexes: groups.map(({ sourceIndex }) => sourceIndex), kept };
   } catch (error) {
     throw fullDiskError(directory, error) ?? error;
@@ -162,6 +165,9 @@ function warningText(
       `Its logs end at index ${ends.join(', ')}.`,
     '- Writes that the others acknowledged and that never reached it are lost.',
     '- Writes in its logs that were never acknowledged take effect.',
+    ...(sources.length > 1
+      ? ['- A log counts only up to a transaction over several groups that another log lacks.']
+      : []),
     `- The other replicas (${others.join(', ') || 'none'}) must never be started again: ` +
       'from now on their data is another history.',
     'If a majority of them can still be started, do that instead.',

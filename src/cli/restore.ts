@@ -19,6 +19,7 @@ import {
   type PastGroup,
   parseBound,
   usersIn,
+  warningsOf,
   writeGroups,
 } from '../admin/index.js';
 import { DirectoryError, makeScratch, type Scratch } from '../disk/index.js';
@@ -82,6 +83,7 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
           `${new Date(at.stamp).toISOString()}${leftOut(sources[number]!, sourceIndex)}\n`,
       );
     }
+    for (const text of warningsOf(groups)) process.stderr.write(`warning: ${text}\n`);
   } catch (error) {
     throw fullDiskError(args.dir, error) ?? error;
   } finally {

@@ -1,0 +1,121 @@
+// Commands over several groups that were under way at the moment that is restored
+// (../replica/rounds/README.md).
+//
+//   lender     hold ─▶         ─▶ release
+//   crossing           decide
+//
+// The logs up to one time have no step without the one before. The ends of logs may: a replica has
+// heard more of one group than of another. Then a group is taken only up to such a step. Afterwards
+// each loan ends as the crossing group has decided, and no debt is left: the restored groups may
+// have other numbers.
+
+import {
+  type Debt,
+  type LoggedStep,
+  packRelease,
+  roundArgs,
+  type SnapshotRounds,
+  stepsOfRounds,
+} from '../../sqlite-sm/index.js';
+import type { PastState, Source } from './past-state.js';
+
+export interface GroupWithRounds {
+  readonly group: number;
+  readonly log: Source['log'];
+  readonly at: Pick<PastState, 'index' | 'stamp' | 'slots'>;
+  readonly rounds: SnapshotRounds;
+}
+
+type Commands = readonly (readonly Buffer[])[];
+
+/**
+ * For each group with a step whose cause another group lacks: the last entry before that step.
+ * 0: the step is in a snapshot, and no log has it.
+ */
+export function lastWholeEntries(groups: readonly GroupWithRounds[]): ReadonlyMap<number, number> {
+  const lasts = new Map<number, number>();
+  const byNumber = new Map(groups.map((each) => [each.group, each]));
+  // Loans are numbered by the counter of their lender.
+  const lacksHold = ({ group, loan }: Debt): boolean =>
+    loan > (byNumber.get(group)?.rounds.counter ?? loan);
+  /** By lender. Rounds follow each other, so its earlier loans are decided as well. */
+  const lastDecided = new Map<number, number>();
+  const note = ({ group, loan }: Debt): void =>
+    void lastDecided.set(group, Math.max(loan, lastDecided.get(group) ?? 0));
+  /** By group: its later steps have no stamp below this one. */
+  const endStamps = new Map(groups.map(({ group, at }) => [group, at.stamp]));
+  for (const each of groups) {
+    for (const { index, stamp, step } of stepsIn(each)) {
+      if (step.kind !== 'decide') continue;
+      if (step.debts.some(lacksHold)) {
+        lasts.set(each.group, index - 1);
+        endStamps.set(each.group, stamp);
+        break;
+      }
+      step.debts.forEach(note);
+    }
+    if (lasts.has(each.group)) continue;
+    if (each.rounds.debts.some(lacksHold)) lasts.set(each.group, 0);
+    each.rounds.debts.forEach(note);
+  }
+  for (const each of groups) {
+    let crossingGroup = groups.find(({ at }) => at.slots.length > 0)?.group ?? 0;
+    for (const { index, stamp, step } of stepsIn(each)) {
+      if (index > (lasts.get(each.group) ?? index)) break;
+      if (step.kind === 'hold') crossingGroup = step.crossingGroup;
+      if (step.kind !== 'release' || !step.hasEffect || crossingGroup === each.group) continue;
+      if (step.loan <= (lastDecided.get(each.group) ?? 0)) continue;
+      // The decision of an earlier release may be in the part of a log that is gone.
+      if (stamp >= (endStamps.get(crossingGroup) ?? Number.POSITIVE_INFINITY)) {
+        lasts.set(each.group, index - 1);
+      }
+    }
+  }
+  return lasts;
+}
+
+/**
+ * The commands that each group has to execute, so that no round is open. Groups without any are
+ * left out.
+ */
+export function endsOfRounds(groups: readonly GroupWithRounds[]): ReadonlyMap<number, Commands> {
+  const ends = new Map<number, Commands>();
+  for (const { group, rounds } of groups) {
+    const commands = rounds.loans.flatMap(({ number, crossingGroup }) => {
+      const crossing = groups.find((each) => each.group === crossingGroup);
+      const decided = crossing && releaseOf(crossing, group, number);
+      // It finds nothing after the decided one, unless that one has failed.
+      const empty = packRelease({ loan: number, parts: [] });
+      return (decided === undefined ? [empty] : [decided, empty]).map(roundArgs.release);
+    });
+    if (rounds.debts.length > 0) {
+      commands.push(roundArgs.decide({ paid: rounds.debts, debts: [], commands: [], scripts: [] }));
+    }
+    if (commands.length > 0) ends.set(group, commands);
+  }
+  return ends;
+}
+
+function releaseOf(crossing: GroupWithRounds, lender: number, number: number): Buffer | undefined {
+  const isIt = ({ group, loan }: Debt): boolean => group === lender && loan === number;
+  const owed = crossing.rounds.debts.find(isIt);
+  if (owed !== undefined) return owed.release;
+  // A debt is forgotten when a majority has the release, which this replica may not be part of.
+  for (const { step } of stepsIn(crossing)) {
+    const paid = step.kind === 'decide' ? step.debts.find(isIt) : undefined;
+    if (paid !== undefined) return Buffer.from(paid.release);
+  }
+  return undefined;
+}
+
+function* stepsIn({ log, at, rounds }: GroupWithRounds): Generator<{
+  readonly index: number;
+  readonly stamp: number;
+  readonly step: LoggedStep;
+}> {
+  if (log === undefined || log.lastIndex <= log.baseIndex || !rounds.areKnown) return;
+  for (const { index, stamp, kind, payload } of log.entries(log.baseIndex + 1)) {
+    if (index > at.index) return;
+    if (kind === 'command') for (const step of stepsOfRounds(payload)) yield { index, stamp, step };
+  }
+}
