@@ -1,15 +1,23 @@
 // Copies a snapshot of each group into a directory, for `holt backup` and for scheduled backups.
 //
-// Slots may move between groups meanwhile: then some groups are copied again, until each slot is in
-// a copy. The copy of a group is a snapshot directory like those of the servers: `data.db`, which
-// sqlite3 can open, and `manifest.json`.
+// The snapshots are those of one cut (../cluster/cut.ts), so that no transaction over several groups
+// is in only some of them. Where there is no cut, the groups are copied one after the other. The
+// copy of a group is a snapshot directory like those of the servers: `data.db`, which sqlite3 can
+// open, and `manifest.json`.
 
+import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { nodeFiles, type SnapshotManifest, snapshotBytes } from '../../raft/index.js';
-import { readSnapshotSlots, type SlotRange, type SnapshotSlots } from '../../sqlite-sm/index.js';
+import {
+  readSnapshotRounds,
+  readSnapshotSlots,
+  type SlotRange,
+  type SnapshotSlots,
+} from '../../sqlite-sm/index.js';
 import { missingSlots } from '../admin/index.js';
+import { cutName, cutsMax, haveCommonSlots, isNoCut, noCut } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { DiskError, onDisk } from './disk-error.js';
 import type { Progress } from './progress.js';
@@ -24,6 +32,7 @@ export interface BackupSource {
   withSnapshot(
     replica: string,
     use: (snapshot: SnapshotReader) => Promise<void>,
+    cut?: string,
   ): Promise<SnapshotManifest>;
 }
 
@@ -53,6 +62,13 @@ export interface CopyPlace {
 
 export type CopyProgress = Pick<Progress, 'begin' | 'report'>;
 
+export interface CopiedCluster {
+  /** By group. */
+  readonly manifests: readonly SnapshotManifest[];
+  /** A sentence. Left out: each transaction over several groups is in all copies or in none. */
+  readonly doubt?: string;
+}
+
 interface Copy {
   readonly replicas: readonly string[];
   readonly manifest: SnapshotManifest;
@@ -69,12 +85,90 @@ const roundsMax = 20;
 /** Enough time for all servers to hear of a move. */
 const roundPauseMs = 1000;
 
-/**
- * Copies every group. A slot may have left one group before that was copied, and come to another
- * group after that was copied. Then the slot's owner is copied again.
- */
+/** Copies every group. */
 export async function copyAll(
   source: BackupSource,
+  place: CopyPlace,
+  progress: CopyProgress,
+): Promise<CopiedCluster> {
+  let trouble: Error = new Error(`${noCut}: a group was added`);
+  let shards = await source.shards();
+  for (let count = 1; shards.length > 1; count += 1) {
+    try {
+      return { manifests: await copyCut(source, shards, place, progress) };
+    } catch (error) {
+      if (!(error instanceof DirectoryError) || error instanceof DiskError) throw error;
+      for (const name of fs.readdirSync(place.directory)) {
+        fs.rmSync(join(place.directory, name), { recursive: true });
+      }
+      trouble = error;
+      if (!isNoCut(error) || count === cutsMax) break;
+    }
+    await new Promise((resolve) => setTimeout(resolve, roundPauseMs));
+    shards = await source.shards();
+  }
+  // Servers of earlier releases know no cuts, and a group without a leader can still be copied.
+  const manifests = await copyInTurn(source, shards, place, progress);
+  const withRounds = manifests.filter(
+    (manifest) => readSnapshotRounds(join(place.directory, nameOf(manifest))).areKnown,
+  );
+  if (withRounds.length < 2) return { manifests };
+  if (isNoCut(trouble)) {
+    throw new DirectoryError(`Cannot back up: ${trouble.message}. Try again`, { cause: trouble });
+  }
+  const doubt =
+    'the groups are copied as of different moments, so transactions over several groups may be ' +
+    `incomplete (${trouble.message})`;
+  return { manifests, doubt };
+}
+
+/** All groups at once, because the first snapshots would not be kept until the last is copied. */
+async function copyCut(
+  source: BackupSource,
+  shards: readonly Shard[],
+  place: CopyPlace,
+  progress: CopyProgress,
+): Promise<SnapshotManifest[]> {
+  const cut = cutName(randomBytes(16).toString('hex'), shards.length);
+  const bytes = shards.map(() => ({ done: 0, total: 0, left: 0 }));
+  const sum = (field: keyof (typeof bytes)[number]): number =>
+    bytes.reduce((all, each) => all + each[field], 0);
+  progress.begin(`copying ${shards.length} groups`);
+  const outcomes = await Promise.allSettled(
+    shards.map(({ replicas }, at) => {
+      const checkRoom: CopyPlace['checkRoom'] = (left, groupBytes) => {
+        bytes[at]!.left = left;
+        place.checkRoom(sum('left'), groupBytes);
+      };
+      const report = (done: number, total = 0): void => {
+        Object.assign(bytes[at]!, { done, total, left: Math.max(0, total - done) });
+        progress.report(sum('done'), sum('total'));
+      };
+      const group = { title: `group ${at + 1} of ${shards.length}`, replicas, cut };
+      return copyGroup(source, group, { ...place, checkRoom }, { begin: () => {}, report });
+    }),
+  );
+  const errors = outcomes.flatMap((each) => (each.status === 'rejected' ? [each.reason] : []));
+  // A group that gives no snapshot is the reason why the others find no cut.
+  if (errors.length > 0) throw errors.find((error) => !isNoCut(error)) ?? errors[0];
+  const manifests = outcomes.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
+  const groups = manifests.map((manifest) => ({
+    group: manifest.group,
+    at: readSnapshotSlots(join(place.directory, nameOf(manifest))),
+  }));
+  if (missingSlots(groups).length > 0 || haveCommonSlots(groups.map(({ at }) => at.slots))) {
+    throw new DirectoryError(`${noCut}: hash slots have moved`);
+  }
+  return manifests.sort((one, other) => one.group - other.group);
+}
+
+/**
+ * A slot may have left one group before that was copied, and come to another group after that was
+ * copied. Then the slot's owner is copied again.
+ */
+async function copyInTurn(
+  source: BackupSource,
+  firstShards: readonly Shard[],
   place: CopyPlace,
   progress: CopyProgress,
 ): Promise<SnapshotManifest[]> {
@@ -89,7 +183,7 @@ export async function copyAll(
       progress.begin('slots have moved: some groups are copied again');
       await new Promise((resolve) => setTimeout(resolve, roundPauseMs));
     }
-    const shards = await source.shards();
+    const shards = round === 1 ? firstShards : await source.shards();
     for (const [at, shard] of shards.entries()) {
       const before = copies.find(({ replicas }) => haveCommon(replicas, shard.replicas));
       if (before !== undefined && !overlap(shard.slots, missing)) continue;
@@ -125,25 +219,34 @@ function nameOf({ group }: SnapshotManifest): string {
 /** Copies from the first replica that can. */
 async function copyGroup(
   source: BackupSource,
-  { title, replicas }: { readonly title: string; readonly replicas: readonly string[] },
+  {
+    title,
+    replicas,
+    cut,
+  }: Pick<Shard, 'replicas'> & { readonly title: string; readonly cut?: string },
   place: CopyPlace,
   progress: CopyProgress,
 ): Promise<SnapshotManifest> {
   const { directory, disk } = place;
-  const underWay = join(directory, 'under-way');
+  const underWay = join(directory, `under-way-${randomBytes(4).toString('hex')}`);
   const troubles: DirectoryError[] = [];
   for (const replica of replicas) {
     try {
       progress.begin(`${title}: ${replica} takes a snapshot`);
-      const manifest = await source.withSnapshot(replica, (snapshot) => {
-        progress.begin(`${title}: copying from ${replica}`);
-        return copySnapshot(snapshot, { ...place, directory: underWay }, progress);
-      });
+      const manifest = await source.withSnapshot(
+        replica,
+        (snapshot) => {
+          progress.begin(`${title}: copying from ${replica}`);
+          return copySnapshot(snapshot, { ...place, directory: underWay }, progress);
+        },
+        cut,
+      );
       onDisk(disk, () => fs.renameSync(underWay, join(directory, nameOf(manifest))));
       return manifest;
     } catch (error) {
       if (!(error instanceof DirectoryError) || error instanceof DiskError) throw error;
       fs.rmSync(underWay, { recursive: true, force: true });
+      if (isNoCut(error)) throw error;
       troubles.push(error);
     }
   }

@@ -45,7 +45,7 @@ export async function runBackup(args: BackupArguments): Promise<void> {
       disk: parent,
       checkRoom: (leftBytes: number) => checkRoom(parent, leftBytes),
     };
-    const manifests = await copyAll(clientSource(args), place, progress);
+    const { manifests, doubt } = await copyAll(clientSource(args), place, progress);
     const users = await withReplica(args, readUsers);
     if (users !== undefined) onDisk(parent, () => keepUsers(whole, users));
     onDisk(parent, () => {
@@ -60,6 +60,7 @@ export async function runBackup(args: BackupArguments): Promise<void> {
           `${inMebibytes(snapshotBytes(manifest))} MiB, to ${args.to}\n`,
       );
     }
+    if (doubt !== undefined) process.stderr.write(`warning: ${doubt}\n`);
   } finally {
     progress.end();
     scratch.remove();
@@ -87,10 +88,12 @@ function clientSource(args: BackupArguments): BackupSource {
         replicas: replicas.includes(args.connect) ? [args.connect, ...replicas] : replicas,
       }));
     },
-    withSnapshot: (connect, use) =>
+    withSnapshot: (connect, use, cut) =>
       withReplica({ ...args, connect }, async (client) => {
         const manifest: SnapshotReader['manifest'] = JSON.parse(
-          String(await client.command('HOLT', 'BACKUP', 'BEGIN')),
+          String(
+            await client.command('HOLT', 'BACKUP', 'BEGIN', ...(cut === undefined ? [] : [cut])),
+          ),
         );
         const { snapshotId } = manifest;
         await use({

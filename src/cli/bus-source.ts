@@ -26,12 +26,12 @@ export function busSource(clusterId: string, askLayout: () => Promise<BackupLayo
         return { slots, replicas: placed.map(({ replicaId }) => replicaId) };
       });
     },
-    async withSnapshot(replicaId, use) {
+    async withSnapshot(replicaId, use, cut) {
       const { group, serverNumber, server } = replicas.get(replicaId)!;
       let link: SnapshotLink | undefined;
       try {
         link = new SnapshotLink(await dial(clusterId, layout, server), nodeTimers);
-        const manifest = await link.begin(replicaId);
+        const manifest = await link.begin(replicaId, cut);
         await use({ manifest, read: link.read.bind(link) });
         return manifest;
       } catch (cause) {

@@ -139,7 +139,9 @@ async function takeBackup(
     // Before any replica has the work of a snapshot.
     check(0, 0);
     const progress = { begin: () => {}, report: () => {} };
-    await copyAll(source, { directory, disk, checkRoom: check }, progress);
+    const { doubt } = await copyAll(source, { directory, disk, checkRoom: check }, progress);
+    // A better backup would be removed for this one.
+    if (doubt !== undefined) throw new DirectoryError(`Cannot back up: ${doubt}`);
     const users = await askUsers();
     if (users !== undefined) onDisk(disk, () => keepUsers(directory, users));
     const files = filesOf(directory);

@@ -21,6 +21,7 @@ export {
   type ServerRecord,
 } from './cluster-map.js';
 export { ClusterView } from './cluster-view.js';
+export { cutName, cutsMax, haveCommonSlots, isNoCut, noCut, sizeOfCut } from './cut.js';
 export {
   firstGroups,
   type LayoutSize,

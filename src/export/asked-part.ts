@@ -36,11 +36,14 @@ export class AskedPart {
     this.#channel.start();
   }
 
-  async open(options: RecordOptions): Promise<SnapshotSurvey> {
-    this.#channel.send({ kind: 'open', options });
+  async open(options: RecordOptions, cut?: string): Promise<SnapshotSurvey> {
+    this.#channel.send({ kind: 'open', options, ...(cut !== undefined && { cut }) });
     const answer = await this.#next();
-    if (!Buffer.isBuffer(answer) && answer.kind === 'survey') return answer.survey;
-    throw new Error('it does not say what it has');
+    if (Buffer.isBuffer(answer) || answer.kind !== 'survey') {
+      throw new Error('it does not say what it has');
+    }
+    if (cut !== undefined && answer.isOfCut !== true) throw new Error('it knows no cuts');
+    return answer.survey;
   }
 
   async read(selection: RecordSelection, write: WriteChunk): Promise<RecordCounts> {

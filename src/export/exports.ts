@@ -1,9 +1,18 @@
 // The exports of a server: each asks a replica of every group for a snapshot, and passes the
 // records on as one RDB file. Nothing of it is written to a disk but the snapshots.
 
+import { randomBytes } from 'node:crypto';
 import type { Connection, Timers } from '../../raft/index.js';
 import { type RdbFormat, type RecordOptions, slotsIn } from '../../sqlite-sm/index.js';
-import type { ClusterView, PlacedReplica } from '../cluster/index.js';
+import {
+  type ClusterView,
+  cutName,
+  cutsMax,
+  haveCommonSlots,
+  isNoCut,
+  noCut,
+  type PlacedReplica,
+} from '../cluster/index.js';
 import { AskedPart } from './asked-part.js';
 import {
   type ExportSummary,
@@ -70,7 +79,8 @@ export class Exports {
     onEvent('info', 'an export begins', who);
     try {
       const parts = group === undefined ? await gathering.all() : [await gathering.one(group)];
-      const summary = await writeRdbFile(parts, write);
+      const written = await writeRdbFile(parts, write);
+      const summary = { ...written, warnings: [...gathering.warnings, ...written.warnings] };
       const { warnings, keys, byteLength } = summary;
       for (const text of warnings) onEvent('warn', `in an export, ${text}`, who);
       onEvent('info', 'an export is complete', { ...who, keys, bytes: byteLength });
@@ -98,6 +108,7 @@ const pauseMs = 500;
 
 /** Gets the snapshots for one export. */
 class Gathering {
+  readonly warnings: string[] = [];
   readonly #server: ExportsOptions;
   readonly #options: RecordOptions;
   readonly #asked = new Set<AskedPart>();
@@ -114,11 +125,49 @@ class Gathering {
     for (const asked of this.#asked) asked.close();
   }
 
+  /** The snapshots of a cut, if there is one: each transaction is in all of them or in none. */
+  async all(): Promise<Part[]> {
+    const { view } = this.#server;
+    for (let count = 1; view.map.groups.length > 1 && !this.#options.isOnlyLibraries; count += 1) {
+      try {
+        return await this.#cut();
+      } catch (error) {
+        for (const asked of this.#asked) asked.close();
+        this.#checkOpen();
+        if (isNoCut(error) && count < cutsMax) {
+          await this.#pause();
+          continue;
+        }
+        this.warnings.push(
+          'the groups are exported as of different moments, so transactions over several groups ' +
+            `may be incomplete (${(error as Error).message})`,
+        );
+        break;
+      }
+    }
+    return this.#each();
+  }
+
+  async #cut(): Promise<Part[]> {
+    const { groups } = this.#server.view.map;
+    const cut = cutName(randomBytes(16).toString('hex'), groups.length);
+    const outcomes = await Promise.allSettled(groups.map(({ group }) => this.one(group, cut)));
+    const errors = outcomes.flatMap((each) => (each.status === 'rejected' ? [each.reason] : []));
+    // A group that gives no snapshot is the reason why the others find no cut.
+    if (errors.length > 0) throw errors.find((error) => !isNoCut(error)) ?? errors[0];
+    const parts = outcomes.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
+    const hasGaps = slotsLackedBy(parts).length + handOversBeyond(parts).length > 0;
+    if (hasGaps || haveCommonSlots(parts.map(({ survey }) => survey.at.slots))) {
+      throw new Error(`${noCut}: hash slots have moved`);
+    }
+    return parts.sort((one, other) => one.group - other.group);
+  }
+
   /**
    * All groups take their snapshots at once. Still a slot may have left one group before its
    * snapshot, and come to another after that one's. Then the slot's owner is asked again.
    */
-  async all(): Promise<Part[]> {
+  async #each(): Promise<Part[]> {
     const { view } = this.#server;
     const parts = new Map<number, OpenPart>();
     for (let round = 1; ; round += 1) {
@@ -149,14 +198,16 @@ class Gathering {
     }
   }
 
-  async one(group: number): Promise<OpenPart> {
-    const untilMs = this.#server.monotonicMs() + patienceMs;
+  async one(group: number, cut?: string): Promise<OpenPart> {
+    // The other groups of a cut would not wait.
+    const untilMs = this.#server.monotonicMs() + (cut === undefined ? patienceMs : 0);
     for (;;) {
       const troubles: string[] = [];
       for (const replica of this.#replicasOf(group)) {
         try {
-          return await this.#open(group, replica);
+          return await this.#open(group, replica, cut);
         } catch (error) {
+          if (isNoCut(error)) throw error;
           troubles.push(`server ${replica.serverNumber}: ${(error as Error).message}`);
         }
         this.#checkOpen();
@@ -179,7 +230,7 @@ class Gathering {
     return (view.group(group)?.replicas ?? []).toSorted((a, b) => rankOf(a) - rankOf(b));
   }
 
-  async #open(group: number, replica: PlacedReplica): Promise<OpenPart> {
+  async #open(group: number, replica: PlacedReplica, cut?: string): Promise<OpenPart> {
     const { connect, timers } = this.#server;
     const asked = await new Promise<AskedPart>((resolve, reject) =>
       connect(group, replica, (error, connection) =>
@@ -189,7 +240,7 @@ class Gathering {
     this.#asked.add(asked);
     try {
       this.#checkOpen();
-      const survey = await asked.open(this.#options);
+      const survey = await asked.open(this.#options, cut);
       const read: Part['read'] = (selection, write) =>
         asked
           .read(selection, write)

@@ -1,7 +1,8 @@
 // What a server that exports and a replica say to each other. The replica passes most of it on, to
 // and from the thread that reads the snapshot.
 //
-//   open    ▶   the replica takes a snapshot with all that was acknowledged
+//   open    ▶   the replica takes a snapshot with all that was acknowledged, as part of the cut
+//               if there is one. Servers of 0.4.0 ignore that
 //           ◀   survey
 //   select  ▶
 //   next    ▶   once for each chunk, and a few ahead
@@ -19,11 +20,11 @@ import type {
 export const exportTopic = 1;
 
 export type Question =
-  | { readonly kind: 'open'; readonly options: RecordOptions }
+  | { readonly kind: 'open'; readonly options: RecordOptions; readonly cut?: string }
   | { readonly kind: 'select'; readonly selection: RecordSelection }
   | { readonly kind: 'next' };
 
 export type Answer =
-  | { readonly kind: 'survey'; readonly survey: SnapshotSurvey }
+  | { readonly kind: 'survey'; readonly survey: SnapshotSurvey; readonly isOfCut?: true }
   | { readonly kind: 'end'; readonly counts: RecordCounts }
   | { readonly kind: 'failed'; readonly reason: string };

@@ -14,7 +14,7 @@ export interface KeptSnapshot {
 }
 
 /** Calls back once: with a snapshot that has all writes acknowledged until now, or a reason. */
-export type TakeSnapshot = (done: (outcome: KeptSnapshot | string) => void) => void;
+export type TakeSnapshot = (done: (outcome: KeptSnapshot | string) => void, cut?: string) => void;
 
 const renewMs = 1000;
 
@@ -25,6 +25,7 @@ export function servePart(
   timers: Pick<Timers, 'every'>,
 ): void {
   let isOpened = false;
+  let isOfCut = false;
   let isOver = false;
   let reading: SnapshotReading | undefined;
   let release = (): void => {};
@@ -32,14 +33,15 @@ export function servePart(
     onReceived(question) {
       if (Buffer.isBuffer(question)) channel.close('it sent records');
       else if (question.kind !== 'open') reading?.ask(question);
-      else if (!isOpened) open(question.options);
+      else if (!isOpened) open(question.options, question.cut);
     },
     onClose: end,
   });
   channel.start();
 
-  function open(options: RecordOptions): void {
+  function open(options: RecordOptions, cut: string | undefined): void {
     isOpened = true;
+    isOfCut = cut !== undefined;
     take((snapshot) => {
       if (typeof snapshot === 'string') return answer({ kind: 'failed', reason: snapshot });
       if (isOver) return snapshot.release();
@@ -56,13 +58,14 @@ export function servePart(
       } catch (error) {
         answer({ kind: 'failed', reason: `it has no thread: ${(error as Error).message}` });
       }
-    });
+    }, cut);
   }
 
   function answer(given: Answer | Buffer): void {
     if (isOver) return;
-    if (!Buffer.isBuffer(given) && given.kind !== 'survey') end();
-    channel.send(given);
+    if (Buffer.isBuffer(given)) return channel.send(given);
+    if (given.kind !== 'survey') end();
+    channel.send(given.kind === 'survey' && isOfCut ? { ...given, isOfCut } : given);
   }
 
   function end(): void {

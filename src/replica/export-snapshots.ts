@@ -13,15 +13,18 @@ export interface ExportingReplica {
 }
 
 export function snapshotsForExports(replica: ExportingReplica): TakeSnapshot {
-  return (done) => {
-    take(replica).then(done, ({ message }: Error) => done(message));
+  return (done, cut) => {
+    take(replica, cut).then(done, ({ message }: Error) => done(message));
   };
 }
 
-async function take(replica: ExportingReplica): Promise<KeptSnapshot | string> {
+async function take(
+  replica: ExportingReplica,
+  cut: string | undefined,
+): Promise<KeptSnapshot | string> {
   const { offer } = replica;
   if (!(await offer.confirmState())) return 'no leader confirms that it has all writes';
-  return keep(replica, await offer.leaseSnapshot());
+  return keep(replica, await offer.leaseSnapshot(cut));
 }
 
 function keep({ node, offer, disk }: ExportingReplica, snapshot: Snapshot): KeptSnapshot {

@@ -1,6 +1,6 @@
 // HOLT BACKUP: a snapshot of this replica, read in pieces by `holt backup`.
 //
-//   HOLT BACKUP BEGIN                      takes a snapshot; returns its manifest as JSON
+//   HOLT BACKUP BEGIN [cut]                takes a snapshot; returns its manifest as JSON
 //   HOLT BACKUP READ id file offset        up to 256 KiB; empty after the end
 //   HOLT BACKUP END id                     the snapshot is no longer needed
 //   HOLT BACKUP USERS                      the users of the cluster as JSON, or nil
@@ -9,9 +9,11 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import type { Snapshot } from '../../../raft/index.js';
 import { errorReply, errors, okReply, type Reply } from '../../../resp/index.js';
+import { sizeOfCut } from '../../cluster/index.js';
 import type { ServerContext } from '../server-context.js';
 import { parseCount } from './numbers.js';
 import { type Blocking, lowerCase } from './table.js';
+import { whenSettled } from './when-settled.js';
 
 /** A read blocks the loop. This much is read from the page cache in a tenth of a millisecond. */
 const pieceBytes = 256 * 1024;
@@ -19,9 +21,10 @@ const pieceBytes = 256 * 1024;
 const manifestName = 'manifest.json';
 
 export const backupHelp = [
-  'BACKUP BEGIN',
+  'BACKUP BEGIN [<cut>]',
   '    Take a snapshot of this replica, and return its manifest. It is kept until END, or until',
-  '    nothing was read of it for a minute.',
+  '    nothing was read of it for a minute. Replicas of all groups that are given the same cut',
+  '    take their snapshots while no command over several groups takes effect.',
   'BACKUP READ <id> <file> <offset>',
   '    Return up to 256 KiB of a file of it, empty at the end.',
   'BACKUP END <id>',
@@ -39,6 +42,7 @@ const noLease = errorReply(
 export function runBackup(context: ServerContext, words: readonly Buffer[]): Reply | Blocking {
   const action = lowerCase(words[1]!);
   if (action === 'begin' && words.length === 2) return begin(context);
+  if (action === 'begin' && words.length === 3) return beginAtCut(context, words[2]!.toString());
   if (action === 'read' && words.length === 5) return read(context, words);
   if (action === 'users' && words.length === 2) {
     const { areOfCluster, all: users } = context.users;
@@ -71,6 +75,14 @@ function begin({ replica: { snapshots, leases } }: ServerContext): Reply | Block
       timeoutMs: 0,
       outlivesLeadership: true,
     }
+  );
+}
+
+function beginAtCut(context: ServerContext, cut: string): Reply | Blocking {
+  const { leaseAtCut } = context.replica.snapshots;
+  if (leaseAtCut === undefined || sizeOfCut(cut) === undefined) return errors.syntax;
+  return whenSettled(context, leaseAtCut(cut), ({ manifest }) =>
+    Buffer.from(JSON.stringify(manifest)),
   );
 }
 

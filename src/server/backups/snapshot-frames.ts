@@ -3,6 +3,7 @@
 //
 //   backup ─▶ server
 //   begin     body: the id of a replica of that server
+//   cut       instead of `begin`; body: that id, a blank, and the name of a cut
 //   read      number: offset; body: the name of a file
 //
 //   server ─▶ backup, one for each, in their order
@@ -16,6 +17,7 @@ import { frameHeadBytes, writeFrameHead } from '../../proxy/index.js';
 export const snapshotKind = Object.freeze({
   begin: 1,
   read: 2,
+  cut: 3,
   answer: 17,
   refusal: 18,
   waiting: 19,

@@ -39,8 +39,12 @@ export class SnapshotLink {
   }
 
   /** The snapshot has every write that was acknowledged before the call. */
-  async begin(replicaId: string): Promise<SnapshotManifest> {
-    return JSON.parse(String(await this.#ask(snapshotFrame(snapshotKind.begin, replicaId))));
+  async begin(replicaId: string, cut?: string): Promise<SnapshotManifest> {
+    const frame =
+      cut === undefined
+        ? snapshotFrame(snapshotKind.begin, replicaId)
+        : snapshotFrame(snapshotKind.cut, `${replicaId} ${cut}`);
+    return JSON.parse(String(await this.#ask(frame)));
   }
 
   read(name: string, offset: number): Promise<Buffer> {

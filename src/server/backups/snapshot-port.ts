@@ -3,6 +3,7 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import type { Connection, Snapshot, Timers } from '../../../raft/index.js';
+import { sizeOfCut } from '../../cluster/index.js';
 import { type Frame, FrameError, FrameReader } from '../../proxy/index.js';
 import type { SnapshotOffer } from '../../replica/index.js';
 import { pieceBytes, snapshotFrame, snapshotKind, waitingMs } from './snapshot-frames.js';
@@ -92,15 +93,17 @@ export class SnapshotPort {
 
   async #answer(kind: number, number: number, text: string): Promise<Buffer | string> {
     if (kind === snapshotKind.read) return this.#read(text, number);
-    if (kind !== snapshotKind.begin || this.#isTaking || this.#leased !== undefined) {
+    const [replicaId = '', cut] = kind === snapshotKind.cut ? text.split(' ') : [text];
+    const isBegin = kind === snapshotKind.begin || sizeOfCut(cut ?? '') !== undefined;
+    if (!isBegin || this.#isTaking || this.#leased !== undefined) {
       throw new Error('it does not understand the request');
     }
-    const offer = this.#options.find(text);
+    const offer = this.#options.find(replicaId);
     if (offer === undefined) throw new Error('the replica does not run');
     this.#isTaking = true;
     try {
       await this.#confirm(offer);
-      const snapshot = await offer.leaseSnapshot();
+      const snapshot = await offer.leaseSnapshot(cut);
       this.#leased = { offer, snapshot };
       if (this.#isClosed) this.#release();
       return JSON.stringify(snapshot.manifest);
