@@ -28,7 +28,12 @@ export function statusText(status: ClusterStatus): string {
   }
   if (moves.length > 0) lines.push('', ...slotMoveLines(moves));
   if (status.areMovesPaused) lines.push('', paused);
-  const sentences = [...differenceSentences(status), ...heldSentences(status), ...troubles(status)];
+  const sentences = [
+    ...differenceSentences(status),
+    ...heldSentences(status),
+    ...loanSentences(status),
+    ...troubles(status),
+  ];
   if (sentences.length > 0) lines.push('', ...sentences);
   return `${lines.join('\n')}\n`;
 }
@@ -54,6 +59,16 @@ function differenceSentences({ groups }: ClusterStatus): string[] {
     const place = `found at entry ${others[0]!.differsAt}`;
     return [`GROUP ${group} IS DAMAGED: ${whose} (${place}). See docs/operations.md`];
   });
+}
+
+function loanSentences({ groups }: ClusterStatus): string[] {
+  return groups.flatMap(({ group, heldSlots = [] }) =>
+    heldSlots.map(
+      ({ byGroup, count }) =>
+        `group ${group} does not serve ${count} of its slots: group ${byGroup} holds them for a ` +
+        'command over several groups. See docs/operations.md',
+    ),
+  );
 }
 
 /** The records at which replicas wait, each once, with what can be done. */

@@ -12,6 +12,7 @@ import type { ClusterStatus, Preview } from '../metadata/index.js';
 import { parseAddress } from '../options/index.js';
 import { type AccessArguments, accessOf, accessOptions } from './access.js';
 import { movesText, previewText, statusText, troubles } from './cluster-text.js';
+import { freedText, freeSlots } from './free-slots.js';
 import { initFirstServer, initOwnServer } from './init.js';
 import { resolveOptions } from './resolve-options.js';
 
@@ -234,6 +235,18 @@ export function clusterCommands(command: Argv): Argv {
           }),
       (args) => change(args, ['LEAVE-OUT', args.group, args.entry]),
     )
+    .command(
+      'free-slots <group>',
+      'Free the slots of other groups that a group holds which is lost for good',
+      (free) =>
+        free
+          .positional('group', { ...group, describe: 'Number of the lost group' })
+          .option('dry-run', {
+            ...dryRun,
+            describe: 'Show what would take effect and what is uncertain, and change nothing',
+          }),
+      (args) => runFreeSlots(connectArguments(args), args.group),
+    )
     .demandCommand(1, 'Give a command: see `holt cluster --help`');
 }
 
@@ -299,6 +312,16 @@ async function change(args: object, words: readonly (string | number)[]): Promis
   }
   process.stdout.write(connect.json ? `${JSON.stringify(answer)}\n` : statusText(status));
   if (connect.wait && troubles(status).length > 0) process.exitCode = 1;
+}
+
+async function runFreeSlots(args: ConnectArguments, lostGroup: number): Promise<void> {
+  const isDryRun = args.dryRun === true;
+  const status = await statusOf(args);
+  const freed = await freeSlots(status, lostGroup, { access: accessOf(args), isDryRun });
+  process.stdout.write(
+    args.json ? `${JSON.stringify(freed)}\n` : freedText(lostGroup, freed, isDryRun),
+  );
+  if (freed.leaderless.length > 0) process.exitCode = 1;
 }
 
 /** Whether no change is under way any more, or none that can go on by itself. */

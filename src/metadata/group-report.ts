@@ -43,6 +43,15 @@ export interface GroupReport extends GroupLeadership {
    * of earlier releases do not tell.
    */
   readonly applyVersion?: number;
+  /** Left out when there are none. */
+  readonly heldSlots?: readonly LongLoan[];
+}
+
+/** Slots that a command over several groups has held for seconds. They serve no client. */
+export interface LongLoan {
+  /** The crossing group. */
+  readonly byGroup: number;
+  readonly count: number;
 }
 
 /** The part of a report that concerns slots. */

@@ -2,7 +2,7 @@
 
 import type { SlotRange } from '../../sqlite-sm/index.js';
 import type { GroupRecord, StateDifference } from '../cluster/index.js';
-import type { GroupReport, SlotProgress } from './group-report.js';
+import type { GroupReport, LongLoan, SlotProgress } from './group-report.js';
 import type { HeldReplica } from './held-replicas.js';
 import type { MetadataState } from './metadata-state.js';
 import { type SlotMove, slotMoves } from './slot-plan.js';
@@ -54,6 +54,8 @@ export interface GroupStatus {
   /** The server number; null when no leader is known. */
   readonly leader: number | null;
   readonly replicas: readonly ReplicaStatus[];
+  /** Left out when there are none. */
+  readonly heldSlots?: readonly LongLoan[];
 }
 
 export interface ReplicaStatus {
@@ -180,6 +182,7 @@ function groupStatus({ group, slots, replicas }: GroupRecord, facts: StatusFacts
       ...heldOf(replica, facts),
       ...differenceOf(replica, facts),
     })),
+    ...(report?.heldSlots !== undefined && { heldSlots: report.heldSlots }),
   };
 }
 

@@ -307,7 +307,7 @@ export class Replica {
       rounds.addTo(slots.report),
       isTooOld,
     );
-    return report && { ...report, applyVersion: machine.applyVersion };
+    return report && { ...report, ...rounds.longLoans, applyVersion: machine.applyVersion };
   }
 
   /** For the metadata group; undefined while the log is applied. */
@@ -346,7 +346,7 @@ export class Replica {
 
   /** For the scheduled backups of all servers. */
   get snapshotOffer(): SnapshotOffer {
-    return snapshotOffer(this.#parts.node, this.#parts.leases);
+    return snapshotOffer(this.#parts.node, this.#parts.leases, this.#parts.rounds);
   }
 
   /** The proxy of a server, which may be this one, connects to this replica. */

@@ -12,6 +12,7 @@ import type { ServerContext } from '../server-context.js';
 import { backupHelp, runBackup } from './backup.js';
 import { container, helpRow } from './containers.js';
 import { blockOnCluster, clusterHelp } from './holt-cluster.js';
+import { loansHelp, runLoans } from './holt-loans.js';
 import { blockOnSnapshot, snapshotHelp } from './holt-snapshot.js';
 import { type Blocking, lowerCase, type ServerCommand, type Subcommands } from './table.js';
 
@@ -110,7 +111,13 @@ const usual = {
 } as const;
 
 const subcommands: Subcommands = {
-  help: helpRow('holt', '-', [...helpLines, ...clusterHelp, ...snapshotHelp, ...backupHelp]),
+  help: helpRow('holt', '-', [
+    ...helpLines,
+    ...clusterHelp,
+    ...snapshotHelp,
+    ...backupHelp,
+    ...loansHelp,
+  ]),
   backup: {
     ...usual,
     arity: -3,
@@ -133,6 +140,14 @@ const subcommands: Subcommands = {
     summary: 'Return who this server is, with a proof that it knows the bus secret.',
     complexity: 'O(N) for N members',
     run: identity,
+  },
+  loans: {
+    ...usual,
+    arity: -3,
+    summary: 'Show and free the slots that commands over several groups hold.',
+    complexity: 'O(N) for N commands of a round',
+    run: neverInTransaction,
+    block: runLoans,
   },
   members: {
     ...usual,

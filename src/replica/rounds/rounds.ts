@@ -1,22 +1,28 @@
 // Commands over several groups: what a replica does for them while it leads. See README.md.
 
-import type { Chance, Clock, Timers } from '../../../raft/index.js';
+import type { Chance, Clock, RaftNode, Snapshot, Timers } from '../../../raft/index.js';
 import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
 import type { ClusterView } from '../../cluster/index.js';
-import type { SlotReport } from '../../metadata/index.js';
+import type { GroupReport, SlotReport } from '../../metadata/index.js';
 import type { ServerOptions } from '../../options/index.js';
 import { type Connect, GroupCommands, otherIdOf, type RoundCall } from '../../proxy/index.js';
+import { confirmState } from '../confirmation.js';
 import type { ReplicaGate } from '../replica-gate.js';
+import { CutMember, type CutSnapshots } from './cut-member.js';
+import { Cuts } from './cuts.js';
 import { Lender, type LenderOptions } from './lender.js';
 import { readMessage } from './messages.js';
 import { RoundLeader } from './round-leader.js';
 import { RoundLog, type RoundLogOptions } from './round-log.js';
+import { StrandedLoans } from './stranded-loans.js';
 
 export interface RoundsOptions
   extends Pick<LenderOptions, 'group' | 'owns' | 'ownerOf' | 'versions' | 'room'> {
   readonly replicaId: string;
   readonly machine: SqliteStateMachine;
   readonly log: RoundLogOptions['log'];
+  /** For backups and operators. Left out: no cut succeeds, and no loan is freed by hand. */
+  readonly node?: RaftNode;
   readonly gate: Pick<ReplicaGate, 'held' | 'rounds' | 'waiting' | 'links' | 'onSlotsFree'>;
   readonly cluster: ClusterView;
   readonly connect: Connect;
@@ -29,17 +35,22 @@ export interface RoundsOptions
 
 const lookMs = 100;
 const idBytes = 16;
+/** A loan that outlasts an election is shown to operators. */
+const reportedMs = 2000;
 
 export class Rounds {
+  readonly stranded: StrandedLoans | undefined;
   readonly #options: RoundsOptions;
   readonly #log: RoundLog;
   readonly #lender: Lender;
   readonly #leader: RoundLeader;
+  readonly #cuts: Cuts;
+  readonly #member: CutMember;
   #cancelLooks: (() => void) | undefined;
 
   constructor(options: RoundsOptions) {
     this.#options = options;
-    const { gate, clock, chance } = options;
+    const { gate, clock, chance, node } = options;
     const log = new RoundLog({
       ...options,
       connect: (group) => this.#connect(group),
@@ -56,6 +67,13 @@ export class Rounds {
       ...{ ...options, log, monotonicMs: () => clock.monotonicMs() },
       drawName: () => chance.bytes(idBytes).toString('hex'),
     });
+    const forCuts = {
+      ...{ log, monotonicMs: () => clock.monotonicMs() },
+      confirm: async () => node !== undefined && confirmState(node),
+    };
+    this.#cuts = new Cuts({ ...forCuts, leader: this.#leader });
+    this.#member = new CutMember({ ...options, ...forCuts });
+    this.stranded = node && new StrandedLoans({ ...options, node, log });
     gate.rounds = this;
   }
 
@@ -74,19 +92,26 @@ export class Rounds {
   }
 
   onRequest(call: RoundCall): void {
-    this.#leader.onRequest(call);
+    this.#cuts.onRequest(call);
+  }
+
+  /** As `CutMember.take`. */
+  takeAtCut(cut: string, snapshots: CutSnapshots): Promise<Snapshot> {
+    return this.#member.take(cut, snapshots);
   }
 
   onMessage(call: RoundCall): void {
     const message = readMessage(call.body);
     if (message.kind === 'hold') this.#lender.hold(call, message);
     else if (message.kind === 'release') this.#lender.release(call, message);
-    else this.#leader.onAsk(call, message);
+    else if (message.kind === 'ask') this.#leader.onAsk(call, message);
+    else this.#cuts.onMessage(call, message);
   }
 
   onLeadershipChange(): void {
     if (this.#log.isServing) return this.#log.atTurnEnd(() => this.#look());
     this.#leader.onDemoted();
+    this.#cuts.onDemoted();
     this.#log.disconnect();
   }
 
@@ -98,11 +123,21 @@ export class Rounds {
     return { ...report, openMoves: others };
   }
 
+  /** For the metadata group. */
+  get longLoans(): Pick<GroupReport, 'heldSlots'> {
+    const { machine, gate } = this.#options;
+    const heldSlots = machine.rounds.loans
+      .filter((loan) => gate.held.ageMs(loan) >= reportedMs)
+      .map(({ crossingGroup, slots }) => ({ byGroup: crossingGroup, count: slots.length }));
+    return heldSlots.length === 0 ? {} : { heldSlots };
+  }
+
   #look(): void {
     if (!this.#log.isServing) return;
     const { gate } = this.#options;
     this.#leader.look();
     this.#lender.look();
+    this.#cuts.look();
     // Links stop waiting for slots that are held for long.
     if (gate.held.isLong) gate.links.onRoom();
     gate.waiting.flush();

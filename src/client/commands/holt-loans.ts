@@ -1,0 +1,71 @@
+// HOLT LOANS: for `holt cluster free-slots`, at the ports of replicas.
+
+import { errorReply, errors, okReply, type Reply } from '../../../resp/index.js';
+import { auditOf } from '../audit.js';
+import type { Session } from '../connection/session.js';
+import type { ServerContext } from '../server-context.js';
+import { parseCount } from './numbers.js';
+import { type Blocking, lowerCase } from './table.js';
+import { whenSettled } from './when-settled.js';
+
+export interface LoanList {
+  readonly isLeading: boolean;
+  readonly loans: readonly {
+    readonly number: number;
+    readonly crossingGroup: number;
+    readonly slotCount: number;
+    /** Of the keys that its commands name and may write. `keys` has the first ones. */
+    readonly keyCount: number;
+    readonly keys: readonly string[];
+  }[];
+}
+
+/** Its promises reject with a sentence. */
+export interface LoanAdministration {
+  list(): LoanList;
+  /** At a replica of the crossing group: the release, if this replica has stored one. */
+  decision(lender: number, loan: number): Promise<Buffer | undefined>;
+  /** At the leader of the lender. Without a decision nothing of the round takes effect. */
+  release(loan: number, decided: Buffer | undefined): Promise<void>;
+}
+
+export const loansHelp = [
+  'LOANS LIST',
+  '    Return the slots that this group has lent to commands over several groups, as JSON.',
+  'LOANS DECISION <group> <loan>',
+  '    Return what this replica has stored about a loan of that group, or an empty string.',
+  'LOANS RELEASE <loan> [<decision>]',
+  '    End a loan whose crossing group is lost. Use `holt cluster free-slots` instead.',
+];
+
+export function runLoans(
+  context: ServerContext,
+  session: Session,
+  args: readonly Buffer[],
+): Reply | Blocking {
+  const { loans } = context.replica;
+  if (loans === undefined) {
+    return errorReply('ERR a base port belongs to no group: ask at the port of a replica');
+  }
+  const action = lowerCase(args[2]!);
+  if (action === 'list' && args.length === 3) return Buffer.from(JSON.stringify(loans.list()));
+  if (action === 'decision' && args.length === 5) {
+    const [group, loan] = [parseCount(args[3]!), parseCount(args[4]!)];
+    if (group === undefined || loan === undefined) return errors.notInteger;
+    return whenSettled(
+      context,
+      loans.decision(group, loan),
+      (release) => release ?? Buffer.alloc(0),
+    );
+  }
+  if (action === 'release' && (args.length === 4 || args.length === 5)) {
+    const loan = parseCount(args[3]!);
+    if (loan === undefined) return errors.notInteger;
+    const audit = auditOf(context, session, args.slice(0, 4));
+    return whenSettled(context, loans.release(loan, args[4] && Buffer.from(args[4])), () => {
+      audit(okReply);
+      return okReply;
+    });
+  }
+  return errors.syntax;
+}
