@@ -1,9 +1,9 @@
 // Copies a snapshot of each group into a directory, for `holt backup` and for scheduled backups.
 //
-// The snapshots are those of one cut (../cluster/cut.ts), so that no transaction over several groups
-// is in only some of them. Where there is no cut, the groups are copied one after the other. The
-// copy of a group is a snapshot directory like those of the servers: `data.db`, which sqlite3 can
-// open, and `manifest.json`.
+// The snapshots are those of one cut (../cluster/cut.ts), so that no transaction over several
+// groups is in only some of them. Where there is no cut, the groups are copied one after the other.
+// The copy of a group is a snapshot directory like those of the servers: `data.db`, which sqlite3
+// can open, and `manifest.json`.
 
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
@@ -93,9 +93,10 @@ export async function copyAll(
 ): Promise<CopiedCluster> {
   let trouble: Error = new Error(`${noCut}: a group was added`);
   let shards = await source.shards();
+  const failed = new Set<string>();
   for (let count = 1; shards.length > 1; count += 1) {
     try {
-      return { manifests: await copyCut(source, shards, place, progress) };
+      return { manifests: await copyCut(source, shards, failed, place, progress) };
     } catch (error) {
       if (!(error instanceof DirectoryError) || error instanceof DiskError) throw error;
       for (const name of fs.readdirSync(place.directory)) {
@@ -109,10 +110,11 @@ export async function copyAll(
   }
   // Servers of earlier releases know no cuts, and a group without a leader can still be copied.
   const manifests = await copyInTurn(source, shards, place, progress);
-  const withRounds = manifests.filter(
-    (manifest) => readSnapshotRounds(join(place.directory, nameOf(manifest))).areKnown,
-  );
-  if (withRounds.length < 2) return { manifests };
+  const [crossing, ...others] = manifests
+    .map((manifest) => join(place.directory, nameOf(manifest)))
+    .filter((path) => readSnapshotSlots(path).slots.length > 0)
+    .map((path) => readSnapshotRounds(path).areKnown);
+  if (crossing !== true || !others.includes(true)) return { manifests };
   if (isNoCut(trouble)) {
     throw new DirectoryError(`Cannot back up: ${trouble.message}. Try again`, { cause: trouble });
   }
@@ -122,10 +124,14 @@ export async function copyAll(
   return { manifests, doubt };
 }
 
-/** All groups at once, because the first snapshots would not be kept until the last is copied. */
+/**
+ * All groups at once, because the first snapshots would not be kept until the last is copied.
+ * Replicas that have `failed` are asked last: the other groups do not wait for a time-out.
+ */
 async function copyCut(
   source: BackupSource,
   shards: readonly Shard[],
+  failed: Set<string>,
   place: CopyPlace,
   progress: CopyProgress,
 ): Promise<SnapshotManifest[]> {
@@ -133,9 +139,20 @@ async function copyCut(
   const bytes = shards.map(() => ({ done: 0, total: 0, left: 0 }));
   const sum = (field: keyof (typeof bytes)[number]): number =>
     bytes.reduce((all, each) => all + each[field], 0);
+  const watched: BackupSource = {
+    shards: () => source.shards(),
+    withSnapshot: (replica, ...rest) =>
+      source.withSnapshot(replica, ...rest).catch((error: unknown) => {
+        if (!isNoCut(error)) failed.add(replica);
+        throw error;
+      }),
+  };
   progress.begin(`copying ${shards.length} groups`);
   const outcomes = await Promise.allSettled(
-    shards.map(({ replicas }, at) => {
+    shards.map((shard, at) => {
+      const replicas = shard.replicas.toSorted(
+        (one, other) => Number(failed.has(one)) - Number(failed.has(other)),
+      );
       const checkRoom: CopyPlace['checkRoom'] = (left, groupBytes) => {
         bytes[at]!.left = left;
         place.checkRoom(sum('left'), groupBytes);
@@ -145,7 +162,7 @@ async function copyCut(
         progress.report(sum('done'), sum('total'));
       };
       const group = { title: `group ${at + 1} of ${shards.length}`, replicas, cut };
-      return copyGroup(source, group, { ...place, checkRoom }, { begin: () => {}, report });
+      return copyGroup(watched, group, { ...place, checkRoom }, { begin: () => {}, report });
     }),
   );
   const errors = outcomes.flatMap((each) => (each.status === 'rejected' ? [each.reason] : []));

@@ -8,27 +8,6 @@ import { parseCount } from './numbers.js';
 import { type Blocking, lowerCase } from './table.js';
 import { whenSettled } from './when-settled.js';
 
-export interface LoanList {
-  readonly isLeading: boolean;
-  readonly loans: readonly {
-    readonly number: number;
-    readonly crossingGroup: number;
-    readonly slotCount: number;
-    /** Of the keys that its commands name and may write. `keys` has the first ones. */
-    readonly keyCount: number;
-    readonly keys: readonly string[];
-  }[];
-}
-
-/** Its promises reject with a sentence. */
-export interface LoanAdministration {
-  list(): LoanList;
-  /** At a replica of the crossing group: the release, if this replica has stored one. */
-  decision(lender: number, loan: number): Promise<Buffer | undefined>;
-  /** At the leader of the lender. Without a decision nothing of the round takes effect. */
-  release(loan: number, decided: Buffer | undefined): Promise<void>;
-}
-
 export const loansHelp = [
   'LOANS LIST',
   '    Return the slots that this group has lent to commands over several groups, as JSON.',

@@ -89,6 +89,8 @@ describe('holt backup', () => {
       if (what === 'END') return Buffer.from('+OK\r\n');
       // The cluster has none.
       if (what === 'USERS') return Buffer.from(encodeReply(null, 2));
+      // As servers that know no cuts.
+      if (what === 'BEGIN' && id !== undefined) return Buffer.from('-ERR syntax error\r\n');
       if (what === 'BEGIN') {
         begun += 1;
         return Buffer.from(encodeReply(offered[begun - 1]!.get('manifest.json')!, 2));

@@ -10,7 +10,7 @@ import { connectInProcess } from '../../../src/proxy/index.js';
 import { SimWorld } from '../../faults/sim-world.js';
 
 /** What a replica does when it is opened: it may refuse, or never say anything. */
-type Behaviour = Partial<SnapshotSurvey> | 'refuses' | 'silent' | 'fails later';
+type Behaviour = Partial<SnapshotSurvey> | 'refuses' | 'silent' | 'fails later' | 'knows no cuts';
 
 const lower: SlotRange[] = [[0, 8191]];
 const upper: SlotRange[] = [[8192, 16383]];
@@ -56,7 +56,8 @@ async function run(slotsOfGroups: SlotRange[][], plays: Behaviour[][]) {
           else if (question.kind === 'open') {
             const usual = { at: { slots: slotsOfGroups[group - 1]! }, version: 6, libraries: [] };
             const survey = typeof behaviour === 'string' ? usual : { ...usual, ...behaviour };
-            channel.send({ kind: 'survey', survey });
+            const isOfCut = question.cut !== undefined && behaviour !== 'knows no cuts';
+            channel.send({ kind: 'survey', survey, ...(isOfCut && { isOfCut }) });
           }
         },
         onClose() {
@@ -120,6 +121,16 @@ describe('An export', () => {
     const { selections, tookMs } = await run([all], [['refuses', 'refuses', 'silent', {}]]);
     assert.deepEqual(selections, [taking(1, all)]);
     assert(tookMs >= silentPeriodsMax * 1000);
+  });
+
+  it('warns when the snapshots are of no cut', async () => {
+    const ofOldServers = [[{}], ['knows no cuts' as const]];
+    const whileSlotsArrive = [[owning(all, 5)], [owning(upper, 9)]];
+    for (const plays of [ofOldServers, whileSlotsArrive]) {
+      const { outcome } = await run([lower, upper], plays);
+      assert(!(outcome instanceof Error));
+      assert.match(outcome.warnings.join(), /transactions over several groups may be incomplete/);
+    }
   });
 
   it('says why no replica of a group helps', async () => {
