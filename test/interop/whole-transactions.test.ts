@@ -189,14 +189,15 @@ describe('Transactions over several groups', () => {
       }
       const refused = await runHolt(admin('free-slots', '1'));
       assert.match(refused.stderr, /Group 1 has a leader/);
-      const loansAt = async (server: ServerUnderTest, group: number) => {
-        const list = await server.replica(group).call('HOLT', 'LOANS', 'LIST');
-        return (JSON.parse(String(list)) as LoanList).loans;
-      };
+      const listAt = async (server: ServerUnderTest, group: number): Promise<LoanList> =>
+        JSON.parse(String(await server.replica(group).call('HOLT', 'LOANS', 'LIST')));
+      const loansAt = async (server: ServerUnderTest, group: number) =>
+        (await listAt(server, group)).loans;
       // The leader of group 1 stores a decision that its only follower never confirms.
       const { lost, left, loan } = await eventually('a decided loan is stranded', async () => {
-        const { server: left } = await cluster!.leaderOf(1);
-        const lost = cluster!.server(left === cluster!.server(1) ? 3 : 1);
+        // Not `leaderOf`: at server 2 the port of group 1 may now belong to group 2.
+        const isFirst = (await listAt(cluster!.server(1), 1)).isLeading;
+        const [left, lost] = [cluster!.server(isFirst ? 1 : 3), cluster!.server(isFirst ? 3 : 1)];
         transfers = new Transfers(left.basePort, keys, 1);
         await transfers.more();
         await transfers.stop();
