@@ -212,6 +212,7 @@ describe('Transactions over several groups', () => {
           return await within(5000, 'it has decided', async () => {
             const loan = (await loansAt(lender, 2))[0]?.number ?? 0;
             const decision = await left.replica(1).call('HOLT', 'LOANS', 'DECISION', 2, loan);
+            assert.doesNotMatch(String(decision), /^-/);
             return String(decision) !== '' && { lost, left, loan };
           });
         } catch (error) {
@@ -226,7 +227,8 @@ describe('Transactions over several groups', () => {
       });
       await eventually('a wrong decision is refused', async () => {
         const reply = await lender.replica(2).call('HOLT', 'LOANS', 'RELEASE', loan, 'nonsense');
-        return String(reply).includes('no decision about this loan');
+        assert.match(String(reply), /no decision about this loan/);
+        return true;
       });
 
       const planned = await holt(...admin('free-slots', '1', '--dry-run'));
