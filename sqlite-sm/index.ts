@@ -134,7 +134,9 @@ export {
   checkSnapshotDatabase,
   type DatabaseContents,
   inspectMarker,
+  readSnapshotRounds,
   readSnapshotSlots,
+  type SnapshotRounds,
   type SnapshotSlots,
 } from './inspect.js';
 export type { ExecutedCommand } from './key-changes.js';
@@ -189,6 +191,7 @@ export {
   type SnapshotSurvey,
 } from './rdb/snapshot-records.js';
 export { redisVersion } from './redis-version.js';
+export { type LoggedStep, stepsOfRounds } from './rounds/logged-rounds.js';
 export type { NamedKey } from './rounds/named-key.js';
 export type { Loan } from './rounds/open-rounds.js';
 export {
@@ -198,9 +201,16 @@ export {
   type Decision,
   packRelease,
   type Release,
+  readRelease,
 } from './rounds/round-records.js';
 export type { RoundWork } from './rounds/round-work.js';
-export { beyondRound, type PartOutcome, type Trial, tooMuchContent } from './rounds/trial.js';
+export {
+  beyondRound,
+  decodePart,
+  type PartOutcome,
+  type Trial,
+  tooMuchContent,
+} from './rounds/trial.js';
 export { keyInOtherDatabase, usedKeys } from './rounds/used-keys.js';
 export type { Workbench } from './rounds/workbench.js';
 export {

@@ -46,7 +46,7 @@ import type { KeyContents } from './databases.js';
 import { stateDigest } from './digests/state-digest.js';
 import type { SampleOptions } from './digests/state-samples.js';
 import type { Disk } from './disk/disk.js';
-import type { WrittenSnapshot } from './disk/snapshot.js';
+import { snapshotPath, type WrittenSnapshot } from './disk/snapshot.js';
 import { type OpenedDisk, SqliteDisk } from './disk/sqlite-disk.js';
 import { hasDue } from './due-keys.js';
 import type { FileDone } from './effects.js';
@@ -147,6 +147,8 @@ export class SqliteStateMachine extends ReleasedMachine {
   readonly #commands: CommandTable;
   readonly #counts: KeyspaceCounts;
   readonly #state: LiveState;
+  /** Where the last snapshot was begun. */
+  #snapshotDirectory: string | undefined;
   /** As decided, whether or not they have come. */
   #leftOut: readonly RecordPlace[] = [];
   /** The reads share a budget. */
@@ -710,7 +712,18 @@ export class SqliteStateMachine extends ReleasedMachine {
     done: (error: Error | undefined, written: WrittenSnapshot | undefined) => void,
   ): void {
     this.#state.assertOpen();
+    this.#snapshotDirectory = directory;
     this.#state.writeSnapshot(directory, done);
+  }
+
+  /**
+   * The snapshot under way has no entry that is applied from now on. Its file is made when its
+   * entry is chosen (disk/snapshot-writer.ts).
+   */
+  get isSnapshotFixed(): boolean {
+    const directory = this.#snapshotDirectory;
+    if (directory === undefined) return false;
+    return this.#options.files.stat(snapshotPath(directory)) !== undefined;
   }
 
   /**

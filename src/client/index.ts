@@ -54,6 +54,7 @@ export {
   unknownElsewhereReply,
 } from './error-replies.js';
 export { ExecutionTimes } from './execution-times.js';
+export type { LoanAdministration, LoanList } from './loan-administration.js';
 export { Measurements } from './measurements.js';
 export { MemberAdministration } from './member-administration.js';
 export {

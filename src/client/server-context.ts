@@ -26,6 +26,7 @@ import type { BackupFacts } from './backup-facts.js';
 import type { ClientPause } from './client-pause.js';
 import type { CommandFacts } from './command-facts.js';
 import type { Session } from './connection/session.js';
+import type { LoanAdministration } from './loan-administration.js';
 import type { MemberAdministration } from './member-administration.js';
 import type { SentinelView } from './sentinel-view.js';
 import type { SnapshotLeases } from './snapshot-leases.js';
@@ -133,9 +134,13 @@ export interface ReplicaContext {
     readonly take: (done: SnapshotTaken) => void;
     /** See `SnapshotStore.hold`. */
     readonly hold: (snapshot: Snapshot, done: (error: Error | undefined) => void) => void;
+    /** As `SnapshotOffer.leaseSnapshot`. Omitted at a proxy. */
+    readonly leaseAtCut?: (cut: string) => Promise<Snapshot>;
   };
   /** Snapshots that are being read over a connection. */
   readonly leases: SnapshotLeases;
+  /** Omitted at a proxy. */
+  readonly loans?: LoanAdministration | undefined;
   /** Omitted at a proxy. */
   readonly progress?: {
     readonly statistics: RaftStatistics;

@@ -4,6 +4,7 @@ import { type Bus, nodeClock, nodeTimers, type SnapshotStore } from '../../raft/
 import { MemberAdministration, type ServerContext, serverCommands } from '../client/index.js';
 import { allMembers, ask, groupMemberOf } from '../cluster/index.js';
 import type { ReplicaParts } from './replica.js';
+import { snapshotOffer } from './snapshot-offer.js';
 
 export interface ContextParts
   extends Pick<
@@ -73,6 +74,7 @@ export function replicaContext(parts: ContextParts): ServerContext {
       snapshots: {
         status: () => node.snapshotStatus,
         take: (done) => node.takeSnapshot(done),
+        leaseAtCut: (cut) => snapshotOffer(node, parts.leases, parts.rounds).leaseSnapshot(cut),
         hold: (snapshot, done) =>
           snapshots.hold(snapshot, (error) => {
             done(error);
@@ -80,6 +82,7 @@ export function replicaContext(parts: ContextParts): ServerContext {
           }),
       },
       leases: parts.leases,
+      loans: parts.rounds.stranded,
       progress: {
         statistics: parts.measurements.raft,
         standing: parts.standing,

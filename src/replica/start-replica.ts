@@ -272,6 +272,7 @@ function assemble(
   });
   const rounds = new Rounds({
     ...{ group, replicaId, machine, log: node, gate, owns, versions, cluster, timers },
+    node,
     ownerOf: (slot) => served.ownerOf(slot),
     room: roomWatch.room,
     connect: events.connect,

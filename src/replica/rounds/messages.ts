@@ -3,6 +3,7 @@
 //   crossing group ─▶ lender   hold      ─▶ `Held`
 //                              release   ─▶ the lender's time, when it has the release in its log
 //   lender ─▶ crossing group   ask       ─▶ `never` or `underWay`
+//   replica ─▶ crossing group  join, leave: see cuts.ts
 //
 // Each may come twice or late. An error for an answer says nothing about what has happened.
 
@@ -49,7 +50,14 @@ export interface AskMessage {
   readonly loan: number;
 }
 
-export type RoundMessage = HoldMessage | ReleaseMessage | AskMessage;
+/** From a replica that takes a snapshot for a backup (cuts.ts). */
+export interface CutMessage {
+  readonly kind: 'join' | 'leave';
+  readonly cut: string;
+  readonly group: number;
+}
+
+export type RoundMessage = HoldMessage | ReleaseMessage | AskMessage | CutMessage;
 
 /** The answers to `ask`. */
 export const never = 0;
@@ -84,6 +92,9 @@ export function packMessage(message: RoundMessage): Buffer {
       return packedReply(['release', message.stampMs, message.release]);
     case 'ask':
       return packedReply(['ask', message.round, message.group, message.loan]);
+    case 'join':
+    case 'leave':
+      return packedReply([message.kind, message.cut, message.group]);
   }
 }
 
@@ -109,6 +120,10 @@ export function readMessage(body: Buffer): RoundMessage {
       const [group, loan] = [numberOf(rest[1]), numberOf(rest[2])];
       return { kind: 'ask', round: bytesOf(rest[0]).toString(), group, loan };
     }
+    case 'join':
+      return { kind: 'join', cut: bytesOf(rest[0]).toString(), group: numberOf(rest[1]) };
+    case 'leave':
+      return { kind: 'leave', cut: bytesOf(rest[0]).toString(), group: numberOf(rest[1]) };
     default:
       throw new FrameError('a message of a round is of an unknown kind');
   }
