@@ -1,5 +1,5 @@
 // The leader of the crossing group pauses rounds, so that snapshots of all groups have each
-// transaction in all of them or in none (decision 45).
+// transaction in all of them or in none (decision 44).
 //
 //   a replica of each group joins ─▶ no round begins ─▶ all releases are stored ─▶ `go`
 //   ─▶ each fixes its snapshot, and leaves ─▶ rounds go on
