@@ -103,8 +103,12 @@ describe('Scheduled backups', function () {
    */
   function caughtInTheMiddle(server: ServerUnderTest): Promise<{ pid: number; path: string }> {
     const midway = (): string | undefined =>
-      unfinished().find((path) => fs.readdirSync(path).sort().join() === 'group-1,under-way');
-    return eventually('a backup is between its groups', async () => {
+      unfinished().find(
+        (path) =>
+          fs.readdirSync(path).some((name) => name.startsWith('under-way')) &&
+          begunCopyIn(path) !== undefined,
+      );
+    return eventually('a backup is copying its groups', async () => {
       if (midway() === undefined) return undefined;
       const [pid] = childrenOf(server);
       process.kill(pid!, 'SIGSTOP');
@@ -214,7 +218,7 @@ describe('Scheduled backups', function () {
     const damaged = await caughtInTheMiddle(server);
     const [good] = backups();
     await infoWith(server, (info) => info.get('backup_in_progress') === '1');
-    const file = fs.openSync(join(damaged.path, 'group-1', 'data.db'), 'r+');
+    const file = fs.openSync(begunCopyIn(damaged.path)!, 'r+');
     fs.writeSync(file, 'damage', 100_000);
     fs.closeSync(file);
     process.kill(damaged.pid, 'SIGCONT');
@@ -384,4 +388,13 @@ function signalIfRunning(pid: number, signal: NodeJS.Signals): void {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
   }
+}
+
+/** A database of which the beginning is copied. All groups are copied at once. */
+function begunCopyIn(backup: string): string | undefined {
+  return fs
+    .readdirSync(backup)
+    .filter((name) => /^(group|under-way)-/.test(name))
+    .map((name) => join(backup, name, 'data.db'))
+    .find((file) => (fs.statSync(file, { throwIfNoEntry: false })?.size ?? 0) > 200_000);
 }
