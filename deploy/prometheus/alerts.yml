@@ -136,7 +136,7 @@ groups:
         expr: holt_rounds_oldest_loan_seconds > 30
         labels: { severity: critical }
         annotations:
-          summary: "Slots of group {{ $labels.group }} stay held for a command over several groups, and serve nobody."
+          summary: "Slots of group {{ $labels.group }} stay held for a command over several groups, and their clients wait."
           description: "See in `holt cluster status` whether this group and the lowest-numbered one with slots have leaders, and mend the network between those."
       - alert: HoltCertificateEndsSoon
         expr: holt_tls_certificate_left_seconds < 7 * 86400 or holt_tls_authority_left_seconds < 30 * 86400

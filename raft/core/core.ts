@@ -131,7 +131,7 @@ export class RaftCore {
     // term.
     if (this.#log.lastTerm > this.#term) this.#setHardState(this.#log.lastTerm, undefined);
     this.#resetElectionTimer();
-    // The only voter has no leader to wait for, and nobody to split the votes with.
+    // The only voter has no leader to wait for, and no rival that could split the votes.
     const { voters } = this.#configuration;
     if (voters.length === 1 && voters[0] === this.id) this.#electionTimeout = 1;
   }

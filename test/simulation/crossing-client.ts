@@ -194,7 +194,7 @@ class Connection {
   #onAnswer(answer: unknown): void {
     if (!this.isOpen) return;
     const awaited = this.#awaited[0];
-    assert(awaited !== undefined, 'A reply that nobody asked for');
+    assert(awaited !== undefined, 'A reply has come without a request');
     const { call, answers, done } = awaited;
     if (answers.push(answer) < call.requests.words.length) return;
     this.#awaited.shift();
