@@ -60,7 +60,6 @@ import {
   FrameReader,
   frameBytesMax,
   frameKind,
-  longReplyFrame,
   newsFrame,
   notLeaderFrame,
   notOwnerFrame,
@@ -73,10 +72,10 @@ import {
   replyFrameLength,
   savingDetail,
   scriptsFrame,
-  writeReply,
 } from './frames.js';
 import { packSnapshots, type Snapshots } from './group-snapshots.js';
 import type { LinkConnection } from './in-process.js';
+import { LinkOutput } from './link-output.js';
 import {
   commandOf,
   hasScripts,
@@ -158,22 +157,10 @@ function numbered<Kind extends Numbered>(pending: Kind, { number, detail }: Fram
   return pending;
 }
 
-/** Replies are written into buffers of about this size. */
-const replyBufferBytes = 1024 * 1024;
-/** A reply with so long a frame is not copied into one, and passed without one within a process. */
-const longReplyBytesMin = 64 * 1024;
-
 const tooLongRead = errorReply('ERR The reply is too long to be sent by a proxy');
 const tooLongReply = errorReply(
   'UNCERTAIN The reply is too long to be sent by a proxy: the command took effect if it is a write',
 );
-
-interface NumberedReply {
-  readonly number: number;
-  readonly reply: Reply;
-  /** The length of the reply's frame. */
-  readonly byteLength: number;
-}
 
 /** Bytes of a large frame between two signs of life. */
 const signOfLifeBytes = 256 * 1024;
@@ -198,6 +185,7 @@ export class ProxyLink implements ReplyTarget {
   readonly #connection: LinkConnection;
   readonly #owner: ProxyLinkOwner;
   readonly #reader = new FrameReader();
+  readonly #output: LinkOutput;
   readonly #permissions: ScriptPermissions;
   readonly #executed: ExecutedCommands;
   /** Clients of the proxy that wait for keys, by the number of the wait. */
@@ -221,11 +209,6 @@ export class ProxyLink implements ReplyTarget {
   readonly #sentBack = new Map<number, number>();
   /** Commands that have to wait, the first one for room or for slots. */
   #waiting: Frame[] = [];
-  #replies: NumberedReply[] = [];
-  #frames: Buffer[] = [];
-  /** Changes of keys. They follow the replies of reads that have not seen them. */
-  #news: Buffer[] = [];
-  #unsentBytes = 0;
   #isClosed = false;
 
   constructor(from: ReplicaId, connection: LinkConnection, owner: ProxyLinkOwner) {
@@ -233,7 +216,8 @@ export class ProxyLink implements ReplyTarget {
     this.#owner = owner;
     this.#permissions = new ScriptPermissions(owner.log);
     this.#executed = new ExecutedCommands(owner.statistics.keyspace);
-    this.flow = new ParkedReads(() => this.#unsentBytes, owner.runReads);
+    this.#output = new LinkOutput(connection, () => this.#onSent());
+    this.flow = new ParkedReads(() => this.#output.unsentBytes, owner.runReads);
     this.session = new Session({
       id: 0,
       address: `door:${from}`,
@@ -270,7 +254,7 @@ export class ProxyLink implements ReplyTarget {
   opened({ session, lastTaken, replies }: ProxySession): void {
     this.#sessionId = session;
     this.#lastTaken = lastTaken;
-    this.#frames.push(
+    this.#output.addFrame(
       openedFrame(session, lastTaken, replies, applyVersionMax, this.#owner.log.term),
     );
   }
@@ -294,8 +278,7 @@ export class ProxyLink implements ReplyTarget {
     this.#isClosed = true;
     this.#waiting = [];
     this.flow.drop();
-    this.#replies = [];
-    this.#news = [];
+    this.#output.drop();
     for (const waiter of this.#waiters.values()) waiter.leave();
     this.#waiters.clear();
     this.#owner.onClosed(this);
@@ -323,7 +306,7 @@ export class ProxyLink implements ReplyTarget {
     if (bufferedBytes < this.#shownBytes) this.#shownBytes = 0;
     if (bufferedBytes - this.#shownBytes < signOfLifeBytes) return;
     this.#shownBytes = bufferedBytes;
-    this.#frames.push(pongFrame());
+    this.#output.addFrame(pongFrame());
   }
 
   /** A proxy that sends an invalid frame is disconnected. */
@@ -380,7 +363,7 @@ export class ProxyLink implements ReplyTarget {
       this.#owner.onWantsScripts?.();
     }
     // A replica that cannot tell of changes must not say that it does.
-    this.#frames.push(pongFrame(wantsNews && this.#owner.onWantsNews !== undefined));
+    this.#output.addFrame(pongFrame(wantsNews && this.#owner.onWantsNews !== undefined));
     if (wantsNews && ping.wasTold) {
       for (const news of this.#owner.keptNews?.() ?? []) this.tellNews(news, undefined);
     }
@@ -391,7 +374,7 @@ export class ProxyLink implements ReplyTarget {
   /** `source`: the command that has changed the keys, if a client waits for it. */
   tellNews(news: KeyNews, source: PendingCommand | undefined): void {
     const number = source instanceof LinkCommand && source.connection === this ? source.number : 0;
-    this.#news.push(newsFrame(number, news));
+    this.#output.addNews(newsFrame(number, news));
     this.#owner.markDirty(this);
   }
 
@@ -407,7 +390,7 @@ export class ProxyLink implements ReplyTarget {
     if (awaited === undefined || 'kind' in awaited) throw new FrameError('it waits for nothing');
     const { names, type, stream } = awaited;
     const onCall = (): void => {
-      this.#frames.push(callFrame(number));
+      this.#output.addFrame(callFrame(number));
       this.#owner.markDirty(this);
     };
     // The command finds out whose the slot is.
@@ -486,7 +469,7 @@ export class ProxyLink implements ReplyTarget {
   #sendBackHeld(number: number, slots: readonly number[]): void {
     if (slots.length === 0) return this.#answer(number, slotsHeldReply);
     for (const slot of slots) this.#sentBack.set(slot, number);
-    this.#frames.push(notOwnerFrame(number, new Map(slots.map((slot) => [slot, 0]))));
+    this.#output.addFrame(notOwnerFrame(number, new Map(slots.map((slot) => [slot, 0]))));
     this.#owner.markDirty(this);
   }
 
@@ -595,13 +578,13 @@ export class ProxyLink implements ReplyTarget {
       const owner = this.#owner.ownerOf?.(slot);
       if (owner !== undefined) owners.set(slot, owner);
     }
-    this.#frames.push(notOwnerFrame(number, owners));
+    this.#output.addFrame(notOwnerFrame(number, owners));
     this.#owner.markDirty(this);
   }
 
   /** Without an entry of its own. The number of the command is not used again. */
   #answer(number: number, reply: Reply): void {
-    this.#addReply(number, replyFrameLength(reply) > frameBytesMax ? tooLongReply : reply);
+    this.#addReply(number, reply, tooLongReply);
     this.#owner.markDirty(this);
   }
 
@@ -673,14 +656,14 @@ export class ProxyLink implements ReplyTarget {
     if (pending instanceof LinkWatch && reply === okReply) {
       reply = pending.watched.map(({ version }) => version);
     }
-    // The proxy would end the link over such a reply, and the next leader would give the same.
-    const isTooLong = replyFrameLength(reply) > frameBytesMax;
-    const instead = pending instanceof LinkCommand ? tooLongReply : tooLongRead;
-    this.#addReply(number, isTooLong ? instead : reply);
+    this.#addReply(number, reply, pending instanceof LinkCommand ? tooLongReply : tooLongRead);
   }
 
-  #addReply(number: number, reply: Reply): void {
-    this.#replies.push({ number, reply, byteLength: replyFrameLength(reply) });
+  /** A reply that is too long would end the link, and the next leader would give the same. */
+  #addReply(number: number, reply: Reply, instead: Reply): void {
+    const byteLength = replyFrameLength(reply);
+    if (byteLength <= frameBytesMax) this.#output.addReply(number, reply, byteLength);
+    else this.#output.addReply(number, instead, replyFrameLength(instead));
   }
 
   /** Leaves before the reply. */
@@ -692,7 +675,7 @@ export class ProxyLink implements ReplyTarget {
       calls: this.wantsCalls ? calls : [],
       refusals,
     };
-    this.#frames.push(scriptsFrame((pending as Numbered).number, wanted));
+    this.#output.addFrame(scriptsFrame((pending as Numbered).number, wanted));
   }
 
   onExecuted({ command }: PendingCommand, microseconds: number): boolean {
@@ -709,65 +692,12 @@ export class ProxyLink implements ReplyTarget {
 
   flush(): void {
     this.isDirty = false;
-    if (this.#isClosed) return;
-    const frames = this.#frames;
-    this.#frames = [];
-    if (this.#replies.length > 0) this.#takeReplies(frames);
-    for (const news of this.#news) frames.push(news);
-    this.#news = [];
-    this.#send(frames);
+    if (!this.#isClosed) this.#output.flush();
   }
 
-  #send(frames: readonly Buffer[]): void {
-    if (frames.length === 0) return;
-    let byteLength = 0;
-    for (const frame of frames) byteLength += frame.length;
-    this.#unsentBytes += byteLength;
-    this.#connection.write(frames, () => this.#onSent(byteLength));
+  #onSent(): void {
+    if (!this.#isClosed && this.#output.unsentBytes <= limits.outputPauseBytes) this.flow.resume();
   }
-
-  #takeReplies(frames: Buffer[]): void {
-    const replies = this.#replies;
-    this.#replies = [];
-    let short: NumberedReply[] = [];
-    let shortBytes = 0;
-    const writeShort = (): void => {
-      if (shortBytes > 0) frames.push(written(short, shortBytes));
-      short = [];
-      shortBytes = 0;
-    };
-    for (const each of replies) {
-      const { number, reply, byteLength } = each;
-      if (byteLength < longReplyBytesMin) {
-        short.push(each);
-        shortBytes += byteLength;
-        if (shortBytes >= replyBufferBytes) writeShort();
-        continue;
-      }
-      writeShort();
-      if (this.#connection.passReply === undefined) {
-        for (const piece of longReplyFrame(number, reply, byteLength)) frames.push(piece);
-      } else {
-        // Whatever comes before it arrives before it.
-        this.#send(frames.splice(0));
-        this.#connection.passReply(number, reply);
-      }
-    }
-    writeShort();
-  }
-
-  #onSent(byteLength: number): void {
-    this.#unsentBytes -= byteLength;
-    if (!this.#isClosed && this.#unsentBytes <= limits.outputPauseBytes) this.flow.resume();
-  }
-}
-
-/** The memory is not used again, because within a process the bytes are not copied. */
-function written(replies: readonly NumberedReply[], byteLength: number): Buffer {
-  const bytes = Buffer.allocUnsafeSlow(byteLength);
-  let offset = 0;
-  for (const { number, reply } of replies) offset = writeReply(bytes, offset, number, reply);
-  return bytes;
 }
 
 /** Whether the error is in the bytes that arrived, and not in this replica. */
