@@ -77,6 +77,11 @@ export interface GroupRecord {
   readonly leftOut?: readonly RecordPlace[];
 }
 
+/** The group that leads rounds. Undefined while no group owns slots. */
+export function crossingGroupOf({ groups }: ClusterMap): number | undefined {
+  return groups.find(({ slots }) => slots.length > 0)?.group;
+}
+
 export interface PlacedReplica extends GroupMember {
   /** A replica that is `leaving` is removed when its successors are ready. */
   readonly role: 'voter' | 'learner' | 'leaving';

@@ -12,6 +12,7 @@ export { AdminError, ask, askLeader } from './ask-leader.js';
 export {
   busPortOffset,
   type ClusterMap,
+  crossingGroupOf,
   type GroupLeadership,
   type GroupMember,
   type GroupRecord,

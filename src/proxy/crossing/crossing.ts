@@ -30,6 +30,7 @@ import {
   unknownElsewhereReply,
   WatchRead,
 } from '../../client/index.js';
+import { crossingGroupOf } from '../../cluster/index.js';
 import { frameKind } from '../frames.js';
 import { GroupCommands, otherIdOf } from '../group-commands.js';
 import { type GroupLink, type GroupLinkOptions, unansweredBytesMax } from '../group-link.js';
@@ -291,13 +292,10 @@ export class Crossing {
     else this.#answer(lane, replies);
   }
 
-  /** To the group with the lowest number that owns slots. */
   #crossingLink(): GroupCommands | undefined {
     const { view, server, onAnswers } = this.#options;
-    let group = Number.POSITIVE_INFINITY;
-    for (const each of view.map.groups)
-      if (each.slots.length > 0) group = Math.min(group, each.group);
-    if (!Number.isFinite(group)) return undefined;
+    const group = crossingGroupOf(view.map);
+    if (group === undefined) return undefined;
     if (!this.#links.has(group)) {
       // Numbers are taken in the order of decisions, so they need a session of their own.
       const own = { group, server: otherIdOf(server), onAnswers, onOpen: () => this.tick() };

@@ -3,7 +3,7 @@
 import type { Snapshot, Timers } from '../../../raft/index.js';
 import type { Reply } from '../../../resp/index.js';
 import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
-import { type ClusterView, noCut } from '../../cluster/index.js';
+import { type ClusterView, crossingGroupOf, noCut } from '../../cluster/index.js';
 import { cutAnswers, gatheringMsMax } from './cuts.js';
 import type { CutMessage } from './messages.js';
 import type { RoundLog } from './round-log.js';
@@ -38,8 +38,8 @@ export class CutMember {
   /** Rejects with `noCut` where another replica of the group would do no better. */
   async take(cut: string, { take, discard }: CutSnapshots): Promise<Snapshot> {
     const { machine, log, cluster, confirm } = this.#options;
-    const owners = cluster.map.groups.filter(({ slots }) => slots.length > 0);
-    const crossingGroup = Math.min(...owners.map(({ group }) => group));
+    const crossingGroup = crossingGroupOf(cluster.map);
+    if (crossingGroup === undefined) throw new Error(`${noCut}: no group owns slots`);
     const ask = (kind: CutMessage['kind']): Promise<Reply> =>
       this.#ask(crossingGroup, { kind, cut, group: this.#options.group });
     let taking: Promise<Snapshot> | undefined;
@@ -69,7 +69,7 @@ export class CutMember {
   async #join(crossingGroup: number, ask: (kind: 'join') => Promise<Reply>): Promise<void> {
     const { log, monotonicMs } = this.#options;
     let untilMs = monotonicMs() + gatheringMsMax;
-    while (Number.isFinite(crossingGroup) && monotonicMs() < untilMs) {
+    while (monotonicMs() < untilMs) {
       if (log.reaches(crossingGroup)) {
         const answer = await ask('join');
         if (answer === cutAnswers.go) return;
