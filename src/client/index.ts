@@ -32,6 +32,7 @@ export {
   anyRoom,
   concernsAllKeys,
   type HandingOver,
+  isOfKeyspace,
   type Room,
   roomOf,
 } from './connection/room.js';

@@ -267,6 +267,9 @@ export class Transactions {
     }
     if (route.kind === 'notMember') return this.#refuseExec(connection, notMemberReply);
     if (route.kind !== 'here') return this.#gate.redirect(connection, route);
+    if (transaction.looksAtAllKeys && this.#router.hasHeldSlots === true) {
+      return this.#gate.redirect(connection, { kind: 'noLeader' });
+    }
     if (connection.hasPending && log.wouldOvertake?.(session, route.slot, true) === true) {
       return this.#gate.hold(connection, 'order');
     }
@@ -324,6 +327,7 @@ export class Transactions {
     const record = Buffer.alloc(byteLength + (permissions?.length ?? 0));
     const pending = new TransactionRead(connection, database, slot, record);
     pending.isSlotOpen = isSlotOpen === true;
+    pending.looksAtAllKeys = transaction.looksAtAllKeys;
     this.#take(connection, pending, command, transaction);
     writeRecord(record, 0, transaction, watched);
     if (permissions !== undefined) addPermissions(record, 0, permissions);

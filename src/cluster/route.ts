@@ -41,6 +41,8 @@ export interface Router {
    * not.
    */
   join(slot: number, other: number): number | undefined;
+  /** Some slots are lent to a round. Left out at a proxy, whose commands wait at the leaders. */
+  readonly hasHeldSlots?: boolean;
 }
 
 interface RoutedSession {
@@ -71,6 +73,10 @@ export class ReplicaRouter implements Router {
     this.#held = held;
     this.#topology = topology;
     this.#log = log;
+  }
+
+  get hasHeldSlots(): boolean {
+    return this.#held.isAny;
   }
 
   route(keys: readonly Uint8Array[], isRead: boolean, session: RoutedSession): Route {

@@ -32,4 +32,4 @@ export { packKeyCounts, packTtls, packUndivided } from './group-keyspaces.js';
 export type { Connect } from './group-link.js';
 export { connectInProcess } from './in-process.js';
 export { LinkPort } from './link-port.js';
-export { isGrowing, isOfKeyspace, slotsOf, versionOf } from './records.js';
+export { isGrowing, slotsOf, versionOf } from './records.js';

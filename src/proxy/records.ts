@@ -22,7 +22,12 @@ import {
   usersApplyVersion,
   versionOfCommand,
 } from '../../sqlite-sm/index.js';
-import { concernsAllKeys, limitedUserReply, unknownElsewhereReply } from '../client/index.js';
+import {
+  concernsAllKeys,
+  isOfKeyspace,
+  limitedUserReply,
+  unknownElsewhereReply,
+} from '../client/index.js';
 import { FrameError } from './frames.js';
 
 /** Throws unless a client may send the command, or a group whose slots move here. */
@@ -93,12 +98,8 @@ export function decodeOwn(record: Buffer): DecodedCommand | DecodedTransaction {
   return decoded;
 }
 
-/** Whether it has a command that sees or changes keys which it does not name, as DBSIZE does. */
+/** Whether it has a command for which `isOfKeyspace` holds. */
 export function looksAtAllKeys(record: DecodedCommand | DecodedTransaction): boolean {
   if (record.kind === transactionKind) return record.commands.some(looksAtAllKeys);
   return isOfKeyspace(commandOf(record));
-}
-
-export function isOfKeyspace({ keySpecs, subcommands, categories }: Command): boolean {
-  return keySpecs.length === 0 && subcommands === undefined && categories.includes('@keyspace');
 }

@@ -40,6 +40,25 @@ describe('A round', () => {
     for (const read of reads) assert.equal(groups.replyTo(read), '1');
   });
 
+  scenario('is seen by DBSIZE at a replica, in a transaction of another slot', (groups) => {
+    const releases = groups.holdBack('release', 2);
+    assert.deepEqual(groups.replyTo(groups.client().transact(...increments)), [1, 1]);
+    const lines = [['READONLY'], ['MULTI'], ['EXISTS', '{d}other'], ['DBSIZE'], ['EXEC']];
+    const counts = [groups.leaderOf(2), groups.followersOf(2)[0]].map((server) => {
+      const client = groups.client(server, 'replica');
+      return lines.map((words) => client.tell(...words)).at(-1)!;
+    });
+    groups.world.run(700);
+    releases.deliver();
+    assert.deepEqual(
+      counts.map((each) => groups.replyTo(each)),
+      [
+        [0, 1],
+        [0, 1],
+      ],
+    );
+  });
+
   scenario('holds its slots from the turn in which the entry is appended', (groups) => {
     const { node } = groups.leaderOf(2);
     const holds = groups.holdBack('hold', 2);

@@ -152,6 +152,8 @@ export class WatchRead extends PendingRead {
 export class TransactionRead extends PendingRead {
   /** The transaction, as in an entry. */
   readonly record: Buffer;
+  /** As in `Transaction`. */
+  looksAtAllKeys = false;
 
   constructor(connection: ReplyTarget, database: number, slot: number, record: Buffer) {
     super(connection, database, slot, noArguments);

@@ -44,6 +44,11 @@ export function concernsAllKeys({ flags, keySpecs, movesSlots }: Command): boole
   return flags.includes('write') && keySpecs.length === 0 && movesSlots !== true;
 }
 
+/** It sees or changes keys which it does not name, as DBSIZE and FLUSHDB do. */
+export function isOfKeyspace({ keySpecs, subcommands, categories }: Command): boolean {
+  return keySpecs.length === 0 && subcommands === undefined && categories.includes('@keyspace');
+}
+
 export interface RoomOptions {
   readonly disk: Pick<DiskWatch, 'isLow'>;
   /** There is more data than `maxmemory`, and no key can be evicted. */

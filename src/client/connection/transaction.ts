@@ -25,7 +25,7 @@ import {
   versionOfCommand,
   writeKind,
 } from '../../../sqlite-sm/index.js';
-import { concernsAllKeys } from './room.js';
+import { concernsAllKeys, isOfKeyspace } from './room.js';
 
 /** Commands that run inside MULTI instead of being queued. */
 const immediate: ReadonlySet<string> = new Set([
@@ -60,6 +60,8 @@ export class Transaction {
   isGrowing = false;
   /** It contains a write that concerns all keys. */
   isAboutAllKeys = false;
+  /** It contains a command that sees or changes keys which it does not name. */
+  looksAtAllKeys = false;
   /** It contains a script, which may need some. */
   hasScripts = false;
   /** The same, or a script that only reads. */
@@ -133,6 +135,7 @@ export class Transaction {
     if (!command.isWrite) this.readCount += 1;
     if (needsRoom(findSubcommand(command, args) ?? command)) this.isGrowing = true;
     if (concernsAllKeys(command)) this.isAboutAllKeys = true;
+    if (isOfKeyspace(command)) this.looksAtAllKeys = true;
     if (command.isLogged) this.hasScripts = true;
     if (command.runsScripts) this.runsScripts = true;
     this.applyVersion = Math.max(this.applyVersion, versionOfCommand(command, this.database));

@@ -4,8 +4,12 @@
 import type { Timers } from '../../../raft/index.js';
 import type { Reply } from '../../../resp/index.js';
 import { findCommand, type RoundWork } from '../../../sqlite-sm/index.js';
-import { type PendingRead, slotsHeldReply } from '../../client/index.js';
-import { isOfKeyspace } from '../../proxy/index.js';
+import {
+  isOfKeyspace,
+  type PendingRead,
+  slotsHeldReply,
+  TransactionRead,
+} from '../../client/index.js';
 
 export interface HeldReadsOptions {
   readonly rounds: Pick<RoundWork, 'loans' | 'isHeld'>;
@@ -37,10 +41,7 @@ export class HeldReads {
     const { rounds, settings, timers, monotonicMs } = this.#options;
     if (rounds.loans.length === 0) return false;
     const slots = pending.neededSlots;
-    const isHeld =
-      slots.length > 0
-        ? slots.some((slot) => rounds.isHeld(slot))
-        : pending.args.length > 0 && isOfKeyspace(findCommand(pending.args[0]!)!);
+    const isHeld = slots.some((slot) => rounds.isHeld(slot)) || looksAtAllKeys(pending, slots);
     if (!isHeld) return false;
     if (!this.#untilMs.has(pending)) {
       const holds = pending.connection.asksAgain === true ? holdsOfProxies : 1;
@@ -73,4 +74,10 @@ export class HeldReads {
     for (const pending of late) settle(pending, slotsHeldReply);
     flush();
   }
+}
+
+function looksAtAllKeys(pending: PendingRead, slots: readonly number[]): boolean {
+  if (pending instanceof TransactionRead) return pending.looksAtAllKeys;
+  const [name] = pending.args;
+  return slots.length === 0 && name !== undefined && isOfKeyspace(findCommand(name)!);
 }
