@@ -4,6 +4,7 @@ import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../resp/index.js';
 import { errorReply, errors, okReply } from '../../resp/index.js';
 import type { Keyspace } from '../keyspace.js';
+import { undividedSlot } from '../slot.js';
 import * as arg from './argument-docs.js';
 import { isWord } from './arguments.js';
 import type { DataCommand } from './table.js';
@@ -15,29 +16,40 @@ function dbsize(keyspace: Keyspace): Reply {
 
 function flushall(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (!isFlush(args)) return errors.syntax;
-  if (isHandingOver(keyspace)) return flushRefusal;
+  const refusal = refusalOfFlush(keyspace, undefined);
+  if (refusal !== undefined) return refusal;
   keyspace.databases.flushAll();
   return okReply;
 }
 
 function flushdb(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (!isFlush(args)) return errors.syntax;
-  if (isHandingOver(keyspace)) return flushRefusal;
+  const refusal = refusalOfFlush(keyspace, undividedSlot(keyspace.db));
+  if (refusal !== undefined) return refusal;
   keyspace.databases.flush(keyspace.db);
   return okReply;
 }
 
-const flushRefusal = errorReply(
+const handedOver = errorReply(
   'TRYAGAIN some slots are being handed over to another group: nothing was deleted',
+);
+const lent = errorReply(
+  'TRYAGAIN some slots are in use by a command over several groups: nothing was deleted',
 );
 
 /**
- * Keys of these slots may be served here again, or by the other group. The leader holds FLUSHALL
- * and FLUSHDB back for that moment. So only a flush in a script meets it, or a flush that waited
- * too long. The same holds for slots that are lent to a round.
+ * Keys of slots that are handed over may be served here again, or by the other group, and a round
+ * has seen those that are lent. The leader holds FLUSHALL and FLUSHDB back for that moment. So only
+ * a flush in a script meets it, or a flush that waited too long. `slot`: the only one with keys
+ * that would be deleted.
  */
-function isHandingOver({ slotMoves, rounds }: Keyspace): boolean {
-  return slotMoves.outgoing.length > 0 || rounds.loans.length > 0;
+function refusalOfFlush(
+  { slotMoves, rounds }: Keyspace,
+  slot: number | undefined,
+): Reply | undefined {
+  if (slotMoves.outgoing.length > 0) return handedOver;
+  const isLent = slot === undefined ? rounds.loans.length > 0 : rounds.isHeld(slot);
+  return isLent ? lent : undefined;
 }
 
 /**

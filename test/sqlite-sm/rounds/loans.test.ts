@@ -10,6 +10,7 @@ import {
   roundArgs,
   slotMoveArgs,
   takeSlotsArgs,
+  undividedSlot,
 } from '../../../sqlite-sm/index.js';
 import { randomExpiringHashCommand } from '../kinds/hash-commands.js';
 import { randomListCommand } from '../kinds/list-commands.js';
@@ -138,6 +139,14 @@ describe('A loan', () => {
     );
     release(loan, [0]);
     assert.deepEqual(harness.run('MGET', '{t}', 'free'), ['2', null]);
+  });
+
+  it('keeps a flush from an undivided database only when it has the slot of that database', () => {
+    hold([['INCR', '{t}']]);
+    assert.equal(harness.runIn(16, 'FLUSHDB'), '+OK');
+    const slots = [undividedSlot(16)!];
+    harness.run(...roundArgs.hold({ round: 'other', crossingGroup: 1, slots, parts: [] }));
+    assert.match(String(harness.runIn(16, 'FLUSHDB')), /^-TRYAGAIN .* several groups/);
   });
 
   it('refuses a part that takes too long by itself, and puts off those that it has held up', () => {
