@@ -9,6 +9,7 @@ import { machine } from './targets/machine.js';
 import { proxyLink } from './targets/proxy-link.js';
 import { reply } from './targets/reply.js';
 import { requestParser } from './targets/request-parser.js';
+import { roundMessage } from './targets/round-message.js';
 import { snapshotManifest } from './targets/snapshot-manifest.js';
 import { transfer } from './targets/transfer.js';
 import { voteFile } from './targets/vote-file.js';
@@ -27,4 +28,5 @@ export const targets: readonly FuzzTarget[] = [
   machine,
   dumpPayload,
   proxyLink,
+  roundMessage,
 ];

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
+import { recordLimits } from '../../../sqlite-sm/budget.js';
 import {
   keyEventsOf,
   keySlot,
   roundsApplyVersion,
+  slotCount,
   slotMoveArgs,
 } from '../../../sqlite-sm/index.js';
 import { randomHashCommand } from '../../sqlite-sm/kinds/hash-commands.js';
@@ -161,6 +163,40 @@ describe('Commands over two groups', () => {
     proxy.world.run(200);
     assert.match(client.take(), / \*20000 :1 .* :20$/);
     assert.equal(client.ask('MGET k0 k999', 'DBSIZE'), '*2 $2 20 $2 20 :1002');
+  });
+
+  it('takes a thousand keys over a hundred groups, in one round', () => {
+    const firstOf = (at: number) => Math.floor((at * slotCount) / 100);
+    const many = new ScriptedProxy(
+      ...Array.from({ length: 100 }, (_, at) => [firstOf(at), firstOf(at + 1) - 1] as const),
+    );
+    try {
+      for (const { harness } of many.groups) harness.raiseVersion();
+      const names = Array.from({ length: 1000 }, (_, at) => `${at}:${at * at}`);
+      const user = many.client();
+      assert.equal(user.askWords(['MSET', ...names.flatMap((name) => [name, name])]), '+OK');
+      assert.equal(many.groups[0]!.leader!.rounds!.decidedCount, 1);
+      assert(many.groups.every(({ harness }) => harness.machine.keyCount(0) > 0));
+      const values = names.map((name) => `$${name.length} ${name}`).join(' ');
+      assert.equal(user.askWords(['MGET', ...names]), `*1000 ${values}`);
+      assert.equal(user.askWords(['EVAL', 'return #KEYS', '1000', ...names]), ':1000');
+      assert.equal(user.askWords(['DEL', ...names]), ':1000');
+    } finally {
+      many.close();
+    }
+  });
+
+  it('splits an MGET that is more than a transaction may read', () => {
+    const { bytes } = recordLimits;
+    const value = 'v'.repeat(3000);
+    client.ask(`SET a ${value}`, `SET d ${value}`);
+    recordLimits.bytes = 4000;
+    try {
+      assert.match(client.ask('MULTI', 'MGET a b d', 'EXEC'), /-ERR /);
+      assert.equal(client.ask('MGET a b d'), `*3 $3000 ${value} $2 10 $3000 ${value}`);
+    } finally {
+      recordLimits.bytes = bytes;
+    }
   });
 
   it('goes through the keys of a command that is too long for a round only to split it', () => {

@@ -1,0 +1,47 @@
+// What the leaders of groups say to each other about rounds.
+//
+// Checked: a message is refused with a `FrameError`, which ends only its link, or it is read as one
+// that can be sent again and then says the same.
+
+import assert from 'node:assert/strict';
+import { FrameError } from '../../../src/proxy/frames.js';
+import {
+  packMessage,
+  type RoundMessage,
+  readMessage,
+} from '../../../src/replica/rounds/messages.js';
+import { randomBytes, randomInteger } from '../../faults/seeded-random.js';
+import { mutated, pick, type Random } from '../mutate.js';
+import type { FuzzTarget, Verdict } from '../target.js';
+
+function make(random: Random): Buffer {
+  const number = (): number => pick(random, [0, 1, 300, 2 ** 40]);
+  const bytes = (): Buffer => randomBytes(random, randomInteger(random, 0, 20));
+  const parts = Array.from({ length: randomInteger(random, 0, 3) }, () => {
+    return { record: bytes(), isGrowing: random() < 0.5 };
+  });
+  const [round, group, stampMs] = [bytes().toString('hex'), number(), number()];
+  const messages: RoundMessage[] = [
+    { kind: 'hold', round, crossingGroup: group, stampMs, fetchedFrom: number(), parts },
+    { kind: 'release', stampMs, release: bytes() },
+    { kind: 'ask', round, group, loan: number() },
+    { kind: 'join', cut: round, group },
+    { kind: 'leave', cut: round, group },
+  ];
+  const valid = packMessage(pick(random, messages));
+  return random() < 0.1 ? valid : mutated(random, valid);
+}
+
+function check(input: Buffer): Verdict {
+  let message: RoundMessage;
+  try {
+    message = readMessage(input);
+  } catch (error) {
+    if (error instanceof FrameError) return 'refused';
+    throw error;
+  }
+  assert.deepEqual(readMessage(packMessage(message)), message);
+  return 'accepted';
+}
+
+export const roundMessage: FuzzTarget = { name: 'round-message', runsInTest: 2000, make, check };
