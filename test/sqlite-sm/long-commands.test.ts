@@ -39,6 +39,14 @@ describe('mayTakeLong', () => {
     }
   });
 
+  it('is false for the entries of rounds, unless they bring much', () => {
+    for (const step of ['hold', 'decide', 'release']) {
+      assert.equal(mayTakeLong(command(`holt|${step} x`)), false, step);
+    }
+    const releases = ['x', 'x'.repeat(100_000)].map((body) => command(`holt|release ${body}`));
+    assert(mayTakeLong(Buffer.concat(releases)));
+  });
+
   it('is true for transactions', () => {
     const commands = command('set a 1');
     const record = Buffer.alloc(transactionByteLength([], commands.length));
