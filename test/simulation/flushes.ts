@@ -12,6 +12,7 @@ import {
   needsNewerStamp,
   type SqliteStateMachine,
   slotOf,
+  undividedSlot,
 } from '../../sqlite-sm/index.js';
 import { databaseOf, isFlushed, nameOf } from '../checkers/databases.js';
 import { commandsIn, type EntryCommand, roundStepsOf } from './entry-commands.js';
@@ -104,10 +105,13 @@ export class Flushes {
     const isCertain = !wasHandingOver && !isHandingOver;
     for (const flush of flushes) {
       const earlier = commands.slice(0, commands.indexOf(flush));
-      if (isLending(loans, earlier, machine.rounds.loans)) continue;
       const { db, args } = flush;
-      this.count += 1;
       const name = String(args[0]);
+      const slot = /^flushdb$/i.test(name) ? undividedSlot(db) : undefined;
+      const open = loansBehind(loans, earlier, machine.rounds.loans);
+      // It is refused while a slot with its keys is lent.
+      if (open.some(({ slots }) => slot === undefined || slots.includes(slot))) continue;
+      this.count += 1;
       const { invokedAt } = this.#asked.get(name)!;
       for (const key of keys) {
         if (!isFlushed(key, [name, String(db)])) continue;
@@ -118,17 +122,17 @@ export class Flushes {
   }
 }
 
-/** Whether slots are lent behind these commands of an entry: then a flush is refused. */
-function isLending(
+/** The loans that are open behind these commands of an entry. */
+function loansBehind(
   before: readonly Loan[],
   commands: readonly EntryCommand[],
   after: readonly Loan[],
-): boolean {
+): Loan[] {
   const steps = commands.flatMap((command) => [...roundStepsOf(command)]);
-  return (
-    before.some(({ number }) => !steps.some((s) => s.kind === 'release' && s.loan === number)) ||
-    after.some(({ round }) => steps.some((step) => step.kind === 'hold' && step.round === round))
-  );
+  return [
+    ...before.filter(({ number }) => !steps.some((s) => s.kind === 'release' && s.loan === number)),
+    ...after.filter(({ round }) => steps.some((s) => s.kind === 'hold' && s.round === round)),
+  ];
 }
 
 /** The key is there, or another command of the entry may make it. */
