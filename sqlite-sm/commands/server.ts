@@ -14,6 +14,7 @@ function dbsize(keyspace: Keyspace): Reply {
   return keyspace.databases.count(keyspace.db);
 }
 
+/** It is not answered at commit: the next write of its client may need the room that it makes. */
 function flushall(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (!isFlush(args)) return errors.syntax;
   const refusal = refusalOfFlush(keyspace, undefined);
@@ -104,7 +105,6 @@ export const serverCommands = [
     summary: 'Delete the keys of all databases.',
     complexity: 'O(1); their memory is freed bit by bit',
     run: flushall,
-    replyAtCommit: isFlush,
   },
   {
     name: 'flushdb',
@@ -120,7 +120,6 @@ export const serverCommands = [
     complexity: 'O(1); their memory is freed bit by bit',
     run: flushdb,
     concernsDatabase: true,
-    replyAtCommit: isFlush,
   },
   {
     name: 'swapdb',

@@ -19,13 +19,12 @@ describe('Replies at commit', () => {
       .filter((row) => 'replyAtCommit' in row)
       .map(({ name }) => name)
       .toSorted();
-    assert.deepEqual(names, ['flushall', 'flushdb', 'mset', 'psetex', 'set', 'setex']);
+    assert.deepEqual(names, ['mset', 'psetex', 'set', 'setex']);
   });
 
   for (const line of [
     ...['SET k v', 'SET k v EX 5', 'SET k v px 999999999999', 'SET k v EXAT 1 EXAT 2'],
     ...['SET k v PXAT 1', 'SET k v KEEPTTL', 'SETEX k 5 v', 'PSETEX k 5 v', 'MSET a 1 b 2'],
-    ...['FLUSHALL', 'FLUSHALL ASYNC', 'flushdb sync'],
   ]) {
     it(`${line}: yes`, () => {
       assert.equal(isOkAtCommit(line.split(' ')), true);
@@ -40,6 +39,8 @@ describe('Replies at commit', () => {
     ...['SET k v EX 9999999999999999', 'SETEX k 0 v', 'SETEX k abc v', 'PSETEX k -5 v'],
     ...['MSET a 1 b', 'FLUSHALL NOW', 'FLUSHDB SYNC SYNC', 'MSETNX a 1', 'GETSET k v', 'DEL k'],
     ...['SWAPDB 0 1', 'APPEND k v', 'RENAME k l'],
+    // A write that follows would be refused for want of the room that these make.
+    ...['FLUSHALL', 'FLUSHALL ASYNC', 'flushdb sync'],
   ]) {
     it(`${line}: no`, () => assert.equal(isOkAtCommit(line.split(' ')), false));
   }
