@@ -178,30 +178,62 @@ describe('Transactions over several groups', () => {
 
   describe('whose crossing group is lost for good', () => {
     const keys = ['b', 'a'];
-    after(dispose);
+    let lender: ServerUnderTest;
+    const admin = (...words: string[]) => ['cluster', ...words, '--connect', lender.baseAddress];
+    const listAt = async (server: ServerUnderTest, group: number): Promise<LoanList> =>
+      JSON.parse(String(await server.replica(group).call('HOLT', 'LOANS', 'LIST')));
+    const loansAt = async (server: ServerUnderTest, group: number) =>
+      (await listAt(server, group)).loans;
 
-    it('take effect as a replica that is left has stored it', async () => {
+    beforeEach(async () => {
       cluster = await ClusterUnderTest.start({ groupCount: 2 });
-      const lender = cluster.server(2);
-      const admin = (...words: string[]) => ['cluster', ...words, '--connect', lender.baseAddress];
+      lender = cluster.server(2);
       for (const place of ['1 2', '2 1', '2 3']) {
         await holt(...admin('remove-replica', ...place.split(' ')));
       }
+    });
+    afterEach(dispose);
+
+    /** Some rounds, so that all links are open. `left` leads group 1, and `lost` follows. */
+    async function afterSomeRounds() {
+      // Not `leaderOf`: at server 2 the port of group 1 may now belong to group 2.
+      const isFirst = (await listAt(cluster!.server(1), 1)).isLeading;
+      const [left, lost] = [cluster!.server(isFirst ? 1 : 3), cluster!.server(isFirst ? 3 : 1)];
+      transfers = new Transfers(left.basePort, keys, 1);
+      await transfers.more();
+      await transfers.stop();
+      return { left, lost, balances: await balancesAt(left, keys) };
+    }
+
+    it('take no effect when no replica that answers has a decision, with a warning', async () => {
+      // Group 1 cannot commit the loan of its own slot, so it does not come to decide.
+      const { lost, balances } = await eventually('a loan is stranded', async () => {
+        const found = await afterSomeRounds();
+        found.lost.pause();
+        try {
+          transfers = new Transfers(found.left.basePort, keys, 1);
+          void transfers.stop();
+          await within(5000, 'group 2 holds', async () => (await loansAt(lender, 2)).length > 0);
+          return found;
+        } catch (error) {
+          found.lost.resume();
+          throw error;
+        }
+      });
+      lost.killIfRunning();
+      const { stdout } = await eventually('group 1 has no leader', () =>
+        holt(...admin('free-slots', '1')),
+      );
+      assert.match(stdout, /group 2: freed 1 slot. UNCERTAIN: .*\n.*"a"\n/);
+      assert.deepEqual(await balancesAt(lender, ['a']), [balances[1]]);
+    });
+
+    it('take effect as a replica that is left has stored it', async () => {
       const refused = await runHolt(admin('free-slots', '1'));
       assert.match(refused.stderr, /Group 1 has a leader/);
-      const listAt = async (server: ServerUnderTest, group: number): Promise<LoanList> =>
-        JSON.parse(String(await server.replica(group).call('HOLT', 'LOANS', 'LIST')));
-      const loansAt = async (server: ServerUnderTest, group: number) =>
-        (await listAt(server, group)).loans;
       // The leader of group 1 stores a decision that its only follower never confirms.
       const { lost, left, loan } = await eventually('a decided loan is stranded', async () => {
-        // Not `leaderOf`: at server 2 the port of group 1 may now belong to group 2.
-        const isFirst = (await listAt(cluster!.server(1), 1)).isLeading;
-        const [left, lost] = [cluster!.server(isFirst ? 1 : 3), cluster!.server(isFirst ? 3 : 1)];
-        transfers = new Transfers(left.basePort, keys, 1);
-        await transfers.more();
-        await transfers.stop();
-        await balancesAt(left, keys);
+        const { left, lost } = await afterSomeRounds();
         lender.pause();
         try {
           transfers = new Transfers(left.basePort, keys, 1);
