@@ -28,8 +28,11 @@ const answerMsMax = 8_000;
 const pauseMsMax = 50;
 const leaveChance = 0.02;
 const amountMax = 100;
-/** These certainly had no effect. CROSSSLOT is not among them: it must not come. */
-const refusalCodes = ['CLUSTERDOWN', 'MISCONF', 'LOADING', 'TRYAGAIN', 'EXECABORT'];
+/**
+ * These certainly had no effect. OOM is what the first write of a script hears when a disk is full.
+ * CROSSSLOT is not among them: it must not come.
+ */
+const refusalCodes = ['CLUSTERDOWN', 'MISCONF', 'OOM', 'LOADING', 'TRYAGAIN', 'EXECABORT'];
 
 /** It writes what it has read, so that it makes or loses money if anything comes between. */
 const script = `
