@@ -77,9 +77,13 @@ export interface GroupRecord {
   readonly leftOut?: readonly RecordPlace[];
 }
 
-/** The group that leads rounds. Undefined while no group owns slots. */
+/** The group that leads rounds: the lowest one that owns slots. Undefined while none does. */
 export function crossingGroupOf({ groups }: ClusterMap): number | undefined {
-  return groups.find(({ slots }) => slots.length > 0)?.group;
+  let lowest: number | undefined;
+  for (const { group, slots } of groups) {
+    if (slots.length > 0) lowest = Math.min(group, lowest ?? group);
+  }
+  return lowest;
 }
 
 export interface PlacedReplica extends GroupMember {
