@@ -66,7 +66,8 @@ async function contentsAt(
       );
       for (const [place, value] of values.entries()) {
         if (value === null) continue;
-        assert(typeof value === 'string' && !value.startsWith('-'), `${asked[place]}: ${value}`);
+        // A balance may begin with a minus, too.
+        assert(typeof value === 'string' && !/^-[A-Z]/.test(value), `${asked[place]}: ${value}`);
         contents.set(asked[place]!, value);
       }
     }
