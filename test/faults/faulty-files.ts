@@ -393,11 +393,11 @@ export class FaultyFiles implements Files {
     for (const change of this.#nameChanges) {
       if (inode.isDirectory && change.directory === source) change.directory = target;
     }
+    const contentsIn = this.#contentsOf(source);
     this.#changeNames({
       directory: dirname(target),
       apply: (names) => {
-        for (const [path, inside] of [...names]) {
-          if (!path.startsWith(`${source}/`)) continue;
+        for (const [path, inside] of contentsIn(names)) {
           names.delete(path);
           names.set(target + path.slice(source.length), inside);
         }
@@ -440,15 +440,27 @@ export class FaultyFiles implements Files {
     if (!this.#names.has(path)) return;
     for (const name of this.list(path)) this.remove(`${path}/${name}`);
     this.#throwFault('remove', path);
+    const contentsIn = this.#contentsOf(path);
     this.#changeNames({
       directory: dirname(path),
       apply: (names) => {
-        for (const name of [...names.keys()]) {
-          if (name === path || name.startsWith(`${path}/`)) names.delete(name);
-        }
+        for (const [name] of contentsIn(names)) names.delete(name);
+        names.delete(path);
       },
     });
     this.#throwIfCut();
+  }
+
+  /**
+   * The directory is about to lose its name. Files that are made later under that name are in
+   * another directory, even when they reach the disk before this change does.
+   */
+  #contentsOf(directory: string): (names: Names) => [string, Inode][] {
+    const lastNumber = this.#inodes;
+    return (names) =>
+      [...names].filter(
+        ([path, { number }]) => path.startsWith(`${directory}/`) && number <= lastNumber,
+      );
   }
 
   removeTree(path: string, done: Done): void {
