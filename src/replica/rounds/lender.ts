@@ -48,7 +48,7 @@ export interface LenderOptions {
   readonly ownerOf: (slot: number) => number | undefined;
   readonly versions: CommandVersions;
   readonly room: Pick<Room, 'refusal' | 'shortage'>;
-  readonly cluster: Pick<ClusterView, 'group' | 'map'>;
+  readonly cluster: Pick<ClusterView, 'group' | 'map' | 'wasRemoved'>;
   /** Commands that waited for slots may go on. */
   readonly onFree: () => void;
 }
@@ -169,6 +169,7 @@ export class Lender {
    */
   #isGone(group: number): boolean {
     const { cluster } = this.#options;
+    if (cluster.wasRemoved(group)) return true;
     return (
       cluster.group(group) === undefined && cluster.map.groups.some((each) => each.group > group)
     );

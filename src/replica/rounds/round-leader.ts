@@ -256,8 +256,12 @@ export class RoundLeader {
   // ---------------------------------------------------------------------------- releases
 
   #payDebts(): void {
-    for (const debt of this.#options.machine.rounds.debts) {
-      if (!this.#sent.has(idOf(debt)) && !this.#paid.has(idOf(debt))) this.#release(debt);
+    const { machine, cluster } = this.#options;
+    for (const debt of machine.rounds.debts) {
+      const id = idOf(debt);
+      // It had the release, or it could not have given its slots away. Only its answer was lost.
+      if (cluster.wasRemoved(debt.group)) this.#paid.set(id, debt);
+      else if (!this.#sent.has(id) && !this.#paid.has(id)) this.#release(debt);
     }
   }
 

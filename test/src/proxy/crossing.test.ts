@@ -337,6 +337,21 @@ describe('Commands over two groups', () => {
     assert.equal(client.ask('MGET a b'), '*2 $2 10 $2 11');
   });
 
+  it('forgets a debt to a group that is removed before its answer has come', () => {
+    const { rounds: crossing } = proxy.groups[0]!.harness.machine;
+    assertNothingOpen();
+    client.send(...transfer);
+    proxy.world.run(100, () => crossing.debts.length > 0);
+    proxy.groups[1]!.leader!.abdicate();
+    proxy.groups[1]!.replicas[0]!.port.onLeadershipChange();
+    proxy.world.run(1000);
+    assert.equal(crossing.debts.length, 1);
+    const { map } = proxy.view;
+    proxy.view.replaceMap({ ...map, revision: map.revision + 1, groups: map.groups.slice(0, 1) });
+    proxy.world.run(1000);
+    assert.deepEqual(crossing.debts, []);
+  });
+
   it('lets the rest of a long pipeline wait for an election', () => {
     // A proxy waits four times as long.
     proxy.settings.electionHoldMs = 375;
