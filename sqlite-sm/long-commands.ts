@@ -33,8 +33,8 @@ function isShort({ flags, group, isWrite }: Command): boolean {
 }
 
 /**
- * An entry of a round. A release takes no longer than its trial, which the leader has run while the
- * others waited, unless it brings contents of some size.
+ * Whether this is a small `hold`, `decide` or `release`. Only a release executes commands, and the
+ * budget of a round limits them (`roundShare`). A large one may also store many keys.
  */
 function isShortStep(name: Buffer, byteLength: number): boolean {
   const text = name.toString('latin1');

@@ -259,7 +259,7 @@ export class RoundLeader {
     const { machine, cluster } = this.#options;
     for (const debt of machine.rounds.debts) {
       const id = idOf(debt);
-      // It had the release, or it could not have given its slots away. Only its answer was lost.
+      // A group is removed only without slots, so it has ended this loan and cannot answer now.
       if (cluster.wasRemoved(debt.group)) this.#paid.set(id, debt);
       else if (!this.#sent.has(id) && !this.#paid.has(id)) this.#release(debt);
     }
