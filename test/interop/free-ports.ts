@@ -27,13 +27,18 @@ assert(
   'HOLT_TEST_PORTS is a range of 300 ports or more, as in 22000-22900',
 );
 const busPortOffset = 10_000;
+/** Browsers and `fetch` refuse to connect to these: "bad ports" in the Fetch Standard, from 1024. */
+const badPorts = new Set([
+  1719, 1720, 1723, 2049, 3659, 4045, 4190, 5060, 5061, 6000, 6566, 6665, 6666, 6667, 6668, 6669,
+  6679, 6697, 10080,
+]);
 
 /** `count` base ports that were free a moment ago, as were those of `replicas` behind each. */
 export async function freeBasePorts(count: number, replicas = 3): Promise<number[]> {
   const found: number[] = [];
   while (found.length < count) {
     const base = randomInt(basePortMin, basePortMax);
-    if (found.some((other) => Math.abs(other - base) <= replicas)) continue;
+    if (badPorts.has(base) || found.some((other) => Math.abs(other - base) <= replicas)) continue;
     const clientPorts = Array.from({ length: replicas + 1 }, (_, at) => base + at);
     const ports = clientPorts.flatMap((port) => [port, port + busPortOffset]);
     const isFree = await Promise.all(ports.map(isPortFree));
