@@ -9,7 +9,7 @@ import os from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ClusterUnderTest, runHolt, type ServerUnderTest } from './cluster-under-test.js';
-import { eventually, pause } from './eventually.js';
+import { eventually } from './eventually.js';
 import { freeBasePorts } from './free-ports.js';
 import { RespConnection } from './resp-connection.js';
 
@@ -191,12 +191,7 @@ describe('Backup and restore', () => {
     'the index of an entry': async (leader) => {
       return (await leader.info('raft')).get('raft_applied_index')!;
     },
-    'a time': async () => {
-      const now = new Date().toISOString();
-      // What follows is not of the same millisecond.
-      await pause(20);
-      return now;
-    },
+    'a time': () => cluster.moment(),
   };
   for (const [kind, moment] of Object.entries(moments)) {
     it(`goes back behind a FLUSHALL, by ${kind}`, () => goBackTo(moment));
@@ -342,9 +337,7 @@ describe('Backup and restore of several groups', () => {
 
   it('go back behind a FLUSHALL in all of them', async () => {
     const [basePort] = await freeBasePorts(1);
-    const before = new Date().toISOString();
-    // What follows is not of the same millisecond.
-    await pause(20);
+    const before = await cluster.moment();
     const server = cluster.server(1);
     const connection = await RespConnection.open(server.basePort);
     assert.equal(await connection.call('FLUSHALL'), 'OK');

@@ -191,6 +191,23 @@ export class ClusterUnderTest {
     }
   }
 
+  /**
+   * A time that no earlier write is after, and every later one is. Not by this machine's clock: on
+   * a busy machine the stamps of a leader lag behind it, by the delay of its followers' answers.
+   */
+  async moment(): Promise<string> {
+    const stampOf = async (group: number): Promise<number> => {
+      const leader = await this.leaderOf(group);
+      const time = await leader.call('EVAL', "return redis.call('TIME')", 0);
+      const [seconds, microseconds] = (time as unknown[]).map(Number);
+      return seconds! * 1000 + microseconds! / 1000;
+    };
+    const stamps = (): Promise<number[]> => Promise.all(this.groups.map(stampOf));
+    const last = (await stamps()).reduce((max, stamp) => Math.max(max, stamp));
+    await eventually('all stamps are later', async () => (await stamps()).every((ms) => ms > last));
+    return new Date(last).toISOString();
+  }
+
   logText(): string {
     return this.servers.map((server) => `server ${server.number}:\n${server.log}`).join('\n');
   }
