@@ -47,6 +47,11 @@ export interface ClusterMap {
   /** Sorted by number, which starts at 1. */
   readonly groups: readonly GroupRecord[];
   /**
+   * Tells a group that is gone from one that is newer than the map. Left out when there is none,
+   * and in the state of the metadata group, from which it follows.
+   */
+  readonly removedGroups?: readonly number[];
+  /**
    * Sorted by name. Left out before the first change of users: until then there is only `default`,
    * with the password that the options of each server have.
    */

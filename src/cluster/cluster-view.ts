@@ -18,8 +18,6 @@ export class ClusterView {
   /** Slots that have moved, as groups say, and the map does not know it yet. */
   readonly #moved = new Map<number, { readonly from: number; readonly to: number }>();
   #groups: ReadonlyMap<number, GroupRecord> = new Map();
-  /** Those of all maps that were here. */
-  readonly #knownGroups = new Set<number>();
   readonly #leaderships = new Map<number, GroupLeadership>();
   #troubles = noTroubles;
   readonly #listeners = new Set<() => void>();
@@ -41,9 +39,9 @@ export class ClusterView {
     return this.#groups.get(group);
   }
 
-  /** An earlier map had the group, and this one has not. Its number is never used again. */
+  /** The number of a removed group is never used again. */
   wasRemoved(group: number): boolean {
-    return this.#knownGroups.has(group) && !this.#groups.has(group);
+    return this.#map.removedGroups?.includes(group) === true;
   }
 
   /** The group that owns the slot; undefined when none does. */
@@ -140,7 +138,6 @@ export class ClusterView {
     this.#owners = new Uint16Array(slotCount);
     this.#slots = undefined;
     for (const { group, slots } of this.#map.groups) {
-      this.#knownGroups.add(group);
       for (const [first, last] of slots) this.#owners.fill(group, first, last + 1);
     }
     for (const [slot, { from, to }] of this.#moved) {

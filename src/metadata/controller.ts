@@ -18,7 +18,7 @@ import { recordToLeaveOut } from './held-replicas.js';
 import type { MetadataHub, MetadataStanding } from './hub.js';
 import { leastVersionOf, slotMovesVersion, usersVersion, whatNeeds } from './least-version.js';
 import { planGroupDrops } from './leaving-groups.js';
-import type { MetadataState } from './metadata-state.js';
+import { type MetadataState, publishedMap } from './metadata-state.js';
 import {
   groupsAtOnce,
   isSound,
@@ -417,10 +417,11 @@ export class MetadataController {
   }
 
   #valueOf(request: ClusterRequest, made: object): unknown {
-    const { map, founders } = this.#options.log.standing.state;
+    const { state } = this.#options.log.standing;
+    const { map, founders } = state;
     if (request.kind === 'join') {
       const server = map.servers.find(({ serverId }) => serverId === request.server.serverId);
-      return { server, map };
+      return { server, map: publishedMap(state) };
     }
     if (request.kind !== 'born') return made;
     const record = map.groups.find(({ group }) => group === request.group);

@@ -25,7 +25,7 @@ import {
   type ServerMessage,
   silenceMsMax,
 } from './messages.js';
-import type { MetadataState } from './metadata-state.js';
+import { type MetadataState, publishedMap } from './metadata-state.js';
 import type { Answer, ClusterRequest } from './requests.js';
 import { StateComparison } from './state-comparison.js';
 import { TroubleWatch } from './trouble-watch.js';
@@ -314,8 +314,9 @@ export class MetadataHub {
   }
 
   #tellMap(): void {
-    const { map } = this.#options.standing().state;
-    if (map.revision === 0) return;
+    const { state } = this.#options.standing();
+    if (state.map.revision === 0) return;
+    const map = this.#history.get(state.map.revision) ?? publishedMap(state);
     this.#history.set(map.revision, map);
     const [oldest] = this.#history.keys();
     if (this.#history.size > historyMax) this.#history.delete(oldest!);

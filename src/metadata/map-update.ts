@@ -23,11 +23,12 @@ export interface MapUpdate {
   readonly goneUsers?: readonly string[];
   /** As in the map. */
   readonly isEncrypted?: true;
+  readonly removedGroups?: readonly number[];
 }
 
 /** Without `base` the update contains the whole map. */
 export function updateBetween(base: ClusterMap | undefined, map: ClusterMap): MapUpdate {
-  const { clusterId, revision, servers, groups, users, isEncrypted } = map;
+  const { clusterId, revision, servers, groups, users, isEncrypted, removedGroups } = map;
   const changed = {
     clusterId,
     base: base?.revision ?? 0,
@@ -35,6 +36,7 @@ export function updateBetween(base: ClusterMap | undefined, map: ClusterMap): Ma
     goneServers: [],
     goneGroups: [],
     ...(isEncrypted && { isEncrypted }),
+    ...(removedGroups && { removedGroups }),
   };
   if (base === undefined) return { ...changed, servers, groups, ...(users && { users }) };
   const knownServers = new Set(base.servers);
@@ -65,8 +67,13 @@ function changesOfUsers(
 /** Undefined when the update applies to another map than this one. */
 export function updatedMap(map: ClusterMap, update: MapUpdate): ClusterMap | undefined {
   const { clusterId, base, revision, goneServers, goneGroups, isEncrypted } = update;
-  const { users, goneUsers = [] } = update;
-  const head = { clusterId, revision, ...(isEncrypted && { isEncrypted }) };
+  const { users, goneUsers = [], removedGroups } = update;
+  const head = {
+    clusterId,
+    revision,
+    ...(isEncrypted && { isEncrypted }),
+    ...(removedGroups && { removedGroups }),
+  };
   if (base === 0) {
     const { servers, groups } = update;
     return { ...head, servers, groups, ...(users && { users }) };

@@ -49,3 +49,11 @@ export const emptyState: MetadataState = {
   founders: [],
   births: {},
 };
+
+/** The map as servers get it. */
+export function publishedMap({ map, nextGroup }: MetadataState): ClusterMap {
+  const present = new Set(map.groups.map(({ group }) => group));
+  const given = Array.from({ length: nextGroup - 1 }, (_, at) => at + 1);
+  const removedGroups = given.filter((group) => !present.has(group));
+  return removedGroups.length === 0 ? map : { ...map, removedGroups };
+}

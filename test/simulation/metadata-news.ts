@@ -28,6 +28,7 @@ interface Owners {
   readonly revision: number;
   /** By group. Empty as long as no slot has moved. */
   readonly slots: ReadonlyMap<number, readonly SlotRange[]>;
+  readonly removedGroups: readonly number[];
 }
 
 interface Listener {
@@ -47,7 +48,7 @@ export class MetadataNews {
   readonly #records = new Map<number, GroupRecord>();
   readonly #leaderships = new Map<number, GroupLeadership>();
   readonly #newest = new Map<number, { readonly term: number; readonly index: number }>();
-  #owners: Owners = { revision: 0, slots: new Map() };
+  #owners: Owners = { revision: 0, slots: new Map(), removedGroups: [] };
 
   constructor(world: SimWorld) {
     this.#world = world;
@@ -106,7 +107,8 @@ export class MetadataNews {
   /** Slots have moved: the map has these groups now. */
   onOwners(groups: readonly GroupSlots[]): void {
     const slots = new Map(groups.map((each) => [each.group, each.slots]));
-    const owners = { revision: this.#owners.revision + 1, slots };
+    const removedGroups = [...this.#records.keys()].filter((group) => !slots.has(group));
+    const owners = { revision: this.#owners.revision + 1, slots, removedGroups };
     this.#owners = owners;
     this.#spread(undefined, (listener) => {
       if (owners.revision <= listener.owners.revision) return;
@@ -157,12 +159,11 @@ function recordOf(
 }
 
 function replaceGroups({ view, owners }: Listener, records: readonly GroupRecord[]): void {
-  const isRemoved = ({ group }: GroupRecord): boolean =>
-    owners.slots.size > 0 && !owners.slots.has(group);
+  const { removedGroups } = owners;
   const groups = records
-    .filter((record) => !isRemoved(record))
+    .filter(({ group }) => !removedGroups.includes(group))
     .map((record) => {
       return { ...record, slots: owners.slots.get(record.group) ?? record.slots };
     });
-  view.replaceMap({ ...view.map, revision: view.map.revision + 1, groups });
+  view.replaceMap({ ...view.map, revision: view.map.revision + 1, groups, removedGroups });
 }

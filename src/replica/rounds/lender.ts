@@ -48,7 +48,7 @@ export interface LenderOptions {
   readonly ownerOf: (slot: number) => number | undefined;
   readonly versions: CommandVersions;
   readonly room: Pick<Room, 'refusal' | 'shortage'>;
-  readonly cluster: Pick<ClusterView, 'group' | 'map' | 'wasRemoved'>;
+  readonly cluster: Pick<ClusterView, 'wasRemoved'>;
   /** Commands that waited for slots may go on. */
   readonly onFree: () => void;
 }
@@ -152,26 +152,15 @@ export class Lender {
   }
 
   #ask({ number, round, crossingGroup }: Loan): void {
-    const { log, group } = this.#options;
+    const { log, group, cluster } = this.#options;
     this.#asking.add(number);
     const done = (): void => void this.#asking.delete(number);
     const onAnswer = (answer: Reply): void => {
       if (answer !== never || !log.isServing) return done();
       log.propose(roundArgs.release(packRelease({ loan: number, parts: [] })), done);
     };
-    if (this.#isGone(crossingGroup)) onAnswer(never);
+    // A group is removed only when it owes nothing.
+    if (cluster.wasRemoved(crossingGroup)) onAnswer(never);
     else log.send(crossingGroup, { kind: 'ask', round, group, loan: number }, onAnswer);
-  }
-
-  /**
-   * A group is removed only when it owes nothing. Numbers of groups rise, so a map that is too old
-   * to have this one has no later one either.
-   */
-  #isGone(group: number): boolean {
-    const { cluster } = this.#options;
-    if (cluster.wasRemoved(group)) return true;
-    return (
-      cluster.group(group) === undefined && cluster.map.groups.some((each) => each.group > group)
-    );
   }
 }

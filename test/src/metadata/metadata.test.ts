@@ -149,6 +149,11 @@ describe('A directory', () => {
       directory.kill(directory.groups.serverOf(directory.groups.find(1)!.leaderId)!);
       until(directory, 'without group 1', () => isDeepStrictEqual(counts(), [8192, 8192]));
       assert.deepEqual(directory.groups.find(1)!.slots, []);
+      until(directory, 'every server knows that it was removed', () =>
+        directory.servers.every(
+          ({ isUp, map }) => !isUp || isDeepStrictEqual(map.removedGroups, [1]),
+        ),
+      );
     }
   });
 

@@ -50,6 +50,12 @@ describe('Commands over two groups', () => {
     assert.equal(loansOf(1).length, 1);
   }
 
+  function removeFromMap(removed: number): void {
+    const { map } = proxy.view;
+    const groups = map.groups.filter(({ group }) => group !== removed);
+    proxy.view.replaceMap({ ...map, revision: map.revision + 1, groups, removedGroups: [removed] });
+  }
+
   it('runs a transaction, and leaves nothing open', () => {
     assert.equal(client.ask(...transfer), `${queued} *2 :9 :11`);
     assert.equal(client.ask('GET a', 'GET b'), '$1 9 $2 11');
@@ -346,10 +352,25 @@ describe('Commands over two groups', () => {
     proxy.groups[1]!.replicas[0]!.port.onLeadershipChange();
     proxy.world.run(1000);
     assert.equal(crossing.debts.length, 1);
-    const { map } = proxy.view;
-    proxy.view.replaceMap({ ...map, revision: map.revision + 1, groups: map.groups.slice(0, 1) });
+    removeFromMap(2);
     proxy.world.run(1000);
     assert.deepEqual(crossing.debts, []);
+  });
+
+  it('ends a loan to a crossing group that is removed, and not to one that is only unknown', () => {
+    assertNothingOpen();
+    client.send(...transfer);
+    untilHeld();
+    proxy.groups[0]!.leader!.abdicate();
+    proxy.groups[0]!.replicas[0]!.port.onLeadershipChange();
+    const { map } = proxy.view;
+    proxy.view.replaceMap({ ...map, revision: map.revision + 1, groups: map.groups.slice(1) });
+    proxy.world.run(5000);
+    assert.equal(loansOf(1).length, 1);
+    removeFromMap(1);
+    proxy.world.run(5000);
+    assert.deepEqual(loansOf(1), []);
+    assert.equal(proxy.client().ask('GET a'), '$2 10');
   });
 
   it('lets the rest of a long pipeline wait for an election', () => {
