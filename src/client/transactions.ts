@@ -132,14 +132,11 @@ export class Transactions {
   ): boolean {
     const overflow = this.#overflow(connection, transaction, args);
     if (overflow !== undefined) return this.#gate.refuse(connection, overflow);
-    const slots = commandSlots(command, transaction.database, args);
+    const { database, slots } = transaction;
+    for (const slot of commandSlots(command, database, args)) slots.add(slot);
     // A replica runs MOVE where its key is, and answers with an error if the target is elsewhere.
     const other = this.#context.isProxy === true ? keyInOtherDatabase(command, args) : undefined;
-    for (const needed of other === undefined ? slots : [...slots, slotOf(other.db, other.name)]) {
-      const slot = this.#join(transaction.slot, needed);
-      if (slot === undefined) transaction.isCrossSlot = true;
-      else transaction.slot = slot;
-    }
+    if (other !== undefined) slots.add(slotOf(other.db, other.name));
     if (connection.session.tracking !== undefined && mayBeKept(command)) {
       for (const key of commandKeys(command, args)) {
         transaction.readKeys.push(key.toString('latin1'));
@@ -156,8 +153,13 @@ export class Transactions {
     return typeof chosen === 'number' ? chosen : selected;
   }
 
-  #join(slot: number | undefined, other: number): number | undefined {
-    return slot === undefined ? other : this.#router.join(slot, other);
+  /** As `Router.join`, for all of them. Any slot stands for none. */
+  #join(slots: readonly number[]): number | undefined {
+    let joined: number | undefined = slots[0] ?? 0;
+    for (let at = 1; at < slots.length && joined !== undefined; at += 1) {
+      joined = this.#router.join(joined, slots[at]!);
+    }
+    return joined;
   }
 
   /** The refusal for a command for which the transaction has no room. */
@@ -205,8 +207,8 @@ export class Transactions {
     if (undivided !== undefined && !this.#versions.has(undividedApplyVersion, undivided)) {
       return this.#gate.refuse(connection, unknownElsewhereReply);
     }
-    const slot = this.#join(watched.slot, route.slot);
-    if (slot === undefined) {
+    const [earlier] = watched.slots;
+    if (earlier !== undefined && this.#router.join(earlier, route.slot) === undefined) {
       return this.#gate.refuse(connection, crossSlotReply);
     }
     if (watched.count + keys.length > limits.watchedKeysMax) {
@@ -220,7 +222,7 @@ export class Transactions {
     // the versions are needed here.
     if (connection.hasPending && !connection.hasPendingRead)
       return this.#gate.hold(connection, 'order');
-    const added = watched.add(database, keys, slot);
+    const added = watched.add(database, keys);
     const pending = new WatchRead(connection, database, route.slot, args, added);
     pending.isSlotOpen = route.isSlotOpen === true;
     this.#gate.timeLater(connection, pending, command);
@@ -239,12 +241,11 @@ export class Transactions {
     // The versions are only known when the WATCH under way is done. A write also waits for earlier
     // reads.
     if (connection.hasPendingRead) return this.#gate.hold(connection, 'order');
-    const watchedSlot = watched.slot;
-    const ownSlot = transaction.slot ?? watchedSlot;
-    const slot = ownSlot === undefined ? 0 : this.#join(watchedSlot, ownSlot);
-    if (transaction.isCrossSlot || slot === undefined) {
-      return this.#refuseExec(connection, crossSlotReply);
-    }
+    // Only now: a slot may have moved since its command was queued. The former owner would send the
+    // transaction back, and later commands of the client would overtake it at the new owner.
+    const slots = [...watched.slots, ...transaction.slots];
+    const slot = this.#join(slots);
+    if (slot === undefined) return this.#refuseExec(connection, crossSlotReply);
     if (transaction.isFlawed) return this.#refuseExec(connection, abortReply);
     if (session.permissions !== transaction.permissions) {
       const refusal = this.#gate.refusalOfQueued(connection, transaction);
@@ -256,7 +257,7 @@ export class Transactions {
     const log = this.#log;
     const isRead = !transaction.hasWrites;
     const route =
-      ownSlot === undefined
+      slots.length === 0
         ? this.#router.route([], isRead, session)
         : this.#router.routeOfSlot(slot, isRead, session);
     if (route.kind === 'here' && !log.isServing) {

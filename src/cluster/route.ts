@@ -38,7 +38,7 @@ export interface Router {
   routeOfSlot(slot: number, isRead: boolean, session: RoutedSession): Route;
   /**
    * The slot that stands for both when one command may use them together; undefined when it may
-   * not.
+   * not. The answer holds for this turn only, because slots move.
    */
   join(slot: number, other: number): number | undefined;
   /** Some slots are lent to a round. Left out at a proxy, whose commands wait at the leaders. */

@@ -234,12 +234,9 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
 
   /** The log of a group accepts commands with keys of any of its slots. */
   join(slot: number, other: number): number | undefined {
-    const { view } = this.#options;
-    if (slot === other || view.map.groups.length === 1) return slot;
-    // Only `slot` is looked at later, and earlier commands of the client may wait for the other.
-    const isHeld = this.#redirects.isActive && this.#redirects.isHeld(other);
-    if (!isHeld && this.#haveOneOwner(slot, other)) return slot;
-    return this.crossing.isUsable ? crossingSlot : undefined;
+    if (!this.#haveOneOwner(slot, other)) return this.crossing.isUsable ? crossingSlot : undefined;
+    // Only the result is looked at later, and earlier commands of the client may wait for either.
+    return this.#redirects.isActive && this.#redirects.isHeld(other) ? other : slot;
   }
 
   #haveOneOwner(slot: number, other: number): boolean {

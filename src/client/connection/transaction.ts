@@ -54,8 +54,6 @@ export class Transaction {
   database: number;
   /** A command was refused when it was to be queued, so EXEC will be refused. */
   isFlawed = false;
-  /** Its keys are in several slots, so EXEC will be refused. */
-  isCrossSlot = false;
   /** It contains a command that needs disk space. */
   isGrowing = false;
   /** It contains a write that concerns all keys. */
@@ -74,8 +72,8 @@ export class Transaction {
   readCount = 0;
   /** The names of the data commands, in lower case and in order. */
   readonly names: string[] = [];
-  /** Represents the slots of all keys (`Router.join`); undefined when there are none. */
-  slot: number | undefined;
+  /** Those of its keys. */
+  readonly slots = new Set<number>();
   /** In order. A number is the offset of a record. */
   readonly #items: (number | ServerCall)[] = [];
   #records: Buffer = Buffer.alloc(0);

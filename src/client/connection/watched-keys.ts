@@ -4,7 +4,7 @@
 // later: an UNWATCH in between must take effect. Versions are compared where the transaction is
 // applied (`sqlite-sm/state-machine.ts`); changes of the keys are not tracked here.
 
-import { type WatchedVersion, watchedByteLength } from '../../../sqlite-sm/index.js';
+import { slotOf, type WatchedVersion, watchedByteLength } from '../../../sqlite-sm/index.js';
 
 export class WatchedKey implements WatchedVersion {
   readonly db: number;
@@ -23,7 +23,7 @@ export class WatchedKeys {
   /** By database and name. */
   readonly #keys = new Map<string, WatchedKey>();
   #byteLength = 0;
-  #slot: number | undefined;
+  readonly #slots = new Set<number>();
 
   get count(): number {
     return this.#keys.size;
@@ -34,27 +34,24 @@ export class WatchedKeys {
     return this.#byteLength;
   }
 
-  /** Represents the slots of all of them (`Router.join`); undefined when there are none. */
-  get slot(): number | undefined {
-    return this.#keys.size === 0 ? undefined : this.#slot;
+  /** Their slots, and perhaps those of keys that were removed. Empty when none is watched. */
+  get slots(): ReadonlySet<number> {
+    return this.#slots;
   }
 
   list(): WatchedKey[] {
     return [...this.#keys.values()];
   }
 
-  /**
-   * Returns those that were not watched before. For the others, the first version counts. `slot`
-   * represents all keys.
-   */
-  add(db: number, names: readonly Uint8Array[], slot: number): WatchedKey[] {
-    this.#slot = slot;
+  /** Returns those that were not watched before. For the others, the first version counts. */
+  add(db: number, names: readonly Uint8Array[]): WatchedKey[] {
     const added: WatchedKey[] = [];
     for (const name of names) {
       const key = new WatchedKey(db, name);
       const id = idOf(key);
       if (this.#keys.has(id)) continue;
       this.#keys.set(id, key);
+      this.#slots.add(slotOf(db, key.name));
       this.#byteLength += watchedByteLength(name);
       added.push(key);
     }
@@ -70,11 +67,13 @@ export class WatchedKeys {
       this.#keys.delete(id);
       this.#byteLength -= watchedByteLength(key.name);
     }
+    if (this.#keys.size === 0) this.#slots.clear();
   }
 
   forget(): void {
     if (this.#keys.size === 0) return;
     this.#keys.clear();
+    this.#slots.clear();
     this.#byteLength = 0;
   }
 }

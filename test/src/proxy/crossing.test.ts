@@ -388,7 +388,8 @@ describe('Commands over two groups', () => {
     assert.equal(`${before} ${client.take()}`, Array(150).fill('+OK').join(' '));
   });
 
-  it('follows a slot that moves to the other group, in the order of the client', () => {
+  /** To the second group. The proxy does not know it yet. */
+  function moveSlotOfC(): number {
     const slot = keySlot(Buffer.from('c'));
     const [source, target] = proxy.groups.map(({ harness }) => harness);
     const number = target!.run(...slotMoveArgs.begin(1, [[slot, slot]])) as number;
@@ -396,19 +397,42 @@ describe('Commands over two groups', () => {
     target!.run(...slotMoveArgs.finish(number, 0, 0, source!.machine.counter));
     source!.run(...slotMoveArgs.endHandOver(2, number, true));
     proxy.groups[0]!.ownerOf = (asked) => (asked === slot ? 2 : 1);
+    return slot;
+  }
+
+  it('follows a slot that moves to the other group, in the order of the client', () => {
+    moveSlotOfC();
     client.send('MULTI', 'SET b 1', 'SET c 1', 'EXEC', 'APPEND c 2', 'RENAME c b', 'MGET b c');
     proxy.world.run(1000);
     assert.equal(client.take(), `${queued} *2 +OK +OK :2 +OK *2 $2 12 $-1`);
   });
 
+  for (const [before, after, replies] of [
+    [['MULTI', 'SET b 1', 'SET c 1'], ['EXEC', 'APPEND c 2'], '*2 +OK +OK :2'],
+    [['MULTI', 'GET b', 'GET c'], ['EXEC', 'SET c 2'], '*2 $2 10 $-1 +OK'],
+    [['WATCH b c', 'MULTI', 'GET b'], ['EXEC', 'SET c 2'], '*1 $2 10 +OK'],
+  ] as const) {
+    it(`keeps ${after[1]} behind ${before.join(', ')} when the map changes before EXEC`, () => {
+      client.ask(...before);
+      const slot = moveSlotOfC();
+      proxy.mapSlots(
+        [
+          [0, slot - 1],
+          [slot + 1, 8191],
+        ],
+        [
+          [slot, slot],
+          [8192, 16383],
+        ],
+      );
+      client.send(...after);
+      proxy.world.run(1000);
+      assert.equal(client.take(), replies);
+    });
+  }
+
   it('hears from a lender where a slot has gone, before the map says so', () => {
-    const slot = keySlot(Buffer.from('c'));
-    const [source, target] = proxy.groups.map(({ harness }) => harness);
-    const number = target!.run(...slotMoveArgs.begin(1, [[slot, slot]])) as number;
-    source!.run(...slotMoveArgs.handOver(2, number, [[slot, slot]]));
-    target!.run(...slotMoveArgs.finish(number, 0, 0, source!.machine.counter));
-    source!.run(...slotMoveArgs.endHandOver(2, number, true));
-    proxy.groups[0]!.ownerOf = (asked) => (asked === slot ? 2 : 1);
+    moveSlotOfC();
     assert.equal(client.ask('MSET a 1 b 2 c 3'), '+OK');
     assert.equal(client.ask('MGET a b c'), '*3 $1 1 $1 2 $1 3');
   });
