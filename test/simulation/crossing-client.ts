@@ -30,8 +30,9 @@ export interface CrossingClientOptions {
   readonly delayMsMax: number;
 }
 
-/** Certainly without effect. */
-const refusal = /^-(?:MOVED|CLUSTERDOWN|TRYAGAIN|MISCONF|OOM|EXECABORT) /;
+/** Certainly without effect. Most runs begin with apply version 1, which a read does not raise. */
+const refusal =
+  /^-(?:(?:MOVED|CLUSTERDOWN|TRYAGAIN|MISCONF|OOM|EXECABORT) |ERR unknown command 'eval_ro'$)/;
 const answerMsMax = 4_000;
 /** The shares of writes that a read at a replica follows, and of pipelines that it leaves. */
 const followedShare = 0.4;
