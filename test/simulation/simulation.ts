@@ -412,9 +412,13 @@ class Simulation {
     const random = seededRandom(this.#world.seed);
     const key = `{${randomInteger(random, 1, this.#plan.mix.groups)}}q1`;
     const cluster = this.#ownerOf(key);
-    // Those that were away for good have just begun to come back.
-    const isWhole = (): boolean =>
-      cluster.leader !== undefined && cluster.voters.every(({ isRunning }) => isRunning);
+    // Those that were away for good have just begun to come back. They may stand still over a long
+    // command in their log, and a client at their proxy would then join the line late.
+    const isReady = (server: SimServer): boolean =>
+      server.isRunning &&
+      !server.process.timers.isPaused &&
+      server.node.appliedIndex >= cluster.leader!.node.appliedIndex;
+    const isWhole = (): boolean => cluster.leader !== undefined && cluster.voters.every(isReady);
     assert(this.#world.run(progressMsMax, isWhole), 'Some servers never came back');
     const options = { world: this.#world, history: this.#history, cluster, random };
     const moves = this.#slotMoves;
