@@ -216,6 +216,7 @@ export type { Workbench } from './rounds/workbench.js';
 export {
   applyVersionMax,
   correctedApplyVersion,
+  recordBudgetApplyVersion,
   roundsApplyVersion,
   undividedApplyVersion,
   usersApplyVersion,

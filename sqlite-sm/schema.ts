@@ -57,11 +57,16 @@ export const alignedApplyVersion = 5;
 /** From here on groups lend slots to each other, for commands over several of them. */
 export const roundsApplyVersion = 6;
 /**
+ * From here on the scripts and commands of a record share one budget, and the results that 0.5.0
+ * had wrong are corrected.
+ */
+export const recordBudgetApplyVersion = 7;
+/**
  * The newest version that this program can apply. A file with a higher one was written by a newer
  * program. Each release that has new commands, or changes what applying one does, has the next
  * number.
  */
-export const applyVersionMax = 6;
+export const applyVersionMax = 7;
 /** From here on there are values with elements, and tables for them: see disk/element-tables.ts. */
 export const elementsApplyVersion = 2;
 

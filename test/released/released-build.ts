@@ -15,6 +15,8 @@ const commits = {
   streams: '1db103ec6f5431795e87b4674837252915cd1d9f',
   /** Apply version 4. */
   '0.2.0': '73699ba84dc8cd75d87d16feb65266bdbfe37519',
+  /** Apply version 6. */
+  '0.5.0': '5283fc394793f8e1c354352356c07820f10e921e',
 };
 
 type Release = keyof typeof commits;
