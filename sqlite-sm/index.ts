@@ -211,7 +211,7 @@ export {
   type Trial,
   tooMuchContent,
 } from './rounds/trial.js';
-export { keyInOtherDatabase, usedKeys } from './rounds/used-keys.js';
+export { keyInOtherDatabase, movesData, usedKeys } from './rounds/used-keys.js';
 export type { Workbench } from './rounds/workbench.js';
 export {
   applyVersionMax,

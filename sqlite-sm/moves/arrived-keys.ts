@@ -30,6 +30,10 @@ export function putArrivedKeys(
   }
 }
 
+export function putPieces(keyspace: Keyspace, pieces: readonly KeyPiece[]): void {
+  for (const piece of pieces) put(keyspace, keyspace.databases.all[piece.head.db] as Keys, piece);
+}
+
 function put(keyspace: Keyspace, keys: Keys, piece: KeyPiece): void {
   const { name } = piece.head;
   const entry = keys.find(name);

@@ -4,10 +4,9 @@ import { Buffer } from 'node:buffer';
 import type { Keyspace } from '../keyspace.js';
 import type { Element } from '../kinds/element.js';
 import type { Keys } from '../memory/keys.js';
-import { putArrivedKeys } from '../moves/arrived-keys.js';
-import { type KeyPiece, packPieces, unpackPieces } from '../moves/moved-keys.js';
-import { stringType } from '../schema.js';
-import { slotCount } from '../slot.js';
+import { putPieces } from '../moves/arrived-keys.js';
+import { type KeyPiece, type MovedHead, packPieces, unpackPieces } from '../moves/moved-keys.js';
+import { recordBudgetApplyVersion, stringType } from '../schema.js';
 import type { NamedKey } from './named-key.js';
 
 /**
@@ -83,13 +82,38 @@ export class ContentPacker {
   }
 }
 
+/**
+ * The version of a key at the coordinator, until a command changes it in a way that WATCH notices.
+ * XREADGROUP and XACK, for example, do not.
+ */
+export const unchangedVersion = 0;
+
+/** Puts the keys of `ContentPacker.pack` into the coordinator's scratch keyspace. */
+export function putCopies(keyspace: Keyspace, packed: Buffer): void {
+  putWithVersions(keyspace, packed, () => unchangedVersion);
+}
+
 /** Replaces keys by those of `ContentPacker.pack`. They get new versions, as after any write. */
 export function putContents(keyspace: Keyspace, packed: Buffer): void {
+  const keepsVersions = keyspace.applyVersion >= recordBudgetApplyVersion;
+  const pieces = putWithVersions(keyspace, packed, ({ db, name, version }) => {
+    const keys = keyspace.databases.all[db] as Keys;
+    const entry = keepsVersions && version === unchangedVersion ? keys.find(name) : -1;
+    return entry < 0 ? keyspace.numbers.draw() : keys.entries.version(entry);
+  });
+  for (const { head } of pieces) keyspace.onNewElements(head.db, head.name);
+}
+
+function putWithVersions(
+  keyspace: Keyspace,
+  packed: Buffer,
+  versionOf: (head: MovedHead) => number,
+): readonly KeyPiece[] {
   const pieces = unpackPieces(packed).map((piece) =>
     piece.kind === 'removed'
       ? piece
-      : { ...piece, head: { ...piece.head, version: keyspace.numbers.draw() } },
+      : { ...piece, head: { ...piece.head, version: versionOf(piece.head) } },
   );
-  putArrivedKeys(keyspace, [[0, slotCount - 1]], packPieces(pieces));
-  for (const { head } of pieces) keyspace.onNewElements(head.db, head.name);
+  putPieces(keyspace, pieces);
+  return pieces;
 }

@@ -26,3 +26,10 @@ export function keyInOtherDatabase(
   if (typeof db !== 'number' || db < 0 || db >= databaseCount) return undefined;
   return { db, name: args[isMove ? 1 : 2] as Buffer };
 }
+
+const movers = /^(?:move|rename|renamenx|smove)$/i;
+
+/** Within one group such a command needs no free memory. Between two it adds data to one. */
+export function movesData([name]: readonly Buffer[]): boolean {
+  return movers.test((name as Buffer).toString('latin1'));
+}

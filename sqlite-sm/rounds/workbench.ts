@@ -18,12 +18,16 @@ import { keyEventsOf } from '../key-events.js';
 import { Keyspace, type KeyspaceChanges } from '../keyspace.js';
 import { KeyspaceCounts } from '../keyspace-counts.js';
 import { AccessClock } from '../memory/access-clock.js';
-import { putArrivedKeys } from '../moves/arrived-keys.js';
 import type { Refusal } from '../permissions.js';
 import type { ScriptMessage } from '../scripts/script-calls.js';
 import { ScriptRunner } from '../scripts/script-runner.js';
-import { slotCount } from '../slot.js';
-import { ContentPacker, contentBytesMax, TooMuchContentError } from './contents.js';
+import {
+  ContentPacker,
+  contentBytesMax,
+  putCopies,
+  TooMuchContentError,
+  unchangedVersion,
+} from './contents.js';
 import { idOfKey, type NamedKey } from './named-key.js';
 import type { ChangedContents, EvaluatedScript } from './round-records.js';
 import { decodePart, roundShare } from './trial.js';
@@ -90,7 +94,7 @@ export class Workbench {
     keyspace.applyVersion = this.state.applyVersion;
     // At no time: a key whose elements are all due has to expire where a command finds it.
     keyspace.enter(0, 0, 0);
-    for (const packed of contents) putArrivedKeys(keyspace, [[0, slotCount - 1]], packed);
+    for (const packed of contents) putCopies(keyspace, packed);
     keyspace.settle();
   }
 
@@ -113,8 +117,12 @@ export class Workbench {
     return { replies, refusals: this.#refusals.splice(0) };
   }
 
+  /** Whether WATCH notices what has happened to the key since `begin`. */
   hasChanged(key: NamedKey): boolean {
-    return this.#changed.has(idOfKey(key));
+    if (!this.#changed.has(idOfKey(key))) return false;
+    const keys = this.#keyspace.databases.all[key.db]!;
+    const entry = keys.find(key.name);
+    return entry < 0 || keys.entries.version(entry) !== unchangedVersion;
   }
 
   /** The changed keys by their groups. Undefined when they are too large. */

@@ -27,6 +27,7 @@ import {
 import type { Keyspace } from '../keyspace.js';
 import { slabBlockBytesMax } from '../memory/slabs.js';
 import type { CheckedCommand, Refusal } from '../permissions.js';
+import { movesData } from '../rounds/used-keys.js';
 import { usersApplyVersion } from '../schema.js';
 import { parseInteger } from '../values/integers.js';
 import { type OwnCommand, ownCommands } from './own-commands.js';
@@ -285,13 +286,13 @@ export class ScriptCalls {
     const refused = this.#refuseUser(command, command, args);
     if (refused !== undefined) return refused;
     if (this.#isReadonly && command.isWrite) return readonlyScript;
-    const shortage = needsRoom(findSubcommand(command, args) ?? command)
-      ? this.#shortage
-      : undefined;
+    const isDeclaredOnly = keyspace.declared !== undefined;
+    const mayGrow =
+      needsRoom(findSubcommand(command, args) ?? command) || (isDeclaredOnly && movesData(args));
+    const shortage = mayGrow ? this.#shortage : undefined;
     if (shortage !== undefined) return shortage;
     if (command.isWrite) this.#hasWritten = true;
     const keys = commandKeys(command, args);
-    const isDeclaredOnly = keyspace.declared !== undefined;
     if (isDeclaredOnly && keys.length === 0) return undeclaredKey;
     if (!keys.every((key) => keyspace.owns(keyspace.db, key))) {
       return isDeclaredOnly ? undeclaredKey : foreignKey;

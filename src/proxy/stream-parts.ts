@@ -11,6 +11,8 @@ type Streams = readonly (readonly [name: Reply, entries: Reply])[];
 
 export interface StreamParts {
   readonly commands: readonly Call[];
+  /** XREADGROUP changes no stream when one of them gives an error. */
+  readonly abortsOnError: boolean;
   /** `replies`: one for each command, or an error. */
   replyOf(replies: Reply): Reply;
 }
@@ -30,6 +32,7 @@ export function streamPartsOf({ kind, db, args }: Call): StreamParts | undefined
   const argsFor = withFewerKeys(command, args);
   return {
     commands: keys.map((_, place) => ({ kind, db, args: argsFor([place]) })),
+    abortsOnError: command.isWrite,
     replyOf: (replies) => (Array.isArray(replies) ? merged(replies, command.isWrite) : replies),
   };
 }
@@ -37,7 +40,8 @@ export function streamPartsOf({ kind, db, args }: Call): StreamParts | undefined
 function merged(replies: readonly Reply[], isOfGroup: boolean): Reply {
   const streams = replies.flatMap(streamsIn);
   const error = replies.find(isErrorReply);
-  // Entries that count as delivered must reach the consumer, so the error has to wait.
+  // A coordinator of release 0.5.0 commits despite the error. Entries that count as delivered must
+  // reach the consumer, so the error has to wait.
   const hasDelivered = isOfGroup && streams.some(([, entries]) => (entries as Reply[]).length > 0);
   if (error !== undefined && !hasDelivered) return error;
   return streams.length === 0 ? nullArrayReply : pairMapReply(streams);

@@ -230,7 +230,7 @@ export class Crossing {
   /** The first job of the lane, and those behind it that can be one transaction with it. */
   #joined({ jobs }: Lane, first: Asked): Asked[] {
     const joined = [first];
-    if (jobs[0]!.isAlone || first.watched.length > 0) return joined;
+    if (jobs[0]!.isAlone || first.watched.length > 0 || first.abortsOnError) return joined;
     let commandCount = first.commands.length;
     let byteLength = jobs[0]!.record.length;
     for (let at = 1; at < jobs.length; at += 1) {
@@ -239,7 +239,7 @@ export class Crossing {
       if (isAlone || byteLength > joinedBytesMax) break;
       const next = askedBy(decodeOwn(record));
       commandCount += next.commands.length;
-      if (commandCount > joinedCommandsMax || next.watched.length > 0) break;
+      if (commandCount > joinedCommandsMax || next.watched.length > 0 || next.abortsOnError) break;
       if (refusalOfCrossing(next) !== undefined) break;
       if (divide(next, this.#options.view)?.needsContents !== false) break;
       joined.push(next);

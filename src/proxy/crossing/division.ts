@@ -33,6 +33,8 @@ export interface CrossingTransaction {
   readonly commands: readonly Call[];
   /** What its scripts may do; undefined: everything. */
   readonly permissions?: Buffer | undefined;
+  /** Its commands are the pieces of one command: if one of them fails, none takes effect. */
+  readonly abortsOnError?: boolean;
 }
 
 /** The share of one group. */

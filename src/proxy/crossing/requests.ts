@@ -1,7 +1,9 @@
 // What a proxy asks of the crossing group, and what it is answered.
 //
-//   request   tries u32, then the record of a transaction
+//   request   tries u16, flags u16, then the record of a transaction
 //   answer    a number (`putOff`, `notKnown`), an error, or [replies, what scripts may not do]
+//
+// Release 0.5.0 reads tries and flags as one number, which only changes the order within a batch.
 
 import { isErrorReply, type Reply } from '../../../resp/index.js';
 import {
@@ -23,11 +25,16 @@ export interface CrossingRequest {
   /** How often it was put off. */
   readonly tries: number;
   readonly transaction: DecodedTransaction;
+  /** As in `CrossingTransaction`. */
+  readonly abortsOnError: boolean;
 }
+
+const abortsOnErrorFlag = 1;
 
 export function packRequest(transaction: CrossingTransaction, tries: number): Buffer {
   const head = Buffer.allocUnsafe(4);
-  head.writeUInt32LE(tries);
+  head.writeUInt16LE(Math.min(tries, 0xffff));
+  head.writeUInt16LE(transaction.abortsOnError === true ? abortsOnErrorFlag : 0, 2);
   return Buffer.concat([head, recordWithUser(transaction)]);
 }
 
@@ -42,7 +49,11 @@ export function recordWithUser(transaction: CrossingTransaction): Buffer {
 /** Throws as `readTransaction`. */
 export function readRequest(body: Buffer): CrossingRequest {
   if (body.length < 4) throw new FrameError('a request for a round is cut short');
-  return { tries: body.readUInt32LE(0), transaction: readTransaction(body.subarray(4)) };
+  return {
+    tries: body.readUInt16LE(0),
+    abortsOnError: (body.readUInt16LE(2) & abortsOnErrorFlag) !== 0,
+    transaction: readTransaction(body.subarray(4)),
+  };
 }
 
 /** Throws `FrameError`, or `FatalMachineError` with the code `corruptEntry`. */

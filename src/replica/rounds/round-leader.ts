@@ -139,7 +139,7 @@ export class RoundLeader {
         yield* wait<unknown>((done) => log.propose(roundArgs.decide(noDecision), done));
       } else {
         const entrants = this.#takeEntrants();
-        if (entrants.length > 0) yield* this.#lead(new Round(entrants));
+        if (entrants.length > 0) yield* this.#lead(new Round(entrants, log.nowMs()));
       }
     }
     for (const { call } of this.#waiting.splice(0)) call.link.destroy();

@@ -1,12 +1,18 @@
 // One round at the leader of the crossing group: what it asks of each group, and what follows from
 // their answers. It sends and appends nothing.
 
-import { nullArrayReply, packedReplyLength, type Reply } from '../../../resp/index.js';
+import {
+  isErrorReply,
+  nullArrayReply,
+  packedReplyLength,
+  type Reply,
+} from '../../../resp/index.js';
 import {
   type ChangedContents,
   type DecidedCommand,
   type Decision,
   keptReplyBytesMax,
+  movesData,
   type NamedKey,
   type Release,
   type Shortage,
@@ -63,8 +69,11 @@ export class Round {
   /** Groups with a member that may not know rounds. */
   readonly tooOld = new Set<number>();
   readonly #seats: readonly Seat[];
+  readonly #beganMs: number;
 
-  constructor(entrants: readonly Entrant[]) {
+  /** `nowMs`: the coordinator's time. */
+  constructor(entrants: readonly Entrant[], nowMs: number) {
+    this.#beganMs = nowMs;
     // Contents are fetched when the other parts have run. The one that was put off most often comes
     // first, where nothing can spoil what it sees.
     const kindOf = ({ division }: Entrant): number => Number(division.needsContents);
@@ -88,9 +97,9 @@ export class Round {
     return { ...entrant, places, answer: putOff, takesEffect: false };
   }
 
-  /** The latest time of the groups that hold slots. */
+  /** The latest time of the groups that hold slots. Scripts without keys need none of them. */
   get timeMs(): number {
-    let timeMs = 0;
+    let timeMs = this.#beganMs;
     for (const held of this.held.values()) timeMs = Math.max(timeMs, held.timeMs);
     return timeMs;
   }
@@ -99,6 +108,8 @@ export class Round {
   decide(workbench: () => Workbench, monotonicMs: () => number): Outcome {
     const verdicts = judge(
       this.#seats.map((seat) => ({
+        abortingError: () =>
+          seat.abortsOnError ? this.#repliesOf(seat).find(isErrorReply) : undefined,
         parts: seat.division.parts,
         outcomeIn: (group) => this.#outcomeOf(seat, group),
         isAwaited: !seat.call.link.isClosed,
@@ -139,12 +150,15 @@ export class Round {
     return this.held.get(group)?.outcomes[places.get(group)!];
   }
 
-  #takeParts(seat: Seat, places: ReadonlyMap<number, number[]>): void {
-    const replies = seat.division.merge((group) => {
+  #repliesOf(seat: Seat): Reply[] {
+    return seat.division.merge((group) => {
       const outcome = this.#outcomeOf(seat, group);
       return outcome?.kind === 'ran' ? outcome.replies : [];
     });
-    seat.answer = packAnswer(replies);
+  }
+
+  #takeParts(seat: Seat, places: ReadonlyMap<number, number[]>): void {
+    seat.answer = packAnswer(this.#repliesOf(seat));
     for (const [group, part] of seat.division.parts) {
       if (!hasWrites(part)) continue;
       seat.takesEffect = true;
@@ -210,11 +224,8 @@ export class Round {
   }
 }
 
-/** Within one group these need no room. Between two they bring data to one of them. */
-const movers = /^(?:move|rename|renamenx|smove)$/i;
-
 function mayBringData(command: Part['commands'][number]): boolean {
-  return isGrowing(command) || movers.test(command.args[0]!.toString('latin1'));
+  return isGrowing(command) || movesData(command.args);
 }
 
 interface Worked extends Pick<Outcome, 'scripts' | 'messages'> {

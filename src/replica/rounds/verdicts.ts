@@ -14,6 +14,8 @@ export interface Tried {
   outcomeIn(group: number): PartOutcome | undefined;
   /** False when its proxy may have sent it again. */
   readonly isAwaited: boolean;
+  /** Asked when all its parts have run: an error among their replies that aborts it. */
+  abortingError(): ErrorReply | undefined;
 }
 
 export type Verdict =
@@ -37,7 +39,8 @@ export function judge(transactions: readonly Tried[]): Verdict[] {
   });
 }
 
-function verdictOf({ parts, outcomeIn, isAwaited }: Tried, spoiled: ReadonlySet<number>): Verdict {
+function verdictOf(transaction: Tried, spoiled: ReadonlySet<number>): Verdict {
+  const { parts, outcomeIn, isAwaited } = transaction;
   let runs = isAwaited;
   for (const [group, { watched, slots }] of parts) {
     const outcome = outcomeIn(group);
@@ -47,5 +50,7 @@ function verdictOf({ parts, outcomeIn, isAwaited }: Tried, spoiled: ReadonlySet<
     }
     if (outcome?.kind !== 'ran' || slots.some((slot) => spoiled.has(slot))) runs = false;
   }
-  return { kind: runs ? 'runs' : 'later' };
+  if (!runs) return { kind: 'later' };
+  const reply = transaction.abortingError();
+  return reply === undefined ? { kind: 'runs' } : { kind: 'refused', reply };
 }

@@ -109,6 +109,7 @@ class ScriptedReplica {
   readonly replicaId: string;
   readonly port: LinkPort;
   readonly disk = { isLow: false };
+  readonly data = { isFull: false };
   readonly servesFollowerReads = false;
   /** In the place of the index of the last entry. */
   shownIndex: number | undefined;
@@ -158,7 +159,7 @@ class ScriptedReplica {
     this.#versions = { has: (version) => version <= group.knownVersion, use: () => {} };
     this.#room = roomOf({
       disk: this.disk,
-      data: { isFull: false },
+      data: this.data,
       memory: { isExhausted: false },
       voters: { fullServer: undefined },
       lengthOf: () => 0,

@@ -232,10 +232,10 @@ describe('A client that waits for keys of two groups', () => {
       assert.equal(second.take(), `*1 ${entryOf('a', '1-1')}`);
     });
 
-    it('gets what was delivered before the error of another stream', () => {
+    it('takes no entry when another stream gives an error', () => {
       other.ask('XADD a 1-1 f v', 'XGROUP DESTROY b g');
-      assert.equal(client.ask(read), `*1 ${entryOf('a', '1-1')}`);
       assert.match(client.ask(read), /^-NOGROUP No such key 'b'/);
+      assert.equal(client.ask('XREADGROUP GROUP g me STREAMS a >'), `*1 ${entryOf('a', '1-1')}`);
     });
 
     it('leaves the logs alone while it waits', () => {
