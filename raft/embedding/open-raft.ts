@@ -63,6 +63,7 @@ export async function openRaft<Result>(config: RaftConfig<Result>): Promise<Raft
     host: config.listenHost ?? found.self.host,
     port: found.self.port,
     secret: checkedSecret(config, found),
+    heartbeatPeriodMs: options.heartbeatPeriodMilliseconds,
     pool,
     ...effects,
     onOwnerConnection: config.onOwnerConnection,

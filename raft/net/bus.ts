@@ -68,6 +68,8 @@ export interface BusOptions {
    * keys of their own instead.
    */
   readonly secret: Buffer;
+  /** How often a leader sends heartbeats. Only needed when that is less than once a second. */
+  readonly heartbeatPeriodMs?: number;
   readonly network: Network;
   readonly timers: Timers;
   readonly clock: Clock;
@@ -114,7 +116,8 @@ const greetingCountMax = 64;
 /**
  * A link is dialled again when bytes were sent on it and nothing came back from the peer for this
  * long. After a partition in which packets were dropped, TCP itself would wait for minutes before
- * it tries again.
+ * it tries again. Followers do not talk to each other, so a replica that hears a leader expects
+ * nothing from its other peers.
  */
 const silenceMsMax = 5_000;
 /** Bytes that are still to be sent allow more time: a link with 1 MiB/s is slow, not dead. */
@@ -140,6 +143,8 @@ export class Bus implements Transport {
   #listener: Listener | undefined;
   #events: TransportEvents | undefined;
   #cancelSilenceCheck: (() => void) | undefined;
+  /** The peer that was heard as a leader since the last check for silence. */
+  #heardLeader: ReplicaId | undefined;
   #isStopped = false;
 
   /** Calls back when the bus listens, or with the reason why it cannot. */
@@ -168,9 +173,24 @@ export class Bus implements Transport {
 
   start(events: TransportEvents): void {
     this.#events = events;
-    this.#cancelSilenceCheck = this.#options.timers.every(silenceCheckMs, () => {
-      for (const link of this.#links.values()) link.checkSilence();
-    });
+    this.#cancelSilenceCheck = this.#options.timers.every(silenceCheckMs, () =>
+      this.#checkSilence(),
+    );
+  }
+
+  #checkSilence(): void {
+    const leader = this.#heardLeader;
+    this.#heardLeader = undefined;
+    for (const [peer, link] of this.#links) {
+      if (leader !== undefined && peer !== leader) link.expectNoAnswer();
+      link.checkSilence();
+    }
+  }
+
+  #onMessage(incoming: IncomingMessage): void {
+    const { kind, from } = incoming.message;
+    if (kind === 'append' || kind === 'heartbeat') this.#heardLeader = from;
+    this.#events!.onMessage(incoming);
   }
 
   /** Only after `start`. A peer with a new address is dialled there. */
@@ -194,7 +214,7 @@ export class Bus implements Transport {
     const events = this.#events!;
     const { replicaId } = peer;
     const link = new DialledLink(this.#options, peer, {
-      onMessage: (incoming) => events.onMessage(incoming),
+      onMessage: (incoming) => this.#onMessage(incoming),
       onHeard: () => events.onLinkAlive(replicaId),
       onLost: () => events.onLinkLost(replicaId),
     });
@@ -345,6 +365,7 @@ export class Bus implements Transport {
     older?.queue.drop();
     older?.connection.destroy();
     this.#event('info', 'accepted a connection from the peer', peer);
+    this.#links.get(peer)?.onPeerDialled();
     const reader = new PacketReader({
       pool: this.#options.pool,
       self: this.#options.identity,
@@ -352,7 +373,7 @@ export class Bus implements Transport {
       onPacket: (packet) => {
         // Messages on a connection that was replaced are ignored, because newer ones are on their
         // way.
-        if (this.#isCurrent(peer, connection)) this.#events!.onMessage(packet);
+        if (this.#isCurrent(peer, connection)) this.#onMessage(packet);
         else packet.block?.release();
       },
     });
@@ -409,6 +430,8 @@ class DialledLink {
   readonly #silence: Silence;
   /** There are such bytes. */
   #isAnswerDue = false;
+  /** Bytes on this connection were left unanswered, so it may be stuck without anyone noticing. */
+  #mayBeStuck = false;
   #unsentBytes = 0;
   #sinceMs = 0;
   #ownerVersion = 0;
@@ -476,11 +499,25 @@ class DialledLink {
     this.#isAnswerDue = false;
   }
 
+  expectNoAnswer(): void {
+    this.#mayBeStuck ||= this.#isAnswerDue;
+    this.#isAnswerDue = false;
+  }
+
+  /** A peer reconnects when it hears nothing from this replica, and this link may be the reason. */
+  onPeerDialled(): void {
+    if (!this.#mayBeStuck) return;
+    this.#closeReason = 'the peer has reconnected';
+    this.#connection!.destroy();
+  }
+
   checkSilence(): void {
     const nowMs = this.#options.clock.monotonicMs();
     this.#silence.check(nowMs);
     if (!this.#isUp || !this.#isAnswerDue) return;
-    const msMax = silenceMsMax + this.#unsentBytes / unsentBytesPerMs;
+    const { heartbeatPeriodMs = 0 } = this.#options;
+    const msMax =
+      Math.max(silenceMsMax, 3 * heartbeatPeriodMs) + this.#unsentBytes / unsentBytesPerMs;
     if (!this.#silence.isLongerThan(msMax, nowMs)) return;
     const seconds = Math.round(this.#silence.ms(nowMs) / 1000);
     this.#closeReason = `nothing was heard from it for ${seconds} s`;
@@ -549,6 +586,7 @@ class DialledLink {
     this.#connection = undefined;
     this.#closeReason = undefined;
     this.#isAnswerDue = false;
+    this.#mayBeStuck = false;
     const wasUp = this.#isUp;
     this.#isUp = false;
     this.#queue.drop();

@@ -348,6 +348,7 @@ function listenOnBus(
         port,
         ownerVersion: applyVersionMax,
         secret: Buffer.from(config.options.busSecret),
+        heartbeatPeriodMs: config.options.heartbeatPeriodMs,
         network: networkOn(addresses, network, (host, reason) =>
           log.warn({ host, port, reason }, 'passing over an address for peers'),
         ),

@@ -125,6 +125,7 @@ class End {
     readonly hearsOwners?: boolean;
     readonly ownerVersion?: number;
     readonly network?: Network;
+    readonly heartbeatPeriodMs?: number;
   }): Promise<void> {
     const bus = await new Promise<Bus>((resolve, reject) => {
       Bus.listen(
@@ -134,6 +135,7 @@ class End {
           port: options.port ?? 0,
           secret: options.secret ?? secret,
           ...(options.ownerVersion !== undefined && { ownerVersion: options.ownerVersion }),
+          heartbeatPeriodMs: options.heartbeatPeriodMs ?? 100,
           network: options.network ?? nodeNetwork,
           timers: this.timers,
           clock: { ...nodeClock, monotonicMs: () => nodeClock.monotonicMs() + this.aheadMs },
@@ -440,6 +442,68 @@ describe('Bus', () => {
     a.checkSilenceAfter(4_000);
     assert(a.bus.isLinked(idB));
     assert.deepEqual(a.lost, []);
+  });
+
+  it('allows for a long heartbeat period', async () => {
+    const b = end(idB);
+    await b.listen({});
+    const a = end(idA);
+    await a.listen({ peers: [addressOf(b)], heartbeatPeriodMs: 8_000 });
+    await until(() => a.bus.isLinked(idB));
+    a.say(1, idB);
+    a.checkSilenceAfter(20_000);
+    a.say(2, idB);
+    await until(() => b.rounds.includes(2) || a.lost.length > 0);
+    assert.deepEqual(a.lost, []);
+    a.checkSilenceAfter(5_000);
+    await until(() => a.lost.length === 1);
+  });
+
+  describe('after a change of leader', () => {
+    /** A has answered the last heartbeat of B, and then hears C for ten seconds. */
+    async function followNewLeader(): Promise<[End, End]> {
+      const [a, b] = await pair();
+      const c = end(idC);
+      await c.listen({ peers: [addressOf(a)] });
+      await until(() => c.bus.isLinked(idA));
+      const message = { kind: 'heartbeatReply', from: idA, to: idB, term: 1, round: 1 } as const;
+      a.bus.send({ message, entries: [], blocks: [] });
+      a.bus.flush();
+      for (let round = 1; round <= 10; round += 1) {
+        c.say(round, idA);
+        await until(() => a.rounds.includes(round));
+        a.checkSilenceAfter(1_000);
+      }
+      return [a, b];
+    }
+
+    it('keeps the link to the former leader', async () => {
+      const [a] = await followNewLeader();
+      a.checkSilenceAfter(10_000);
+      assert(a.bus.isLinked(idB));
+      assert.deepEqual(a.lost, []);
+      assert(!a.heard(/nothing was heard/));
+    });
+
+    it('notices the silence of that peer when it needs an answer again', async () => {
+      const [a] = await followNewLeader();
+      a.say(11, idB);
+      a.checkSilenceAfter(6_000);
+      await until(() => a.heard(/nothing was heard from it for 6 s/));
+    });
+
+    // After a partition, TCP may wait for minutes before it repeats the unanswered bytes.
+    it('replaces that link when the peer reconnects, and only once', async () => {
+      const [a, b] = await followNewLeader();
+      b.bus.setPeers([addressOf(a)]);
+      await until(() => a.heard(/the peer has reconnected/) && a.bus.isLinked(idB));
+      b.bus.setPeers([]);
+      b.bus.setPeers([addressOf(a)]);
+      await until(() => b.bus.isLinked(idA));
+      b.say(20, idA);
+      await until(() => a.rounds.includes(20));
+      assert.deepEqual(a.lost, [idB]);
+    });
   });
 
   it('refuses a dialler with the wrong secret, and is refused by it', async () => {
