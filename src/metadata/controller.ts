@@ -341,9 +341,7 @@ export class MetadataController {
     if ('refusal' in planned) return { kind: 'refused', code: 'impossible', text: planned.refusal };
     const { state: after, result } = applyChange(state, planned.change);
     if (result.kind === 'refused') return result;
-    const preview = previewOf(state, after, planned.change.steps, hub.reports);
-    const note = noteOn(request, state);
-    return { kind: 'done', value: note === undefined ? preview : { ...preview, note } };
+    return { kind: 'done', value: previewOf(state, after, planned.change.steps, hub.reports) };
   }
 
   #plan(request: ChangeRequest, done: (answer: Answer) => void, attempt: number): void {
@@ -363,7 +361,7 @@ export class MetadataController {
       }
       const { kind, ...made } = result;
       const { revision } = made;
-      const note = whyNoSlots === undefined ? noteOn(request, state) : withoutSlots(whyNoSlots);
+      const note = whyNoSlots === undefined ? undefined : withoutSlots(whyNoSlots);
       const value = note === undefined ? this.#valueOf(request, made) : { revision, note };
       done({ kind: 'done', value });
     });
@@ -451,14 +449,6 @@ export class MetadataController {
     });
     return { kind: 'done', value };
   }
-}
-
-/** A note for the operator about a change, besides the slots that move. */
-function noteOn({ kind }: ChangeRequest, { map }: MetadataState): string | undefined {
-  return kind === 'addGroup' && map.groups.length === 1
-    ? 'with several groups, commands, transactions and scripts with keys ' +
-        'of several hash slots work only in databases 16 to 31, at base ports: see docs/cluster.md'
-    : undefined;
 }
 
 function withoutSlots(reason: string): string {

@@ -9,7 +9,7 @@ import { slotMoves } from './slot-plan.js';
 
 /** The structure that `--dry-run --json` prints. */
 export interface Preview {
-  /** A further fact that the operator should know. */
+  /** A warning for the operator. Only servers of earlier releases send one. */
   readonly note?: string;
   readonly slots: readonly {
     readonly from: number;

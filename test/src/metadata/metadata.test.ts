@@ -266,7 +266,7 @@ describe('A directory', () => {
     assert.match(String(preview({ kind: 'status' })), /has no preview/);
   });
 
-  it('says what the second group changes for clients, before it is made and then', () => {
+  it('adds the second group without a warning: base ports still take any keys together', () => {
     const directory = new SimMetadata(1, 3);
     directory.ask(1, { kind: 'create', groups: 1, replicas: 3 });
     until(directory, 'made', () => isDone(directory) && isSpread(directory));
@@ -276,9 +276,8 @@ describe('A directory', () => {
       assert(answer.kind === 'done', JSON.stringify(answer));
       return String((answer.value as { readonly note?: string }).note);
     };
-    assert.match(noteOn({ kind: 'preview', request }), /only in databases 16 to 31/);
-    assert.match(noteOn(request), /only in databases 16 to 31/);
-    assert.equal(noteOn(request), 'undefined', 'the third one changes nothing');
+    assert.equal(noteOn({ kind: 'preview', request }), 'undefined');
+    assert.equal(noteOn(request), 'undefined');
   });
 
   it('refuses a new server that does not know how slots move, once they have', () => {
