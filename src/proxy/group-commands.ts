@@ -65,6 +65,11 @@ export class GroupCommands {
     return this.#link.isOpen;
   }
 
+  /** As in `GroupLink`. */
+  knows(version: number): boolean {
+    return this.#link.knows(version);
+  }
+
   wake(): void {
     this.#link.wake();
   }

@@ -11,8 +11,10 @@ export {
 } from './crossing/division.js';
 export type { LinkRounds, RoundCall } from './crossing/link-rounds.js';
 export {
+  answerFor,
   type CrossingRequest,
   notKnown,
+  notReached,
   packAnswer,
   putOff,
   readRequest,

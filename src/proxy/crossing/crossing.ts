@@ -17,6 +17,7 @@ import {
   decodeCommand,
   encodeCommand,
   readKind,
+  recordBudgetApplyVersion,
   replyTooLong,
   roundsApplyVersion,
   transactionKind,
@@ -39,7 +40,7 @@ import { type Division, divide, hasWrites, refusalOfCrossing } from './division.
 import { type Asked, askedBy, type Job, keyCountOf } from './jobs.js';
 import { MomentReads } from './moment-reads.js';
 import { ReadOrder } from './read-order.js';
-import { notKnown, packRequest, putOff, readAnswer } from './requests.js';
+import { notKnown, notReached, packRequest, putOff, readAnswer } from './requests.js';
 import { sendParts, watchInGroups } from './separate-parts.js';
 
 /** Stands for the slots of a command when they are in several groups. */
@@ -182,7 +183,8 @@ export class Crossing {
     this.#byteLength += byteLength;
     const { monotonicMs, settings } = this.#options;
     const untilMs = monotonicMs() + settings.electionHoldMs;
-    return { pending, record: this.buffer, untilMs, tries: 0, readTries: 0, isAlone: false };
+    const counts = { tries: 0, conflicts: 0, readTries: 0 };
+    return { pending, record: this.buffer, untilMs, ...counts, isAlone: false };
   }
 
   #goOnSoon(lane: Lane): Lane {
@@ -252,9 +254,14 @@ export class Crossing {
     const link = this.#crossingLink();
     if (link?.isOpen !== true) return this.#rest(lane);
     const commands = joined.flatMap((asked) => asked.commands);
-    const request = packRequest({ ...joined[0]!, commands }, lane.jobs[0]!.tries);
+    const job = lane.jobs[0]!;
+    const history = link.knows(recordBudgetApplyVersion) ? job : undefined;
+    const request = packRequest({ ...joined[0]!, commands }, job.tries, history);
     link.call(frameKind.crossing, request, (answer) => {
-      if (answer === putOff || answer === refusedUnheardReply) return this.#putOff(lane);
+      if (answer === putOff) job.conflicts += 1;
+      if (answer === putOff || answer === notReached || answer === refusedUnheardReply) {
+        return this.#putOff(lane);
+      }
       if (answer === notKnown || answer === unknownElsewhereReply) return this.#onNotKnown(lane);
       this.#onAnswer(lane, joined, answer);
     });

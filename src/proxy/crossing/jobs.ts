@@ -19,8 +19,10 @@ export interface Job {
   readonly record: Buffer;
   /** From this time on, on the monotonic clock, it is not tried again. */
   untilMs: number;
-  /** How often it was put off, and how often it read keys that changed meanwhile. */
+  /** How often it was deferred, and how often that was because of other transactions. */
   tries: number;
+  conflicts: number;
+  /** How often it read keys that changed meanwhile. */
   readTries: number;
   /** With others it was refused, so it is tried alone. */
   isAlone: boolean;

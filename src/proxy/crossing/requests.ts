@@ -1,9 +1,10 @@
 // What a proxy asks of the crossing group, and what it is answered.
 //
-//   request   tries u16, flags u16, then the record of a transaction
-//   answer    a number (`putOff`, `notKnown`), an error, or [replies, what scripts may not do]
+//   request   tries u16, flags u8, conflicts u8, then the record of a transaction
+//   answer    a number (`putOff`, …), an error, or [replies, what scripts may not do]
 //
-// Release 0.5.0 reads tries and flags as one number, which only changes the order within a batch.
+// Release 0.5.0 reads the first four bytes as one number of tries, and runs a transaction that
+// copies keys alone when that is high. So only a newer coordinator is sent a `History`.
 
 import { isErrorReply, type Reply } from '../../../resp/index.js';
 import {
@@ -16,26 +17,50 @@ import {
 import { FrameError } from '../frames.js';
 import { type CrossingTransaction, recordOf } from './division.js';
 
-/** It had no effect, and may come again. */
+/** It had no effect because of other transactions of its batch, and may come again. */
 export const putOff = 0;
 /** It had no effect, because a member of a group may be of a release without rounds. */
 export const notKnown = 1;
+/**
+ * It had no effect, and may come again: a group had no leader or could not lock its slots, or the
+ * batch was full. Running it alone would not help.
+ */
+export const notReached = 2;
+
+/** What has happened to a request so far. */
+export interface History {
+  /** How often the answer was `putOff`. */
+  readonly conflicts: number;
+}
 
 export interface CrossingRequest {
-  /** How often it was put off. */
+  /** How often it was deferred, for any reason. The highest number comes first in a batch. */
   readonly tries: number;
+  /** Undefined from a proxy of release 0.5.0, which knows only `putOff` and `notKnown`. */
+  readonly history: History | undefined;
   readonly transaction: DecodedTransaction;
   /** As in `CrossingTransaction`. */
   readonly abortsOnError: boolean;
 }
 
 const abortsOnErrorFlag = 1;
+const historyFlag = 2;
 
-export function packRequest(transaction: CrossingTransaction, tries: number): Buffer {
-  const head = Buffer.allocUnsafe(4);
+export function packRequest(
+  transaction: CrossingTransaction,
+  tries: number,
+  history: History | undefined,
+): Buffer {
+  let flags = transaction.abortsOnError === true ? abortsOnErrorFlag : 0;
+  if (history !== undefined) flags |= historyFlag;
+  const head = Buffer.from([0, 0, flags, Math.min(history?.conflicts ?? 0, 0xff)]);
   head.writeUInt16LE(Math.min(tries, 0xffff));
-  head.writeUInt16LE(transaction.abortsOnError === true ? abortsOnErrorFlag : 0, 2);
   return Buffer.concat([head, recordWithUser(transaction)]);
+}
+
+/** The answer in the form that the proxy of the request understands. */
+export function answerFor({ history }: CrossingRequest, answer: Reply): Reply {
+  return answer === notReached && history === undefined ? putOff : answer;
 }
 
 /** As `recordOf`, with what its scripts may do. */
@@ -49,9 +74,11 @@ export function recordWithUser(transaction: CrossingTransaction): Buffer {
 /** Throws as `readTransaction`. */
 export function readRequest(body: Buffer): CrossingRequest {
   if (body.length < 4) throw new FrameError('a request for a round is cut short');
+  const flags = body.readUInt8(2);
   return {
     tries: body.readUInt16LE(0),
-    abortsOnError: (body.readUInt16LE(2) & abortsOnErrorFlag) !== 0,
+    history: (flags & historyFlag) === 0 ? undefined : { conflicts: body.readUInt8(3) },
+    abortsOnError: (flags & abortsOnErrorFlag) !== 0,
     transaction: readTransaction(body.subarray(4)),
   };
 }

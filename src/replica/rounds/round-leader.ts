@@ -17,10 +17,11 @@ import {
 import { type CommandVersions, uncertainReply, unknownElsewhereReply } from '../../client/index.js';
 import type { ClusterView } from '../../cluster/index.js';
 import {
+  answerFor,
   type CrossingRequest,
   divide,
   notKnown,
-  putOff,
+  notReached,
   type RoundCall,
   readRequest,
   refusalOfCrossing,
@@ -47,8 +48,8 @@ export interface RoundLeaderOptions {
 /** What a round takes of the requests that wait. A longer one goes alone. */
 const commandsMax = 2000;
 const bytesMax = 1024 * 1024;
-/** One that needs contents has a round of its own when it was put off so often. */
-const sharedTriesMax = 3;
+/** One that needs contents has a round of its own after so many conflicts with others. */
+const conflictsMax = 3;
 const noDecision: Decision = { paid: [], debts: [], commands: [], scripts: [] };
 
 export class RoundLeader {
@@ -151,9 +152,10 @@ export class RoundLeader {
     const entrants: Entrant[] = [];
     let [taken, commandCount, byteLength] = [0, 0, 0];
     for (const request of this.#waiting) {
-      const { call, transaction, tries } = request;
+      const { call, transaction, tries, history } = request;
       const division = call.link.isClosed ? undefined : divide(transaction, cluster);
-      const isAlone = division?.needsContents === true && tries >= sharedTriesMax;
+      const conflicts = history?.conflicts ?? tries;
+      const isAlone = division?.needsContents === true && conflicts >= conflictsMax;
       commandCount += transaction.commands.length;
       byteLength += call.body.length;
       const isFull = isAlone || commandCount > commandsMax || byteLength > bytesMax;
@@ -163,7 +165,7 @@ export class RoundLeader {
       const unreached = [...(division?.parts.keys() ?? [])].filter((group) => !log.reaches(group));
       // A group without slots may be removed as soon as it has no open round.
       if (division === undefined || unreached.length > 0 || machine.ownedSlots.length === 0) {
-        call.answer(putOff);
+        call.answer(answerFor(request, notReached));
         continue;
       }
       entrants.push({ ...request, division });

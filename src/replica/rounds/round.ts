@@ -22,11 +22,13 @@ import {
   type Workbench,
 } from '../../../sqlite-sm/index.js';
 import {
+  answerFor,
   type CrossingRequest,
   type Division,
   hasWrites,
   isGrowing,
   notKnown,
+  notReached,
   type Part,
   packAnswer,
   putOff,
@@ -123,6 +125,7 @@ export class Round {
         seat.answer = notKnown;
       else if (verdict.kind === 'changed') seat.answer = packAnswer(nullArrayReply);
       else if (verdict.kind === 'refused') seat.answer = verdict.reply;
+      else if (!this.#hadItsTurn(seat)) seat.answer = notReached;
     }
     const places = new Map<number, number[]>([...this.held.keys()].map((group) => [group, []]));
     for (const seat of running) if (!seat.division.needsContents) this.#takeParts(seat, places);
@@ -135,7 +138,7 @@ export class Round {
         releases.set(group, { loan, parts: places.get(group)!, ...(contents && { contents }) });
     }
     const answer = (): void => {
-      for (const { call, answer: reply } of this.#seats) call.answer(reply);
+      for (const seat of this.#seats) seat.call.answer(answerFor(seat, seat.answer));
     };
     const { scripts, messages } = worked;
     return { releases, commands: this.#decidedCommands(), scripts, messages, answer };
@@ -148,6 +151,16 @@ export class Round {
 
   #outcomeOf({ places }: Seat, group: number) {
     return this.held.get(group)?.outcomes[places.get(group)!];
+  }
+
+  /** Whether all its groups have tried it, or it had the best place that a shared round has. */
+  #hadItsTurn(seat: Seat): boolean {
+    const isFirstCopy = seat === this.#seats.find(({ division }) => division.needsContents);
+    return [...seat.places].every(([group, at]) => {
+      const held = this.held.get(group);
+      if (held === undefined || held.loan === 0 || held.places[at]! < 0) return false;
+      return isFirstCopy || held.outcomes[at]!.kind !== 'later';
+    });
   }
 
   #repliesOf(seat: Seat): Reply[] {
@@ -177,7 +190,10 @@ export class Round {
       );
       for (const seat of seats) {
         const { transaction, division } = seat;
-        if (seat !== seats[0] && monotonicMs() > untilMs) break;
+        if (seat !== seats[0] && monotonicMs() > untilMs) {
+          seat.answer = notReached;
+          continue;
+        }
         // The groups have compared the versions before these transactions ran.
         if (transaction.watched.some((key) => workbench.hasChanged(key))) {
           seat.answer = packAnswer(nullArrayReply);
