@@ -9,9 +9,14 @@ import { kinds } from '../kinds/index.js';
 import type { MeasuredUses } from '../memory/access-clock.js';
 import type { Expiry } from '../memory/entries.js';
 import { dumpCollection, dumpString } from '../rdb/dump-value.js';
-import { openPayload, payloadRefused, payloadVersion } from '../rdb/footer.js';
+import {
+  applyVersionOfPayload,
+  openPayload,
+  payloadRefused,
+  payloadVersion,
+} from '../rdb/footer.js';
 import { type LoadedCollection, loadValue } from '../rdb/load-value.js';
-import { MalformedRdbError, TooLargeRdbError } from '../rdb/rdb-errors.js';
+import { MalformedRdbError, TooLargeRdbError, UnsupportedRdbError } from '../rdb/rdb-errors.js';
 import { valkeyVersion } from '../rdb/value-types.js';
 import { correctedApplyVersion } from '../schema.js';
 import { add, parseInteger } from '../values/integers.js';
@@ -58,7 +63,7 @@ function restore(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (ttl === undefined) return errors.notInteger;
   const expiresMs = ttl === 0 || options.isAbsolute ? ttl : add(ttl, keyspace.nowMs);
   if (ttl < 0 || expiresMs === undefined) return invalidTtl;
-  const contents = openPayload(payload);
+  const contents = openPayload(payload, keyspace.applyVersion);
   if (contents === undefined) return payloadRefused;
   let value: Buffer | LoadedCollection;
   try {
@@ -135,6 +140,7 @@ function parseOptions(args: readonly Buffer[]): RestoreOptions | ErrorReply {
 function refusalOf(error: unknown): ErrorReply {
   if (error instanceof MalformedRdbError) return badFormat;
   if (error instanceof TooLargeRdbError) return tooLarge;
+  if (error instanceof UnsupportedRdbError) return errorReply(`ERR ${error.message}`);
   throw error;
 }
 
@@ -161,6 +167,7 @@ const restoreFacts = {
   keySpecs: [firstKey('OW', 'update')],
   tips: [],
   applyVersion: 3,
+  applyVersionFor: (args) => applyVersionOfPayload(args[3]),
   complexity: 'O(N) for N bytes or elements; O(N log N) for a sorted set',
   run: restore,
   keyEvents: restoreEvents,

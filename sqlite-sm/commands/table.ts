@@ -152,6 +152,8 @@ export interface DataCommand {
    * it. Until then no entry may have it.
    */
   readonly applyVersion?: number;
+  /** A higher version that some arguments need. Below it, the command gives its old error. */
+  readonly applyVersionFor?: (args: readonly Buffer[]) => number;
   /** The version of Redis that introduced it; `-`: Redis lacks it. */
   readonly since: string;
   /** Its use, as a request: `Delete keys.` */
@@ -371,9 +373,14 @@ export function concernsDatabase(command: Command): boolean {
   return command.concernsDatabase === true || command.hasCountedKeys;
 }
 
-/** The lowest apply version of a group at which it has the command in database `db`. */
-export function versionOfCommand({ applyVersion = 1 }: DataCommand, db: number): number {
-  return db < firstUndividedDatabase ? applyVersion : Math.max(applyVersion, undividedApplyVersion);
+/** The lowest apply version at which a group has the command in database `db`, with `args`. */
+export function versionOfCommand(
+  { applyVersion = 1, applyVersionFor }: DataCommand,
+  db: number,
+  args?: readonly Buffer[],
+): number {
+  const version = Math.max(applyVersion, (args && applyVersionFor?.(args)) ?? 1);
+  return db < firstUndividedDatabase ? version : Math.max(version, undividedApplyVersion);
 }
 
 /** As `commandKeys`, of a command without subcommands. Without key specs, no keys are counted. */
@@ -517,6 +524,7 @@ function blankCommand(): Record<keyof Command, undefined> {
     tips: undefined,
     group: undefined,
     applyVersion: undefined,
+    applyVersionFor: undefined,
     since: undefined,
     summary: undefined,
     complexity: undefined,

@@ -2,9 +2,9 @@
 //
 //   │ REDIS0011 or VALKEY080 │ records … │ end │ u64 CRC-64 of all before, since version 5 │
 //
-//   record:  [time of expiry] [uses] type │ name │ value      a key
-//            select │ database                                for the keys that follow
-//            libraries of functions, facts about the file, data of modules
+//   record:  [time of expiry] [uses] [metadata] type │ name │ value      a key
+//            select │ database                                           for the keys that follow
+//            libraries of functions, hash templates, facts about the file, data of modules
 //
 // A record is read when all of its bytes are there, so memory is taken for the largest value.
 
@@ -12,10 +12,18 @@ import { Buffer } from 'node:buffer';
 import type { MeasuredUses } from '../memory/access-clock.js';
 import { Crc64 } from './crc64.js';
 import { isKnownVersion } from './footer.js';
-import { MalformedRdbError, valueBytesMax } from './rdb-errors.js';
+import {
+  expandTemplateHash,
+  type HashTemplate,
+  type HashTemplates,
+  readHashTemplate,
+  refersToTemplate,
+} from './hash-templates.js';
+import { keyMetadataOpcode, skipKeyMetadata } from './key-metadata.js';
+import { MalformedRdbError, TooLargeRdbError, valueBytesMax } from './rdb-errors.js';
 import { EndOfRdbError, RdbReader } from './reader.js';
 import { skipModuleParts, skipValue } from './skip-value.js';
-import { valueTypeOf, valueTypes } from './value-types.js';
+import { isRedis8Version, valueTypeOf, valueTypes } from './value-types.js';
 
 export interface RdbKey extends MeasuredUses {
   readonly kind: 'key';
@@ -37,6 +45,8 @@ export interface RdbFunctions {
 /** Only the module that wrote it can read it. */
 export interface RdbModuleData {
   readonly kind: 'module';
+  /** The key whose value it is. Left out: it belongs to the module itself, such as an index. */
+  readonly key?: Pick<RdbKey, 'db' | 'name'>;
 }
 
 export type RdbRecord = RdbKey | RdbFunctions | RdbModuleData;
@@ -47,6 +57,8 @@ const firstVersionWithChecksum = 5;
 
 /** In the place of a type. */
 export const opcodes = {
+  hashTemplate: 242,
+  /** In files of Redis, this is `keyMetadataOpcode`. */
   slotImport: 243,
   slotInfo: 244,
   functions: 245,
@@ -61,20 +73,33 @@ export const opcodes = {
   end: 255,
 };
 
-/** Throws `MalformedRdbError`, whose message is for the user. */
+const tooLarge = 'A value is larger than 512 MiB, or the file is damaged';
+
+/**
+ * Throws `MalformedRdbError`, whose message is for the user. Stops at the end of the RDB data,
+ * whose length `onEnd` gets: in an append-only file, commands follow.
+ */
 export async function* readRdbFile(
   chunks: AsyncIterable<Buffer>,
+  onEnd?: (byteLength: number) => void,
 ): AsyncGenerator<RdbRecord, void, void> {
   const file = new RecordBytes(chunks);
   const version = await file.read((reader) => versionOf(reader.take(headBytes).toString('latin1')));
   let db = 0;
+  const templates = new Map<HashTemplate['id'], HashTemplate>();
   for (;;) {
-    const record = await file.read((reader) => readRecord(reader, version, db));
+    const record = await file.read((reader) => readRecord(reader, version, db, templates));
     if (record === 'end') break;
-    if ('db' in record && record.kind === 'select') db = record.db;
-    else yield record as RdbRecord;
+    if (record.kind === 'select') db = record.db;
+    else if (record.kind !== 'template') yield record;
+    else if (!templates.has(record.id)) templates.set(record.id, record);
+    else throw new MalformedRdbError(`The hash template ${record.id} is defined twice`);
   }
-  if (version < firstVersionWithChecksum) return;
+  if (version >= firstVersionWithChecksum) await verifyChecksum(file);
+  onEnd?.(file.position);
+}
+
+async function verifyChecksum(file: RecordBytes): Promise<void> {
   const expected = file.checksum;
   const checksum = await file.read((reader) => reader.take(checksumBytes));
   if (!checksum.equals(expected) && checksum.some((byte) => byte !== 0)) {
@@ -95,11 +120,26 @@ interface Select {
   readonly db: number;
 }
 
-function readRecord(reader: RdbReader, version: number, db: number): RdbRecord | Select | 'end' {
+function readRecord(
+  reader: RdbReader,
+  version: number,
+  db: number,
+  templates: HashTemplates,
+): RdbRecord | Select | HashTemplate | 'end' {
   let expiresMs: number | undefined;
   let uses: MeasuredUses = {};
+  let metadata: Buffer[] = [];
   for (;;) {
+    const recordStart = reader.at;
     const type = reader.byte();
+    if (isRedis8Version(version)) {
+      if (type === opcodes.hashTemplate) return readHashTemplate(reader);
+      if (type === keyMetadataOpcode) {
+        // Metadata that must not be dropped stays with the value, which RESTORE then refuses.
+        if (!skipKeyMetadata(reader)) metadata = [reader.since(recordStart)];
+        continue;
+      }
+    }
     switch (type) {
       case opcodes.end:
         return 'end';
@@ -139,14 +179,27 @@ function readRecord(reader: RdbReader, version: number, db: number): RdbRecord |
         throw new MalformedRdbError('The file was written while hash slots moved: write another');
       default: {
         const name = reader.string();
-        const start = reader.at;
-        skipValue(reader, valueTypeOf(type, version));
-        if (type === valueTypes.module) return { kind: 'module' };
-        const contents = Buffer.concat([Buffer.of(type), reader.since(start)]);
+        const value = readValue(reader, type, version, templates);
+        if (type === valueTypes.module) return { kind: 'module', key: { db, name } };
+        const contents = Buffer.concat([...metadata, ...value]);
         return { kind: 'key', db, name, expiresMs, contents, version, ...uses };
       }
     }
   }
+}
+
+/** The type and the bytes of the value, in pieces. */
+function readValue(
+  reader: RdbReader,
+  byte: number,
+  version: number,
+  templates: HashTemplates,
+): Buffer[] {
+  const type = valueTypeOf(byte, version);
+  if (refersToTemplate(type)) return [expandTemplateHash(reader, type, templates)];
+  const start = reader.at;
+  skipValue(reader, type);
+  return [Buffer.of(byte), reader.since(start)];
 }
 
 /** As much of the file as the present record needs. */
@@ -154,12 +207,19 @@ class RecordBytes {
   readonly #chunks: AsyncIterator<Buffer>;
   #bytes: Buffer = Buffer.alloc(0);
   #at = 0;
+  /** How many bytes of the file precede `#bytes`. */
+  #offset = 0;
   /** Up to where `#crc` has the bytes. */
   #summedAt = 0;
   readonly #crc = new Crc64();
 
   constructor(chunks: AsyncIterable<Buffer>) {
     this.#chunks = chunks[Symbol.asyncIterator]();
+  }
+
+  /** How many bytes of the file were read. */
+  get position(): number {
+    return this.#offset + this.#at;
   }
 
   /** The checksum of all that was read. */
@@ -177,6 +237,7 @@ class RecordBytes {
         this.#at = reader.at;
         return result;
       } catch (error) {
+        if (error instanceof TooLargeRdbError) throw new MalformedRdbError(tooLarge);
         if (!(error instanceof EndOfRdbError)) throw error;
       }
       await this.#fill();
@@ -187,9 +248,7 @@ class RecordBytes {
   async #fill(): Promise<void> {
     this.#sum();
     const rest = this.#bytes.subarray(this.#at);
-    if (rest.length > valueBytesMax) {
-      throw new MalformedRdbError('A value is larger than 512 MiB, or the file is damaged');
-    }
+    if (rest.length > valueBytesMax) throw new MalformedRdbError(tooLarge);
     const pieces = [rest];
     let more = 0;
     do {
@@ -202,6 +261,7 @@ class RecordBytes {
       more += value.length;
     } while (more < rest.length);
     this.#bytes = Buffer.concat(pieces);
+    this.#offset += this.#at;
     this.#at = 0;
     this.#summedAt = 0;
   }

@@ -6,11 +6,12 @@
 
 import { Buffer } from 'node:buffer';
 import { errorReply } from '../../resp/index.js';
+import { applyVersionMax } from '../schema.js';
 import { Crc64 } from './crc64.js';
-import { valkeyVersion } from './value-types.js';
+import { isRedis8Version, redis74Version, valkeyVersion } from './value-types.js';
 
-/** The version of the format in Redis 7.4. */
-const versionMax = 12;
+/** From this apply version on, a group reads what Redis 8.6 to 8.10 and Valkey 9.1 write. */
+export const redis8ApplyVersion = 7;
 
 const versionBytes = 2;
 const checksumBytes = 8;
@@ -29,10 +30,11 @@ export function sealPayload(contents: Uint8Array, version: number): Buffer {
 }
 
 /** The contents, as a view; undefined when the payload is to be answered with `payloadRefused`. */
-export function openPayload(payload: Buffer): Buffer | undefined {
+export function openPayload(payload: Buffer, applyVersion = applyVersionMax): Buffer | undefined {
   const checksumAt = payload.length - checksumBytes;
   const versionAt = checksumAt - versionBytes;
   if (versionAt < 0 || !isKnownVersion(payloadVersion(payload))) return undefined;
+  if (applyVersion < applyVersionOfPayload(payload)) return undefined;
   const checksum = payload.subarray(checksumAt);
   const isWhole =
     checksum.equals(noChecksum) ||
@@ -45,7 +47,13 @@ export function payloadVersion(payload: Buffer): number {
   return payload.readUInt16LE(payload.length - checksumBytes - versionBytes);
 }
 
+/** The lowest apply version at which a group accepts the payload's version of the format. */
+export function applyVersionOfPayload(payload: Buffer | undefined): number {
+  if (payload === undefined || payload.length < versionBytes + checksumBytes) return 1;
+  return isRedis8Version(payloadVersion(payload)) ? redis8ApplyVersion : 1;
+}
+
 /** Whether files and payloads of this version can be read. */
 export function isKnownVersion(version: number): boolean {
-  return version <= versionMax || version === valkeyVersion;
+  return version <= redis74Version || isRedis8Version(version) || version === valkeyVersion;
 }

@@ -20,11 +20,13 @@ const headMax = 0xf4;
 export class ListpackTexts implements Texts {
   readonly #bytes: Buffer;
   readonly #end: number;
+  readonly #acceptsShortBackLengths: boolean;
   #at = listpackHeadBytes;
   #count = 0;
 
-  constructor(bytes: Buffer) {
+  constructor(bytes: Buffer, acceptsShortBackLengths = true) {
     this.#bytes = bytes;
+    this.#acceptsShortBackLengths = acceptsShortBackLengths;
     this.#end = bytes.length - 1;
     if (this.#end < listpackHeadBytes) throw malformed();
     if (bytes.readUInt32LE(0) !== bytes.length || bytes[this.#end] !== listpackEnd) {
@@ -58,13 +60,25 @@ export class ListpackTexts implements Texts {
     const head = bytes[start] as number;
     if (start >= this.#end || head > headMax) throw malformed();
     if (head === string32 && start + 5 > this.#end) throw malformed();
-    const end = elementEnd(bytes, start);
+    let end = elementEnd(bytes, start);
+    if (this.#acceptsShortBackLengths && hasShortBackLength(bytes, start, end)) end--;
     // A walk backwards ends at the latest in the length of the whole, whose last byte is small.
     if (end > this.#end || elementStart(bytes, end) !== start) throw malformed();
     this.#at = end;
     this.#count++;
     return start;
   }
+}
+
+/**
+ * The length behind an element of exactly 2^14 - 1, 2^21 - 1 or 2^28 - 1 bytes used to begin with a
+ * zero byte, which Redis 8.8 and Valkey 9.1 omit. `end` is where the element would end with it.
+ */
+function hasShortBackLength(bytes: Buffer, start: number, end: number): boolean {
+  if (bytes[start] !== string32) return false;
+  const length = 5 + bytes.readUInt32LE(start + 1);
+  const shortBytes = end - start - length - 1;
+  return shortBytes > 1 && length === 2 ** (7 * shortBytes) - 1 && bytes[start + length] !== 0;
 }
 
 function malformed(): MalformedRdbError {

@@ -1,5 +1,5 @@
 // Streams in RDB files and in payloads of DUMP: nodes with entries, then facts about the stream,
-// then its groups.
+// then its groups, and since Redis 8.6 its idempotent producers.
 //
 // A node is an id and a listpack. The id is that of the first entry that was put there. Others are
 // told by what they are above it:
@@ -14,9 +14,10 @@ import type { Stream, StreamEntry } from '../kinds/stream.js';
 import type { Group, StreamGroups } from '../kinds/stream-groups.js';
 import { idMin, makeId, type StreamId } from '../kinds/stream-ids.js';
 import type { Integer } from '../values/integers.js';
-import { ListpackTexts } from './listpack-texts.js';
-import { MalformedRdbError } from './rdb-errors.js';
+import type { ListpackTexts } from './listpack-texts.js';
+import { MalformedRdbError, UnsupportedRdbError } from './rdb-errors.js';
 import { type RdbReader, streamIdOf, unsignedAt } from './reader.js';
+import type { ValueReader } from './value-reader.js';
 import { valueTypes } from './value-types.js';
 
 export const idBytes = 16;
@@ -24,7 +25,7 @@ export const deletedFlag = 1;
 /** The entry has the fields of the node. */
 export const sameFieldsFlag = 2;
 
-export function loadStream(stream: Stream, reader: RdbReader, type: number): void {
+export function loadStream(stream: Stream, reader: ValueReader, type: number): void {
   const hasCounts = type !== valueTypes.stream;
   stream.addAll(entriesOf(reader));
   // Its length, which has been counted.
@@ -47,18 +48,46 @@ export function loadStream(stream: Stream, reader: RdbReader, type: number): voi
     const { groups } = stream;
     if (groups.find(name) !== undefined) throw new MalformedRdbError('A group is there twice');
     const group = groups.create(name, groupLastId, readCount);
-    loadConsumers(groups, group, reader, type === valueTypes.streamWithTimes);
+    loadConsumers(groups, group, reader, type);
   }
+  if (type >= valueTypes.streamWithProducers && skipProducers(reader) > 0) {
+    throw new UnsupportedRdbError(
+      'Streams with idempotent producers (XADD IDMP) are not supported',
+    );
+  }
+}
+
+/**
+ * Returns how many ids the stream remembers for XADD IDMP. Without any, there are only settings and
+ * counters, which Redis writes for every stream.
+ */
+export function skipProducers(reader: RdbReader): number {
+  let idCount = 0;
+  // For how long ids are remembered, and how many.
+  reader.unsigned();
+  reader.unsigned();
+  for (let producersLeft = reader.count(); producersLeft > 0; producersLeft--) {
+    reader.skipString();
+    for (let left = reader.count(); left > 0; left--) {
+      reader.skipString();
+      reader.streamId();
+      idCount++;
+    }
+  }
+  // How many ids were added, and how many were duplicates.
+  reader.unsigned();
+  reader.unsigned();
+  return idCount;
 }
 
 // ---------------------------------------------------------------------------- entries
 
-function* entriesOf(reader: RdbReader): IterableIterator<StreamEntry> {
+function* entriesOf(reader: ValueReader): IterableIterator<StreamEntry> {
   let lastId = idMin;
   for (let left = reader.count(); left > 0; left--) {
     const firstId = reader.string();
     if (firstId.length !== idBytes) throw new MalformedRdbError('A node of a stream has no id');
-    for (const entry of entriesOfNode(firstId, new ListpackTexts(reader.string()))) {
+    for (const entry of entriesOfNode(firstId, reader.listpack())) {
       if (entry.id <= lastId) throw new MalformedRdbError('The entries are not in their order');
       lastId = entry.id;
       yield entry;
@@ -105,14 +134,10 @@ function above(first: number | bigint, more: Integer): number | bigint {
 
 /**
  * First come the pending entries of the group. Then each consumer has a list of the ids that are
- * its own.
+ * its own. Since Redis 8.8, a list of the ids without a consumer follows.
  */
-function loadConsumers(
-  groups: StreamGroups,
-  group: Group,
-  reader: RdbReader,
-  hasActiveTimes: boolean,
-): void {
+function loadConsumers(groups: StreamGroups, group: Group, reader: RdbReader, type: number): void {
+  const hasActiveTimes = type >= valueTypes.streamWithTimes;
   const pending = new Map<StreamId, { deliveredMs: number; deliveryCount: Integer }>();
   for (let left = reader.count(); left > 0; left--) {
     const id = streamIdOf(reader.take(idBytes));
@@ -134,6 +159,9 @@ function loadConsumers(
       pending.delete(id);
       groups.putPending(group, { id, consumer: consumer.number, ...delivery });
     }
+  }
+  if (type === valueTypes.streamWithNacks && reader.count() > 0) {
+    throw new UnsupportedRdbError('Streams with entries released by XNACK are not supported');
   }
   if (pending.size > 0) throw new MalformedRdbError('A pending entry has no consumer');
 }

@@ -9,13 +9,14 @@ import { type PlainSet, setKind } from '../kinds/set.js';
 import { type SortedSet, sortedSetKind } from '../kinds/sorted-set.js';
 import { streamKind } from '../kinds/stream.js';
 import { parseDouble } from '../values/doubles.js';
+import { fieldsOfTemplateHash } from './hash-templates.js';
 import { IntsetTexts } from './intset-texts.js';
-import { ListpackTexts } from './listpack-texts.js';
+import { keyMetadataOpcode, skipKeyMetadata } from './key-metadata.js';
 import { loadStream } from './load-stream.js';
-import { MalformedRdbError } from './rdb-errors.js';
-import { RdbReader } from './reader.js';
+import { MalformedRdbError, UnsupportedRdbError } from './rdb-errors.js';
 import { PlainTexts, type Texts } from './texts.js';
-import { valueTypeOf, valueTypes } from './value-types.js';
+import { ValueReader } from './value-reader.js';
+import { isRedis8Version, valueTypeOf, valueTypes } from './value-types.js';
 import { ZiplistTexts } from './ziplist-texts.js';
 import { ZipmapTexts } from './zipmap-texts.js';
 
@@ -36,8 +37,8 @@ const packedNode = 2;
 
 /**
  * `contents`: the type of the value, and its bytes, in this version of the format. Throws
- * `MalformedRdbError` or `TooLargeRdbError`, and then nothing has changed. A string may be a view
- * of `contents`.
+ * one of the errors in rdb-errors.ts, and then nothing has changed. A string may be a view of
+ * `contents`.
  */
 export function loadValue(
   keyspace: Keyspace,
@@ -45,8 +46,8 @@ export function loadValue(
   contents: Buffer,
   version: number,
 ): Buffer | LoadedCollection {
-  const reader = new RdbReader(contents, 0, (byteLength) => keyspace.budget.write(byteLength));
-  const type = valueTypeOf(reader.byte(), version);
+  const reader = new ValueReader(contents, keyspace);
+  const type = readType(reader, version);
   if (type === valueTypes.string) {
     const text = reader.string();
     assertEnd(reader);
@@ -54,7 +55,7 @@ export function loadValue(
   }
   const fill = <Value extends Collection>(
     kind: Kind<Value>,
-    load: (value: Value, reader: RdbReader, type: number) => void,
+    load: (value: Value, reader: ValueReader, type: number) => void,
   ): LoadedCollection => {
     const value = keyspace.create(name, kind);
     try {
@@ -92,16 +93,39 @@ export function loadValue(
     case valueTypes.earlyTimedHashListpack:
     case valueTypes.valkeyTimedHash:
       return fill(hashKind, loadTimedHash);
+    case valueTypes.templateHash:
+    case valueTypes.templateHashListpack:
+      return fill(hashKind, loadTemplateHash);
     case valueTypes.stream:
     case valueTypes.streamWithCounts:
     case valueTypes.streamWithTimes:
+    case valueTypes.streamWithProducers:
+    case valueTypes.streamWithNacks:
       return fill(streamKind, loadStream);
+    case valueTypes.array:
+      throw new UnsupportedRdbError('Arrays are not supported');
     default:
       throw new MalformedRdbError('There is no such type of value');
   }
 }
 
-function assertEnd(reader: RdbReader): void {
+function readType(reader: ValueReader, version: number): number {
+  let byte = reader.byte();
+  if (isRedis8Version(version)) {
+    if (byte === keyMetadataOpcode) {
+      if (!skipKeyMetadata(reader)) {
+        throw new UnsupportedRdbError('Keys with metadata of modules are not supported');
+      }
+      byte = reader.byte();
+    }
+    if (byte === valueTypes.module) {
+      throw new UnsupportedRdbError('Values of modules are not supported');
+    }
+  }
+  return valueTypeOf(byte, version);
+}
+
+function assertEnd(reader: ValueReader): void {
   if (!reader.isAtEnd) throw new MalformedRdbError('More follows than the value');
 }
 
@@ -111,7 +135,7 @@ function assertElements(count: number): void {
 
 // ---------------------------------------------------------------------------- lists
 
-function loadList(list: List, reader: RdbReader, type: number): void {
+function loadList(list: List, reader: ValueReader, type: number): void {
   if (type === valueTypes.list) append(list, new PlainTexts(reader, reader.count()));
   else if (type === valueTypes.listZiplist) append(list, new ZiplistTexts(reader.string()));
   else loadNodes(list, reader, type);
@@ -119,7 +143,7 @@ function loadList(list: List, reader: RdbReader, type: number): void {
   list.chooseForm();
 }
 
-function loadNodes(list: List, reader: RdbReader, type: number): void {
+function loadNodes(list: List, reader: ValueReader, type: number): void {
   for (let left = reader.count(); left > 0; left--) {
     if (type === valueTypes.listOfZiplists) {
       append(list, new ZiplistTexts(reader.string()));
@@ -127,7 +151,7 @@ function loadNodes(list: List, reader: RdbReader, type: number): void {
     }
     const container = reader.unsigned();
     if (container === plainNode) list.push([reader.string()], false);
-    else if (container === packedNode) append(list, new ListpackTexts(reader.string()));
+    else if (container === packedNode) append(list, reader.listpack());
     else throw new MalformedRdbError('There is no such node of a list');
   }
 }
@@ -142,17 +166,15 @@ function append(list: List, texts: Texts): void {
 
 // ---------------------------------------------------------------------------- sets
 
-function loadSet(set: PlainSet, reader: RdbReader, type: number): void {
+function loadSet(set: PlainSet, reader: ValueReader, type: number): void {
   const members = membersOf(reader, type);
   while (!members.isAtEnd) assertNew(set.add(members.next()));
   assertElements(set.count);
 }
 
-function membersOf(reader: RdbReader, type: number): Texts {
+function membersOf(reader: ValueReader, type: number): Texts {
   if (type === valueTypes.set) return new PlainTexts(reader, reader.count());
-  return type === valueTypes.setIntset
-    ? new IntsetTexts(reader.string())
-    : new ListpackTexts(reader.string());
+  return type === valueTypes.setIntset ? new IntsetTexts(reader.string()) : reader.listpack();
 }
 
 function assertNew(isNew: boolean): void {
@@ -161,7 +183,7 @@ function assertNew(isNew: boolean): void {
 
 // ---------------------------------------------------------------------------- sorted sets
 
-function loadSortedSet(set: SortedSet, reader: RdbReader, type: number): void {
+function loadSortedSet(set: SortedSet, reader: ValueReader, type: number): void {
   if (type === valueTypes.sortedSet || type === valueTypes.sortedSetOfTexts) {
     for (let left = reader.count(); left > 0; left--) {
       const member = reader.string();
@@ -171,7 +193,7 @@ function loadSortedSet(set: SortedSet, reader: RdbReader, type: number): void {
     }
   } else {
     const isZiplist = type === valueTypes.sortedSetZiplist;
-    const texts = new (isZiplist ? ZiplistTexts : ListpackTexts)(reader.string());
+    const texts = isZiplist ? new ZiplistTexts(reader.string()) : reader.listpack();
     while (!texts.isAtEnd) addScored(set, texts.next(), parseDouble(texts.next()));
   }
   assertElements(set.count);
@@ -186,21 +208,27 @@ function addScored(set: SortedSet, member: Buffer, score: number | undefined): v
 
 // ---------------------------------------------------------------------------- hashes
 
-function loadHash(hash: Hash, reader: RdbReader, type: number): void {
+function loadHash(hash: Hash, reader: ValueReader, type: number): void {
   const texts = fieldsOf(reader, type);
   while (!texts.isAtEnd) assertNew(hash.set(texts.next(), texts.next()));
   assertElements(hash.count);
 }
 
-function fieldsOf(reader: RdbReader, type: number): Texts {
+function fieldsOf(reader: ValueReader, type: number): Texts {
   if (type === valueTypes.hash) return new PlainTexts(reader, 2 * reader.count());
-  const packed = reader.string();
-  if (type === valueTypes.hashZipmap) return new ZipmapTexts(packed);
-  return type === valueTypes.hashZiplist ? new ZiplistTexts(packed) : new ListpackTexts(packed);
+  if (type === valueTypes.hashZipmap) return new ZipmapTexts(reader.string());
+  return type === valueTypes.hashZiplist ? new ZiplistTexts(reader.string()) : reader.listpack();
+}
+
+function loadTemplateHash(hash: Hash, reader: ValueReader, type: number): void {
+  for (const [field, value] of fieldsOfTemplateHash(reader, type)) {
+    assertNew(hash.set(field, value));
+  }
+  assertElements(hash.count);
 }
 
 /** All fields may have expired on the way: then there will be no key. */
-function loadTimedHash(hash: Hash, reader: RdbReader, type: number): void {
+function loadTimedHash(hash: Hash, reader: ValueReader, type: number): void {
   let count = 0;
   const add = (field: Buffer, value: Buffer, expiresMs: number): void => {
     if (expiresMs < 0 || expiresMs > expiresMsMax) {
@@ -226,7 +254,7 @@ function loadTimedHash(hash: Hash, reader: RdbReader, type: number): void {
         add(field, value, time === 0 ? 0 : firstMs + time - 1);
       }
     } else {
-      const texts = new ListpackTexts(reader.string());
+      const texts = reader.listpack();
       while (!texts.isAtEnd) add(texts.next(), texts.next(), Number(texts.nextInteger()));
     }
   }

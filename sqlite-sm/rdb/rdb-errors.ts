@@ -13,3 +13,8 @@ export class MalformedRdbError extends Error {
 export class TooLargeRdbError extends Error {
   override readonly name = 'TooLargeRdbError';
 }
+
+/** The value is valid, but Holt cannot store it without losing a part. The message says why. */
+export class UnsupportedRdbError extends Error {
+  override readonly name = 'UnsupportedRdbError';
+}

@@ -1,7 +1,8 @@
 // Finds the end of a value without making the value: passes over everything that load-value.ts
 // reads.
 
-import { idBytes } from './load-stream.js';
+import { skipTemplateHash } from './hash-templates.js';
+import { idBytes, skipProducers } from './load-stream.js';
 import { MalformedRdbError } from './rdb-errors.js';
 import type { RdbReader } from './reader.js';
 import { valueTypes } from './value-types.js';
@@ -17,6 +18,11 @@ const floatPart = 3;
 const doublePart = 4;
 const stringPart = 5;
 
+/** In an array, one of these numbers precedes each element. */
+const stringElements = [0, 3];
+const numberElements = [1, 2];
+
+/** Hashes that refer to a template cannot be skipped without it: see hash-templates.ts. */
 export function skipValue(reader: RdbReader, type: number): void {
   const strings = (count: number): void => {
     for (let left = count; left > 0; left--) reader.skipString();
@@ -62,7 +68,14 @@ export function skipValue(reader: RdbReader, type: number): void {
     case valueTypes.stream:
     case valueTypes.streamWithCounts:
     case valueTypes.streamWithTimes:
+    case valueTypes.streamWithProducers:
+    case valueTypes.streamWithNacks:
       return skipStream(reader, type);
+    case valueTypes.array:
+      return skipArray(reader);
+    case valueTypes.templateHash:
+    case valueTypes.templateHashListpack:
+      return skipTemplateHash(reader, type);
     case valueTypes.module:
       reader.unsigned();
       return skipModuleParts(reader);
@@ -102,10 +115,26 @@ function skipStream(reader: RdbReader, type: number): void {
     });
     repeat(reader, () => {
       reader.skipString();
-      reader.take(type === valueTypes.streamWithTimes ? 2 * timeBytes : timeBytes);
+      reader.take(type >= valueTypes.streamWithTimes ? 2 * timeBytes : timeBytes);
       reader.take(reader.count() * idBytes);
     });
+    if (type === valueTypes.streamWithNacks) reader.take(reader.count() * idBytes);
   });
+  if (type >= valueTypes.streamWithProducers) skipProducers(reader);
+}
+
+function skipArray(reader: RdbReader): void {
+  const count = reader.count();
+  const hasInsertIndex = reader.unsigned() !== 0;
+  if (hasInsertIndex) reader.unsigned();
+  for (let left = count; left > 0; left--) {
+    // Its index.
+    reader.unsigned();
+    const tag = Number(reader.unsigned());
+    if (stringElements.includes(tag)) reader.skipString();
+    else if (numberElements.includes(tag)) reader.take(doubleBytes);
+    else throw new MalformedRdbError('An array is damaged');
+  }
 }
 
 /** The parts of a module's value tell their own lengths. */

@@ -1,5 +1,12 @@
 // The first byte of a value in RDB files and in payloads of DUMP: its type, and how it is packed.
-// https://github.com/redis/redis/blob/7.4.1/src/rdb.h
+// https://github.com/redis/redis/blob/8.8.0/src/rdb.h
+
+import { MalformedRdbError } from './rdb-errors.js';
+
+/** The version of the format in Redis 7.4 to 8.4. */
+export const redis74Version = 12;
+/** The version in Redis 8.10. Redis 8.6 writes 13, and 8.8 writes 14. */
+const redis810Version = 15;
 
 /** The version of the format in Valkey 9, whose later versions count on from here. */
 export const valkeyVersion = 80;
@@ -36,13 +43,31 @@ export const valueTypes = {
   /** The same of Redis 7.4. */
   timedHash: 24,
   timedHashListpack: 25,
-  /** The same of its release candidates, which do not begin with the first time. */
+  /** Redis 8.6: followed by the ids of idempotent producers. */
+  streamWithProducers: 26,
+  /** Redis 8.8: each group also lists the entries that XNACK has released. */
+  streamWithNacks: 27,
+  array: 28,
+  /** Redis 8.10: hashes that share their field names (hash-templates.ts). */
+  templateHashListpack: 29,
+  templateHashListpackById: 30,
+  templateHash: 31,
+  templateHashById: 32,
+  /** Hashes with times of Redis 7.4's release candidates: without the first time at the start. */
   earlyTimedHash: ofCandidates + 22,
   earlyTimedHashListpack: ofCandidates + 23,
 } as const;
 
+/** Whether Redis 8.6 to 8.10 writes this version. Valkey gives their numbers other meanings. */
+export function isRedis8Version(version: number): boolean {
+  return version > redis74Version && version <= redis810Version;
+}
+
 /** The type that a first byte means in a file or payload of this version of the format. */
 export function valueTypeOf(byte: number, version: number): number {
+  if (byte >= valueTypes.streamWithProducers && !isRedis8Version(version)) {
+    throw new MalformedRdbError(`There is no type ${byte} of values`);
+  }
   const isEarly = version < valkeyVersion && (byte === 22 || byte === 23);
   return isEarly ? ofCandidates + byte : byte;
 }

@@ -1,25 +1,17 @@
 // `holt import`: brings the keys of an RDB file into a running cluster, each with one RESTORE, and
 // its libraries of functions.
 //
-// The whole file is checked first, so that a damaged one changes nothing. Keys and libraries that
-// are there are left as they are, unless --replace is given. So an import that was interrupted is
-// simply run again. Keys that the cluster cannot take are listed at the end.
+// The whole file is checked first (import-file.ts), so that a damaged one changes nothing. Existing
+// keys and libraries are kept unless --replace is given, so an interrupted import can be run again.
+// Keys and libraries that the cluster cannot take are listed at the end.
 
-import fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { defaultRequestLimits } from '../../resp/index.js';
-import {
-  databaseCount,
-  isEmptyCollection,
-  MalformedRdbError,
-  type RdbKey,
-  type RdbRecord,
-  readRdbFile,
-  sealPayload,
-} from '../../sqlite-sm/index.js';
+import { isEmptyCollection, type RdbKey, sealPayload } from '../../sqlite-sm/index.js';
 import { type AdminClient, type AdminReply, AdminReplyError } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { AccessArguments } from './access.js';
+import { checkImportFile, recordsOf } from './import-file.js';
 import { Progress } from './progress.js';
 import { withReplica } from './snapshot.js';
 
@@ -35,7 +27,6 @@ export interface ImportArguments extends AccessArguments {
 /** Limits for unanswered commands: high enough to hide the round trips. */
 const keysAhead = 1000;
 const bytesAhead = 16 * 1024 * 1024;
-const chunkBytes = 1024 * 1024;
 /** The most bytes of a key and its value. The rest of the command takes less than a KiB. */
 const restoreBytesMax = defaultRequestLimits.commandBytesMax - 1024;
 /** The most bytes of a name that a message shows. */
@@ -46,80 +37,19 @@ const retryMs = 250;
 /** Replies that pass when the group has a leader again. */
 const passingCodes = ['CLUSTERDOWN', 'UNCERTAIN', 'TRYAGAIN', 'LOADING'];
 
-/** Throws `DirectoryError`. When keys are missing in the end, the exit code is 1. */
+/** Throws `DirectoryError`. When keys or libraries were left out, the exit code is 1. */
 export async function runImport(args: ImportArguments): Promise<void> {
   const progress = new Progress();
   try {
-    const contents = await check(args, progress);
+    const fileBytes = await checkImportFile(args.file, args.database, progress);
     const result = await withReplica({ ...args, connect: args.to }, (client) => {
-      return new Import(client, args, progress).run(contents.bytes);
+      return new Import(client, args, progress).run(fileBytes);
     });
     progress.end();
-    process.stdout.write(`${summary(args, contents, result)}\n`);
-    if (result.refusedKeys.length > 0) process.exitCode = 1;
+    process.stdout.write(`${summary(args, result)}\n`);
+    if (result.refusedKeys.length + result.refusedLibraries.length > 0) process.exitCode = 1;
   } finally {
     progress.end();
-  }
-}
-
-interface FileContents {
-  readonly bytes: number;
-  readonly module: number;
-}
-
-/** Reads the file to its end. */
-async function check(
-  { file, database }: ImportArguments,
-  progress: Progress,
-): Promise<FileContents> {
-  const bytes = onFile(file, () => fs.statSync(file).size);
-  const counts = { key: 0, functions: 0, module: 0 };
-  const databases = new Set<number>();
-  progress.begin('checking the file', bytes);
-  for await (const record of recordsOf(file, (length) => progress.add(length))) {
-    counts[record.kind]++;
-    if (record.kind === 'key') databases.add(record.db);
-  }
-  if (database === undefined) {
-    const unknown = [...databases].find((db) => db >= databaseCount);
-    if (unknown !== undefined) {
-      throw new DirectoryError(
-        `"${file}" has keys in database ${unknown}, and there are only ${databaseCount}`,
-      );
-    }
-  } else if (databases.size > 1) {
-    const list = [...databases].join(', ');
-    throw new DirectoryError(
-      `"${file}" has keys in databases ${list}: --database needs a file with keys of one`,
-    );
-  }
-  return { bytes, ...counts };
-}
-
-async function* recordsOf(
-  file: string,
-  onRead: (byteLength: number) => void,
-): AsyncGenerator<RdbRecord, void, void> {
-  async function* chunks(): AsyncGenerator<Buffer, void, void> {
-    for await (const chunk of fs.createReadStream(file, { highWaterMark: chunkBytes })) {
-      onRead(chunk.length);
-      yield chunk;
-    }
-  }
-  try {
-    yield* readRdbFile(chunks());
-  } catch (cause) {
-    const { message, code } = cause as NodeJS.ErrnoException;
-    if (!(cause instanceof MalformedRdbError) && code === undefined) throw cause;
-    throw new DirectoryError(`Cannot read "${file}": ${message}`, { cause });
-  }
-}
-
-function onFile<Result>(file: string, use: () => Result): Result {
-  try {
-    return use();
-  } catch (cause) {
-    throw new DirectoryError(`Cannot read "${file}": ${(cause as Error).message}`, { cause });
   }
 }
 
@@ -128,6 +58,8 @@ interface ImportResult {
   /** Keys that were there already. */
   readonly kept: number;
   readonly emptyCount: number;
+  /** Records that belong to a module and not to a key. */
+  readonly moduleCount: number;
   /** The reasons, one for each key. */
   readonly refusedKeys: readonly string[];
   readonly libraries: number;
@@ -144,6 +76,7 @@ class Import {
   #restored = 0;
   #kept = 0;
   #emptyCount = 0;
+  #moduleCount = 0;
   readonly #refusedKeys: string[] = [];
   #libraries = 0;
   #keptLibraries = 0;
@@ -167,12 +100,15 @@ class Import {
     for await (const record of recordsOf(this.#args.file, (length) => progress.add(length))) {
       if (record.kind === 'key') await this.#add(record);
       else if (record.kind === 'functions') await this.#load(record.source);
+      else if (record.key === undefined) this.#moduleCount++;
+      else this.#refuse(record.key, 'Values of modules are not supported');
     }
     await this.#untilBelow(1, 0);
     return {
       restored: this.#restored,
       kept: this.#kept,
       emptyCount: this.#emptyCount,
+      moduleCount: this.#moduleCount,
       refusedKeys: this.#refusedKeys,
       libraries: this.#libraries,
       keptLibraries: this.#keptLibraries,
@@ -257,7 +193,7 @@ class Import {
     }
   }
 
-  #refuse({ name, db }: RdbKey, reason: string): void {
+  #refuse({ name, db }: Pick<RdbKey, 'name' | 'db'>, reason: string): void {
     const shown =
       name.length > shownBytesMax ? `${name.toString('utf8', 0, shownBytesMax)}…` : name;
     this.#refusedKeys.push(`"${shown}" of database ${db}: ${reason}`);
@@ -291,12 +227,8 @@ function refusal({ name, db }: RdbKey, error: AdminReplyError): DirectoryError {
   );
 }
 
-function summary(
-  { file, to }: ImportArguments,
-  { module }: FileContents,
-  result: ImportResult,
-): string {
-  const { restored, kept, emptyCount, refusedKeys } = result;
+function summary({ file, to }: ImportArguments, result: ImportResult): string {
+  const { restored, kept, emptyCount, moduleCount, refusedKeys } = result;
   const { libraries, keptLibraries, refusedLibraries } = result;
   const lines = [`imported ${restored} keys from ${file} to ${to}`];
   if (kept > 0) lines.push(`left ${kept} keys as they are, which were there already`);
@@ -309,6 +241,6 @@ function summary(
   if (emptyCount > 0) lines.push(`left out ${emptyCount} empty collections, as Redis does`);
   for (const refused of refusedKeys) lines.push(`left out the key ${refused}`);
   for (const refused of refusedLibraries) lines.push(`left out the library ${refused}`);
-  if (module > 0) lines.push(`left out ${module} values of modules, which Holt does not have`);
+  if (moduleCount > 0) lines.push(`left out ${moduleCount} records of modules that are not keys`);
   return lines.join('\n');
 }

@@ -52,7 +52,7 @@ export function versionOf(record: DecodedCommand | DecodedTransaction, byteLengt
     const found = commandOf(command);
     // MOVE and COPY may name an undivided database.
     const db = Math.max(command.db, keyInOtherDatabase(found, command.args)?.db ?? 0);
-    version = Math.max(version, versionOfCommand(found, db));
+    version = Math.max(version, versionOfCommand(found, db, command.args));
   }
   return record.permissions === undefined ? version : Math.max(version, usersApplyVersion);
 }

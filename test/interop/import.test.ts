@@ -5,6 +5,7 @@ import { Buffer } from 'node:buffer';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
+import { recordedFile } from '../sqlite-sm/rdb/recorded.js';
 import { ClusterUnderTest, runHolt } from './cluster-under-test.js';
 import { RedisOracle } from './redis-oracle.js';
 import { RespConnection } from './resp-connection.js';
@@ -109,6 +110,21 @@ describe('Data of a Redis', function () {
     const replacing = await runImport(file, '--replace');
     assert.match(replacing.stdout, new RegExp(`^imported ${keyCount + 7} keys`));
     assert.equal(String(await target.call('GET', 'key:1')), 'value 1');
+  });
+
+  it('a file of Redis 8.8 is imported, and the keys that Holt cannot store are listed', async () => {
+    const result = await runImport(recordedFile('redis-8.8'), '--database', '7');
+    assert.equal(result.code, 1, result.stderr);
+    assert.match(result.stdout, /^imported 9 keys.*\nloaded 1 libraries/);
+    const leftOut = [...result.stdout.matchAll(/key "(\w+)" .* not supported/g)];
+    assert.deepEqual(leftOut.map(([, name]) => name).sort(), [
+      'array',
+      'idempotent',
+      'released',
+      'vectors',
+    ]);
+    await target.call('SELECT', '7');
+    assert.equal(await target.call('XLEN', 'stream'), 2);
   });
 
   it('MIGRATE moves keys from Redis to Holt', async () => {

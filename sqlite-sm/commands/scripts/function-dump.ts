@@ -48,7 +48,7 @@ export function restore(
       'ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.',
     );
   }
-  const contents = openPayload(payload);
+  const contents = openPayload(payload, applyVersion);
   if (contents === undefined) return payloadRefused;
   const restored = readAll(contents, applyVersion >= correctedApplyVersion);
   if ('kind' in restored) return restored;

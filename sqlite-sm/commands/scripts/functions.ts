@@ -10,6 +10,7 @@ import {
   simpleString,
 } from '../../../resp/index.js';
 import type { Keyspace } from '../../keyspace.js';
+import { applyVersionOfPayload } from '../../rdb/footer.js';
 import { correctedApplyVersion } from '../../schema.js';
 import { readLibrary } from '../../scripts/library.js';
 import type { LibraryFunction } from '../../scripts/register-function.js';
@@ -243,6 +244,7 @@ export const functionCommands = [
     flags: ['noscript', 'write', 'denyoom'],
     summary: 'Add the libraries that FUNCTION DUMP has returned.',
     complexity: 'O(N) for N functions in all libraries',
+    applyVersionFor: (args) => applyVersionOfPayload(args[2]),
     run: restore,
   },
   {

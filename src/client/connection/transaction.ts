@@ -136,7 +136,7 @@ export class Transaction {
     if (isOfKeyspace(command)) this.looksAtAllKeys = true;
     if (command.isLogged) this.hasScripts = true;
     if (command.runsScripts) this.runsScripts = true;
-    this.applyVersion = Math.max(this.applyVersion, versionOfCommand(command, this.database));
+    this.applyVersion = Math.max(this.applyVersion, versionOfCommand(command, this.database, args));
     const start = this.#recordsEnd;
     this.#grow(commandByteLength(args));
     const kind = command.isWrite ? writeKind : readKind;

@@ -219,7 +219,8 @@ describe('RESTORE below the version that has types of release candidates', () =>
     harness().run(...raiseVersionArgs(correctedApplyVersion - 1).map(String));
     for (const form of redisForms) {
       const reply = harness().run('RESTORE', 'k', '0', payloadOf(form), 'REPLACE');
-      assert.equal(reply, form.name.endsWith('release candidate') ? badFormat : '+OK', form.name);
+      const expected = form.name.endsWith('release candidate') ? badFormat : '+OK';
+      assert.equal(reply, form.version === 15 ? refused : expected, form.name);
     }
   });
 });

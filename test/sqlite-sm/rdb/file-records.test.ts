@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { MalformedRdbError, type RdbRecord, readRdbFile } from '../../../sqlite-sm/index.js';
 import { preamble, rdbFile } from './rdb-file.js';
-import { redisForms } from './redis-forms.js';
+import { listpack, redisForms } from './redis-forms.js';
 
 async function* inChunks(bytes: Buffer, chunkBytes: number): AsyncGenerator<Buffer, void, void> {
   for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes);
@@ -22,12 +22,14 @@ describe('RDB files', () => {
   for (const [server, head, version] of [
     ['Redis 7.2 and Valkey 8', 'REDIS0011', 11],
     ['Redis 7.4', 'REDIS0012', 12],
+    ['Redis 8.10', 'REDIS0015', 15],
     ['Valkey 9', 'VALKEY080', 80],
   ] as const) {
     it(`of ${server} are read, with every form of value that it knows`, async () => {
       const forms = redisForms.filter((form) => {
         const isOfCandidate = form.name.endsWith('release candidate');
-        return isOfCandidate ? version === form.version : form.version <= version;
+        const isOfOneFamily = isOfCandidate || form.version > 12;
+        return isOfOneFamily ? version === form.version : form.version <= version;
       });
       const keys = forms.flatMap(({ name, contents }) => {
         // The type stands before the name of the key.
@@ -56,6 +58,50 @@ describe('RDB files', () => {
     assert.ok(first?.kind === 'key' && second?.kind === 'key');
     assert.deepEqual([first.db, first.expiresMs, first.idleSeconds], [0, 4_102_444_800_000, 5]);
     assert.deepEqual([second.db, second.expiresMs, second.frequency], [3, undefined, 200]);
+  });
+
+  it('have hashes that refer to templates, which become ordinary hashes', async () => {
+    const templates = [0xf2, 0, 1, 'unused', 0xf2, 5, 2, 'age', 'name'];
+    const packed = (...texts: string[]) => {
+      const bytes = listpack(texts);
+      return [bytes.length, { raw: bytes }];
+    };
+    const file = (...keys: Parameters<typeof rdbFile>[1][]) =>
+      rdbFile('REDIS0015', ...templates, ...preamble, ...keys);
+    const bytes = file(30, 'packed', ...packed('5', 'old', 'Ada'), 32, 'plain', 5, 'old', 'Ada');
+    const hash = Buffer.from('\x04\x02\x03age\x03old\x04name\x03Ada');
+    for (const chunkBytes of [bytes.length, 1]) {
+      const records = await read(bytes, chunkBytes);
+      assert.deepEqual(
+        records.map((record) => record.kind === 'key' && record.contents),
+        [hash, hash],
+      );
+    }
+    for (const [wrong, reason] of [
+      [file(32, 'k', 4, 'a'), /no hash template 4/],
+      [file(30, 'k', ...packed('5', 'old')), /listpack is damaged/],
+      [file(30, 'k', ...packed('5', 'a', 'b', 'c')), /more values than fields/],
+      [file(0xf2, 5, 1, 'a'), /template 5 is defined twice/],
+      [file(0xf2, 6, 0), /template has no fields/],
+    ] as const) {
+      await assert.rejects(read(wrong), { name: 'MalformedRdbError', message: reason });
+    }
+  });
+
+  it('have metadata of modules, which is dropped only if the module allows that', async () => {
+    const metadata = (flags: number) => Buffer.of(0xf3, 1, flags, 0, 0, 0, 2, 9, 0);
+    const [optional, required] = await read(
+      rdbFile(
+        'REDIS0013',
+        ...[0xfc, { raw: milliseconds }, { raw: metadata(1) }, 0, 'a', 'x'],
+        ...[{ raw: metadata(0) }, 0, 'b', 'x'],
+      ),
+    );
+    assert.ok(optional?.kind === 'key' && required?.kind === 'key');
+    const value = Buffer.from('\x00\x01x');
+    assert.deepEqual([optional.contents, optional.expiresMs], [value, 4_102_444_800_000]);
+    assert.deepEqual(required.contents, Buffer.concat([metadata(0), value]));
+    await assert.rejects(read(rdbFile('VALKEY080', 0xf3, 'job', 0)), /while hash slots moved/);
   });
 
   it('are refused when they are damaged, or newer than what is known', async () => {

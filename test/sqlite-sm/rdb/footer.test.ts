@@ -40,8 +40,8 @@ describe('Footer of DUMP', () => {
   });
 
   it('a payload of a later version is refused', () => {
-    assert.notEqual(openPayload(sealPayload(Buffer.from('x'), 12)), undefined);
-    assert.equal(openPayload(sealPayload(Buffer.from('x'), 13)), undefined);
+    assert.notEqual(openPayload(sealPayload(Buffer.from('x'), 15)), undefined);
+    assert.equal(openPayload(sealPayload(Buffer.from('x'), 16)), undefined);
     // Valkey 9 has a number of its own.
     assert.notEqual(openPayload(sealPayload(Buffer.from('x'), 80)), undefined);
   });

@@ -26,6 +26,8 @@ const longer = 'y'.repeat(300);
 const items = ['a', '7', '-100', '-300', '70000', long, '2000000000', '12345678901234', longer, ''];
 const integers = ['-5', '3', '30000'];
 const pairs = ['field', 'value', '12', '13', long, '-1', 'empty', ''];
+const names = pairs.filter((_, at) => at % 2 === 0);
+const values = pairs.filter((_, at) => at % 2 === 1);
 const scored = ['one', '1', 'two', '2.5', 'most', 'inf'];
 const dueMs = 4_102_444_800_000;
 
@@ -182,6 +184,27 @@ export const redisForms: readonly RedisForm[] = [
     asTimedHash,
     ...[3, 'a', '1', rawTime(dueMs), 'b', '2', rawTime(-1), 'c', '3', rawTime(dueMs + 1000)],
   ),
+  ...Object.entries({
+    'in a listpack': [0, listpack(names)],
+    'one by one': [1, names.length, ...names],
+  }).flatMap(([packing, parts]) => [
+    form(
+      `a hash of a template, with names ${packing}`,
+      15,
+      valueTypes.templateHash,
+      asHash,
+      ...parts,
+      ...values,
+    ),
+    form(
+      `a hash of a template in a listpack, with names ${packing}`,
+      15,
+      valueTypes.templateHashListpack,
+      asHash,
+      ...parts,
+      listpack(['7', ...values]),
+    ),
+  ]),
 ];
 
 // ---------------------------------------------------------------------------- packings

@@ -32,6 +32,33 @@ describe('holt import', () => {
     return server.requests.filter((request) => request.startsWith('FUNCTION'));
   }
 
+  /** Returns the output and the exit code. */
+  async function importShown(file: string) {
+    const { exitCode } = process;
+    const { write } = process.stdout;
+    let text = '';
+    process.exitCode = 0;
+    process.stdout.write = (piece) => {
+      text += String(piece);
+      return true;
+    };
+    try {
+      await runImport({ file, to: addressText(server.address), replace: false });
+      return { text, code: process.exitCode };
+    } finally {
+      process.stdout.write = write;
+      process.exitCode = exitCode;
+    }
+  }
+
+  function saved(name: string, ...pieces: (Buffer | string)[]): string {
+    const file = join(directory, name);
+    fs.writeFileSync(file, Buffer.concat(pieces.map((piece) => Buffer.from(piece))));
+    return file;
+  }
+
+  const oneKey = rdbFile('REDIS0012', ...preamble, 0, 'a', 'first');
+  const command = '*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$1\r\n1\r\n';
   const list = 'FUNCTION LIST LIBRARYNAME lib';
   const load = `FUNCTION LOAD REPLACE ${library}`;
 
@@ -82,26 +109,69 @@ describe('holt import', () => {
       if (name === 'bad') return '-ERR key is longer than the limit\r\n';
       return name === 'empty' ? '-ERR Bad data format\r\n' : '+OK\r\n';
     };
-    const { exitCode } = process;
-    const { write } = process.stdout;
-    let text = '';
-    process.stdout.write = (piece) => {
-      text += String(piece);
-      return true;
-    };
-    try {
-      await runImport({ file, to: addressText(server.address), replace: false });
-      assert.equal(process.exitCode, 1);
-    } finally {
-      process.stdout.write = write;
-      process.exitCode = exitCode;
-    }
+    const { text, code } = await importShown(file);
+    assert.equal(code, 1);
     const names = server.requests.map((request) => request.split(' ')[1]);
     assert.deepEqual(names, ['bad', 'empty', 'good']);
     assert.match(text, /^imported 1 keys/);
     assert.match(text, /\nleft out 1 empty collections/);
     assert.match(text, /\nleft out the key "bad" of database 0: key is longer than the limit\n/);
     assert.match(text, /\nleft out the key "large" of database 0: it has \d+ bytes/);
+  });
+
+  it('refuses every form of an append-only file before it sends anything', async () => {
+    saved('appendonly.aof.2.incr.aof', command);
+    const manifest = 'file appendonly.aof.2.base.rdb seq 2 type b\n';
+    const withoutChecksum = rdbFile('REDIS0004', 0, 'a', 'first').subarray(0, -8);
+    const long = rdbFile('REDIS0012', 0, 'a', 'x'.repeat(1_500_000), 0, 'b', 'x'.repeat(900_000));
+    for (const file of [
+      saved('preamble.aof', oneKey, command),
+      saved('annotated.aof', oneKey, '#TS:1754000000\r\n', command),
+      saved('old.aof', withoutChecksum, command),
+      saved('long.aof', long, command),
+      saved('plain.aof', command),
+      saved('appendonly.aof.2.base.rdb', oneKey),
+      saved('appendonly.aof.manifest', manifest),
+      directory,
+    ]) {
+      await assert.rejects(importShown(file), /append-only file.*redis-cli --rdb/, file);
+    }
+    assert.deepEqual(server.requests, []);
+  });
+
+  it('refuses other bytes behind the RDB data', async () => {
+    for (const trailer of [oneKey, '*', `${'\0'.repeat(2_000_000)}${command}`]) {
+      await assert.rejects(
+        importShown(saved('dump.rdb', oneKey, trailer)),
+        new RegExp(`${trailer.length} unknown bytes follow .* first ${oneKey.length} bytes`),
+      );
+    }
+    assert.deepEqual(server.requests, []);
+  });
+
+  it('accepts padding, the end mark of redis-cli, and a base that nothing continues', async () => {
+    saved('appendonly.aof.2.incr.aof');
+    for (const file of [
+      saved('padded.rdb', oneKey, Buffer.alloc(500)),
+      saved('piped.rdb', oneKey, '0123456789abcdef0123456789abcdef01234567'),
+      saved('appendonly.aof.2.base.rdb', oneKey),
+    ]) {
+      const { text, code } = await importShown(file);
+      assert.match(text, /^imported 1 keys/);
+      assert.equal(code, 0);
+    }
+  });
+
+  it('exits with 1 when a key of a module or a library is left out', async () => {
+    const ofModule = [1, 2, 9, 0];
+    const key = await importShown(saved('key.rdb', rdbFile('REDIS0012', 7, 'json', ...ofModule)));
+    assert.match(key.text, /left out the key "json" of database 0: Values of modules/);
+    const own = await importShown(saved('own.rdb', rdbFile('REDIS0012', 0xf7, ...ofModule)));
+    assert.match(own.text, /left out 1 records of modules/);
+    server.answer = ([, subcommand]) => (subcommand === 'LIST' ? '*0\r\n' : '-ERR no engine\r\n');
+    const refused = await importShown(saved('lib.rdb', rdbFile('REDIS0012', 0xf5, library)));
+    assert.match(refused.text, /left out the library "lib": no engine/);
+    assert.deepEqual([key.code, own.code, refused.code], [1, 0, 1]);
   });
 
   it('leaves a library that is there as it is, unless it is to be replaced', async () => {
