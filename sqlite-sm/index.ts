@@ -155,11 +155,13 @@ export {
   type ChannelArguments,
   type CheckedCommand,
   type Grant,
+  isCheckCostly,
   type KeyPattern,
   mayKnowKey,
   mayUseChannel,
   type Permissions,
   type Refusal,
+  refusalInSteps,
   refusalOf,
 } from './permissions.js';
 export {

@@ -82,6 +82,42 @@ export function refusalOf(
   return describe(furthest, row, args, database);
 }
 
+/** Bytes of names times patterns: some tens of microseconds. */
+const comparisonsOfStep = 4096;
+
+/** Whether a caller on the event loop should use `refusalInSteps`. */
+export function isCheckCostly(permissions: Permissions, args: readonly Buffer[]): boolean {
+  let patternCount = 0;
+  for (const { keys, channels } of permissions) {
+    if (keys !== 'all') patternCount += keys.length;
+    if (channels !== 'all') patternCount += channels.length;
+  }
+  let byteLength = 0;
+  for (const arg of args) byteLength += arg.length + 1;
+  return patternCount * byteLength > comparisonsOfStep;
+}
+
+/** As `refusalOf`, and yields after each few comparisons. */
+export function* refusalInSteps(
+  permissions: Permissions,
+  command: CheckedCommand,
+  args: readonly Buffer[],
+  database: number,
+): Generator<void, Refusal | undefined> {
+  const row =
+    command.subcommands === undefined ? command : (findSubcommand(command, args) ?? command);
+  let furthest = 0;
+  for (const grant of permissions) {
+    const obstacle =
+      obstacleTo({ ...grant, keys: 'all', channels: 'all' }, row, args, database) ||
+      (yield* obstacleOfNames(grant, row, args)) ||
+      obstacleOfOption(grant, row, args);
+    if (obstacle === none) return undefined;
+    if (obstacle > furthest) furthest = obstacle;
+  }
+  return describe(furthest, row, args, database);
+}
+
 /**
  * For keys of which clients are told without having named them, in whatever database. Who may only
  * write a key may ask whether it exists.
@@ -113,11 +149,12 @@ const noChannel = 4 << placeBits;
 const noOption = 5 << placeBits;
 
 function obstacleTo(
-  { commands, keys, channels, databases }: Grant,
+  grant: Grant,
   row: CheckedCommand,
   args: readonly Buffer[],
   database: number,
 ): number {
+  const { commands, keys, channels, databases } = grant;
   if (databases !== 'all') {
     const at = forbiddenDatabase(databases, row, args, database);
     if (at >= 0) return noDatabase + at;
@@ -136,11 +173,51 @@ function obstacleTo(
       if (!allowsChannel(channels, args[at] as Buffer, arePatterns)) return noChannel + at;
     }
   }
-  if (keys !== 'all' && row.readsOtherKeys !== undefined) {
-    const at = row.readsOtherKeys(args);
-    if (at > 0 && !keys.some(allowsAllReads)) return noOption + at;
+  return obstacleOfOption(grant, row, args);
+}
+
+function obstacleOfOption({ keys }: Grant, row: CheckedCommand, args: readonly Buffer[]): number {
+  if (keys === 'all' || row.readsOtherKeys === undefined) return none;
+  const at = row.readsOtherKeys(args);
+  return at > 0 && !keys.some(allowsAllReads) ? noOption + at : none;
+}
+
+/** The keys and channels of `obstacleTo`, in steps. */
+function* obstacleOfNames(
+  { keys, channels }: Grant,
+  row: CheckedCommand,
+  args: readonly Buffer[],
+): Generator<void, number> {
+  for (const spec of row.keySpecs) {
+    const need = needOf(row.keyFlags?.(args) ?? spec.flags);
+    if (keys === 'all' || need === undefined) continue;
+    for (const at of keyPlaces(spec, args)) {
+      const key = args[at] as Buffer;
+      if (!(yield* inBatches(keys, key, (some) => allowsKey(some, key, need)))) return noKey + at;
+    }
+  }
+  if (channels === 'all' || row.channels === undefined) return none;
+  const { areMany, arePatterns } = row.channels;
+  for (let at = 1; at < (areMany ? args.length : 2); at++) {
+    const name = args[at] as Buffer;
+    const allows = (some: readonly Buffer[]): boolean => allowsChannel(some, name, arePatterns);
+    if (!(yield* inBatches(channels, name, allows))) return noChannel + at;
   }
   return none;
+}
+
+/** Whether one batch of the patterns allows the name. */
+function* inBatches<Pattern>(
+  patterns: readonly Pattern[],
+  name: Buffer,
+  allows: (batch: readonly Pattern[]) => boolean,
+): Generator<void, boolean> {
+  const size = Math.ceil(comparisonsOfStep / (name.length + 1));
+  for (let from = 0; from < patterns.length; from += size) {
+    yield;
+    if (allows(patterns.slice(from, from + size))) return true;
+  }
+  return false;
 }
 
 /** An argument may be as long as a request, and ACL LOG keeps many refusals. */

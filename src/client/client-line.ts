@@ -19,6 +19,13 @@ function flagsOf({ session, isBlocked }: ClientView): string {
   return flags || 'N';
 }
 
+/** A name may be as long as a request, and CLIENT LIST has the lines of all clients in one text. */
+const shownLengthMax = 4096;
+
+function shown(name: string): string {
+  return name.length > shownLengthMax ? `${name.slice(0, shownLengthMax)}...` : name;
+}
+
 /** `command`: the one that is running. */
 export function clientLine(
   client: ClientView,
@@ -31,7 +38,7 @@ export function clientLine(
   const idle = Math.floor((nowMs - session.lastCommandAtMs) / 1000);
   return (
     `id=${session.id} addr=${session.address} laddr=${session.localAddress} fd=${session.id} ` +
-    `name=${session.name} age=${age} idle=${idle} flags=${flagsOf(client)} ` +
+    `name=${shown(session.name)} age=${age} idle=${idle} flags=${flagsOf(client)} ` +
     `db=${session.database} sub=${subscriptions?.channel.size ?? 0} ` +
     `psub=${subscriptions?.pattern.size ?? 0} ssub=${subscriptions?.shard.size ?? 0} ` +
     `multi=${transaction?.count ?? -1} ` +
@@ -41,7 +48,7 @@ export function clientLine(
     `cmd=${command || 'NULL'} user=${textOf(session.userName)} ` +
     `redir=${redirectOf(session)} ` +
     `resp=${session.protocol} ` +
-    `lib-name=${session.libraryName} lib-ver=${session.libraryVersion}`
+    `lib-name=${shown(session.libraryName)} lib-ver=${shown(session.libraryVersion)}`
   );
 }
 

@@ -13,17 +13,10 @@
 // write is put into an entry as well, and a write that follows an unfinished read waits for it:
 // commands of a connection take effect in order.
 
-import {
-  type ErrorReply,
-  errorReply,
-  isErrorReply,
-  type Reply,
-  wrongArity,
-} from '../../resp/index.js';
+import { errorReply, isErrorReply, type Reply, wrongArity } from '../../resp/index.js';
 import {
   type Awaited,
   arityFits,
-  type CheckedCommand,
   type Command,
   commandByteLength,
   commandKeys,
@@ -36,7 +29,6 @@ import {
   type Refusal,
   readFormOf,
   readKind,
-  refusalOf as refusalOfCommand,
   setShortage,
   slotOf,
   undividedSlot,
@@ -46,10 +38,10 @@ import {
 } from '../../sqlite-sm/index.js';
 import type { Route, Router } from '../cluster/index.js';
 import { limits } from '../options/index.js';
-import { checkedRow, refusalReply } from './access.js';
+import { checkedRow } from './access.js';
+import { AccessChecks } from './access-checks.js';
 import type { BlockedClients } from './blocked/blocked-clients.js';
 import type { BlockedPops } from './blocked/blocked-pops.js';
-import { clientLine } from './client-line.js';
 import type { ClientPause } from './client-pause.js';
 import {
   allVersions,
@@ -64,6 +56,7 @@ import { refusalOf } from './commands/refused.js';
 import { arityAllows, type Blocking, lowerCase, type ServerCommand } from './commands/table.js';
 import { mayBeKept } from './connection/client-tracking.js';
 import type { Connection, HoldReason } from './connection/connection.js';
+import { SharedStateLocks } from './connection/exec-reply.js';
 import {
   noArguments,
   PendingCommand,
@@ -72,6 +65,7 @@ import {
 } from './connection/pending-command.js';
 import { concernsAllKeys, type Room } from './connection/room.js';
 import type { Session } from './connection/session.js';
+import { type Unfinished, unfinished } from './connection/steps.js';
 import { isQueuedInMulti } from './connection/transaction.js';
 import {
   clusterDownReply,
@@ -85,6 +79,7 @@ import {
 } from './error-replies.js';
 import type { ExecutionTimes } from './execution-times.js';
 import { refusalOfScripts, ScriptPermissions } from './script-permissions.js';
+import { ServerCalls } from './server-calls.js';
 import type { ServerContext } from './server-context.js';
 import type { CommandStatistics, Executed, Statistics } from './statistics/statistics.js';
 import { Monitors } from './subscriptions/monitors.js';
@@ -115,7 +110,9 @@ export class Dispatcher {
   readonly #permissions: ScriptPermissions;
   readonly #context: ServerContext;
   readonly #statistics: Statistics;
-  readonly #times: ExecutionTimes;
+  readonly #access: AccessChecks;
+  readonly #calls: ServerCalls;
+  readonly #locks = new SharedStateLocks();
   readonly #blocked: BlockedClients;
   readonly #transactions: Transactions;
   readonly #monitors: Monitors;
@@ -155,7 +152,8 @@ export class Dispatcher {
     this.#permissions = new ScriptPermissions(options.log);
     this.#context = options.context;
     this.#statistics = options.statistics;
-    this.#times = options.times;
+    this.#access = new AccessChecks({ ...options, commandName: () => this.#commandName });
+    this.#calls = new ServerCalls(options);
     this.#blocked = options.blocked;
     this.#nowMs = options.nowMs;
     this.#nowMicroseconds = options.nowMicroseconds;
@@ -168,7 +166,7 @@ export class Dispatcher {
           }
         : undefined;
     });
-    this.#scripts.onRefusals = (session, refusals) => this.#logRefusals(session, refusals);
+    this.#scripts.onRefusals = (session, refusals) => this.#access.logRefusals(session, refusals);
     this.#transactions = new Transactions({
       ...options,
       pause: options.holds.pause,
@@ -184,13 +182,7 @@ export class Dispatcher {
         },
         hold: (connection, reason) => this.#hold(connection, reason),
         redirect: (connection, route) => this.#redirect(connection, route),
-        refusalOfQueued: (connection, { dataCommands }) => {
-          for (const { args, db } of dataCommands) {
-            const refusal = this.#forbid(connection, findCommand(args[0]!)!, args, db);
-            if (refusal !== undefined) return refusal;
-          }
-          return undefined;
-        },
+        refusalOfQueued: (connection, queued) => this.#access.checkQueued(connection, queued),
         count: (connection, name) => this.#count(connection, name),
         timeLater: (connection, pending, command) => {
           this.#timeLater(pending, command);
@@ -252,7 +244,8 @@ export class Dispatcher {
     if (refusal !== undefined) return this.#refuse(connection, refusal);
     if (!connection.session.isAuthenticated) return this.#refuse(connection, notAuthenticated);
     if (connection.session.permissions !== undefined) {
-      const forbidden = this.#forbid(connection, command, args);
+      const forbidden = this.#access.check(connection, command, args);
+      if (forbidden === unfinished) return this.#hold(connection, 'order');
       if (forbidden !== undefined) return this.#refuse(connection, forbidden);
     }
     if (isListening(connection.session)) {
@@ -299,7 +292,8 @@ export class Dispatcher {
       if (!arityFits(data, args.length)) return this.#refuse(connection, wrongArity(data.name));
     }
     if (session.permissions !== undefined && needsUser) {
-      const forbidden = this.#forbid(connection, data ?? checkedRow(command), args);
+      const forbidden = this.#access.check(connection, data ?? checkedRow(command), args);
+      if (forbidden === unfinished) return this.#hold(connection, 'order');
       if (forbidden !== undefined) {
         return command.name === 'exec'
           ? this.#transactions.abort(connection, forbidden)
@@ -332,7 +326,13 @@ export class Dispatcher {
     const hasPendingWrite = connection.hasPending && !connection.hasPendingRead;
     const followsWrites = isMeant(command.followsWrites, args);
     if (followsWrites && hasPendingWrite) return this.#hold(connection, 'order');
-    const counts = this.#count(connection, this.#commandName!);
+    if (this.#locks.blocks(command.name)) {
+      connection.giveWay();
+      return this.#hold(connection, 'order');
+    }
+    const counts = this.#calls.isPaused(args)
+      ? this.#statistics.of(this.#commandName!)
+      : this.#count(connection, this.#commandName!);
     if (followsWrites && command.runEverywhere !== undefined && this.#context.isProxy === true) {
       return this.#runEverywhere(connection, command.runEverywhere, counts, args);
     }
@@ -341,13 +341,15 @@ export class Dispatcher {
     if (isAnswered?.() === false) {
       this.#blocked.block(connection, new PendingCommand(connection), {
         isDone: isAnswered,
-        reply: () => this.#runNow(connection, command, counts, args),
+        reply: () => this.#calls.runWhole(connection, command, counts, args),
         timeoutMs: keyspaceTimeoutMs,
         isBrief: true,
       });
       return true;
     }
-    connection.reply(this.#runNow(connection, command, counts, args));
+    const reply = this.#calls.run(connection, command, counts, args);
+    if (reply === unfinished) return this.#hold(connection, 'order');
+    connection.reply(reply);
     return true;
   }
 
@@ -360,80 +362,33 @@ export class Dispatcher {
   ): boolean {
     const pending = new PendingRead(connection, 0, 0, noArguments);
     connection.replyLater(pending);
+    const startedAt = this.#nowMicroseconds();
     run(this.#context, connection.session, args, (reply) => {
-      this.#countIfFailed(counts, reply);
+      this.#calls.countIfFailed(counts, reply);
       connection.settle(pending, reply);
       this.#context.subscriptions.flushes.add(connection);
     });
+    connection.spend(this.#nowMicroseconds() - startedAt);
     return true;
   }
 
-  /** Undefined: the user of this client may run the command. */
-  #forbid(
-    connection: Connection,
-    command: CheckedCommand,
-    args: readonly Buffer[],
-    database = selectedDatabase(connection.session),
-  ): ErrorReply | undefined {
-    const { session } = connection;
-    const { permissions, userName } = session;
-    const refusal = permissions && refusalOfCommand(permissions, command, args, database);
-    if (refusal === undefined) return undefined;
-    // SORT itself would refuse the option, and Redis does not log that.
-    if (refusal.lacks !== 'option') {
-      this.#context.accessLog.add({
-        reason: refusal.lacks,
-        context: session.transaction === undefined && !session.isInExec ? 'toplevel' : 'multi',
-        object: refusal.name,
-        userName,
-        clientLine: clientLine(connection, this.#nowMs(), this.#commandName),
-      });
+  /** Runs a server command of a transaction when EXEC is answered, or continues it. */
+  runQueued(connection: Connection, args: readonly Buffer[]): Reply | Unfinished {
+    if (!this.#locks.acquire(connection.claim!)) {
+      connection.giveWay();
+      return unfinished;
     }
-    return refusalReply(refusal, userName);
-  }
-
-  #logRefusals(session: Session, refusals: readonly Refusal[]): void {
-    const { accessLog, clients } = this.#context;
-    const client = clients().find((each) => each.session === session);
-    for (const { lacks, name } of refusals) {
-      if (lacks === 'option') continue;
-      accessLog.add({
-        ...{ reason: lacks, context: 'lua', object: name, userName: session.userName },
-        clientLine: client === undefined ? '' : clientLine(client, this.#nowMs()),
-      });
-    }
-  }
-
-  /** Runs a server command of a transaction when EXEC is answered. */
-  runQueued(connection: Connection, args: readonly Buffer[]): Reply {
     const command = findServerCommand(args[0]!)!;
+    const name = fullName(command, args);
+    const isNew = !this.#calls.isPaused(args);
     // An AUTH before it, or a change of users, may have taken the right.
-    if (connection.session.permissions !== undefined && !command.flags.includes('no_auth')) {
-      const forbidden = this.#forbid(connection, checkedRow(command), args);
-      if (forbidden !== undefined) return forbidden;
+    if (isNew && !command.flags.includes('no_auth')) {
+      const verdict = this.#access.check(connection, checkedRow(command), args);
+      if (verdict !== undefined) return verdict;
     }
-    const counts = this.#statistics.of(fullName(command, args));
-    counts.calls += 1;
-    return this.#runNow(connection, command, counts, args);
-  }
-
-  #runNow(
-    connection: Connection,
-    command: ServerCommand,
-    counts: CommandStatistics,
-    args: readonly Buffer[],
-  ): Reply {
-    const { session } = connection;
-    const startedAt = this.#nowMicroseconds();
-    const reply = command.run(this.#context, session, args);
-    const microseconds = this.#nowMicroseconds() - startedAt;
-    if (this.#times.add(counts, microseconds)) {
-      this.#times.addSlow(command, microseconds, session, args);
-    }
-    connection.spend(microseconds);
-    connection.parser.authenticated = session.isAuthenticated;
-    this.#countIfFailed(counts, reply);
-    return reply;
+    const counts = this.#statistics.of(name);
+    if (isNew) counts.calls += 1;
+    return this.#calls.run(connection, command, counts, args);
   }
 
   /**
@@ -453,15 +408,9 @@ export class Dispatcher {
       this.#blocked.block(connection, pending, outcome);
       return true;
     }
-    this.#countIfFailed(counts, outcome);
+    this.#calls.countIfFailed(counts, outcome);
     connection.reply(outcome);
     return true;
-  }
-
-  #countIfFailed(counts: CommandStatistics, reply: Reply): void {
-    if (!isErrorReply(reply)) return;
-    counts.failedCalls += 1;
-    this.#statistics.countError(reply.text);
   }
 
   #dispatchData(connection: Connection, command: Command, args: Buffer[]): boolean {

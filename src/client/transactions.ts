@@ -23,6 +23,7 @@ import {
 } from '../../sqlite-sm/index.js';
 import type { Route, Router } from '../cluster/index.js';
 import { limits } from '../options/index.js';
+import type { Verdict } from './access-checks.js';
 import type { ClientPause } from './client-pause.js';
 import { allVersions, type CommandLog, type CommandVersions } from './command-log.js';
 import { parseDatabase } from './commands/connection.js';
@@ -38,6 +39,7 @@ import {
   WatchRead,
 } from './connection/pending-command.js';
 import type { Room } from './connection/room.js';
+import { unfinished } from './connection/steps.js';
 import type { Transaction } from './connection/transaction.js';
 import type { WatchedKeys } from './connection/watched-keys.js';
 import {
@@ -60,7 +62,7 @@ export interface Gate {
   hold(connection: Connection, reason: HoldReason): false;
   redirect(connection: Connection, route: Exclude<Route, { kind: 'here' }>): boolean;
   /** The rights of the client have changed since MULTI. Undefined: all commands are allowed. */
-  refusalOfQueued(connection: Connection, transaction: Transaction): ErrorReply | undefined;
+  refusalOfQueued(connection: Connection, transaction: Transaction): Verdict;
   /** The command is accepted. */
   count(connection: Connection, name: string): CommandStatistics;
   /** The same, for a command whose time is counted when it has been executed. */
@@ -119,7 +121,9 @@ export class Transactions {
     if (refusal !== undefined) return this.#gate.refuse(connection, refusal);
     const overflow = this.#overflow(connection, transaction, args);
     if (overflow !== undefined) return this.#gate.refuse(connection, overflow);
+    const startedAt = this.#nowMicroseconds();
     transaction.queueServer(args);
+    connection.spend(this.#nowMicroseconds() - startedAt);
     transaction.database = this.#databaseAfter(args, transaction.database);
     return this.#answerQueued(connection);
   }
@@ -249,6 +253,7 @@ export class Transactions {
     if (transaction.isFlawed) return this.#refuseExec(connection, abortReply);
     if (session.permissions !== transaction.permissions) {
       const refusal = this.#gate.refusalOfQueued(connection, transaction);
+      if (refusal === unfinished) return this.#gate.hold(connection, 'order');
       if (refusal !== undefined) return this.abort(connection, refusal);
     }
     if (transaction.dataCommandCount === 0 && watched.count === 0) {

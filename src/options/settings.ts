@@ -6,8 +6,8 @@
 //   CONFIG SET ─▶ set ─▶ publish ─▶ Server ─▶ take, at the proxy and at every replica
 
 import { type ErrorReply, errorReply } from '../../resp/index.js';
-import { matchesGlob } from '../../sqlite-sm/index.js';
 import { exposedHost, parseBind } from './bind-addresses.js';
+import { OptionSearch } from './option-search.js';
 import {
   fieldOf,
   type OptionName,
@@ -68,30 +68,9 @@ export class Settings {
     return Object.fromEntries(change);
   }
 
-  /**
-   * The names and values that match a pattern. A name without wildcards is returned in the case in
-   * which it was asked for, as in Redis.
-   */
-  get(patterns: readonly string[], ofPort: PortParameters): Map<string, string> {
-    const all = this.#shown(ofPort);
-    const found = new Map<string, string>();
-    const taken = new Set<string>();
-    const take = (name: string, shownAs: string): void => {
-      if (taken.has(name)) return;
-      taken.add(name);
-      found.set(shownAs, all.get(name)!);
-    };
-    for (const asked of patterns) {
-      const pattern = asked.toLowerCase();
-      if (!/[*?[]/.test(pattern)) {
-        if (all.has(pattern)) take(pattern, asked);
-        continue;
-      }
-      for (const name of all.keys()) {
-        if (matchesGlob(Buffer.from(pattern), Buffer.from(name))) take(name, name);
-      }
-    }
-    return found;
+  /** For CONFIG GET, with the values of this moment. */
+  search(ofPort: PortParameters): OptionSearch {
+    return new OptionSearch(this.#shown(ofPort));
   }
 
   #shown(ofPort: PortParameters): Map<string, string> {

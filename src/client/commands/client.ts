@@ -159,14 +159,16 @@ function refusalOfMode(mode: ClientTracking, before: ClientTracking | undefined)
   return undefined;
 }
 
+/** In sorted order, a prefix that begins others is directly followed by one of them. */
 function overlapOf(prefixes: readonly string[], existing: readonly string[]): string | undefined {
-  const overlaps = (one: string, other: string): boolean =>
-    one.startsWith(other) || other.startsWith(one);
-  for (const [at, prefix] of prefixes.entries()) {
-    const known = existing.find((each) => overlaps(each, prefix));
-    const given = prefixes.slice(at + 1).find((each) => overlaps(each, prefix));
-    if (known === undefined && given === undefined) continue;
-    return `one of the prefixes '${prefix}' and '${known ?? given}' begins with the other`;
+  if (prefixes.length === 0) return undefined;
+  const given = new Set(prefixes);
+  const sorted = [...prefixes, ...existing].sort();
+  for (let at = 1; at < sorted.length; at += 1) {
+    // A BCAST without PREFIX adds the empty one, which may overlap existing ones.
+    const [shorter, longer] = [sorted[0] === '' ? '' : sorted[at - 1]!, sorted[at]!];
+    if (!longer.startsWith(shorter) || !(given.has(shorter) || given.has(longer))) continue;
+    return `one of the prefixes '${shorter}' and '${longer}' begins with the other`;
   }
   return undefined;
 }

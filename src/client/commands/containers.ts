@@ -13,7 +13,6 @@ import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import {
   arityAllows,
-  type Block,
   lowerCase,
   type RunEverywhere,
   type ServerCommand,
@@ -44,7 +43,12 @@ export function container(row: ContainerRow): ServerCommand {
     followsWrites: everywhere,
     run: (context, session, args) => runSubcommand(name, subcommands, context, session, args),
     runEverywhere: everywhere && runEverywhere(name, subcommands),
-    block: namesWith('block', subcommands) && blockOn(subcommands),
+    block:
+      namesWith('block', subcommands) &&
+      ((...call) => rowOf(subcommands, call[2])?.block?.(...call)),
+    steps:
+      namesWith('steps', subcommands) &&
+      ((...call) => rowOf(subcommands, call[2])?.steps?.(...call)),
     findData: findDataOf(name),
     ...row,
   };
@@ -52,7 +56,7 @@ export function container(row: ContainerRow): ServerCommand {
 
 /** Undefined: none has the column. */
 function namesWith(
-  column: 'asksGroups' | 'block' | 'runEverywhere',
+  column: 'asksGroups' | 'block' | 'runEverywhere' | 'steps',
   subcommands: Subcommands,
 ): readonly string[] | undefined {
   const names = Object.keys(subcommands).filter((each) => subcommands[each]![column] !== undefined);
@@ -99,14 +103,10 @@ function runEverywhere(commandName: string, subcommands: Subcommands): RunEveryw
   };
 }
 
-/** A command that is refused does not wait: `run` answers it. */
-function blockOn(subcommands: Subcommands): Block {
-  return (context, session, args) => {
-    const subcommand = findSubcommand(subcommands, args[1]!);
-    return subcommand !== undefined && arityAllows(subcommand.arity, args.length)
-      ? subcommand.block?.(context, session, args)
-      : undefined;
-  };
+/** Undefined for a command that is refused: `run` answers it. */
+function rowOf(subcommands: Subcommands, args: readonly Buffer[]): Subcommand | undefined {
+  const subcommand = findSubcommand(subcommands, args[1]!);
+  return subcommand && arityAllows(subcommand.arity, args.length) ? subcommand : undefined;
 }
 
 /**

@@ -13,6 +13,7 @@ import {
 import type { CommandFacts } from '../command-facts.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow } from './containers.js';
+import { refusalOfPattern } from './patterns.js';
 import type { ServerCommand, Subcommand, Subcommands } from './table.js';
 
 const described = dataCommands.map(({ name }) => findCommand(Buffer.from(name))!);
@@ -117,6 +118,8 @@ const subcommands: Subcommands = {
   list: {
     ...usual,
     ...answered('list'),
+    run: (context, session, args) =>
+      (args[4] && refusalOfPattern(args[4])) ?? answered('list').run(context, session, args),
     arguments: [
       arg.oneOf(
         'filterby',

@@ -11,6 +11,7 @@ import { crossSlotReply, movedReply, slotNotServedReply } from '../error-replies
 import type { ServerContext } from '../server-context.js';
 import type { Message } from '../subscriptions/message-exchange.js';
 import { container, helpRow } from './containers.js';
+import { refusalOfPattern } from './patterns.js';
 import { isOpenSubscription } from './sentinel.js';
 import type { RunEverywhere, ServerCommand, Subcommands } from './table.js';
 
@@ -24,6 +25,11 @@ function subscribe(kind: SubscriptionKind): ServerCommand['run'] {
 function unsubscribe(kind: SubscriptionKind): ServerCommand['run'] {
   return ({ subscriptions }, session, args) =>
     severalReplies(subscriptions.unsubscribe(kind, session, args.slice(1)));
+}
+
+function psubscribe(context: ServerContext, session: Session, args: readonly Buffer[]): Reply {
+  const refusal = args.map(refusalOfPattern).find((each) => each !== undefined);
+  return refusal ?? subscribe('pattern')(context, session, args);
 }
 
 function ssubscribe(context: ServerContext, session: Session, args: readonly Buffer[]): Reply {
@@ -87,7 +93,11 @@ function answerHere(context: ServerContext, _session: Session, args: readonly Bu
 
 /** CHANNELS and SHARDCHANNELS take one pattern at most. */
 function namesHere(context: ServerContext, session: Session, args: readonly Buffer[]): Reply {
-  return args.length > 3 ? tooMany(args) : answerHere(context, session, args);
+  return refusalOfNames(args) ?? answerHere(context, session, args);
+}
+
+function refusalOfNames(args: readonly Buffer[]): Reply | undefined {
+  return args.length > 3 ? tooMany(args) : args[2] && refusalOfPattern(args[2]);
 }
 
 function tooMany(args: readonly Buffer[]): Reply {
@@ -122,7 +132,8 @@ const numsubEverywhere: RunEverywhere = ({ subscriptions }, _session, args, done
   subscriptions.ask(args.slice(1), (answers) => done(sums(answers as readonly Reply[][])));
 
 const namesEverywhere: RunEverywhere = ({ subscriptions }, _session, args, done) => {
-  if (args.length > 3) return done(tooMany(args));
+  const refusal = refusalOfNames(args);
+  if (refusal !== undefined) return done(refusal);
   subscriptions.ask(args.slice(1), (answers) => done(union(answers as readonly Reply[][])));
 };
 
@@ -226,7 +237,7 @@ export const pubsubCommands = [
     since: '2.0.0',
     summary: 'Subscribe to the channels that match patterns.',
     complexity: 'O(N) for N patterns',
-    run: subscribe('pattern'),
+    run: psubscribe,
   },
   {
     ...publishing,

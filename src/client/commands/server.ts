@@ -12,16 +12,24 @@ import { arg, redisVersion } from '../../../sqlite-sm/index.js';
 import type { PortParameters, SettingsChange } from '../../options/index.js';
 import { auditOf } from '../audit.js';
 import type { Session } from '../connection/session.js';
+import { finish, type Steps } from '../connection/steps.js';
 import { notMemberReply } from '../error-replies.js';
 import type { ServerContext } from '../server-context.js';
 import { setDefaultPassword } from './acl-changes.js';
 import { container, helpRow } from './containers.js';
 import { infoText } from './info.js';
+import { refusalOfPattern } from './patterns.js';
 import { type Blocking, lowerCase, type ServerCommand, type Subcommands } from './table.js';
 
-function configGet(context: ServerContext, _session: Session, args: readonly Buffer[]): Reply {
-  const patterns = args.slice(2).map((arg) => arg.toString('latin1'));
-  const found = context.settings.get(patterns, portParameters(context));
+function* configGet(context: ServerContext, _: Session, args: readonly Buffer[]): Steps<Reply> {
+  const search = context.settings.search(portParameters(context));
+  for (const pattern of args.slice(2)) {
+    const refusal = refusalOfPattern(pattern);
+    if (refusal !== undefined) return refusal;
+    search.add(pattern);
+    yield;
+  }
+  const { found } = search;
   for (const [name, value] of found) {
     if (name.toLowerCase() === 'requirepass') found.set(name, shownPassword(context, value));
   }
@@ -124,7 +132,8 @@ const subcommands: Subcommands = {
     tips: [],
     summary: 'Return the options that match patterns, with their values.',
     complexity: 'O(N) for N patterns',
-    run: configGet,
+    run: (...call) => finish(configGet(...call)),
+    steps: configGet,
   },
   help: helpRow('config', '5.0.0', configHelp),
   resetstat: {

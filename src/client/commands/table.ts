@@ -4,6 +4,7 @@ import type { Reply } from '../../../resp/index.js';
 import type { Command } from '../../../sqlite-sm/index.js';
 import type { CommandFacts, SubcommandFacts } from '../command-facts.js';
 import type { Session } from '../connection/session.js';
+import type { Steps } from '../connection/steps.js';
 import type { ServerContext } from '../server-context.js';
 
 export interface AwaitedKeys {
@@ -60,6 +61,8 @@ export interface ServerCommand extends CommandFacts {
    */
   readonly asksGroups?: true | readonly string[] | undefined;
   readonly run: Run;
+  /** For a command that may take long: `run`, in steps. Undefined: not with these arguments. */
+  readonly steps?: RunInSteps | undefined;
   /**
    * For a command in which all ports of the cluster have a part: runs it at a proxy, unless it is
    * in a transaction. `done` is called once, and later commands may follow meanwhile. It is for
@@ -85,6 +88,8 @@ export interface ServerCommand extends CommandFacts {
 
 export type Run = (context: ServerContext, session: Session, args: readonly Buffer[]) => Reply;
 
+export type RunInSteps = (...call: Parameters<Run>) => Steps<Reply> | undefined;
+
 export type Block = (
   context: ServerContext,
   session: Session,
@@ -107,6 +112,7 @@ export type Subcommand = SubcommandFacts & {
   readonly arity: number;
   readonly asksGroups?: true;
   readonly run: Run;
+  readonly steps?: RunInSteps;
   readonly runEverywhere?: RunEverywhere;
   readonly block?: Block;
 };

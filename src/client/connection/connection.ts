@@ -19,10 +19,12 @@ import {
 import { limits } from '../../options/index.js';
 import type { ByteStream } from '../rdb-transfer.js';
 import { DirectWrite } from './direct-write.js';
+import { type Claim, ExecReply } from './exec-reply.js';
 import { ParkedReads } from './parked-reads.js';
 import { PendingCommand, PendingRead, type ReplyTarget, WatchRead } from './pending-command.js';
 import type { Session } from './session.js';
 import type { SharedReply } from './shared-reply.js';
+import type { Unfinished } from './steps.js';
 import type { Transaction } from './transaction.js';
 
 /** Why a command waits. */
@@ -46,8 +48,8 @@ export interface ConnectionOwner {
   takeFirst?(connection: Connection, socket: Socket, first: Buffer): boolean;
   /** Runs the command or queues it. False when it must be held. */
   dispatch(connection: Connection, args: Buffer[]): boolean;
-  /** Runs a server command of a transaction. */
-  runQueued(connection: Connection, args: readonly Buffer[]): Reply;
+  /** Runs a server command of a transaction, or a part of it. */
+  runQueued(connection: Connection, args: readonly Buffer[]): Reply | Unfinished;
   /** Runs parked reads, oldest first: there is room for replies again. */
   runReads(reads: readonly PendingRead[]): void;
   /** A subscriber was sent something. It may have to be cut off, because it reads too slowly. */
@@ -90,6 +92,8 @@ export class Connection implements ReplyTarget {
   #pendingReads = 0;
   #loggedReads = 0;
   #openTransactions = 0;
+  /** The EXEC whose server commands are running, or paused. */
+  #exec: ExecReply | undefined;
   /** Messages that came while one of its commands was running. They follow the reply. */
   #pushes: SharedReply[] = [];
   /** Bytes of messages behind commands that are under way. */
@@ -190,6 +194,16 @@ export class Connection implements ReplyTarget {
   /** An EXEC is under way whose server commands may change the meaning of later commands. */
   get hasOpenTransaction(): boolean {
     return this.#openTransactions > 0;
+  }
+
+  /** The locks that its running transaction needs. */
+  get claim(): Claim | undefined {
+    return this.#exec?.claim;
+  }
+
+  /** It has used up its turn, and resumes in the next one. */
+  get isGivingWay(): boolean {
+    return this.#isGivingWay;
   }
 
   get pendingCount(): number {
@@ -328,7 +342,7 @@ export class Connection implements ReplyTarget {
       this.session.watched.remove(pending.watched);
     }
     if (!this.#isClosed) return this.#answerSettled();
-    if (pending.transaction !== undefined) this.#publishUnheard(reply, pending.transaction);
+    if (pending.transaction !== undefined) this.#runUnheard(pending);
   }
 
   #answerSettled(): void {
@@ -336,10 +350,13 @@ export class Connection implements ReplyTarget {
       const next = this.#queue[this.#head]!;
       if (!next.isSettled) return this.#forgetAnswered();
       // A reply of any length is sent to a client that reads.
-      if (this.outputBytes > limits.outputBytesMax) return this.destroy();
+      if (this.#exec === undefined && this.outputBytes > limits.outputBytesMax) {
+        return this.destroy();
+      }
       if (next instanceof QueuedPush) this.#queuedPushBytes -= next.byteLength;
-      if (next.transaction !== undefined) this.#answerTransaction(next, next.transaction);
-      else if (!next.isSilent) this.#output.append(next.reply, this.session.protocol);
+      if (next.transaction !== undefined) {
+        if (!this.#answerTransaction(next, next.transaction)) return;
+      } else if (!next.isSilent) this.#output.append(next.reply, this.session.protocol);
       this.#head += 1;
     }
     // Setting `length` would be a call into C++.
@@ -348,32 +365,46 @@ export class Connection implements ReplyTarget {
   }
 
   /** The client has left before its transaction was answered, and others still get its messages. */
-  #publishUnheard(reply: Reply, transaction: Transaction): void {
-    this.#openTransactions -= 1;
-    if (!Array.isArray(reply)) return;
-    for (const args of transaction.publications) this.#owner.runQueued(this, args);
+  #runUnheard({ transaction, reply }: PendingCommand): void {
+    if (transaction === undefined || !Array.isArray(reply)) return;
+    this.#exec = this.#execReplyOf(transaction, reply, true);
+    this.#resumeExec(this.#exec);
   }
 
   /**
    * Its server commands run even if the client does not receive the replies. A HELLO in it changes
-   * the protocol of later replies.
+   * the protocol of later replies. Returns false when it has paused.
    */
-  #answerTransaction({ reply, isSilent }: PendingCommand, transaction: Transaction): void {
-    this.#openTransactions -= 1;
+  #answerTransaction({ reply, isSilent }: PendingCommand, transaction: Transaction): boolean {
     if (!Array.isArray(reply)) {
+      this.#openTransactions -= 1;
       if (!isSilent) this.#output.append(reply, this.session.protocol);
-      return;
+      return true;
     }
-    if (!isSilent) this.#output.appendArrayHeader(transaction.count);
-    const run = (args: readonly Buffer[]): Reply => this.#owner.runQueued(this, args);
-    this.session.isInExec = true;
-    for (const each of transaction.replies(reply as readonly Reply[], run)) {
-      if (!isSilent) this.#output.append(each, this.session.protocol);
+    if (this.#exec === undefined) {
+      if (!isSilent) this.#output.appendArrayHeader(transaction.count);
+      this.#exec = this.#execReplyOf(transaction, reply, isSilent);
+      this.session.isInExec = true;
     }
+    if (!this.#exec.goOn(this)) return false;
+    this.#exec = undefined;
+    this.#openTransactions -= 1;
     this.session.isInExec = false;
     if (!this.#isProcessing) this.#addPushes();
     // A CLIENT REPLY SKIP in the transaction counts EXEC as its own command.
     if (this.session.silentReplies > 0) this.#skipReply();
+    return true;
+  }
+
+  #execReplyOf(transaction: Transaction, dataReplies: Reply[], isSilent: boolean): ExecReply {
+    return new ExecReply({
+      transaction,
+      dataReplies,
+      run: (args) => this.#owner.runQueued(this, args),
+      append: (reply) => {
+        if (!isSilent && !this.#isClosed) this.#output.append(reply, this.session.protocol);
+      },
+    });
   }
 
   /** A connection that always has commands under way must not keep all answered ones. */
@@ -434,13 +465,24 @@ export class Connection implements ReplyTarget {
    */
   spend(microseconds: number): void {
     this.#spentMicroseconds += microseconds;
-    if (this.#spentMicroseconds < turnMicroseconds || this.#isGivingWay) return;
+    if (this.#spentMicroseconds >= turnMicroseconds) this.giveWay();
+  }
+
+  /** Nothing more runs for this client until the next turn of the event loop. */
+  giveWay(): void {
+    if (this.#isGivingWay) return;
     this.#isGivingWay = true;
     setImmediate(() => {
       this.#spentMicroseconds = 0;
       this.#isGivingWay = false;
+      if (this.#exec !== undefined) this.#resumeExec(this.#exec);
       this.resume();
     });
+  }
+
+  #resumeExec(exec: ExecReply): void {
+    if (!this.#isClosed) this.#answerSettled();
+    else if (exec.goOn(this)) this.#exec = undefined;
   }
 
   /** The held command waits only for earlier ones of this connection. */
@@ -575,8 +617,9 @@ export class Connection implements ReplyTarget {
     this.flow.drop();
     this.#owner.onClosed(this);
     // Transactions that were committed, and not answered because the client had not read enough.
-    for (const { isSettled, reply, transaction } of this.#queue.slice(this.#head)) {
-      if (isSettled && transaction !== undefined) this.#publishUnheard(reply, transaction);
+    // A paused one goes on by itself.
+    for (const pending of this.#queue.slice(this.#head)) {
+      if (pending.isSettled && this.#exec === undefined) this.#runUnheard(pending);
     }
   }
 }

@@ -11,7 +11,6 @@
 // order, on the replica that answers. One of them may change the meaning of commands after EXEC
 // (SELECT, HELLO), so these wait for it; see `Connection.hasOpenTransaction`.
 
-import type { Reply } from '../../../resp/index.js';
 import {
   type Command,
   commandByteLength,
@@ -110,11 +109,9 @@ export class Transaction {
     return this.#recordsEnd + this.#serverCallBytes + this.#items.length * itemBytes;
   }
 
-  /** PUBLISH and SPUBLISH among its commands. */
-  get publications(): readonly ServerCall[] {
-    return this.#items.filter(
-      (item) => typeof item !== 'number' && /^s?publish$/i.test(item[0]!.toString('latin1')),
-    ) as ServerCall[];
+  /** In order. A number stands for a data command. */
+  get items(): readonly (number | ServerCall)[] {
+    return this.#items;
   }
 
   /** The data commands, for another check. */
@@ -150,20 +147,6 @@ export class Transaction {
     this.#serverCallBytes += commandByteLength(args);
     this.#serverCallCount += 1;
     this.#items.push(copies);
-  }
-
-  /** Returns all replies in order, and runs each server command when its turn has come. */
-  *replies(
-    dataReplies: readonly Reply[],
-    run: (args: readonly Buffer[]) => Reply,
-  ): Generator<Reply, void> {
-    let at = 0;
-    for (const item of this.#items) {
-      if (typeof item === 'number') {
-        yield dataReplies[at]!;
-        at += 1;
-      } else yield run(item);
-    }
   }
 
   #grow(byteLength: number): void {

@@ -18,7 +18,9 @@ function settings(check?: SettingCheck): Settings {
 const ofPort = { 'cluster-enabled': 'yes', port: '7001', replicaof: '127.0.0.1 7101' };
 
 function got(patterns: readonly string[], from = settings()): Record<string, string> {
-  return Object.fromEntries(from.get(patterns, ofPort));
+  const search = from.search(ofPort);
+  for (const pattern of patterns) search.add(Buffer.from(pattern));
+  return Object.fromEntries(search.found);
 }
 
 const failed = (name: string, reason: string) =>
