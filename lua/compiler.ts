@@ -5,6 +5,7 @@
 // share.
 
 import type { Name } from './errors.js';
+import type { TokenCount } from './lexer.js';
 import type { Capture, Prototype, Step } from './machine.js';
 import { parse } from './parser.js';
 import * as steps from './steps.js';
@@ -29,8 +30,8 @@ const constantRegistersMax = 64;
 const listItemsMax = 50;
 
 /** Throws a `LuaSyntaxError`. `chunkName`: see `shortName`. */
-export function compile(source: string, chunkName: string): Prototype {
-  return new FunctionCompiler(parse(source, chunkName), chunkName).compile();
+export function compile(source: string, chunkName: string, count?: TokenCount): Prototype {
+  return new FunctionCompiler(parse(source, chunkName, count), chunkName).compile();
 }
 
 type ValueOperator = Exclude<BinaryOperator, 'and' | 'or'>;

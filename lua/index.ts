@@ -4,6 +4,7 @@ export { compile } from './compiler.js';
 export { BudgetError, CallError, LuaError, LuaSyntaxError } from './errors.js';
 export { makeGlobals, makeStrict } from './globals.js';
 export { Heap, type HeapLimits } from './heap.js';
+export type { TokenCount } from './lexer.js';
 export { environmentFunctions } from './libraries/environments.js';
 export { makeLibrary } from './libraries/library.js';
 export { stringMetatable } from './libraries/strings.js';
@@ -12,4 +13,5 @@ export { Closure, Machine, type NativeBody, type Prototype } from './machine.js'
 export { exactNumberText, parseNumber, stepsOfText } from './numbers.js';
 export { toText } from './operations.js';
 export { LuaTable } from './table.js';
+export { hashedLengthMax } from './text.js';
 export { isTrue, typeNameOf, type Value } from './values.js';

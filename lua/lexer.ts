@@ -64,18 +64,24 @@ const escapes: Readonly<Record<string, string>> = {
   v: '\v',
 };
 
+/** Gets the number of tokens that were read, also when the source has an error. Starts at 0. */
+export interface TokenCount {
+  tokens: number;
+}
+
 export class Lexer {
   readonly #source: string;
   readonly #chunkName: string;
   #at = 0;
   #line = 1;
   #ahead: Token | undefined;
-  #count = 0;
+  readonly #count: TokenCount;
   /** The line on which the token before `token` ended. */
   lastLine = 1;
   token: Token;
 
-  constructor(source: string, chunkName: string) {
+  constructor(source: string, chunkName: string, count: TokenCount = { tokens: 0 }) {
+    this.#count = count;
     this.#source = source;
     this.#chunkName = chunkName;
     this.token = this.#read();
@@ -116,8 +122,8 @@ export class Lexer {
 
   #read(): Token {
     const source = this.#source;
-    this.#count++;
-    if (this.#count > tokensMax) throw this.errorOfChunk('chunk has too many symbols');
+    this.#count.tokens++;
+    if (this.#count.tokens > tokensMax) throw this.errorOfChunk('chunk has too many symbols');
     this.#skipBlanks();
     const start = this.#at;
     const character = source[start];

@@ -3,7 +3,7 @@
 // The limits and the messages are those of Lua 5.1.
 
 import type { LuaSyntaxError } from './errors.js';
-import { endOfSource, Lexer, type Token } from './lexer.js';
+import { endOfSource, Lexer, type Token, type TokenCount } from './lexer.js';
 import {
   type BinaryOperator,
   type Block,
@@ -48,8 +48,8 @@ const unaryPriority = 8;
 const blockEnds: ReadonlySet<string> = new Set(['else', 'elseif', 'end', 'until', endOfSource]);
 
 /** Throws a `LuaSyntaxError`. */
-export function parse(source: string, chunkName: string): FunctionBody {
-  return new Parser(new Lexer(source, chunkName)).parseChunk();
+export function parse(source: string, chunkName: string, count?: TokenCount): FunctionBody {
+  return new Parser(new Lexer(source, chunkName, count)).parseChunk();
 }
 
 /** A function while the parser reads it. */

@@ -10,8 +10,11 @@
 // the command, before it is done:
 //
 //   keyspace.budget.spend(rows * columns);
+//
+// Scripts draw on the same budget: see scripts/script-budget.ts.
 
 import { errorReply } from '../resp/index.js';
+import type { Script } from './scripts/script.js';
 
 /**
  * The same on all replicas, so these are no options; only tests change them. A step is worth about
@@ -25,6 +28,9 @@ export const recordLimits = { steps: 1_000_000_000, bytes: 256 * 1024 * 1024 };
  */
 export const loneCommandFactor = 4;
 
+/** How often the steps of the scripts in one entry are halved at most: see `beginScript`. */
+const halvingsMax = 10;
+
 const elementSteps = 10;
 const bytesPerStep = 64;
 const comparisonsPerStep = 8;
@@ -34,6 +40,8 @@ const objectBytes = 100;
 export interface Allowance {
   steps: number;
   bytes: number;
+  /** Scripts whose compilation it has paid for, by `keyOfSource`. */
+  compiled: Map<string, Script> | undefined;
 }
 
 /** Thrown to end the running command, which is then undone. */
@@ -46,6 +54,7 @@ export const beyondBudget = errorReply(
 const unlimited: Allowance = {
   steps: Number.POSITIVE_INFINITY,
   bytes: Number.POSITIVE_INFINITY,
+  compiled: undefined,
 };
 
 export class Budget {
@@ -57,6 +66,8 @@ export class Budget {
   stepsMax: number | undefined;
   /** What the last record has cost. */
   lastSteps = 0;
+  /** Scripts of the running entry that were aborted at a limit. Only writes count. */
+  abortedScripts = 0;
   #replacedBytes = 0;
 
   /** A record follows. There is no limit between two records. */
@@ -64,12 +75,32 @@ export class Budget {
     const allowance = this.#ofRecord;
     allowance.steps = this.stepsMax ?? recordLimits.steps;
     allowance.bytes = bytes;
+    allowance.compiled = undefined;
     this.left = allowance;
   }
 
   /** The record is this command alone. */
   beginLone(): void {
     if (this.left !== unlimited) this.left.bytes *= loneCommandFactor;
+  }
+
+  /**
+   * A script is about to run. Each aborted script halves the steps of the later ones in its entry,
+   * so a pipeline of a thousand endless loops costs about as much as three of them.
+   */
+  beginScript(): void {
+    const { left, abortedScripts } = this;
+    if (abortedScripts === 0 || left === unlimited) return;
+    const steps = recordLimits.steps / 2 ** Math.min(abortedScripts, halvingsMax);
+    left.steps = Math.min(left.steps, steps);
+  }
+
+  /** The record can run the script again without paying for its compilation. */
+  keepCompiled(key: string, script: Script): void {
+    const { left } = this;
+    if (left === unlimited) return;
+    left.compiled ??= new Map();
+    left.compiled.set(key, script);
   }
 
   end(): void {

@@ -26,7 +26,7 @@ import {
   withoutBulks,
   wrongArity,
 } from '../resp/index.js';
-import { type Allowance, BeyondBudgetError, beyondBudget } from './budget.js';
+import { BeyondBudgetError, beyondBudget } from './budget.js';
 import {
   type CommandNumbers,
   type DecodedCommand,
@@ -52,6 +52,7 @@ import { RecordsAhead } from './records-ahead.js';
 import { HeldSlotError, heldSlot } from './rounds/open-rounds.js';
 import { RowTooLongError, rowTooLong } from './row-limit.js';
 import { correctedApplyVersion } from './schema.js';
+import { TransactionAllowances } from './transaction-allowances.js';
 
 /**
  * Bytes of the replies of one transaction. Beyond it only its writes go on, and are answered with
@@ -174,6 +175,7 @@ export class EntryRunner {
       if (isPauseDue?.(budget.lastSteps) === true && underWay.offset < payload.length) return false;
     }
     this.#underWay = undefined;
+    budget.abortedScripts = 0;
     this.#ahead.clear();
     return true;
   }
@@ -331,20 +333,18 @@ export class EntryRunner {
       if (!this.#isUnchanged(watched, stamp)) return nullArrayReply;
     }
     const { budget } = this.#keyspace;
-    // A replica that answers nobody leaves out the reads, so they have a budget of their own.
-    const ofWrites = budget.left;
-    const ofReads: Allowance = { ...ofWrites };
+    const allowances = new TransactionAllowances(this.#keyspace, transaction.commands);
     const replies: Reply[] = [];
     let bytesLeft = replyBytesMax;
     let keptBytesLeft = isOnlyKept ? keptReplyBytesMax : Number.POSITIVE_INFINITY;
-    for (const command of transaction.commands) {
+    for (const [at, command] of transaction.commands.entries()) {
       // Nothing can make them shorter again.
       if (keptBytesLeft < 0) {
         this.#isReplyLocal = true;
         if (command.kind === readKind) continue;
         replies.length = 0;
       }
-      budget.left = command.kind === readKind ? ofReads : ofWrites;
+      budget.left = allowances.of(at);
       if (budget.isSpent) {
         replies.push(beyondBudget);
         continue;

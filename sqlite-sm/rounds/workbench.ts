@@ -30,13 +30,26 @@ import {
 } from './contents.js';
 import { idOfKey, type NamedKey } from './named-key.js';
 import type { ChangedContents, EvaluatedScript } from './round-records.js';
-import { decodePart, roundShare } from './trial.js';
+import { decodePart } from './trial.js';
 
 /** Commands such as SUNIONSTORE make more than they get. */
 const changedBytesMax = 4 * contentBytesMax;
-/** For all groups together: the releases that are owed are one row of live.db. */
+/** For all groups together: the changes are in one record of the coordinator's log. */
 const allChangedBytesMax = 4 * changedBytesMax;
+/**
+ * The share of a record's steps for each transaction. Only the leader runs it, and its followers
+ * must hear from it within an election timeout.
+ */
+const stepsShare = 1 / 10;
+/** What a key event counts besides the name of its key. */
+const eventBytes = 48;
 const refusalsMax = 10;
+
+interface GroupChanges {
+  readonly packer: ContentPacker;
+  readonly events: KeyEvent[];
+  byteLength: number;
+}
 
 export interface WorkbenchOptions extends Pick<RunnerOptions, 'onCommandFailure'> {
   /** The state of the crossing group, for its scripts and functions. */
@@ -68,7 +81,7 @@ export class Workbench {
       ...{ changes: unsaved(), random, accesses: new AccessClock(random) },
       ...{ libraries: state.libraries, onNewElements: ignore, onFlush: ignore, onMiss: ignore },
     });
-    keyspace.budget.stepsMax = recordLimits.steps * roundShare;
+    keyspace.budget.stepsMax = recordLimits.steps * stepsShare;
     keyspace.scriptRunner = new ScriptRunner(commands, {
       publish: (message) => this.messages.push(message),
       onRefusal: (refusal) => {
@@ -125,28 +138,37 @@ export class Workbench {
     return entry < 0 || keys.entries.version(entry) !== unchangedVersion;
   }
 
-  /** The changed keys by their groups. Undefined when they are too large. */
+  /** The changed keys and their events by group. Undefined when they are too large. */
   changesBy(groupOf: (key: NamedKey) => number): Map<number, ChangedContents> | undefined {
-    const groups = new Map<number, { packer: ContentPacker; events: KeyEvent[] }>();
-    let byteLength = 0;
+    const groups = new Map<number, GroupChanges>();
+    let allBytes = 0;
+    const count = (changes: GroupChanges, byteLength: number): void => {
+      changes.byteLength += byteLength;
+      allBytes += byteLength;
+      if (changes.byteLength > changedBytesMax || allBytes > allChangedBytesMax) {
+        throw new TooMuchContentError();
+      }
+    };
     try {
       for (const key of this.#changed.values()) {
         const group = groupOf(key);
-        if (!groups.has(group)) {
-          groups.set(group, {
-            packer: new ContentPacker(this.#keyspace, changedBytesMax),
-            events: [],
-          });
-        }
-        byteLength += groups.get(group)?.packer.add(key) ?? 0;
-        if (byteLength > allChangedBytesMax) return undefined;
+        const changes = groups.get(group) ?? {
+          packer: new ContentPacker(this.#keyspace, changedBytesMax),
+          events: [],
+          byteLength: 0,
+        };
+        groups.set(group, changes);
+        count(changes, changes.packer.add(key));
+      }
+      for (const event of this.#events) {
+        const changes = groups.get(groupOf({ db: event.database, name: event.name }));
+        if (changes === undefined) continue;
+        count(changes, eventBytes + event.name.length);
+        changes.events.push(event);
       }
     } catch (error) {
       if (error instanceof TooMuchContentError) return undefined;
       throw error;
-    }
-    for (const event of this.#events) {
-      groups.get(groupOf({ db: event.database, name: event.name }))?.events.push(event);
     }
     return new Map(
       [...groups].map(([group, { packer, events }]) => [group, { keys: packer.pack(), events }]),

@@ -19,9 +19,11 @@ import {
   Machine,
   type Prototype,
   stringMetatable,
+  type TokenCount,
   type Value,
 } from '../../lua/index.js';
 import { type ErrorReply, errorReply, splitInlineCommand } from '../../resp/index.js';
+import type { Budget } from '../budget.js';
 import { errorText, readableText } from './conversions.js';
 import {
   isName,
@@ -31,15 +33,19 @@ import {
   releasedRegistrationGlobals,
   wrongName,
 } from './register-function.js';
+import { chargeLuaSteps, chargeSource, chargeTokens } from './script-budget.js';
 
 /** Limits for the library's own code. They leave most of the limits of a call to the function. */
 export const libraryLimits = { steps: 500_000, bytes: 16 * 1024 * 1024 };
 
 interface Contents {
   readonly prototype: Prototype;
-  /** Steps that the library's own code has used. */
-  readonly steps: number;
   readonly functions: readonly LibraryFunction[];
+}
+
+/** What it took to compile a library and run its own code, whether or not that succeeded. */
+interface Cost extends TokenCount {
+  steps: number;
 }
 
 export class Library {
@@ -48,6 +54,7 @@ export class Library {
   readonly source: string;
   readonly #isCorrected: boolean;
   #contents: Contents | ErrorReply | undefined;
+  readonly #cost: Cost = { tokens: 0, steps: 0 };
 
   /**
    * `source` may turn out to be wrong: see `refusal`. `isCorrected`: the group is at
@@ -76,9 +83,18 @@ export class Library {
     this.#read();
   }
 
+  /** As `prepare`, at the expense of a record. */
+  prepareWithin(budget: Budget): void {
+    chargeSource(budget, this.source);
+    this.#read();
+    chargeTokens(budget, this.#cost.tokens);
+    chargeLuaSteps(budget, this.#cost.steps);
+  }
+
+  /** The Lua steps of its own code. */
   get steps(): number {
-    const contents = this.#read();
-    return 'kind' in contents ? 0 : contents.steps;
+    this.#read();
+    return this.#cost.steps;
   }
 
   /** Makes one of its functions, for one call. */
@@ -90,20 +106,20 @@ export class Library {
   }
 
   #read(): Contents | ErrorReply {
-    this.#contents ??= readContents(this.source, this.#isCorrected);
+    this.#contents ??= readContents(this.source, this.#isCorrected, this.#cost);
     return this.#contents;
   }
 }
 
-function readContents(source: string, isCorrected: boolean): Contents | ErrorReply {
+function readContents(source: string, isCorrected: boolean, cost: Cost): Contents | ErrorReply {
+  const heap = new Heap(libraryLimits);
+  cost.tokens = 0;
   try {
-    const prototype = compile(source.slice(source.indexOf('\n')), '@user_function');
-    const heap = new Heap(libraryLimits);
+    const prototype = compile(source.slice(source.indexOf('\n')), '@user_function', cost);
     const functions = [...register(prototype, heap, isCorrected).functions.values()];
     if (functions.length === 0) return errorReply('ERR No functions registered');
     return {
       prototype,
-      steps: heap.stepsUsed,
       // Without the functions of Lua, which belong to that run.
       functions: functions.map(({ name, description, flags }) => ({ name, description, flags })),
     };
@@ -118,6 +134,8 @@ function readContents(source: string, isCorrected: boolean): Contents | ErrorRep
     const { steps, bytes } = libraryLimits;
     const limit = error.resource === 'steps' ? `${steps} steps` : `${bytes} bytes of memory`;
     return errorReply(`ERR Error registering functions: the library needs more than ${limit}`);
+  } finally {
+    cost.steps = Math.min(heap.stepsUsed, libraryLimits.steps);
   }
 }
 

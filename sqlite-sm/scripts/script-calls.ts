@@ -31,6 +31,7 @@ import { movesData } from '../rounds/used-keys.js';
 import { usersApplyVersion } from '../schema.js';
 import { parseInteger } from '../values/integers.js';
 import { type OwnCommand, ownCommands } from './own-commands.js';
+import type { ScriptBudget } from './script-budget.js';
 import type { LimitedUser } from './script-users.js';
 import { info, pubsub, type ScriptedCommands, wait } from './server-facts.js';
 
@@ -61,8 +62,8 @@ const commandsOfClients: ReadonlySet<string> = new Set(
   ).split(' '),
 );
 
-/** A command is worth about a microsecond. */
-const callSteps = 60;
+/** For `redis.acl_check_cmd`, besides the patterns. */
+const checkSteps = 60;
 /** For commands that visit elements without returning them: per element of their keys. */
 const visitSteps = 10;
 const visitors =
@@ -134,6 +135,7 @@ export class ScriptCalls {
   protocol: ProtocolVersion = 2;
   readonly #commands: CommandTable;
   readonly #described: ScriptedCommands;
+  readonly #budget: ScriptBudget;
   readonly #heap: Heap;
   readonly #isReadonly: boolean;
   readonly #mayExceedMaxmemory: boolean;
@@ -145,7 +147,7 @@ export class ScriptCalls {
     readonly keyspace: Keyspace;
     readonly commands: CommandTable;
     readonly described: ScriptedCommands;
-    readonly heap: Heap;
+    readonly budget: ScriptBudget;
     readonly isReadonly: boolean;
     /** It says so in its first line. */
     readonly mayExceedMaxmemory: boolean;
@@ -156,7 +158,8 @@ export class ScriptCalls {
     this.keyspace = options.keyspace;
     this.#commands = options.commands;
     this.#described = options.described;
-    this.#heap = options.heap;
+    this.#budget = options.budget;
+    this.#heap = options.budget.heap;
     this.#isReadonly = options.isReadonly;
     this.#mayExceedMaxmemory = options.mayExceedMaxmemory;
     this.#user = options.user;
@@ -165,9 +168,11 @@ export class ScriptCalls {
 
   /** `args` has at least a name. */
   call(args: readonly Buffer[]): Reply {
-    this.#heap.spend(callSteps);
+    this.#budget.beginCall();
     const command = this.#find(args);
-    return command === undefined ? this.#callOwn(args) : this.#run(command, args);
+    const reply = command === undefined ? this.#callOwn(args) : this.#run(command, args);
+    this.#budget.settle();
+    return reply;
   }
 
   /** Undefined when it is no data command. */
@@ -185,7 +190,7 @@ export class ScriptCalls {
 
   /** `redis.acl_check_cmd`. Undefined: there is no such command. */
   mayCall(args: readonly Buffer[]): boolean | undefined {
-    this.#heap.spend(callSteps);
+    this.#heap.spend(checkSteps);
     const name = (args[0] as Buffer).toString('latin1').toLowerCase();
     const found = this.#find(args);
     const data = found && args.length > 1 ? memberOf(found, args) : found;
@@ -241,6 +246,7 @@ export class ScriptCalls {
     // A read's copies are free when the script has the reply: the heap counts the memory that the
     // script keeps.
     if (!command.isWrite) left.bytes = bytes;
+    else this.#budget.keep(args, bytes - left.bytes);
     if (stretched !== undefined) {
       const addedBytes = keyspace.strings.peekLength(stretched) - lengthBefore;
       this.#heap.spend(Math.floor(Math.max(0, addedBytes) / newBytesPerStep));
@@ -363,6 +369,7 @@ export class ScriptCalls {
   /** How many clients get it is not the same on every replica, so a script is told that none do. */
   publish([, channel, text]: readonly Buffer[], isSharded: boolean): Reply {
     if (this.#isReadonly) return readonlyScript;
+    this.#budget.keep([channel as Buffer, text as Buffer]);
     this.messages.push({ channel: channel as Buffer, text: text as Buffer, isSharded });
     return 0;
   }

@@ -12,7 +12,7 @@ import type { Buffer } from 'node:buffer';
 import {
   BudgetError,
   Closure,
-  Heap,
+  type Heap,
   type HeapLimits,
   LuaError,
   LuaTable,
@@ -22,24 +22,26 @@ import {
   type Value,
 } from '../../lua/index.js';
 import { type ErrorReply, errorReply, type Reply } from '../../resp/index.js';
+import { BeyondBudgetError } from '../budget.js';
 import { shortages } from '../command-codec.js';
 import type { CommandTable } from '../commands/table.js';
 import type { Keyspace } from '../keyspace.js';
 import type { Refusal } from '../permissions.js';
 import { seededRandom } from '../random-ranks.js';
-import { correctedApplyVersion } from '../schema.js';
+import { correctedApplyVersion, recordBudgetApplyVersion } from '../schema.js';
 import { errorText, readableText, toReply } from './conversions.js';
 import type { FoundFunction } from './library-store.js';
 import { presentGlobals, releasedGlobals } from './redis-library.js';
-import { type Script, ScriptCache } from './script.js';
+import { keyOfSource, type Script, ScriptCache } from './script.js';
+import { chargeSource, chargesScripts, chargeTokens, ScriptBudget } from './script-budget.js';
 import { beyondMaxmemory, ScriptCalls, type ScriptMessage } from './script-calls.js';
 import { ScriptUsers } from './script-users.js';
 import { ScriptedCommands } from './server-facts.js';
 
 /**
  * Every replica must end a script at the same point, so these are no options. They are for scripts
- * that would never end: a script may take seconds. Its reads and writes have a budget as well
- * (budget.ts).
+ * that would never end: a script may take seconds. It also draws on the budget of its record
+ * (script-budget.ts).
  */
 export const scriptLimits = {
   steps: 50_000_000,
@@ -107,13 +109,13 @@ export class ScriptRunner {
     args: readonly Buffer[],
     isReadonly: boolean,
   ): Reply {
-    const script = this.#compiled.get(text.toString('latin1'), isCorrected(keyspace));
-    if ('kind' in script) return script;
-    const reply = this.#run(keyspace, programOf(keyspace, script), keys, args, isReadonly);
-    // After the run, which may have been undone.
-    if (isReadonly) this.#rememberRead(script);
-    else this.#keep(keyspace, script, false);
-    return reply;
+    return this.#withScript(keyspace, text.toString('latin1'), undefined, (script) => {
+      const reply = this.#run(keyspace, programOf(keyspace, script), keys, args, isReadonly);
+      // After the run, which may have been undone.
+      if (isReadonly) this.#rememberRead(script);
+      else this.#keep(keyspace, script, false);
+      return reply;
+    });
   }
 
   /** EVALSHA and EVALSHA_RO. */
@@ -128,9 +130,9 @@ export class ScriptRunner {
     const ofReads = isReadonly ? this.#ofReads.get(digest) : undefined;
     const source = keyspace.scripts.find(digest)?.source ?? ofReads;
     if (source === undefined) return noScript;
-    const script = this.#compiled.get(source, isCorrected(keyspace));
-    if ('kind' in script) return script;
-    return this.#run(keyspace, programOf(keyspace, script), keys, args, isReadonly);
+    return this.#withScript(keyspace, source, digest, (script) =>
+      this.#run(keyspace, programOf(keyspace, script), keys, args, isReadonly),
+    );
   }
 
   /** FCALL and FCALL_RO. */
@@ -152,15 +154,43 @@ export class ScriptRunner {
 
   /** SCRIPT LOAD. */
   load(keyspace: Keyspace, text: Buffer): Reply {
-    const script = this.#compiled.get(text.toString('latin1'), isCorrected(keyspace));
-    if ('kind' in script) return script;
-    // Client libraries load the scripts that release a lock, too. Without room they make room for
-    // each other.
-    this.#keep(keyspace, script, keyspace.shortage === shortages.none);
-    return script.sha1;
+    return this.#withScript(keyspace, text.toString('latin1'), undefined, (script) => {
+      // Client libraries load the scripts that release a lock, too. Without room they make room for
+      // each other.
+      this.#keep(keyspace, script, keyspace.shortage === shortages.none);
+      return script.sha1;
+    });
   }
 
-  #keep({ scripts, counts }: Keyspace, { sha1, source }: Script, isLoaded: boolean): void {
+  /** A record pays once for compiling each of its scripts, and keeps them until it ends. */
+  #withScript(
+    keyspace: Keyspace,
+    source: string,
+    sha1: string | undefined,
+    use: (script: Script) => Reply,
+  ): Reply {
+    const { budget } = keyspace;
+    const key = keyOfSource(source, sha1);
+    const paid = budget.left.compiled?.get(key);
+    if (paid !== undefined) return use(paid);
+    const isCharged = chargesScripts(keyspace);
+    const count = { tokens: 0 };
+    if (isCharged) chargeSource(budget, source);
+    const script = this.#compiled.get(key, source, isCorrected(keyspace), count);
+    if (isCharged) chargeTokens(budget, count.tokens);
+    if ('kind' in script) return script;
+    const reply = use(script);
+    // Not earlier: a command that throws runs again, with the budget that it began with.
+    if (isCharged) budget.keepCompiled(key, script);
+    return reply;
+  }
+
+  #keep(keyspace: Keyspace, { sha1, source }: Script, isLoaded: boolean): void {
+    const { scripts, counts, budget } = keyspace;
+    const known = scripts.find(sha1);
+    const isChange = known === undefined || (isLoaded && !known.isLoaded);
+    // The store is copied for the undo log.
+    if (isChange && chargesScripts(keyspace)) budget.visit(scripts.count);
     counts.evictedScripts += scripts.add(sha1, source, isLoaded);
   }
 
@@ -199,16 +229,19 @@ export class ScriptRunner {
     const { random } = keyspace;
     const counter = keyspace.numbers.last;
     const limits = limitsOf(keyspace);
-    const heap = new Heap(limits);
-    const isReadonly = isRead || promisesReads;
     const { permissions } = keyspace;
+    // They are compared with those of the last script.
+    if (permissions && chargesScripts(keyspace)) keyspace.budget.read(permissions.length);
+    const budget = new ScriptBudget(keyspace, limits);
+    const { heap } = budget;
+    const isReadonly = isRead || promisesReads;
     const calls = new ScriptCalls({
       keyspace,
       user: permissions === undefined ? undefined : this.#users.find(permissions),
       onRefusal: this.#news.onRefusal,
       commands: this.#commands,
       described: this.#described,
-      heap,
+      budget,
       isReadonly,
       mayExceedMaxmemory,
     });
@@ -232,12 +265,18 @@ export class ScriptRunner {
         bytesLeft: replyBytesMax,
       };
       const reply = toReply(returning, result);
+      budget.settle();
       if (calls.messages.length > 0) this.#publishLater(keyspace, calls.messages);
       return reply;
     } catch (error) {
+      const isAborted = error instanceof BudgetError || error instanceof BeyondBudgetError;
+      if (isAborted && !isRead && keyspace.applyVersion >= recordBudgetApplyVersion) {
+        keyspace.budget.abortedScripts += 1;
+      }
       const reply = replyOf(error, name, limits);
-      // A mistake of ours: the caller undoes the command.
+      // The record's budget, or a mistake of ours: the caller undoes the command.
       if (reply === undefined) throw error;
+      budget.settle();
       if (!isRead) keyspace.rollBack(counter);
       return reply;
     } finally {

@@ -1,7 +1,13 @@
 // A script that was compiled, and those that were compiled before.
 
 import { createHash } from 'node:crypto';
-import { compile, LuaSyntaxError, type Prototype } from '../../lua/index.js';
+import {
+  compile,
+  hashedLengthMax,
+  LuaSyntaxError,
+  type Prototype,
+  type TokenCount,
+} from '../../lua/index.js';
 import { type ErrorReply, errorReply } from '../../resp/index.js';
 import { readableText } from './conversions.js';
 
@@ -10,6 +16,7 @@ export interface Script {
   /** Its bytes, each as a character. */
   readonly source: string;
   readonly prototype: Prototype;
+  readonly tokenCount: number;
   /** Undefined without a first line that says so: then the script may do everything. */
   readonly flags: ReadonlySet<string> | undefined;
 }
@@ -29,20 +36,34 @@ const keptBytesMax = 16 * 1024 * 1024;
 /** A step takes some 200 bytes. */
 const keptStepsMax = 500_000;
 
+/**
+ * The key of a script in a map. V8 hashes long strings by their length alone, so these go by their
+ * digest, behind a character that no source has.
+ */
+export function keyOfSource(source: string, sha1?: string): string {
+  return source.length <= hashedLengthMax ? source : `\u0100${sha1 ?? digestOf(source)}`;
+}
+
+function digestOf(source: string): string {
+  return createHash('sha1').update(source, 'latin1').digest('hex');
+}
+
 export class ScriptCache {
   #scripts = new Map<string, Script>();
   #bytes = 0;
   #steps = 0;
 
-  /** An error when it is no valid script. */
   /**
-   * An error when it is no valid script. `isCorrected`: the group is at `correctedApplyVersion`,
-   * and stays there.
+   * An error when it is no valid script. `key`: of `keyOfSource`. `isCorrected`: the group is at
+   * `correctedApplyVersion`, and stays there. `count` is set whether or not the script was cached.
    */
-  get(source: string, isCorrected: boolean): Script | ErrorReply {
-    const known = this.#scripts.get(source);
-    if (known !== undefined) return known;
-    const script = read(source, isCorrected);
+  get(key: string, source: string, isCorrected: boolean, count: TokenCount): Script | ErrorReply {
+    const known = this.#scripts.get(key);
+    if (known !== undefined) {
+      count.tokens = known.tokenCount;
+      return known;
+    }
+    const script = read(source, isCorrected, count);
     if ('kind' in script) return script;
     const { stepCount } = script.prototype;
     this.#bytes += source.length;
@@ -53,18 +74,18 @@ export class ScriptCache {
       this.#bytes = source.length;
       this.#steps = stepCount;
     }
-    this.#scripts.set(source, script);
+    this.#scripts.set(key, script);
     return script;
   }
 }
 
-function read(source: string, isCorrected: boolean): Script | ErrorReply {
+function read(source: string, isCorrected: boolean, count: TokenCount): Script | ErrorReply {
   const header = readHeader(source, isCorrected);
   if ('kind' in header) return header;
   try {
-    const prototype = compile(source.slice(header.length), '@user_script');
-    const sha1 = createHash('sha1').update(source, 'latin1').digest('hex');
-    return { sha1, source, prototype, flags: header.flags };
+    const prototype = compile(source.slice(header.length), '@user_script', count);
+    const { flags } = header;
+    return { sha1: digestOf(source), source, prototype, tokenCount: count.tokens, flags };
   } catch (error) {
     if (!(error instanceof LuaSyntaxError)) throw error;
     return errorReply(`ERR Error compiling script (new function): ${readableText(error.text)}`);

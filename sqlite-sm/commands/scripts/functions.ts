@@ -15,10 +15,12 @@ import { correctedApplyVersion } from '../../schema.js';
 import { readLibrary } from '../../scripts/library.js';
 import type { LibraryFunction } from '../../scripts/register-function.js';
 import { scriptFlags } from '../../scripts/script.js';
+import { chargesScripts } from '../../scripts/script-budget.js';
 import { matchesGlob } from '../../values/glob.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import type { DataCommand } from '../table.js';
+import { chargeCopy, chargeFunctions, chargeNewLibrary } from './function-costs.js';
 import { dump, restore } from './function-dump.js';
 import { findDuplicate, wrongSubcommand } from './function-refusals.js';
 import {
@@ -49,7 +51,8 @@ function call(isReadonly: boolean): DataCommand['run'] {
 
 // ------------------------------------------------------------------------------ changes
 
-function load({ libraries: store, applyVersion }: Keyspace, args: readonly Buffer[]): Reply {
+function load(keyspace: Keyspace, args: readonly Buffer[]): Reply {
+  const { libraries: store, applyVersion } = keyspace;
   const options = args.slice(2, -1);
   const unknown = options.find((option) => !isWord(option, 'replace'));
   if (unknown !== undefined) return errorReply(`ERR Unknown option given: ${unknown}`);
@@ -63,15 +66,19 @@ function load({ libraries: store, applyVersion }: Keyspace, args: readonly Buffe
     return errorReply(`ERR Library '${name}' already exists`);
   }
   const others = [...store.libraries.values()].filter((each) => each.name !== name);
+  chargeFunctions(keyspace, others);
+  chargeNewLibrary(keyspace, library);
   const refusal = library.refusal ?? findDuplicate(others, [library]);
   if (refusal !== undefined) return refusal;
   store.replace([...others, library]);
   return name;
 }
 
-function remove({ libraries: store }: Keyspace, args: readonly Buffer[]): Reply {
+function remove(keyspace: Keyspace, args: readonly Buffer[]): Reply {
+  const { libraries: store } = keyspace;
   const name = (args[2] as Buffer).toString('latin1');
   if (!store.libraries.has(name)) return libraryNotFound;
+  chargeFunctions(keyspace, store.libraries.values());
   store.replace([...store.libraries.values()].filter((library) => library.name !== name));
   return okReply;
 }
@@ -88,7 +95,7 @@ function flush({ libraries: store }: Keyspace, args: readonly Buffer[]): Reply {
 
 // ------------------------------------------------------------------------------ reads
 
-function list({ libraries: store }: Keyspace, args: readonly Buffer[]): Reply {
+function list(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   let pattern: Buffer | undefined;
   let hasSource = false;
   for (let at = 2; at < args.length; at++) {
@@ -100,16 +107,23 @@ function list({ libraries: store }: Keyspace, args: readonly Buffer[]): Reply {
       pattern = inLowerCase((args[at] as Buffer).toString('latin1'));
     } else return errorReply(`ERR Unknown argument ${word}`);
   }
-  return [...store.libraries.values()]
-    .filter(({ name }) => pattern === undefined || matchesGlob(pattern, inLowerCase(name)))
-    .map(({ name, source, functions }) =>
-      mapReply([
-        ['library_name', name],
-        ['engine', 'LUA'],
-        ['functions', functions.map(describe)],
-        ...(hasSource ? [['library_code', Buffer.from(source, 'latin1')] as const] : []),
-      ]),
-    );
+  const all = [...keyspace.libraries.libraries.values()];
+  chargeFunctions(keyspace, all);
+  const listed = all.filter(({ name }) => {
+    if (pattern === undefined) return true;
+    const text = inLowerCase(name);
+    if (chargesScripts(keyspace)) keyspace.budget.match(pattern, text);
+    return matchesGlob(pattern, text);
+  });
+  if (hasSource) for (const library of listed) chargeCopy(keyspace, library);
+  return listed.map(({ name, source, functions }) =>
+    mapReply([
+      ['library_name', name],
+      ['engine', 'LUA'],
+      ['functions', functions.map(describe)],
+      ...(hasSource ? [['library_code', Buffer.from(source, 'latin1')] as const] : []),
+    ]),
+  );
 }
 
 function inLowerCase(text: string): Buffer {

@@ -1,0 +1,42 @@
+// Divides the budget of a transaction between its writes and its reads.
+//
+// A replica that answers no client skips the reads, so what they use must not count against the
+// writes. Reads get a small allowance of their own, and after the last write what the writes left.
+
+import type { Allowance } from './budget.js';
+import { type DecodedCommand, readKind } from './command-codec.js';
+import type { Keyspace } from './keyspace.js';
+import { recordBudgetApplyVersion } from './schema.js';
+
+/** The share of a record's steps for reads that a write follows. */
+const earlyReadShare = 1 / 4;
+
+export class TransactionAllowances {
+  readonly #commands: readonly DecodedCommand[];
+  readonly #ofWrites: Allowance;
+  readonly #ofReads: Allowance;
+  /** Position of the read that takes over the remaining steps of the writes; -1 for none. */
+  readonly #takeOverAt: number = -1;
+  readonly #earlyReadSteps: number = 0;
+
+  /** The budget of the record has begun. */
+  constructor({ budget, applyVersion, declared }: Keyspace, commands: readonly DecodedCommand[]) {
+    this.#commands = commands;
+    this.#ofWrites = budget.left;
+    // Only the leader runs a transaction on copied keys, so nothing is skipped there.
+    this.#ofReads = declared === undefined ? { ...budget.left } : budget.left;
+    if (declared !== undefined || applyVersion < recordBudgetApplyVersion) return;
+    this.#takeOverAt = commands.findLastIndex(({ kind }) => kind !== readKind) + 1;
+    this.#earlyReadSteps = earlyReadShare * budget.left.steps;
+    this.#ofReads.steps = this.#earlyReadSteps;
+  }
+
+  /** To be called once for each command that runs, in their order. */
+  of(position: number): Allowance {
+    if (this.#commands[position]?.kind !== readKind) return this.#ofWrites;
+    if (position === this.#takeOverAt) {
+      this.#ofReads.steps += Math.max(0, this.#ofWrites.steps - this.#earlyReadSteps);
+    }
+    return this.#ofReads;
+  }
+}

@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { recordLimits } from '../../../sqlite-sm/budget.js';
+import { raiseVersionArgs, roundsApplyVersion } from '../../../sqlite-sm/index.js';
+import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';
+import { type PlainClient, ScriptedProxy } from './scripted-groups.js';
+
+/** Only the coordinator's leader runs these scripts, so the limits need no new apply version. */
+describe('The limits of scripts over two groups', () => {
+  const { steps } = recordLimits;
+  let proxy: ScriptedProxy;
+  let client: PlainClient;
+
+  beforeEach(() => {
+    proxy = new ScriptedProxy([0, 8191], [8192, 16383]);
+    for (const { harness } of proxy.groups) harness.run(...raiseVersionArgs(roundsApplyVersion));
+    client = proxy.client();
+  });
+  afterEach(() => {
+    recordLimits.steps = steps;
+    proxy.close();
+    removeDirectories();
+  });
+
+  const longKey = `{a}${'x'.repeat(65_000)}`;
+
+  for (const calls of [
+    "redis.call('set', KEYS[1], 1, 'ex', 999)",
+    "redis.call('lpush', KEYS[1], 1) redis.call('lpop', KEYS[1])",
+  ]) {
+    it(`counts the key events of ${calls}`, () => {
+      const evaluate = (count: number) => {
+        const script = `redis.call('incr', KEYS[2]) for i = 1, ${count} do ${calls} end return 1`;
+        return client.askWords(['EVAL', script, '2', longKey, 'b']);
+      };
+      assert.match(evaluate(300), /^-ERR .* Nothing was done/);
+      assert.equal(client.ask('DBSIZE'), ':0');
+      assert.equal(evaluate(3), ':1');
+      assert.equal(client.ask('GET b'), '$1 1');
+    });
+  }
+
+  for (const name of ['EVAL', 'EVAL_RO']) {
+    it(`gives a transaction of ${name} one budget`, () => {
+      recordLimits.steps = steps / 100;
+      client.ask('MULTI', 'SET a 1');
+      for (let at = 0; at < 40; at++) {
+        client.askWords([name, 'for i = 1, 30000 do end return 7', '2', 'a', 'b']);
+      }
+      assert.match(client.ask('EXEC'), /^\*41 \+OK :7 :7 (-ERR This takes more [^-]*){38}$/);
+    });
+  }
+});
