@@ -175,6 +175,36 @@ describe('Journal with the power cut at every file operation', () => {
     assert(cached > 100, `Only ${cached} starts saw the bytes`);
   });
 
+  it('repeats the last frame after a start that crashed before it could', () => {
+    const frame = entriesOf(2, 2, 1, 5000);
+    let emptySegments = 0;
+    for (let nth = 1; ; nth += 1) {
+      const disk = new Disk(nth);
+      const journal = open(disk);
+      append(disk, journal, entriesOf(1, 1, 1));
+      const { segmentCount } = journal;
+      // The frame is only in the page cache, and its copy needs a new segment.
+      failWrite(disk, 1);
+      tryAppend(disk, journal, frame, []);
+      disk.kill();
+
+      disk.files.cutAt(nth);
+      attempt(() => open(disk));
+      if (!disk.files.isDead) break;
+      disk.kill();
+      const segments = disk.files.list(logDirectory).filter((name) => name.endsWith('.log'));
+      if (segments.length > segmentCount) emptySegments += 1;
+
+      // The replica acknowledges what this start finds.
+      assert.equal(open(disk).lastIndex, 2, `operation ${nth}`);
+      disk.powerCut('none');
+      const reopened = open(disk);
+      assert.equal(reopened.lastIndex, 2, `operation ${nth}`);
+      assert.deepEqual(readRange(disk, reopened, 2, 2), frame);
+    }
+    assert(emptySegments > 0, 'No start crashed after it had begun a segment');
+  });
+
   it('leaves no spare behind that a later start would keep', () => {
     const disk = new Disk();
     open(disk);
