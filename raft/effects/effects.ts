@@ -45,7 +45,7 @@ export interface FileStat extends FileIdentity {
 /**
  * - `read`: an existing file.
  * - `create`: a new file for reading and writing; it must not exist.
- * - `durable`: an existing file whose every write is on the disk when it returns (O_DSYNC).
+ * - `durable`: an existing file whose every write is on the disk when it returns.
  */
 export type OpenMode = 'read' | 'create' | 'durable';
 

@@ -11,11 +11,22 @@
 // buffers are in use, or the write is larger than one of them, the write goes through the page
 // cache. Both ways return when the data is on the disk, if the file was opened for that, and the
 // kernel keeps both views of the file consistent.
+//
+// O_DSYNC is trusted on Linux only. On macOS it leaves the data in the drive's cache, so on other
+// systems each durable write is followed by `fdatasync`, which libuv makes an F_FULLFSYNC there.
 
 import fs from 'node:fs';
 import { dirname } from 'node:path';
 import type { Done, FileHandle, FileStat, Files, OpenMode } from './effects.js';
 import { nodeDescriptors } from './nodejs-descriptors.js';
+
+/** Throws on Windows, where a directory cannot be synced: a power loss could undo a new file. */
+function checkPlatform(): void {
+  if (process.platform !== 'win32') return;
+  throw new Error(
+    'Cannot store data on Windows, which cannot make file names durable. Use WSL 2 or a container',
+  );
+}
 
 const openFlags: Record<OpenMode, number> = {
   read: fs.constants.O_RDONLY,
@@ -49,6 +60,7 @@ export const nodeFiles: Files = {
   },
   list: (directory) => fs.readdirSync(directory),
   makeDirectory(path) {
+    checkPlatform();
     const created = fs.mkdirSync(path, { recursive: true });
     if (created === undefined) return;
     // From the first created directory's parent down, so that the whole path survives.
@@ -58,7 +70,12 @@ export const nodeFiles: Files = {
     }
   },
   createDirectory: (path) => fs.mkdirSync(path),
-  open: (path, mode) => new NodeFile(path, mode),
+  open(path, mode) {
+    if (mode === 'read') return new NodeFile(path, mode);
+    checkPlatform();
+    const needsFlush = mode === 'durable' && process.platform !== 'linux';
+    return needsFlush ? new FlushedFile(path) : new NodeFile(path, mode);
+  },
   rename: (source, target) => fs.renameSync(source, target),
   remove: (path) => fs.unlinkSync(path),
   removeLarge: (path, done) => fs.unlink(path, (error) => done(error ?? undefined)),
@@ -86,7 +103,7 @@ export const nodeFiles: Files = {
 };
 
 class NodeFile implements FileHandle {
-  readonly #descriptor: number;
+  protected readonly descriptor: number;
   /**
    * For writes of whole blocks past the page cache. Undefined where the file system does not
    * support them.
@@ -95,7 +112,7 @@ class NodeFile implements FileHandle {
   #isDirectRefused = false;
 
   constructor(path: string, mode: OpenMode) {
-    this.#descriptor = fs.openSync(path, openFlags[mode], 0o600);
+    this.descriptor = fs.openSync(path, openFlags[mode], 0o600);
     this.#direct = openDirect(path, directFlags[mode]);
     nodeDescriptors.count(this.#direct === undefined ? 1 : 2);
   }
@@ -104,7 +121,7 @@ class NodeFile implements FileHandle {
     let done = 0;
     while (done < target.length) {
       const read = fs.readSync(
-        this.#descriptor,
+        this.descriptor,
         target,
         done,
         target.length - done,
@@ -120,7 +137,7 @@ class NodeFile implements FileHandle {
     const step = (offset: number): void => {
       if (offset === target.length) return done(undefined);
       const rest = target.length - offset;
-      fs.read(this.#descriptor, target, offset, rest, position + offset, (error, read) => {
+      fs.read(this.descriptor, target, offset, rest, position + offset, (error, read) => {
         if (error !== null) return done(error);
         if (read === 0) return done(new Error('the file ends too early'));
         step(offset + read);
@@ -131,7 +148,7 @@ class NodeFile implements FileHandle {
 
   writeSync(source: Buffer, position: number): void {
     for (let done = 0; done < source.length; ) {
-      done += fs.writeSync(this.#descriptor, source, done, source.length - done, position + done);
+      done += fs.writeSync(this.descriptor, source, done, source.length - done, position + done);
     }
   }
 
@@ -177,7 +194,7 @@ class NodeFile implements FileHandle {
 
   #writeCached(sources: readonly Buffer[], total: number, position: number, done: Done): void {
     if (sources.length === 1) return this.#writeOne(sources[0]!, position, done);
-    fs.writev(this.#descriptor, sources as Buffer[], position, (error, written) => {
+    fs.writev(this.descriptor, sources as Buffer[], position, (error, written) => {
       if (error !== null) return done(error);
       if (written === total) return done(undefined);
       // The write was short because the disk is nearly full. Writing the rest reports what is
@@ -187,7 +204,7 @@ class NodeFile implements FileHandle {
   }
 
   #writeOne(source: Buffer, position: number, done: Done): void {
-    fs.write(this.#descriptor, source, 0, source.length, position, (error, written) => {
+    fs.write(this.descriptor, source, 0, source.length, position, (error, written) => {
       if (error !== null) return done(error);
       if (written === source.length) return done(undefined);
       if (written === 0) return done(new Error('nothing could be written'));
@@ -196,16 +213,16 @@ class NodeFile implements FileHandle {
   }
 
   syncSync(): void {
-    fs.fsyncSync(this.#descriptor);
+    fs.fsyncSync(this.descriptor);
   }
 
   sync(done: Done): void {
-    fs.fsync(this.#descriptor, (error) => done(error ?? undefined));
+    fs.fsync(this.descriptor, (error) => done(error ?? undefined));
   }
 
   closeSync(): void {
     this.#closeDirect();
-    fs.closeSync(this.#descriptor);
+    fs.closeSync(this.descriptor);
     nodeDescriptors.count(-1);
   }
 
@@ -214,6 +231,25 @@ class NodeFile implements FileHandle {
     fs.closeSync(this.#direct);
     nodeDescriptors.count(-1);
     this.#direct = undefined;
+  }
+}
+
+/** A durable file where O_DSYNC does not flush the drive. */
+class FlushedFile extends NodeFile {
+  constructor(path: string) {
+    super(path, 'durable');
+  }
+
+  override writeSync(source: Buffer, position: number): void {
+    super.writeSync(source, position);
+    fs.fdatasyncSync(this.descriptor);
+  }
+
+  override write(sources: readonly Buffer[], position: number, done: Done): void {
+    super.write(sources, position, (error) => {
+      if (error !== undefined) return done(error);
+      fs.fdatasync(this.descriptor, (syncError) => done(syncError ?? undefined));
+    });
   }
 }
 

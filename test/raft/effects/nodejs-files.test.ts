@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import type { FileHandle, OpenMode } from '../../../raft/effects/effects.js';
 import { nodeFiles } from '../../../raft/effects/nodejs-files.js';
 
@@ -104,3 +105,57 @@ for (const place of places) {
     });
   });
 }
+
+describe('durable files on other systems', () => {
+  const { platform } = process;
+  const pretend = (value: string) => Object.defineProperty(process, 'platform', { value });
+  let directory = '';
+  let path = '';
+
+  beforeEach(() => {
+    directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-files-'));
+    path = join(directory, 'file');
+    fs.writeFileSync(path, '');
+  });
+
+  afterEach(() => {
+    pretend(platform);
+    mock.restoreAll();
+    fs.rmSync(directory, { recursive: true });
+  });
+
+  for (const [system, flushCount] of [
+    ['darwin', 1],
+    ['freebsd', 1],
+    ['linux', 0],
+  ] as const) {
+    it(`${system}: a write is followed by ${flushCount} fdatasync`, async () => {
+      pretend(system);
+      const [flush, flushSync] = [mock.method(fs, 'fdatasync'), mock.method(fs, 'fdatasyncSync')];
+      const file = nodeFiles.open(path, 'durable');
+      file.writeSync(pattern(block, 0), 0);
+      await write(file, [pattern(block, 1)], block);
+      file.closeSync();
+      assert.equal(flushSync.mock.callCount(), flushCount);
+      assert.equal(flush.mock.callCount(), flushCount);
+    });
+  }
+
+  it('darwin: a write fails when its flush does', async () => {
+    pretend('darwin');
+    mock.method(fs, 'fdatasync', (_: number, done: (error: Error) => void) => {
+      done(new Error('EIO'));
+    });
+    const file = nodeFiles.open(path, 'durable');
+    await assert.rejects(write(file, [pattern(block, 0)], 0), /EIO/);
+    file.closeSync();
+  });
+
+  it('win32: nothing is written', () => {
+    pretend('win32');
+    assert.throws(() => nodeFiles.open(path, 'durable'), /Windows.*WSL/);
+    assert.throws(() => nodeFiles.open(`${path}-2`, 'create'), /Windows/);
+    assert.throws(() => nodeFiles.makeDirectory(join(directory, 'group')), /Windows/);
+    assert.deepEqual(fs.readdirSync(directory), ['file']);
+  });
+});
