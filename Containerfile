@@ -4,20 +4,21 @@
 
 ARG NODE_VERSION=24
 
-# This image has the compiler that SQLite needs where there is no ready-made one.
+# This image has the compiler that SQLite may need on Node.js 20.
 FROM node:${NODE_VERSION}-bookworm AS build
 WORKDIR /usr/src/holt
 COPY package.json package-lock.json ./
-RUN npm ci --ignore-scripts && npm rebuild better-sqlite3
+RUN npm ci --ignore-scripts \
+ && (test -d node_modules/better-sqlite3-13 || npm rebuild better-sqlite3)
 COPY . .
 RUN npm run build \
  && tar -xzf "$(npm pack --ignore-scripts --silent | tail -n 1)" \
  && npm prune --omit=dev --ignore-scripts \
  && mv node_modules package/ \
  && chmod +x package/dist/src/holt.cjs \
- && cd package/node_modules/better-sqlite3 \
- && rm -r deps src \
- && find build -type f ! -path build/Release/better_sqlite3.node -delete
+ && cd package/node_modules \
+ && rm -r better-sqlite3*/deps better-sqlite3*/src \
+ && find . -type f -path './better-sqlite3/build/*' ! -path '*/Release/better_sqlite3.node' -delete
 
 FROM debian:bookworm-slim
 COPY --from=build /usr/local/bin/node /usr/local/bin/node

@@ -1,4 +1,4 @@
-// The only file that uses better-sqlite3.
+// A connection to SQLite.
 //
 // The database is a cache of the log and the snapshots, so it never waits for the disk:
 // `synchronous=OFF`, and the marker next to the file (disk/marker.ts) says whether the kernel's
@@ -16,7 +16,7 @@
 //   (docs/decisions/0023-databases-are-mapped.md).
 
 import assert from 'node:assert/strict';
-import BetterSqlite3 from 'better-sqlite3';
+import { type Connection, Sqlite } from './driver.js';
 
 /** 3.51.3 fixes a loss of WAL frames when a checkpoint runs while the WAL is being restarted. */
 const sqliteVersionMin = [3, 51, 3] as const;
@@ -87,9 +87,9 @@ export interface DatabaseOptions {
 const sharedTimeoutMs = 10_000;
 
 export class Database {
-  readonly #connection: BetterSqlite3.Database;
+  readonly #connection: Connection;
 
-  private constructor(connection: BetterSqlite3.Database) {
+  private constructor(connection: Connection) {
     this.#connection = connection;
   }
 
@@ -98,7 +98,7 @@ export class Database {
     path: string,
     { cacheBytes = cacheBytesDefault, isShared = false }: DatabaseOptions = {},
   ): Database {
-    const connection = new BetterSqlite3(path, { timeout: isShared ? sharedTimeoutMs : 0 });
+    const connection = new Sqlite(path, { timeout: isShared ? sharedTimeoutMs : 0 });
     try {
       // This must come before any other statement, since even one without a table opens the file:
       // exclusive locking avoids the shared-memory file only when it is set before the WAL is first
@@ -129,9 +129,12 @@ export class Database {
    * not be in WAL mode.
    */
   static openReadOnly(path: string): Database {
-    return new Database(
-      new BetterSqlite3(path, { readonly: true, fileMustExist: true, timeout: 0 }),
-    );
+    return new Database(new Sqlite(path, { readonly: true, fileMustExist: true, timeout: 0 }));
+  }
+
+  /** Opens or creates a file that is only used for its locks. */
+  static openLockFile(path: string): Database {
+    return new Database(new Sqlite(path, { timeout: 0 }));
   }
 
   /**
@@ -140,7 +143,7 @@ export class Database {
    */
   static openReader(path: string): Database {
     const options = { readonly: true, fileMustExist: true, timeout: sharedTimeoutMs };
-    const connection = new BetterSqlite3(path, options);
+    const connection = new Sqlite(path, options);
     try {
       connection.pragma(`mmap_size = ${mappedBytesMax}`);
       return new Database(connection);
@@ -244,15 +247,15 @@ export class Database {
 
 /** SQLite's name of the error, as in `SQLITE_FULL`; `undefined` when it is not SQLite's. */
 export function sqliteErrorCode(error: unknown): string | undefined {
-  return error instanceof BetterSqlite3.SqliteError ? error.code : undefined;
+  return error instanceof Sqlite.SqliteError ? error.code : undefined;
 }
 
 /** Makes an error like SQLite's, for one that comes from another thread. */
 export function makeSqliteError(message: string, code: string): Error {
-  return new BetterSqlite3.SqliteError(message, code);
+  return new Sqlite.SqliteError(message, code);
 }
 
-function assertSqliteVersion(connection: BetterSqlite3.Database): void {
+function assertSqliteVersion(connection: Connection): void {
   const version = connection.prepare<[], string>('SELECT sqlite_version()').pluck().get() ?? '';
   const parts = version.split('.').map(Number);
   for (const [i, minimum] of sqliteVersionMin.entries()) {

@@ -105,7 +105,11 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
   { folder: 'raft', may: [/^raft\//, /^node:/] },
   {
     folder: 'sqlite-sm',
-    may: [/^(lua|resp)\/index\.ts$/, /^better-sqlite3$/, /^node:(assert|buffer|crypto|zlib)/],
+    may: [
+      /^(lua|resp)\/index\.ts$/,
+      /^better-sqlite3$/,
+      /^node:(assert|buffer|crypto|module|zlib)/,
+    ],
   },
   ...serverLayers.map((name, at) => ({
     folder: `src/${name}`,
@@ -114,7 +118,7 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
       /^(resp|raft|sqlite-sm)\/index\.ts$/,
       // The thread of the databases loads only what it needs.
       ...(name === 'disk' ? [/^(raft\/effects|sqlite-sm\/disk)\/index\.ts$/] : []),
-      /^(pino|yargs|better-sqlite3|redis-parser)$/,
+      /^(pino|yargs|redis-parser)$/,
       /^node:/,
     ],
   })),
@@ -184,7 +188,7 @@ describe('Architecture', () => {
       /from 'node:(fs|net|timers)|\b(Date|performance)\b[.(]|new Date\b|Math\.random|\bset(Timeout|Interval|Immediate)\(|\bprocess\./;
     for (const { path, code } of sources) {
       if (!['lua', 'raft', 'sqlite-sm'].some((folder) => isIn(path, folder))) continue;
-      if (/^raft\/effects\/nodejs/.test(path)) continue;
+      if (/^(raft\/effects\/nodejs|sqlite-sm\/driver\.ts$)/.test(path)) continue;
       const found = effects.exec(code);
       assert.equal(found, null, `${path} reaches for ${found?.[0]}: take it from the constructor`);
     }
@@ -192,7 +196,7 @@ describe('Architecture', () => {
 
   it('packages are entered in few places', () => {
     for (const [name, most] of [
-      ['better-sqlite3', 2],
+      ['better-sqlite3', 1],
       ['redis-parser', 3],
       ['pino', 3],
     ] as const) {

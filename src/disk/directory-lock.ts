@@ -6,16 +6,16 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
-import Database from 'better-sqlite3';
+import { Database } from '../../sqlite-sm/disk/index.js';
 import { DirectoryError } from './directory-error.js';
 
 /**
  * Returns a function that releases the lock. Throws `DirectoryError` when another process has it.
  */
 export function lockDirectory(directory: string): () => void {
-  const database = new Database(join(directory, 'lock'), { timeout: 0 });
+  const database = Database.openLockFile(join(directory, 'lock'));
   try {
-    database.exec('BEGIN EXCLUSIVE');
+    database.execute('BEGIN EXCLUSIVE');
   } catch (cause) {
     database.close();
     throw refusal(directory, 'another server', cause);
@@ -31,10 +31,10 @@ export function lockDirectory(directory: string): () => void {
 export function lockForReading(directory: string): () => void {
   const path = join(directory, 'lock');
   if (!fs.existsSync(path)) return () => {};
-  const database = new Database(path, { readonly: true, timeout: 0 });
+  const database = Database.openReadOnly(path);
   try {
     // This lock is shared with other readers; a server's lock is exclusive.
-    database.exec('BEGIN; SELECT count(*) FROM sqlite_master');
+    database.execute('BEGIN; SELECT count(*) FROM sqlite_master');
   } catch (cause) {
     database.close();
     throw refusal(directory, 'a server', cause);

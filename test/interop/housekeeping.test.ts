@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
-import BetterSqlite3 from 'better-sqlite3';
+import { Sqlite } from '../../sqlite-sm/driver.js';
 import { ClusterUnderTest, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually } from './eventually.js';
 
@@ -65,7 +65,7 @@ describe('Housekeeping', () => {
       for (const name of ['live.db', 'live.db-wal']) {
         fs.copyFileSync(join(server.groupDirectory, name), join(directory, name));
       }
-      const file = new BetterSqlite3(join(directory, 'live.db'));
+      const file = new Sqlite(join(directory, 'live.db'));
       const count = (table: string) => file.prepare(`SELECT count(*) FROM ${table}`).pluck().get();
       const rows = count('keys');
       const deadTables = count(`sqlite_schema WHERE type = 'table' AND name GLOB 'dead_[0-9]*'`);

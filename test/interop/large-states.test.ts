@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
-import BetterSqlite3 from 'better-sqlite3';
 import { defaultRequestLimits } from '../../resp/index.js';
 import { stringBytesMax } from '../../sqlite-sm/commands/strings/values.js';
+import { Sqlite } from '../../sqlite-sm/driver.js';
 import { MachineHarness, removeDirectories } from '../sqlite-sm/machine-fixture.js';
 import { readSnapshot, takeSnapshot } from '../sqlite-sm/snapshot-fixture.js';
 import { ClusterUnderTest, type ServerUnderTest } from './cluster-under-test.js';
@@ -50,7 +50,7 @@ describe('A large state', () => {
       const found = copies('snapshot-');
       return found.length > 0 ? found : undefined;
     });
-    const database = new BetterSqlite3(copy, { readonly: true });
+    const database = new Sqlite(copy, { readonly: true });
     assert.equal(database.pragma('integrity_check', { simple: true }), 'ok');
     assert.equal(database.prepare('SELECT count(*) FROM keys').pluck().get(), keyCount);
     database.close();

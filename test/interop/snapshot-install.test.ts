@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
-import Database from 'better-sqlite3';
+import { Sqlite } from '../../sqlite-sm/driver.js';
 import { ClusterUnderTest, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually, pause } from './eventually.js';
 import { WriteLoad } from './insistent-client.js';
@@ -129,7 +129,7 @@ function flipByte(path: string): void {
 }
 
 function digestOf(server: ServerUnderTest): string {
-  const database = new Database(join(server.groupDirectory, 'live.db'), { readonly: true });
+  const database = new Sqlite(join(server.groupDirectory, 'live.db'), { readonly: true });
   try {
     const hash = createHash('sha256');
     for (const row of database.prepare('SELECT * FROM keys ORDER BY id').raw().iterate()) {

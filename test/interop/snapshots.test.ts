@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
-import BetterSqlite3 from 'better-sqlite3';
+import { Sqlite } from '../../sqlite-sm/driver.js';
 import { ClusterUnderTest, runHolt, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually } from './eventually.js';
 
@@ -186,7 +186,7 @@ describe('Snapshots', () => {
     assert.equal(result.code, 0, result.stderr);
     const match = /^snapshot of index (\d+), (\d+) bytes: (.*)\n$/.exec(result.stdout);
     assert(match, result.stdout);
-    const file = new BetterSqlite3(join(match[3]!, 'data.db'), { readonly: true });
+    const file = new Sqlite(join(match[3]!, 'data.db'), { readonly: true });
     const rows = file.prepare('SELECT name, value FROM keys').all() as {
       name: Buffer;
       value: Buffer;

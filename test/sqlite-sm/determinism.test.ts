@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import BetterSqlite3 from 'better-sqlite3';
 import { recordLimits } from '../../sqlite-sm/budget.js';
 import { findCommand } from '../../sqlite-sm/commands/index.js';
 import { writeMarker } from '../../sqlite-sm/disk/marker.js';
+import { Sqlite } from '../../sqlite-sm/driver.js';
 import {
   databaseCount,
   expireDueCommand,
@@ -115,7 +115,7 @@ function applyAll(machine: SqliteStateMachine, entries: readonly MachineEntry[])
 /** Counters in memory against counting. */
 function assertCounters(machine: SqliteStateMachine, directory: string): void {
   machine.save();
-  const file = new BetterSqlite3(`${copyAsAfterKill(directory)}/live.db`);
+  const file = new Sqlite(`${copyAsAfterKill(directory)}/live.db`);
   const flushed = file
     .prepare<[number], number>('SELECT space FROM databases WHERE db = ?')
     .pluck();

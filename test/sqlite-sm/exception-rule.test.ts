@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import BetterSqlite3 from 'better-sqlite3';
+import { Sqlite } from '../../sqlite-sm/driver.js';
 import type { DataCommand } from '../../sqlite-sm/index.js';
 import { FatalMachineError } from '../../sqlite-sm/index.js';
 import type { Keyspace } from '../../sqlite-sm/keyspace.js';
@@ -215,7 +215,7 @@ describe('A command that throws', () => {
     assert.equal(harness.run('GET', 'a'), '1');
   });
 
-  const sqliteError = (code: string): Error => new BetterSqlite3.SqliteError('from SQLite', code);
+  const sqliteError = (code: string): Error => new Sqlite.SqliteError('from SQLite', code);
 
   const fatal: [string, unknown][] = [
     ['a full disk', sqliteError('SQLITE_FULL')],

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
-import BetterSqlite3 from 'better-sqlite3';
+import { type Connection, Sqlite } from '../../sqlite-sm/driver.js';
 import { keySlot } from '../../sqlite-sm/index.js';
 import { MachineHarness, removeDirectories } from './machine-fixture.js';
 import { takeSnapshot } from './snapshot-fixture.js';
@@ -16,7 +16,7 @@ const page = fs.readFileSync(
 const queries = [...page.matchAll(/```sql\n(.*?)```/gs)].map(([, sql]) => sql as string);
 
 describe('docs/snapshots.md', () => {
-  let snapshot: BetterSqlite3.Database;
+  let snapshot: Connection;
 
   before(async () => {
     const harness = new MachineHarness();
@@ -45,7 +45,7 @@ describe('docs/snapshots.md', () => {
     harness.run('XGROUP', 'CREATE', 'events', 'group', '0');
     const { directory } = await takeSnapshot(harness.machine);
     harness.machine.close();
-    snapshot = new BetterSqlite3(`${directory}/data.db`, { readonly: true });
+    snapshot = new Sqlite(`${directory}/data.db`, { readonly: true });
   });
   after(() => {
     snapshot.close();

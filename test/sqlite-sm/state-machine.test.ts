@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import BetterSqlite3 from 'better-sqlite3';
+import { Sqlite } from '../../sqlite-sm/driver.js';
 import {
   FatalMachineError,
   readKind,
@@ -174,7 +174,7 @@ describe('live.db', () => {
     harness().machine.save();
     harness().run('INCR', 'a');
     const copy = copyAsAfterKill(harness().directory);
-    const file = new BetterSqlite3(`${copy}/live.db`);
+    const file = new Sqlite(`${copy}/live.db`);
     assert.equal(file.prepare('SELECT applied_index FROM meta').pluck().get(), 1);
     const value = file.prepare('SELECT value FROM keys').pluck().get() as Buffer;
     assert.equal(value.toString(), '1');
@@ -225,7 +225,7 @@ describe('open', () => {
     const harness = new MachineHarness();
     const idOf = (): unknown => {
       harness.machine.close();
-      const file = new BetterSqlite3(`${harness.directory}/live.db`);
+      const file = new Sqlite(`${harness.directory}/live.db`);
       const id = file.prepare('SELECT id FROM keys').pluck().get();
       file.close();
       harness.machine = openMachine(harness.directory);
@@ -258,7 +258,7 @@ describe('open', () => {
     it(`stops at a ${column} from the future, and keeps the file`, () => {
       const harness = new MachineHarness();
       harness.machine.close();
-      const file = new BetterSqlite3(`${harness.directory}/live.db`);
+      const file = new Sqlite(`${harness.directory}/live.db`);
       file.exec(`UPDATE meta SET ${column} = 1000000`);
       file.close();
       trustAsAfterKill(harness.directory);
@@ -278,7 +278,7 @@ describe('open', () => {
     const harness = new MachineHarness();
     harness.run('SET', 'a', '1');
     harness.machine.close();
-    const file = new BetterSqlite3(`${harness.directory}/live.db`);
+    const file = new Sqlite(`${harness.directory}/live.db`);
     file.exec('UPDATE meta SET schema_version = 1; DROP TABLE doors');
     file.close();
     trustAsAfterKill(harness.directory);

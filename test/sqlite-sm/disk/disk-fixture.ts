@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import BetterSqlite3 from 'better-sqlite3';
 import type { Disk, SessionRow, StoredState, WriteBackHead } from '../../../sqlite-sm/disk/disk.js';
 import {
   expiresFlag,
@@ -19,6 +18,7 @@ import {
   type OpenedDisk,
   SqliteDisk,
 } from '../../../sqlite-sm/disk/sqlite-disk.js';
+import { Sqlite } from '../../../sqlite-sm/driver.js';
 import { databaseCount, keySlot, type MachineTimers } from '../../../sqlite-sm/index.js';
 import type { SlotRange } from '../../../sqlite-sm/owned-slots.js';
 import { firstSpaceOf } from '../../../sqlite-sm/schema.js';
@@ -81,7 +81,7 @@ export function openDisk(directory: string, options: Partial<DiskOptions> = {}):
 
 /** On a database that is closed. */
 export function querySql(directory: string, sql: string): unknown[] {
-  const database = new BetterSqlite3(`${directory}/live.db`, { readonly: true });
+  const database = new Sqlite(`${directory}/live.db`, { readonly: true });
   try {
     return database.prepare(sql).raw().all();
   } finally {
@@ -90,7 +90,7 @@ export function querySql(directory: string, sql: string): unknown[] {
 }
 
 export function executeSql(directory: string, sql: string): void {
-  const database = new BetterSqlite3(`${directory}/live.db`);
+  const database = new Sqlite(`${directory}/live.db`);
   database.exec(sql);
   database.close();
   trustAsAfterKill(directory);

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import * as fs from 'node:fs';
-import BetterSqlite3 from 'better-sqlite3';
 import type { StoredState } from '../../../sqlite-sm/disk/disk.js';
 import { markerPath } from '../../../sqlite-sm/disk/marker.js';
 import type { DiskOptions, OpenedDisk, SqliteDisk } from '../../../sqlite-sm/disk/sqlite-disk.js';
+import { Sqlite } from '../../../sqlite-sm/driver.js';
 import { FatalMachineError } from '../../../sqlite-sm/index.js';
 import { GatedFiles } from '../gated-files.js';
 import { KilledFiles, type Moment } from '../killed-files.js';
@@ -211,7 +211,7 @@ describe('A snapshot in the place of live.db', () => {
     ];
 
     function change(assignment: string): void {
-      const file = new BetterSqlite3(`${snapshotDirectory}/data.db`);
+      const file = new Sqlite(`${snapshotDirectory}/data.db`);
       file.exec(`UPDATE meta SET ${assignment}`);
       file.close();
     }
@@ -415,7 +415,7 @@ function unwanted(): never {
 /** Rolls a page of nonsense into the database beside it, when SQLite finds it. */
 function writeHotJournal(path: string): void {
   const directory = makeDirectory();
-  const file = new BetterSqlite3(`${directory}/data.db`);
+  const file = new Sqlite(`${directory}/data.db`);
   file.exec('CREATE TABLE nonsense (value); PRAGMA cache_size = 1; PRAGMA synchronous = OFF');
   file.exec('BEGIN; INSERT INTO nonsense VALUES (zeroblob(1000000))');
   fs.copyFileSync(`${directory}/data.db-journal`, path);

@@ -4,9 +4,9 @@ import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { crc32 } from 'node:zlib';
-import BetterSqlite3 from 'better-sqlite3';
 import { markerPath } from '../../../sqlite-sm/disk/marker.js';
 import type { OpenedDisk } from '../../../sqlite-sm/disk/sqlite-disk.js';
+import { driverName, Sqlite } from '../../../sqlite-sm/driver.js';
 import { FatalMachineError, type WrittenSnapshot } from '../../../sqlite-sm/index.js';
 import { GatedFiles } from '../gated-files.js';
 import { makeDirectory, realFiles, removeDirectories, SeededRandom } from '../machine-fixture.js';
@@ -249,7 +249,7 @@ describe('SqliteDisk.writeSnapshot', () => {
     test.finish(snapshot);
     const data = `${snapshot.directory}/data.db`;
     const bytes = fs.readFileSync(data);
-    const file = new BetterSqlite3(data, { readonly: true });
+    const file = new Sqlite(data, { readonly: true });
     assert.equal(file.pragma('journal_mode', { simple: true }), 'delete');
     assert.equal(file.pragma('integrity_check', { simple: true }), 'ok');
     assert.deepEqual(fs.readdirSync(snapshot.directory), ['data.db']);
@@ -394,7 +394,7 @@ function assertAsBefore(test: SnapshotHarness): void {
 /** Another process is refused the database. */
 function assertLocked(directory: string): void {
   const script = `
-    const Database = require('better-sqlite3');
+    const Database = require('${driverName(Number(process.versions.napi))}');
     try {
       new Database(process.argv[1], { timeout: 0 }).prepare('SELECT * FROM meta').get();
       console.log('opened');

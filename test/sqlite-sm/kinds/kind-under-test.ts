@@ -4,7 +4,7 @@
 // have no element that belongs to no key.
 
 import assert from 'node:assert/strict';
-import BetterSqlite3 from 'better-sqlite3';
+import { Sqlite } from '../../../sqlite-sm/driver.js';
 import {
   applyVersionMax,
   type DataCommand,
@@ -149,7 +149,7 @@ function generalCommand(random: SeededRandom): Argument[] {
 
 /** Elements in the file of collections that no key has. */
 function deadRows(directory: string, { code, elements }: Kind): number {
-  const file = new BetterSqlite3(`${copyAsAfterKill(directory)}/live.db`);
+  const file = new Sqlite(`${copyAsAfterKill(directory)}/live.db`);
   const count = file
     .prepare<[], number>(
       `SELECT count(*) FROM ${elements.table} WHERE ${elements.collection} NOT IN (

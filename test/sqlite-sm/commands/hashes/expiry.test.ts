@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import BetterSqlite3 from 'better-sqlite3';
+import { Sqlite } from '../../../../sqlite-sm/driver.js';
 import {
   type DataCommand,
   expireDueCommand,
@@ -374,7 +374,7 @@ describe('Fields of hashes that expire', () => {
     harness().reopen({ commands: [dueAtOnce] });
     assert.equal(line('due-at-once h a 1'), 'done');
     harness().machine.save();
-    const file = new BetterSqlite3(`${copyAsAfterKill(harness().directory)}/live.db`);
+    const file = new Sqlite(`${copyAsAfterKill(harness().directory)}/live.db`);
     assert.equal(file.prepare('SELECT count(*) FROM hash_fields').pluck().get(), 0);
     file.close();
   });
