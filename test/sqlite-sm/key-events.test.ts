@@ -20,8 +20,14 @@ describe('Keyspace events', () => {
   it('about the expiry are of the class of all types', () => {
     assert.deepEqual(eventsOf('SET k v EX 10'), ['nnew', '$set', 'gexpire']);
     assert.deepEqual(eventsOf('GETEX k PERSIST'), ['gpersist']);
+    assert.deepEqual(eventsOf('GETEX k PERSIST'), []);
     assert.deepEqual(eventsOf('GETEX k EX 10'), ['gexpire']);
     assert.deepEqual(eventsOf('GETEX k EXAT 1'), ['gdel']);
+  });
+
+  it('tell of a key as often as MSET sets it', () => {
+    assert.deepEqual(eventsOf('MSET k 1 l 2 k 3'), ['nnew', '$set', 'nnew', '$set', '$set']);
+    assert.deepEqual(eventsOf('MSETNX m 1 m 2'), ['nnew', '$set', '$set']);
   });
 
   it('tell of a key that had expired, whatever the command says to that', () => {

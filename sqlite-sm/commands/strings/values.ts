@@ -19,7 +19,7 @@ import {
 } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
-import { eventsOfEach } from '../event-rules.js';
+import { eventsOfEach, type KeyEvents } from '../event-rules.js';
 import { answerEach } from '../repeated-names.js';
 import { allKeys, type DataCommand, firstKey, type KeySpecFlag } from '../table.js';
 
@@ -66,6 +66,18 @@ function mset(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   }
   return okReply;
 }
+
+/** A key that is given twice is set twice. */
+export const msetEvents: KeyEvents = ({ args, keys }, tell) => {
+  const byName = new Map(keys.map((key) => [key.name.toString('latin1'), key]));
+  const fresh = new Set(keys.filter(({ isNew }) => isNew));
+  for (let i = 1; i < args.length; i += 2) {
+    const key = byName.get((args[i] as Buffer).toString('latin1'));
+    if (key === undefined) continue;
+    if (fresh.delete(key)) tell('new', key);
+    tell('set', key);
+  }
+};
 
 /** Replaces whatever was there, including its type and expiry. */
 export function put(keyspace: Keyspace, name: Buffer, value: Buffer): void {
@@ -374,7 +386,7 @@ export const stringValueCommands = [
     summary: 'Set several strings.',
     complexity: 'O(N) for N keys',
     run: mset,
-    keyEvents: ['set'],
+    keyEvents: msetEvents,
     replyAtCommit: (args) => args.length % 2 === 1,
   },
   {

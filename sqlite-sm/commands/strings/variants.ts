@@ -4,9 +4,9 @@
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../../resp/index.js';
 import { errors, okReply, wrongArity } from '../../../resp/index.js';
-import { typeColumn, valueColumn } from '../../key-head.js';
+import { expiryColumn, typeColumn, valueColumn } from '../../key-head.js';
 import type { Keyspace } from '../../keyspace.js';
-import { stringType } from '../../schema.js';
+import { recordBudgetApplyVersion, stringType } from '../../schema.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { eventsOfEach } from '../event-rules.js';
@@ -16,6 +16,7 @@ import {
   type GivenExpiry,
   isAlwaysExpiry,
   isError,
+  msetEvents,
   parseExpiry,
   put,
 } from './values.js';
@@ -48,7 +49,9 @@ function getex(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     if (expiresMs <= keyspace.nowMs) keyspace.remove(row);
     else keyspace.setExpiry(row, expiresMs);
   } else if (options.isPersist) {
-    keyspace.setExpiry(row, null);
+    // Earlier versions also change a key without an expiry, which WATCH and subscribers notice.
+    const isOld = keyspace.applyVersion < recordBudgetApplyVersion;
+    if (isOld || row[expiryColumn] !== null) keyspace.setExpiry(row, null);
   }
   return row[valueColumn];
 }
@@ -207,7 +210,7 @@ export const stringVariantCommands = [
     summary: 'Set several strings unless one of the keys exists.',
     complexity: 'O(N) for N keys',
     run: msetnx,
-    keyEvents: ['set'],
+    keyEvents: msetEvents,
   },
   {
     name: 'psetex',
