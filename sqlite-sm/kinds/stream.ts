@@ -5,7 +5,8 @@
 //
 //   0       an entry: its id                   fields and values (netstrings.ts)
 //   1       the stream itself: `H`             length, last id, entries ever added, the highest id
-//                                              that XDEL has deleted, the last number given below
+//                                              that XDEL has deleted, the last number given below,
+//                                              and `firstNodeGaps` unless it is 0
 //   2, 3    groups and their consumers         see stream-groups.ts
 //   others  what is pending for the consumer of this number
 //
@@ -68,6 +69,7 @@ interface Head {
   readonly addedCount: Integer;
   readonly deletedId: StreamId;
   readonly lastNumber: number;
+  readonly firstNodeGaps: number;
 }
 
 const newHead: Head = {
@@ -76,6 +78,7 @@ const newHead: Head = {
   addedCount: 0,
   deletedId: idMin,
   lastNumber: lastFixedPart,
+  firstNodeGaps: 0,
 };
 
 export class Stream implements Collection {
@@ -134,6 +137,11 @@ export class Stream implements Collection {
     return this.#state.deletedId;
   }
 
+  /** For approximate trimming: how many entries were removed from what is Redis' first node. */
+  get firstNodeGaps(): number {
+    return this.#state.firstNodeGaps;
+  }
+
   /** The id of the first entry; `idMin` when there is none. */
   get firstId(): StreamId {
     return this.range(idMin, undefined, 1)[0]?.id ?? idMin;
@@ -143,8 +151,9 @@ export class Stream implements Collection {
   change(changes: Partial<Head>): void {
     const head = { ...this.#state, ...changes };
     this.#head = head;
-    const { length, lastId, addedCount, deletedId, lastNumber } = head;
-    const text = `${length} ${lastId} ${addedCount} ${deletedId} ${lastNumber}`;
+    const { length, lastId, addedCount, deletedId, lastNumber, firstNodeGaps } = head;
+    const gaps = firstNodeGaps === 0 ? '' : ` ${firstNodeGaps}`;
+    const text = `${length} ${lastId} ${addedCount} ${deletedId} ${lastNumber}${gaps}`;
     this.#parts.put(headPart, headName, Buffer.from(text, 'latin1'));
   }
 
@@ -244,11 +253,11 @@ export class Stream implements Collection {
   }
 
   /** Removes the first `count` entries. */
-  trim(count: number): void {
+  trim(count: number, firstNodeGaps = 0): void {
     if (count === 0) return;
     this.keepsVersion = false;
     this.#parts.trim(count);
-    this.change({ length: this.length - count });
+    this.change({ length: this.length - count, firstNodeGaps });
   }
 
   /** Entries are the first part, so their ranks begin at 0. */
@@ -277,12 +286,13 @@ function nameOf(id: StreamId): Buffer {
 
 export function readHead(text: Buffer | undefined): Head {
   if (text === undefined) return newHead;
-  const [length, lastId, addedCount, deletedId, lastNumber] = String(text).split(' ') as string[];
+  const [length, lastId, addedCount, deletedId, lastNumber, gaps = 0] = String(text).split(' ');
   return {
     length: Number(length),
     lastId: lastId as StreamId,
     addedCount: parseInteger(Buffer.from(addedCount as string)) as Integer,
     deletedId: deletedId as StreamId,
     lastNumber: Number(lastNumber),
+    firstNodeGaps: Number(gaps),
   };
 }

@@ -17,7 +17,7 @@ import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { type DataCommand, firstKey } from '../table.js';
 import { entryReply, invalidId, parseEnd, parseIds, parseStart } from './arguments.js';
-import { parseTrimOptions, trim } from './trimming.js';
+import { deleteEntries, parseTrimOptions, trim } from './trimming.js';
 
 const zeroId = errorReply('ERR The ID specified in XADD must be greater than 0-0');
 const noIdLeft = errorReply(
@@ -35,7 +35,7 @@ function xadd(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (chooseId === undefined || fields.length < 2 || fields.length % 2 === 1) {
     return wrongArity('xadd');
   }
-  const { nowMs } = keyspace;
+  const { nowMs, applyVersion } = keyspace;
   if (chooseId(idMin, nowMs) === idMin) return zeroId;
   const stream = keyspace.edit(args[1] as Buffer, streamKind);
   if (stream === null) return errors.wrongType;
@@ -45,7 +45,9 @@ function xadd(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const id = chooseId(lastId, nowMs);
   if (id === undefined || id <= lastId) return idTooLow;
   stream.add(id, fields);
-  if (trimming !== undefined && trim(stream, trimming) > 0) stream.events.push('xtrim');
+  if (trimming !== undefined && trim(stream, trimming, applyVersion) > 0) {
+    stream.events.push('xtrim');
+  }
   keyspace.save(stream, streamKind);
   return formatId(id);
 }
@@ -56,7 +58,7 @@ function xdel(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (!stream.exists) return 0;
   const ids = parseIds(args.slice(2));
   if (ids === undefined) return invalidId;
-  const count = stream.delete(ids);
+  const count = deleteEntries(stream, ids, keyspace.applyVersion);
   keyspace.save(stream, streamKind);
   return count;
 }
@@ -67,7 +69,7 @@ function xtrim(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const stream = keyspace.edit(args[1] as Buffer, streamKind);
   if (stream === null) return errors.wrongType;
   if (!stream.exists || options.trimming === undefined) return 0;
-  const count = trim(stream, options.trimming);
+  const count = trim(stream, options.trimming, keyspace.applyVersion);
   keyspace.save(stream, streamKind);
   return count;
 }

@@ -4,6 +4,7 @@ import type { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, errors } from '../../../resp/index.js';
 import type { Stream } from '../../kinds/stream.js';
 import { nextId, nextIdOf, parseId, type StreamId } from '../../kinds/stream-ids.js';
+import { recordBudgetApplyVersion } from '../../schema.js';
 import { parseInteger } from '../../values/integers.js';
 import { isWord } from '../arguments.js';
 import { invalidId } from './arguments.js';
@@ -23,7 +24,8 @@ const limitOfExact = errorReply(
 
 /**
  * With `~`, Redis only removes whole nodes, which have up to so many entries
- * (`stream-node-max-entries`), and up to a hundred of them.
+ * (`stream-node-max-entries`), and up to a hundred of them. A node is not refilled when it loses
+ * entries. Holt has no nodes, and keeps only the number of gaps in the first one.
  */
 const nodeEntries = 100;
 const limitByDefault = 100 * nodeEntries;
@@ -122,16 +124,38 @@ function parseMinId(text: Buffer): Threshold | ErrorReply {
 }
 
 /** Returns how many entries it has removed. */
-export function trim(stream: Stream, { threshold, isApproximate, limit }: Trimming): number {
+export function trim(
+  stream: Stream,
+  { threshold, isApproximate, limit }: Trimming,
+  applyVersion: number,
+): number {
   const { length } = stream;
   const excess =
     'id' in threshold ? stream.countBefore(threshold.id) : Math.max(0, length - threshold.length);
-  const count = isApproximate ? wholeNodes(excess, length, limit) : excess;
-  stream.trim(count);
+  const count = isApproximate ? wholeNodes(stream, excess, limit) : excess;
+  const tracksGaps = applyVersion >= recordBudgetApplyVersion && count < length;
+  stream.trim(count, tracksGaps ? (stream.firstNodeGaps + count) % nodeEntries : 0);
   return count;
 }
 
-function wholeNodes(excess: number, length: number, limit: number): number {
+function wholeNodes({ length, firstNodeGaps }: Stream, excess: number, limit: number): number {
   const count = limit === 0 ? excess : Math.min(excess, limit);
-  return count === length ? count : count - (count % nodeEntries);
+  return count === length ? count : Math.max(0, count - ((firstNodeGaps + count) % nodeEntries));
+}
+
+/** Returns how many of the entries existed. Gaps in later nodes than the first are not tracked. */
+export function deleteEntries(
+  stream: Stream,
+  ids: readonly StreamId[],
+  applyVersion: number,
+): number {
+  if (applyVersion < recordBudgetApplyVersion) return stream.delete(ids);
+  const { firstNodeGaps } = stream;
+  const inFirstNode = new Set(
+    ids.filter((id) => firstNodeGaps + stream.countBefore(id) < nodeEntries && stream.has(id)),
+  );
+  const count = stream.delete(ids);
+  const gaps = stream.length === 0 ? 0 : (firstNodeGaps + inFirstNode.size) % nodeEntries;
+  if (gaps !== firstNodeGaps) stream.change({ firstNodeGaps: gaps });
+  return count;
 }
