@@ -358,6 +358,16 @@ const ofFirstDatabase: ReadonlySet<string> = new Set([
   'cluster|getkeysinslot',
 ]);
 
+/** Functions belong to no database, but as in Valkey, every write needs the selected one. */
+const changeFunctions: ReadonlySet<string> = new Set(
+  ['delete', 'flush', 'load', 'restore'].map((name) => `function|${name}`),
+);
+
+/** Shard channels have key specs, and belong to no database. */
+function isKey({ flags }: KeySpec): boolean {
+  return needOf(flags) !== undefined;
+}
+
 /**
  * Returns the place of the argument that names a forbidden database, 0 for another one, or -1.
  */
@@ -369,7 +379,9 @@ function forbiddenDatabase(
 ): number {
   if (ofAllDatabases.has(name)) return allowed.size === databaseCount ? -1 : 0;
   if (ofFirstDatabase.has(name)) return allowed.has(0) ? -1 : 0;
-  if ((keySpecs.length > 0 || concernsDatabase === true) && !allowed.has(selected)) return 0;
+  if (!allowed.has(selected)) {
+    if (concernsDatabase === true || keySpecs.some(isKey) || changeFunctions.has(name)) return 0;
+  }
   if (Object.hasOwn(databaseArguments, name)) {
     for (const at of databaseArguments[name] as readonly number[]) {
       if (isForbidden(allowed, args[at])) return at;

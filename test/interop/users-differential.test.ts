@@ -139,6 +139,8 @@ describe('Users of Redis and of Holt', () => {
       for (const name of names) all.add(name);
     }
     assert(all.size > 300, 'Redis names its commands');
+    // Redis 7.0 does not have WAIT there yet.
+    named.set('blocking', [...new Set([...named.get('blocking')!, 'wait'])]);
     for (const [category, names] of named) {
       const own = commandRights.allowedBy(['-@all', `+@${category}`]);
       const inBoth = [...own].filter((name) => all.has(name));

@@ -76,6 +76,28 @@ describe('Users at a port', () => {
     assert.deepEqual([gate.accessLog.latest(1)[0]?.object], ['0']);
   });
 
+  it('change functions only in one of their databases, and use shard channels in any', () => {
+    setUsers('ada ~* &* +@all db=1');
+    gate.harness.raiseVersion();
+    const ada = login('ada');
+    for (const words of ['FLUSH', 'DELETE lib', 'LOAD code', 'RESTORE bytes']) {
+      assert.equal(ada.send(`FUNCTION ${words}`), '-NOPERM No permissions to access database');
+    }
+    for (const line of ['FUNCTION LIST', 'SCRIPT FLUSH', 'SPUBLISH c x', 'SSUBSCRIBE c']) {
+      assert.equal(gate.connect().send(`ACL DRYRUN ada ${line}`), '+OK', line);
+    }
+    ada.send('SELECT 1', 'FUNCTION FLUSH');
+    gate.commit();
+    assert.equal(ada.take(), '+OK');
+  });
+
+  it('without @blocking may not use WAIT and WAITAOF', () => {
+    setUsers('ada +@all -@blocking');
+    for (const line of ['WAIT 0 0', 'WAITAOF 0 0 0']) {
+      assert.match(login('ada').send(line), /^-NOPERM User ada has no permissions to run/);
+    }
+  });
+
   it('without rights may still log in, reset and leave', () => {
     setUsers('eve -@all');
     const eve = login('eve');
