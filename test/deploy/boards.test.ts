@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { metricFamilies } from '../../src/client/metrics/index.js';
-import { alerts, dashboard, panelQueries } from './boards.js';
+import { alerts, dashboard, panelQueries, root } from './boards.js';
 
 /** Checks that the metrics of a query exist, and have the labels that `text` or it speaks of. */
 function checkQuery(where: string, query: string, text = ''): void {
@@ -40,6 +41,27 @@ describe('Boards and alerts', () => {
 
   it('no alert is raised for a Redis whose exporter the same Prometheus scrapes', () => {
     for (const { name, expr } of alerts) assert.match(expr, /holt/, name);
+  });
+
+  it('the replacements for alerts of Redis use the metrics of the rules that they name', () => {
+    const page = fs.readFileSync(`${root}/docs/monitoring.md`, 'utf8');
+    const section = /^### Alerts written for Redis$([^#]*)/m.exec(page)?.[1] ?? '';
+    const rows = section.split('\n').filter((line) => /^\|.*`/.test(line));
+    const metricsIn = (text: string): string[] => text.match(/\b(?:holt|redis)_\w+/g) ?? [];
+    assert(rows.some((row) => /redis_memory_used_bytes.*HoltMaxmemoryNear/.test(row)));
+    for (const row of rows) {
+      for (const name of metricsIn(row)) {
+        assert(
+          metricFamilies.some((family) => family.name === name),
+          `there is no metric ${name}`,
+        );
+      }
+      const [, , , replacement, rules] = row.split('|');
+      const names = rules!.match(/Holt\w+/g) ?? [];
+      const used = names.flatMap((name) => metricsIn(alerts.find((a) => a.name === name)!.expr));
+      if (names.length === 0) continue;
+      for (const name of metricsIn(replacement!)) assert(used.includes(name), `${names}: ${name}`);
+    }
   });
 
   it('the dashboard uses metrics and labels that exist', () => {
