@@ -19,7 +19,11 @@ export interface SentinelView {
   readonly master: SentinelServer | undefined;
   /** There is no master, but there should be one in a moment. */
   readonly isElecting: boolean;
-  /** The other servers that clients may read from. */
+  /** A majority of the metadata group agrees on the master. */
+  readonly hasQuorum: boolean;
+  /** The `serverId` of this server; undefined once it has been removed from the cluster. */
+  readonly ownId: string | undefined;
+  /** The other servers that clients may read from. None with `sentinel-replicas no`. */
   readonly replicas: readonly SentinelServer[];
   /** All servers but this one. */
   readonly sentinels: readonly SentinelServer[];

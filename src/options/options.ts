@@ -144,8 +144,17 @@ export const serverOptionTable = {
     choices: ['yes', 'no'],
     isMutable: true,
     meaning:
-      'Whether SENTINEL and `SUBSCRIBE +switch-master` need a user, as other commands do. `no`: ' +
-      'any client of a base port can read the addresses of the servers',
+      'Whether clients must authenticate to use a base port as a Sentinel. `no`: any client of a ' +
+      'base port can read the addresses of the servers',
+  },
+  'sentinel-replicas': {
+    type: 'choice',
+    default: 'yes',
+    choices: ['yes', 'no'],
+    isMutable: true,
+    meaning:
+      'Whether `SENTINEL REPLICAS` lists the other servers. `no` is for clients such as Predis, ' +
+      'which read from a listed replica and check its role. Give all servers the same',
   },
   requirepass: {
     type: 'text',

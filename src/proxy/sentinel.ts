@@ -29,7 +29,14 @@ export interface SentinelOptions {
   readonly leaders: Leaders;
   /** Read for each use, because CONFIG SET changes them. */
   readonly settings: Readonly<
-    Pick<ServerOptions, 'announceBasePort' | 'announceHost' | 'electionTimeoutMs' | 'sentinelNames'>
+    Pick<
+      ServerOptions,
+      | 'announceBasePort'
+      | 'announceHost'
+      | 'electionTimeoutMs'
+      | 'sentinelNames'
+      | 'sentinelReplicas'
+    >
   >;
   readonly timers: Pick<Timers, 'after' | 'every'>;
   /** Sends a message to the subscribers at this port. */
@@ -93,8 +100,20 @@ export class Sentinel implements SentinelView {
     return this.#leaderlessTicks * tickMs < msMax && this.#leader === undefined;
   }
 
-  /** Nothing tells whether a server without replicas is up, so those are left out. */
+  get hasQuorum(): boolean {
+    return this.#leader !== undefined;
+  }
+
+  get ownId(): string | undefined {
+    return this.#self?.serverId;
+  }
+
   get replicas(): readonly SentinelServer[] {
+    return this.#options.settings.sentinelReplicas === 'no' ? [] : this.#standbys;
+  }
+
+  /** Nothing tells whether a server without replicas is up, so those are left out. */
+  get #standbys(): readonly SentinelServer[] {
     const { groups } = this.#options.view.map;
     const hosts = new Set(groups.flatMap(({ replicas }) => replicas.map((r) => r.serverNumber)));
     const masterId = this.master?.serverId;
@@ -152,8 +171,11 @@ export class Sentinel implements SentinelView {
 
   /** Data is served without the metadata group, and so are these clients. */
   get #selfIfServing(): ServerRecord | undefined {
-    const { view, leaders, serverNumber } = this.#options;
-    if (!leaders.isAnyGroupLed()) return undefined;
+    return this.#options.leaders.isAnyGroupLed() ? this.#self : undefined;
+  }
+
+  get #self(): ServerRecord | undefined {
+    const { view, serverNumber } = this.#options;
     return view.map.servers.find((server) => server.serverNumber === serverNumber);
   }
 
@@ -219,7 +241,8 @@ export class Sentinel implements SentinelView {
       const untilTick = this.#ticks + suspectMs / tickMs;
       this.#former = { serverId: told.master.serverId, untilTick };
     }
-    const up = this.replicas.filter(({ isDown }) => !isDown);
+    // Also when no replicas are listed: node-redis learns of a new master by these messages.
+    const up = this.#standbys.filter(({ isDown }) => !isDown);
     this.#told = { master, up };
     if (told === undefined) return;
     const before = [told.master, ...told.up];

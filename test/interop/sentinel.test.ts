@@ -70,6 +70,18 @@ describe('Base ports as Sentinels', () => {
     assert.deepEqual(await ports('sentinels'), portsBut(asked));
   });
 
+  it("answers CKQUORUM, MYID and Valkey's names of subcommands", async () => {
+    const ask = (...words: string[]) => askBasePort(master, resp3, ['SENTINEL', ...words]);
+    assert.match(String(await ask('CKQUORUM', 'mymaster')), /^OK 3 usable Sentinels\. Quorum/);
+    assert.match(String(await ask('CKQUORUM', 'other')), /^-ERR No such master/);
+    const described = (await ask('MASTER', 'mymaster')) as Fields;
+    assert.equal(await ask('MYID'), described.runid);
+    assert.deepEqual(await ask('PRIMARY', 'mymaster'), described);
+    assert.deepEqual(await ask('PRIMARIES'), [described]);
+    const address = await ask('GET-PRIMARY-ADDR-BY-NAME', 'mymaster');
+    assert.deepEqual(address, [described.ip, described.port]);
+  });
+
   it('answers for the names of its option alone, and not at all without one', async () => {
     const client = await open(master, 'CONFIG', 'SET', 'sentinel-names', 'jobs cache');
     try {
@@ -121,15 +133,47 @@ describe('Base ports as Sentinels', () => {
   it('needs a password unless sentinel-auth is no, and then opens nothing else', async () => {
     const operator = await open(master, 'CONFIG', 'SET', 'requirepass', 'secret');
     const subscribe = ['SUBSCRIBE', '+switch-master'];
+    // redis-py sends CLIENT SETINFO from version 5 on, and HELLO 3 from version 8 on.
+    const handshake = [
+      resp3,
+      ['CLIENT', 'SETINFO', 'LIB-NAME', 'redis-py'],
+      ['CLIENT', 'SETNAME', 'shop'],
+      ['PING'],
+    ];
     try {
-      for (const command of [askForMaster, subscribe]) {
+      for (const command of [askForMaster, subscribe, ...handshake]) {
         assert.match(String(await askBasePort(master, command)), /^-NOAUTH/);
       }
       await operator.call('CONFIG', 'SET', 'sentinel-auth', 'no');
       assert.equal(await commonMaster([master]), master);
       assert.deepEqual(await askBasePort(master, subscribe), ['subscribe', '+switch-master', 1]);
+      const client = await open(master);
+      assert.deepEqual((await client.pipeline(handshake)).slice(1), ['OK', 'OK', 'PONG']);
+      const probe = await client.call('CLIENT', 'MAINT_NOTIFICATIONS', 'ON');
+      assert.match(String(probe), /^-ERR unknown subcommand/);
+      assert.match(String(await client.call('GET', 'a')), /^-NOAUTH/);
+      assert.match(String(await client.call(...resp3, 'AUTH', 'default', 'x')), /^-WRONGPASS/);
+      // Those of go-redis.
+      const events = await open(master, ...subscribe, '+replica-reconf-done');
+      await heard(events, 'subscribe', '+replica-reconf-done', '2');
+      assert.deepEqual(await askBasePort(master, ['UNSUBSCRIBE', '+sdown']), [
+        'unsubscribe',
+        '+sdown',
+        0,
+      ]);
+      const patterns = await open(master, 'PSUBSCRIBE', 'switch-master', '[-+]sdown');
+      await heard(patterns, 'psubscribe', '[-+]sdown', '2');
+      const atReplica = await RespConnection.open(master.basePort + 1);
+      opened.push(atReplica);
+      for (const reply of await atReplica.pipeline(handshake)) {
+        assert.match(String(reply), /^-NOAUTH/);
+      }
       for (const command of [
         ['GET', 'a'],
+        ['CLIENT', 'LIST'],
+        ['CLIENT', 'TRACKING', 'ON', 'BCAST'],
+        ['PUBLISH', '+sdown', 'a'],
+        ['SUBSCRIBE', '+orders'],
         ['SUBSCRIBE', 'a'],
         [...subscribe, 'a'],
         ['PSUBSCRIBE', '*'],
@@ -180,6 +224,8 @@ describe('Base ports as Sentinels', () => {
       assert.deepEqual(await askBasePort(master, ['SENTINEL', 'masters']), []);
       const described = await askBasePort(master, ['SENTINEL', 'master', 'mymaster']);
       assert.match(String(described), /^-CLUSTERDOWN/);
+      const quorum = await askBasePort(master, ['SENTINEL', 'ckquorum', 'mymaster']);
+      assert.match(String(quorum), /^-NOQUORUM/);
     } finally {
       for (const server of others) server.resume();
     }

@@ -21,6 +21,7 @@ import type { ClientView, ServerContext } from '../server-context.js';
 import { badClientName, isPrintable } from './connection.js';
 import { container, helpRow, runSubcommand } from './containers.js';
 import { parseCount, parseTimeout } from './numbers.js';
+import { isOpenClientCommand } from './sentinel-access.js';
 import {
   lowerCase,
   type Run,
@@ -740,5 +741,6 @@ export const clientCommands = [
     since: '2.4.0',
     summary: 'Show and control clients.',
     subcommands,
+    needsNoUser: (context, args) => isOpenClientCommand(context, args, subcommands),
   }),
 ] as const satisfies readonly ServerCommand[];

@@ -23,6 +23,7 @@ import { clientLine } from '../client-line.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import { parseCount } from './numbers.js';
+import { isOpenToAll } from './sentinel-access.js';
 import { lowerCase, type ServerCommand } from './table.js';
 
 function ping(_context: ServerContext, session: Session, args: readonly Buffer[]): Reply {
@@ -154,7 +155,7 @@ function hello(context: ServerContext, session: Session, args: readonly Buffer[]
   }
   const reply = login && authenticate(context, session, args[0]!, login);
   if (reply !== undefined && isErrorReply(reply)) return reply;
-  if (!session.isAuthenticated) {
+  if (!session.isAuthenticated && !isOpenToAll(context)) {
     return errorReply(
       'NOAUTH HELLO comes before the password: send HELLO <version> AUTH <user> <password>',
     );
@@ -261,6 +262,7 @@ export const connectionCommands = [
     summary: 'Return PONG, or the argument.',
     complexity: 'O(1)',
     isBarrier: false,
+    needsNoUser: isOpenToAll,
     run: ping,
   },
   {

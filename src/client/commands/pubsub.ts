@@ -12,7 +12,7 @@ import type { ServerContext } from '../server-context.js';
 import type { Message } from '../subscriptions/message-exchange.js';
 import { container, helpRow } from './containers.js';
 import { refusalOfPattern } from './patterns.js';
-import { isOpenSubscription } from './sentinel.js';
+import { isOpenSubscription } from './sentinel-access.js';
 import type { RunEverywhere, ServerCommand, Subcommands } from './table.js';
 
 // ------------------------------------------------------------------------------ subscribing
@@ -231,6 +231,7 @@ export const pubsubCommands = [
   {
     ...subscribing,
     name: 'psubscribe',
+    needsNoUser: isOpenSubscription,
     channels: { areMany: true, arePatterns: true },
     arity: -2,
     arguments: [arg.pattern('pattern', arg.multiple)],
@@ -259,6 +260,7 @@ export const pubsubCommands = [
   {
     ...subscribing,
     name: 'punsubscribe',
+    needsNoUser: isOpenSubscription,
     arity: -1,
     arguments: [arg.pattern('pattern', arg.optionalMultiple)],
     since: '2.0.0',
@@ -315,6 +317,7 @@ export const pubsubCommands = [
   {
     ...subscribing,
     name: 'unsubscribe',
+    needsNoUser: isOpenSubscription,
     arity: -1,
     arguments: [arg.string('channel', arg.optionalMultiple)],
     since: '2.0.0',

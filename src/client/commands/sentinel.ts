@@ -1,19 +1,27 @@
 // SENTINEL: what clients ask a Redis Sentinel to find their server. Only base ports know it.
 // https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
 
-import { errorReply, mapReply, nullArrayReply, type Reply } from '../../../resp/index.js';
+import {
+  errorReply,
+  mapReply,
+  nullArrayReply,
+  type Reply,
+  simpleString,
+} from '../../../resp/index.js';
 import { arg } from '../../../sqlite-sm/index.js';
 import type { Session } from '../connection/session.js';
 import { unknownCommand } from '../error-replies.js';
-import { type SentinelServer, type SentinelView, switchMasterChannel } from '../sentinel-view.js';
+import type { SentinelServer, SentinelView } from '../sentinel-view.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow, runSubcommand } from './containers.js';
+import { isOpenToAll } from './sentinel-access.js';
 import { lowerCase, type ServerCommand, type Subcommand, type Subcommands } from './table.js';
 
 const unknownName = errorReply(
   'ERR No such master with that name: the option sentinel-names has the names of this server',
 );
 const noMaster = errorReply('CLUSTERDOWN This server reaches no majority: ask another one');
+const noQuorum = errorReply('NOQUORUM This server reaches no majority of the metadata group');
 
 /** Undefined: for this client there is no such command. */
 function sentinelOf({ sentinel }: ServerContext, session?: Session): SentinelView | undefined {
@@ -29,17 +37,6 @@ function isProbing({ libraryName, name }: Session): boolean {
   const isStackExchange = libraryName.startsWith('SE.Redis') || name.includes('(SE.Redis-v');
   return isStackExchange || name.startsWith('redisinsight');
 }
-
-function isOpenToAll(context: ServerContext): boolean {
-  return sentinelOf(context) !== undefined && context.settings.values.sentinelAuth === 'no';
-}
-
-/** Whether a SUBSCRIBE needs no user, because it is only for the news of a Sentinel. */
-export function isOpenSubscription(context: ServerContext, args: readonly Buffer[]): boolean {
-  return isOpenToAll(context) && args.length === 2 && args[1]!.equals(switchMaster);
-}
-
-const switchMaster = Buffer.from(switchMasterChannel);
 
 // ------------------------------------------------------------------------------ replies
 
@@ -82,6 +79,15 @@ const sentinels: Answer = ({ sentinels }, name) =>
     ? unknownName
     : sentinels.map((server) => fieldsOf(server, server.serverId, 'sentinel', {}));
 
+const checkQuorum: Answer = ({ sentinels, hasQuorum }, name) => {
+  if (name === undefined) return unknownName;
+  if (!hasQuorum) return noQuorum;
+  const usable = 1 + sentinels.filter(({ isDown }) => !isDown).length;
+  return simpleString(
+    `OK ${usable} usable Sentinels. Quorum and failover authorization can be reached`,
+  );
+};
+
 /** As in Redis, numbers are strings here. */
 function fieldsOf(
   { serverId, host, port, isDown }: SentinelServer,
@@ -96,6 +102,13 @@ function fieldsOf(
 
 // ------------------------------------------------------------------------------ rows
 
+const usual = {
+  flags: ['noscript', 'loading', 'stale'],
+  // Not those of Redis, where a Sentinel has users of its own: here applications ask as theirs.
+  categories: ['@slow', '@connection'],
+  tips: ['nondeterministic_output'],
+} as const;
+
 function row(answer: Answer, since: string, summary: string, takesName = true): Subcommand {
   const reply = (sentinel: SentinelView, [, , given]: readonly Buffer[]): Reply =>
     answer(
@@ -105,10 +118,7 @@ function row(answer: Answer, since: string, summary: string, takesName = true): 
   return {
     arity: takesName ? 3 : 2,
     ...(takesName && { arguments: [arg.string('master-name')] }),
-    flags: ['noscript', 'loading', 'stale'],
-    // Not those of Redis, where a Sentinel has users of its own: here applications ask as theirs.
-    categories: ['@slow', '@connection'],
-    tips: ['nondeterministic_output'],
+    ...usual,
     since,
     summary,
     complexity: 'O(N) for N servers',
@@ -129,12 +139,18 @@ function row(answer: Answer, since: string, summary: string, takesName = true): 
 }
 
 const helpLines = [
+  'CKQUORUM <master-name>',
+  '    Check that a majority of the servers can agree on a master.',
   'GET-MASTER-ADDR-BY-NAME <master-name>',
   '    Return the host and base port of the server that clients should use.',
   'MASTER <master-name>',
   '    Describe that server.',
   'MASTERS',
   '    Describe it once for each name.',
+  'GET-PRIMARY-ADDR-BY-NAME <master-name>, PRIMARY <master-name>, PRIMARIES',
+  "    Valkey's names for these three.",
+  'MYID',
+  '    Return the ID of this server.',
   'REPLICAS <master-name>',
   '    Describe the other servers that clients may read from. SLAVES does the same.',
   'SENTINELS <master-name>',
@@ -142,10 +158,22 @@ const helpLines = [
 ];
 
 const subcommands: Subcommands = {
+  ckquorum: row(checkQuorum, '2.8.4', 'Check that a majority can agree on the server to use.'),
   'get-master-addr-by-name': row(address, '2.8.4', 'Return the address of the server to use.'),
+  'get-primary-addr-by-name': row(address, '8.0.0', 'Return the address of the server to use.'),
   help: helpRow('sentinel', '6.2.0', helpLines, '@connection'),
   master: row(master, '2.8.4', 'Describe the server to use.'),
   masters: row(masters, '2.8.4', 'Describe the server to use, once for each name.', false),
+  myid: {
+    ...usual,
+    arity: 2,
+    since: '6.2.0',
+    summary: 'Return the ID of this server.',
+    complexity: 'O(N) for N servers',
+    run: ({ sentinel }) => sentinel!.ownId ?? null,
+  },
+  primaries: row(masters, '8.0.0', 'Describe the server to use, once for each name.', false),
+  primary: row(master, '8.0.0', 'Describe the server to use.'),
   replicas: row(replicas, '5.0.0', 'Describe the other servers to read from.'),
   sentinels: row(sentinels, '2.8.4', 'Describe the other servers to ask.'),
   slaves: row(replicas, '2.8.0', 'Describe the other servers to read from.'),

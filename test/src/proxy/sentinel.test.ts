@@ -29,6 +29,7 @@ class Fixture {
   readonly settings = {
     ...{ announceHost: '', announceBasePort: 0 },
     ...{ electionTimeoutMs: 1000, sentinelNames: 'main' },
+    sentinelReplicas: 'yes' as 'yes' | 'no',
   };
   readonly messages: string[] = [];
   readonly told: (readonly Buffer[])[] = [];
@@ -92,6 +93,27 @@ describe('Sentinel', () => {
     const { replicas, sentinels } = inUse().sentinel;
     assert.equal(replicas.map(({ host }) => host).join(), 'host1,host3');
     assert.equal(sentinels.map(({ host }) => host).join(), 'host2,host3,host4');
+  });
+
+  it('lists no replicas with sentinel-replicas no, and still announces a new master', () => {
+    const fixture = inUse();
+    fixture.settings.sentinelReplicas = 'no';
+    fixture.pass(1000);
+    assert.deepEqual(fixture.sentinel.replicas, []);
+    fixture.leader = 'm3';
+    assert.deepEqual(fixture.pass(100), [
+      '+switch-master main host2 8000 host3 8000',
+      '+sdown slave host2:8000 host2 8000 @ main host3 8000',
+    ]);
+  });
+
+  it('has no quorum while it names itself for want of a leader', () => {
+    const fixture = inUse();
+    assert.equal(fixture.sentinel.hasQuorum, true);
+    fixture.leader = undefined;
+    fixture.pass(5000);
+    assert.equal(fixture.sentinel.master?.serverId, fixture.sentinel.ownId);
+    assert.equal(fixture.sentinel.hasQuorum, false);
   });
 
   it('names nobody during an election, so that clients move once', () => {
