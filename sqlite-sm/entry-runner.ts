@@ -206,6 +206,7 @@ export class EntryRunner {
     const { shortage, permissions } = record.kind === numberedKind ? record.record : record;
     this.#keyspace.shortage = shortage;
     this.#permissions = permissions;
+    this.#keyspace.isForProxy = record.kind === numberedKind;
     this.#isHeard = !isSilent;
     this.#isNoTouch = sink?.isNoTouch?.(position) === true;
     if (applyVersion >= correctedApplyVersion) budget.begin();

@@ -38,6 +38,7 @@ export type { EventClass, KeyEvent } from './commands/event-rules.js';
 export { commandTable, dataCommands, findCommand } from './commands/index.js';
 export { evictArgs, evictCommand } from './commands/internal/evict.js';
 export { expireDueCommand } from './commands/internal/expire-due.js';
+export { keepScriptArgs } from './commands/internal/keep-script.js';
 export {
   closeSessionArgs,
   /** @deprecated Use `closeSessionArgs`. */

@@ -69,7 +69,7 @@ export interface ScriptRunner {
     args: readonly Buffer[],
     isReadonly: boolean,
   ): Reply;
-  load(keyspace: Keyspace, text: Buffer): Reply;
+  load(keyspace: Keyspace, text: Buffer, mayBeEvicted?: boolean): Reply;
   callFunction(
     keyspace: Keyspace,
     called: FoundFunction,
@@ -96,6 +96,8 @@ export class Keyspace extends ReleasedStrings {
   shortage: Shortage = shortages.none;
   /** What the running script may do, as `encodePermissions` returns it; undefined: everything. */
   permissions: Buffer | undefined;
+  /** The running command came through a base port, whose clients see one Redis. */
+  isForProxy = false;
   /** State besides the keys, for internal commands. */
   readonly sessions: ProxySessions;
   readonly scripts: ScriptStore;

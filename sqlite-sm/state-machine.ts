@@ -504,6 +504,7 @@ export class SqliteStateMachine extends ReleasedMachine {
    * waits until it is applied and calls again. A `SlicedRead` is the beginning of a long read, to
    * be continued by `readSlice`. `isNoTouch`: the read does not count as a use of its keys.
    * `permissions`: what its script may do, as `encodePermissions` returns it. Left out: everything.
+   * `isForProxy`: its client is at a base port.
    */
   read(
     db: number,
@@ -511,12 +512,18 @@ export class SqliteStateMachine extends ReleasedMachine {
     nowMs: number,
     isNoTouch = false,
     permissions?: Buffer,
+    isForProxy = false,
   ): Reply | typeof needsNewerStamp | SlicedRead {
     this.#state.assertOpen();
     const command = this.#commands.find(args[0] as Buffer);
     assert(command !== undefined && !command.isWrite, 'Only known reads may bypass the log');
     if (!arityFits(command, args.length)) return wrongArity(command.name);
     if ((command.applyVersion ?? 1) > this.applyVersion) return notAgreed(command.name);
+    if (command.runsScripts === true) {
+      // The rest of an entry runs with its own value.
+      this.goOn();
+      this.#keyspace.isForProxy = isForProxy;
+    }
     return command.begin?.(args) ?? this.#runRead(db, nowMs, command, args, isNoTouch, permissions);
   }
 

@@ -12,6 +12,7 @@ import { parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
 import { isWord } from './arguments.js';
 import { unlessRemoved } from './event-rules.js';
+import { refusalOfPattern } from './sort-patterns.js';
 import { type DataCommand, firstKey, type KeySpec, unknownKeys } from './table.js';
 
 const notNumbers = errorReply("ERR One or more scores can't be converted into double");
@@ -56,11 +57,13 @@ function parseOptions(
       options.target = value;
       i++;
     } else if (isWord(option, 'by')) {
-      if (value.includes(star) && !keyspace.isWhole) return deniedWithGroups('BY');
+      const refusal = refusalOfPattern(keyspace, 'BY', value, args[1] as Buffer);
+      if (refusal !== undefined) return refusal;
       options.by = value;
       i++;
     } else if (isWord(option, 'get')) {
-      if (!keyspace.isWhole) return deniedWithGroups('GET');
+      const refusal = refusalOfPattern(keyspace, 'GET', value, args[1] as Buffer);
+      if (refusal !== undefined) return refusal;
       options.get.push(value);
       i++;
     } else {
@@ -68,11 +71,6 @@ function parseOptions(
     }
   }
   return options;
-}
-
-/** Patterns name keys of any slot. Where several groups share them, some would look missing. */
-function deniedWithGroups(option: string): ErrorReply {
-  return errorReply(`ERR ${option} option of SORT denied in Cluster mode.`);
 }
 
 /** The elements that the client wants, in the order that it wants. */

@@ -31,6 +31,7 @@ import { movesData } from '../rounds/used-keys.js';
 import { usersApplyVersion } from '../schema.js';
 import { parseInteger } from '../values/integers.js';
 import { type OwnCommand, ownCommands } from './own-commands.js';
+import { refusalOfPartialView } from './partial-views.js';
 import type { ScriptBudget } from './script-budget.js';
 import type { LimitedUser } from './script-users.js';
 import { info, pubsub, type ScriptedCommands, wait } from './server-facts.js';
@@ -300,6 +301,8 @@ export class ScriptCalls {
     if (command.isWrite) this.#hasWritten = true;
     const keys = commandKeys(command, args);
     if (isDeclaredOnly && keys.length === 0) return undeclaredKey;
+    const partial = keys.length === 0 ? refusalOfPartialView(keyspace, command) : undefined;
+    if (partial !== undefined) return partial;
     if (!keys.every((key) => keyspace.owns(keyspace.db, key))) {
       return isDeclaredOnly ? undeclaredKey : foreignKey;
     }

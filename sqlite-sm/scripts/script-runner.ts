@@ -153,11 +153,11 @@ export class ScriptRunner {
   }
 
   /** SCRIPT LOAD. */
-  load(keyspace: Keyspace, text: Buffer): Reply {
+  load(keyspace: Keyspace, text: Buffer, mayBeEvicted = false): Reply {
     return this.#withScript(keyspace, text.toString('latin1'), undefined, (script) => {
       // Client libraries load the scripts that release a lock, too. Without room they make room for
       // each other.
-      this.#keep(keyspace, script, keyspace.shortage === shortages.none);
+      this.#keep(keyspace, script, !mayBeEvicted && keyspace.shortage === shortages.none);
       return script.sha1;
     });
   }

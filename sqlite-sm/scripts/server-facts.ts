@@ -11,6 +11,7 @@ import { arityFits, type CommandTable } from '../commands/table.js';
 import type { Keyspace } from '../keyspace.js';
 import { redisVersion } from '../redis-version.js';
 import { parseInteger } from '../values/integers.js';
+import { partial, seesPartOfDatabase } from './partial-views.js';
 
 type Line = readonly [string, string | number];
 
@@ -48,9 +49,11 @@ export function info(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const names = args.slice(1).map((arg) => arg.toString('latin1').toLowerCase());
   const hasAll =
     names.length === 0 || names.some((name) => /^(?:all|default|everything)$/.test(name));
+  const isPartial = seesPartOfDatabase(keyspace);
+  if (isPartial && names.includes('keyspace')) return partial('info|keyspace');
   const texts: string[] = [];
   for (const [name, [title, linesOf]] of Object.entries(sections)) {
-    if (!hasAll && !names.includes(name)) continue;
+    if ((!hasAll && !names.includes(name)) || (isPartial && name === 'keyspace')) continue;
     const lines = linesOf(keyspace).map(([field, value]) => `${field}:${value}\r\n`);
     texts.push(`# ${title}\r\n${lines.join('')}`);
   }

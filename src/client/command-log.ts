@@ -26,6 +26,8 @@ export interface CommandVersions {
   has(version: number, slot: number): boolean;
   /** Called before a command of this `applyVersion` comes into the log. */
   use(version: number): void;
+  /** Whether the group is at this version already. Omitted: whenever it `has` it. */
+  isInUse?(version: number): boolean;
 }
 
 /** For a log whose members all know every command. */

@@ -83,7 +83,7 @@ import { ServerCalls } from './server-calls.js';
 import type { ServerContext } from './server-context.js';
 import type { CommandStatistics, Executed, Statistics } from './statistics/statistics.js';
 import { Monitors } from './subscriptions/monitors.js';
-import { Transactions } from './transactions.js';
+import { type SharedScripts, Transactions } from './transactions.js';
 
 export interface Holds {
   readonly pause: ClientPause;
@@ -91,7 +91,7 @@ export interface Holds {
 }
 
 /** The dispatcher's view of scripts. A proxy does not know their texts. */
-export interface DispatchedScripts {
+export interface DispatchedScripts extends SharedScripts {
   readFormOf(args: readonly Buffer[]): string | undefined;
   onScriptCall?: ((database: number, args: readonly Buffer[]) => void) | undefined;
   /** The scripts of a client were refused something, because its user may not do it. */
@@ -169,6 +169,7 @@ export class Dispatcher {
     this.#scripts.onRefusals = (session, refusals) => this.#access.logRefusals(session, refusals);
     this.#transactions = new Transactions({
       ...options,
+      scripts: this.#scripts,
       pause: options.holds.pause,
       permissions: this.#permissions,
       gate: {
@@ -466,6 +467,11 @@ export class Dispatcher {
       return this.#hold(connection, 'order');
     }
     if (!command.isWrite && connection.loggedReadCount >= limits.loggedReadsMax) {
+      return this.#hold(connection, 'order');
+    }
+    // SCRIPT LOAD goes to all groups by itself.
+    const mayShare = command.isScript === true && command.name !== 'script|load';
+    if (mayShare && this.#scripts.share?.(connection, command.name, args) === false) {
       return this.#hold(connection, 'order');
     }
     // An entry has neither the slices of a long read, nor reads that wait.

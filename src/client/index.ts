@@ -19,6 +19,7 @@ export { commandRights } from './command-rights.js';
 export { answerStranger } from './commands/client.js';
 export { serverCommands } from './commands/index.js';
 export { ConnectedClients } from './connected-clients.js';
+export type { Connection } from './connection/connection.js';
 export { ParkedReads } from './connection/parked-reads.js';
 export {
   PendingCommand,

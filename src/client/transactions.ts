@@ -69,6 +69,14 @@ export interface Gate {
   timeLater(connection: Connection, pending: PendingCommand, command: Executed): void;
 }
 
+export interface SharedScripts {
+  /**
+   * At a proxy: called before a command that runs or manages scripts is sent, by its full name.
+   * Returns false when it has to wait for earlier commands of its connection.
+   */
+  share?(connection: Connection, name: string, args: readonly Buffer[]): boolean;
+}
+
 export class Transactions {
   readonly #gate: Gate;
   readonly #context: ServerContext;
@@ -78,6 +86,7 @@ export class Transactions {
   readonly #pause: ClientPause;
   readonly #room: Room;
   readonly #permissions: ScriptPermissions;
+  readonly #scripts: SharedScripts;
   readonly #statistics: Statistics;
   readonly #times: ExecutionTimes;
   readonly #nowMicroseconds: () => number;
@@ -91,6 +100,7 @@ export class Transactions {
     readonly pause: ClientPause;
     readonly room: Room;
     readonly permissions: ScriptPermissions;
+    readonly scripts: SharedScripts;
     readonly statistics: Statistics;
     readonly times: ExecutionTimes;
     /** A monotonic clock. */
@@ -104,6 +114,7 @@ export class Transactions {
     this.#pause = options.pause;
     this.#room = options.room;
     this.#permissions = options.permissions;
+    this.#scripts = options.scripts;
     this.#statistics = options.statistics;
     this.#times = options.times;
     this.#nowMicroseconds = options.nowMicroseconds;
@@ -276,6 +287,7 @@ export class Transactions {
     if (transaction.looksAtAllKeys && this.#router.hasHeldSlots === true) {
       return this.#gate.redirect(connection, { kind: 'noLeader' });
     }
+    if (!this.#shareScripts(connection, transaction)) return this.#gate.hold(connection, 'order');
     if (connection.hasPending && log.wouldOvertake?.(session, route.slot, true) === true) {
       return this.#gate.hold(connection, 'order');
     }
@@ -316,6 +328,16 @@ export class Transactions {
     }
     this.#endExec(connection, transaction);
     return true;
+  }
+
+  /** As `SharedScripts.share`, for each command. */
+  #shareScripts(connection: Connection, transaction: Transaction): boolean {
+    const { names, runsScripts } = transaction;
+    if (this.#scripts.share === undefined) return true;
+    if (!runsScripts && !names.includes('script|flush')) return true;
+    return transaction.dataCommands.every(({ args }, at) => {
+      return this.#scripts.share!(connection, names[at]!, args);
+    });
   }
 
   /** On a follower, from its state: checks the watched keys and reads, without interruption. */

@@ -80,8 +80,12 @@ export class ClusterProxy {
     const proxy = new ClusterProxy(config);
     try {
       const { context } = proxy;
+      const { sharing } = proxy.#gate;
+      sharing.tellOthers = (words) => proxy.#subscriptions.askOthers(words, () => {});
       proxy.#subscriptions.answerOther = (question) =>
-        proxy.#sentinel.hear(question) ? [] : answerStranger(context, question);
+        proxy.#sentinel.hear(question) || sharing.hear(question)
+          ? []
+          : answerStranger(context, question);
       await proxy.#clients.listen(proxy.#gate.dispatcher(context));
     } catch (error) {
       proxy.#close();

@@ -297,6 +297,15 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
     return slot === crossingSlot ? this.crossing : this.#linkTo(slot)!;
   }
 
+  /** Sends a write without keys. Returns false when the link is full, or the leader too old. */
+  sendTo(group: number, record: Buffer, pending: PendingCommand): boolean {
+    const link = this.#linkOf(group);
+    link.wake();
+    if (!link.hasRoom || (link.isOpen && link.refusalOf(record) !== undefined)) return false;
+    link.send(frameKind.command, record, pending);
+    return true;
+  }
+
   /**
    * Asks for the number of keys of the group, which may be without a leader. `isSaving`: it takes a
    * snapshot as well.

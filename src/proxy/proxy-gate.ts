@@ -31,6 +31,7 @@ import { GroupKeyspaces, type Removed } from './group-keyspaces.js';
 import { type Connect, type GroupLinkOptions, linkTickMs } from './group-link.js';
 import { GroupLinks } from './group-links.js';
 import { GroupSnapshots } from './group-snapshots.js';
+import { ScriptSharing } from './script-sharing.js';
 import { ScriptsElsewhere } from './scripts-elsewhere.js';
 import { spreading } from './spread.js';
 
@@ -67,6 +68,7 @@ export class ProxyGate {
   readonly links: GroupLinks;
   readonly keyspaces: GroupKeyspaces;
   readonly snapshots: GroupSnapshots;
+  readonly sharing: ScriptSharing;
   readonly #options: ProxyGateOptions;
   readonly #spreadOf: SpreadOf;
   readonly #scripts: ScriptsElsewhere;
@@ -91,7 +93,13 @@ export class ProxyGate {
     this.waiting = new WaitingConnections({ ...options, settings, heldGroup });
     const settle = (pending: PendingCommand, reply: Reply): void => this.#settle(pending, reply);
     this.#spreadOf = spreading(options.view, options.random, settle);
+    this.sharing = new ScriptSharing({
+      ...options,
+      send: (group, record, pending) => this.links.sendTo(group, record, pending),
+      settle,
+    });
     this.#scripts = new ScriptsElsewhere({
+      share: (connection, name, args) => this.sharing.share(connection, name, args),
       isTracking: () => this.#watch?.tracking.isInUse === true,
       onUse: () => this.links.ping(),
     });
@@ -123,6 +131,7 @@ export class ProxyGate {
     this.#cancelTicks = timers.every(linkTickMs, () => {
       this.links.tick();
       this.snapshots.tick();
+      if (this.sharing.tick()) this.waiting.flush();
     });
   }
 

@@ -506,12 +506,16 @@ export class ProxyLink implements ReplyTarget {
     if (!this.#ownsAll(slots, number)) return this.#sendBack(number, slots);
     const version = versionOf(record, body.length);
     if (!this.#has(version)) return this.#answer(number, unknownReply(record));
+    // No client has asked for it, so it must not end the time in which an upgrade can be undone.
+    if (command.name === 'holt|keep-script' && this.#versions.isInUse?.(version) === false) {
+      return this.#answer(number, unknownReply(record));
+    }
     const refusal = command.isWrite ? this.#owner.room.refusalOf(command, db, args) : undefined;
     if (refusal !== undefined) return this.#answer(number, refusal);
     if (kind === frameKind.command) {
       const pending = numbered(new LinkCommand(this, db), frame);
       pending.repliesAtCommit = command.replyAtCommit?.(args) === true;
-      if (command.movesSlots !== true) this.#timeLater(pending, command);
+      if (!command.name.startsWith('holt|')) this.#timeLater(pending, command);
       return this.#append(pending, record, body, version);
     }
     if (command.isWrite) throw new FrameError('a write is sent as a read');

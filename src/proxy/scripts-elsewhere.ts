@@ -6,13 +6,19 @@ import type { DispatchedScripts } from '../client/index.js';
 
 export class ScriptsElsewhere implements DispatchedScripts {
   readonly readFormOf = readFormOf;
+  readonly share: NonNullable<DispatchedScripts['share']>;
   readonly #isTracking: () => boolean;
   readonly #onUse: () => void;
   #onScriptCall: DispatchedScripts['onScriptCall'];
   onRefusals: DispatchedScripts['onRefusals'];
 
   /** `onUse`: the leaders have to be asked for something else. */
-  constructor(options: { readonly isTracking: () => boolean; readonly onUse: () => void }) {
+  constructor(options: {
+    readonly isTracking: () => boolean;
+    readonly onUse: () => void;
+    readonly share: ScriptsElsewhere['share'];
+  }) {
+    this.share = options.share;
     this.#isTracking = options.isTracking;
     this.#onUse = options.onUse;
   }

@@ -147,7 +147,8 @@ export class ConfirmedReads {
     if (pending instanceof TransactionRead) {
       return machine.readTransaction(pending.record, clockMs, isNoTouch);
     }
-    const reply = machine.read(database, args, clockMs, isNoTouch, permissions);
+    const isForProxy = pending.connection.asksAgain === true;
+    const reply = machine.read(database, args, clockMs, isNoTouch, permissions, isForProxy);
     if (!(reply instanceof SlicedRead)) return reply;
     const read = this.#sliced.get(pending) ?? reply;
     const slice = machine.readSlice(database, read, clockMs);

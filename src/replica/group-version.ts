@@ -53,6 +53,10 @@ export class GroupVersion implements CommandVersions {
     return version <= this.#options.applied() || version <= (this.#knownToAll ?? 0);
   }
 
+  isInUse(version: number): boolean {
+    return version <= this.#options.applied();
+  }
+
   use(version: number): void {
     const { log, applied } = this.#options;
     if (version <= applied()) return;

@@ -3,6 +3,7 @@
 import type { DataCommand } from '../table.js';
 import { evictCommand } from './evict.js';
 import { expireDueCommand } from './expire-due.js';
+import { keepScriptCommand } from './keep-script.js';
 import { closeSessionCommand, openSessionCommand } from './proxy-sessions.js';
 import { raiseVersionCommand } from './raise-version.js';
 import { roundCommands } from './rounds.js';
@@ -16,6 +17,7 @@ export const internalCommands: readonly DataCommand[] = [
   raiseVersionCommand,
   openSessionCommand,
   closeSessionCommand,
+  keepScriptCommand,
   ...slotMoveCommands,
   ...roundCommands,
 ];

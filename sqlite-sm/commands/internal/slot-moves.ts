@@ -15,6 +15,7 @@ import { purgeSlots } from '../../moves/purge-slots.js';
 import { type SlotRange, slotsIn } from '../../owned-slots.js';
 import { parseInteger } from '../../values/integers.js';
 import { type Command, CommandTable, type DataCommand } from '../table.js';
+import { keepScriptCommand } from './keep-script.js';
 import { parseSlots } from './take-slots.js';
 
 /** As long as keys of an earlier move are being deleted, or another one is not decided. */
@@ -193,9 +194,9 @@ export const slotMoveCommands: readonly DataCommand[] = [
   row('purge-slots', 1, 'Delete some of the keys of slots that are gone.', purgeSlots),
 ];
 
-const moveTable = new CommandTable(slotMoveCommands);
+const moveTable = new CommandTable([...slotMoveCommands, keepScriptCommand]);
 
-/** These commands come from other groups, and never from clients. */
+/** These commands come from other groups or from proxies, and never from clients. */
 export function findSlotMoveCommand(name: Uint8Array): Command | undefined {
   return moveTable.find(name);
 }

@@ -244,7 +244,7 @@ export class Connection implements ReplyTarget {
 
   /** The command that is being dispatched will be answered later, by `settle`. */
   replyLater(pending: PendingCommand): void {
-    if (this.session.silentReplies > 0) {
+    if (this.session.silentReplies > 0 && !pending.isSilent) {
       this.#skipReply();
       pending.isSilent = true;
     }

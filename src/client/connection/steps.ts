@@ -1,7 +1,5 @@
 // Long work for one client, in steps between which the event loop serves the others.
 
-import type { Connection } from './connection.js';
-
 /** Yields wherever it may be paused, after a millisecond at most. */
 export type Steps<Result> = Generator<void, Result>;
 
@@ -12,7 +10,7 @@ export type Unfinished = typeof unfinished;
 /** Runs steps until they are done, or the connection has used up its turn. */
 export function advance<Result>(
   steps: Steps<Result>,
-  connection: Pick<Connection, 'spend' | 'isGivingWay'>,
+  connection: { readonly isGivingWay: boolean; spend(microseconds: number): void },
   nowMicroseconds: () => number,
 ): Result | Unfinished {
   let before = nowMicroseconds();

@@ -37,7 +37,8 @@ describe('SORT and SORT_RO', () => {
     run('RPUSH', 'l', '1');
     run(...takeSlotsArgs([[0, 5000]]).map(String));
     assert.match(run('SORT', 'l', 'BY', 'w:*') as string, /BY option of SORT denied/);
-    assert.match(run('SORT', 'l', 'GET', '#') as string, /GET option of SORT denied/);
+    assert.match(run('SORT', 'l', 'GET', 'w:*') as string, /GET option of SORT denied/);
+    assert.deepEqual(run('SORT', 'l', 'GET', '#'), ['1']);
     assert.deepEqual(run('SORT', 'l', 'BY', 'nosort'), ['1']);
   });
 });

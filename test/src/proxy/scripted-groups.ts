@@ -156,7 +156,11 @@ class ScriptedReplica {
       run: (reads) => this.#reads.run(reads),
       settle: (pending, reply) => this.#settle(pending, reply),
     });
-    this.#versions = { has: (version) => version <= group.knownVersion, use: () => {} };
+    this.#versions = {
+      has: (version) => version <= group.knownVersion,
+      use: () => {},
+      isInUse: (version) => version <= machine.applyVersion,
+    };
     this.#room = roomOf({
       disk: this.disk,
       data: this.data,
