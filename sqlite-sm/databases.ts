@@ -106,7 +106,7 @@ export class Databases {
   // ---------------------------------------------------------------------------- flushing
 
   flushAll(): void {
-    if (this.all.every(({ orders }) => orders.count === 0)) return;
+    if (this.all.every(({ orders }) => orders.count === 0)) return this.#flushNothing();
     const { changes, numbers, slotMoves, onFlush } = this.#options;
     slotMoves.abortAll();
     const undoChange = changes.onFlushAll(numbers.draw());
@@ -118,13 +118,18 @@ export class Databases {
   }
 
   flush(db: number): void {
-    if (this.#at(db).orders.count === 0) return;
+    if (this.#at(db).orders.count === 0) return this.#flushNothing();
     const { numbers, slotMoves, onFlush } = this.#options;
     slotMoves.abortAll();
     // It is above all first spaces (`firstSpaceOf`).
     const space = firstUndividedDatabase + numbers.draw();
     this.#replace(this.all.with(db, this.#makeKeys(db, space)), () => {});
     onFlush(db);
+  }
+
+  /** The state stays as it is, but as in Redis, clients with caches are told of the flush. */
+  #flushNothing(): void {
+    this.#options.undo.push({ describe: () => 'all', undo: () => {}, settle: () => {} });
   }
 
   #replace(databases: readonly Keys[], undoMore: () => void): void {

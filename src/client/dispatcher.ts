@@ -41,7 +41,7 @@ import { limits } from '../options/index.js';
 import { checkedRow } from './access.js';
 import { AccessChecks } from './access-checks.js';
 import type { BlockedClients } from './blocked/blocked-clients.js';
-import type { BlockedPops } from './blocked/blocked-pops.js';
+import { type BlockedPops, mayFollowWrites } from './blocked/blocked-pops.js';
 import type { ClientPause } from './client-pause.js';
 import {
   allVersions,
@@ -54,7 +54,7 @@ import { isListening } from './commands/connection.js';
 import { findServerCommand } from './commands/index.js';
 import { refusalOf } from './commands/refused.js';
 import { arityAllows, type Blocking, lowerCase, type ServerCommand } from './commands/table.js';
-import { mayBeKept } from './connection/client-tracking.js';
+import { mayBeKept, readNamesOf } from './connection/client-tracking.js';
 import type { Connection, HoldReason } from './connection/connection.js';
 import { SharedStateLocks } from './connection/exec-reply.js';
 import {
@@ -476,10 +476,14 @@ export class Dispatcher {
     }
     // An entry has neither the slices of a long read, nor reads that wait.
     const isBehindWrite = connection.hasPending && !connection.hasPendingRead;
-    if (isBehindWrite && !command.isWrite) {
-      const isUnfit =
-        command.begin?.(args) !== undefined || this.#awaitedBy(command, args) !== undefined;
-      if (isUnfit) return this.#hold(connection, 'order');
+    if (isBehindWrite && !command.isWrite && command.begin?.(args) !== undefined) {
+      return this.#hold(connection, 'order');
+    }
+    if (isBehindWrite && command.awaits !== undefined) {
+      const awaited = this.#awaitedBy(command, args);
+      if (awaited !== undefined && !mayFollowWrites(command, awaited)) {
+        return this.#hold(connection, 'order');
+      }
     }
     // Reads may follow reads. A read that follows an unfinished write is put into an entry, like
     // the write. A follower, where that can only be a write of a lost leadership, has no entries.
@@ -611,6 +615,10 @@ export class Dispatcher {
     for (const { slot, args } of parts) {
       const part = this.#pend(gathering, command, slot, args, isLogged);
       part.command = command;
+      if (whole.tracked !== undefined) {
+        whole.tracked.names = [...whole.tracked.names, ...part.tracked!.names];
+        part.tracked = whole.tracked;
+      }
       gathering.add(part);
       this.#take(part, command, args);
     }
@@ -628,8 +636,7 @@ export class Dispatcher {
       ? new PendingCommand(target, database, slot)
       : new PendingRead(target, database, slot, args);
     if (target.session.tracking?.keepsNext === true && mayBeKept(command)) {
-      const names = commandKeys(command, args).map((key) => key.toString('latin1'));
-      pending.tracked = { names, isUntold: false };
+      pending.tracked = { names: readNamesOf(command, args), isUntold: false };
     }
     if (!isLogged) {
       if (this.#log.cannotPark === true) pending.loggedReads = 1;

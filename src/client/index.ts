@@ -19,6 +19,7 @@ export { commandRights } from './command-rights.js';
 export { answerStranger } from './commands/client.js';
 export { serverCommands } from './commands/index.js';
 export { ConnectedClients } from './connected-clients.js';
+export { mayBeKept } from './connection/client-tracking.js';
 export type { Connection } from './connection/connection.js';
 export { ParkedReads } from './connection/parked-reads.js';
 export {
@@ -85,7 +86,13 @@ export { durationBoundsMs } from './statistics/durations.js';
 export { type HotKey, hottestOf } from './statistics/hot-keys.js';
 export { SlowLog } from './statistics/slow-log.js';
 export { CommandStatistics, type Executed, Statistics } from './statistics/statistics.js';
-export { type KeyNews, KeyWatch, newsOf, newsOfMiss } from './subscriptions/key-watch.js';
+export {
+  type Author,
+  type KeyNews,
+  KeyWatch,
+  newsOf,
+  newsOfMiss,
+} from './subscriptions/key-watch.js';
 export type {
   ExchangeMember,
   ExchangePort,

@@ -9,7 +9,6 @@ import {
   addPermissions,
   type Command,
   commandByteLength,
-  commandKeys,
   commandSlots,
   encodeTransaction,
   keyInOtherDatabase,
@@ -30,7 +29,7 @@ import { parseDatabase } from './commands/connection.js';
 import { checkSubcommand } from './commands/containers.js';
 import { findServerCommand } from './commands/index.js';
 import { lowerCase, type ServerCommand } from './commands/table.js';
-import { mayBeKept } from './connection/client-tracking.js';
+import { readNamesOf } from './connection/client-tracking.js';
 import type { Connection, HoldReason } from './connection/connection.js';
 import {
   noArguments,
@@ -152,10 +151,8 @@ export class Transactions {
     // A replica runs MOVE where its key is, and answers with an error if the target is elsewhere.
     const other = this.#context.isProxy === true ? keyInOtherDatabase(command, args) : undefined;
     if (other !== undefined) slots.add(slotOf(other.db, other.name));
-    if (connection.session.tracking !== undefined && mayBeKept(command)) {
-      for (const key of commandKeys(command, args)) {
-        transaction.readKeys.push(key.toString('latin1'));
-      }
+    if (connection.session.tracking !== undefined) {
+      for (const name of readNamesOf(command, args)) transaction.readKeys.push(name);
     }
     transaction.queueData(command, args);
     return this.#answerQueued(connection);

@@ -196,6 +196,7 @@ export class ClusterProxy {
     if (changed === undefined) return;
     const { requirepass, slowlogLogSlowerThan, notifyKeyspaceEvents } = changed;
     if (requirepass !== undefined) this.#users.setDefaultPassword(requirepass);
+    if (changed.trackingTableMaxKeys !== undefined) this.#watch.tracking.onLimitChange();
     const isForGroups = slowlogLogSlowerThan !== undefined || notifyKeyspaceEvents !== undefined;
     if (isForGroups) this.#gate.links.ping();
   }

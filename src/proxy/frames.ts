@@ -10,6 +10,9 @@
 //
 //   opened         the version of the commands that the leader knows; 0 means 1
 //   command, read  1 if the client has CLIENT NO-TOUCH
+//   command,       plus 4 if the client has CLIENT TRACKING: the news of a command is sent before
+//   crossing       its reply, and that of a request names it. Older groups ignore it
+//   news           1 if the number is that of this server's request to the crossing group
 //   keyspace       2 if the leader is to take a snapshot; older groups ignore it
 //
 // The other two bytes are 0, except in `opened`: there they are the end of the leader's term, which
@@ -105,6 +108,11 @@ export const frameKind = Object.freeze({
 
 /** The detail of a `keyspace` whose leader begins a snapshot. */
 export const savingDetail = 2;
+/** Bits of the detail of a command. */
+export const noTouchDetail = 1;
+export const trackingDetail = 4;
+/** The detail of news whose number is of a request to the crossing group. */
+export const crossingDetail = 1;
 
 export const frameHeadBytes = 16;
 const idBytes = 16;
@@ -187,9 +195,9 @@ function readNumber(source: Buffer, offset: number): number {
   return value;
 }
 
-function frame(kind: number, number: number, body: Buffer = noBytes): Buffer {
+function frame(kind: number, number: number, body: Buffer = noBytes, detail = 0): Buffer {
   const bytes = Buffer.allocUnsafe(frameHeadBytes + body.length);
-  bytes.set(body, writeFrameHead(bytes, 0, kind, number, body.length));
+  bytes.set(body, writeFrameHead(bytes, 0, kind, number, body.length, detail));
   return bytes;
 }
 
@@ -274,7 +282,7 @@ export function pongFrame(tellsNews = false): Buffer {
   return frame(frameKind.pong, tellsNews ? 1 : 0);
 }
 
-export function newsFrame(number: number, { names, events }: KeyNews): Buffer {
+export function newsFrame(number: number, { names, events }: KeyNews, detail = 0): Buffer {
   const namesPart = names === 'all' ? null : names.map((name) => Buffer.from(name, 'latin1'));
   const eventsPart = events.map(({ eventClass, event, database, name }) => [
     eventClass,
@@ -284,7 +292,7 @@ export function newsFrame(number: number, { names, events }: KeyNews): Buffer {
   ]);
   const news: Reply = [namesPart, eventsPart];
   const isTooLong = frameHeadBytes + packedReplyLength(news) > frameBytesMax;
-  return frame(frameKind.news, number, packedReply(isTooLong ? [null, []] : news));
+  return frame(frameKind.news, number, packedReply(isTooLong ? [null, []] : news), detail);
 }
 
 type PackedNews = readonly [

@@ -74,11 +74,16 @@ export class GroupCommands {
     this.#link.wake();
   }
 
-  /** As `send`, for a frame of any kind that is answered. */
-  call(kind: number, body: Buffer, done: (reply: Reply) => void): void {
+  /** The client of a recent `call`. */
+  sessionOf(number: number): Session | undefined {
+    return this.#link.sessionOf(number);
+  }
+
+  /** As `send`, for a frame of any kind that is answered. `session`: the client that it is for. */
+  call(kind: number, body: Buffer, done: (reply: Reply) => void, session?: Session): void {
     const refusal = this.#link.isOpen ? this.#link.refusalOf(body, kind) : undefined;
     if (refusal !== undefined) return done(refusal);
-    const pending = new PendingCommand(noClient);
+    const pending = new PendingCommand(session?.tracking ? { ...noClient, session } : noClient);
     this.#callbacks.set(pending, done);
     this.#link.wake();
     this.#link.send(kind, body, pending);

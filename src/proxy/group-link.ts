@@ -63,6 +63,7 @@ import type { ClusterView, PlacedReplica } from '../cluster/index.js';
 import type { ServerOptions } from '../options/index.js';
 import {
   confirmFrame,
+  crossingDetail,
   type Frame,
   FrameError,
   FrameReader,
@@ -114,8 +115,10 @@ export interface GroupLinkOptions {
     DispatchedScripts,
     'onScriptCall' | 'onRefusals'
   >;
-  /** `source`: the client that changed them, if it is one of this proxy. */
-  readonly onNews: (news: KeyNews, source: Session | undefined) => void;
+  /** As in `KeyWatch`. */
+  readonly onNews: (news: KeyNews, source: Session | undefined, isBeforeReply: boolean) => void;
+  /** The client of a request to the crossing group, unless it has its reply. */
+  readonly crossingClientOf?: (number: number) => Session | undefined;
   /** Keys may have changed without any news. */
   readonly onNewsLost: () => void;
   /** How long commands wait for a leader. */
@@ -203,9 +206,11 @@ export class GroupLink {
   /** The version of the newest commands that the leader knows. */
   #knownVersion = 1;
   #isFull = false;
-  /** The leader tells of changed keys. */
-  #isTold = false;
-  /** The last leader did, and the present one does not know of it. */
+  /** Since when the leader tells of changed keys, on the monotonic clock; infinite: it does not. */
+  toldSinceMs = Number.POSITIVE_INFINITY;
+  /** News of a command whose reply is the next frame. */
+  #newsOfReply: KeyNews[] = [];
+  /** The last leader told of them, and the present one does not know of it. */
   #wasTold = false;
   /** Frames that are sent before those in `#sent`. */
   #first: Buffer[] = [];
@@ -223,6 +228,10 @@ export class GroupLink {
   /** The link accepts commands. If not, `wake` makes it look for the leader. */
   get isOpen(): boolean {
     return this.#state.kind === 'open';
+  }
+
+  get #isTold(): boolean {
+    return this.toldSinceMs !== Number.POSITIVE_INFINITY;
   }
 
   /** Whether the leader knows commands of this `applyVersion`. Only valid while `isOpen`. */
@@ -516,11 +525,11 @@ export class GroupLink {
     }
     this.#state = { kind: 'seeking' };
     connection.destroy();
-    if (this.#isTold) {
-      this.#wasTold = true;
-      this.#options.onNewsLost();
-    }
-    this.#isTold = false;
+    for (const news of this.#newsOfReply.splice(0)) this.#options.onNews(news, undefined, false);
+    if (this.#isTold) this.#wasTold = true;
+    // Commands may have been applied before the leader could say that it tells.
+    if (this.#isTold || (wasOpen && this.#options.wantsNews())) this.#options.onNewsLost();
+    this.toldSinceMs = Number.POSITIVE_INFINITY;
     if (wasOpen) this.#seekSoon();
   }
 
@@ -549,7 +558,8 @@ export class GroupLink {
       case frameKind.call:
         return this.#options.onCall(frame.number);
       case frameKind.pong:
-        this.#isTold = frame.number === 1;
+        if (frame.number !== 1) this.toldSinceMs = Number.POSITIVE_INFINITY;
+        else if (!this.#isTold) this.toldSinceMs = this.#options.monotonicMs();
         return;
       case frameKind.news:
         return this.#onNews(frame);
@@ -589,15 +599,24 @@ export class GroupLink {
   }
 
   #onNews(frame: Frame): void {
-    const { number } = frame;
-    const source = number === 0 ? undefined : this.#sent.sessionOf(number);
-    this.#options.onNews(readNews(frame), source);
+    const { onNews, crossingClientOf } = this.#options;
+    const { number, detail } = frame;
+    const news = readNews(frame);
+    if (number === 0) onNews(news, undefined, false);
+    else if (detail === crossingDetail) onNews(news, crossingClientOf?.(number), true);
+    // Nothing may come between the two: the command may also have read the keys.
+    else if (this.#sent.pendingOf(number) !== undefined) this.#newsOfReply.push(news);
+    else onNews(news, this.#sent.sessionOf(number), false);
   }
 
   #settle(number: number, reply: Reply): void {
     const command = this.#sent.remove(number);
     if (command === undefined) return;
     const { pending } = command;
+    if (this.#newsOfReply.length > 0) {
+      const { session } = pending.connection;
+      for (const news of this.#newsOfReply.splice(0)) this.#options.onNews(news, session, true);
+    }
     if (pending.tracked !== undefined) pending.tracked.isUntold = !this.#isTold;
     this.#options.settle(pending, pending instanceof WatchRead ? seen(pending, reply) : reply);
   }

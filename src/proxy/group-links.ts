@@ -1,6 +1,7 @@
 // The links of a proxy to all groups. For the dispatcher they look like a log that accepts commands
 // for every slot, with a router.
 
+import type { Reply } from '../../resp/index.js';
 import { commandByteLength, encodeCommand, keySlot, readKind } from '../../sqlite-sm/index.js';
 import type {
   CommandLog,
@@ -15,6 +16,7 @@ import { Crossing, type CrossingOptions, crossingSlot } from './crossing/crossin
 import { frameKind, savingDetail } from './frames.js';
 import { GroupLink, type GroupLinkOptions } from './group-link.js';
 import { KeyWaits } from './key-waits.js';
+import { NewsBarrier, type NewsBarrierOptions } from './news-barrier.js';
 import { Redirects } from './redirects.js';
 
 const noLeader: Route = Object.freeze({ kind: 'noLeader' });
@@ -34,6 +36,7 @@ export interface GroupLinksOptions
   readonly timers: CrossingOptions['timers'];
   /** Splits commands whose keys belong to several groups. */
   readonly spreadOf: SpreadOf;
+  readonly onUntold: NewsBarrierOptions['onUntold'];
 }
 
 export class GroupLinks implements CommandLog, CommandVersions, Router {
@@ -64,14 +67,17 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
       linkNumber += 1;
       return linkNumber;
     };
+    const settle = (pending: PendingCommand, reply: Reply): void => {
+      options.settle(pending, reply);
+      // Commands may wait behind one that was sent back.
+      if (this.#redirects.isActive) this.#goOnSoon();
+    };
+    const barrier = new NewsBarrier({ ...options, settle, linkTo: (slot) => this.#linkTo(slot) });
     this.crossing = new Crossing({
       ...options,
       linkOf: (group) => this.#linkOf(group),
-      settle: (pending, reply) => {
-        options.settle(pending, reply);
-        // Commands may wait behind one that was sent back.
-        if (this.#redirects.isActive) this.#goOnSoon();
-      },
+      settle,
+      settleJob: (job, reply) => barrier.settle(job, reply),
     });
     this.#redirects = new Redirects({
       ...options,
@@ -87,6 +93,13 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
         options.onOpen();
       },
       onCall: (number) => this.keys.onCall(number),
+      crossingClientOf: (number) => {
+        const session = this.crossing.sessionOf(number);
+        if (session === undefined) return undefined;
+        return this.crossing.isBusyWith(session) || barrier.isHolding(session)
+          ? session
+          : undefined;
+      },
       onNotOwner: (link, command, owners) => {
         this.#redirects.add(link, command, owners);
         const isOwnerKnown = [...owners.values()].some((group) => group > 0);
@@ -170,6 +183,7 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
 
   /** The wishes of the proxy (`PingBody`) have changed. */
   ping(): void {
+    if (this.#options.wantsNews()) this.#wakeAll();
     for (const link of this.#links.values()) link.ping();
   }
 

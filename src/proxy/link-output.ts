@@ -1,5 +1,5 @@
 // What the leader of a group sends on the link of a proxy. It gathers during a turn, and leaves in
-// this order: frames, replies, news.
+// this order: other frames, then replies and news in the order in which they came about.
 
 import type { Reply } from '../../resp/index.js';
 import { longReplyFrame, writeReply } from './frames.js';
@@ -17,14 +17,16 @@ interface NumberedReply {
   readonly byteLength: number;
 }
 
+/** News is a finished frame. */
+type ReplyOrNews = NumberedReply | Buffer;
+
 export class LinkOutput {
   /** Bytes that are written, and that the connection has not sent yet. */
   unsentBytes = 0;
   readonly #connection: LinkConnection;
   readonly #onSent: () => void;
   #frames: Buffer[] = [];
-  #replies: NumberedReply[] = [];
-  #news: Buffer[] = [];
+  #replies: ReplyOrNews[] = [];
 
   constructor(connection: LinkConnection, onSent: () => void) {
     this.#connection = connection;
@@ -40,23 +42,26 @@ export class LinkOutput {
     this.#replies.push({ number, reply, byteLength });
   }
 
-  /** Changes of keys. They follow the replies of reads that have not seen them. */
-  addNews(frame: Buffer): void {
-    this.#news.push(frame);
+  /**
+   * Changes of keys. They follow the replies of reads that have not seen them. `before`: the number
+   * of the command that has made them, if its reply has to follow them.
+   */
+  addNews(frame: Buffer, before?: number): void {
+    const last = this.#replies.at(-1);
+    const isAhead = last !== undefined && 'reply' in last && last.number === before;
+    if (isAhead) this.#replies.splice(-1, 0, frame);
+    else this.#replies.push(frame);
   }
 
   /** The link has ended. */
   drop(): void {
     this.#replies = [];
-    this.#news = [];
   }
 
   flush(): void {
     const frames = this.#frames;
     this.#frames = [];
     if (this.#replies.length > 0) this.#takeReplies(frames);
-    for (const news of this.#news) frames.push(news);
-    this.#news = [];
     this.#send(frames);
   }
 
@@ -74,7 +79,7 @@ export class LinkOutput {
   #takeReplies(frames: Buffer[]): void {
     const replies = this.#replies;
     this.#replies = [];
-    let short: NumberedReply[] = [];
+    let short: ReplyOrNews[] = [];
     let shortBytes = 0;
     const writeShort = (): void => {
       if (shortBytes > 0) frames.push(written(short, shortBytes));
@@ -82,7 +87,7 @@ export class LinkOutput {
       shortBytes = 0;
     };
     for (const each of replies) {
-      const { number, reply, byteLength } = each;
+      const { byteLength } = each;
       if (byteLength < longReplyBytesMin) {
         short.push(each);
         shortBytes += byteLength;
@@ -90,6 +95,11 @@ export class LinkOutput {
         continue;
       }
       writeShort();
+      if (!('reply' in each)) {
+        frames.push(each);
+        continue;
+      }
+      const { number, reply } = each;
       if (this.#connection.passReply === undefined) {
         for (const piece of longReplyFrame(number, reply, byteLength)) frames.push(piece);
       } else {
@@ -103,9 +113,12 @@ export class LinkOutput {
 }
 
 /** The memory is not used again, because within a process the bytes are not copied. */
-function written(replies: readonly NumberedReply[], byteLength: number): Buffer {
+function written(replies: readonly ReplyOrNews[], byteLength: number): Buffer {
   const bytes = Buffer.allocUnsafeSlow(byteLength);
   let offset = 0;
-  for (const { number, reply } of replies) offset = writeReply(bytes, offset, number, reply);
+  for (const each of replies) {
+    if ('reply' in each) offset = writeReply(bytes, offset, each.number, each.reply);
+    else offset += each.copy(bytes, offset);
+  }
   return bytes;
 }

@@ -111,7 +111,8 @@ export class ProxyGate {
       wantsNews: () => this.#watch?.isInUse === true,
       wantsMisses: () => this.#watch?.wantsMisses === true,
       scripts: this.#scripts,
-      onNews: (news, source) => this.#watch?.onNews(news, source),
+      onNews: (news, source, isBeforeReply) => this.#watch?.onNews(news, source, isBeforeReply),
+      onUntold: (session, names) => this.#watch?.tracking.addOwnChanges(session, names),
       onNewsLost: () => this.#watch?.tracking.forgetAll(),
       settle,
       onAnswers: () => {
@@ -203,6 +204,9 @@ export class ProxyGate {
     }
     pending.connection.settle(pending, reply);
     if (pending.tracked !== undefined) this.#watch?.tracking.onRead(pending, reply);
+    const { session, takesParts } = pending.connection;
+    if (session.tracking !== undefined && takesParts !== true)
+      this.#watch?.tracking.onAnswered(session);
     this.waiting.markDirty(pending.connection);
   }
 }

@@ -55,12 +55,14 @@ import { readTransaction } from './crossing/requests.js';
 import { ExecutedCommands } from './executed-commands.js';
 import {
   callFrame,
+  crossingDetail,
   type Frame,
   FrameError,
   FrameReader,
   frameBytesMax,
   frameKind,
   newsFrame,
+  noTouchDetail,
   notLeaderFrame,
   notOwnerFrame,
   type OpenBody,
@@ -72,7 +74,9 @@ import {
   replyFrameLength,
   savingDetail,
   scriptsFrame,
+  trackingDetail,
 } from './frames.js';
+import { otherIdOf } from './group-commands.js';
 import { packSnapshots, type Snapshots } from './group-snapshots.js';
 import type { LinkConnection } from './in-process.js';
 import { LinkOutput } from './link-output.js';
@@ -134,6 +138,8 @@ export interface ProxyLinkOwner extends LinkGroup {
 /** Commands of clients of the proxy. A reply is sent with the number of its command. */
 class LinkCommand extends PendingCommand {
   number = 0;
+  /** Its client has a cache, so the proxy needs the news before the reply. */
+  isTracking = false;
 }
 
 class LinkRead extends PendingRead {
@@ -153,8 +159,12 @@ type Numbered = LinkCommand | LinkRead | LinkWatch | MomentRead;
 /** The command came in this frame. */
 function numbered<Kind extends Numbered>(pending: Kind, { number, detail }: Frame): Kind {
   pending.number = number;
-  pending.isNoTouch = detail === 1;
+  pending.isNoTouch = (detail & noTouchDetail) !== 0;
   return pending;
+}
+
+function isOfTrackingClient({ detail }: Frame): boolean {
+  return (detail & trackingDetail) !== 0;
 }
 
 const tooLongRead = errorReply('ERR The reply is too long to be sent by a proxy');
@@ -373,8 +383,13 @@ export class ProxyLink implements ReplyTarget {
 
   /** `source`: the command that has changed the keys, if a client waits for it. */
   tellNews(news: KeyNews, source: PendingCommand | undefined): void {
-    const number = source instanceof LinkCommand && source.connection === this ? source.number : 0;
-    this.#output.addNews(newsFrame(number, news));
+    const { author } = news;
+    if (source instanceof LinkCommand && source.connection === this) {
+      const { number, isTracking } = source;
+      this.#output.addNews(newsFrame(number, news), isTracking ? number : undefined);
+    } else if (author !== undefined && this.server?.equals(author.server) === true) {
+      this.#output.addNews(newsFrame(author.number, news, crossingDetail));
+    } else this.#output.addNews(newsFrame(0, news));
     this.#owner.markDirty(this);
   }
 
@@ -488,6 +503,8 @@ export class ProxyLink implements ReplyTarget {
     const call = {
       body,
       link: this,
+      // A proxy sends these requests on its second link.
+      author: isOfTrackingClient(frame) ? { server: otherIdOf(this.server!), number } : undefined,
       numbers: () => ({ session: this.#sessionId, number, confirmed: this.#confirmed }),
       answer: (reply: Reply) => {
         if (!this.#isClosed) this.#answer(number, reply);
@@ -514,7 +531,8 @@ export class ProxyLink implements ReplyTarget {
     if (refusal !== undefined) return this.#answer(number, refusal);
     if (kind === frameKind.command) {
       const pending = numbered(new LinkCommand(this, db), frame);
-      pending.repliesAtCommit = command.replyAtCommit?.(args) === true;
+      pending.isTracking = isOfTrackingClient(frame);
+      pending.repliesAtCommit = !pending.isTracking && command.replyAtCommit?.(args) === true;
       if (!command.name.startsWith('holt|')) this.#timeLater(pending, command);
       return this.#append(pending, record, body, version);
     }
@@ -545,6 +563,7 @@ export class ProxyLink implements ReplyTarget {
       return this.#answer(number, refusal);
     }
     const pending = numbered(new LinkCommand(this), frame);
+    pending.isTracking = isOfTrackingClient(frame);
     this.#timeLater(pending, executedTransaction);
     this.#append(pending, record, body, version);
   }

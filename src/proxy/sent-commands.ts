@@ -11,7 +11,13 @@
 // was made for one large command.
 
 import type { PendingCommand, Session } from '../client/index.js';
-import { frameHeadBytes, frameKind, writeFrameHead } from './frames.js';
+import {
+  frameHeadBytes,
+  frameKind,
+  noTouchDetail,
+  trackingDetail,
+  writeFrameHead,
+} from './frames.js';
 
 const pieceBytes = 64 * 1024;
 const sessionsKept = 1024;
@@ -92,17 +98,19 @@ export class SentCommands {
     recordBytes: number,
     pending: PendingCommand,
     kind: number,
-    detail = pending.isNoTouch ? 1 : 0,
+    detail = pending.isNoTouch ? noTouchDetail : 0,
   ): number {
     const piece = this.#pieceFor(frameHeadBytes + recordBytes);
     const number = this.#nextNumber;
     this.#nextNumber += 1;
     const start = piece.end;
-    const offset = writeFrameHead(piece.buffer, start, kind, number, recordBytes, detail);
+    const { session } = pending.connection;
+    const isNumbered = kind === frameKind.command || kind === frameKind.crossing;
+    const bits = isNumbered && session.tracking !== undefined ? detail | trackingDetail : detail;
+    const offset = writeFrameHead(piece.buffer, start, kind, number, recordBytes, bits);
     piece.end = offset + recordBytes;
     piece.unanswered += 1;
-    this.#sessions[number % sessionsKept] = pending.connection.session;
-    const isNumbered = kind === frameKind.command || kind === frameKind.crossing;
+    this.#sessions[number % sessionsKept] = session;
     const { end } = piece;
     const losses = { lostLeaders: 0, lostLinks: 0 };
     this.#commands.push({ number, isNumbered, pending, piece, start, end, ...losses });

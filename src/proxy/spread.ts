@@ -221,6 +221,7 @@ function nextCursor(own: bigint, group: number, nextGroup: number | undefined): 
 class PartReplies implements Gathering {
   /** The client is flushed, not this object. */
   isDirty = true;
+  readonly takesParts = true;
   readonly #whole: PendingCommand;
   readonly #spread: Spread;
   readonly #settle: (pending: PendingCommand, reply: Reply) => void;

@@ -1,13 +1,20 @@
 // Passes on what applied commands did to keys, in their order: to the clients of this port, and to
-// the proxies that ask for it. Each piece of news follows the reply to its command.
+// the proxies that ask for it. Each piece of news follows the reply to its command, and a
+// transaction or script is one piece.
 //
 // The state machine is asked only while a client or a proxy wants to know, and when a leadership
 // begins. The proxies then find the new leader one after another, and some of their clients have
 // changed keys before others can be told. So the first news is kept for those who come later.
 
 import type { Timers } from '../../raft/index.js';
-import type { SlotRange, SqliteStateMachine } from '../../sqlite-sm/index.js';
 import {
+  type ExecutedCommand,
+  type SlotRange,
+  type SqliteStateMachine,
+  slotOf,
+} from '../../sqlite-sm/index.js';
+import {
+  type Author,
   type KeyNews,
   type KeyWatch,
   newsOf,
@@ -15,6 +22,7 @@ import {
   type PendingCommand,
 } from '../client/index.js';
 import type { LinkPort } from '../proxy/index.js';
+import { type Authors, RoundCommand } from './rounds/authors.js';
 import type { ScriptWatch } from './script-watch.js';
 
 export interface KeyChangesOptions {
@@ -40,6 +48,8 @@ export class KeyChanges {
   readonly #options: KeyChangesOptions;
   #receivers: KeyChangeReceivers | undefined;
   #news: KeyNews[] = [];
+  /** The keys of `#news` with their databases. */
+  #changes: ExecutedCommand['changes'][] = [];
   #slots: readonly SlotRange[] = [];
   /** What was told since this replica began to serve as the leader. */
   #kept: KeyNews[] | undefined;
@@ -62,7 +72,7 @@ export class KeyChanges {
     scripts.onUse();
     machine.onKeyChanges =
       watch.isInUse || links.wantsNews || this.#kept !== undefined
-        ? (executed) => this.#news.push(newsOf(executed))
+        ? (executed) => this.#add(executed)
         : undefined;
     machine.onMiss =
       watch.wantsMisses || links.wantsMisses
@@ -104,6 +114,11 @@ export class KeyChanges {
     }
   }
 
+  #add(executed: ExecutedCommand): void {
+    this.#news.push(newsOf(executed));
+    this.#changes.push(executed.changes);
+  }
+
   /** Most reads are answered without an entry, so nothing else is told after them. */
   #onMiss(news: KeyNews): void {
     if (this.#news.length === 0) this.#options.timers.atTurnEnd(() => this.tell(undefined));
@@ -114,13 +129,47 @@ export class KeyChanges {
   tell(source: PendingCommand | undefined): void {
     if (this.#news.length === 0) return;
     const { watch, links } = this.#receivers!;
-    const news = this.#news;
+    const [news, changes] = [this.#news, this.#changes];
     this.#news = [];
-    for (const each of news) {
+    this.#changes = [];
+    const hasAuthors = source instanceof RoundCommand && source.authors.size > 0;
+    for (const each of hasAuthors ? byAuthor(news, changes, source.authors) : merged(news)) {
       watch.onNews(each, source?.connection.session);
       links.tellNews(each, source);
-      this.#kept?.push(each);
     }
+    if (this.#kept !== undefined) for (const each of news) this.#kept.push(each);
     if (this.#kept !== undefined && this.#kept.length > keptNewsMax) this.#keep(undefined);
   }
+}
+
+/** One piece for all commands between two flushes, so that BCAST sends one message per prefix. */
+function merged(news: readonly KeyNews[]): readonly KeyNews[] {
+  if (news.length === 1) return news;
+  const runs: KeyNews[][] = [[]];
+  for (const each of news) {
+    if (each.names === 'all') runs.push([each], []);
+    else runs.at(-1)!.push(each);
+  }
+  return runs.flatMap((run) => {
+    if (run.length <= 1) return run;
+    const names = new Set(run.flatMap((each) => each.names));
+    return { names: [...names], events: run.flatMap(({ events }) => events) };
+  });
+}
+
+/** The news of a release, which flushes nothing. The events stay together, in their order. */
+function byAuthor(
+  news: readonly KeyNews[],
+  changes: readonly ExecutedCommand['changes'][],
+  authors: Authors,
+): KeyNews[] {
+  const names = new Map<Author | undefined, Set<string>>([[undefined, new Set()]]);
+  for (const { database, name } of changes.flatMap((each) => (each === 'all' ? [] : each))) {
+    const author = authors.get(slotOf(database, name));
+    names.set(author, (names.get(author) ?? new Set()).add(name.toString('latin1')));
+  }
+  const events = news.flatMap((each) => each.events);
+  return [...names].map(([author, keys]) =>
+    author === undefined ? { names: [...keys], events } : { names: [...keys], events: [], author },
+  );
 }

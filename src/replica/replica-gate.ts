@@ -146,6 +146,7 @@ export class ReplicaGate {
         const { appliedIndex, commitIndex } = node.status();
         return appliedIndex >= commitIndex;
       },
+      isHeld: (slot) => machine.rounds.isHeld(slot),
       atTurnEnd: (callback) => timers.atTurnEnd(callback),
     });
     machine.onNewElements = (database, name) => this.#keys.onChange(database, name);
@@ -256,6 +257,7 @@ export class ReplicaGate {
       this.#keys.onSlotsChange();
     }
     this.#reads.onApplied();
+    this.#keys.onApplied();
     this.replies.onApplied();
     if (this.held.noticeReleases()) this.onSlotsFree();
     this.links.onRoom();

@@ -370,6 +370,7 @@ export class Replica {
     if (logLevel !== undefined) log.level = logLevel;
     if (minFreeDisk !== undefined) ownRoom.disk.look();
     if (notifyKeyspaceEvents !== undefined) keyChanges.onUse();
+    if (change.trackingTableMaxKeys !== undefined) this.#parts.watch.tracking.onLimitChange();
     this.#measureUses();
   }
 

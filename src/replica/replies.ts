@@ -91,11 +91,14 @@ export class Replies {
   /**
    * Writes that no state can refuse are answered now. A read that arrives after the reply sees the
    * write: its read index is at least the present commit index, whatever replica answers it.
+   * A client with a cache is answered when the write is applied, together with the invalidation.
    */
   onCommitted(index: number, contexts: readonly unknown[]): void {
     for (const context of contexts as readonly CommandContext[]) {
       if (context instanceof InternalCommand || !context.repliesAtCommit) continue;
-      context.connection.session.lastWriteIndex = index;
+      const { session } = context.connection;
+      if (session.tracking !== undefined) continue;
+      session.lastWriteIndex = index;
       this.settle(context, okReply);
     }
   }

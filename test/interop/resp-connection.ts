@@ -171,7 +171,7 @@ export function plain(answer: Answer): unknown {
 }
 
 /** Bytes in, whole answers of RESP2 and RESP3 out. */
-class AnswerDecoder {
+export class AnswerDecoder {
   #chunks: Buffer[] = [];
   #byteLength = 0;
   /**

@@ -12,6 +12,9 @@
 // Null is an answer about the state like any other. The server that gives it may have been
 // replaced as leader, or be a proxy whose leader has not called yet, so a read confirms it.
 //
+// However short the timeout is, the reply reflects the client's earlier writes: a pop starts when
+// they are answered, and XREADGROUP always goes into the log once.
+//
 // At a proxy the keys of a pop may be in several groups. When any of these calls, reads find the
 // first key that exists, and the command goes to its group with that key alone. If nothing is left
 // there, the search goes on behind it.
@@ -49,6 +52,14 @@ const existsName = Buffer.from('exists');
 /** A pop with several keys. When they turn out to be in several groups, it gets `dividedReply`. */
 export class PopOfKeys extends PendingCommand {}
 export const dividedReply = simpleString('divided');
+
+/**
+ * Whether the command may start while earlier writes of its client are under way. XREADGROUP makes
+ * its first attempt in the log, behind them. The others look at the state first.
+ */
+export function mayFollowWrites({ isWrite }: Command, { stream }: Awaited): boolean {
+  return isWrite && stream !== undefined;
+}
 
 export class BlockedPops {
   readonly #options: BlockedPopsOptions;
@@ -91,7 +102,8 @@ export class BlockedPops {
       onEnd: () => pop.leave(),
     });
     const wait = { database, names: copies, type, record, ...(stream && { stream }) };
-    pop.waiter = keys.join(wait, () => pop.take());
+    pop.isFirstAttemptDue = stream !== undefined;
+    pop.waiter = keys.join(wait, () => pop.onCall());
   }
 }
 
@@ -111,6 +123,11 @@ class BlockedPop implements ReplyTarget {
   /** Its command is in the log, or the search for its key is under way. */
   isInLog = false;
   hasLooked = false;
+  /**
+   * The first attempt may find elements or an error, so a timeout has to wait for it. A pop learns
+   * that from the leader's call, which it also gets when a key has the wrong type from the start.
+   */
+  isFirstAttemptDue = false;
   /** The reply to the command in the log, until `flush`. */
   #reply: Reply | undefined;
   /** The reply to the read at the end, until `flush`. */
@@ -141,6 +158,11 @@ class BlockedPop implements ReplyTarget {
 
   get isClosed(): boolean {
     return this.#client.isClosed;
+  }
+
+  onCall(): void {
+    if (!this.hasLooked) this.isFirstAttemptDue = true;
+    this.take();
   }
 
   /** There may be an element for the client. */
@@ -220,6 +242,7 @@ class BlockedPop implements ReplyTarget {
   confirm(names: readonly Buffer[]): void {
     this.#leader.isOver = true;
     if (this.#hasLeft || this.isInLog) return;
+    if (this.isFirstAttemptDue) return this.take();
     if (this.#leader.route(false, () => this.confirm(names)) === undefined) return;
     if (this.#isDivided()) return this.#search(0);
     const { slot, database } = this.#pending;
@@ -258,10 +281,12 @@ class BlockedPop implements ReplyTarget {
   }
 
   #onReply(reply: Reply): void {
+    const isNothing = this.#isNothing(reply);
     this.hasLooked = true;
+    this.isFirstAttemptDue = false;
     const { blocked } = this.#options;
     if (this.#hasLeft) this.waiter?.leave();
-    else if (!this.#isNothing(reply)) blocked.end(this.#client, reply);
+    else if (!isNothing) blocked.end(this.#client, reply);
     else if (!blocked.endIfOver(this.#client)) this.waiter?.waitOn();
   }
 
@@ -275,9 +300,11 @@ class BlockedPop implements ReplyTarget {
     else this.take();
   }
 
-  /** A client whose time is up is not told of a key that has another type by now. */
+  /** As in Redis, a key that changed its type during the wait does not make a timeout an error. */
   #isNothing(reply: Reply): boolean {
-    if (isErrorReply(reply)) return this.#leader.isOver && reply.text === errors.wrongType.text;
+    if (isErrorReply(reply)) {
+      return this.#leader.isOver && !this.isFirstAttemptDue && reply.text === errors.wrongType.text;
+    }
     return (
       reply === null || (typeof reply === 'object' && 'kind' in reply && reply.kind === 'nullArray')
     );

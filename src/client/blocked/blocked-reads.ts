@@ -144,6 +144,9 @@ export class BlockedRead implements ReplyTarget {
   settle(attempt: PendingCommand, reply: Reply): void {
     attempt.isSettled = true;
     this.#replies.push({ attempt, reply });
+    // An invalidation has to follow the entries that it is about.
+    const isFound = !isNullArray(reply) && !isErrorReply(reply);
+    if (attempt.tracked !== undefined && isFound && !this.#hasLeft) this.#client.expectReply();
   }
 
   flush(): void {

@@ -35,6 +35,8 @@ export interface KeyWaitersOptions {
   readonly owns: (slot: number) => boolean;
   /** Whether `contentsOf` knows of everything that clients were told. */
   readonly isCurrent: () => boolean;
+  /** The slot is locked by a transaction over several groups, whose client may have its reply. */
+  readonly isHeld?: (slot: number) => boolean;
   /** When all that happens now has happened. */
   readonly atTurnEnd: (callback: () => void) => void;
 }
@@ -44,6 +46,8 @@ export class KeyWaiters {
   readonly #queues = new Map<string, Queue>();
   /** Keys that may have elements for a client. */
   readonly #changed = new Set<string>();
+  /** Clients that joined while the state was behind: the types of their keys are not known yet. */
+  readonly #unchecked = new Map<Waiter, KeyWait>();
   #isCallScheduled = false;
   readonly #streams: StreamWaiters;
 
@@ -55,7 +59,8 @@ export class KeyWaiters {
   }
 
   /** It may be called before this returns to the loop, and again after `waitOn`. */
-  join({ database, names, type, stream }: KeyWait, onCall: () => void): KeyWaiter {
+  join(wait: KeyWait, onCall: () => void): KeyWaiter {
+    const { database, names, type, stream } = wait;
     const keys = [...new Set(names.map((name) => keyOf(database, name)))];
     if (stream !== undefined) {
       return this.#joinStreams(keys, stream.group, database, names, onCall);
@@ -65,10 +70,10 @@ export class KeyWaiters {
     this.#look(keys);
     // Its command finds out, and says so, that a key has another type, or is about to have.
     const isFirst = keys.every((key) => this.#queues.get(key)?.waiters.size === 1);
-    const isUnknown = isFirst && !this.#options.isCurrent();
-    if (isUnknown || names.some((name) => this.#isOfOtherType(database, name, type))) {
-      this.#callSoon(waiter);
-    }
+    const isUnknown = !this.#options.isCurrent() || this.#isHeld(wait);
+    if ((isUnknown && isFirst) || this.#hasOtherType(wait)) this.#callSoon(waiter);
+    // A call could give it an element that belongs to an earlier client.
+    else if (isUnknown) this.#unchecked.set(waiter, wait);
     return {
       waitOn: () => {
         waiter.isCalled = false;
@@ -101,6 +106,17 @@ export class KeyWaiters {
     return names.every((name) => this.#options.owns(slotOf(database, name)));
   }
 
+  /** Entries were applied. */
+  onApplied(): void {
+    if (this.#unchecked.size === 0) return;
+    const isCurrent = this.#options.isCurrent();
+    for (const [waiter, wait] of this.#unchecked) {
+      if (this.#hasOtherType(wait)) this.#callSoon(waiter);
+      else if (!isCurrent || this.#isHeld(wait)) continue;
+      this.#unchecked.delete(waiter);
+    }
+  }
+
   /** The group owns other slots than before. */
   onSlotsChange(): void {
     for (const { database, name, waiters } of this.#queues.values()) {
@@ -123,6 +139,14 @@ export class KeyWaiters {
   /** Clients of streams do not count, because they take nothing. */
   isAwaited(database: number, name: Buffer): boolean {
     return this.#queues.size > 0 && this.#queues.has(keyOf(database, name));
+  }
+
+  #isHeld({ database, names }: KeyWait): boolean {
+    return names.some((name) => this.#options.isHeld?.(slotOf(database, name)) === true);
+  }
+
+  #hasOtherType({ database, names, type }: KeyWait): boolean {
+    return names.some((name) => this.#isOfOtherType(database, name, type));
   }
 
   #isOfOtherType(database: number, name: Buffer, type: string): boolean {
@@ -149,6 +173,7 @@ export class KeyWaiters {
   }
 
   #remove(waiter: Waiter): void {
+    this.#unchecked.delete(waiter);
     for (const key of waiter.keys) {
       const queue = this.#queues.get(key);
       queue?.waiters.delete(waiter);

@@ -1,7 +1,8 @@
 // CLIENT TRACKING of one client: which of its reads are remembered, so that it can be told when the
 // keys change. `key-tracking.ts` remembers them.
 
-import type { Command } from '../../../sqlite-sm/index.js';
+import { pushReply, type Reply } from '../../../resp/index.js';
+import { type Command, commandKeys } from '../../../sqlite-sm/index.js';
 
 export class ClientTracking {
   /** The id of the client that is told instead; 0: none. */
@@ -26,15 +27,23 @@ export class ClientTracking {
   }
 }
 
-/**
- * Whether the client may keep the reply. The keys that a script reads are known only when it has
- * run.
- */
+/** Whether the client may keep the reply. */
 export function mayBeKept({ isWrite, isScript }: Command): boolean {
   return !isWrite || isScript === true;
 }
 
-/** The keys of a read of such a client. */
+/** The keys that a command reads, as latin1. Those of a script are known only when it has run. */
+export function readNamesOf(command: Command, args: readonly Buffer[]): string[] {
+  if (command.isWrite || command.isScript === true) return [];
+  return commandKeys(command, args).map((key) => key.toString('latin1'));
+}
+
+/** The RESP3 message for these keys; null for all keys. */
+export function invalidationOf(names: readonly string[] | null): Reply {
+  return pushReply(['invalidate', names?.map((name) => Buffer.from(name, 'latin1')) ?? null]);
+}
+
+/** The keys of a read of such a client. The parts of a command share this object. */
 export interface TrackedKeys {
   /** As latin1. */
   names: readonly string[];

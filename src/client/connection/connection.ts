@@ -18,6 +18,7 @@ import {
 } from '../../../resp/index.js';
 import { limits } from '../../options/index.js';
 import type { ByteStream } from '../rdb-transfer.js';
+import { invalidationOf, type TrackedKeys } from './client-tracking.js';
 import { DirectWrite } from './direct-write.js';
 import { type Claim, ExecReply } from './exec-reply.js';
 import { ParkedReads } from './parked-reads.js';
@@ -26,6 +27,7 @@ import type { Session } from './session.js';
 import type { SharedReply } from './shared-reply.js';
 import type { Unfinished } from './steps.js';
 import type { Transaction } from './transaction.js';
+import { UnsentReads } from './unsent-reads.js';
 
 /** Why a command waits. */
 export type HoldReason =
@@ -98,6 +100,8 @@ export class Connection implements ReplyTarget {
   #pushes: SharedReply[] = [];
   /** Bytes of messages behind commands that are under way. */
   #queuedPushBytes = 0;
+  /** Undefined until a tracked read has had to wait for earlier replies. */
+  #unsentReads: UnsentReads | undefined;
   #held: Buffer[] | undefined;
   #isBlocked = false;
   #isBlockedBriefly = false;
@@ -261,11 +265,46 @@ export class Connection implements ReplyTarget {
    * Sends something that no command has asked for. It follows the replies to all earlier commands,
    * but does not wait for one that blocks. The caller makes sure that `flush` follows.
    */
-  push(reply: SharedReply): void {
+  push(reply: SharedReply, invalidated?: readonly string[] | null): void {
     if (this.#isClosed || this.#isByteStream) return;
     const mustWait = this.#isProcessing || this.session.isInExec || this.#isReplyDue;
     if (mustWait) this.#pushes.push(reply);
-    else this.#addPush(reply);
+    else if (invalidated === undefined) this.#addPush(reply);
+    else this.#addInvalidation(reply, invalidated);
+  }
+
+  /**
+   * An invalidation waits only for replies that have the old value. Behind other commands of a
+   * pipeline it would come later than the reply to the client's own write.
+   */
+  #addInvalidation(reply: SharedReply, names: readonly string[] | null): void {
+    const unsent = this.#unsentReads;
+    if (names === null) unsent?.markAllChanged();
+    const due = names?.filter((name) => unsent?.markChanged(name) !== true);
+    if (due !== undefined && due.length !== names!.length) this.#appendInvalidation(due);
+    else this.#output.appendEncoded(reply.encodedFor(this.session.protocol));
+  }
+
+  #appendInvalidation(names: readonly string[]): void {
+    const { protocol } = this.session;
+    if (names.length > 0 && protocol === 3) this.#output.append(invalidationOf(names), protocol);
+  }
+
+  onPartRead(tracked: TrackedKeys): void {
+    // A blocked command may wait for ever, so it uses `expectReply` instead.
+    const end = this.#queue.length - (this.#isBlocked ? 1 : 0);
+    for (let at = this.#head; at < end; at += 1) {
+      if (this.#queue[at]!.tracked === tracked) return this.#addUnsentRead(this.#queue[at]!);
+    }
+  }
+
+  #addUnsentRead(pending: PendingCommand): void {
+    this.#unsentReads ??= new UnsentReads();
+    this.#unsentReads.add(pending, pending.tracked!.names);
+  }
+
+  sendPushes(): void {
+    if (!this.#isClosed) this.#write();
   }
 
   #addPush(shared: SharedReply): void {
@@ -341,6 +380,9 @@ export class Connection implements ReplyTarget {
     if (pending instanceof WatchRead && reply !== okReply) {
       this.session.watched.remove(pending.watched);
     }
+    if (pending.tracked !== undefined && pending !== this.#queue[this.#head]) {
+      this.#addUnsentRead(pending);
+    }
     if (!this.#isClosed) return this.#answerSettled();
     if (pending.transaction !== undefined) this.#runUnheard(pending);
   }
@@ -357,6 +399,7 @@ export class Connection implements ReplyTarget {
       if (next.transaction !== undefined) {
         if (!this.#answerTransaction(next, next.transaction)) return;
       } else if (!next.isSilent) this.#output.append(next.reply, this.session.protocol);
+      if (this.#unsentReads !== undefined) this.#appendInvalidation(this.#unsentReads.remove(next));
       this.#head += 1;
     }
     // Setting `length` would be a call into C++.

@@ -41,6 +41,8 @@ export interface ReplyTarget {
    * ended.
    */
   readonly asksAgain?: true;
+  /** It gets the replies to parts of a client's command, which is answered separately. */
+  readonly takesParts?: true;
   isDirty: boolean;
   /** The caller makes sure that `flush` follows. */
   settle(pending: PendingCommand, reply: Reply): void;

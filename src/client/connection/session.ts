@@ -5,16 +5,23 @@ import type { Permissions, RdbFormat } from '../../../sqlite-sm/index.js';
 import type { KnownUser } from '../../users/index.js';
 import type { ByteStream } from '../rdb-transfer.js';
 import type { ClientSubscriptions } from './client-subscriptions.js';
-import type { ClientTracking } from './client-tracking.js';
+import type { ClientTracking, TrackedKeys } from './client-tracking.js';
 import type { SharedReply } from './shared-reply.js';
 import type { Transaction } from './transaction.js';
 import { WatchedKeys } from './watched-keys.js';
 
 /** Where a client gets what it did not ask for by a command. */
 export interface PushTarget {
-  /** The caller makes sure that `flush` follows. */
-  push(reply: SharedReply): void;
+  /**
+   * The caller makes sure that `flush` follows. `invalidated`: the keys of an invalidation of this
+   * client's own cache, as latin1; null for all keys.
+   */
+  push(reply: SharedReply, invalidated?: readonly string[] | null): void;
   flush(): void;
+  /** Writes what was pushed, and unlike `flush` runs no command. */
+  sendPushes?(): void;
+  /** A part of a command of the client was read, and the reply to the whole is still to come. */
+  onPartRead?(tracked: TrackedKeys): void;
   /** From now on the client gets only what is written to the stream, and no command of it runs. */
   toByteStream?(): ByteStream;
 }

@@ -8,15 +8,20 @@
 // in the order in which they are applied. So a change that the read has not seen is always told.
 // Its message follows the reply of the read on the connection.
 //
+// As in Redis, the invalidation for a client's own write follows the reply directly, in the same
+// write to the socket. A replica gets the news right after the reply. A proxy gets it before, maybe
+// from several groups, and it is kept here until the reply.
+//
 // When changes may have been missed, all clients are told to forget everything: the replica has
 // lost its leader or its state was replaced, or the proxy has lost the leader of a group.
 
 import { isErrorReply, pushReply, type Reply } from '../../../resp/index.js';
 import { mayKnowKey } from '../../../sqlite-sm/index.js';
-import type { ClientTracking } from '../connection/client-tracking.js';
+import { type ClientTracking, invalidationOf } from '../connection/client-tracking.js';
 import type { PendingCommand } from '../connection/pending-command.js';
 import type { Session } from '../connection/session.js';
 import { SharedReply } from '../connection/shared-reply.js';
+import { KeyPrefixes } from './key-prefixes.js';
 import type { TurnEndFlush } from './turn-end-flush.js';
 
 export interface KeyTrackingOptions {
@@ -32,6 +37,19 @@ export interface KeyTrackingOptions {
 const invalidateChannel = '__redis__:invalidate';
 /** A client that has read more keys is told to forget everything. */
 const namedMax = 10_000;
+/** Keys that are evicted in one turn after the limit was lowered. */
+const evictedMax = 2000;
+
+/** What writes of a client have changed whose replies are still to come. */
+interface OwnChanges {
+  isAll: boolean;
+  readonly names: Set<string>;
+}
+
+/** Whether a client is told now. */
+type Audience = (session: Session) => boolean;
+
+const everybody: Audience = () => true;
 
 export class KeyTracking {
   readonly #options: KeyTrackingOptions;
@@ -40,7 +58,8 @@ export class KeyTracking {
   readonly #readers = new Map<string, number | Set<number>>();
   #readCount = 0;
   /** For broadcasts: the clients that want to be told of keys with a prefix. */
-  readonly #prefixes = new Map<string, Set<Session>>();
+  readonly #prefixes = new KeyPrefixes<Session>();
+  readonly #ownChanges = new Map<Session, OwnChanges>();
 
   constructor(options: KeyTrackingOptions) {
     this.#options = options;
@@ -64,12 +83,9 @@ export class KeyTracking {
 
   /** The new mode replaces the one before, except that broadcasts keep their prefixes. */
   start(session: Session, mode: ClientTracking): void {
+    for (const prefix of mode.prefixes) this.#prefixes.add(prefix, session);
     for (const prefix of session.tracking?.prefixes ?? []) mode.prefixes.add(prefix);
     session.tracking = mode;
-    for (const prefix of mode.prefixes) {
-      const sessions = this.#prefixes.get(prefix) ?? new Set();
-      this.#prefixes.set(prefix, sessions.add(session));
-    }
     const wasInUse = this.isInUse;
     this.#clients.set(session.id, session);
     if (!wasInUse) this.#options.onUse();
@@ -80,11 +96,8 @@ export class KeyTracking {
     const { tracking } = session;
     if (tracking === undefined) return;
     session.tracking = undefined;
-    for (const prefix of tracking.prefixes) {
-      const sessions = this.#prefixes.get(prefix)!;
-      sessions.delete(session);
-      if (sessions.size === 0) this.#prefixes.delete(prefix);
-    }
+    for (const prefix of tracking.prefixes) this.#prefixes.delete(prefix, session);
+    this.#ownChanges.delete(session);
     this.#clients.delete(session.id);
     if (this.isInUse) return;
     this.#readers.clear();
@@ -99,16 +112,28 @@ export class KeyTracking {
     if (tracked === undefined || tracked.names.length === 0 || isErrorReply(reply)) return;
     const { session } = connection;
     if (session.tracking === undefined) return;
+    if (connection.takesParts === true) session.client?.onPartRead?.(tracked);
     if (tracked.isUntold) return this.#tell(session, tracked.names);
     if (session.tracking.isBroadcast) return;
     for (const name of tracked.names) this.#remember(name, session.id);
+    this.#evict(tracked.names.length);
+  }
+
+  /** `tracking-table-max-keys` has changed. */
+  onLimitChange(): void {
+    if (!this.#evict(evictedMax)) this.#options.flushes.add({ flush: () => this.onLimitChange() });
+  }
+
+  /** Invalidates up to `count` of the oldest keys. Returns whether the limit is kept now. */
+  #evict(count: number): boolean {
     const { trackingTableMaxKeys: max } = this.#options.settings;
-    if (max === 0) return;
-    // The oldest keys make room. Their clients must not rely on being told any more.
+    if (max === 0 || this.#readers.size <= max) return true;
+    const size = Math.max(max, this.#readers.size - count);
     for (const name of this.#readers.keys()) {
-      if (this.#readers.size <= max) return;
-      this.#invalidate(name, undefined);
+      if (this.#readers.size <= size) break;
+      this.#invalidate(name, everybody);
     }
+    return size === max;
   }
 
   #remember(name: string, id: number): void {
@@ -124,18 +149,59 @@ export class KeyTracking {
   // ---------------------------------------------------------------------------- changes
 
   /**
-   * One command has changed these keys; names as latin1. `source`: the client that sent it, if it
-   * is one of this port.
+   * One command or transaction has changed these keys; names as latin1. `source`: the client that
+   * sent it, if it is one of this port. `isBeforeReply`: that client is told in `onAnswered`.
    */
-  onChanged(names: readonly string[], source: Session | undefined): void {
-    for (const name of names) this.#invalidate(name, source);
-    for (const [prefix, sessions] of this.#prefixes) {
-      const matching = new Set(names.filter((name) => name.startsWith(prefix)));
-      if (matching.size === 0) continue;
-      for (const session of sessions) {
-        const isOwn = session === source && session.tracking!.isNoLoop;
-        if (!isOwn) this.#tell(session, [...matching].sort());
-      }
+  onChanged(
+    names: readonly string[] | 'all',
+    source: Session | undefined,
+    isBeforeReply = false,
+  ): void {
+    if (source?.tracking === undefined) return this.#notify(names, everybody);
+    // NOLOOP does not apply to a flush. The client stays a reader of keys that it is not told of.
+    const isSilent = source.tracking.isNoLoop && names !== 'all';
+    if (isBeforeReply) this.addOwnChanges(source, names);
+    this.#notify(names, isSilent || isBeforeReply ? (session) => session !== source : everybody);
+    this.#sendRedirected(source);
+  }
+
+  /** The client is told of these changes of its own in `onAnswered`. */
+  addOwnChanges(session: Session, names: readonly string[] | 'all'): void {
+    if (session.tracking === undefined || (session.tracking.isNoLoop && names !== 'all')) return;
+    const own = this.#ownChanges.get(session) ?? { isAll: false, names: new Set() };
+    this.#ownChanges.set(session, own);
+    if (names === 'all') own.isAll = true;
+    else for (const name of names) own.names.add(name);
+  }
+
+  /** A command of the client was answered, and `onRead` was called for it. */
+  onAnswered(session: Session): void {
+    const own = this.#ownChanges.get(session);
+    if (own === undefined) return;
+    this.#ownChanges.delete(session);
+    if (own.isAll) this.#tell(session, null);
+    this.#notify([...own.names], (each) => each === session);
+    this.#sendRedirected(session);
+  }
+
+  /** The other connection would be flushed at the end of the turn, after the client's reply. */
+  #sendRedirected({ tracking }: Session): void {
+    if (tracking!.redirect !== 0)
+      this.#options.sessionOf(tracking!.redirect)?.client?.sendPushes?.();
+  }
+
+  #notify(names: readonly string[] | 'all', isTold: Audience): void {
+    if (names === 'all') {
+      this.#readers.clear();
+      this.#readCount = 0;
+      for (const session of this.#clients.values()) if (isTold(session)) this.#tell(session, null);
+      return;
+    }
+    for (const name of names) this.#invalidate(name, isTold);
+    if (this.#prefixes.size === 0) return;
+    for (const [sessions, matching] of this.#prefixes.match(names)) {
+      const sorted = [...matching].sort();
+      for (const session of sessions) if (isTold(session)) this.#tell(session, sorted);
     }
   }
 
@@ -166,15 +232,7 @@ export class KeyTracking {
     }
   }
 
-  /** All keys have changed. */
-  invalidateAll(): void {
-    if (!this.isInUse) return;
-    this.#readers.clear();
-    this.#readCount = 0;
-    for (const session of this.#clients.values()) this.#tell(session, null);
-  }
-
-  #invalidate(name: string, source: Session | undefined): void {
+  #invalidate(name: string, isTold: Audience): void {
     const readers = this.#readers.get(name);
     if (readers === undefined) return;
     this.#readers.delete(name);
@@ -183,9 +241,8 @@ export class KeyTracking {
     for (const id of ids) {
       const session = this.#clients.get(id);
       if (session?.tracking === undefined || session.tracking.isBroadcast) continue;
-      // It has kept its own value, and has to be told of the next change by others.
-      if (session === source && session.tracking.isNoLoop) this.#remember(name, id);
-      else this.#tell(session, [name]);
+      if (isTold(session)) this.#tell(session, [name]);
+      else this.#remember(name, id);
     }
   }
 
@@ -201,27 +258,30 @@ export class KeyTracking {
     if (target === undefined) return this.#tellBroken(session);
     const keys = names === null ? null : readable(target, names);
     if (keys?.length === 0) return;
-    if (target.protocol === 3) this.#push(target, ['invalidate', keys]);
-    else if (target !== session && target.subscriptions !== undefined) {
-      this.#push(target, ['message', invalidateChannel, keys]);
+    if (target.protocol === 3) {
+      this.#push(target, invalidationOf(keys), target === session ? keys : undefined);
+    } else if (target !== session && target.subscriptions !== undefined) {
+      const payload = keys?.map((name) => Buffer.from(name, 'latin1')) ?? null;
+      this.#push(target, pushReply(['message', invalidateChannel, payload]));
     }
   }
 
   #tellBroken(session: Session): void {
     const tracking = session.tracking!;
     tracking.isRedirectBroken = true;
-    if (session.protocol === 3) this.#push(session, ['tracking-redir-broken', tracking.redirect]);
+    if (session.protocol !== 3) return;
+    this.#push(session, pushReply(['tracking-redir-broken', tracking.redirect]));
   }
 
-  #push({ client }: Session, items: readonly Reply[]): void {
+  #push({ client }: Session, message: Reply, invalidated?: readonly string[] | null): void {
     if (client === undefined) return;
-    client.push(new SharedReply(pushReply(items)));
+    client.push(new SharedReply(message), invalidated);
     this.#options.flushes.add(client);
   }
 }
 
 /** Who has no right to a key must not learn of it either. */
-function readable({ permissions }: Session, names: readonly string[]): Buffer[] {
-  const keys = names.map((name) => Buffer.from(name, 'latin1'));
-  return permissions === undefined ? keys : keys.filter((key) => mayKnowKey(permissions, key));
+function readable({ permissions }: Session, names: readonly string[]): readonly string[] {
+  if (permissions === undefined) return names;
+  return names.filter((name) => mayKnowKey(permissions, Buffer.from(name, 'latin1')));
 }

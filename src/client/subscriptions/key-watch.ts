@@ -7,11 +7,19 @@ import { KeyNotifications } from './key-notifications.js';
 import { KeyTracking, type KeyTrackingOptions } from './key-tracking.js';
 import type { Subscriptions } from './subscriptions.js';
 
-/** The changes of keys by an applied command. */
+/** A request to the crossing group: the server whose proxy sent it, and its number there. */
+export interface Author {
+  readonly server: Buffer;
+  readonly number: number;
+}
+
+/** The changes of keys by an applied command or transaction. */
 export interface KeyNews {
   /** The keys that it changed, as latin1. */
   readonly names: readonly string[] | 'all';
   readonly events: readonly KeyEvent[];
+  /** For changes of a round, when their client tracks keys. */
+  readonly author?: Author;
 }
 
 export function newsOf(executed: ExecutedCommand): KeyNews {
@@ -54,11 +62,9 @@ export class KeyWatch {
     return this.#notifications.wantsMisses;
   }
 
-  /** `source`: the client that sent the command, if it is one of this port. */
-  onNews({ names, events }: KeyNews, source: Session | undefined): void {
+  /** `source` and `isBeforeReply`: as in `KeyTracking.onChanged`. */
+  onNews({ names, events }: KeyNews, source: Session | undefined, isBeforeReply = false): void {
     this.#notifications.onEvents(events);
-    if (!this.tracking.isInUse) return;
-    if (names === 'all') this.tracking.invalidateAll();
-    else this.tracking.onChanged(names, source);
+    if (this.tracking.isInUse) this.tracking.onChanged(names, source, isBeforeReply);
   }
 }

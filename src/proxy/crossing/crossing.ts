@@ -65,6 +65,8 @@ export interface CrossingOptions
   /** The link of all other commands. */
   readonly linkOf: (group: number) => GroupLink;
   readonly spreadOf: SpreadOf;
+  /** As `settle`, which it may call later. */
+  readonly settleJob: (job: Job, reply: Reply) => void;
 }
 
 export class CrossingCounts {
@@ -144,6 +146,12 @@ export class Crossing {
     return this.#lanes.size > 0 && this.#lanes.has(session);
   }
 
+  /** The client of a recent request. Undefined also when two links have used its number. */
+  sessionOf(number: number): Session | undefined {
+    const sessions = [...this.#links.values()].flatMap((link) => link.sessionOf(number) ?? []);
+    return sessions.length === 1 ? sessions[0] : undefined;
+  }
+
   /** Makes room in `buffer` for the record of a write or a transaction, which the caller fills. */
   reserve(byteLength: number, pending: PendingCommand): number {
     const { session } = pending.connection;
@@ -182,9 +190,10 @@ export class Crossing {
     this.#jobCount += 1;
     this.#byteLength += byteLength;
     const { monotonicMs, settings } = this.#options;
-    const untilMs = monotonicMs() + settings.electionHoldMs;
+    const startedMs = monotonicMs();
+    const untilMs = startedMs + settings.electionHoldMs;
     const counts = { tries: 0, conflicts: 0, readTries: 0 };
-    return { pending, record: this.buffer, untilMs, ...counts, isAlone: false };
+    return { pending, record: this.buffer, startedMs, untilMs, ...counts, isAlone: false };
   }
 
   #goOnSoon(lane: Lane): Lane {
@@ -257,14 +266,15 @@ export class Crossing {
     const job = lane.jobs[0]!;
     const history = link.knows(recordBudgetApplyVersion) ? job : undefined;
     const request = packRequest({ ...joined[0]!, commands }, job.tries, history);
-    link.call(frameKind.crossing, request, (answer) => {
+    const onAnswer = (answer: Reply): void => {
       if (answer === putOff) job.conflicts += 1;
       if (answer === putOff || answer === notReached || answer === refusedUnheardReply) {
         return this.#putOff(lane);
       }
       if (answer === notKnown || answer === unknownElsewhereReply) return this.#onNotKnown(lane);
       this.#onAnswer(lane, joined, answer);
-    });
+    };
+    link.call(frameKind.crossing, request, onAnswer, lane.session);
   }
 
   #onAnswer(lane: Lane, joined: readonly Asked[], answer: Reply): void {
@@ -336,11 +346,12 @@ export class Crossing {
     const jobs = lane.jobs.splice(0, replies.length);
     if (lane.jobs.length > 0) this.#goOnSoon(lane);
     else if (lane.session !== undefined) this.#lanes.delete(lane.session);
-    for (const [at, { pending, record }] of jobs.entries()) {
+    for (const [at, job] of jobs.entries()) {
+      const { pending, record } = job;
       this.#jobCount -= 1;
       this.#byteLength -= record.length;
       if (lane.session === undefined) this.readOrder.onAnswered(pending.connection.session);
-      this.#options.settle(pending, replies[at] as Reply);
+      this.#options.settleJob(job, replies[at] as Reply);
     }
     const hasMuch = this.#jobCount > jobsMax / 2 || this.#byteLength > unansweredBytesMax / 2;
     if (!this.#isFull || hasMuch) return;

@@ -17,6 +17,8 @@ export interface Job {
   readonly pending: PendingCommand;
   /** The client's. It is filled after `reserve`, and read at the end of the turn. */
   readonly record: Buffer;
+  /** When the client sent it, on the monotonic clock. */
+  readonly startedMs: number;
   /** From this time on, on the monotonic clock, it is not tried again. */
   untilMs: number;
   /** How often it was deferred, and how often that was because of other transactions. */

@@ -9,7 +9,7 @@ import {
   usedKeys,
   writeKind,
 } from '../../../sqlite-sm/index.js';
-import { type ReplyTarget, TransactionRead } from '../../client/index.js';
+import { type Author, type ReplyTarget, TransactionRead } from '../../client/index.js';
 import type { HeldSlotSet } from '../../cluster/index.js';
 import { FrameError } from '../frames.js';
 import { commandOf } from '../records.js';
@@ -19,6 +19,8 @@ export interface RoundCall {
   readonly body: Buffer;
   /** What is not decided when it closes is never decided: the proxy asks on its next link. */
   readonly link: Pick<ReplyTarget, 'isClosed' | 'destroy'>;
+  /** Of a request whose client tracks keys. */
+  readonly author?: Author | undefined;
   numbers(): CommandNumbers;
   /** The caller makes sure that links are flushed. */
   answer(reply: Reply): void;

@@ -6,6 +6,7 @@ import type { PendingCommand, ReplyTarget, Session } from '../../client/index.js
 export class StandIn implements ReplyTarget {
   /** The client is flushed, not this object. */
   isDirty = true;
+  readonly takesParts = true;
   readonly #client: ReplyTarget;
   readonly #onReply: (reply: Reply) => void;
 

@@ -133,14 +133,14 @@ export class Lender {
   }
 
   /** Also for a loan that is not known here: only an entry shows that no newer leader has it. */
-  release(call: RoundCall, { stampMs, release }: ReleaseMessage): void {
+  release(call: RoundCall, { stampMs, release, authors }: ReleaseMessage): void {
     const { log, machine, versions } = this.#options;
     if (!versions.has(roundsApplyVersion, 0)) return call.answer(uncertainReply);
     versions.use(roundsApplyVersion);
     log.hear(stampMs);
-    log.propose(roundArgs.release(release), (reply) => {
+    const answer = (reply: Reply | undefined): void =>
       call.answer(typeof reply === 'number' ? machine.timeMs : uncertainReply);
-    });
+    log.propose(roundArgs.release(release), answer, authors);
   }
 
   /** To be called every so often while this replica serves. */

@@ -16,7 +16,9 @@ import {
   unpackReply,
 } from '../../../resp/index.js';
 import type { PartOutcome, Shortage } from '../../../sqlite-sm/index.js';
+import type { Author } from '../../client/index.js';
 import { FrameError } from '../../proxy/index.js';
+import type { Authors } from './authors.js';
 
 export interface AskedPart {
   /** A record of `encodeTransaction`. */
@@ -41,6 +43,8 @@ export interface ReleaseMessage {
   readonly stampMs: number;
   /** Of `packRelease`. */
   readonly release: Buffer;
+  /** Earlier releases neither send nor read them. */
+  readonly authors?: Authors;
 }
 
 export interface AskMessage {
@@ -89,7 +93,7 @@ export function packMessage(message: RoundMessage): Buffer {
       return packedReply(['hold', round, crossingGroup, stampMs, fetchedFrom, packed]);
     }
     case 'release':
-      return packedReply(['release', message.stampMs, message.release]);
+      return packedReply(['release', message.stampMs, message.release, ...packAuthors(message)]);
     case 'ask':
       return packedReply(['ask', message.round, message.group, message.loan]);
     case 'join':
@@ -115,7 +119,12 @@ export function readMessage(body: Buffer): RoundMessage {
         }),
       };
     case 'release':
-      return { kind: 'release', stampMs: numberOf(rest[0]), release: bytesOf(rest[1]) };
+      return {
+        kind: 'release',
+        stampMs: numberOf(rest[0]),
+        release: bytesOf(rest[1]),
+        ...(rest.length > 2 && { authors: readAuthors(rest.slice(2)) }),
+      };
     case 'ask': {
       const [group, loan] = [numberOf(rest[1]), numberOf(rest[2])];
       return { kind: 'ask', round: bytesOf(rest[0]).toString(), group, loan };
@@ -127,6 +136,25 @@ export function readMessage(body: Buffer): RoundMessage {
     default:
       throw new FrameError('a message of a round is of an unknown kind');
   }
+}
+
+/** For each author: its server, its number, and its slots. */
+function packAuthors({ authors }: ReleaseMessage): Reply[] {
+  const packed = new Map<Author, Reply[]>();
+  for (const [slot, author] of authors ?? []) {
+    if (!packed.has(author)) packed.set(author, [author.server, author.number]);
+    packed.get(author)!.push(slot);
+  }
+  return [...packed.values()];
+}
+
+function readAuthors(packed: readonly Reply[]): Authors {
+  const authors = new Map<number, Author>();
+  for (const [server, number, ...slots] of packed.map(listOf)) {
+    const author = { server: Buffer.from(bytesOf(server)), number: numberOf(number) };
+    for (const slot of slots) authors.set(numberOf(slot), author);
+  }
+  return authors;
 }
 
 const changed = 0;

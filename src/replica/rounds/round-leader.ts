@@ -27,6 +27,7 @@ import {
   refusalOfCrossing,
 } from '../../proxy/index.js';
 import { type Procedure, runProcedure, wait } from '../procedure.js';
+import { type Authors, authorsIn, noAuthors } from './authors.js';
 import { type AskMessage, never, noRounds, readHeld, underWay } from './messages.js';
 import { type Entrant, Round } from './round.js';
 import type { RoundLog } from './round-log.js';
@@ -140,7 +141,7 @@ export class RoundLeader {
         yield* wait<unknown>((done) => log.propose(roundArgs.decide(noDecision), done));
       } else {
         const entrants = this.#takeEntrants();
-        if (entrants.length > 0) yield* this.#lead(new Round(entrants, log.nowMs()));
+        if (entrants.length > 0) yield* this.#lead(entrants);
       }
     }
     for (const { call } of this.#waiting.splice(0)) call.link.destroy();
@@ -175,7 +176,8 @@ export class RoundLeader {
     return entrants;
   }
 
-  *#lead(round: Round): Procedure {
+  *#lead(entrants: readonly Entrant[]): Procedure {
+    const round = new Round(entrants, this.#options.log.nowMs());
     const { log, machine, monotonicMs, drawName } = this.#options;
     const { term } = log;
     this.#undecided = drawName();
@@ -201,7 +203,10 @@ export class RoundLeader {
     // Commands that have waited for the slots come before the next round.
     const reached = releases.map(({ group }) => group).filter((group) => log.reaches(group));
     yield* this.#await(reached, (onAnswered) => {
-      for (const release of releases) this.#release(release, () => onAnswered(release.group));
+      for (const release of releases) {
+        const { group } = release;
+        this.#release(release, () => onAnswered(group), authorsIn(group, entrants));
+      }
     });
   }
 
@@ -267,11 +272,11 @@ export class RoundLeader {
     }
   }
 
-  #release({ group, loan, release }: Debt, done?: () => void): void {
+  #release({ group, loan, release }: Debt, done?: () => void, authors: Authors = noAuthors): void {
     const { log, machine } = this.#options;
     const id = idOf({ group, loan });
     this.#sent.add(id);
-    log.send(group, { kind: 'release', stampMs: log.nowMs(), release }, (answer) => {
+    log.send(group, { kind: 'release', stampMs: log.nowMs(), release, authors }, (answer) => {
       this.#sent.delete(id);
       const isOwed = machine.rounds.debts.some((debt) => idOf(debt) === id);
       if (typeof answer === 'number' && isOwed && log.isServing) {

@@ -8,8 +8,9 @@ import {
   type SqliteStateMachine,
   writeKind,
 } from '../../../sqlite-sm/index.js';
-import { PendingCommand, type ReplyTarget, Session } from '../../client/index.js';
+import { type ReplyTarget, Session } from '../../client/index.js';
 import { frameKind, type GroupCommands } from '../../proxy/index.js';
+import { noAuthors, RoundCommand } from './authors.js';
 import { packMessage, type RoundMessage } from './messages.js';
 
 export interface RoundLogOptions {
@@ -62,7 +63,11 @@ export class RoundLog {
    * Only while it serves. `done` is called between two entries, with the reply when the command was
    * applied here. Undefined: it may or may not be applied by a later leader.
    */
-  propose(args: readonly Buffer[], done: (reply: Reply | undefined) => void): void {
+  propose(
+    args: readonly Buffer[],
+    done: (reply: Reply | undefined) => void,
+    authors = noAuthors,
+  ): void {
     const { log } = this.#options;
     const target: ReplyTarget = {
       ...{ session: noSession, isClosed: false, isDirty: true, asksAgain: true },
@@ -70,7 +75,9 @@ export class RoundLog {
       destroy: () => this.atTurnEnd(() => done(undefined)),
       flush: () => {},
     };
-    const offset = log.reserve(commandByteLength(args), new PendingCommand(target));
+    const pending = new RoundCommand(target);
+    pending.authors = authors;
+    const offset = log.reserve(commandByteLength(args), pending);
     encodeCommand(log.batchBuffer, offset, writeKind, 0, args);
   }
 

@@ -10,7 +10,7 @@ import { ScriptedProxy } from './scripted-groups.js';
 const MiB = 1024 * 1024;
 
 describe('The memory of sent commands', () => {
-  const pending = { connection: {} } as PendingCommand;
+  const pending = { connection: { session: {} } } as PendingCommand;
 
   it('is given back when they are answered, whatever their sizes and the order', () => {
     for (const sizes of [

@@ -56,6 +56,25 @@ class Fixture {
 }
 
 describe('KeyWaiters', () => {
+  it('call a client that is not the first when a write before its command sets another type', () => {
+    const fixture = new Fixture();
+    const called: string[] = [];
+    const join = (client: string) =>
+      fixture.waiters.join({ database: 0, names: [Buffer.from('k')], type: 'zset' }, () => {
+        called.push(client);
+      });
+    join('before the write');
+    fixture.isCurrent = false;
+    join('after the write');
+    fixture.endTurn();
+    assert.deepEqual(called, []);
+    fixture.push('k');
+    fixture.isCurrent = true;
+    fixture.waiters.onApplied();
+    fixture.endTurn();
+    assert.deepEqual(called, ['after the write']);
+  });
+
   it('call all clients when the slots have left, and those that wait on after that', () => {
     const fixture = new Fixture();
     const called: string[] = [];

@@ -110,6 +110,26 @@ describe('Clients that keep what they read', () => {
     assert.equal(tracking.counts.keys, 2);
   });
 
+  it('are told to forget the oldest keys when the limit is lowered, some in each turn', () => {
+    const turns: (() => void)[] = [];
+    tracking = new KeyTracking({
+      ...{ settings, sessionOf: () => undefined, onUse: () => {} },
+      flushes: new TurnEndFlush({ atTurnEnd: (callback) => turns.push(callback) }),
+    });
+    const one = connect(1);
+    start(one);
+    read(
+      one,
+      Array.from({ length: 5000 }, (_, at) => String(at)),
+    );
+    settings.trackingTableMaxKeys = 2;
+    tracking.onLimitChange();
+    assert.equal(tracking.counts.keys, 3000);
+    for (const turn of turns) turn();
+    assert.equal(tracking.counts.keys, 2);
+    assert.equal(told.at(-1), '1: >2 invalidate *1 4997');
+  });
+
   it('must forget at once what nobody will tell them about', () => {
     const [one, two] = [connect(1), connect(2)];
     start(one);
@@ -209,7 +229,7 @@ describe('Clients that keep what they read', () => {
     removeDirectories();
   });
 
-  it('are told of the keys that a script may have read, alone or in a transaction', () => {
+  it('are not told of keys that a script is only given, alone or in a transaction', () => {
     const gate = new Gate();
     gate.harness.raiseVersion();
     const client = gate.connect();
@@ -218,7 +238,7 @@ describe('Clients that keep what they read', () => {
     client.send('MULTI', 'FCALL f 1 {k}d', 'GET {k}e', 'EXEC');
     assert.deepEqual(
       gate.taken.map(({ pending }) => pending.tracked?.names),
-      [['{k}a', '{k}b'], undefined, ['{k}d', '{k}e']],
+      [[], undefined, ['{k}e']],
     );
     gate.harness.machine.close();
     removeDirectories();

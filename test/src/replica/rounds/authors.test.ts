@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { readKind, writeKind } from '../../../../sqlite-sm/index.js';
+import { authorsIn } from '../../../../src/replica/rounds/authors.js';
+import { packMessage, readMessage } from '../../../../src/replica/rounds/messages.js';
+import type { Entrant } from '../../../../src/replica/rounds/round.js';
+
+describe('The authors of the changes in a round', () => {
+  const author = { server: Buffer.alloc(16, 1), number: 7 };
+
+  function entrant(slots: number[], kind: number, isTracking = false): Entrant {
+    return {
+      call: { author: isTracking ? author : undefined },
+      transaction: { commands: [{ kind }] },
+      division: { parts: new Map([[1, { slots }]]) },
+    } as unknown as Entrant;
+  }
+
+  it('are known for slots that no other transaction writes to', () => {
+    const entrants = [
+      entrant([10], writeKind),
+      entrant([10, 11, 12, 12, 13], writeKind, true),
+      entrant([11], writeKind),
+      entrant([13], readKind),
+    ];
+    assert.deepEqual([...authorsIn(1, entrants).keys()], [12, 13]);
+    assert.equal(authorsIn(2, entrants).size, 0);
+  });
+
+  it('travel with a release', () => {
+    const authors = new Map([12, 13].map((slot) => [slot, author]));
+    const message = { kind: 'release', stampMs: 1, release: Buffer.from('r'), authors } as const;
+    assert.deepEqual(readMessage(packMessage(message)), message);
+  });
+});
