@@ -92,6 +92,8 @@ export interface KeyspaceOptions extends KeyFinderOptions {
 }
 
 export class Keyspace extends ReleasedStrings {
+  /** The running command was called by a script or a function. */
+  isInScript = false;
   /** The data for which the running script has no room. */
   shortage: Shortage = shortages.none;
   /** What the running script may do, as `encodePermissions` returns it; undefined: everything. */

@@ -8,6 +8,7 @@ import { List, listKind } from '../kinds/list.js';
 import { PlainSet, setKind } from '../kinds/set.js';
 import { type SortedSet, sortedSetKind } from '../kinds/sorted-set.js';
 import { byBytes, byNumbers, ManyTexts } from '../memory/many-texts.js';
+import { recordBudgetApplyVersion } from '../schema.js';
 import { parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
 import { isWord } from './arguments.js';
@@ -89,9 +90,10 @@ function choose(
   const start = Math.min(Math.max(0, options.offset), value.count);
   const end = options.count < 0 ? value.count : Math.min(value.count, start + options.count);
   const isSorted = by === undefined || by.includes(star);
-  // All replicas must store the elements in the same order, and a set has none.
-  const isSetStored = value instanceof PlainSet && options.target !== undefined;
-  if (isSorted || isSetStored) {
+  // A set has no order. As in Redis, it is sorted when it is stored or given to a script.
+  const isForScript = keyspace.isInScript && keyspace.applyVersion >= recordBudgetApplyVersion;
+  const needsOrder = value instanceof PlainSet && (options.target !== undefined || isForScript);
+  if (isSorted || needsOrder) {
     const texts = textsOf(keyspace, value, 0, value.count, false);
     const order = sorted(keyspace, texts, isSorted ? by : undefined, {
       isDescending,

@@ -255,6 +255,7 @@ export class ScriptRunner {
     });
     heap.measure = () => liveBytes(machine);
     keyspace.random = chance;
+    keyspace.isInScript = true;
     try {
       const [result] = start(machine, listOf(heap, keys), listOf(heap, args));
       const { protocol } = calls;
@@ -281,6 +282,7 @@ export class ScriptRunner {
       return reply;
     } finally {
       keyspace.random = random;
+      keyspace.isInScript = false;
     }
   }
 }

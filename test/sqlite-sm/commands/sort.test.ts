@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import { commandKeys, findCommand, takeSlotsArgs } from '../../../sqlite-sm/index.js';
+import {
+  commandKeys,
+  findCommand,
+  raiseVersionArgs,
+  recordBudgetApplyVersion,
+  takeSlotsArgs,
+} from '../../../sqlite-sm/index.js';
 import { useMachine } from '../machine-fixture.js';
 
 describe('SORT and SORT_RO', () => {
@@ -40,5 +46,29 @@ describe('SORT and SORT_RO', () => {
     assert.match(run('SORT', 'l', 'GET', 'w:*') as string, /GET option of SORT denied/);
     assert.deepEqual(run('SORT', 'l', 'GET', '#'), ['1']);
     assert.deepEqual(run('SORT', 'l', 'BY', 'nosort'), ['1']);
+  });
+});
+
+describe('SORT of a set without a sort order', () => {
+  const harness = useMachine();
+  const members = ['b', 'a', 'c', 'aa'];
+  const sortInScript = (...options: string[]) =>
+    harness().run('EVAL', "return redis.call('sort', KEYS[1], unpack(ARGV))", '1', 's', ...options);
+
+  it('gives a script the members in alphabetical order, and others the order of SMEMBERS', () => {
+    harness().raiseVersion();
+    harness().run('SADD', 's', ...members);
+    assert.deepEqual(sortInScript('BY', '_'), ['a', 'aa', 'b', 'c']);
+    assert.deepEqual(sortInScript('BY', 'nosort', 'DESC', 'LIMIT', '0', '3'), ['c', 'b', 'aa']);
+    const readOnly = "return redis.call('sort_ro', KEYS[1], 'by', '_', 'get', '#')";
+    assert.deepEqual(harness().read('EVAL_RO', readOnly, '1', 's'), ['a', 'aa', 'b', 'c']);
+    assert.match(String(sortInScript('BY')), /syntax error/);
+    assert.deepEqual(harness().run('SORT', 's', 'BY', '_'), members);
+  });
+
+  it('leaves them unsorted under earlier apply versions', () => {
+    harness().run(...raiseVersionArgs(recordBudgetApplyVersion - 1));
+    harness().run('SADD', 's', ...members);
+    assert.deepEqual(sortInScript('BY', '_'), members);
   });
 });
