@@ -87,6 +87,7 @@ export interface ServerContext {
   /** At a proxy: those of the leaders of all groups. See `GroupSnapshots`. */
   readonly groupSnapshots?: {
     readonly savedMs: number | undefined;
+    readonly unsavedEntries: number;
     readonly take: (
       session: Session,
       isInBackground: boolean,

@@ -104,6 +104,14 @@ export class GroupSnapshots {
     return oldest === 0 || !Number.isFinite(oldest) ? undefined : oldest;
   }
 
+  /** Log entries that the leaders have applied since their newest snapshots. */
+  get unsavedEntries(): number {
+    return this.#keyspaces.told.reduce(
+      (sum, each) => sum + (each === undefined ? 0 : Math.max(0, each.appliedIndex - each.index)),
+      0,
+    );
+  }
+
   /** `done` is called once: when all groups have saved or, in the background, have begun to. */
   take(
     session: Session,

@@ -34,8 +34,11 @@ export const persistenceSection: MetricSection = {
     {
       name: 'rdb_changes_since_last_save',
       kind: 'gauge',
-      meaning: 'Entries applied since the newest snapshot; none is lost if the process ends',
-      read: ({ replica }) =>
+      meaning:
+        'Log entries applied since the newest snapshot; none is lost in a crash. Concurrent ' +
+        'writes share an entry. At a proxy: the sum over all groups',
+      read: ({ replica, groupSnapshots }) =>
+        groupSnapshots?.unsavedEntries ??
         Math.max(
           0,
           replica.raft().appliedIndex - (replica.snapshots.status().newest?.manifest.index ?? 0),
