@@ -19,6 +19,7 @@ import {
   removeDirectories,
   type ShownReply,
   show,
+  toBuffer,
   writeKind,
 } from './machine-fixture.js';
 
@@ -167,6 +168,23 @@ describe('Scripts in the budget of a record', () => {
         ['FUNCTION|LOAD', 'load', 'replace', '#!lua name=l\nfor i = 1, 20000 do end'],
       ]) {
         assert.equal(refusedIn(transact(repeat(10, command))).length, 7);
+      }
+    });
+
+    it('charges libraries that are restored, dumped or listed', () => {
+      const body = `local a = 0 ${'a = a + 1 '.repeat(100)} --${'x'.repeat(2000)}`;
+      const library = `#!lua name=l\n${body}\nredis.register_function('f', function() end)`;
+      assert.equal(run('FUNCTION|LOAD', 'load', library), 'l');
+      const payload = harness.machine.read(0, ['function|dump', 'dump'].map(toBuffer), 0) as Buffer;
+      const restore = encodeBatch([['FUNCTION|RESTORE', 'restore', payload, 'flush']]);
+      const restored = apply(encodeTransactionRecord(Array(10).fill(restore)))[0] as ShownReply[];
+      assert.deepEqual([restored[0], refusedIn(restored).length], ['+OK', 8]);
+      for (const command of [
+        ['FUNCTION|DUMP', 'dump'],
+        ['FUNCTION|LIST', 'list', 'withcode'],
+      ]) {
+        const { length } = refusedIn(transact(repeat(100, command)));
+        assert(length > 0 && length < 50, `${length} are refused`);
       }
     });
 

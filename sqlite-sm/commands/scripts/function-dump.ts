@@ -13,6 +13,7 @@ import { assertFitsRow } from '../../row-limit.js';
 import { correctedApplyVersion } from '../../schema.js';
 import { type Library, readLibrary } from '../../scripts/library.js';
 import { isWord } from '../arguments.js';
+import { chargeCopy, chargeFunctions, chargeNewLibrary } from './function-costs.js';
 import { findDuplicate, wrongSubcommand } from './function-refusals.js';
 
 const libraryOpcode = 245;
@@ -25,21 +26,20 @@ const stepsMax = 5_000_000;
 /** The same for their texts, which may be compressed: as much as FUNCTION LOAD can bring. */
 const sourceBytesMax = 64 * 1024 * 1024;
 
-export function dump({ libraries: store }: Keyspace): Reply {
+export function dump(keyspace: Keyspace): Reply {
   const writer = new RdbWriter();
-  for (const { source } of store.libraries.values()) {
+  for (const library of keyspace.libraries.libraries.values()) {
+    chargeCopy(keyspace, library);
     writer.byte(libraryOpcode);
-    writer.string(Buffer.from(source, 'latin1'));
+    writer.string(Buffer.from(library.source, 'latin1'));
   }
   return sealPayload(writer.written, dumpVersion);
 }
 
 const policies = ['append', 'replace', 'flush'] as const;
 
-export function restore(
-  { libraries: store, applyVersion }: Keyspace,
-  args: readonly Buffer[],
-): Reply {
+export function restore(keyspace: Keyspace, args: readonly Buffer[]): Reply {
+  const { libraries: store, applyVersion } = keyspace;
   const [, , payload, word] = args as [Buffer, Buffer, Buffer, Buffer?];
   if (args.length > 4) return wrongSubcommand(args);
   const policy = word === undefined ? 'append' : policies.find((each) => isWord(word, each));
@@ -50,9 +50,10 @@ export function restore(
   }
   const contents = openPayload(payload, applyVersion);
   if (contents === undefined) return payloadRefused;
-  const restored = readAll(contents, applyVersion >= correctedApplyVersion);
+  const restored = readAll(keyspace, contents);
   if ('kind' in restored) return restored;
   const present = policy === 'flush' ? [] : [...store.libraries.values()];
+  chargeFunctions(keyspace, present);
   const known = present.find(({ name }) => restored.has(name));
   if (policy === 'append' && known !== undefined) {
     return errorReply(`ERR Library ${known.name} already exists`);
@@ -64,12 +65,12 @@ export function restore(
   return okReply;
 }
 
-function readAll(
-  contents: Buffer,
-  isCorrected: boolean,
-): ReadonlyMap<string, Library> | ErrorReply {
+function readAll(keyspace: Keyspace, contents: Buffer): ReadonlyMap<string, Library> | ErrorReply {
+  const isCorrected = keyspace.applyVersion >= correctedApplyVersion;
   const bytesMax = isCorrected ? sourceBytesMax : Number.POSITIVE_INFINITY;
   const libraries = new Map<string, Library>();
+  /** By the names of their functions, in lower case. */
+  const owners = new Map<string, Library>();
   const reader = new RdbReader(contents);
   let steps = 0;
   let bytes = 0;
@@ -81,15 +82,19 @@ function readAll(
     if (bytes > bytesMax) return errorReply(`ERR The libraries have more than ${bytesMax} bytes`);
     const library = readLibrary(source, isCorrected);
     if ('kind' in library) return library;
+    chargeNewLibrary(keyspace, library);
     const { name, refusal } = library;
     if (libraries.has(name)) return errorReply(`ERR Library '${name}' already exists`);
-    const wrong = refusal ?? findDuplicate([...libraries.values()], [library]);
+    const names = library.functions.map((each) => each.name.toLowerCase());
+    const rivals = new Set(names.flatMap((each) => owners.get(each) ?? []));
+    const wrong = refusal ?? findDuplicate([...rivals], [library]);
     if (wrong !== undefined) return wrong;
     steps += library.steps;
     if (steps > stepsMax) {
       return errorReply(`ERR The libraries need more than ${stepsMax} steps`);
     }
     libraries.set(name, library);
+    for (const each of names) owners.set(each, library);
   }
   return libraries;
 }
