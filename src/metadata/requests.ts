@@ -10,7 +10,7 @@ import { replicasPerServerMax, slotsOf } from '../cluster/index.js';
 import type { MetadataChange, MetadataStep, RefusalCode } from './changes.js';
 import { fitsMessage } from './channel.js';
 import { slotMovesVersion, usersVersion } from './least-version.js';
-import type { MetadataState } from './metadata-state.js';
+import { type MetadataState, publishedMap } from './metadata-state.js';
 import { Placement } from './placement.js';
 import { evenMoves } from './rebalance.js';
 import type { GroupSlots } from './slot-plan.js';
@@ -129,7 +129,7 @@ export function planRequest(
   }
   const steps = planner.plan(request);
   if (typeof steps === 'string') return { refusal: steps };
-  if (growing.includes(request.kind) && !fitsMessage([state.map, steps])) {
+  if (growing.includes(request.kind) && !fitsMessage([publishedMap(state), steps])) {
     return { refusal: 'the map of the cluster would be too large to be sent to its servers' };
   }
   // A request without choices fits any revision, and many servers may send one at once.

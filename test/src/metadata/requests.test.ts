@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ServerRecord } from '../../../src/cluster/cluster-map.js';
+import { messageBytesMax } from '../../../src/metadata/channel.js';
 import { emptyState } from '../../../src/metadata/metadata-state.js';
 import { planRequest } from '../../../src/metadata/requests.js';
 
@@ -25,5 +26,14 @@ describe('Requests to the metadata group', () => {
     const refused = join('z'.repeat(30 * 1024 * 1024));
     assert('refusal' in refused);
     assert.match(refused.refusal, /^the map of the cluster would be too large/);
+  });
+
+  it('count the removed groups, which are sent with the map', () => {
+    const map = { ...emptyState.map, servers: [server(1, 'z'.repeat(messageBytesMax - 50_000))] };
+    const request = { kind: 'join', server: server(2, 'rack 1'), wallMs: 0 } as const;
+    const joinAt = (nextGroup: number) =>
+      planRequest({ ...emptyState, map, nextGroup }, request, () => '0'.repeat(40), true);
+    assert('change' in joinAt(1));
+    assert('refusal' in joinAt(20_000));
   });
 });
