@@ -8,7 +8,7 @@ import { type ErrorReply, errorReply } from '../resp/index.js';
  * The limit for a name and its value, in `keys` or as an element. The other columns take less than
  * 100 bytes.
  */
-const rowBytesMax = 512 * 1024 * 1024 - 128;
+export const rowBytesMax = 512 * 1024 * 1024 - 128;
 
 export const rowTooLong: ErrorReply = errorReply(
   'ERR a name and its value have more than 512 MiB together: the command was undone',

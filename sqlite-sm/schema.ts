@@ -8,7 +8,8 @@
 //   owned_slots  the hash slots that the group serves
 //   slot_moves   what is remembered of slots that move to or from another group
 //                (moves/slot-moves.ts)
-//   rounds       commands over several groups that are not over (rounds/open-rounds.ts)
+//   rounds       commands over several groups that are not over (rounds/open-rounds.ts);
+//                `rounds_overflow` continues its row (disk/rounds-table.ts)
 //   left_out     records of the log that were not executed, from the first one on (left-out.ts)
 //   doors        sessions of the proxies that send to the group, with the replies that are kept for
 //                them (proxy-sessions.ts)
@@ -148,6 +149,12 @@ export const roundsTable = `CREATE TABLE IF NOT EXISTS rounds ( -- commands over
   state BLOB NOT NULL -- slots that are lent and releases that are owed; empty when there are none
 )`;
 
+/** Made when the state is first too long for the row of `rounds`. */
+export const roundsOverflowTable = `CREATE TABLE IF NOT EXISTS rounds_overflow (
+  start INTEGER PRIMARY KEY, -- offset in the state that begins in the table rounds
+  state BLOB NOT NULL -- the bytes from there on
+)`;
+
 /** Made for the first record. */
 export const leftOutTable = `CREATE TABLE IF NOT EXISTS left_out ( -- commands not executed
   entry INTEGER NOT NULL, -- of the log
@@ -208,4 +215,12 @@ export function readMeta(database: Database, name = 'live.db'): Meta {
     );
   }
   return { appliedIndex, appliedTerm, stamp, counter, applyVersion };
+}
+
+/** Some tables are only made when they are first needed. */
+export function hasTable(database: Database, name: string): boolean {
+  const names = database.prepareColumn<string>(
+    `SELECT name FROM sqlite_schema WHERE name = '${name}'`,
+  );
+  return names.get() !== undefined;
 }

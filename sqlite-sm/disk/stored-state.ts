@@ -6,9 +6,10 @@ import { databaseCount } from '../command-codec.js';
 import type { Database, WriteStatement } from '../database.js';
 import type { RecordPlace } from '../left-out.js';
 import type { SlotRange } from '../owned-slots.js';
-import { firstSpaceOf, leftOutTable, readMeta, roundsTable, slotMovesTable } from '../schema.js';
+import { firstSpaceOf, hasTable, leftOutTable, readMeta, slotMovesTable } from '../schema.js';
 import type { SessionRow, StateHead, StoredState, WriteBackHead } from './disk.js';
 import { readLibraries, saveLibraries } from './library-table.js';
+import { loadRounds, saveRounds } from './rounds-table.js';
 import { readScripts, ScriptTable } from './script-table.js';
 
 export class StateTables {
@@ -46,7 +47,7 @@ export class StateTables {
     if (head.libraries !== undefined) saveLibraries(this.#database, head.libraries);
     this.#saveOwnedSlots(head.ownedSlots);
     this.#saveSlotMoves(head.slotMoves ?? '');
-    this.#saveRounds(head.rounds ?? new Uint8Array());
+    this.#saveRounds(head.rounds ?? new Uint8Array(), head.applyVersion);
     this.#saveLeftOut(head.leftOut ?? []);
     this.#saveMeta(head);
     return this.#saveSpaces(head.spaces);
@@ -72,10 +73,9 @@ export class StateTables {
     this.#slotMoves = text;
   }
 
-  #saveRounds(bytes: Uint8Array): void {
+  #saveRounds(bytes: Uint8Array, applyVersion: number): void {
     if (bytes.length === 0 && !this.#hasRounds) return;
-    this.#database.execute(roundsTable);
-    this.#database.prepareWrite('INSERT OR REPLACE INTO rounds VALUES (1, ?)').run(bytes);
+    saveRounds(this.#database, bytes, applyVersion);
     this.#hasRounds = bytes.length > 0;
   }
 
@@ -135,17 +135,9 @@ export function readSlots(database: Database): Pick<StateHead, 'ownedSlots' | 's
   };
 }
 
-function hasTable(database: Database, name: string): boolean {
-  const names = database.prepareColumn<string>(
-    `SELECT name FROM sqlite_schema WHERE name = '${name}'`,
-  );
-  return names.get() !== undefined;
-}
-
 export function readRounds(database: Database): Pick<StateHead, 'rounds'> {
-  if (!hasTable(database, 'rounds')) return {};
-  const rounds = database.prepareColumn<Buffer>('SELECT state FROM rounds').get();
-  return rounds === undefined || rounds.length === 0 ? {} : { rounds };
+  const rounds = loadRounds(database);
+  return rounds === undefined ? {} : { rounds };
 }
 
 function readLeftOut(database: Database): Pick<StateHead, 'leftOut'> {

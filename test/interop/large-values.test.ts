@@ -4,9 +4,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { releasedBuild } from '../released/released-build.js';
+import { longCommit, releasedCluster } from '../released/released-directory.js';
 import { ClusterUnderTest, mainPath, type ReplicaUnderTest } from './cluster-under-test.js';
 import { eventually, pause, within } from './eventually.js';
-import type { RespConnection } from './resp-connection.js';
+import { RespConnection } from './resp-connection.js';
 
 const MB = 1_000_000;
 const MiB = 1024 * 1024;
@@ -128,5 +129,35 @@ describe('Large values', function () {
     assert.equal(await askAmongOthers('SET', name, Buffer.alloc(room, 'v')), 'OK');
     assert.equal(await askAmongOthers('APPEND', name, Buffer.alloc(2000)), tooLong);
     assert.equal(await askAmongOthers('STRLEN', name), room);
+  });
+});
+
+describe('A directory of release 0.5.0 with a commit that is too long for a row', function () {
+  const deadlineMs = 240_000;
+  this.timeout(2 * deadlineMs);
+  let cluster: ClusterUnderTest;
+
+  afterEach(() => cluster.dispose());
+
+  async function call(...args: string[]): Promise<unknown> {
+    const client = await RespConnection.open(cluster.server(1).basePort);
+    return client.call(...args).finally(() => client.close());
+  }
+
+  it('opens, and frees the locked slots', async () => {
+    cluster = await releasedCluster(longCommit);
+    const server = cluster.server(1);
+    server.launch();
+    await within(deadlineMs, 'the slot of the script is served', async () => {
+      return !server.isRunning || (await call('STRLEN', 'c')) === 'before'.length;
+    });
+    assert.deepEqual(server.fatalLines, []);
+    await within(deadlineMs, 'a write over groups succeeds', async () => {
+      return (await call('MSET', 'a', 'after', 'c', 'after')) === 'OK';
+    });
+    await within(deadlineMs, 'the coordinator has saved its state', async () => {
+      return (await server.replica(1).call('SAVE')) === 'OK';
+    });
+    assert.equal(await call('STRLEN', 'b'), 'before'.length);
   });
 });

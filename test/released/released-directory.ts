@@ -39,6 +39,19 @@ export const longEntries: Released = {
   groupCount: 2,
 };
 
+/** Release 0.5.0 crashes at every start: an unacknowledged commit does not fit into a row. */
+export const longCommit: Released = {
+  archive: 'long-commit.tar.xz',
+  basePorts: [10_000],
+  groupCount: 3,
+};
+/** Release 0.5.0 takes most of an hour for the last entry of group 2. */
+export const endlessScripts: Released = {
+  archive: 'endless-scripts.tar.xz',
+  basePorts: [10_800],
+  groupCount: 3,
+};
+
 export function expectedContents(): Contents {
   return JSON.parse(String(gunzipSync(fs.readFileSync(join(folder, 'expected.json.gz')))));
 }

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import Sqlite from 'better-sqlite3';
+import { roundsRowLimits } from '../../../sqlite-sm/disk/rounds-table.js';
+import { raiseVersionArgs, roundArgs, roundsApplyVersion } from '../../../sqlite-sm/index.js';
+import { copyAsAfterKill, useMachine } from '../machine-fixture.js';
+
+describe('Unacknowledged commits in live.db', () => {
+  const harness = useMachine();
+  const realLimits = { ...roundsRowLimits };
+  beforeEach(() => {
+    Object.assign(roundsRowLimits, { bytes: 1000, releasedBytes: 5000 });
+  });
+  afterEach(() => {
+    Object.assign(roundsRowLimits, realLimits);
+  });
+
+  function decide(paid: number[], loan: number, byteLength: number): void {
+    const release = Buffer.from(Array.from({ length: byteLength }, (_, at) => at % 251));
+    const debts = byteLength === 0 ? [] : [{ group: 2, loan, release }];
+    const acknowledged = paid.map((each) => ({ group: 2, loan: each }));
+    harness().run(...roundArgs.decide({ paid: acknowledged, debts, commands: [], scripts: [] }));
+  }
+
+  /** Restarts the machine, which must find the same state. Returns the lengths of the rows. */
+  function reopen(): number[] {
+    const digest = harness().machine.digest();
+    harness().reopen();
+    assert.equal(harness().machine.digest(), digest);
+    const database = new Sqlite(join(copyAsAfterKill(harness().directory), 'live.db'));
+    try {
+      const column = <Value>(sql: string) => database.prepare<[], Value>(sql).pluck().all();
+      return column<string>(
+        "SELECT name FROM sqlite_schema WHERE name LIKE 'rounds%' ORDER BY name",
+      ).flatMap((table) => column<number>(`SELECT length(state) FROM ${table}`));
+    } finally {
+      database.close();
+    }
+  }
+
+  it('are split into rows of limited length, which are deleted with them', () => {
+    harness().raiseVersion();
+    decide([], 1, 2500);
+    decide([], 2, 1000);
+    assert.deepEqual(reopen(), [1000, 1000, 1000, 571]);
+    decide([1], 0, 0);
+    assert.deepEqual(reopen(), [1000, 43]);
+    decide([2], 0, 0);
+    assert.deepEqual(reopen(), [0]);
+  });
+
+  it('stay in the one row that release 0.5.0 reads, as long as it could have written them', () => {
+    harness().run(...raiseVersionArgs(roundsApplyVersion));
+    decide([], 1, 4000);
+    assert.deepEqual(reopen(), [4043]);
+    decide([], 2, 2000);
+    assert.deepEqual(reopen(), [5000, 1000, 71]);
+  });
+});
