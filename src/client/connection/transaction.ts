@@ -46,6 +46,8 @@ type ServerCall = readonly Buffer[];
 
 /** Approximate memory of a queued command besides its bytes. */
 const itemBytes = 64;
+/** The same for each member of `slots`. */
+const slotBytes = 40;
 const recordsBytesMin = 512;
 
 export class Transaction {
@@ -106,7 +108,8 @@ export class Transaction {
 
   /** Approximate memory, never less than `records`. */
   get byteLength(): number {
-    return this.#recordsEnd + this.#serverCallBytes + this.#items.length * itemBytes;
+    const overhead = this.#items.length * itemBytes + this.slots.size * slotBytes;
+    return this.#recordsEnd + this.#serverCallBytes + overhead;
   }
 
   /** In order. A number stands for a data command. */

@@ -284,6 +284,14 @@ describe('A transaction at the gate', () => {
     assert.equal(gate.taken.length, 0);
   });
 
+  it('counts the memory of its set of slots', () => {
+    client.send('MULTI', 'SET a 1');
+    const transaction = client.connection.session.transaction!;
+    const before = transaction.byteLength;
+    for (let slot = 0; slot < 1000; slot++) transaction.slots.add(slot);
+    assert(transaction.byteLength >= before + 16 * 1000);
+  });
+
   it('is limited in commands', () => {
     client.send('MULTI');
     const commands = Buffer.alloc(14 * limits.transactionCommandsMax, encodeRequest(['PING']));
