@@ -116,13 +116,19 @@ interface EntryUnderWay {
 }
 
 /** The commands of a transaction, with the reply at the end. Between two there may be a pause. */
-type Steps = Generator<void, Reply>;
+type Steps = Generator<TransactionProgress, Reply>;
 
 /**
  * Whether other work has to be done. `steps`: what the last record has cost, as `Budget` counts it;
  * left out within a transaction, and negative where no budget holds yet.
  */
 export type IsPauseDue = (steps?: number) => boolean;
+
+/** How many of its commands a transaction has run. */
+export interface TransactionProgress {
+  readonly done: number;
+  readonly count: number;
+}
 
 type ExecutableCommand = Pick<DecodedCommand, 'kind' | 'db' | 'args'>;
 
@@ -131,6 +137,7 @@ export class EntryRunner {
   readonly #keyspace: Keyspace;
   readonly #ahead: RecordsAhead;
   #underWay: EntryUnderWay | undefined;
+  #progress: TransactionProgress | undefined;
   /**
    * The running command is answered: what it looks up counts. Its twin on another replica does not.
    */
@@ -230,6 +237,7 @@ export class EntryRunner {
       if (isPauseDue?.() === true) {
         budget.end();
         underWay.transaction = transaction;
+        this.#progress = step.value;
         return false;
       }
       step = transaction.next();
@@ -238,6 +246,11 @@ export class EntryRunner {
     underWay.transaction = undefined;
     if (sink !== undefined) this.#answer(sink, position - 1, step.value);
     return true;
+  }
+
+  /** Undefined unless there is a pause within a transaction. */
+  get progress(): TransactionProgress | undefined {
+    return this.#underWay?.transaction === undefined ? undefined : this.#progress;
   }
 
   /** The running command has a client that waits for its reply here. */
@@ -335,6 +348,7 @@ export class EntryRunner {
     }
     const { budget } = this.#keyspace;
     const allowances = new TransactionAllowances(this.#keyspace, transaction.commands);
+    const count = transaction.commands.length;
     const replies: Reply[] = [];
     let bytesLeft = replyBytesMax;
     let keptBytesLeft = isOnlyKept ? keptReplyBytesMax : Number.POSITIVE_INFINITY;
@@ -359,7 +373,7 @@ export class EntryRunner {
       const given = bytesLeft > 0 ? reply : replyTooLong;
       if (isOnlyKept) keptBytesLeft -= packedReplyLength(given, 2);
       replies.push(given);
-      if (command !== transaction.commands.at(-1)) yield;
+      if (at + 1 < count) yield { done: at + 1, count };
     }
     return replies;
   }

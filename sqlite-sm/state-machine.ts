@@ -59,6 +59,7 @@ import {
   type ReplySink,
   replyBytesMaxAt,
   replyTooLong,
+  type TransactionProgress,
 } from './entry-runner.js';
 import { isFatal } from './error-kinds.js';
 import { chooseVictims, type Victim, type VictimSearch } from './eviction.js';
@@ -490,6 +491,11 @@ export class SqliteStateMachine extends ReleasedMachine {
     state.onApplied(entry);
     this.#runner.rethrowSinkFailure();
     return true;
+  }
+
+  /** Undefined unless `goOn` has paused within a transaction. */
+  get transactionProgress(): TransactionProgress | undefined {
+    return this.#runner.progress;
   }
 
   /** `goOn` has to be called. */

@@ -1,7 +1,7 @@
 // The Raft side of a replica, as the dispatcher sees it. A proxy has another implementation.
 
 import type { ErrorReply } from '../../resp/index.js';
-import type { Command } from '../../sqlite-sm/index.js';
+import type { Command, DecodedCommand } from '../../sqlite-sm/index.js';
 import type { PendingCommand, PendingRead, ReplyTarget } from './connection/pending-command.js';
 import type { Session } from './connection/session.js';
 
@@ -28,6 +28,13 @@ export interface CommandVersions {
   use(version: number): void;
   /** Whether the group is at this version already. Omitted: whenever it `has` it. */
   isInUse?(version: number): boolean;
+  /**
+   * Called at the leader before a transaction with scripts comes into the log. Returns an error if
+   * the group's apply version would let it run for too long.
+   */
+  refusalOfScripts?(transaction: {
+    readonly dataCommands: readonly DecodedCommand[];
+  }): ErrorReply | undefined;
 }
 
 /** For a log whose members all know every command. */

@@ -308,6 +308,9 @@ export class Transactions {
       return this.#gate.hold(connection, 'order');
     }
 
+    const tooSlow = transaction.runsScripts && this.#versions.refusalOfScripts?.(transaction);
+    if (tooSlow) return this.abort(connection, tooSlow);
+
     const pending = new PendingCommand(connection, session.database, slot);
     pending.loggedReads = transaction.readCount;
     pending.isWrite = transaction.hasWrites;

@@ -562,6 +562,8 @@ export class ProxyLink implements ReplyTarget {
     if (refusal !== undefined && record.commands.some(isGrowing)) {
       return this.#answer(number, refusal);
     }
+    const tooSlow = this.#versions.refusalOfScripts?.({ dataCommands: record.commands });
+    if (tooSlow !== undefined) return this.#answer(number, tooSlow);
     const pending = numbered(new LinkCommand(this), frame);
     pending.isTracking = isOfTrackingClient(frame);
     this.#timeLater(pending, executedTransaction);

@@ -11,19 +11,28 @@
 // that long an upgrade can be taken back.
 
 import type { Membership, ReplicaId } from '../../raft/index.js';
+import { type ErrorReply, errorReply } from '../../resp/index.js';
 import {
   applyVersionMax,
   commandByteLength,
+  type DecodedCommand,
   encodeCommand,
   raiseVersionArgs,
+  recordBudgetApplyVersion,
   writeKind,
 } from '../../sqlite-sm/index.js';
 import type { CommandVersions } from '../client/index.js';
 import { allMembers } from '../cluster/index.js';
 import { InternalCommand, type ProposalLog } from './housekeeping.js';
+import { hasManyScripts } from './script-screen.js';
 
 /** Minutes for which all members have to know a version that no command has needed yet. */
 const minutesUntilRaised = 60;
+
+const tooExpensive = errorReply(
+  'ERR The scripts of this transaction take too long for a group whose members are not all ' +
+    'upgraded and connected. Nothing was done',
+);
 
 export interface GroupVersionOptions {
   readonly log: ProposalLog & { readonly term: number; readonly membership: Membership };
@@ -32,6 +41,8 @@ export interface GroupVersionOptions {
   readonly self: ReplicaId;
   /** The version that another member says it knows; undefined when it is not connected. */
   readonly knownTo: (member: ReplicaId) => number | undefined;
+  /** As the function of this name. Left out: every transaction passes. */
+  readonly passesDryRun?: (commands: readonly DecodedCommand[]) => boolean;
 }
 
 export class GroupVersion implements CommandVersions {
@@ -75,6 +86,17 @@ export class GroupVersion implements CommandVersions {
     const isKnown = this.has(version);
     if (isKnown) this.use(version);
     return isKnown;
+  }
+
+  /** Raises the version if it can, so that the scripts share one budget. */
+  refusalOfScripts(transaction: {
+    readonly dataCommands: readonly DecodedCommand[];
+  }): ErrorReply | undefined {
+    const { applied, passesDryRun } = this.#options;
+    if (applied() >= recordBudgetApplyVersion) return undefined;
+    const commands = transaction.dataCommands;
+    if (!hasManyScripts(commands) || this.useIfKnown(recordBudgetApplyVersion)) return undefined;
+    return passesDryRun?.(commands) === false ? tooExpensive : undefined;
   }
 
   /** Whether a member is connected and cannot apply what the log of the group has. */

@@ -13,6 +13,9 @@
 // is tried again after a minute, and then after twice as long each time.
 //
 // While the replica serves it notes nothing, so the end in which a record arrives does not count.
+//
+// The next start also waits at a record that takes too long, however the process has stopped
+// (slow-entries.ts).
 
 import type { Chance, Clock, LogIndex, Timers } from '../../raft/index.js';
 import type { ApplyingNote, FatalRecord, Note, NotedPlace } from './applying-note.js';
@@ -28,6 +31,8 @@ export interface RecordGuardOptions {
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly timers: Pick<Timers, 'after'>;
   readonly chance: Pick<Chance, 'random'>;
+  /** As `SlowEntries.onPause`. Left out: no record takes too long. */
+  readonly isTooSlow?: (index: LogIndex, position: number) => boolean;
   /** The replica waits at this record. */
   readonly onHeld: (record: FatalRecord) => void;
 }
@@ -53,6 +58,9 @@ export class RecordGuard {
   readonly #released = new Set<LogIndex>();
   #held: FatalRecord | undefined;
   #cancelRetry: (() => void) | undefined;
+  /** The last entry with a record that takes too long. */
+  #slowIndex: LogIndex = 0;
+  #isStopping = false;
 
   constructor(options: RecordGuardOptions) {
     this.#options = options;
@@ -79,6 +87,8 @@ export class RecordGuard {
 
   /** Other groups have their turn in the middle of the entry, and may end the process meanwhile. */
   onPause(): void {
+    const position = this.#position ?? 0;
+    if (this.#options.isTooSlow?.(this.#index, position) === true) this.#waitAtNextStart(position);
     if (this.#index <= this.#notedIndex) this.#write(undefined);
   }
 
@@ -113,9 +123,27 @@ export class RecordGuard {
     this.onReleased();
   }
 
+  /** The replica does not finish a record that takes too long: it is `held` from now on. */
+  onStopping(): void {
+    this.#isStopping = true;
+    if (this.#released.delete(this.#slowIndex)) this.#look();
+  }
+
   stop(): void {
     this.#cancelRetry?.();
     this.#options.note.close();
+  }
+
+  /** This process goes on with the record, and forgets it when it is applied. */
+  #waitAtNextStart(position: number): void {
+    const { clock, version, memoryBytes } = this.#options;
+    const index = this.#index;
+    const slow = { index, position, ends: endsMax, wallMs: clock.wallMs(), version, memoryBytes };
+    this.#fatal = withRecord(this.#fatal, slow);
+    this.#released.add(index);
+    this.#notedIndex = Math.max(this.#notedIndex, index);
+    this.#slowIndex = index;
+    if (this.#isStopping) this.onStopping();
   }
 
   /** With the record at which the last process ended. */
@@ -124,10 +152,7 @@ export class RecordGuard {
     const { index } = applying;
     const ends = 1 + (fatal.find((record) => record.index === index)?.ends ?? 0);
     const wallMs = this.#options.clock.wallMs();
-    const found = { ...applying, ends, wallMs, version, memoryBytes };
-    return [...fatal.filter((record) => record.index !== index), found].sort(
-      (a, b) => a.index - b.index,
-    );
+    return withRecord(fatal, { ...applying, ends, wallMs, version, memoryBytes });
   }
 
   #isRetryDue(record: FatalRecord): boolean {
@@ -170,6 +195,12 @@ export class RecordGuard {
     const { note, version, memoryBytes } = this.#options;
     note.write({ version, memoryBytes, fatal: this.#fatal, ...(applying && { applying }) });
   }
+}
+
+/** Ascending by index, with one record for each entry. */
+function withRecord(records: readonly FatalRecord[], added: FatalRecord): FatalRecord[] {
+  const others = records.filter(({ index }) => index !== added.index);
+  return [...others, added].sort((a, b) => a.index - b.index);
 }
 
 /** The least time before the record is tried again. */

@@ -151,6 +151,7 @@ export class Replica {
     const { log, node, machine, guard, gate, clients, subscriptions } = this.#parts;
     const { leases, housekeeping, roomWatch, slots, keyChanges } = this.#parts;
     clients.stopListening();
+    guard.onStopping();
     await this.#handOver();
     await new Promise<void>((resolve) => node.stop(resolve));
     gate.waiting.flush();

@@ -150,7 +150,12 @@ export class ReplicatedMachine implements StateMachine {
   }
 
   get isBusy(): boolean {
-    return this.#machine.isMidEntry;
+    return this.#machine.isMidEntry && !this.#isAbandoned;
+  }
+
+  /** The replica is stopping, and does not wait for the rest of an entry that takes too long. */
+  get #isAbandoned(): boolean {
+    return this.#guard?.held?.index === this.#index;
   }
 
   apply(entry: CommittedEntry, contexts: readonly unknown[] | undefined): void {
@@ -197,6 +202,7 @@ export class ReplicatedMachine implements StateMachine {
 
   /** Raft hears of the replies that are ready, and of errors, only by being told. */
   #goOn(): void {
+    if (this.#isAbandoned) return;
     const log = this.#log!;
     try {
       if (this.isBusy) this.#guard?.onEntry(this.#index);

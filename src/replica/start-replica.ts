@@ -56,7 +56,9 @@ import { type Logger, openReplicaState, type ReplicaState } from './replica-stat
 import { ReplicatedMachine } from './replicated-machine.js';
 import { RoomWatch } from './room-watch.js';
 import { Rounds } from './rounds/rounds.js';
+import { passesDryRun } from './script-screen.js';
 import { ServedSlots } from './served-slots.js';
+import { SlowEntries } from './slow-entries.js';
 import { StandingWatch } from './standing.js';
 import { bufferPool } from './thread-memory.js';
 
@@ -134,6 +136,12 @@ function assemble(
   const owns = (slot: number): boolean => served.owns(slot);
   const view = new GroupView(config, log, bus, cluster, owns, peerNames);
   const ownRoom = new OwnRoom({ directory, settings: settings.values, machine, log });
+  const slowEntries = new SlowEntries({
+    group,
+    machine,
+    monotonicMs: () => nodeClock.monotonicMs(),
+    onWarning: (fields, text) => log.warn(fields, text),
+  });
   const guard = new RecordGuard({
     note: new ApplyingNote(nodeFiles, directory, replicaId),
     appliedIndex: machine.appliedIndex,
@@ -143,10 +151,11 @@ function assemble(
     clock: nodeClock,
     timers: nodeTimers,
     chance: nodeChance,
+    isTooSlow: (index, position) => slowEntries.onPause(index, position),
     onHeld: ({ index, position, ends }) =>
       log.error(
         { index, position, ends },
-        'the process has ended at this entry of the log again and again: the replica waits there',
+        'the replica waits at this log entry, which has crashed it repeatedly or takes too long',
       ),
   });
   machine.onRecord = (position) => guard.onRecord(position);
@@ -219,6 +228,7 @@ function assemble(
   const versions = new GroupVersion({
     log: node,
     applied: () => machine.applyVersion,
+    passesDryRun: (commands) => passesDryRun(machine, commands),
     self: replicaId,
     knownTo: (member) => {
       const known = bus.ownerVersionOf(member);

@@ -18,6 +18,7 @@ class World {
   readonly waitedAt: number[] = [];
   /** The process ends at these records. */
   readonly fatal = new Set<string>();
+  readonly slow = new Set<string>();
   guard!: RecordGuard;
   appliedIndex = 0;
   readonly #timers = new Set<{ readonly atMs: number; readonly callback: () => void }>();
@@ -80,6 +81,7 @@ class World {
         },
       },
       chance: { random: () => this.random },
+      isTooSlow: (index, position) => this.slow.has(`${index}/${position}`),
       onHeld: (record) => this.waitedAt.push(record.index),
     };
   }
@@ -142,6 +144,40 @@ describe('RecordGuard', () => {
       world.guard.onRecord(1);
     }
     assert.equal(world.start().apply(), 'waits at 6');
+  });
+
+  describe('with a record that is too slow', () => {
+    function pausedIn(index: number): World {
+      const world = new World();
+      world.slow.add(`${index}/1`);
+      assert.equal(world.start().apply(index - 1), 'done');
+      world.guard.onEntry(index);
+      world.guard.onRecord(1);
+      world.guard.onPause();
+      world.lastIndex = 20;
+      return world;
+    }
+
+    it('waits there after one restart, also if the record came after the start', () => {
+      for (const index of [6, 15]) {
+        const world = pausedIn(index);
+        assert.equal(world.start().apply(), `waits at ${index}`);
+        assert.equal(world.guard.held?.position, 1);
+      }
+    });
+
+    it('holds the record as soon as the replica stops', () => {
+      const world = pausedIn(6);
+      assert.equal(world.guard.held, undefined);
+      world.guard.onStopping();
+      assert.deepEqual(world.waitedAt, [6]);
+    });
+
+    it('goes on without a restart, and forgets the record when it is applied', () => {
+      const world = pausedIn(15);
+      assert.equal(world.apply(), 'done');
+      assert.deepEqual([world.file, world.waitedAt], [undefined, []]);
+    });
   });
 
   it('knows the record also when the process ends earlier meanwhile', () => {

@@ -1,0 +1,41 @@
+// A directory that release 0.5.0 cannot serve any more, because of one record in its log.
+
+import assert from 'node:assert/strict';
+import { endlessScripts, releasedCluster } from '../released/released-directory.js';
+import { type ClusterUnderTest, runHolt } from './cluster-under-test.js';
+import { within } from './eventually.js';
+import { RespConnection } from './resp-connection.js';
+
+const deadlineMs = 240_000;
+
+describe('A directory of release 0.5.0', function () {
+  this.timeout(2 * deadlineMs);
+  let cluster: ClusterUnderTest;
+
+  afterEach(() => cluster.dispose());
+
+  async function call(...args: string[]): Promise<unknown> {
+    const client = await RespConnection.open(cluster.server(1).basePort);
+    try {
+      return await client.call(...args);
+    } finally {
+      client.close();
+    }
+  }
+
+  it('with endless scripts says how to skip them, and then serves', async () => {
+    cluster = await releasedCluster(endlessScripts);
+    const server = cluster.server(1);
+    server.launch();
+    const [, command] = await within(deadlineMs, 'the log names the way out', async () => {
+      return /"commandCount":5001.*`holt (cluster leave-out 2 \d+)`/.exec(server.log) ?? undefined;
+    });
+    await server.restart();
+    await within(deadlineMs, 'the transaction is left out', async () => {
+      return (await runHolt([...command!.split(' '), '--connect', server.baseAddress])).code === 0;
+    });
+    await cluster.leaderOf(2);
+    assert.equal(await call('EXISTS', '{c}before', 'a', 'b'), 3);
+    assert.equal(await call('INCR', '{c}inside'), 1);
+  });
+});
