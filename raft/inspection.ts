@@ -24,7 +24,7 @@ export interface StorageContents {
    */
   readonly isOwnFile: boolean | undefined;
   /** Set when an old copy was put back over the files. */
-  readonly putBack: RaftError | undefined;
+  readonly putBack?: RaftError | undefined;
   readonly log: LogContents | RaftError;
   readonly snapshots: SnapshotsContents;
 }

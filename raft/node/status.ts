@@ -39,7 +39,7 @@ export interface RaftStatus {
   /** A snapshot is replacing the state. */
   readonly isInstalling: boolean;
   /** The entry that the state machine does not take (see `StateMachine.heldIndex`). */
-  readonly heldIndex: LogIndex | undefined;
+  readonly heldIndex?: LogIndex | undefined;
 }
 
 export function statusOf(parts: {

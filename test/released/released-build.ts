@@ -13,6 +13,8 @@ const commits = {
   collections: '3196e24c2771bd2d924921da844a19eb19c1b1de',
   /** The first one with streams and undivided databases: apply version 3. */
   streams: '1db103ec6f5431795e87b4674837252915cd1d9f',
+  /** Apply version 3. */
+  cc2fc00: 'cc2fc00a06f59efa17516740b43f8d5fcb24d6ff',
   /** Apply version 4. */
   '0.2.0': '73699ba84dc8cd75d87d16feb65266bdbfe37519',
   /** Apply version 6. */
@@ -36,7 +38,12 @@ export function releasedBuild(release: Release = '0.1.0'): string {
   return directory;
 }
 
-function make(release: Release): string {
+/** The directory with its type declarations. Its sources are in the directory above. */
+export function releasedTypes(release: Release): string {
+  return make(release, { emitDeclarationOnly: true });
+}
+
+function make(release: Release, emit: object = { declaration: false }): string {
   const commit = commits[release];
   const known = spawnSync('git', ['-C', root, 'cat-file', '-e', `${commit}^{commit}`]);
   if (known.status !== 0) {
@@ -47,7 +54,7 @@ function make(release: Release): string {
   }
   const directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-released-'));
   process.on('exit', () => fs.rmSync(directory, { recursive: true, force: true }));
-  const wanted = ['package.json', 'tsconfig.json', ...folders];
+  const wanted = ['package.json', 'tsconfig.json', 'examples', ...folders];
   // The first releases have no `lua`.
   const found = run('git', ['-C', root, 'ls-tree', '--name-only', commit, ...wanted]);
   const sources = found.toString().trim().split('\n');
@@ -56,7 +63,7 @@ function make(release: Release): string {
   fs.symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
   const project = join(directory, 'tsconfig.released.json');
   // It was checked when it was released; the types of packages may have changed since.
-  const compilerOptions = { noCheck: true, declaration: false };
+  const compilerOptions = { noCheck: true, ...emit };
   fs.writeFileSync(
     project,
     JSON.stringify({ extends: './tsconfig.json', include: folders, compilerOptions }),
