@@ -9,6 +9,7 @@ import type { Measured } from './measured.js';
 import { median } from './median.js';
 import { idleConnections, type MemoryFigures } from './memory.js';
 import { grouped, threeDigits } from './number-text.js';
+import type { Peer } from './peers/peer.js';
 import type { Row } from './rows.js';
 import type { Settings } from './settings.js';
 
@@ -22,7 +23,7 @@ export interface Measurement extends Driven {
 export interface Report {
   readonly settings: Settings;
   /** The first one is compared with the others. */
-  readonly peers: readonly { readonly title: string; readonly note: string }[];
+  readonly peers: readonly Pick<Peer, 'title' | 'note' | 'isVariant'>[];
   readonly rows: readonly Row[];
   /** In the order of the rounds, for each row and peer. */
   readonly measured: readonly Measured[];
@@ -100,9 +101,15 @@ function throughputTable(report: Report): string {
   const lines = report.rows.flatMap((row) => {
     const its = measurements.filter((one) => one.row === row);
     const ours = its.filter(({ peer }) => peer === first);
-    return report.peers.flatMap(({ title }) => {
+    return report.peers.flatMap(({ title, isVariant }) => {
       const theirs = its.filter(({ peer }) => peer === title);
-      return theirs.length === 0 ? [] : [tableLine(cells(theirs, title === first ? [] : ours))];
+      if (theirs.length === 0) return [];
+      if (title === first || ours.length === 0) {
+        return [tableLine([...cells(theirs), '', theirs[0]!.row.wanted])];
+      }
+      // In the row of a variant, a ratio above 1 would read as if the variant were faster.
+      const ratio = isVariant ? `${ratioText(theirs, ours)} of ${first}` : ratioText(ours, theirs);
+      return [tableLine([...cells(theirs), ratio, ''])];
     });
   });
   return [
@@ -113,7 +120,7 @@ function throughputTable(report: Report): string {
   ].join('\n');
 }
 
-function cells(its: readonly Measurement[], compared: readonly Measurement[]): string[] {
+function cells(its: readonly Measurement[]): string[] {
   const middle = (figure: (one: Measurement) => number): number => median(its.map(figure));
   const { row, peer } = its[0]!;
   const snapshots = its.flatMap((one) => one.snapshots ?? []);
@@ -125,8 +132,6 @@ function cells(its: readonly Measurement[], compared: readonly Measurement[]): s
     threeDigits(middle((one) => one.p99Ms)),
     threeDigits(Math.max(...its.map((one) => one.maxMs))),
     threeDigits(middle((one) => one.cpuMicros)),
-    compared.length === 0 ? '' : ratioText(compared, its),
-    compared.length === 0 ? row.wanted : '',
   ];
 }
 

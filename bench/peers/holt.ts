@@ -54,7 +54,9 @@ function peerOf(
   { groups: usualGroups = 1, isAtProxy = false, program = holtProgram }: Setup = {},
 ): Peer {
   return {
-    ...{ title, note },
+    title,
+    note,
+    isVariant: usualGroups > 1 || isAtProxy,
     async start(directory, basePort, { options = [], groups = usualGroups }): Promise<RunningPeer> {
       const group = await RunningGroup.start({ directory, basePort, groups, program, options });
       const leader = await group.settledLeader();

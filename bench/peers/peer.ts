@@ -7,6 +7,8 @@ export interface Peer {
   readonly title: string;
   /** Its guarantees when it acknowledges a write. */
   readonly note: string;
+  /** The same build as the first peer, set up or used in another way. */
+  readonly isVariant?: boolean;
   /**
    * Starts its servers on `directory`, which is empty and its own. Resolves when they take writes.
    * Throws when one of them does not start.

@@ -542,7 +542,7 @@ export const serverOptionTable = {
     meaning:
       'The most that a group sends in a second when its slots move to other groups; 0: no limit. ' +
       'What clients change meanwhile is sent in addition',
-    whyDefault: 'the move is over sooner, and clients keep more than half of their throughput',
+    whyDefault: 'the move is over sooner, but busy clients keep only a third of their throughput',
   },
   'value-memory': {
     type: 'memory',

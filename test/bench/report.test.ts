@@ -65,6 +65,13 @@ describe('bench: report', () => {
     ]);
   });
 
+  it('gives a slower variant of Holt a ratio below 1', () => {
+    const variant = { title: 'Holt, 3 groups', note: 'divided', isVariant: true };
+    const measured = [load(gets, 'Holt, 3 servers', 10_000, 1), load(gets, variant.title, 4000, 1)];
+    const tables = reportTables({ ...report, peers: [report.peers[0]!, variant], measured });
+    assert.match(tables.get('throughput')!, /Holt, 3 groups .* 0\.40 of Holt, 3 servers \|/);
+  });
+
   it('has the snapshots that a server took meanwhile', () => {
     const { name } = chosenRows('through snapshots')[0]!;
     const its = [4, 3, 6].map((snapshots) =>
