@@ -17,7 +17,7 @@ function dataOf({ process }: SimServer): number {
   return process.machine.dataBytes;
 }
 
-describe('A full cache', () => {
+describe('A full cache [slow]', () => {
   it(
     'takes writes and stays within its limit when the leader is lost',
     playing({ memory }, (cluster) => {

@@ -35,7 +35,7 @@ function assertCount(cluster: Scenario, count: number): void {
   }
 }
 
-describe('MIT 6.5840, lab 4A: a replicated counter', () => {
+describe('MIT 6.5840, lab 4A: a replicated counter [slow]', () => {
   it(
     'basic: counts on all replicas',
     playing({}, (cluster) => {
@@ -185,7 +185,7 @@ function describeSuffering(title: string, options: Suffering): void {
   );
 }
 
-describe('MIT 6.5840, lab 4B: a key/value service', () => {
+describe('MIT 6.5840, lab 4B: a key/value service [slow]', () => {
   describeSuffering('one client', { clients: 1 });
 
   it(
@@ -255,7 +255,7 @@ describe('MIT 6.5840, lab 4B: a key/value service', () => {
   });
 });
 
-describe('MIT 6.5840, lab 4C: a key/value service with snapshots', () => {
+describe('MIT 6.5840, lab 4C: a key/value service with snapshots [slow]', () => {
   it(
     'a server that missed too much gets a snapshot, and makes a majority with what is in it',
     playing({ raft: { ...oftenSnapshots, entryCommandsMax: 1 } }, (cluster) => {

@@ -53,7 +53,7 @@ function churn(cluster: Scenario): void {
   assert(cluster.completed > 100, `Only ${cluster.completed} commands were answered`);
 }
 
-describe('MIT 6.5840, lab 3C: persistence', () => {
+describe('MIT 6.5840, lab 3C: persistence [slow]', () => {
   it(
     'basic persistence: all, the leader or a follower crash and come back',
     playing({}, (cluster) => {

@@ -55,7 +55,7 @@ function sufferAndCatchUp(cluster: Scenario, trouble: Trouble | undefined): void
   if (trouble !== undefined) assert(installed > 3, `Only ${installed} snapshots were installed`);
 }
 
-describe('MIT 6.5840, lab 3D: snapshots', () => {
+describe('MIT 6.5840, lab 3D: snapshots [slow]', () => {
   it(
     'snapshots basic: logs stay short',
     playing({ raft: oftenSnapshots }, (cluster) => sufferAndCatchUp(cluster, undefined)),

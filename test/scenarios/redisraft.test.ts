@@ -33,7 +33,7 @@ function underLoad(cluster: Scenario, play: () => void): void {
   cluster.expectProgress();
 }
 
-describe('Found in RedisRaft, and not here: availability', () => {
+describe('Found in RedisRaft, and not here: availability [slow]', () => {
   it(
     'infinite loop: what a follower is asked enters the log again and again (#13)',
     playing({ raft: oneByOne }, (cluster) => {
@@ -130,7 +130,7 @@ describe('Found in RedisRaft, and not here: availability', () => {
   );
 });
 
-describe('Found in RedisRaft, and not here: lost writes', () => {
+describe('Found in RedisRaft, and not here: lost writes [slow]', () => {
   it(
     'total data loss on any failover (#14)',
     playing({ servers: 5 }, (cluster) => {
@@ -298,7 +298,7 @@ describe('Found in RedisRaft, and not here: lost writes', () => {
   );
 });
 
-describe('Found in RedisRaft, and not here: replies', () => {
+describe('Found in RedisRaft, and not here: replies [slow]', () => {
   it(
     'keys are empty for a while after a restart (#18)',
     playing({ servers: 5 }, (cluster) => {

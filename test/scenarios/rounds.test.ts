@@ -8,7 +8,7 @@ import { playingWith, type SeveralGroups } from './several-groups.js';
 /** Keys of the first group, which is the crossing group, and of the second, if there are two. */
 const [a, b] = ['{b}key', '{a}key'];
 
-describe('A transaction over two groups', function () {
+describe('A transaction over two groups [slow]', function () {
   this.timeout(600_000);
 
   const blows: Readonly<Record<string, (groups: SeveralGroups, leader: SimServer) => void>> = {

@@ -6,7 +6,7 @@ import fs from 'node:fs';
 import { makeMemoryDirectory } from './memory-directory.js';
 import { simulate } from './simulation.js';
 
-describe('Simulation of commands that end every replica', function () {
+describe('Simulation of commands that end every replica [slow]', function () {
   this.timeout(600_000);
   let directory: string;
 

@@ -7,7 +7,7 @@ import { makeMemoryDirectory } from './memory-directory.js';
 import { regressionSeeds } from './regression-seeds.js';
 import { simulate } from './simulation.js';
 
-describe('Simulation', function () {
+describe('Simulation [slow]', function () {
   // Ends a simulation that hangs.
   this.timeout(600_000);
   let directory: string;

@@ -28,7 +28,7 @@ interface Load {
 const fullLoad: Load = { pauseMs: 30, largeShare: 0.05 };
 
 describe('RaftNode: power cut of all replicas', () => {
-  it('loses nothing that was acknowledged', function () {
+  it('loses nothing that was acknowledged [slow]', function () {
     // Only ends a test that hangs: the time for 200 seeds depends on the machine.
     this.timeout(600_000);
     let acknowledged = 0;

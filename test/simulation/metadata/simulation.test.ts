@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { seedsToRun } from '../../faults/seeded-random.js';
 import { simulateMetadata } from './simulation.js';
 
-describe('A simulated directory', function () {
+describe('A simulated directory [slow]', function () {
   // Ends a test that hangs.
   this.timeout(600_000);
 

@@ -1,0 +1,56 @@
+// `npm test`: chooses test files and runs mocha on their compiled form.
+//
+//   npm test                            the tests without "[slow]" in their title
+//   npm run test:all                    those too
+//   npm test test/raft/log/seal.test.ts every test in these files or folders
+//
+// Options after the paths go to mocha: `npm test -- test/resp --grep inline`. The files are listed
+// from the sources, so what `dist/` still has of a deleted test does not run.
+
+import { spawn } from 'node:child_process';
+import fs from 'node:fs';
+import { join, relative, resolve } from 'node:path';
+
+const root = resolve(import.meta.dirname, '../..');
+/** These need other programs: see `npm run test:interop` and `npm run test:conformance`. */
+const withServers = /^test\/(interop|conformance)\//;
+
+function testFilesIn(path: string): string[] {
+  const stat = fs.statSync(path, { throwIfNoEntry: false });
+  const names = stat?.isDirectory()
+    ? fs.readdirSync(path, { recursive: true, encoding: 'utf8' })
+    : [''];
+  const files = names.map((name) => relative(root, join(path, name)));
+  const found = files.filter((file) => stat && /^test\/.*\.test\.ts$/.test(file)).toSorted();
+  if (found.length > 0) return found;
+  console.error(`There is no test file at ${path}`);
+  process.exit(2);
+}
+
+const isAll = process.argv[2] === '--all';
+const args = process.argv.slice(isAll ? 3 : 2);
+const firstOption = args.findIndex((arg) => arg.startsWith('-'));
+const paths = args.splice(0, firstOption < 0 ? args.length : firstOption);
+
+let files = paths.flatMap((path) => testFilesIn(resolve(process.env.INIT_CWD ?? '.', path)));
+if (paths.length === 0) {
+  files = testFilesIn(join(root, 'test')).filter((file) => !withServers.test(file));
+  args.push('--parallel', '--jobs', '2');
+  const hasFilter = args.some((arg) => /^(-g|-f|--grep|--fgrep)\b/.test(arg));
+  if (!isAll && !hasFilter) args.push('--fgrep', '[slow]', '--invert');
+}
+
+const mocha = spawn(
+  process.execPath,
+  [
+    join(root, 'node_modules/mocha/bin/mocha.js'),
+    '--node-option=enable-source-maps',
+    // The timeout only ends a test that hangs. It has to be long enough for a busy machine.
+    ...(args.includes('--timeout') ? [] : ['--timeout=300000']),
+    ...args,
+    ...files.map((file) => join('dist', file.replace(/\.ts$/, '.js'))),
+  ],
+  { cwd: root, stdio: 'inherit' },
+);
+process.on('SIGTERM', () => mocha.kill('SIGTERM'));
+mocha.on('exit', (code) => process.exit(code ?? 1));
