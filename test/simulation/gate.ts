@@ -8,12 +8,15 @@ import { type Room, roomOf } from '../../src/client/connection/room.js';
 import { Session } from '../../src/client/connection/session.js';
 import type { Dispatcher } from '../../src/client/dispatcher.js';
 import type { ServerContext } from '../../src/client/server-context.js';
+import type { KeyWatch } from '../../src/client/subscriptions/key-watch.js';
 import { Settings } from '../../src/options/settings.js';
 import { GroupVersion } from '../../src/replica/group-version.js';
+import { KeyChanges } from '../../src/replica/key-changes.js';
 import { ReplicaGate, type ReplicaGateOptions } from '../../src/replica/replica-gate.js';
 import type { ServedSlots } from '../../src/replica/served-slots.js';
 import { defaultOptions } from '../src/options/default-options.js';
 import { simulatedUsers } from './half-user.js';
+import { simulatedKeyWatch } from './sim-key-watch.js';
 import type { SimSocket } from './sim-socket.js';
 
 export interface GateOptions
@@ -28,11 +31,15 @@ export interface GateOptions
 
 export class Gate extends ReplicaGate {
   readonly room: Room;
+  readonly keyChanges: KeyChanges;
+  readonly #watch: KeyWatch;
   readonly #dispatcher: Dispatcher;
   #connections = 0;
 
   constructor({ onTrouble, disk, ...options }: GateOptions) {
-    const { node, machine, topology, measurements, slots } = options;
+    const { node, machine, topology, measurements, slots, timers } = options;
+    const keyChanges = new KeyChanges({ machine, timers });
+    const watch = simulatedKeyWatch(timers, () => keyChanges.onUse());
     const room = roomOf({
       disk,
       data: { isFull: false },
@@ -52,9 +59,15 @@ export class Gate extends ReplicaGate {
         knownTo: () => applyVersionMax,
       }),
       settings: defaultOptions,
+      onTrackedRead: (pending, reply) => watch.tracking.onRead(pending, reply),
+      isTracking: () => watch.tracking.isInUse,
+      onWantsNews: () => keyChanges.onUse(),
       onEvent: (_level, text, fields) => onTrouble(`${text}: ${JSON.stringify(fields)}`),
     });
     this.room = room;
+    this.keyChanges = keyChanges;
+    this.#watch = watch;
+    keyChanges.attach({ watch, links: this.links, scripts: this.scripts });
     // What the clients of a simulation ask for needs no more.
     const context: Partial<ServerContext> = {
       topology,
@@ -66,6 +79,7 @@ export class Gate extends ReplicaGate {
       users: simulatedUsers(),
       accessLog: measurements.accessLog,
       clients: () => [],
+      tracking: watch.tracking,
     };
     this.#dispatcher = this.dispatcher(context as ServerContext);
   }
@@ -86,6 +100,7 @@ export class Gate extends ReplicaGate {
       onClosed: (closed) => {
         this.waiting.forget(closed);
         this.blocked.forget(closed);
+        this.#watch.tracking.end(closed.session);
       },
       onSubscriberFlushed: () => {},
       onProtocolError: () => {},

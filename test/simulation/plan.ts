@@ -89,6 +89,8 @@ export interface Plan {
   readonly slotPlansPerSecond: number;
   /** Clients with accounts and ledgers in all groups. 0: no command has keys of several groups. */
   readonly crossingClients: number;
+  /** Two more clients send pipelines with blocking commands, and have a cache. */
+  readonly hasPipelineClients?: true;
   /** Some commands end every replica, until an operator has them left out. */
   readonly hasFatalCommands?: true;
   /** How often each comes, in a second. */
@@ -283,6 +285,13 @@ export function withRounds(plan: Plan, seed: number, { rounds, clientsMax }: Pla
   const shorterMs = Math.max(plan.safetyMs / 2, Math.min(plan.safetyMs, 5_000));
   const safetyMs = rounds ? plan.safetyMs : shorterMs;
   return { ...plan, safetyMs, crossingClients, mix: { ...plan.mix, crossing: 0.7 } };
+}
+
+/** These clients rely on their keys, so the run must neither flush nor evict. */
+export function withPipelineClients(plan: Plan, seed: number, { clientsMax }: PlanChanges): Plan {
+  const isWanted = [1, 2].includes(seed % 5) && clientsMax === undefined;
+  const keepsKeys = plan.mix.flushes === 0 && plan.dataBytesMax === none;
+  return isWanted && keepsKeys ? { ...plan, hasPipelineClients: true } : plan;
 }
 
 /** As words of a command line. */

@@ -483,6 +483,7 @@ export class SimProcess {
     const replicated = new ReplicatedMachine({
       machine,
       ...(guard !== undefined && { guard }),
+      onAnswered: (source) => this.#gate?.keyChanges.tell(source),
       onBrokenPromise: ({ command }, reply) =>
         server.onViolation(`${command?.name} was answered OK and came to ${JSON.stringify(reply)}`),
       onFatal: (error) => server.onFatal(error),

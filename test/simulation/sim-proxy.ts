@@ -10,11 +10,13 @@ import type { ExecutionTimes } from '../../src/client/execution-times.js';
 import type { ServerContext } from '../../src/client/server-context.js';
 import { AccessLog } from '../../src/client/statistics/access-log.js';
 import { Statistics } from '../../src/client/statistics/statistics.js';
+import type { KeyWatch } from '../../src/client/subscriptions/key-watch.js';
 import type { ClusterView } from '../../src/cluster/cluster-view.js';
 import { ProxyGate } from '../../src/proxy/proxy-gate.js';
 import type { SimClock } from '../faults/sim-world.js';
 import { defaultOptions } from '../src/options/default-options.js';
 import { simulatedUsers } from './half-user.js';
+import { simulatedKeyWatch } from './sim-key-watch.js';
 import type { SimSocket } from './sim-socket.js';
 
 export interface SimProxyOptions {
@@ -38,6 +40,7 @@ export class SimProxy {
   readonly #options: SimProxyOptions;
   #gate: ProxyGate | undefined;
   #dispatcher: Dispatcher | undefined;
+  #watch: KeyWatch | undefined;
   #connections = 0;
 
   constructor(options: SimProxyOptions) {
@@ -61,8 +64,13 @@ export class SimProxy {
       monotonicMs: () => clock.monotonicMs(),
       onEvent: (_level, text, fields) => onEvent(`${text} ${JSON.stringify(fields)}`),
     });
+    this.#watch = simulatedKeyWatch(timers, () => this.#gate!.links.ping());
+    this.#gate.attach(this.#watch);
     const context: Partial<ServerContext> = {
       isProxy: true,
+      // HELLO asks for a role.
+      topology: {} as ServerContext['topology'],
+      tracking: this.#watch.tracking,
       users: simulatedUsers(),
       accessLog: new AccessLog(
         () => 0,
@@ -91,6 +99,7 @@ export class SimProxy {
       onClosed: (closed) => {
         waiting.forget(closed);
         blocked.forget(closed);
+        this.#watch!.tracking.end(closed.session);
       },
       onSubscriberFlushed: () => {},
       onProtocolError: () => {},

@@ -33,12 +33,14 @@ import { History, type Operation } from './history.js';
 import { judge } from './judge.js';
 import { LongCommands } from './long-commands.js';
 import { groupsOf, MetadataNews } from './metadata-news.js';
+import { PipelineClient } from './pipeline-client.js';
 import {
   drawPlan,
   type Plan,
   type PlanChanges,
   type TroubleName,
   withOtherTypes,
+  withPipelineClients,
   withRounds,
   withSlotMoves,
   withUndividedDatabase,
@@ -131,7 +133,7 @@ export function simulate(seed: number, directory: string, changes: PlanChanges =
   const world = new SimWorld(seed, realMsMax);
   const drawn = withUndividedDatabase(drawPlan(world.random, changes), seed);
   const moving = withSlotMoves(withOtherTypes(drawn, seed, changes), seed, changes);
-  const plan = withRounds(moving, seed, changes);
+  const plan = withPipelineClients(withRounds(moving, seed, changes), seed, changes);
   const transcript = new Transcript(world);
   const scratch = fs.mkdtempSync(join(directory, 'run-'));
   try {
@@ -204,7 +206,26 @@ class Simulation {
       const isReader = at >= plan.writers;
       return this.#newClient(at + 1, isReader);
     });
-    this.#clients = [...clients, ...this.#newCrossingClients(clients.length + 1)];
+    const withCrossing = [...clients, ...this.#newCrossingClients(clients.length + 1)];
+    this.#clients = [...withCrossing, ...this.#newPipelineClients(withCrossing.length + 1)];
+  }
+
+  #newPipelineClients(firstNumber: number): readonly Client[] {
+    const { hasPipelineClients, crossingClients, clientDelayMsMax } = this.#plan;
+    if (hasPipelineClients !== true) return [];
+    return (['proxy', 'replica'] as const).map((port, at) => {
+      // With three groups, these two tags begin in different ones.
+      const otherTag = port === 'proxy' && crossingClients > 0 ? '{3}' : '{1}';
+      return new PipelineClient({
+        number: firstNumber + at,
+        world: this.#world,
+        transcript: this.#transcript,
+        servers: () => this.#servers,
+        port,
+        tags: ['{1}', otherTag],
+        delayMsMax: clientDelayMsMax,
+      });
+    });
   }
 
   #newCrossingClients(firstNumber: number): readonly Client[] {

@@ -1,0 +1,17 @@
+// CLIENT TRACKING at a simulated port.
+
+import type { Timers } from '../../raft/index.js';
+import { KeyWatch } from '../../src/client/subscriptions/key-watch.js';
+import { noOtherPorts } from '../../src/client/subscriptions/message-exchange.js';
+import { Subscriptions } from '../../src/client/subscriptions/subscriptions.js';
+import { defaultOptions } from '../src/options/default-options.js';
+
+export function simulatedKeyWatch(timers: Timers, onUse: () => void): KeyWatch {
+  return new KeyWatch({
+    settings: defaultOptions,
+    subscriptions: new Subscriptions(noOtherPorts, timers),
+    // No simulated client uses REDIRECT.
+    sessionOf: () => undefined,
+    onUse,
+  });
+}
