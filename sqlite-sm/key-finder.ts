@@ -87,15 +87,16 @@ export class KeyFinder {
   readonly databases: Databases;
   /** As in the options. */
   readonly onNewElements: (db: number, name: Buffer) => void;
+  /** As in the options. A dry run replaces it while it lasts. */
+  onMiss: (db: number, name: Buffer) => void;
   readonly #accesses: AccessClock;
-  readonly #onMiss: (db: number, name: Buffer) => void;
 
   constructor({ changes, random, accesses, onNewElements, onFlush, onMiss }: KeyFinderOptions) {
     const { undo, numbers, budget } = this;
     const hash = makeNameHash(random);
     this.onNewElements = onNewElements;
     this.#accesses = accesses;
-    this.#onMiss = onMiss;
+    this.onMiss = onMiss;
     this.ownedSlots = new OwnedSlots(undo);
     this.slotMoves = new SlotMoves(undo, this.ownedSlots);
     this.collections = new Collections({
@@ -179,7 +180,7 @@ export class KeyFinder {
     }
     this.counts.misses += 1;
     // Otherwise the read will run again.
-    if (name !== undefined && !this.needsNewerStamp) this.#onMiss(this.db, name);
+    if (name !== undefined && !this.needsNewerStamp) this.onMiss(this.db, name);
   }
 
   headOf<Detail>(

@@ -101,7 +101,17 @@ export function putContents(keyspace: Keyspace, packed: Buffer): void {
     const entry = keepsVersions && version === unchangedVersion ? keys.find(name) : -1;
     return entry < 0 ? keyspace.numbers.draw() : keys.entries.version(entry);
   });
-  for (const { head } of pieces) keyspace.onNewElements(head.db, head.name);
+  for (const { kind, head } of pieces) {
+    keyspace.onNewElements(head.db, head.name);
+    if (kind === 'removed') noteRemoval(keyspace, head);
+  }
+}
+
+/** A key that was created and deleted again has changed for clients, although the state has not. */
+function noteRemoval({ databases, undo }: Keyspace, { db, name }: NamedKey): void {
+  const { space } = databases.all[db] as Keys;
+  const touch = { space, name, kind: 'removed', expiresMs: null } as const;
+  undo.push({ describe: () => touch, undo: () => {}, settle: () => {} });
 }
 
 function putWithVersions(

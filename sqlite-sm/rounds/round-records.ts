@@ -24,6 +24,11 @@ export interface Release {
   readonly loan: number;
   /** The places of the parts that take effect, ascending. */
   readonly parts: readonly number[];
+  /**
+   * By place: records that run instead of those of the hold. Only for a loan of
+   * `recordBudgetApplyVersion` or later.
+   */
+  readonly corrected?: ReadonlyMap<number, Buffer>;
   /** Left out: no key is replaced. */
   readonly contents?: ChangedContents;
 }
@@ -74,15 +79,24 @@ export function readHold(bytes: Buffer): Hold {
   return { round: round.toString(), crossingGroup, slots, parts };
 }
 
-export function packRelease({ loan, parts, contents }: Release): Buffer {
+export function packRelease({ loan, parts, corrected, contents }: Release): Buffer {
+  const packed = parts.map((place) => {
+    const record = corrected?.get(place);
+    return record === undefined ? place : [place, record];
+  });
   const more = contents === undefined ? [] : [contents.keys, packEvents(contents.events)];
-  return packedReply([loan, parts, ...more]);
+  return packedReply([loan, packed, ...more]);
 }
 
+type PackedRelease = [loan: number, parts: (number | [number, Buffer])[], ...contents: Buffer[]];
+type ReadRelease = Required<Omit<Release, 'contents'>> & { readonly contents: Buffer[] };
+
 /** Keys and events stay packed: they become the arguments of a command. */
-export function readRelease(bytes: Buffer): Omit<Release, 'contents'> & { contents: Buffer[] } {
-  const [loan, parts, ...contents] = read<[number, number[], ...Buffer[]]>(bytes);
-  return { loan, parts, contents };
+export function readRelease(bytes: Buffer): ReadRelease {
+  const [loan, packed, ...contents] = read<PackedRelease>(bytes);
+  const parts = packed.map((part) => (typeof part === 'number' ? part : part[0]));
+  const corrected = new Map(packed.filter((part) => typeof part !== 'number'));
+  return { loan, parts, corrected, contents };
 }
 
 function packEvents(events: readonly KeyEvent[]): Buffer {

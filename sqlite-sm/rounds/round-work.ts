@@ -3,7 +3,7 @@
 import type { CommandTable } from '../commands/table.js';
 import { internalError, type RunnerOptions } from '../entry-runner.js';
 import { isFatal } from '../error-kinds.js';
-import type { KeyspaceCounts } from '../keyspace-counts.js';
+import { KeyspaceCounts } from '../keyspace-counts.js';
 import type { LiveState } from '../live-state.js';
 import type { NamedKey } from './named-key.js';
 import type { Loan } from './open-rounds.js';
@@ -17,6 +17,11 @@ export interface RoundWorkOptions extends Pick<RunnerOptions, 'onCommandFailure'
   readonly commands: CommandTable;
   readonly counts: KeyspaceCounts;
   readonly random: () => number;
+}
+
+export interface ReportedTrial extends Trial {
+  /** Counts the lookups of its reads, and tells clients of their misses. Once for each loan. */
+  report(): void;
 }
 
 export class RoundWork {
@@ -42,7 +47,7 @@ export class RoundWork {
   }
 
   /** As `tryLoan`, between two entries. Throws `FatalMachineError`. */
-  try(loan: Loan, fetchedFrom: number): Trial {
+  try(loan: Loan, fetchedFrom: number): ReportedTrial {
     const { state, commands, counts, onCommandFailure } = this.#options;
     const { keyspace } = state;
     state.assertOpen();
@@ -50,11 +55,21 @@ export class RoundWork {
       onCommandFailure(error, 'exec');
       return internalError('exec');
     };
-    const onRead = (): void => counts.add(keyspace.counts);
+    const lookups = new KeyspaceCounts();
+    const onRead = (): void => lookups.add(keyspace.counts);
+    const { onMiss } = keyspace;
+    const misses: NamedKey[] = [];
+    const report = (): void => {
+      counts.add(lookups);
+      for (const { db, name } of misses) onMiss(db, name);
+    };
+    keyspace.onMiss = (db, name) => misses.push({ db, name });
     try {
-      return tryLoan({ keyspace, commands, onRead, onFailure }, loan, fetchedFrom);
+      return { ...tryLoan({ keyspace, commands, onRead, onFailure }, loan, fetchedFrom), report };
     } catch (error) {
       throw isFatal(error) ? state.fail(error) : error;
+    } finally {
+      keyspace.onMiss = onMiss;
     }
   }
 

@@ -174,7 +174,9 @@ class TrialRun {
     if (this.#fetched.has(id)) return;
     this.#fetched.add(id);
     this.#enter(db);
-    this.#options.keyspace.touch(name);
+    // A use of the key, but no lookup: only the command that needs it can miss it.
+    const { keyspace } = this.#options;
+    if (keyspace.findLive(name) >= 0) keyspace.touch(name);
     this.contents.add({ db, name });
   }
 

@@ -79,7 +79,9 @@ export class Workbench {
     this.state = state;
     const keyspace = new Keyspace({
       ...{ changes: unsaved(), random, accesses: new AccessClock(random) },
-      ...{ libraries: state.libraries, onNewElements: ignore, onFlush: ignore, onMiss: ignore },
+      ...{ libraries: state.libraries, onNewElements: ignore, onFlush: ignore },
+      // Base ports listen to the leaders of all groups, so the coordinator can send `keymiss`.
+      onMiss: (db, name) => state.onMiss(db, name),
     });
     keyspace.budget.stepsMax = recordLimits.steps * stepsShare;
     keyspace.scriptRunner = new ScriptRunner(commands, {

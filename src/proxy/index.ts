@@ -9,10 +9,12 @@ export {
   recordOf,
   refusalOfCrossing,
 } from './crossing/division.js';
+export { Placeholders } from './crossing/element-moves.js';
 export type { LinkRounds, RoundCall } from './crossing/link-rounds.js';
 export {
   answerFor,
   type CrossingRequest,
+  mustCopy,
   notKnown,
   notReached,
   packAnswer,

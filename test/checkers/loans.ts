@@ -23,6 +23,17 @@ export type RoundStep =
     }
   | { readonly kind: 'forget'; readonly group: number; readonly loan: number };
 
+/** In an `outcome`, before each part that the coordinator has corrected. */
+export const correctedMark = '~';
+
+export interface LoanCoverage {
+  /** Loans that have ended with something taking effect, and without. */
+  readonly loansUsed: number;
+  readonly loansUnused: number;
+  /** Those with the corrected parts of element moves. */
+  readonly loansCorrected: number;
+}
+
 interface Loan {
   readonly number: number;
   readonly round: string;
@@ -49,10 +60,11 @@ export class Loans {
   /** Of the last entry that had to do with each loan. */
   readonly #stamps = new Map<string, number>();
 
-  /** Loans that have ended with something taking effect, and without. */
-  get coverage(): { readonly loansUsed: number; readonly loansUnused: number } {
-    const loansUnused = [...this.#ended.values()].filter((outcome) => outcome === '').length;
-    return { loansUsed: this.#ended.size - loansUnused, loansUnused };
+  get coverage(): LoanCoverage {
+    const outcomes = [...this.#ended.values()];
+    const loansUnused = outcomes.filter((outcome) => outcome === '').length;
+    const loansCorrected = outcomes.filter((outcome) => outcome.includes(correctedMark)).length;
+    return { loansUsed: outcomes.length - loansUnused, loansUnused, loansCorrected };
   }
 
   /** `machine` has just applied this entry of the group's log. */

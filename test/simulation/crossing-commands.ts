@@ -1,7 +1,8 @@
-// What clients ask for whose keys are in several groups. There are two kinds of keys:
+// What clients ask for whose keys are in several groups. There are three kinds of keys:
 //
 //   accounts   money moves between them, and their sum stays 0 (`checkers/balances.ts`)
 //   ledgers    transactions append ids to them (`checkers/ledgers.ts`). Some of them expire
+//   queues     elements move between them (`checkers/model/lists.ts`)
 //
 // A script, or a transaction with WATCH, stands in the history as the plain transaction that does
 // the same.
@@ -34,6 +35,8 @@ export const accounts = tags.map((tag) => `${tag}account`);
 const lastingLedgers = tags.map((tag) => `${tag}ledger`);
 const expiringLedgers = tags.map((tag) => `${tag}expiring-ledger`);
 export const ledgers = [...lastingLedgers, ...expiringLedgers];
+/** Lists, by their names (`collections.ts`). They begin in different groups. */
+export const queues = ['{5}q1', '{8}q2'];
 
 /** Calls the commands that stand in its arguments, each behind the number of its words. */
 const interpreter = `local replies, at = {}, 1
@@ -55,6 +58,9 @@ export class CrossingCommands {
   }
 
   next(): Pipeline {
+    if (this.#random() < 0.2) {
+      return { calls: Array.from({ length: this.#pick([1, 1, 3]) }, () => this.#ofQueues()) };
+    }
     const isOfAccounts = this.#random() < 0.35;
     if (this.#random() < 0.2) return isOfAccounts ? this.#watchAccounts() : this.#watchLedger();
     const isExpiring = this.#liveMsMax > 0 && this.#random() < 0.3;
@@ -113,6 +119,22 @@ export class CrossingCommands {
       () => callOf(this.#append(first)),
       () => callOf(get(first)),
     ])();
+  }
+
+  #ofQueues(): Call {
+    const [from, to] = shuffled(queues, this.#random) as [string, string];
+    this.#ids += 1;
+    const push = ['RPUSH', from, `x${this.#ids}`];
+    const move = ['LMOVE', from, to, 'LEFT', 'RIGHT'];
+    return callOf(
+      this.#pick([
+        move,
+        ['RPOPLPUSH', from, to],
+        ['LMPOP', '2', from, to, 'LEFT'],
+        transactionOf([push, move, ['LRANGE', to, '0', '-1']]),
+        transactionOf([push, move, ['RPOPLPUSH', to, from], ['RPOPLPUSH', to, from]]),
+      ]),
+    );
   }
 
   /** What it writes may be in one group, and what it watches in another. */

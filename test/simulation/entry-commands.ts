@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib';
 import type { CommittedEntry } from '../../raft/index.js';
 import { commandKeys, decodeRecord, findCommand, slotOf } from '../../sqlite-sm/index.js';
 import { readDecision, readHold, readRelease } from '../../sqlite-sm/rounds/round-records.js';
-import type { RoundStep } from '../checkers/loans.js';
+import { correctedMark, type RoundStep } from '../checkers/loans.js';
 
 export interface EntryCommand {
   readonly db: number;
@@ -43,6 +43,8 @@ export function* roundStepsOf({ db, args }: EntryCommand): Generator<RoundStep> 
 }
 
 function releaseIn(bytes: Buffer): { readonly loan: number; readonly outcome: string } {
-  const { loan, parts, contents } = readRelease(bytes);
-  return { loan, outcome: [...parts, ...contents.map((each) => `#${crc32(each)}`)].join() };
+  const { loan, parts, corrected, contents } = readRelease(bytes);
+  const ofParts = [...corrected.values()].map((each) => `${correctedMark}${crc32(each)}`);
+  const ofContents = contents.map((each) => `#${crc32(each)}`);
+  return { loan, outcome: [...parts, ...ofParts, ...ofContents].join() };
 }

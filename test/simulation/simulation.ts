@@ -15,7 +15,7 @@ import { isErrorReply } from '../../resp/index.js';
 import { needsNewerStamp, SlicedRead, slotOf } from '../../sqlite-sm/index.js';
 import { databaseOf, nameOf } from '../checkers/databases.js';
 import type { StoreTimes } from '../checkers/expiry.js';
-import { Loans } from '../checkers/loans.js';
+import { type LoanCoverage, Loans } from '../checkers/loans.js';
 import { SlotOwnership } from '../checkers/slot-ownership.js';
 import { randomInteger, seededRandom, shuffled } from '../faults/seeded-random.js';
 import { SimNetwork } from '../faults/sim-network.js';
@@ -25,7 +25,7 @@ import { Cluster, clockBoundsOf, messageAgeMsMax } from './cluster.js';
 import { isCollection, readOf } from './collections.js';
 import { CommandSource } from './commands.js';
 import { CrossingClient } from './crossing-client.js';
-import { accounts, CrossingCommands, ledgers } from './crossing-commands.js';
+import { accounts, CrossingCommands, ledgers, queues } from './crossing-commands.js';
 import { Evictions } from './evictions.js';
 import { FatalCommands } from './fatal-commands.js';
 import { Flushes } from './flushes.js';
@@ -91,15 +91,12 @@ export interface Coverage {
 }
 
 /** What came about where there are several groups. */
-export interface AmongGroups {
+export interface AmongGroups extends LoanCoverage {
   /** How often slots have come to another group. */
   readonly slotMoves: number;
   readonly removedGroups: number;
   /** Databases that a group has emptied. */
   readonly flushes: number;
-  /** How often slots that were lent to a round came back with a change, and without. */
-  readonly loansUsed: number;
-  readonly loansUnused: number;
 }
 
 /** A run that went wrong, with all that is needed to understand it. */
@@ -247,7 +244,7 @@ class Simulation {
 
   /** Every key that a command may name. */
   get #keys(): readonly string[] {
-    const crossing = this.#plan.crossingClients > 0 ? [...accounts, ...ledgers] : [];
+    const crossing = this.#plan.crossingClients > 0 ? [...accounts, ...ledgers, ...queues] : [];
     return [...this.#source.keys, ...crossing];
   }
 

@@ -37,12 +37,13 @@ function hold(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 
 /** It has no budget: the trial had one, and the clients have their replies. */
 function release(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const { loan: number, parts, contents } = readRelease(args[1] as Buffer);
+  const { loan: number, parts, corrected, contents } = readRelease(args[1] as Buffer);
   const loan = keyspace.rounds.find(number);
   if (loan === undefined) return 0;
-  const writes = parts.map((place) =>
-    decodePart(loan.parts[place] as Buffer).commands.filter(({ kind }) => kind === writeKind),
-  );
+  const writes = parts.map((place) => {
+    const { commands } = decodePart(corrected.get(place) ?? (loan.parts[place] as Buffer));
+    return commands.filter(({ kind }) => kind === writeKind);
+  });
   const put = { kind: writeKind, db: 0, args: [putKeysName, ...contents] } as const;
   // From here on each command is complete by itself, so this one must not throw.
   keyspace.rounds.end(loan);

@@ -37,10 +37,11 @@ import { GroupCommands, otherIdOf } from '../group-commands.js';
 import { type GroupLink, type GroupLinkOptions, unansweredBytesMax } from '../group-link.js';
 import { decodeOwn, slotsOf } from '../records.js';
 import { type Division, divide, hasWrites, refusalOfCrossing } from './division.js';
+import { Placeholders } from './element-moves.js';
 import { type Asked, askedBy, type Job, keyCountOf } from './jobs.js';
 import { MomentReads } from './moment-reads.js';
 import { ReadOrder } from './read-order.js';
-import { notKnown, notReached, packRequest, putOff, readAnswer } from './requests.js';
+import { mustCopy, notKnown, notReached, packRequest, putOff, readAnswer } from './requests.js';
 import { sendParts, watchInGroups } from './separate-parts.js';
 
 /** Stands for the slots of a command when they are in several groups. */
@@ -193,7 +194,8 @@ export class Crossing {
     const startedMs = monotonicMs();
     const untilMs = startedMs + settings.electionHoldMs;
     const counts = { tries: 0, conflicts: 0, readTries: 0 };
-    return { pending, record: this.buffer, startedMs, untilMs, ...counts, isAlone: false };
+    const ways = { isAlone: false, copiesKeys: false };
+    return { pending, record: this.buffer, startedMs, untilMs, ...counts, ...ways };
   }
 
   #goOnSoon(lane: Lane): Lane {
@@ -208,7 +210,6 @@ export class Crossing {
   // ---------------------------------------------------------------------------- one try
 
   #goOn(lane: Lane): void {
-    const { view } = this.#options;
     const job = lane.jobs[0]!;
     const record = decodeOwn(job.record);
     // Before anything else is done with each of them.
@@ -216,12 +217,19 @@ export class Crossing {
     const asked = askedBy(record);
     const refusal = refusalOfCrossing(asked);
     if (refusal !== undefined) return this.#answer(lane, [refusal]);
-    const division = divide(asked, view);
+    const division = this.#divide(job, asked);
     if (division === undefined) return this.#rest(lane);
     if (!this.isUsable) return this.#split(lane, crossSlotReply);
     const isRead = !hasWrites(asked) && !division.needsContents && job.readTries < readTriesMax;
     if (isRead) this.#read(lane, asked, division);
     else this.#ask(lane, division.needsContents ? [asked] : this.#joined(lane, asked));
+  }
+
+  /** As the coordinator will. */
+  #divide({ copiesKeys }: Job, asked: Asked): Division | undefined {
+    const splitsMoves =
+      !copiesKeys && hasWrites(asked) && this.#crossingLink()?.knows(recordBudgetApplyVersion);
+    return divide(asked, this.#options.view, splitsMoves ? new Placeholders() : undefined);
   }
 
   #read(lane: Lane, asked: Asked, division: Division): void {
@@ -252,7 +260,7 @@ export class Crossing {
       commandCount += next.commands.length;
       if (commandCount > joinedCommandsMax || next.watched.length > 0 || next.abortsOnError) break;
       if (refusalOfCrossing(next) !== undefined) break;
-      if (divide(next, this.#options.view)?.needsContents !== false) break;
+      if (this.#divide(jobs[at]!, next)?.needsContents !== false) break;
       joined.push(next);
     }
     return joined;
@@ -272,17 +280,24 @@ export class Crossing {
         return this.#putOff(lane);
       }
       if (answer === notKnown || answer === unknownElsewhereReply) return this.#onNotKnown(lane);
-      this.#onAnswer(lane, joined, answer);
+      if (answer !== mustCopy) return this.#onAnswer(lane, joined, answer);
+      job.copiesKeys = joined.length === 1;
+      this.#separate(lane, joined.length);
     };
     link.call(frameKind.crossing, request, onAnswer, lane.session);
+  }
+
+  /** The first jobs of the lane had no effect, and are tried again one by one. */
+  #separate(lane: Lane, count: number): void {
+    for (const job of lane.jobs.slice(0, count)) job.isAlone = true;
+    this.#goOnSoon(lane);
   }
 
   #onAnswer(lane: Lane, joined: readonly Asked[], answer: Reply): void {
     const { replies, refusals } = readAnswer(answer);
     const jobs = lane.jobs.slice(0, joined.length);
     if (jobs.length > 1 && isErrorReply(replies) && !replies.text.startsWith('UNCERTAIN')) {
-      for (const job of jobs) job.isAlone = true;
-      return void this.#goOnSoon(lane);
+      return this.#separate(lane, jobs.length);
     }
     const { session } = jobs[0]!.pending.connection;
     if (refusals.length > 0) this.#options.scripts?.onRefusals?.(session, refusals);

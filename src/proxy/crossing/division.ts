@@ -1,6 +1,7 @@
 // Divides a transaction among the groups that own its keys.
 //
-//   parts      each command needs one group, or can be split as MSET is. A group gets its commands
+//   parts      each command needs one group, or can be split as MSET and LMOVE are. A group gets
+//              its commands
 //   contents   a command needs keys of several groups at once, or is a script. A group gets the
 //              names of its keys, and the crossing group runs the transaction
 
@@ -21,8 +22,9 @@ import {
   writeKind,
 } from '../../../sqlite-sm/index.js';
 import type { ClusterView } from '../../cluster/index.js';
-import { commandOf } from '../records.js';
+import { commandOf, isGrowing } from '../records.js';
 import { spreadOfKeys } from '../spread.js';
+import { firstGuess, type Guess, type Placeholders } from './element-moves.js';
 
 export type Call = Pick<DecodedCommand, 'kind' | 'db' | 'args'>;
 type Watched = DecodedTransaction['watched'];
@@ -43,6 +45,8 @@ export interface Part {
   readonly commands: Call[];
   /** Of watched keys and of commands. A slot may be there twice. */
   readonly slots: number[];
+  /** Without `needsContents`: one of the client's commands is refused when there is no room. */
+  isGrowing: boolean;
 }
 
 export interface Division {
@@ -52,8 +56,15 @@ export interface Division {
   /** Those of the commands. */
   readonly keys: readonly NamedKey[];
   /** Without `needsContents`: the replies of the transaction, from those of each part. */
-  merge(repliesOf: (group: number) => readonly Reply[]): Reply[];
+  merge(repliesOf: RepliesOf): Reply[];
+  /**
+   * Only with element moves, whose parts are guesses. Undefined when the replies confirm them.
+   * Parts that stay the same are not copied.
+   */
+  readonly correct?: (repliesOf: RepliesOf) => Division | undefined;
 }
+
+type RepliesOf = (group: number) => readonly Reply[];
 
 const withoutKeys = errorReply(
   'CROSSSLOT A transaction with keys of several groups cannot have a command about all keys',
@@ -71,23 +82,30 @@ export function refusalOfCrossing({ commands }: CrossingTransaction): ErrorReply
 /** Where the replies of a command are: in which parts, and at which places. */
 interface Sources {
   readonly places: readonly (readonly [group: number, place: number])[];
-  readonly merge: (replies: readonly Reply[]) => Reply;
+  /** A function is called when none of the replies is an error. */
+  readonly merge: Guess | ((replies: readonly Reply[]) => Reply);
 }
 
 const onlyReply = ([reply]: readonly Reply[]): Reply => reply!;
 const existsName = Buffer.from('exists');
 
-/** Undefined while a slot has no owner. */
-export function divide(transaction: CrossingTransaction, view: ClusterView): Division | undefined {
+/** Undefined while a slot has no owner. Without `placeholders`, element moves need contents. */
+export function divide(
+  transaction: CrossingTransaction,
+  view: ClusterView,
+  placeholders?: Placeholders,
+): Division | undefined {
   const groupOf = ({ db, name }: NamedKey): number => view.ownerOf(slotOf(db, name))?.group ?? 0;
   const calls = transaction.commands.map((call) => {
     const command = commandOf(call);
     const keys = usedKeys(command, call.db, call.args);
-    return { call, keys, pieces: piecesOf(command, call, keys.map(groupOf), view) };
+    return { call, keys, pieces: piecesOf(command, call, keys.map(groupOf), view, placeholders) };
   });
   const parts = new Map<number, Part>();
   const partOf = (group: number): Part => {
-    if (!parts.has(group)) parts.set(group, { watched: [], commands: [], slots: [] });
+    if (!parts.has(group)) {
+      parts.set(group, { watched: [], commands: [], slots: [], isGrowing: false });
+    }
     return parts.get(group)!;
   };
   for (const key of transaction.watched) partOf(groupOf(key)).watched.push(key);
@@ -108,16 +126,55 @@ export function divide(transaction: CrossingTransaction, view: ClusterView): Div
   }
   const sources: Sources[] = calls.map(({ call, pieces }) => ({
     places: pieces!.each.map(({ group, args }) => {
-      return [group, partOf(group).commands.push({ kind: call.kind, db: call.db, args }) - 1];
+      const part = partOf(group);
+      part.isGrowing ||= isGrowing(call);
+      return [group, part.commands.push({ kind: call.kind, db: call.db, args }) - 1];
     }),
     merge: pieces!.merge,
   }));
+  return inParts(parts, keys, sources);
+}
+
+function inParts(
+  parts: Division['parts'],
+  keys: Division['keys'],
+  sources: readonly Sources[],
+): Division {
   const merge: Division['merge'] = (repliesOf) =>
     sources.map(({ places, merge: mergeOne }) => {
-      const replies = places.map(([group, place]) => repliesOf(group)[place] as Reply);
+      const replies = repliesAt(places, repliesOf);
+      if (typeof mergeOne !== 'function') return mergeOne.replyOf(replies);
       return replies.find(isErrorReply) ?? mergeOne(replies);
     });
-  return { needsContents: false, parts, keys, merge };
+  const division = { needsContents: false, parts, keys, merge };
+  if (sources.every((each) => typeof each.merge === 'function')) return division;
+  return { ...division, correct: (repliesOf) => corrected(division, sources, repliesOf) };
+}
+
+function corrected(
+  { parts, keys }: Division,
+  sources: readonly Sources[],
+  repliesOf: RepliesOf,
+): Division | undefined {
+  const changed = new Map<number, Part>();
+  const next = sources.map(({ places, merge }) => {
+    if (typeof merge === 'function') return { places, merge };
+    const guess = merge.correct(repliesAt(places, repliesOf));
+    if (guess === undefined) return { places, merge };
+    for (const [at, [group, place]] of places.entries()) {
+      const part = parts.get(group)!;
+      const args = guess.commands[at]!;
+      if (args === merge.commands[at]) continue;
+      if (!changed.has(group)) changed.set(group, { ...part, commands: [...part.commands] });
+      changed.get(group)!.commands[place] = { ...part.commands[place]!, args };
+    }
+    return { places, merge: guess };
+  });
+  return changed.size === 0 ? undefined : inParts(new Map([...parts, ...changed]), keys, next);
+}
+
+function repliesAt(places: Sources['places'], repliesOf: RepliesOf): Reply[] {
+  return places.map(([group, place]) => repliesOf(group)[place] as Reply);
 }
 
 interface Pieces {
@@ -131,12 +188,18 @@ function piecesOf(
   { args }: Call,
   groups: readonly number[],
   view: ClusterView,
+  placeholders: Placeholders | undefined,
 ): Pieces | undefined {
   const [group] = groups;
   // A script may use keys that it does not name, which are not held.
   if (group === undefined || command.isScript === true) return undefined;
   if (groups.every((other) => other === group))
     return { each: [{ group, args }], merge: onlyReply };
+  const guess = placeholders && firstGuess(command, args, placeholders);
+  if (guess !== undefined) {
+    const each = guess.commands.map((piece, at) => ({ group: groups[at]!, args: piece }));
+    return { each, merge: guess };
+  }
   const spread = spreadOfKeys(command, args, view);
   if (spread === undefined) return undefined;
   const each = spread.parts.map((part) => ({

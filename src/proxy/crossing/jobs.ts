@@ -28,6 +28,8 @@ export interface Job {
   readTries: number;
   /** With others it was refused, so it is tried alone. */
   isAlone: boolean;
+  /** As in `History`. */
+  copiesKeys: boolean;
 }
 
 export interface Asked extends CrossingTransaction {

@@ -26,11 +26,15 @@ export const notKnown = 1;
  * batch was full. Running it alone would not help.
  */
 export const notReached = 2;
+/** It had no effect, because its element moves cannot be split. It comes again as `copiesKeys`. */
+export const mustCopy = 3;
 
 /** What has happened to a request so far. */
 export interface History {
   /** How often the answer was `putOff`. */
   readonly conflicts: number;
+  /** The answer was `mustCopy`. */
+  readonly copiesKeys: boolean;
 }
 
 export interface CrossingRequest {
@@ -45,6 +49,7 @@ export interface CrossingRequest {
 
 const abortsOnErrorFlag = 1;
 const historyFlag = 2;
+const copiesKeysFlag = 4;
 
 export function packRequest(
   transaction: CrossingTransaction,
@@ -53,6 +58,7 @@ export function packRequest(
 ): Buffer {
   let flags = transaction.abortsOnError === true ? abortsOnErrorFlag : 0;
   if (history !== undefined) flags |= historyFlag;
+  if (history?.copiesKeys === true) flags |= copiesKeysFlag;
   const head = Buffer.from([0, 0, flags, Math.min(history?.conflicts ?? 0, 0xff)]);
   head.writeUInt16LE(Math.min(tries, 0xffff));
   return Buffer.concat([head, recordWithUser(transaction)]);
@@ -75,9 +81,10 @@ export function recordWithUser(transaction: CrossingTransaction): Buffer {
 export function readRequest(body: Buffer): CrossingRequest {
   if (body.length < 4) throw new FrameError('a request for a round is cut short');
   const flags = body.readUInt8(2);
+  const history = { conflicts: body.readUInt8(3), copiesKeys: (flags & copiesKeysFlag) !== 0 };
   return {
     tries: body.readUInt16LE(0),
-    history: (flags & historyFlag) === 0 ? undefined : { conflicts: body.readUInt8(3) },
+    history: (flags & historyFlag) === 0 ? undefined : history,
     abortsOnError: (flags & abortsOnErrorFlag) !== 0,
     transaction: readTransaction(body.subarray(4)),
   };

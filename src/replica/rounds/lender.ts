@@ -1,6 +1,7 @@
 // The leader of a group lends slots to rounds, and gets them back.
 //
 //   hold ─▶ parts that cannot run here are refused at once ─▶ entry ─▶ trial ─▶ answer
+//   retry ─▶ trial of the corrected parts ─▶ answer
 //   release ─▶ entry ─▶ answer
 //   a loan that lasts ─▶ ask the crossing group ──never──▶ release, with no part
 //
@@ -11,6 +12,7 @@ import {
   type Loan,
   type PartOutcome,
   packRelease,
+  recordBudgetApplyVersion,
   roundArgs,
   roundsApplyVersion,
   type SqliteStateMachine,
@@ -33,7 +35,9 @@ import {
   never,
   noRounds,
   packHeld,
+  packRetried,
   type ReleaseMessage,
+  type RetryMessage,
 } from './messages.js';
 import type { RoundLog } from './round-log.js';
 
@@ -60,6 +64,8 @@ export class Lender {
   readonly #options: LenderOptions;
   /** Loans that are being asked about, or released after "never". */
   readonly #asking = new Set<number>();
+  /** By loan: reports its last trial. With guesses, only the release shows which one that is. */
+  readonly #reports = new Map<number, () => void>();
 
   constructor(options: LenderOptions) {
     this.#options = options;
@@ -83,12 +89,15 @@ export class Lender {
         (place, at) => place >= 0 && at < message.fetchedFrom,
       ).length;
       const trial = loan && machine.rounds.try(loan, fetchedFrom);
+      if (trial !== undefined && message.hasGuesses) this.#reports.set(loan!.number, trial.report);
+      else trial?.report();
       const outcomes = checked.map(({ refusal }, at) => refusal ?? trial?.outcomes[places[at]!]);
       call.answer(
         packHeld({
           ...{
             loan: loan?.number ?? 0,
             timeMs: loan?.timeMs ?? 0,
+            applyVersion: loan?.applyVersion ?? 0,
             shortage: room.shortage,
             places,
           },
@@ -101,7 +110,8 @@ export class Lender {
     if (parts.length === 0) return answer(undefined);
     const { round, crossingGroup, stampMs } = message;
     const list = [...slots];
-    versions.use(version);
+    const allowsCorrections = message.hasGuesses && versions.has(recordBudgetApplyVersion, 0);
+    versions.use(Math.max(version, allowsCorrections ? recordBudgetApplyVersion : 0));
     log.hear(stampMs);
     held.close(list);
     log.propose(roundArgs.hold({ round, crossingGroup, slots: list, parts }), (number) => {
@@ -109,6 +119,20 @@ export class Lender {
       const loan = this.#options.machine.rounds.loans.find((each) => each.number === number);
       if (loan === undefined) this.#options.onFree();
       if (!call.link.isClosed) answer(loan);
+    });
+  }
+
+  /** Throws as `#check`. */
+  retry(call: RoundCall, { loan: number, fetchedFrom, corrected }: RetryMessage): void {
+    const { log, machine } = this.#options;
+    for (const record of corrected.values()) this.#check({ record, isGrowing: false });
+    log.atTurnEnd(() => {
+      const loan = machine.rounds.loans.find((each) => each.number === number);
+      if (loan === undefined || !log.isServing) return call.answer(uncertainReply);
+      const parts = loan.parts.map((part, place) => corrected.get(place) ?? part);
+      const trial = machine.rounds.try({ ...loan, parts }, fetchedFrom);
+      this.#reports.set(number, trial.report);
+      call.answer(packRetried(trial));
     });
   }
 
@@ -136,6 +160,9 @@ export class Lender {
   release(call: RoundCall, { stampMs, release, authors }: ReleaseMessage): void {
     const { log, machine, versions } = this.#options;
     if (!versions.has(roundsApplyVersion, 0)) return call.answer(uncertainReply);
+    // The coordinator has one batch at a time, so this ends the trials.
+    for (const report of this.#reports.values()) report();
+    this.#reports.clear();
     versions.use(roundsApplyVersion);
     log.hear(stampMs);
     const answer = (reply: Reply | undefined): void =>

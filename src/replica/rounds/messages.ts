@@ -1,6 +1,7 @@
 // What the leaders of groups say to each other about rounds, in frames of the kind `round`.
 //
 //   crossing group ─▶ lender   hold      ─▶ `Held`
+//                              retry     ─▶ the outcomes and contents of another dry run
 //                              release   ─▶ the lender's time, when it has the release in its log
 //   lender ─▶ crossing group   ask       ─▶ `never` or `underWay`
 //   replica ─▶ crossing group  join, leave: see cuts.ts
@@ -15,7 +16,7 @@ import {
   type Reply,
   unpackReply,
 } from '../../../resp/index.js';
-import type { PartOutcome, Shortage } from '../../../sqlite-sm/index.js';
+import type { PartOutcome, Shortage, Trial } from '../../../sqlite-sm/index.js';
 import type { Author } from '../../client/index.js';
 import { FrameError } from '../../proxy/index.js';
 import type { Authors } from './authors.js';
@@ -36,6 +37,18 @@ export interface HoldMessage {
   /** The parts from this place on name keys whose contents are wanted. */
   readonly fetchedFrom: number;
   readonly parts: readonly AskedPart[];
+  /** Some parts are guesses, so `retry` may follow. Release 0.5.0 does not read this. */
+  readonly hasGuesses: boolean;
+}
+
+/** Only for a loan of `recordBudgetApplyVersion` or later. */
+export interface RetryMessage {
+  readonly kind: 'retry';
+  readonly loan: number;
+  /** As in `HoldMessage`, but as a place in the loan. */
+  readonly fetchedFrom: number;
+  /** As in `Release`. */
+  readonly corrected: ReadonlyMap<number, Buffer>;
 }
 
 export interface ReleaseMessage {
@@ -61,7 +74,7 @@ export interface CutMessage {
   readonly group: number;
 }
 
-export type RoundMessage = HoldMessage | ReleaseMessage | AskMessage | CutMessage;
+export type RoundMessage = HoldMessage | RetryMessage | ReleaseMessage | AskMessage | CutMessage;
 
 /** The answers to `ask`. */
 export const never = 0;
@@ -75,6 +88,8 @@ export interface Held {
   /** 0: nothing is held. */
   readonly loan: number;
   readonly timeMs: number;
+  /** Of the loan. 0 from a leader of release 0.5.0. */
+  readonly applyVersion: number;
   readonly shortage: Shortage;
   /** For each part that was asked for: what has become of it, and its place in the loan or -1. */
   readonly outcomes: readonly PartOutcome[];
@@ -88,10 +103,12 @@ export interface Held {
 export function packMessage(message: RoundMessage): Buffer {
   switch (message.kind) {
     case 'hold': {
-      const { round, crossingGroup, stampMs, fetchedFrom, parts } = message;
+      const { round, crossingGroup, stampMs, fetchedFrom, parts, hasGuesses } = message;
       const packed = parts.map(({ record, isGrowing }) => [record, isGrowing]);
-      return packedReply(['hold', round, crossingGroup, stampMs, fetchedFrom, packed]);
+      return packedReply(['hold', round, crossingGroup, stampMs, fetchedFrom, packed, hasGuesses]);
     }
+    case 'retry':
+      return packedReply(['retry', message.loan, message.fetchedFrom, [...message.corrected]]);
     case 'release':
       return packedReply(['release', message.stampMs, message.release, ...packAuthors(message)]);
     case 'ask':
@@ -117,7 +134,13 @@ export function readMessage(body: Buffer): RoundMessage {
           const [record, isGrowing] = listOf(part);
           return { record: bytesOf(record), isGrowing: isGrowing === true };
         }),
+        hasGuesses: rest[5] === true,
       };
+    case 'retry': {
+      const parts = listOf(rest[2]).map(listOf);
+      const corrected = new Map(parts.map(([place, record]) => [numberOf(place), bytesOf(record)]));
+      return { kind: 'retry', loan: numberOf(rest[0]), fetchedFrom: numberOf(rest[1]), corrected };
+    }
     case 'release':
       return {
         kind: 'release',
@@ -161,35 +184,54 @@ const changed = 0;
 const later = 1;
 
 export function packHeld(held: Held): Reply {
-  const { loan, timeMs, shortage, outcomes, places, contents, moved } = held;
-  const packed = outcomes.map((outcome) => {
-    if (outcome.kind === 'ran') return outcome.replies;
-    if (outcome.kind === 'refused') return outcome.reply;
-    return outcome.kind === 'changed' ? changed : later;
-  });
-  return [loan, timeMs, shortage, packed, places, contents, moved];
+  const { loan, timeMs, shortage, outcomes, places, contents, moved, applyVersion } = held;
+  return [loan, timeMs, shortage, outcomes.map(packOutcome), places, contents, moved, applyVersion];
+}
+
+export function packRetried({ outcomes, contents }: Trial): Reply {
+  return [outcomes.map(packOutcome), contents];
+}
+
+type PackedOutcome = readonly Reply[] | ErrorReply | number;
+
+function packOutcome(outcome: PartOutcome): PackedOutcome {
+  if (outcome.kind === 'ran') return outcome.replies;
+  if (outcome.kind === 'refused') return outcome.reply;
+  return outcome.kind === 'changed' ? changed : later;
+}
+
+function readOutcome(packed: PackedOutcome): PartOutcome {
+  if (typeof packed === 'number') return { kind: packed === changed ? 'changed' : 'later' };
+  return isErrorReply(packed)
+    ? { kind: 'refused', reply: packed }
+    : { kind: 'ran', replies: packed };
 }
 
 type PackedHeld = [
   number,
   number,
   Shortage,
-  (Reply[] | ErrorReply | number)[],
+  PackedOutcome[],
   number[],
   Buffer,
   Held['moved'],
+  number?,
 ];
 
 /** Undefined: the answer is an error, or `noRounds`. */
 export function readHeld(answer: Reply): Held | undefined {
   if (!Array.isArray(answer)) return undefined;
-  const [loan, timeMs, shortage, packed, places, contents, moved] = answer as PackedHeld;
-  const outcomes = packed.map((each): PartOutcome => {
-    if (Array.isArray(each)) return { kind: 'ran', replies: each };
-    if (isErrorReply(each)) return { kind: 'refused', reply: each };
-    return { kind: each === changed ? 'changed' : 'later' };
-  });
-  return { loan, timeMs, shortage, outcomes, places, contents, moved };
+  const [loan, timeMs, shortage, packed, places, contents, moved, applyVersion = 0] =
+    answer as PackedHeld;
+  const outcomes = packed.map(readOutcome);
+  return { loan, timeMs, applyVersion, shortage, outcomes, places, contents, moved };
+}
+
+/** Undefined: the answer is an error. */
+export function readRetried(answer: Reply): Trial | undefined {
+  if (!Array.isArray(answer)) return undefined;
+  const [packed, contents] = answer as [PackedOutcome[], Buffer];
+  return { outcomes: packed.map(readOutcome), contents };
 }
 
 function unpack(body: Buffer): Reply {

@@ -22,13 +22,14 @@ import {
   divide,
   notKnown,
   notReached,
+  Placeholders,
   type RoundCall,
   readRequest,
   refusalOfCrossing,
 } from '../../proxy/index.js';
 import { type Procedure, runProcedure, wait } from '../procedure.js';
 import { type Authors, authorsIn, noAuthors } from './authors.js';
-import { type AskMessage, never, noRounds, readHeld, underWay } from './messages.js';
+import { type AskMessage, never, noRounds, readHeld, readRetried, underWay } from './messages.js';
 import { type Entrant, Round } from './round.js';
 import type { RoundLog } from './round-log.js';
 
@@ -51,6 +52,8 @@ const commandsMax = 2000;
 const bytesMax = 1024 * 1024;
 /** One that needs contents has a round of its own after so many conflicts with others. */
 const conflictsMax = 3;
+/** For so long after a group could not take corrected parts, element moves copy their keys. */
+const copyingMs = 1000;
 const noDecision: Decision = { paid: [], debts: [], commands: [], scripts: [] };
 
 export class RoundLeader {
@@ -59,6 +62,7 @@ export class RoundLeader {
   readonly #options: RoundLeaderOptions;
   #waiting: (CrossingRequest & { readonly call: RoundCall })[] = [];
   #isWorking = false;
+  #copiesUntilMs = Number.NEGATIVE_INFINITY;
   /** The name of the round whose decision may still be appended. */
   #undecided: string | undefined;
   /** The groups whose answers are waited for, and what follows the last one. */
@@ -140,21 +144,24 @@ export class RoundLeader {
         versions.use(roundsApplyVersion);
         yield* wait<unknown>((done) => log.propose(roundArgs.decide(noDecision), done));
       } else {
-        const entrants = this.#takeEntrants();
-        if (entrants.length > 0) yield* this.#lead(entrants);
+        const placeholders = new Placeholders();
+        const entrants = this.#takeEntrants(placeholders);
+        if (entrants.length > 0) yield* this.#lead(entrants, placeholders);
       }
     }
     for (const { call } of this.#waiting.splice(0)) call.link.destroy();
   }
 
   /** The first requests: numbers of a session have to be decided in their order. */
-  #takeEntrants(): Entrant[] {
-    const { log, machine, cluster } = this.#options;
+  #takeEntrants(placeholders: Placeholders): Entrant[] {
+    const { log, machine, cluster, monotonicMs } = this.#options;
+    const splitsMoves = monotonicMs() >= this.#copiesUntilMs;
     const entrants: Entrant[] = [];
     let [taken, commandCount, byteLength] = [0, 0, 0];
     for (const request of this.#waiting) {
       const { call, transaction, tries, history } = request;
-      const division = call.link.isClosed ? undefined : divide(transaction, cluster);
+      const forMoves = splitsMoves && history?.copiesKeys === false ? placeholders : undefined;
+      const division = call.link.isClosed ? undefined : divide(transaction, cluster, forMoves);
       const conflicts = history?.conflicts ?? tries;
       const isAlone = division?.needsContents === true && conflicts >= conflictsMax;
       commandCount += transaction.commands.length;
@@ -176,13 +183,19 @@ export class RoundLeader {
     return entrants;
   }
 
-  *#lead(entrants: readonly Entrant[]): Procedure {
-    const round = new Round(entrants, this.#options.log.nowMs());
+  *#lead(entrants: readonly Entrant[], placeholders: Placeholders): Procedure {
+    const round = new Round(entrants, this.#options.log.nowMs(), placeholders);
     const { log, machine, monotonicMs, drawName } = this.#options;
     const { term } = log;
     this.#undecided = drawName();
     yield* this.#hold(round, this.#undecided);
-    if (!log.isServing || log.term !== term) return this.#abandon(round);
+    for (const heldMs = monotonicMs(); ; ) {
+      if (!log.isServing || log.term !== term) return this.#abandon(round);
+      const groups = round.corrections.next(monotonicMs() - heldMs);
+      if (groups.length === 0) break;
+      yield* this.#retry(round, groups);
+    }
+    if (round.corrections.hasMetOldGroup) this.#copiesUntilMs = monotonicMs() + copyingMs;
     const outcome = round.decide(() => machine.rounds.workbench, monotonicMs);
     const releases = [...outcome.releases].map(([group, release]) => {
       const isOwed = release.parts.length > 0 || release.contents !== undefined;
@@ -226,6 +239,22 @@ export class RoundLeader {
             const release = packRelease({ loan: held.loan, parts: [] });
             this.#release({ group, loan: held.loan, release });
           }
+        });
+      }
+    });
+  }
+
+  /** Another dry run, with corrected parts. It needs no entry: the slots stay held. */
+  #retry({ asked, held, corrections }: Round, groups: readonly number[]): Procedure {
+    return this.#await(groups, (onAnswered) => {
+      for (const group of groups) {
+        const { loan, places } = held.get(group)!;
+        const before = places.slice(0, asked.get(group)!.fetchedFrom);
+        const fetchedFrom = before.filter((place) => place >= 0).length;
+        const corrected = corrections.recordsOf(group);
+        this.#options.log.send(group, { kind: 'retry', loan, fetchedFrom, corrected }, (answer) => {
+          const retried = readRetried(answer);
+          if (onAnswered(group) && retried !== undefined) corrections.onTried(group, retried);
         });
       }
     });

@@ -27,15 +27,18 @@ import {
   type Division,
   hasWrites,
   isGrowing,
+  mustCopy,
   notKnown,
   notReached,
   type Part,
+  type Placeholders,
   packAnswer,
   putOff,
   type RoundCall,
   recordOf,
   recordWithUser,
 } from '../../proxy/index.js';
+import { Corrections } from './corrections.js';
 import type { AskedPart, Held } from './messages.js';
 import { judge } from './verdicts.js';
 
@@ -52,7 +55,15 @@ export interface Outcome extends Pick<Decision, 'commands' | 'scripts'> {
   readonly messages: Workbench['messages'];
 }
 
+interface Asked {
+  readonly parts: AskedPart[];
+  /** The parts from this place on name keys that are fetched. */
+  fetchedFrom: number;
+  hasGuesses: boolean;
+}
+
 interface Seat extends Entrant {
+  division: Division;
   /** Of its part among those of each group. */
   readonly places: Map<number, number>;
   answer: Reply;
@@ -65,16 +76,17 @@ const workMsMax = 50;
 const keptBytesMax = 4 * keptReplyBytesMax;
 
 export class Round {
-  /** The parts of each group, and from where on they name keys that are fetched. */
-  readonly asked = new Map<number, { readonly parts: AskedPart[]; fetchedFrom: number }>();
+  /** By group. */
+  readonly asked = new Map<number, Asked>();
   readonly held = new Map<number, Held>();
+  readonly corrections: Corrections;
   /** Groups with a member that may not know rounds. */
   readonly tooOld = new Set<number>();
   readonly #seats: readonly Seat[];
   readonly #beganMs: number;
 
-  /** `nowMs`: the coordinator's time. */
-  constructor(entrants: readonly Entrant[], nowMs: number) {
+  /** `nowMs`: the coordinator's time. `placeholders`: those of the divisions. */
+  constructor(entrants: readonly Entrant[], nowMs: number, placeholders: Placeholders) {
     this.#beganMs = nowMs;
     // Contents are fetched when the other parts have run. The one that was put off most often comes
     // first, where nothing can spoil what it sees.
@@ -82,19 +94,22 @@ export class Round {
     this.#seats = entrants
       .toSorted((a, b) => kindOf(a) - kindOf(b) || b.tries - a.tries)
       .map((entrant) => this.#seat(entrant));
+    this.corrections = new Corrections(this.#seats, this.held, placeholders);
   }
 
   #seat(entrant: Entrant): Seat {
     const { division, transaction } = entrant;
     const places = new Map<number, number>();
     for (const [group, part] of division.parts) {
-      if (!this.asked.has(group)) this.asked.set(group, { parts: [], fetchedFrom: 0 });
-      const asked = this.asked.get(group)!;
-      const { commands } = division.needsContents ? transaction : part;
+      const asked = this.asked.get(group) ?? { parts: [], fetchedFrom: 0, hasGuesses: false };
+      this.asked.set(group, asked);
       places.set(group, asked.parts.length);
-      const needsRoom = commands.some(division.needsContents ? mayBringData : isGrowing);
+      const needsRoom = division.needsContents
+        ? transaction.commands.some(mayBringData)
+        : part.isGrowing;
       asked.parts.push({ record: recordOf(part), isGrowing: needsRoom });
       if (!division.needsContents) asked.fetchedFrom = asked.parts.length;
+      if (division.correct !== undefined) asked.hasGuesses = true;
     }
     return { ...entrant, places, answer: putOff, takesEffect: false };
   }
@@ -114,7 +129,7 @@ export class Round {
           seat.abortsOnError ? this.#repliesOf(seat).find(isErrorReply) : undefined,
         parts: seat.division.parts,
         outcomeIn: (group) => this.#outcomeOf(seat, group),
-        isAwaited: !seat.call.link.isClosed,
+        mayCommit: !seat.call.link.isClosed && !this.corrections.isWrong(seat),
       })),
     );
     const running: Seat[] = [];
@@ -125,6 +140,7 @@ export class Round {
         seat.answer = notKnown;
       else if (verdict.kind === 'changed') seat.answer = packAnswer(nullArrayReply);
       else if (verdict.kind === 'refused') seat.answer = verdict.reply;
+      else if (this.corrections.mustCopy(seat)) seat.answer = mustCopy;
       else if (!this.#hadItsTurn(seat)) seat.answer = notReached;
     }
     const places = new Map<number, number[]>([...this.held.keys()].map((group) => [group, []]));
@@ -133,9 +149,11 @@ export class Round {
     const worked = whole.length === 0 ? nothingWorked : this.#work(whole, workbench(), monotonicMs);
     const releases = new Map<number, Release>();
     for (const [group, { loan }] of this.held) {
+      if (loan === 0) continue;
       const contents = worked.changes.get(group);
-      if (loan > 0)
-        releases.set(group, { loan, parts: places.get(group)!, ...(contents && { contents }) });
+      const corrected = this.corrections.recordsOf(group);
+      const parts = places.get(group)!;
+      releases.set(group, { loan, parts, corrected, ...(contents && { contents }) });
     }
     const answer = (): void => {
       for (const seat of this.#seats) seat.call.answer(answerFor(seat, seat.answer));

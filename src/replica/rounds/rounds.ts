@@ -103,6 +103,7 @@ export class Rounds {
   onMessage(call: RoundCall): void {
     const message = readMessage(call.body);
     if (message.kind === 'hold') this.#lender.hold(call, message);
+    else if (message.kind === 'retry') this.#lender.retry(call, message);
     else if (message.kind === 'release') this.#lender.release(call, message);
     else if (message.kind === 'ask') this.#leader.onAsk(call, message);
     else this.#cuts.onMessage(call, message);

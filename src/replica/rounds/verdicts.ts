@@ -12,8 +12,8 @@ export interface Tried {
   readonly parts: Division['parts'];
   /** Undefined: the group has not answered. */
   outcomeIn(group: number): PartOutcome | undefined;
-  /** False when its proxy may have sent it again. */
-  readonly isAwaited: boolean;
+  /** False when its proxy may have sent it again, or its parts were a wrong guess. */
+  readonly mayCommit: boolean;
   /** Asked when all its parts have run: an error among their replies that aborts it. */
   abortingError(): ErrorReply | undefined;
 }
@@ -40,8 +40,8 @@ export function judge(transactions: readonly Tried[]): Verdict[] {
 }
 
 function verdictOf(transaction: Tried, spoiled: ReadonlySet<number>): Verdict {
-  const { parts, outcomeIn, isAwaited } = transaction;
-  let runs = isAwaited;
+  const { parts, outcomeIn, mayCommit } = transaction;
+  let runs = mayCommit;
   for (const [group, { watched, slots }] of parts) {
     const outcome = outcomeIn(group);
     if (outcome?.kind === 'refused') return outcome;

@@ -21,8 +21,19 @@ function make(random: Random): Buffer {
     return { record: bytes(), isGrowing: random() < 0.5 };
   });
   const [round, group, stampMs] = [bytes().toString('hex'), number(), number()];
+  const hasGuesses = random() < 0.5;
+  const corrected = new Map(parts.map(({ record }) => [number(), record]));
   const messages: RoundMessage[] = [
-    { kind: 'hold', round, crossingGroup: group, stampMs, fetchedFrom: number(), parts },
+    {
+      kind: 'hold',
+      round,
+      crossingGroup: group,
+      stampMs,
+      fetchedFrom: number(),
+      parts,
+      hasGuesses,
+    },
+    { kind: 'retry', loan: number(), fetchedFrom: number(), corrected },
     { kind: 'release', stampMs, release: bytes() },
     { kind: 'ask', round, group, loan: number() },
     { kind: 'join', cut: round, group },
