@@ -12,10 +12,15 @@ import { recordBudgetApplyVersion } from '../schema.js';
 // that reaches its own step limit, or for a loop of a million simple writes.
 const luaStepPrice = 14;
 const callPrice = 400;
+/** A key is hashed several times for each call. `callPrice` covers a short one. */
+const keyBytePrice = 1;
+const shortKeyBytes = 64;
 const sourceBytePrice = 12;
 const tokenPrice = 600;
 /** Memory of the compiled code. */
 const tokenBytes = 100;
+/** Over several groups a script may keep an eighth of the bytes: more fits into no commit. */
+const crossingKeepFactor = 8;
 /** Where a call is not charged to the record, it counts as this many Lua steps. */
 const callLuaSteps = 60;
 
@@ -57,6 +62,7 @@ export class ScriptBudget {
   readonly #record: Budget | undefined;
   /** A script over several groups blocks only the leader, so it gets fewer calls. */
   readonly #chargesCalls: boolean;
+  readonly #keepFactor: number;
   /** Lua steps left under the script's own limit, and in the heap, as of the last `settle`. */
   #ownSteps: number;
   #heapSteps: number;
@@ -66,6 +72,7 @@ export class ScriptBudget {
     this.#record = chargesScripts(keyspace) ? keyspace.budget : undefined;
     this.#chargesCalls =
       keyspace.applyVersion >= recordBudgetApplyVersion && keyspace.declared === undefined;
+    this.#keepFactor = keyspace.declared === undefined ? 1 : crossingKeepFactor;
     this.#ownSteps = limits.steps;
     this.#heapSteps = limits.steps;
     this.#record?.beginScript();
@@ -79,6 +86,13 @@ export class ScriptBudget {
     this.settle();
   }
 
+  /** The call is about to look these keys up. */
+  useKeys(keys: readonly Buffer[]): void {
+    for (const { length } of keys) {
+      if (length > shortKeyBytes) this.#record?.spend(keyBytePrice * length);
+    }
+  }
+
   /**
    * The arguments of a write or a message stay in memory until the script ends, for the undo log,
    * key events and subscribers. `chargedBytes`: what the command has already paid for writing them.
@@ -86,7 +100,7 @@ export class ScriptBudget {
   keep(args: readonly Buffer[], chargedBytes = 0): void {
     let byteLength = -chargedBytes;
     for (const arg of args) byteLength += arg.length;
-    if (byteLength > 0) this.#record?.write(byteLength);
+    if (byteLength > 0) this.#record?.write(this.#keepFactor * byteLength);
   }
 
   /** Throws `BeyondBudgetError` when the record's steps have run out before the script's own. */

@@ -300,6 +300,7 @@ export class ScriptCalls {
     if (shortage !== undefined) return shortage;
     if (command.isWrite) this.#hasWritten = true;
     const keys = commandKeys(command, args);
+    this.#budget.useKeys(keys);
     if (isDeclaredOnly && keys.length === 0) return undeclaredKey;
     const partial = keys.length === 0 ? refusalOfPartialView(keyspace, command) : undefined;
     if (partial !== undefined) return partial;

@@ -147,6 +147,12 @@ describe('Scripts in the budget of a record', () => {
       assert.equal(run('EVAL', values, '0', 'v'.repeat(10_000)), null);
     });
 
+    it('charges each lookup of a long key', () => {
+      const script = "for i = 1, 500 do redis.call('get', KEYS[1]) end";
+      assert.equal(run('EVAL', script, '1', 'k'.repeat(500)), null);
+      assert.match(`${run('EVAL', script, '1', 'k'.repeat(2000))}`, tooMuch);
+    });
+
     it('charges compilation once for each script, whether or not it was cached', () => {
       const source = `local a = 0 ${'a = a + 1 '.repeat(100)} return a`;
       const sha1 = createHash('sha1').update(source).digest('hex');

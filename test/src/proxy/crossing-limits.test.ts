@@ -23,16 +23,22 @@ describe('The limits of scripts over two groups', () => {
 
   const longKey = `{a}${'x'.repeat(65_000)}`;
 
-  for (const calls of [
-    "redis.call('set', KEYS[1], 1, 'ex', 999)",
-    "redis.call('lpush', KEYS[1], 1) redis.call('lpop', KEYS[1])",
-  ]) {
+  it('aborts a script early that writes a long key thousands of times', () => {
+    const script = "for i=1,4200 do redis.call('set',KEYS[1],1,'ex',999) end";
+    assert.match(client.askWords(['EVAL', script, '2', longKey, 'b']), /^-ERR This takes more/);
+    assert.equal(client.ask('DBSIZE'), ':0');
+  });
+
+  for (const [calls, tooMany] of [
+    ["redis.call('set', KEYS[1], 1, 'ex', 999)", 270],
+    ["redis.call('lpush', KEYS[1], 1) redis.call('lpop', KEYS[1])", 180],
+  ] as const) {
     it(`counts the key events of ${calls}`, () => {
       const evaluate = (count: number) => {
         const script = `redis.call('incr', KEYS[2]) for i = 1, ${count} do ${calls} end return 1`;
         return client.askWords(['EVAL', script, '2', longKey, 'b']);
       };
-      assert.match(evaluate(300), /^-ERR .* Nothing was done/);
+      assert.match(evaluate(tooMany), /^-ERR .* Nothing was done/);
       assert.equal(client.ask('DBSIZE'), ':0');
       assert.equal(evaluate(3), ':1');
       assert.equal(client.ask('GET b'), '$1 1');
