@@ -23,12 +23,14 @@ import {
   notKnown,
   notReached,
   Placeholders,
+  putOff,
   type RoundCall,
   readRequest,
   refusalOfCrossing,
 } from '../../proxy/index.js';
 import { type Procedure, runProcedure, wait } from '../procedure.js';
 import { type Authors, authorsIn, noAuthors } from './authors.js';
+import { decisionTooLong, fitsLog } from './decision-size.js';
 import { type AskMessage, never, noRounds, readHeld, readRetried, underWay } from './messages.js';
 import { type Entrant, Round } from './round.js';
 import type { RoundLog } from './round-log.js';
@@ -206,6 +208,7 @@ export class RoundLeader {
     const { commands, scripts } = outcome;
     const debts = releases.filter(({ isOwed }) => isOwed);
     const args = roundArgs.decide({ paid: this.#takePaid(), debts, commands, scripts });
+    if (!fitsLog(args)) return this.#abortTooLong(entrants, releases);
     const reply = yield* wait<Reply | undefined>((done) => log.propose(args, done));
     if (reply !== 1) return this.#abandon(round);
     this.#undecided = undefined;
@@ -258,6 +261,15 @@ export class RoundLeader {
         });
       }
     });
+  }
+
+  /** Unlocks the slots without a decision. Of several transactions, each may fit on its own. */
+  #abortTooLong(entrants: readonly Entrant[], locks: readonly Debt[]): void {
+    this.#undecided = undefined;
+    for (const { group, loan } of locks) {
+      this.#release({ group, loan, release: packRelease({ loan, parts: [] }) });
+    }
+    for (const { call } of entrants) call.answer(entrants.length === 1 ? decisionTooLong : putOff);
   }
 
   /** The lenders ask what has become of it. */

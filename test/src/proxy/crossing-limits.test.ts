@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { recordLimits } from '../../../sqlite-sm/budget.js';
 import { raiseVersionArgs, roundsApplyVersion } from '../../../sqlite-sm/index.js';
+import { decisionLimits } from '../../../src/replica/rounds/decision-size.js';
 import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { type PlainClient, ScriptedProxy } from './scripted-groups.js';
 
 /** Only the coordinator's leader runs these scripts, so the limits need no new apply version. */
 describe('The limits of scripts over two groups', () => {
   const { steps } = recordLimits;
+  const { bytes } = decisionLimits;
   let proxy: ScriptedProxy;
   let client: PlainClient;
 
@@ -17,6 +19,7 @@ describe('The limits of scripts over two groups', () => {
   });
   afterEach(() => {
     recordLimits.steps = steps;
+    decisionLimits.bytes = bytes;
     proxy.close();
     removeDirectories();
   });
@@ -44,6 +47,21 @@ describe('The limits of scripts over two groups', () => {
       assert.equal(client.ask('GET b'), '$1 1');
     });
   }
+
+  it('refuses a decision by its finished bytes, and only the transaction that is too large', () => {
+    decisionLimits.bytes = 2000;
+    const other = proxy.client();
+    const script = (length: number) => `redis.call('set',KEYS[1],('x'):rep(${length}))`;
+    client.send(`EVAL ${script(3000)} 2 a b`);
+    other.send(`EVAL ${script(100)} 2 d c`);
+    proxy.world.run(1000);
+    assert.match(client.take(), /^-ERR The changes of this command are too large/);
+    assert.equal(other.take(), '$-1');
+    assert.equal(client.ask('EXISTS a', 'STRLEN d'), ':0 :100');
+    for (const { harness } of proxy.groups) {
+      assert.deepEqual([harness.machine.rounds.loans, harness.machine.rounds.debts], [[], []]);
+    }
+  });
 
   for (const name of ['EVAL', 'EVAL_RO']) {
     it(`gives a transaction of ${name} one budget`, () => {
