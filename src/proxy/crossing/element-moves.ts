@@ -151,7 +151,7 @@ function listMove(
     put: (element) => [push, target, element],
     ...{ probeSource: probeOf(source), probeTarget, nothing: null, placeholders },
   };
-  return moving(move, placeholders.draw(), true);
+  return moving(move, placeholders.draw(), 1);
 }
 
 function setMove(args: Args): Guess {
@@ -167,8 +167,17 @@ function setMove(args: Args): Guess {
   return moving(move, member);
 }
 
-/** Guesses that the target has the right type, and that the source gives this element or none. */
-function moving(move: Move, element: Buffer | undefined, isPlaceholder = false): Guess {
+/**
+ * A move that took the placeholder of a move without an element has learned nothing, and pushes
+ * another placeholder. After so many it guesses that there is no element, as between empty lists.
+ */
+const placeholdersMax = 4;
+
+/**
+ * Guesses that the target has the right type, and that the source gives this element or none.
+ * `placeholderCount`: above 0 when `element` is a placeholder, counting the earlier ones.
+ */
+function moving(move: Move, element: Buffer | undefined, placeholderCount = 0): Guess {
   const { placeholders } = move;
   return {
     commands: [move.take, element === undefined ? move.probeTarget : move.put(element)],
@@ -176,10 +185,13 @@ function moving(move: Move, element: Buffer | undefined, isPlaceholder = false):
       const isRefused = isErrorReply(put as Reply);
       const found = isRefused ? undefined : move.elementIn(taken as Reply);
       const next = found && (placeholders === undefined ? found : placeholders.resolve(found));
-      if (isPlaceholder) placeholders?.define(element as Buffer, next);
+      if (placeholderCount > 0) placeholders?.define(element as Buffer, next);
       if (isRefused) return refused(move);
       const isRight = found === undefined ? element === undefined : element?.equals(found) === true;
-      return isRight ? undefined : moving(move, next);
+      if (isRight) return undefined;
+      const isUnknown = found !== undefined && next === undefined;
+      if (!isUnknown || placeholderCount === placeholdersMax) return moving(move, next);
+      return moving(move, placeholders?.draw(), placeholderCount + 1);
     },
     replyOf: ([taken]) => taken as Reply,
   };

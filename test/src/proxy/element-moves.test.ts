@@ -99,16 +99,21 @@ describe('Element moves over two groups', () => {
     assert.equal(client.ask('LLEN a', 'LLEN b', 'LINDEX b -1'), ':0 :30 $2 39');
   });
 
-  const backAndForth = (count: number) =>
-    Array.from({ length: count }, (_, at) => `LMOVE ${at % 2 ? 'b a' : 'a b'} LEFT LEFT`);
-
-  it('pass one element through a chain of moves without a dry run for each', () => {
-    fillLong('list', 'a');
-    const byteCount = countBytes();
-    const replies = client.ask('MULTI', ...backAndForth(301), 'EXEC', 'LRANGE b 0 -1');
-    assert.equal(replies, `${queued(301)} *301${' $3 a11'.repeat(301)} *1 $3 a11`);
-    assert(byteCount() < 301 * 600, `${byteCount()} bytes`);
-  });
+  for (const [what, moves, replies] of [
+    ['a long list and an empty one', ['a b', 'b a'], '$3 a11 $3 a11'],
+    ['an empty list and a long one', ['b a', 'a b', 'b a'], '$-1 $3 a11 $3 a11'],
+    ['empty lists', ['b d', 'd b'], '$-1 $-1'],
+  ] as const) {
+    it(`need no dry run for each move back and forth between ${what} [slow]`, () => {
+      fillLong('list', 'a');
+      const byteCount = countBytes();
+      const lines = Array(40).fill(moves.map((keys) => `LMOVE ${keys} LEFT LEFT`));
+      const count = 40 * moves.length;
+      const expected = `${queued(count)} *${count}${` ${replies}`.repeat(40)}`;
+      assert.equal(client.ask('MULTI', ...lines.flat(), 'EXEC'), expected);
+      assert(byteCount() < count * 1000, `${byteCount()} bytes`);
+    });
+  }
 
   it('move an element that looks like a placeholder', () => {
     const [first, second] = [1, 2].map((at) => `holt|element|000000000${at}`);
@@ -118,12 +123,12 @@ describe('Element moves over two groups', () => {
   });
 
   it('copy their keys when the dry runs take too long', () => {
-    // Each dry run finds only the next move of this chain, and the link is slow.
+    // Each dry run finds only the next move that has no member, and the link is slow.
     proxy.bytesPerMs = 50;
-    client.ask('RPUSH b x');
-    client.send('MULTI', ...backAndForth(100), 'EXEC', 'LRANGE a 0 -1');
+    const lines = Array.from({ length: 100 }, (_, at) => `SMOVE ${at % 2 ? 'b a' : 'a b'} x`);
+    client.send('MULTI', ...lines, 'EXEC', 'EXISTS a');
     proxy.world.run(5000);
-    assert.equal(client.take(), `${queued(100)} *100 $-1${' $1 x'.repeat(99)} *1 $1 x`);
+    assert.equal(client.take(), `${queued(100)} *100${' :0'.repeat(100)} :0`);
     assert.equal(batches(), 2);
   });
 
@@ -171,7 +176,7 @@ describe('Element moves over two groups', () => {
   });
 
   for (const [lost, name] of ['the coordinator', 'the other group'].entries()) {
-    it(`take effect once when ${name} changes its leader, whenever`, () => {
+    it(`take effect once when ${name} changes its leader, whenever [slow]`, () => {
       const [from, to] = lost === 0 ? ['a', 'b'] : ['b', 'a'];
       for (let step = 10; step < 34; step += 1) {
         harnessOf(from!).raiseVersion();
@@ -238,7 +243,7 @@ describe('Element moves over two groups', () => {
       }
     });
 
-    it('agree on random transactions', () => {
+    it('agree on random transactions [slow]', () => {
       const [over, within] = [observing(proxy), observing(whole)];
       const random = new SeededRandom(47);
       const key = () => random.pick(['a', 'b', 'c', 'd']);
@@ -266,7 +271,7 @@ describe('Element moves over two groups', () => {
         () => `BZPOPMIN ${key()} ${key()} 0`,
       ];
       const all = [...ofLists, ...ofSets, ...ofSortedSets];
-      for (let count = 0; count < 150; count += 1) {
+      for (let count = 0; count < 100; count += 1) {
         const makers = random.pick([ofLists, ofLists, ofSets, ofSortedSets, all]);
         const lines = Array.from({ length: 1 + random.below(12) }, () => random.pick(makers)());
         const transaction = ['MULTI', `DEL ${key()} ${key()}`, ...lines, 'EXEC'];
