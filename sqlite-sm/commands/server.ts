@@ -45,9 +45,11 @@ const lent = errorReply(
  * that would be deleted.
  */
 function refusalOfFlush(
-  { slotMoves, rounds }: Keyspace,
+  { slotMoves, rounds, part }: Keyspace,
   slot: number | undefined,
 ): Reply | undefined {
+  // Its transaction has locked all slots in question.
+  if (part !== undefined) return undefined;
   if (slotMoves.outgoing.length > 0) return handedOver;
   const isLent = slot === undefined ? rounds.loans.length > 0 : rounds.isHeld(slot);
   return isLent ? lent : undefined;

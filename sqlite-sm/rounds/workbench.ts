@@ -200,9 +200,12 @@ export class Workbench {
     const keyspace = this.#keyspace;
     for (const { args } of commands) {
       // Whatever the command: only a digest is found.
-      const digest = args[1]?.length === 40 ? args[1].toString('latin1').toLowerCase() : '';
-      const script = this.state.scripts.find(digest);
-      if (script !== undefined) keyspace.scripts.add(digest, script.source, true);
+      const isOfScripts = args[0]?.toString('latin1', 0, 7) === 'script|';
+      for (const arg of isOfScripts ? args : args.slice(1, 2)) {
+        const digest = arg.length === 40 ? arg.toString('latin1').toLowerCase() : '';
+        const script = this.state.scripts.find(digest);
+        if (script !== undefined) keyspace.scripts.add(digest, script.source, true);
+      }
     }
     keyspace.settle();
   }

@@ -387,9 +387,26 @@ export class Dispatcher {
       const verdict = this.#access.check(connection, checkedRow(command), args);
       if (verdict !== undefined) return verdict;
     }
+    if (isMeant(command.asksGroups, args) && !this.#hasAskedGroups(connection)) return unfinished;
     const counts = this.#statistics.of(name);
     if (isNew) counts.calls += 1;
     return this.#calls.run(connection, command, counts, args);
+  }
+
+  /** A proxy asks the groups once for each transaction, and wakes it when they have answered. */
+  #hasAskedGroups(connection: Connection): boolean {
+    const claim = connection.claim!;
+    const { keyspaces } = this.#context;
+    if (keyspaces !== undefined && claim.groups === undefined) {
+      const isAnswered = keyspaces.ask(connection.session);
+      claim.groups = isAnswered() ? 'answered' : 'asked';
+      if (claim.groups === 'answered') return true;
+      this.#blocked.when(isAnswered, keyspaceTimeoutMs, () => {
+        claim.groups = 'answered';
+        connection.wake();
+      });
+    }
+    return claim.groups !== 'asked';
   }
 
   /**
@@ -442,7 +459,11 @@ export class Dispatcher {
     }
     const { transaction } = connection.session;
     // A leader is only needed for EXEC, which will wait for one.
-    const isQueueable = route.kind === 'here' || route.kind === 'noLeader' || route.kind === 'busy';
+    const isQueueable =
+      route.kind === 'here' ||
+      route.kind === 'noLeader' ||
+      route.kind === 'busy' ||
+      (route.kind === 'spread' && keys.length === 0);
     if (transaction !== undefined && isQueueable) {
       this.#statistics.hotKeys.see(selectedDatabase(connection.session), keys);
       return this.#transactions.queueData(connection, transaction, command, args);

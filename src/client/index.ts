@@ -34,6 +34,7 @@ export {
   anyRoom,
   concernsAllKeys,
   type HandingOver,
+  isKeyless,
   isOfKeyspace,
   type Room,
   roomOf,

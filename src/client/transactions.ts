@@ -37,7 +37,7 @@ import {
   TransactionRead,
   WatchRead,
 } from './connection/pending-command.js';
-import type { Room } from './connection/room.js';
+import { isKeyless, type Room } from './connection/room.js';
 import { unfinished } from './connection/steps.js';
 import type { Transaction } from './connection/transaction.js';
 import type { WatchedKeys } from './connection/watched-keys.js';
@@ -147,7 +147,9 @@ export class Transactions {
     const overflow = this.#overflow(connection, transaction, args);
     if (overflow !== undefined) return this.#gate.refuse(connection, overflow);
     const { database, slots } = transaction;
-    for (const slot of commandSlots(command, database, args)) slots.add(slot);
+    const needed = commandSlots(command, database, args);
+    for (const slot of needed) slots.add(slot);
+    if (needed.length === 0 && isKeyless(command, args)) transaction.needsAllGroups = true;
     // A replica runs MOVE where its key is, and answers with an error if the target is elsewhere.
     const other = this.#context.isProxy === true ? keyInOtherDatabase(command, args) : undefined;
     if (other !== undefined) slots.add(slotOf(other.db, other.name));
@@ -255,7 +257,8 @@ export class Transactions {
     if (connection.hasPendingRead) return this.#gate.hold(connection, 'order');
     // Only now: a slot may have moved since its command was queued. The former owner would send the
     // transaction back, and later commands of the client would overtake it at the new owner.
-    const slots = [...watched.slots, ...transaction.slots];
+    const ofGroups = transaction.needsAllGroups ? (this.#router.slotsOfGroups ?? []) : [];
+    const slots = [...watched.slots, ...transaction.slots, ...ofGroups];
     const slot = this.#join(slots);
     if (slot === undefined) return this.#refuseExec(connection, crossSlotReply);
     if (transaction.isFlawed) return this.#refuseExec(connection, abortReply);
@@ -269,10 +272,12 @@ export class Transactions {
     }
     const log = this.#log;
     const isRead = !transaction.hasWrites;
+    const ofAll = slots.length === 0 ? this.#router.route([], isRead, session) : undefined;
+    // Scripts without keys run once, wherever that is.
     const route =
-      slots.length === 0
-        ? this.#router.route([], isRead, session)
-        : this.#router.routeOfSlot(slot, isRead, session);
+      ofAll === undefined || ofAll.kind === 'spread'
+        ? this.#router.routeOfSlot(slot, isRead, session)
+        : ofAll;
     if (route.kind === 'here' && !log.isServing) {
       return this.#execReads(connection, command, transaction, route);
     }

@@ -41,6 +41,8 @@ export interface Router {
    * not. The answer holds for this turn only, because slots move.
    */
   join(slot: number, other: number): number | undefined;
+  /** One slot of each group that has any. Left out at a replica, which serves one group. */
+  readonly slotsOfGroups?: readonly number[];
   /** Some slots are lent to a round. Left out at a proxy, whose commands wait at the leaders. */
   readonly hasHeldSlots?: boolean;
 }

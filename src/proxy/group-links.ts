@@ -253,6 +253,11 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
     return this.#redirects.isActive && this.#redirects.isHeld(other) ? other : slot;
   }
 
+  get slotsOfGroups(): readonly number[] {
+    const { view } = this.#options;
+    return view.map.groups.flatMap(({ group }) => view.slotsOf(group)[0]?.[0] ?? []);
+  }
+
   #haveOneOwner(slot: number, other: number): boolean {
     const { view } = this.#options;
     const owner = view.ownerOf(slot);

@@ -7,9 +7,9 @@ export {
   hasWrites,
   type Part,
   recordOf,
-  refusalOfCrossing,
 } from './crossing/division.js';
 export { Placeholders } from './crossing/element-moves.js';
+export { isKeylessCall, keylessNeedsUpgrade, slotsInRanges } from './crossing/keyless-commands.js';
 export type { LinkRounds, RoundCall } from './crossing/link-rounds.js';
 export {
   answerFor,

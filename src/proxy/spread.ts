@@ -20,6 +20,7 @@ import {
   DatabaseSums,
   keySlot,
   type PackedSums,
+  slotCount,
 } from '../../sqlite-sm/index.js';
 import type { Gathering, PendingCommand, ReplyTarget, SpreadOf } from '../client/index.js';
 import { crossSlotReply } from '../client/index.js';
@@ -32,6 +33,12 @@ interface Part {
   readonly args: Buffer[];
   /** The positions of its keys among all keys. */
   readonly places: readonly number[];
+}
+
+/** A group, with one of its slots. */
+interface Owner {
+  readonly group: number;
+  readonly slot: number;
 }
 
 export interface Spread {
@@ -53,7 +60,7 @@ export function spreading(
   };
 }
 
-type Merge = (replies: readonly Reply[], parts: readonly Part[], random: () => number) => Reply;
+type Merge = (replies: readonly Reply[], parts: readonly Part[], random?: () => number) => Reply;
 
 /**
  * By the response policy in the tips of a command.
@@ -78,7 +85,8 @@ const specialMerges: Readonly<Record<string, Merge>> = {
   },
   randomkey: (replies, _parts, random) => {
     const names = replies.filter((name) => name !== null);
-    return names[Math.floor(random() * names.length)] ?? null;
+    const share = random?.() ?? keySlot(Buffer.from(names.join())) / slotCount;
+    return names[Math.floor(share * names.length)] ?? null;
   },
 };
 
@@ -101,15 +109,25 @@ function spreadOf(
   view: ClusterView,
   random: () => number,
 ): Spread | ErrorReply {
-  if (command.name === 'scan') return spreadScan(args, view);
+  if (command.keySpecs.length === 0) return spreadOverGroups(command, args, owners(view), random);
   // Otherwise some groups would find their part complete and write it.
   if (!keysAreWhole(command, args.length)) return wrongArity(command.name);
   const merge = mergeOf(command);
   if (merge === undefined) return crossSlotReply;
-  const parts =
-    command.keySpecs.length > 0
-      ? partsByGroup(command, args, view)
-      : owners(view).map(({ slot }) => ({ slot, args: argsOfPart(command, args), places: [] }));
+  const parts = partsByGroup(command, args, view);
+  return { parts, merge: (replies) => merge(replies, parts, random) };
+}
+
+/** Of a command without keys. `random` omitted: RANDOMKEY chooses by the keys that it is given. */
+export function spreadOverGroups(
+  command: Command,
+  args: readonly Buffer[],
+  all: readonly Owner[],
+  random?: () => number,
+): Spread {
+  if (command.name === 'scan') return spreadScan(args, all);
+  const merge = mergeOf(command) ?? oneOfThem;
+  const parts = all.map(({ slot }) => ({ slot, args: argsOfPart(command, args), places: [] }));
   return { parts, merge: (replies) => merge(replies, parts, random) };
 }
 
@@ -134,7 +152,7 @@ function keysAreWhole({ firstKey, lastKey, keyStep }: Command, argumentCount: nu
   return lastKey >= 0 || (argumentCount - firstKey) % keyStep === 0;
 }
 
-function owners(view: ClusterView): { readonly group: number; readonly slot: number }[] {
+function owners(view: ClusterView): Owner[] {
   return view.map.groups.flatMap(({ group, slots }) =>
     slots.length === 0 ? [] : [{ group, slot: slots[0]![0] }],
   );
@@ -175,10 +193,9 @@ function inPlaces(parts: readonly Part[], replies: readonly Reply[][]): Reply {
 const groupDigits = 2n ** 14n;
 const cursorMax = 2n ** 64n - 1n;
 
-function spreadScan(args: readonly Buffer[], view: ClusterView): Spread {
+function spreadScan(args: readonly Buffer[], all: readonly Owner[]): Spread {
   const given = parseCursor(args[1]!.toString('latin1'));
   const cursor = given ?? 0n;
-  const all = owners(view);
   const from = Number(cursor % groupDigits);
   // The group may be gone; then the scan continues with the next one. After the last group the scan
   // ends.

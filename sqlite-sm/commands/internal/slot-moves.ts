@@ -13,6 +13,8 @@ import { putArrivedKeys } from '../../moves/arrived-keys.js';
 import { takeScripts } from '../../moves/moved-scripts.js';
 import { purgeSlots } from '../../moves/purge-slots.js';
 import { type SlotRange, slotsIn } from '../../owned-slots.js';
+import type { Loan } from '../../rounds/open-rounds.js';
+import { decodePart } from '../../rounds/trial.js';
 import { parseInteger } from '../../values/integers.js';
 import { type Command, CommandTable, type DataCommand } from '../table.js';
 import { keepScriptCommand } from './keep-script.js';
@@ -67,12 +69,23 @@ function finishMove(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (move === undefined) return 0;
   if (move.isDone) return 1;
   if (move.batches !== batches) return otherBatch;
+  // The flush would delete these keys too, though their source may have committed it long ago.
+  if (keyspace.rounds.loans.some(hasFlush)) {
+    keyspace.slotMoves.abort(number);
+    return 0;
+  }
   const hadSlots = keyspace.ownedSlots.ranges.length > 0;
   keyspace.slotMoves.finish(number, clockMs);
   if (scripts !== undefined) takeScripts(keyspace, scripts, hadSlots);
   // Versions must differ from all that clients have seen at the source.
   keyspace.numbers.raise(counter);
   return 1;
+}
+
+function hasFlush({ parts }: Loan): boolean {
+  return parts.some((part) =>
+    decodePart(part).commands.some(({ args }) => /^flush(?:all|db)$/i.test(String(args[0]))),
+  );
 }
 
 /** Returns 1 when it is too late, because the group owns the slots. */

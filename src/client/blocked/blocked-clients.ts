@@ -26,6 +26,8 @@ export class BlockedClients {
   readonly #clients = new Map<Connection, BlockedClient>();
   /** The clients whose condition has to be checked. */
   readonly #asked = new Map<Connection, () => boolean>();
+  /** See `when`. */
+  readonly #conditions = new Map<() => void, () => boolean>();
   /** See `whenFree`. */
   readonly #whenFree = new Set<() => void>();
 
@@ -68,10 +70,22 @@ export class BlockedClients {
 
   /** Something has changed: answers the clients whose condition is met. */
   check(): void {
+    for (const [goOn, isDone] of this.#conditions) if (isDone()) goOn();
     if (this.#asked.size === 0) return;
     for (const [connection, isDone] of [...this.#asked]) {
       if (isDone()) this.#answer(connection, this.#clients.get(connection)!.blocking.reply);
     }
+  }
+
+  /** Calls back once: when `check` finds the condition met, or after `ms` at the latest. */
+  when(isDone: () => boolean, ms: number, callback: () => void): void {
+    const goOn = (): void => {
+      cancel();
+      this.#conditions.delete(goOn);
+      callback();
+    };
+    const cancel = this.#timers.after(ms, goOn);
+    this.#conditions.set(goOn, isDone);
   }
 
   /** Calls back once: at the next `onSlotsFree`, or after `ms` at the latest. */

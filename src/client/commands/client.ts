@@ -17,6 +17,7 @@ import { arg } from '../../../sqlite-sm/index.js';
 import { clientLine, redirectOf } from '../client-line.js';
 import { ClientTracking } from '../connection/client-tracking.js';
 import { Session } from '../connection/session.js';
+import { finish, type Steps } from '../connection/steps.js';
 import type { ClientView, ServerContext } from '../server-context.js';
 import { badClientName, isPrintable } from './connection.js';
 import { container, helpRow, runSubcommand } from './containers.js';
@@ -94,10 +95,17 @@ function noTouch(_context: ServerContext, session: Session, args: readonly Buffe
 
 // ------------------------------------------------------------------------------ tracking
 
+const prefixesOfStep = 256;
+
 /** CLIENT TRACKING ON|OFF [REDIRECT id] [BCAST] [PREFIX prefix …] [OPTIN] [OPTOUT] [NOLOOP] */
-function tracking(context: ServerContext, session: Session, args: readonly Buffer[]): Reply {
+function* tracking(
+  context: ServerContext,
+  session: Session,
+  args: readonly Buffer[],
+): Steps<Reply> {
   const mode = parseTracking(context, args);
   if ('kind' in mode) return mode;
+  if (mode.prefixes.size > 1) yield;
   const isOn = parseSwitch(args[2]!);
   if (isOn === undefined) return errors.syntax;
   if (!isOn) {
@@ -106,7 +114,13 @@ function tracking(context: ServerContext, session: Session, args: readonly Buffe
   }
   const refusal = refusalOfMode(mode, session.tracking);
   if (refusal !== undefined) return errorReply(`ERR ${refusal}`);
+  const prefixes = [...mode.prefixes];
+  mode.prefixes.clear();
   context.tracking.start(session, mode);
+  for (const [at, prefix] of prefixes.entries()) {
+    if (at % prefixesOfStep === 1) yield;
+    context.tracking.addPrefix(session, prefix);
+  }
   return okReply;
 }
 
@@ -704,7 +718,8 @@ const subcommands: Subcommands = {
     ],
     since: '6.0.0',
     summary: 'Choose whether this client is told when keys change that it has read.',
-    run: tracking,
+    run: (...call) => finish(tracking(...call)),
+    steps: tracking,
   },
   trackinginfo: {
     ...usual,

@@ -518,9 +518,14 @@ export class Connection implements ReplyTarget {
     setImmediate(() => {
       this.#spentMicroseconds = 0;
       this.#isGivingWay = false;
-      if (this.#exec !== undefined) this.#resumeExec(this.#exec);
-      this.resume();
+      this.wake();
     });
+  }
+
+  /** Continues a transaction that has paused, and later commands. */
+  wake(): void {
+    if (this.#exec !== undefined) this.#resumeExec(this.#exec);
+    this.resume();
   }
 
   #resumeExec(exec: ExecReply): void {

@@ -39,6 +39,8 @@ function sharedStateOf([name]: readonly Buffer[]): SharedState | undefined {
 export interface Claim {
   readonly states: ReadonlySet<SharedState>;
   isOver: boolean;
+  /** At a proxy, for INFO and the like. Undefined: no command has needed them yet. */
+  groups?: 'asked' | 'answered';
 }
 
 /** Keeps paused transactions atomic for the clients of a port. */

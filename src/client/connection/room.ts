@@ -6,6 +6,7 @@
 import { defaultRequestLimits, type ErrorReply } from '../../../resp/index.js';
 import {
   type Command,
+  commandKeys,
   findSubcommand,
   type MemoryBudget,
   needsRoom,
@@ -47,6 +48,11 @@ export function concernsAllKeys({ flags, keySpecs, movesSlots }: Command): boole
 /** It sees or changes keys which it does not name, as DBSIZE and FLUSHDB do. */
 export function isOfKeyspace({ keySpecs, subcommands, categories }: Command): boolean {
   return keySpecs.length === 0 && subcommands === undefined && categories.includes('@keyspace');
+}
+
+/** It names no keys, and is no script, which may use keys all the same. */
+export function isKeyless(command: Command, args: readonly Buffer[]): boolean {
+  return !command.hasCountedKeys && commandKeys(command, args).length === 0;
 }
 
 export interface RoomOptions {

@@ -61,6 +61,8 @@ export class Transaction {
   isAboutAllKeys = false;
   /** It contains a command that sees or changes keys which it does not name. */
   looksAtAllKeys = false;
+  /** It contains a command without keys that each group has to run, such as SCRIPT EXISTS. */
+  needsAllGroups = false;
   /** It contains a script, which may need some. */
   hasScripts = false;
   /** The same, or a script that only reads. */

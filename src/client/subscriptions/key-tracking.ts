@@ -91,6 +91,12 @@ export class KeyTracking {
     if (!wasInUse) this.#options.onUse();
   }
 
+  /** For a client that has started with BCAST. */
+  addPrefix(session: Session, prefix: string): void {
+    session.tracking!.prefixes.add(prefix);
+    this.#prefixes.add(prefix, session);
+  }
+
   /** The keys that the client has read stay in the table until they change, as in Redis. */
   end(session: Session): void {
     const { tracking } = session;

@@ -36,9 +36,10 @@ import { frameKind } from '../frames.js';
 import { GroupCommands, otherIdOf } from '../group-commands.js';
 import { type GroupLink, type GroupLinkOptions, unansweredBytesMax } from '../group-link.js';
 import { decodeOwn, slotsOf } from '../records.js';
-import { type Division, divide, hasWrites, refusalOfCrossing } from './division.js';
+import { type Division, divide, hasWrites } from './division.js';
 import { Placeholders } from './element-moves.js';
 import { type Asked, askedBy, type Job, keyCountOf } from './jobs.js';
+import { isKeylessCall, keylessNeedsUpgrade } from './keyless-commands.js';
 import { MomentReads } from './moment-reads.js';
 import { ReadOrder } from './read-order.js';
 import { mustCopy, notKnown, notReached, packRequest, putOff, readAnswer } from './requests.js';
@@ -215,11 +216,11 @@ export class Crossing {
     // Before anything else is done with each of them.
     if (keyCountOf(record) > keysMax) return this.#split(lane, tooManyKeys, record);
     const asked = askedBy(record);
-    const refusal = refusalOfCrossing(asked);
-    if (refusal !== undefined) return this.#answer(lane, [refusal]);
     const division = this.#divide(job, asked);
     if (division === undefined) return this.#rest(lane);
+    if (division.refusal !== undefined) return this.#answer(lane, [division.refusal]);
     if (!this.isUsable) return this.#split(lane, crossSlotReply);
+    if (asked.commands.some(isKeylessCall)) return this.#askWithKeyless(lane, asked, division);
     const isRead = !hasWrites(asked) && !division.needsContents && job.readTries < readTriesMax;
     if (isRead) this.#read(lane, asked, division);
     else this.#ask(lane, division.needsContents ? [asked] : this.#joined(lane, asked));
@@ -246,6 +247,15 @@ export class Crossing {
     });
   }
 
+  /** It needs locks even if it only reads. A leader of release 0.5.0 would close its link. */
+  #askWithKeyless(lane: Lane, asked: Asked, division: Division): void {
+    const links = [...division.parts.keys()].map(this.#options.linkOf);
+    for (const link of links) link.wake();
+    if (!links.every((link) => link.isOpen)) return this.#rest(lane);
+    if (links.every((link) => link.knows(recordBudgetApplyVersion))) this.#ask(lane, [asked]);
+    else this.#answer(lane, [keylessNeedsUpgrade]);
+  }
+
   /** The first job of the lane, and those behind it that can be one transaction with it. */
   #joined({ jobs }: Lane, first: Asked): Asked[] {
     const joined = [first];
@@ -259,7 +269,7 @@ export class Crossing {
       const next = askedBy(decodeOwn(record));
       commandCount += next.commands.length;
       if (commandCount > joinedCommandsMax || next.watched.length > 0 || next.abortsOnError) break;
-      if (refusalOfCrossing(next) !== undefined) break;
+      if (next.commands.some(isKeylessCall)) break;
       if (this.#divide(jobs[at]!, next)?.needsContents !== false) break;
       joined.push(next);
     }

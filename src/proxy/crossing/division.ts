@@ -6,7 +6,7 @@
 //              names of its keys, and the crossing group runs the transaction
 
 import type { ErrorReply, Reply } from '../../../resp/index.js';
-import { errorReply, isErrorReply } from '../../../resp/index.js';
+import { isErrorReply } from '../../../resp/index.js';
 import {
   type Command,
   commandByteLength,
@@ -16,6 +16,7 @@ import {
   encodeTransaction,
   type NamedKey,
   readKind,
+  type SlotRange,
   slotOf,
   transactionByteLength,
   usedKeys,
@@ -25,6 +26,12 @@ import type { ClusterView } from '../../cluster/index.js';
 import { commandOf, isGrowing } from '../records.js';
 import { spreadOfKeys } from '../spread.js';
 import { firstGuess, type Guess, type Placeholders } from './element-moves.js';
+import {
+  isKeylessCall,
+  keylessPiecesOf,
+  refusalOnCopies,
+  slotsInRanges,
+} from './keyless-commands.js';
 
 export type Call = Pick<DecodedCommand, 'kind' | 'db' | 'args'>;
 type Watched = DecodedTransaction['watched'];
@@ -45,12 +52,16 @@ export interface Part {
   readonly commands: Call[];
   /** Of watched keys and of commands. A slot may be there twice. */
   readonly slots: number[];
+  /** Locked for commands without keys. They are among `slots`, too. */
+  readonly locked: Set<readonly SlotRange[]>;
   /** Without `needsContents`: one of the client's commands is refused when there is no room. */
   isGrowing: boolean;
 }
 
 export interface Division {
   readonly needsContents: boolean;
+  /** The transaction cannot run. */
+  readonly refusal?: ErrorReply | undefined;
   /** By group. */
   readonly parts: ReadonlyMap<number, Part>;
   /** Those of the commands. */
@@ -65,19 +76,6 @@ export interface Division {
 }
 
 type RepliesOf = (group: number) => readonly Reply[];
-
-const withoutKeys = errorReply(
-  'CROSSSLOT A transaction with keys of several groups cannot have a command about all keys',
-);
-
-/** The error for a transaction that no round can run. */
-export function refusalOfCrossing({ commands }: CrossingTransaction): ErrorReply | undefined {
-  const isAboutAll = ({ db, args, kind }: Call): boolean => {
-    const command = commandOf({ args, kind });
-    return !command.hasCountedKeys && usedKeys(command, db, args).length === 0;
-  };
-  return commands.some(isAboutAll) ? withoutKeys : undefined;
-}
 
 /** Where the replies of a command are: in which parts, and at which places. */
 interface Sources {
@@ -99,12 +97,21 @@ export function divide(
   const calls = transaction.commands.map((call) => {
     const command = commandOf(call);
     const keys = usedKeys(command, call.db, call.args);
-    return { call, keys, pieces: piecesOf(command, call, keys.map(groupOf), view, placeholders) };
+    const pieces: Pieces | undefined = isKeylessCall(call)
+      ? keylessPiecesOf(call, view)
+      : piecesOf(command, call, keys.map(groupOf), view, placeholders);
+    return { call, keys, pieces };
   });
   const parts = new Map<number, Part>();
   const partOf = (group: number): Part => {
     if (!parts.has(group)) {
-      parts.set(group, { watched: [], commands: [], slots: [], isGrowing: false });
+      parts.set(group, {
+        watched: [],
+        commands: [],
+        slots: [],
+        locked: new Set(),
+        isGrowing: false,
+      });
     }
     return parts.get(group)!;
   };
@@ -122,17 +129,22 @@ export function divide(
         args: [existsName, key.name],
       });
     }
-    return { needsContents: true, parts, keys, merge: () => [] };
+    const refusal = refusalOnCopies(transaction.commands);
+    return { needsContents: true, refusal, parts, keys, merge: () => [] };
   }
   const sources: Sources[] = calls.map(({ call, pieces }) => ({
-    places: pieces!.each.map(({ group, args }) => {
+    places: pieces!.each.map(({ group, args, locked }) => {
       const part = partOf(group);
+      if (locked !== undefined && !part.locked.has(locked)) {
+        part.locked.add(locked);
+        part.slots.push(...slotsInRanges(locked));
+      }
       part.isGrowing ||= isGrowing(call);
       return [group, part.commands.push({ kind: call.kind, db: call.db, args }) - 1];
     }),
     merge: pieces!.merge,
   }));
-  return inParts(parts, keys, sources);
+  return parts.has(0) ? undefined : inParts(parts, keys, sources);
 }
 
 function inParts(
@@ -178,7 +190,11 @@ function repliesAt(places: Sources['places'], repliesOf: RepliesOf): Reply[] {
 }
 
 interface Pieces {
-  readonly each: readonly { readonly group: number; readonly args: readonly Buffer[] }[];
+  readonly each: readonly {
+    readonly group: number;
+    readonly args: readonly Buffer[];
+    readonly locked?: readonly SlotRange[];
+  }[];
   readonly merge: Sources['merge'];
 }
 

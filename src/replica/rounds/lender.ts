@@ -21,9 +21,11 @@ import { type CommandVersions, type Room, uncertainReply } from '../../client/in
 import type { ClusterView } from '../../cluster/index.js';
 import {
   FrameError,
+  isKeylessCall,
+  keylessNeedsUpgrade,
   type RoundCall,
   readTransaction,
-  refusalOfCrossing,
+  slotsInRanges,
   slotsOf,
   versionOf,
 } from '../../proxy/index.js';
@@ -125,7 +127,8 @@ export class Lender {
   /** Throws as `#check`. */
   retry(call: RoundCall, { loan: number, fetchedFrom, corrected }: RetryMessage): void {
     const { log, machine } = this.#options;
-    for (const record of corrected.values()) this.#check({ record, isGrowing: false });
+    // Throws for an invalid part, as `#check` does.
+    for (const record of corrected.values()) slotsOf(readTransaction(record));
     log.atTurnEnd(() => {
       const loan = machine.rounds.loans.find((each) => each.number === number);
       if (loan === undefined || !log.isServing) return call.answer(uncertainReply);
@@ -145,15 +148,21 @@ export class Lender {
   }
 
   /** Throws `FrameError`: an entry with an invalid part would end every replica. */
-  #check({ record, isGrowing }: AskedPart) {
-    const { owns, held, room } = this.#options;
+  #check({ record, isGrowing, locked }: AskedPart) {
+    const { owns, held, room, versions } = this.#options;
     const part = readTransaction(record);
-    if (refusalOfCrossing(part) !== undefined) throw new FrameError('a part names no keys');
-    const slots = slotsOf(part);
+    const hasKeyless = part.commands.some(isKeylessCall);
+    if (hasKeyless && locked.length === 0) throw new FrameError('a part names no keys');
+    if (hasKeyless && !versions.has(recordBudgetApplyVersion, 0)) {
+      const refusal: PartOutcome = { kind: 'refused', reply: keylessNeedsUpgrade };
+      return { slots: [], refusal, version: roundsApplyVersion };
+    }
+    const slots = [...slotsOf(part), ...slotsInRanges(locked)];
     const isFree = slots.every((slot) => owns(slot) && !held.has(slot));
     const reply = isGrowing ? room.refusal : undefined;
     const refusal: PartOutcome | undefined = !isFree ? later : reply && { kind: 'refused', reply };
-    return { slots, refusal, version: versionOf(part, record.length) };
+    const version = hasKeyless ? recordBudgetApplyVersion : 1;
+    return { slots, refusal, version: Math.max(version, versionOf(part, record.length)) };
   }
 
   /** Also for a loan that is not known here: only an entry shows that no newer leader has it. */

@@ -16,7 +16,13 @@ import {
   type Reply,
   unpackReply,
 } from '../../../resp/index.js';
-import type { PartOutcome, Shortage, Trial } from '../../../sqlite-sm/index.js';
+import {
+  type PartOutcome,
+  type Shortage,
+  type SlotRange,
+  slotCount,
+  type Trial,
+} from '../../../sqlite-sm/index.js';
 import type { Author } from '../../client/index.js';
 import { FrameError } from '../../proxy/index.js';
 import type { Authors } from './authors.js';
@@ -26,6 +32,8 @@ export interface AskedPart {
   readonly record: Buffer;
   /** It is refused where there is no room. */
   readonly isGrowing: boolean;
+  /** Slots to lock for its commands without keys. */
+  readonly locked: readonly SlotRange[];
 }
 
 export interface HoldMessage {
@@ -104,7 +112,7 @@ export function packMessage(message: RoundMessage): Buffer {
   switch (message.kind) {
     case 'hold': {
       const { round, crossingGroup, stampMs, fetchedFrom, parts, hasGuesses } = message;
-      const packed = parts.map(({ record, isGrowing }) => [record, isGrowing]);
+      const packed = parts.map(({ record, isGrowing, locked }) => [record, isGrowing, locked]);
       return packedReply(['hold', round, crossingGroup, stampMs, fetchedFrom, packed, hasGuesses]);
     }
     case 'retry':
@@ -131,8 +139,13 @@ export function readMessage(body: Buffer): RoundMessage {
         stampMs: numberOf(rest[2]),
         fetchedFrom: numberOf(rest[3]),
         parts: listOf(rest[4]).map((part) => {
-          const [record, isGrowing] = listOf(part);
-          return { record: bytesOf(record), isGrowing: isGrowing === true };
+          // Release 0.5.0 sends two elements.
+          const [record, isGrowing, locked = []] = listOf(part);
+          return {
+            record: bytesOf(record),
+            isGrowing: isGrowing === true,
+            locked: listOf(locked).map(rangeOf),
+          };
         }),
         hasGuesses: rest[5] === true,
       };
@@ -245,6 +258,12 @@ function unpack(body: Buffer): Reply {
 function listOf(value: Reply | undefined): readonly Reply[] {
   if (Array.isArray(value)) return value;
   throw new FrameError('a message of a round lacks a list');
+}
+
+function rangeOf(value: Reply): SlotRange {
+  const [first, last] = [numberOf(listOf(value)[0]), numberOf(listOf(value)[1])];
+  if (Number.isInteger(first) && first <= last && last < slotCount) return [first, last];
+  throw new FrameError('a message of a round has an invalid range of slots');
 }
 
 function bytesOf(value: Reply | undefined): Buffer {

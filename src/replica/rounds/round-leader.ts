@@ -26,7 +26,6 @@ import {
   putOff,
   type RoundCall,
   readRequest,
-  refusalOfCrossing,
 } from '../../proxy/index.js';
 import { type Procedure, runProcedure, wait } from '../procedure.js';
 import { type Authors, authorsIn, noAuthors } from './authors.js';
@@ -84,8 +83,6 @@ export class RoundLeader {
 
   onRequest(call: RoundCall): void {
     const request = readRequest(call.body);
-    const refusal = refusalOfCrossing(request.transaction);
-    if (refusal !== undefined) return call.answer(refusal);
     this.#waiting.push({ ...request, call });
     if (this.#isWorking) return;
     this.#isWorking = true;
@@ -171,6 +168,10 @@ export class RoundLeader {
       const isFull = isAlone || commandCount > commandsMax || byteLength > bytesMax;
       if (isFull && entrants.length > 0) break;
       taken += 1;
+      if (division?.refusal !== undefined) {
+        call.answer(division.refusal);
+        continue;
+      }
       // Each is asked, so that all links open at once.
       const unreached = [...(division?.parts.keys() ?? [])].filter((group) => !log.reaches(group));
       // A group without slots may be removed as soon as it has no open round.

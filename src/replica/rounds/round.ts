@@ -107,7 +107,8 @@ export class Round {
       const needsRoom = division.needsContents
         ? transaction.commands.some(mayBringData)
         : part.isGrowing;
-      asked.parts.push({ record: recordOf(part), isGrowing: needsRoom });
+      const locked = [...part.locked].flat();
+      asked.parts.push({ record: recordOf(part), isGrowing: needsRoom, locked });
       if (!division.needsContents) asked.fetchedFrom = asked.parts.length;
       if (division.correct !== undefined) asked.hasGuesses = true;
     }

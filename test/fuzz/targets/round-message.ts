@@ -18,7 +18,8 @@ function make(random: Random): Buffer {
   const number = (): number => pick(random, [0, 1, 300, 2 ** 40]);
   const bytes = (): Buffer => randomBytes(random, randomInteger(random, 0, 20));
   const parts = Array.from({ length: randomInteger(random, 0, 3) }, () => {
-    return { record: bytes(), isGrowing: random() < 0.5 };
+    const locked = random() < 0.5 ? [] : [[0, randomInteger(random, 0, 16383)] as const];
+    return { record: bytes(), isGrowing: random() < 0.5, locked };
   });
   const [round, group, stampMs] = [bytes().toString('hex'), number(), number()];
   const hasGuesses = random() < 0.5;

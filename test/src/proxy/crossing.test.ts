@@ -157,12 +157,6 @@ describe('Commands over two groups', () => {
     assert.match(client.ask('RENAME b a'), /^-MISCONF /);
   });
 
-  it('refuses a command about all keys in such a transaction', () => {
-    const replies = client.ask('MULTI', 'SET b 1', 'SELECT 16', 'FLUSHDB', 'EXEC');
-    assert.match(replies, /-CROSSSLOT A transaction with keys of several groups/);
-    assert.equal(client.ask('SELECT 0', 'GET b'), '+OK $2 10');
-  });
-
   it('takes 20,000 commands in a transaction', () => {
     const commands = Array.from({ length: 20_000 }, (_, at) => `INCR k${at % 1000}`);
     client.send('MULTI', ...commands, 'EXEC');
