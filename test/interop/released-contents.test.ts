@@ -1,0 +1,95 @@
+// What release 0.5.0 stored opens completely: keys of every type, functions, scripts and users.
+//
+// The archive is too large for the repository: see test/released/README.md.
+
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import fs from 'node:fs';
+import { join, relative, resolve } from 'node:path';
+import { releasedCluster, trustDatabases } from '../released/released-directory.js';
+import { readExpectedContents, typedContentsOf } from '../released/typed-contents.js';
+import type { ClusterUnderTest, ReplicaUnderTest } from './cluster-under-test.js';
+import { eventually } from './eventually.js';
+import { RespConnection } from './resp-connection.js';
+
+const fixtures = resolve(import.meta.dirname, '../../../test/released');
+const folder = resolve(fixtures, '../../../shared/released/5283fc3');
+const script = "return redis.call('incrby', KEYS[1], ARGV[1])";
+/** One in each group. */
+const newKeys = ['{b}new', '{c}new', '{a}new'];
+
+const describeIfPresent = fs.existsSync(folder) ? describe : describe.skip;
+
+describeIfPresent('The directories of release 0.5.0', function () {
+  this.timeout(600_000);
+  let cluster: ClusterUnderTest;
+  let client: RespConnection;
+
+  before(async () => {
+    cluster = await releasedCluster({
+      archive: relative(fixtures, join(folder, 'data.tar.xz')),
+      basePorts: [10_100, 10_200, 10_300],
+      groupCount: 3,
+    });
+    trustDatabases(cluster);
+    // Server 1 rebuilds its state from snapshots and logs, as after a power loss.
+    for (const group of cluster.groups) {
+      fs.rmSync(join(cluster.server(1).replica(group).directory, 'live.db.marker'));
+    }
+    const options = ['--enable-debug-command', 'yes'];
+    await Promise.all(cluster.servers.map((server) => server.start(options)));
+    await Promise.all(cluster.groups.map((group) => cluster.leaderOf(group)));
+    client = await RespConnection.open(cluster.server(1).basePort);
+  });
+  after(() => {
+    client?.close();
+    cluster?.dispose();
+  });
+
+  it('give every replica the same data, with its live.db or without', async () => {
+    for (const group of cluster.groups) {
+      const digests = cluster.servers.map((server) => digestOf(server.replica(group)));
+      assert.equal(new Set(await Promise.all(digests)).size, 1, `group ${group}`);
+    }
+    assert.equal(cluster.logText().match(/"startedFrom":"live"/g)?.length, 6);
+  });
+
+  it('have all keys, and no others', async () => {
+    const expected = readExpectedContents(join(folder, 'expected.json.gz'));
+    const found = await typedContentsOf(client);
+    assert.deepEqual(Object.keys(found).sort(), Object.keys(expected).sort());
+    for (const name of Object.keys(expected)) assert.deepEqual(found[name], expected[name], name);
+  });
+
+  it('have the function and the script in every group', async () => {
+    const sha1 = createHash('sha1').update(script).digest('hex');
+    for (const key of newKeys) {
+      assert.equal(await client.call('FCALL', 'twice', 1, key, 21), 42);
+      assert.equal(await client.call('EVALSHA', sha1, 1, key, 5), 5);
+    }
+  });
+
+  it('have the user with its password and permissions', async () => {
+    assert.deepEqual(await client.call('ACL', 'USERS'), ['ann', 'default']);
+    assert.match(String(await client.call('AUTH', 'ann', 'beaver')), /^-WRONGPASS/);
+    assert.equal(await client.call('AUTH', 'ann', 'otter'), 'OK');
+    assert.equal(await client.call('GET', 'a:1'), 'of ann');
+    assert.equal(await client.call('SET', 'a:2', 'new'), 'OK');
+    assert.match(String(await client.call('GET', 'b')), /^-NOPERM/);
+    assert.match(String(await client.call('DEL', 'a:1')), /^-NOPERM/);
+  });
+});
+
+/** Waits while the replica is starting or catching up. */
+function digestOf(replica: ReplicaUnderTest): Promise<string> {
+  return eventually('the replica gives its digest', async () => {
+    const connection = await replica.connect();
+    try {
+      const [, digest] = await connection.pipeline([['READONLY'], ['DEBUG', 'DIGEST']]);
+      assert.match(String(digest), /^[0-9a-f]{40}$/);
+      return String(digest);
+    } finally {
+      connection.close();
+    }
+  });
+}
