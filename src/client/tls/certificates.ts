@@ -2,7 +2,12 @@
 // certificates come, as OpenSSL needs them.
 
 import { constants, createPrivateKey, X509Certificate } from 'node:crypto';
-import { createSecureContext, type SecureContext, type SecureVersion } from 'node:tls';
+import {
+  createSecureContext,
+  DEFAULT_CIPHERS,
+  type SecureContext,
+  type SecureVersion,
+} from 'node:tls';
 import { DirectoryError } from '../../disk/index.js';
 import type { ServerOptions } from '../../options/index.js';
 
@@ -84,7 +89,7 @@ function makeContext(options: CertificateOptions, parts: ContextParts): SecureCo
       ...parts,
       minVersion,
       maxVersion,
-      ...(ciphers !== '' && { ciphers }),
+      ...(ciphers !== '' && { ciphers: withDefaults(ciphers) }),
       // No session is resumed: each connection proves anew that its certificate is valid.
       secureOptions: constants.SSL_OP_NO_TICKET,
     });
@@ -93,6 +98,18 @@ function makeContext(options: CertificateOptions, parts: ContextParts): SecureCo
     const names = ciphers === '' ? '' : ` with the ciphers ${ciphers}`;
     throw new DirectoryError(`Cannot use the certificate for TLS${names}: ${reason}`, { cause });
   }
+}
+
+/**
+ * Node.js takes one list for TLS 1.2 and 1.3, and turns off a version that has no cipher in it.
+ * Only `tls-protocols` may do that, so such a version keeps its default ciphers.
+ */
+function withDefaults(ciphers: string): string {
+  const isOfTls13 = (name: string): boolean => /^!?TLS_/.test(name);
+  const given = ciphers.split(':').filter((name) => name !== '');
+  const versions = new Set(given.map(isOfTls13));
+  const defaults = DEFAULT_CIPHERS.split(':').filter((name) => !versions.has(isOfTls13(name)));
+  return [...given, ...defaults].join(':');
 }
 
 const protocols: readonly SecureVersion[] = ['TLSv1.2', 'TLSv1.3'];

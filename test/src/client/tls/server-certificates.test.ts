@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import fs from 'node:fs';
+import net from 'node:net';
 import os from 'node:os';
 import { join } from 'node:path';
+import tls from 'node:tls';
 import type { CertificateOptions } from '../../../../src/client/tls/certificates.js';
 import { ServerCertificates } from '../../../../src/client/tls/server-certificates.js';
 import { makeAuthority, makeCertificate, type TestCertificate } from '../../../certificates.js';
@@ -100,6 +103,43 @@ describe('The certificates of a server', () => {
     }
     assert.equal(daysLeft(open({ tlsKeyFile: locked, tlsKeyFilePass: 'secret' })), 30);
     assert.equal(open({ tlsCertFile: '', tlsKeyFile: '' }), undefined);
+  });
+
+  /** The cipher that a client of each version gets; undefined when it is refused. */
+  async function ciphersWith(given: Partial<CertificateOptions>): Promise<(string | undefined)[]> {
+    opened?.stop();
+    const secureContext = open(given).present.context;
+    const listener = net.createServer((socket) => {
+      const secure = new tls.TLSSocket(socket, { isServer: true, secureContext });
+      secure.on('error', () => secure.destroy()).resume();
+    });
+    await once(listener.listen(0, '127.0.0.1'), 'listening');
+    const { port } = listener.address() as net.AddressInfo;
+    const ciphers = (['TLSv1.2', 'TLSv1.3'] as const).map(async (version) => {
+      const only = { minVersion: version, maxVersion: version, rejectUnauthorized: false };
+      const client = tls.connect({ host: '127.0.0.1', port, ...only });
+      const isAccepted = await once(client, 'secureConnect').then(Boolean, () => false);
+      const cipher = isAccepted ? client.getCipher().name : undefined;
+      client.destroy();
+      return cipher;
+    });
+    return Promise.all(ciphers).finally(() => listener.close());
+  }
+
+  it('ciphers for one version of TLS leave the other version as it is', async () => {
+    const [default12, default13] = await ciphersWith({});
+    assert(default12 !== undefined && default13 !== undefined);
+    const tlsCiphers = 'ECDHE-ECDSA-CHACHA20-POLY1305';
+    const tlsCiphersuites = 'TLS_CHACHA20_POLY1305_SHA256';
+    for (const [given, expected] of [
+      [{ tlsCiphersuites }, [default12, tlsCiphersuites]],
+      [{ tlsCiphers }, [tlsCiphers, default13]],
+      [{ tlsCiphers, tlsCiphersuites }, [tlsCiphers, tlsCiphersuites]],
+      [{ tlsCiphersuites, tlsProtocols: 'TLSv1.2' }, [default12, undefined]],
+      [{ tlsCiphers, tlsProtocols: 'TLSv1.3' }, [undefined, default13]],
+    ] as const) {
+      assert.deepEqual(await ciphersWith(given), expected, JSON.stringify(given));
+    }
   });
 
   it('follow a symbolic link that is changed, as Kubernetes does', async () => {
