@@ -295,7 +295,9 @@ function tlsOfServers(): ConnectionOptions | undefined {
 /** The servers inherit the same variables. */
 function password(): string | undefined {
   const { HOLT_REQUIREPASS: given, HOLT_REQUIREPASS_FILE: file } = process.env;
-  if (given !== undefined) return given;
-  if (file === undefined) return undefined;
-  return fs.readFileSync(file, 'utf8').split('\n', 1)[0]!.trim();
+  if (given || !file) return given;
+  return fs
+    .readFileSync(file, 'utf8')
+    .split(/[\r\n]/, 1)[0]!
+    .trim();
 }

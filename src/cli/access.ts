@@ -69,7 +69,7 @@ const hints: readonly (readonly [RegExp, string])[] = [
 /** Empty when there is none. */
 function passwordOf(passwordFile: string | undefined): string {
   const { HOLT_REQUIREPASS: given, HOLT_REQUIREPASS_FILE: file } = process.env;
-  const path = passwordFile ?? (given === undefined ? file : undefined);
+  const path = passwordFile ?? (isGiven(given) || !isGiven(file) ? undefined : file);
   return path === undefined ? (given ?? '') : firstLine(read(path));
 }
 

@@ -3,7 +3,7 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import type { Options as YargsOption } from 'yargs';
-import { DirectoryError, firstLine, readFileIfExists } from '../disk/index.js';
+import { DirectoryError, firstLine, isMisdecoded, readFileIfExists } from '../disk/index.js';
 import {
   fieldOf,
   type OptionName,
@@ -99,14 +99,19 @@ export function unknownVariables(environment: Environment): Map<string, string> 
   );
 }
 
-function firstGiven(
-  sources: readonly Source[],
-  options: readonly string[],
-): { readonly option: string; readonly text: string; readonly from: string } | undefined {
-  for (const { get, name } of sources) {
+interface Given {
+  readonly option: string;
+  readonly text: string;
+  readonly source: Source;
+  /** For messages. */
+  readonly from: string;
+}
+
+function firstGiven(sources: readonly Source[], options: readonly string[]): Given | undefined {
+  for (const source of sources) {
     for (const option of options) {
-      const text = get(option);
-      if (text !== undefined) return { option, text, from: name(option) };
+      const text = source.get(option);
+      if (text !== undefined) return { option, text, source, from: source.name(option) };
     }
   }
   return undefined;
@@ -140,15 +145,30 @@ function secretOf(
   sources: readonly Source[],
 ): string | undefined {
   const found = firstGiven(sources, options);
-  if (found === undefined || found.option === options[0]) return found?.text;
+  if (found === undefined) return undefined;
+  if (found.option === options[1]) return readSecret(found);
+  if (found.text !== '') return found.text;
+  // An empty variable, as a template leaves it, must not hide the file that is named beside it.
+  const file = firstGiven([found.source], [options[1]]);
+  return file === undefined || file.text === '' ? '' : readSecret(file);
+}
+
+/** A file without a secret is an error: the server would silently run unprotected. */
+function readSecret({ option, text: path, from }: Given): string {
+  let secret: string;
   try {
-    return firstLine(fs.readFileSync(found.text));
+    secret = firstLine(fs.readFileSync(path));
   } catch (cause) {
-    throw new DirectoryError(
-      `Cannot read "${found.text}" (${found.from}): ${(cause as Error).message}`,
-      { cause },
-    );
+    const { message } = cause as Error;
+    throw new DirectoryError(`Cannot read "${path}" (${from}): ${message}`, { cause });
   }
+  const refusal = (reason: string) =>
+    new DirectoryError(`Cannot use "${path}" (${from}): its first line ${reason}`);
+  if (secret === '') throw refusal('is empty, and must be the secret');
+  if (/^#+(?:\s|$)/.test(secret)) throw refusal('is a comment, and must be the secret');
+  // No client could send the password. Servers all decode a bus secret in the same way.
+  if (option === 'requirepass-file' && isMisdecoded(secret)) throw refusal('is not UTF-8');
+  return secret;
 }
 
 /** The file that `holt init` wrote. */

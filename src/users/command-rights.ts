@@ -1,5 +1,7 @@
 // From rules such as `+@read -get` to the commands that they allow, in this version of Holt.
 
+import { isForeignCommand } from './foreign-commands.js';
+
 export interface NamedCommand {
   /** In lower case. A subcommand has the name of its container before it: `config|get`. */
   readonly name: string;
@@ -39,9 +41,9 @@ export class CommandRights {
     this.#categories = categories;
   }
 
-  /** The name may be that of a category, which begins with `@`. */
+  /** Whether a rule may name it. A category begins with `@`. */
   has(name: string): boolean {
-    return this.#families.has(name) || this.#categories.has(name);
+    return this.#families.has(name) || this.#categories.has(name) || isForeignCommand(name);
   }
 
   /** Whether it is a container, and a rule can only name its subcommands. */

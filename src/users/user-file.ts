@@ -4,6 +4,7 @@
 
 import fs from 'node:fs';
 import { splitInlineCommand } from '../../resp/index.js';
+import { splitLines, toUtf8 } from '../disk/index.js';
 import type { CommandRights } from './command-rights.js';
 import { exposureTrouble } from './exposure.js';
 import { hashedRules, nameTrouble, rulesTrouble } from './rules.js';
@@ -16,7 +17,9 @@ export interface ListedUser {
 }
 
 /** `trouble`: what is wrong, with each line, in Redis' words. */
-export type ReadUsers = { readonly users: readonly ListedUser[] } | { readonly trouble: string };
+export type ReadUsers =
+  | { readonly users: readonly ListedUser[]; readonly warnings: readonly string[] }
+  | { readonly trouble: string };
 
 /** It is read in one turn. */
 const fileBytesMax = 16 * 1024 * 1024;
@@ -46,28 +49,70 @@ function exposureOf(users: readonly ListedUser[], bind: string): string | undefi
 export function parseUserFile(text: Buffer, path: string, commands: CommandRights): ReadUsers {
   const users = new Map<string, ListedUser>();
   const troubles: string[] = [];
-  for (const [at, line] of text.toString('latin1').split('\n').entries()) {
-    const trimmed = line.trim();
-    if (trimmed === '' || trimmed.startsWith('#')) continue;
-    const user = parseLine(trimmed, commands);
-    if (typeof user === 'string') troubles.push(`${path}:${at + 1}: ${user}`);
-    else if (users.has(user.name)) {
-      troubles.push(`${path}:${at + 1}: Duplicate user '${user.name}' found`);
-    } else users.set(user.name, user);
+  const warnings: string[] = [];
+  for (const [at, line] of splitLines(toUtf8(text).toString('latin1')).entries()) {
+    if (/^[\t\v\f ]*(?:#|$)/.test(line)) continue;
+    const where = `${path}:${at + 1}`;
+    const user = parseLine(line, commands, (warning) => warnings.push(`${where}: ${warning}`));
+    if (typeof user === 'string') troubles.push(`${where}: ${user}`);
+    else if (users.has(user.name)) troubles.push(`${where}: Duplicate user '${user.name}' found`);
+    else users.set(user.name, user);
   }
-  return troubles.length === 0 ? { users: [...users.values()] } : { trouble: troubles.join('. ') };
+  if (troubles.length > 0) return { trouble: troubles.join('. ') };
+  // A file that lost its contents would open the server to all, or remove every user.
+  if (users.size === 0) return { trouble: `${path}: the file defines no user` };
+  return { users: [...users.values()], warnings };
 }
 
-/** Returns what is wrong with a line that has no user. */
-function parseLine(line: string, commands: CommandRights): ListedUser | string {
-  const words = splitInlineCommand(Buffer.from(line, 'latin1'))?.map((word) =>
-    word.toString('latin1'),
+/**
+ * Returns what is wrong with a line that has no user. As in Redis, quotes are ordinary characters.
+ * Releases up to 0.5.0 removed them, so the passwords of that reading stay valid as well.
+ */
+function parseLine(
+  line: string,
+  commands: CommandRights,
+  warn: (warning: string) => void,
+): ListedUser | string {
+  // Not \s or trim(): they take 0xA0, the last byte of "à" in UTF-8, for a space.
+  const words = line.split(/[\t\v\f ]+/).filter((word) => word !== '');
+  const user = parseWords(words, commands);
+  const unquoted = /['"]/.test(line) ? parseUnquoted(line, commands) : undefined;
+  if (unquoted === undefined) return user;
+  if (typeof user === 'string') {
+    warn('the quotes were removed. Redis has no quotes here, and would refuse this line');
+    return unquoted;
+  }
+  warn(
+    'as in Redis, quotes are part of names, patterns and passwords. A password is also accepted ' +
+      'without its quotes: write it as #HASH to accept only one',
   );
-  if (words === undefined) return 'unbalanced quotes in acl line';
+  const own = passwordsOf(user);
+  const others = passwordsOf(unquoted).filter((hash) => !own.includes(hash));
+  return {
+    // Otherwise `user "default" off` would leave the real default user open.
+    name: unquoted.name === 'default' ? unquoted.name : user.name,
+    rules: [...user.rules, ...others.map((hash) => `#${hash}`)],
+  };
+}
+
+function parseUnquoted(line: string, commands: CommandRights): ListedUser | undefined {
+  const words = splitInlineCommand(Buffer.from(line, 'latin1')) ?? [];
+  const user = parseWords(
+    words.map((word) => word.toString('latin1')),
+    commands,
+  );
+  return typeof user === 'string' ? undefined : user;
+}
+
+function parseWords(words: readonly string[], commands: CommandRights): ListedUser | string {
   const [keyword, name, ...rules] = words;
   if (keyword !== 'user' || name === undefined) {
     return 'line should start with user keyword followed by the username';
   }
   if (nameTrouble(name) !== undefined) return `username '${name}' contains invalid characters`;
   return rulesTrouble(newUser(name), rules, commands) ?? { name, rules: hashedRules(rules) };
+}
+
+function passwordsOf({ name, rules }: ListedUser): readonly string[] {
+  return changeUser(newUser(name), rules).passwords;
 }

@@ -41,6 +41,14 @@ describe('Config file', () => {
     }
   });
 
+  it('may have CR line ends, also after a comment', () => {
+    assert.deepEqual(parsed('# who\rrequirepass pw\r\rtimeout 5\r'), {
+      requirepass: 'pw',
+      timeout: '5',
+    });
+    assert.deepEqual(parsed('timeout 5\n# who\rrequirepass pw\r\n').requirepass, 'pw');
+  });
+
   it('the last of two lines counts', () => {
     assert.deepEqual(parsed('timeout 1\ntimeout 2\n'), { timeout: '2' });
   });
@@ -64,6 +72,7 @@ describe('Config file', () => {
       ['timeout', 'holt.conf:1: expected `timeout value`, quoted if it has blanks'],
       ['requirepass a b', 'holt.conf:1: expected `requirepass value`, quoted if it has blanks'],
       ['timeout 1 # second', 'holt.conf:1: expected `timeout value`, quoted if it has blanks'],
+      ['requirepass "gr\\xf6\\xdfer"', 'holt.conf:1: the line is not UTF-8'],
       ['\nrequirepass "a b', 'holt.conf:2: unbalanced quotes'],
     ];
     for (const [text, message] of cases) {

@@ -119,6 +119,32 @@ describe('Options of a server', () => {
     });
   });
 
+  it('a file without a secret in its first line is refused', () => {
+    for (const option of ['--requirepass-file', '--bus-secret-file']) {
+      for (const text of ['', ' \r\n', '\uFEFF', '\nsecret\n', '# put it here\n', '#\nsecret']) {
+        assert.throws(() => resolve([option, written('secret', text)]), {
+          name: 'DirectoryError',
+          message: new RegExp(`secret" \\(${option}\\): its first line is (empty|a comment)`),
+        });
+      }
+    }
+    assert.equal(resolve(['--requirepass-file', written('hash', '#s3 c')]).requirepass, '#s3 c');
+  });
+
+  it('an empty variable does not hide the file of the password', () => {
+    const file = written('password', 'from file\n');
+    const empty = { HOLT_REQUIREPASS: '' };
+    assert.equal(resolve([], { ...empty, HOLT_REQUIREPASS_FILE: file }).requirepass, 'from file');
+    assert.equal(resolve([], { ...empty, HOLT_REQUIREPASS_FILE: '' }).requirepass, '');
+  });
+
+  it('a password must be UTF-8, but a bus secret may be random bytes', () => {
+    const file = join(directory, 'bytes');
+    fs.writeFileSync(file, 'a\rb\xf6', 'latin1');
+    assert.throws(() => resolve(['--requirepass-file', file]), /first line is not UTF-8/);
+    assert.equal(resolve(['--bus-secret-file', file]).busSecret, 'a\rb\uFFFD');
+  });
+
   it('the bus secret of the directory counts when no other is given', () => {
     written('bus-secret', 'own\n');
     assert.equal(resolve().busSecret, 'own');
@@ -205,7 +231,7 @@ describe('Options of a server', () => {
     const utf16 = join(directory, 'utf16');
     fs.writeFileSync(utf16, '\uFEFFsecret\r\n', 'utf16le');
     const crlf = written('crlf', '\uFEFFsecret \t\r\nsecond line\r\n');
-    for (const file of [utf16, crlf]) {
+    for (const file of [utf16, crlf, written('cr', 'secret\rsecond line\r')]) {
       assert.equal(resolve(['--requirepass-file', file]).requirepass, 'secret');
       assert.equal(resolve(['--bus-secret-file', file]).busSecret, 'secret');
     }

@@ -29,8 +29,11 @@ describe('The users of aclfile', () => {
     }
   });
 
+  it('must be at least one', () => {
+    assert.throws(() => read('# nobody\n'), { name: 'DirectoryError', message: /defines no user/ });
+  });
+
   it('are none when the file changes nothing', () => {
-    assert.equal(read('# nobody\n'), undefined);
     assert.equal(read('user default on >option ~* &* +@all\n'), undefined);
   });
 
