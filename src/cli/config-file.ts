@@ -6,7 +6,7 @@
 
 import fs from 'node:fs';
 import { splitInlineCommand } from '../../resp/index.js';
-import { DirectoryError, decodeText, isMisdecoded, splitLines } from '../disk/index.js';
+import { DirectoryError, decodeText } from '../disk/index.js';
 import { optionRows, redisParameters } from '../options/index.js';
 import { suggestion } from './nearest-name.js';
 
@@ -28,13 +28,15 @@ export function readConfigFile(path: string): Map<string, string> {
 /** Later lines win, as in Redis. */
 export function parseConfig(text: string, path: string): Map<string, string> {
   const given = new Map<string, string>();
-  for (const [at, line] of splitLines(text).entries()) {
+  for (const [at, line] of text.split(/\r\n?|\n/).entries()) {
     const trimmed = line.trim();
     if (trimmed === '' || trimmed.startsWith('#')) continue;
     const where = `${path}:${at + 1}`;
     const words = splitInlineCommand(Buffer.from(trimmed))?.map((word) => word.toString());
     if (words === undefined) throw new DirectoryError(`${where}: unbalanced quotes`);
-    if (words.some(isMisdecoded)) throw new DirectoryError(`${where}: the line is not UTF-8`);
+    if (words.some((word) => word.includes('\uFFFD'))) {
+      throw new DirectoryError(`${where}: the line is not UTF-8`);
+    }
     const name = words[0]!.toLowerCase();
     const row = optionRows.get(name);
     if (row === undefined) {

@@ -3,7 +3,7 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import type { Options as YargsOption } from 'yargs';
-import { DirectoryError, firstLine, isMisdecoded, readFileIfExists } from '../disk/index.js';
+import { DirectoryError, firstLine, readFileIfExists } from '../disk/index.js';
 import {
   fieldOf,
   type OptionName,
@@ -167,7 +167,7 @@ function readSecret({ option, text: path, from }: Given): string {
   if (secret === '') throw refusal('is empty, and must be the secret');
   if (/^#+(?:\s|$)/.test(secret)) throw refusal('is a comment, and must be the secret');
   // No client could send the password. Servers all decode a bus secret in the same way.
-  if (option === 'requirepass-file' && isMisdecoded(secret)) throw refusal('is not UTF-8');
+  if (option === 'requirepass-file' && secret.includes('\uFFFD')) throw refusal('is not UTF-8');
   return secret;
 }
 

@@ -34,26 +34,10 @@ export function readFileIfExists(path: string): Buffer | undefined {
 
 /** Decodes text that a person wrote, with or without a byte order mark, and also in UTF-16. */
 export function decodeText(bytes: Buffer): string {
-  return toUtf8(bytes).toString();
-}
-
-/** Removes a byte order mark, and converts UTF-16. Other bytes stay as they are. */
-export function toUtf8(bytes: Buffer): Buffer {
-  const head = bytes.toString('hex', 0, 3);
-  if (head === 'efbbbf') return bytes.subarray(3);
-  if (!/^(?:fffe|feff)/.test(head)) return bytes;
+  const mark = bytes.toString('hex', 0, 2);
+  if (mark !== 'fffe' && mark !== 'feff') return bytes.toString().replace(/^\uFEFF/, '');
   const units = Buffer.from(bytes.subarray(2, bytes.length - (bytes.length % 2)));
-  return Buffer.from((head.startsWith('fe') ? units.swap16() : units).toString('utf16le'));
-}
-
-/** Lines end with LF, CRLF or CR. */
-export function splitLines(text: string): string[] {
-  return text.split(/\r\n?|\n/);
-}
-
-/** Whether the text was decoded from bytes that are not UTF-8, so that some of them are lost. */
-export function isMisdecoded(text: string): boolean {
-  return text.includes('\uFFFD');
+  return (mark === 'feff' ? units.swap16() : units).toString('utf16le');
 }
 
 /** The first line of a file that holds a secret. */
@@ -65,8 +49,8 @@ export function firstLine(bytes: Buffer): string {
 export function linesOf(bytes: Buffer): readonly string[] {
   const text = decodeText(bytes);
   // In a secret of random bytes, a CR is part of the secret.
-  const lines = isMisdecoded(text) ? text.split('\n') : splitLines(text);
-  return lines.map((line) => line.trim());
+  const lineEnd = text.includes('\uFFFD') ? '\n' : /\r\n?|\n/;
+  return text.split(lineEnd).map((line) => line.trim());
 }
 
 type FreeBytesDone = Parameters<FreeBytes>[1];

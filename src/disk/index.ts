@@ -9,12 +9,9 @@ export {
   decodeText,
   firstLine,
   freeBytes,
-  isMisdecoded,
   linesOf,
   machineFiles,
   readFileIfExists,
-  splitLines,
-  toUtf8,
   writeFileDurably,
 } from './files.js';
 export { makeScratch, type Scratch } from './scratch.js';

@@ -4,7 +4,7 @@
 
 import fs from 'node:fs';
 import { splitInlineCommand } from '../../resp/index.js';
-import { splitLines, toUtf8 } from '../disk/index.js';
+import { decodeText } from '../disk/index.js';
 import type { CommandRights } from './command-rights.js';
 import { exposureTrouble } from './exposure.js';
 import { hashedRules, nameTrouble, rulesTrouble } from './rules.js';
@@ -50,7 +50,7 @@ export function parseUserFile(text: Buffer, path: string, commands: CommandRight
   const users = new Map<string, ListedUser>();
   const troubles: string[] = [];
   const warnings: string[] = [];
-  for (const [at, line] of splitLines(toUtf8(text).toString('latin1')).entries()) {
+  for (const [at, line] of rawLinesOf(text).entries()) {
     if (/^[\t\v\f ]*(?:#|$)/.test(line)) continue;
     const where = `${path}:${at + 1}`;
     const user = parseLine(line, commands, (warning) => warnings.push(`${where}: ${warning}`));
@@ -62,6 +62,13 @@ export function parseUserFile(text: Buffer, path: string, commands: CommandRight
   // A file that lost its contents would open the server to all, or remove every user.
   if (users.size === 0) return { trouble: `${path}: the file defines no user` };
   return { users: [...users.values()], warnings };
+}
+
+/** With one character per byte: passwords and patterns need not be UTF-8. */
+function rawLinesOf(file: Buffer): string[] {
+  const hasByteOrderMark = /^(?:efbbbf|fffe|feff)/.test(file.toString('hex', 0, 3));
+  const bytes = hasByteOrderMark ? Buffer.from(decodeText(file)) : file;
+  return bytes.toString('latin1').split(/\r\n?|\n/);
 }
 
 /**
