@@ -548,7 +548,7 @@ export class Dispatcher {
       const refusal = refusalOfScripts(session.scriptPermissions, this.#versions, slot);
       if (refusal !== undefined) return refusal;
     }
-    const version = versionOfCommand(command, selectedDatabase(session));
+    const version = versionOfCommand(command, selectedDatabase(session), args);
     const isKnown = version === applyVersion || this.#versions.has(version, slot);
     return isKnown ? undefined : unknownElsewhereReply;
   }
@@ -678,7 +678,7 @@ export class Dispatcher {
       pending.permissions = permissions;
       return this.#log.requestRead(pending);
     }
-    if (command.applyVersion !== undefined) this.#versions.use(command.applyVersion);
+    if (command.applyVersion !== undefined) this.#versions.use(versionOfCommand(command, 0, args));
     const byteLength = commandByteLength(args);
     if (permissions === undefined) {
       return this.#write(this.#log.reserve(byteLength, pending), pending, command, args);

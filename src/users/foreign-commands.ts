@@ -1,6 +1,6 @@
-// Commands and categories that Redis, its bundled modules or Valkey have, and Holt lacks. Users that
-// come from there may have rules for them. Such a rule is stored, and applies once Holt has the
-// command. Any other unknown name is probably misspelt, and is refused.
+// Commands and categories that Redis, its bundled modules or Valkey have, and Holt lacks. Users
+// from there may have rules for them. Such a rule is stored, and applies once Holt has the command.
+// Any other unknown name is probably misspelt, and is refused.
 
 const names = new Set(
   `

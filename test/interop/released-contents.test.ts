@@ -8,6 +8,7 @@ import fs from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { releasedCluster, trustDatabases } from '../released/released-directory.js';
 import { readExpectedContents, typedContentsOf } from '../released/typed-contents.js';
+import { recordedPayloads } from '../sqlite-sm/rdb/recorded.js';
 import type { ClusterUnderTest, ReplicaUnderTest } from './cluster-under-test.js';
 import { eventually } from './eventually.js';
 import { RespConnection } from './resp-connection.js';
@@ -18,9 +19,9 @@ const script = "return redis.call('incrby', KEYS[1], ARGV[1])";
 /** One in each group. */
 const newKeys = ['{b}new', '{c}new', '{a}new'];
 
-const describeIfPresent = fs.existsSync(folder) ? describe : describe.skip;
+if (fs.existsSync(folder)) describe('The directories of release 0.5.0', releasedContents);
 
-describeIfPresent('The directories of release 0.5.0', function () {
+function releasedContents(this: Mocha.Suite): void {
   this.timeout(600_000);
   let cluster: ClusterUnderTest;
   let client: RespConnection;
@@ -61,6 +62,17 @@ describeIfPresent('The directories of release 0.5.0', function () {
     for (const name of Object.keys(expected)) assert.deepEqual(found[name], expected[name], name);
   });
 
+  it('get the apply version that a payload of Redis 8.8 needs, at any port', async () => {
+    const payload = recordedPayloads('redis-8.8').keys.get('stream')!;
+    await eventually('a base port restores it', async () => {
+      return (await client.call('RESTORE', '{b}stream', 0, payload, 'REPLACE')) === 'OK';
+    });
+    await eventually('the port of a replica restores it', async () => {
+      const leader = await cluster.leaderOf(2);
+      return (await leader.call('RESTORE', '{c}stream', 0, payload, 'REPLACE')) === 'OK';
+    });
+  });
+
   it('have the function and the script in every group', async () => {
     const sha1 = createHash('sha1').update(script).digest('hex');
     for (const key of newKeys) {
@@ -78,7 +90,7 @@ describeIfPresent('The directories of release 0.5.0', function () {
     assert.match(String(await client.call('GET', 'b')), /^-NOPERM/);
     assert.match(String(await client.call('DEL', 'a:1')), /^-NOPERM/);
   });
-});
+}
 
 /** Waits while the replica is starting or catching up. */
 function digestOf(replica: ReplicaUnderTest): Promise<string> {
