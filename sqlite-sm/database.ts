@@ -129,7 +129,10 @@ export class Database {
    * not be in WAL mode.
    */
   static openReadOnly(path: string): Database {
-    return new Database(new Sqlite(path, { readonly: true, fileMustExist: true, timeout: 0 }));
+    const connection = new Sqlite(path, { readonly: true, fileMustExist: true, timeout: 0 });
+    // Sorting must not need a temporary directory: a read-only container has none.
+    connection.pragma('temp_store = MEMORY');
+    return new Database(connection);
   }
 
   /** Opens or creates a file that is only used for its locks. */

@@ -2,7 +2,7 @@
 //
 // Groups and consumers are read into memory. Entries and pending entries are not, because there may
 // be millions. The rows of pending entries are in the order in which they came, so SQLite sorts
-// them, in a temporary file if they are many.
+// them, in memory: a temporary directory may not exist.
 
 import type { Buffer } from 'node:buffer';
 import type { Database, RowStatement } from '../database.js';
