@@ -40,6 +40,11 @@ export interface StateMachine {
    */
   readonly heldIndex?: LogIndex | undefined;
   /**
+   * The state is lost, and no snapshot here can replace it. Nothing is applied until the leader has
+   * sent one that reaches `heldIndex`, which must be set, and not below the base of the log.
+   */
+  readonly awaitsSnapshot?: boolean;
+  /**
    * Whether applying the entry may block the loop for longer than some milliseconds. The other
    * replicas are then told first that it is committed, so that all of them execute it at the same
    * time. Omit it when every command may.

@@ -43,6 +43,8 @@ export function isOfOtherTables(error: unknown): boolean {
   return hasNoMeta || sqliteErrorCode(error) === 'SQLITE_ERROR';
 }
 
+/** Whether the error, or one of its causes, says that the database file is damaged. */
 export function isDamage(error: unknown): boolean {
-  return /^SQLITE_(?:CORRUPT|NOTADB)/.test(sqliteErrorCode(error) ?? '');
+  if (/^SQLITE_(?:CORRUPT|NOTADB)/.test(sqliteErrorCode(error) ?? '')) return true;
+  return error instanceof Error && isDamage(error.cause);
 }

@@ -123,6 +123,7 @@ export {
   replyTooLong,
   transactionReplyBytesMax,
 } from './entry-runner.js';
+export { isDamage } from './error-kinds.js';
 export { type FatalMachineCode, FatalMachineError } from './errors.js';
 export {
   type EvictionPolicy,
@@ -134,6 +135,7 @@ export {
   checkDatabaseCopy,
   checkSnapshotDatabase,
   type DatabaseContents,
+  distrustDatabase,
   inspectMarker,
   readSnapshotRounds,
   readSnapshotSlots,

@@ -1,7 +1,8 @@
 // Checks a database that is not in use.
 
 import { Database, sqliteErrorCode } from './database.js';
-import { checkMarker, type MarkerVerdict } from './disk/marker.js';
+import { findSnapshotDamage } from './disk/integrity.js';
+import { checkMarker, type MarkerVerdict, removeMarker } from './disk/marker.js';
 import { snapshotPath } from './disk/snapshot.js';
 import { readRounds, readSlots } from './disk/stored-state.js';
 import { FatalMachineError } from './errors.js';
@@ -18,6 +19,11 @@ export function inspectMarker(
   return checkMarker(options.files, `${options.directory}/live.db`, options.bootId);
 }
 
+/** The next start rebuilds the database in this directory. It may still be open. */
+export function distrustDatabase(options: Pick<MachineOptions, 'directory' | 'files'>): void {
+  removeMarker(options.files, `${options.directory}/live.db`);
+}
+
 export interface DatabaseContents {
   /** Problems as sentences, by SQLite or this program; empty when there are none. */
   readonly problems: readonly string[];
@@ -30,12 +36,8 @@ export interface DatabaseContents {
  * `-wal` next to it. Throws other errors than those of the database.
  */
 export function checkDatabaseCopy(path: string): DatabaseContents {
-  return checkOpened(() => Database.open(path));
-}
-
-function checkOpened(open: () => Database): DatabaseContents {
   try {
-    const database = open();
+    const database = Database.open(path);
     try {
       const found = database.prepareColumn<string>('PRAGMA quick_check').all();
       const problems = found.filter((line) => line !== 'ok');
@@ -45,10 +47,13 @@ function checkOpened(open: () => Database): DatabaseContents {
       database.close();
     }
   } catch (error) {
-    const isVerdict = error instanceof FatalMachineError || sqliteErrorCode(error) !== undefined;
-    if (!isVerdict) throw error;
-    return { problems: [(error as Error).message], appliedIndex: undefined };
+    return { problems: [verdictOf(error)], appliedIndex: undefined };
   }
+}
+
+function verdictOf(error: unknown): string {
+  if (!(error instanceof FatalMachineError) && sqliteErrorCode(error) === undefined) throw error;
+  return (error as Error).message;
 }
 
 /**
@@ -56,7 +61,12 @@ function checkOpened(open: () => Database): DatabaseContents {
  * as `checkDatabaseCopy` does.
  */
 export function checkSnapshotDatabase(directory: string): readonly string[] {
-  return checkOpened(() => Database.openReadOnly(snapshotPath(directory))).problems;
+  try {
+    const damage = findSnapshotDamage(directory);
+    return damage === undefined ? [] : [damage];
+  } catch (error) {
+    return [verdictOf(error)];
+  }
 }
 
 /** The slots in the state of a group. */

@@ -12,10 +12,12 @@ import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import { StateSampler } from './digests/state-samples.js';
 import type { Disk, StoredState } from './disk/disk.js';
+import { damaged } from './disk/page-file.js';
 import { checkSnapshot, snapshotPath, type WrittenSnapshot } from './disk/snapshot.js';
 import { type DiskOptions, SqliteDisk } from './disk/sqlite-disk.js';
 import type { FileDone } from './effects.js';
 import type { MachineEntry } from './entry-runner.js';
+import { isFatal } from './error-kinds.js';
 import { FatalMachineError } from './errors.js';
 import { Keyspace } from './keyspace.js';
 import { AccessClock } from './memory/access-clock.js';
@@ -80,6 +82,8 @@ export class LiveState {
   /** Called when the write-back under way is committed. */
   #whenSaved: (() => void)[] = [];
   #status: 'loading' | 'open' | 'installing' | 'failed' | 'closed' = 'loading';
+  #failure: FatalMachineError | undefined;
+  #isClosed = false;
 
   /** Without keys. Call `load` or `loadNow` next. */
   constructor(options: StateOptions, disk: Disk, stored: StoredState, events: StateEvents) {
@@ -92,7 +96,7 @@ export class LiveState {
     );
     this.#writeBack = this.#makeWriteBack();
     this.accesses = new AccessClock(options.random);
-    this.sampler = new StateSampler(timers);
+    this.sampler = new StateSampler(timers, disk, () => this.#writeBack.isUnderWay);
     this.#keyspace = this.#makeKeyspace();
     this.#valueMemory = new ValueMemory({
       budget: options.memory ?? new MemoryBudget(memoryBytesDefault),
@@ -149,9 +153,18 @@ export class LiveState {
     return this.#status === 'installing' || this.#status === 'loading';
   }
 
+  get hasFailed(): boolean {
+    return this.#failure !== undefined;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
   assertOpen(): void {
     if (this.#status === 'failed') {
-      throw new FatalMachineError('failed', 'Cannot use the state machine: it failed before');
+      const message = 'Cannot use the state machine: it failed before';
+      throw new FatalMachineError('failed', message, { cause: this.#failure });
     }
     assert(!this.isIncomplete, 'The state is being replaced by a snapshot');
     assert(this.#status === 'open', 'The state machine is closed');
@@ -179,9 +192,17 @@ export class LiveState {
     const keyspace = this.#keyspace;
     this.#disk.load(
       this.#promptBytes,
-      (rows) => keyspace.databases.loadRows(rows),
+      (rows) => {
+        if (this.hasFailed) return;
+        try {
+          keyspace.databases.loadRows(rows);
+        } catch (error) {
+          // Rows that SQLite can read but that make no sense would fail every start.
+          done(this.fail(isFatal(error) ? error : damaged(String(error)), 'read live.db'));
+        }
+      },
       (error) => {
-        if (this.#status === 'closed') return;
+        if (this.#status === 'closed' || this.hasFailed) return;
         if (error !== undefined) return done(this.fail(error, 'read live.db'));
         this.#prepareLibraries(keyspace.libraries.libraries.values(), () => {
           this.#onLoaded();
@@ -305,13 +326,15 @@ export class LiveState {
 
   /** Brings live.db to the present state first, if that is whole. */
   close(done: () => void): void {
-    if (this.#status === 'closed') return done();
+    if (this.#isClosed) return done();
+    this.#isClosed = true;
     // Otherwise live.db stays as of an entry before it.
     const isWhole = this.#status === 'open' && !this.isMidEntry;
     this.isMidEntry = false;
     this.#status = 'closed';
     const close = (): void => {
-      if (isWhole && this.#savedIndex < this.#appliedIndex) return this.save(close);
+      const isBehind = this.#savedIndex < this.#appliedIndex;
+      if (isWhole && isBehind && !this.hasFailed) return this.save(close);
       this.#stopWork();
       this.#tellWaiting();
       this.#disk.close(done);
@@ -322,8 +345,7 @@ export class LiveState {
   /** `action`: what the error was met at, for the message. */
   fail(error: unknown, action?: string): FatalMachineError {
     this.#status = 'failed';
-    this.#pace.stop();
-    this.#valueFetch.stop();
+    this.#stopWork();
     const failure =
       error instanceof FatalMachineError
         ? error
@@ -333,6 +355,7 @@ export class LiveState {
               `${String(error)}`,
             { cause: error },
           );
+    this.#failure ??= failure;
     this.#disk.stopSnapshot(failure);
     this.#tellWaiting();
     return failure;

@@ -765,6 +765,20 @@ export class SqliteStateMachine extends ReleasedMachine {
     this.#state.close(done);
   }
 
+  get isClosed(): boolean {
+    return this.#state.isClosed;
+  }
+
+  /** Only `close` and the getters of numbers may be called. */
+  get hasFailed(): boolean {
+    return this.#state.hasFailed;
+  }
+
+  /** For the owner of a disk in another thread: that disk has failed, so `close` does not save. */
+  fail(error: Error): void {
+    this.#state.fail(error);
+  }
+
   // ---------------------------------------------------------------------------- inside
 
   get #keyspace(): Keyspace {

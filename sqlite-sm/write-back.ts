@@ -19,6 +19,7 @@
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import type { Disk, LibraryRow, ScriptRow, SessionRow, StateHead } from './disk/disk.js';
+import { damaged } from './disk/page-file.js';
 import {
   insertKind,
   numberBytes,
@@ -183,7 +184,7 @@ export class WriteBack implements ChangeLog {
     const { disk, onFileRead } = this.#options;
     onFileRead();
     const value = disk.readValue(id);
-    assert(value !== null, 'A value that was left to the file is not there');
+    if (!(value instanceof Uint8Array)) throw damaged(`row ${id} has no value`);
     return value;
   }
 

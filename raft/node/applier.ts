@@ -18,7 +18,7 @@ import type { PendingCommands } from './pending-commands.js';
 export interface ApplierOptions {
   readonly machine: Pick<
     StateMachine,
-    'appliedIndex' | 'flushedIndex' | 'isBusy' | 'heldIndex' | 'apply'
+    'appliedIndex' | 'flushedIndex' | 'isBusy' | 'heldIndex' | 'awaitsSnapshot' | 'apply'
   >;
   readonly cache: Pick<EntryCache, 'firstIndex' | 'get'>;
   readonly reader: Pick<LogReader, 'load'>;
@@ -91,7 +91,7 @@ export class Applier {
     if (machine.heldIndex !== undefined && machine.heldIndex <= machine.appliedIndex + 1) {
       return false;
     }
-    return machine.appliedIndex < applicableIndex();
+    return machine.appliedIndex < applicableIndex() && machine.awaitsSnapshot !== true;
   }
 
   #applySlice(): void {

@@ -155,13 +155,11 @@ export class RaftNode {
   constructor(config: RaftNodeConfig) {
     this.#config = config;
     const { journal, voteFile, machine, options, chance, snapshots } = config;
-    this.#toRestore = repairInstallation({
-      journal,
-      store: snapshots,
-      machine,
-      onWarning: (text) => config.events.onWarning(text),
-    });
-    if (this.#toRestore === undefined) checkStateJoinsLog(machine, journal);
+    if (machine.awaitsSnapshot !== true) {
+      const onWarning = (text: string): void => config.events.onWarning(text);
+      this.#toRestore = repairInstallation({ journal, store: snapshots, machine, onWarning });
+      if (this.#toRestore === undefined) checkStateJoinsLog(machine, journal);
+    }
     const base = membershipAtStart(config.membership, snapshots, journal);
     const memberships = membershipsAtStart(base, journal);
     this.#cache = new EntryCache(journal.lastIndex);

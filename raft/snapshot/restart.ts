@@ -29,7 +29,7 @@ import type { SnapshotStore } from './store.js';
  * damaged are reported to `onRefused`. Synchronous, for a start: it reads all of them.
  */
 export function findRestorable(
-  store: SnapshotStore,
+  store: Pick<SnapshotStore, 'all' | 'verifySync'>,
   journal: Pick<Journal, 'baseIndex' | 'lastIndex' | 'termAt'>,
   onRefused: (text: string) => void,
 ): Snapshot | undefined {

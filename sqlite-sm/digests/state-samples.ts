@@ -12,22 +12,28 @@
 
 import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
+import type { Disk } from '../disk/disk.js';
 import type { MachineTimers } from '../effects.js';
 import type { Keyspace } from '../keyspace.js';
 import type { Collection } from '../kinds/kind.js';
 import { valueInFileBytesMin } from '../memory/entries.js';
 import type { Keys } from '../memory/keys.js';
 import { stringType } from '../schema.js';
+import { StoredValues } from './stored-values.js';
 
 export interface StateSample {
   /** As of this entry. */
   readonly index: number;
   readonly hash: string;
   /**
-   * The hash of the long values in the sample. Left out when some are in live.db alone: a sample
-   * does not read the disk.
+   * The hash of the long values in the sample. Left out when some are in live.db alone.
    */
   readonly values?: string;
+  /**
+   * The checksum of the same keys as live.db has them (stored-values.ts). Left out by releases
+   * before 0.6.0, and when too much of it would have to be computed in memory.
+   */
+  readonly stored?: number;
 }
 
 export interface SampleOptions {
@@ -56,12 +62,16 @@ const goldenSection = (Math.sqrt(5) - 1) / 2;
 
 export class StateSampler {
   readonly #timers: MachineTimers;
+  readonly #disk: Pick<Disk, 'sumKeys'>;
+  readonly #isSaving: () => boolean;
   /** Undefined, there are no samples. */
   options: SampleOptions | undefined;
   #cancel: (() => void) | undefined;
 
-  constructor(timers: MachineTimers) {
+  constructor(timers: MachineTimers, disk: Pick<Disk, 'sumKeys'>, isSaving: () => boolean) {
     this.#timers = timers;
+    this.#disk = disk;
+    this.#isSaving = isSaving;
   }
 
   /** An entry was applied, after one with the stamp `beforeMs`. */
@@ -70,10 +80,15 @@ export class StateSampler {
     if (options === undefined) return;
     const number = Math.floor(stampMs / (options.everyMs ?? sampleEveryMs));
     if (number === Math.floor(beforeMs / (options.everyMs ?? sampleEveryMs))) return;
-    // The large collections of the last sample are not done.
+    // The last sample is not done.
     if (this.#cancel !== undefined || !options.isWanted(stampMs)) return;
-    const sample = new Sample(keyspace, number);
-    this.#finish(index, sample, options);
+    const stored = new StoredValues(number, this.#isSaving());
+    const sample = new Sample(keyspace, number, stored);
+    this.#sum(stored, (sum) =>
+      this.#finish(sample, () =>
+        options.onSample({ index, ...sample.hashes, ...(sum !== undefined && { stored: sum }) }),
+      ),
+    );
   }
 
   stop(): void {
@@ -81,10 +96,22 @@ export class StateSampler {
     this.#cancel = undefined;
   }
 
-  #finish(index: number, sample: Sample, options: SampleOptions): void {
+  #sum({ ids, sumInMemory }: StoredValues, done: (sum: number | undefined) => void): void {
+    if (sumInMemory === undefined || this.#disk.sumKeys === undefined) return done(undefined);
+    if (ids.length === 0) return done(sumInMemory);
+    let isCancelled = false;
+    this.#cancel = () => {
+      isCancelled = true;
+    };
+    this.#disk.sumKeys(Float64Array.from(ids), (sum) => {
+      if (!isCancelled) done(sumInMemory + sum);
+    });
+  }
+
+  #finish(sample: Sample, done: () => void): void {
     this.#cancel = undefined;
-    if (sample.goOn()) return options.onSample({ index, ...sample.hashes });
-    this.#cancel = this.#timers.after(pauseMs, () => this.#finish(index, sample, options));
+    if (sample.goOn()) return done();
+    this.#cancel = this.#timers.after(pauseMs, () => this.#finish(sample, done));
   }
 }
 
@@ -92,11 +119,13 @@ class Sample {
   readonly #heads = new Hasher();
   readonly #values = new Hasher();
   #areValuesHere = true;
+  readonly #stored: StoredValues;
   readonly #kept: Collection[] = [];
   #nextElement = Number.NEGATIVE_INFINITY;
   #steps = 0;
 
-  constructor(keyspace: Keyspace, number: number) {
+  constructor(keyspace: Keyspace, number: number, stored: StoredValues) {
+    this.#stored = stored;
     this.#addRest(keyspace);
     const databases = keyspace.databases.all;
     const total = databases.reduce((sum, { orders }) => sum + orders.count, 0);
@@ -144,6 +173,7 @@ class Sample {
     const firstId = keys.entries.id(keys.orders.at(rank));
     keys.orders.walkById(firstId - 1, (entry) => {
       this.#addKey(keyspace, keys, entry);
+      this.#stored.add(keyspace, keys, entry);
       return this.#steps < stepsMax;
     });
   }

@@ -78,6 +78,8 @@ class DiskServer {
         return this.#openDisk.readValues(question.ids, (rows) => {
           port.post({ kind: 'values', rows }, [rows.buffer as ArrayBuffer]);
         });
+      case 'sumKeys':
+        return this.#openDisk.sumKeys(question.ids, (sum) => port.post({ kind: 'sum', sum }));
       case 'writeSnapshot':
         return this.#openDisk.writeSnapshot(question.directory, (error, written) => {
           port.post({ kind: 'snapshot', error: error && packError(error), written });

@@ -137,6 +137,12 @@ export interface Disk {
   readValues(ids: Float64Array, done: (rows: Buffer) => void): void;
 
   /**
+   * Adds up the checksums of these keys (key-sums.ts), as of the calls so far. One call at a time;
+   * `done` may be called before this returns. Without it, samples do not cover the file.
+   */
+  sumKeys?(ids: Float64Array, done: (sum: number) => void): void;
+
+  /**
    * Copies the file as of the last commit, or a later one, into `directory`, which exists and is
    * empty. Write-backs go on meanwhile. One call at a time.
    */

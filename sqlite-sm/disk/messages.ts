@@ -27,6 +27,7 @@ export type Question =
   | { readonly kind: 'writeLong'; readonly row: Uint8Array; readonly value: Uint8Array }
   | { readonly kind: 'commit' }
   | { readonly kind: 'readValues'; readonly ids: Float64Array }
+  | { readonly kind: 'sumKeys'; readonly ids: Float64Array }
   | { readonly kind: 'writeSnapshot'; readonly directory: string }
   | { readonly kind: 'stopSnapshot'; readonly reason: PackedError }
   | { readonly kind: 'load'; readonly valueBytesMax: number }
@@ -46,6 +47,7 @@ export type Answer =
   | { readonly kind: 'notOpened'; readonly error: PackedError }
   | { readonly kind: 'done' }
   | { readonly kind: 'values'; readonly rows: Uint8Array }
+  | { readonly kind: 'sum'; readonly sum: number }
   | {
       readonly kind: 'snapshot';
       readonly error: PackedError | undefined;

@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import type { Database, WriteStatement } from '../database.js';
+import { damaged } from './page-file.js';
 import {
   expiresFlag,
   insertKind,
@@ -138,7 +139,7 @@ function rowEnd(rows: Buffer, offset: number): number {
 }
 
 function assertChanged(changes: number, id: number): void {
-  assert(changes === 1, `Row ${id} is not in live.db`);
+  if (changes !== 1) throw damaged(`Row ${id} is not in live.db`);
 }
 
 interface Statements {

@@ -11,8 +11,10 @@ import type { CopyProgress, MachineClock, MachineFiles, MachineTimers } from '..
 import { isDamage, isOfOtherTables, isOutdated } from '../error-kinds.js';
 import { FatalMachineError } from '../errors.js';
 import type { Disk, DiskDone, StoredState, WriteBackHead } from './disk.js';
+import { sumStoredKeys } from './key-sums.js';
 import { createEmptyDatabase, removeDatabaseFiles } from './live-database.js';
 import { checkMarker, markClosed, markOpen, removeMarker, writeMarker } from './marker.js';
+import { damaged } from './page-file.js';
 import { Reclaimer } from './reclaimer.js';
 import {
   checkSnapshot,
@@ -168,13 +170,17 @@ export class SqliteDisk implements Disk {
   readValue(id: number): Buffer | null {
     return this.#attempt(() => {
       const value = this.#store.readValue(id);
-      assert(value !== undefined, `Row ${id} is not in live.db`);
+      if (value === undefined) throw damaged(`Row ${id} is not in live.db`);
       return value;
     });
   }
 
   readValues(ids: Float64Array, done: (rows: Buffer) => void): void {
     done(this.#attempt(() => this.#store.readValues(ids)));
+  }
+
+  sumKeys(ids: Float64Array, done: (sum: number) => void): void {
+    done(this.#attempt(() => sumStoredKeys(this.#store.live.database, ids)));
   }
 
   /** Gives back the memory of cached pages. */

@@ -12,6 +12,7 @@ import type { Disk, DiskDone, SessionRow, StoredState, WriteBackHead } from './d
 import { packError, unpackError } from './error-codec.js';
 import { removeMarker } from './marker.js';
 import type { Answer, DiskPort, Question } from './messages.js';
+import { damaged } from './page-file.js';
 import { checkSnapshot, snapshotPath, type WrittenSnapshot } from './snapshot.js';
 import type { DiskOptions, OpenedDisk } from './sqlite-disk.js';
 
@@ -43,6 +44,7 @@ export class ThreadDisk implements Disk {
   /** Callbacks of writes and commits, in order; undefined when they are no longer needed. */
   #waiting: ((() => void) | undefined)[] = [];
   #onValues: ((rows: Buffer) => void) | undefined;
+  #onSum: ((sum: number) => void) | undefined;
   #onSnapshot: SnapshotDone | undefined;
   #onRows: ((rows: Buffer) => void) | undefined;
   #onLoaded: DiskDone | undefined;
@@ -107,6 +109,7 @@ export class ThreadDisk implements Disk {
       return this.#reader.read(id);
     } catch (error) {
       this.#status = 'failed';
+      this.#forgetWork();
       // A damaged file is still damaged after a restart; without a marker it is not opened again.
       if (isDamage(error)) removeMarker(this.#options.files, this.#path);
       const message = `Cannot read row ${id} of live.db: ${String(error)}`;
@@ -119,6 +122,13 @@ export class ThreadDisk implements Disk {
     assert(this.#onValues === undefined, 'Values are read once at a time');
     this.#onValues = done;
     this.#port.post({ kind: 'readValues', ids });
+  }
+
+  sumKeys(ids: Float64Array, done: (sum: number) => void): void {
+    this.#assertOpen();
+    assert(this.#onSum === undefined, 'Keys are summed once at a time');
+    this.#onSum = done;
+    this.#port.post({ kind: 'sumKeys', ids });
   }
 
   writeSnapshot(directory: string, done: SnapshotDone): void {
@@ -174,6 +184,7 @@ export class ThreadDisk implements Disk {
     this.#onValues = undefined;
     this.#onRows = undefined;
     this.#onLoaded = undefined;
+    this.#onSum = undefined;
     this.#reader?.close();
     this.#reader = undefined;
   }
@@ -198,6 +209,11 @@ export class ThreadDisk implements Disk {
         const done = this.#onValues;
         this.#onValues = undefined;
         return done?.(toBuffer(answer.rows));
+      }
+      case 'sum': {
+        const done = this.#onSum;
+        this.#onSum = undefined;
+        return done?.(answer.sum);
       }
       case 'snapshot': {
         const done = this.#onSnapshot;
@@ -266,6 +282,7 @@ export class ThreadDisk implements Disk {
   #fail(error: Error): void {
     if (this.#status === 'failed' || this.#status === 'closed') return;
     this.#status = 'failed';
+    this.#forgetWork();
     this.#options.onFatal(
       error instanceof FatalMachineError
         ? error
@@ -293,7 +310,7 @@ class ValueReader {
 
   read(id: number): Buffer | null {
     const value = this.#value.get(id);
-    assert(value !== undefined, `Row ${id} is not in live.db`);
+    if (value === undefined) throw damaged(`Row ${id} is not in live.db`);
     return value;
   }
 

@@ -1,5 +1,6 @@
 // Files, locks and free space of a server, and the thread that has the databases of its replicas.
 
+export { checkInThread } from './check-thread.js';
 export { DirectoryError } from './directory-error.js';
 export { lockDirectory, lockForReading } from './directory-lock.js';
 export { connectToDiskThread, startDiskThread } from './disk-thread.js';

@@ -54,18 +54,22 @@ export class StateComparison {
   }
 }
 
+/** Each part is compared among the samples that have it. */
 function othersThanMost(samples: readonly ReplicaSample[]): ReplicaId[] {
-  const others = othersIn(samples, ({ hash }) => hash);
-  const withValues = samples.filter(({ values }) => values !== undefined);
-  return others.length > 0 ? others : othersIn(withValues, ({ values }) => values);
+  for (const part of ['hash', 'values', 'stored'] as const) {
+    const having = samples.filter((sample) => sample[part] !== undefined);
+    const others = othersIn(having, (sample) => sample[part]);
+    if (others.length > 0) return others;
+  }
+  return [];
 }
 
 /** All, when no hash is that of most. */
 function othersIn(
   samples: readonly ReplicaSample[],
-  hashOf: (sample: ReplicaSample) => string | undefined,
+  hashOf: (sample: ReplicaSample) => unknown,
 ): ReplicaId[] {
-  const isOfMost = (hash: string | undefined): boolean => {
+  const isOfMost = (hash: unknown): boolean => {
     return 2 * samples.filter((sample) => hashOf(sample) === hash).length > samples.length;
   };
   return samples.filter((sample) => !isOfMost(hashOf(sample))).map(({ replicaId }) => replicaId);

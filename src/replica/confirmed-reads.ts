@@ -7,6 +7,7 @@
 //   not yet by the stamp that is applied            and then the read runs again
 //   the replica is in the middle of an entry        run when the entry is applied
 //   the state is being replaced by a snapshot       the client is sent to another replica
+//   live.db turns out to be damaged                 the same, and the replica restarts
 //   the slot is lent to a round                     run when it is released
 //   another group owns the slot                     the client is sent there
 //
@@ -14,6 +15,7 @@
 
 import { okReply, type Reply } from '../../resp/index.js';
 import {
+  isDamage,
   needsNewerStamp,
   prefetchedMax,
   SlicedRead,
@@ -51,6 +53,8 @@ export interface ConfirmedReadsOptions {
   readonly requestNewerStamp: (pending: PendingRead) => void;
   /** Runs `callback` in another turn, so that other work can run in between. */
   readonly later: (callback: () => void) => void;
+  /** A read has found live.db damaged. Default: the error is thrown. */
+  readonly onDamage?: (error: Error) => void;
   /** Sends the replies that are ready. */
   readonly flush: () => void;
 }
@@ -117,7 +121,14 @@ export class ConfirmedReads {
       if (!isOwned) return this.#options.redirect(pending);
     }
     const startedAt = nowMicroseconds();
-    const reply = this.#read(pending);
+    let reply: Reply | typeof needsNewerStamp | undefined;
+    try {
+      reply = this.#read(pending);
+    } catch (error) {
+      if (this.#options.onDamage === undefined || !isDamage(error)) throw error;
+      this.#options.onDamage(error as Error);
+      return this.#options.redirect(pending);
+    }
     const microseconds = pending.microseconds + nowMicroseconds() - startedAt;
     if (reply === undefined || reply === needsNewerStamp) pending.microseconds = microseconds;
     if (reply === undefined) return later(() => this.run([pending]));

@@ -40,8 +40,8 @@ export interface ReplicaEvents {
   /** The process must end, because what this replica would say next could be wrong. */
   onFatal(error: Error): void;
   /**
-   * The replica could not apply an entry of its log. It has to be stopped and started again, and
-   * the others of the process go on.
+   * The replica could not apply an entry of its log, or its database is damaged. It has to be
+   * stopped and started again, and the others of the process go on.
    */
   onFailed(error: Error): void;
   /** The leader of the group has changed. */

@@ -129,7 +129,9 @@ export class ReplicaGate {
       statistics,
       times,
       nowMicroseconds,
-      isReadable: () => !node.isInstalling,
+      isReadable: () => !node.isInstalling && !machine.hasFailed,
+      // The node is in the middle of its turn.
+      onDamage: (error) => timers.after(0, () => node.fail(error)),
       redirect: (pending) => this.replies.onReadsRedirected([pending]),
       settle: (pending, reply) => this.replies.settle(pending, reply),
       requestNewerStamp: (pending) => {

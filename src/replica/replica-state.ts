@@ -2,6 +2,7 @@
 // last because it is made anew when it cannot be trusted: if one of the others is refused, the
 // directory stays as it was.
 
+import fs from 'node:fs';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import {
@@ -19,15 +20,22 @@ import {
 } from '../../raft/index.js';
 import {
   type Disk,
+  isDamage,
   type KeyspaceCounts,
   type OpenedDisk,
   SqliteStateMachine,
   ThreadDisk,
 } from '../../sqlite-sm/index.js';
-import { connectToDiskThread, machineFiles, startDiskThread } from '../disk/index.js';
+import {
+  connectToDiskThread,
+  DirectoryError,
+  machineFiles,
+  startDiskThread,
+} from '../disk/index.js';
 import { guardedTimers } from './guarded-timers.js';
 import { restoreProgress } from './restore-progress.js';
 import { memoryBudget } from './thread-memory.js';
+import { UsableSnapshots } from './usable-snapshots.js';
 
 export type { Logger } from 'pino';
 
@@ -36,6 +44,9 @@ export interface ReplicaState {
   readonly snapshots: SnapshotStore;
   /** The keys are not loaded yet. */
   readonly machine: SqliteStateMachine;
+  readonly usable: UsableSnapshots;
+  /** Set when the state is lost: it has to come from the leader, in a snapshot of this index. */
+  readonly awaitedIndex: number | undefined;
 }
 
 export interface ReplicaStateOptions {
@@ -70,8 +81,26 @@ export async function openReplicaState(options: ReplicaStateOptions): Promise<Re
       directory: join(directory, 'snapshots'),
       clock: nodeClock,
     });
-    const machine = await openMachine(options, snapshots, storage);
-    return { storage, snapshots, machine };
+    const usable = new UsableSnapshots(snapshots, storage.journal, ({ path }, problem) =>
+      log.error({ path }, `a snapshot is damaged: ${problem}`),
+    );
+    const parts = { storage, snapshots, usable };
+    // The snapshots may be copies of the damaged database. Other starts do not wait for a check.
+    if (wasDistrusted(directory)) await usable.canRebuild();
+    const machine = await openMachine(options, parts).catch(async (error: unknown) => {
+      if (!isDamage(error)) throw error;
+      await usable.canRebuild();
+      return openMachine(options, parts);
+    });
+    const isLost = machine.appliedIndex < storage.journal.baseIndex && !(await usable.canRebuild());
+    const awaitedIndex = isLost ? usable.indexFromLeader : undefined;
+    if (awaitedIndex !== undefined) {
+      log.error(
+        { index: awaitedIndex },
+        'no intact snapshot here: waiting for one from the leader',
+      );
+    }
+    return { ...parts, machine, awaitedIndex };
   } catch (error) {
     storage.journal.closeSync();
     storage.voteFile.closeSync();
@@ -79,16 +108,22 @@ export async function openReplicaState(options: ReplicaStateOptions): Promise<Re
   }
 }
 
+function wasDistrusted(directory: string): boolean {
+  const path = join(directory, 'live.db');
+  return fs.existsSync(path) && !fs.existsSync(`${path}.marker`);
+}
+
+type StoredParts = Pick<ReplicaState, 'storage' | 'snapshots' | 'usable'>;
+
 async function openMachine(
   { directory, bootId, counts, log, onFatal }: ReplicaStateOptions,
-  snapshots: SnapshotStore,
-  { journal }: Storage,
+  parts: StoredParts,
 ): Promise<SqliteStateMachine> {
   const diskOptions = {
     directory,
     bootId,
     files: machineFiles,
-    restoreFrom: () => snapshotToRestore(snapshots, journal, log),
+    restoreFrom: () => snapshotToRestore(parts, log),
     onRestoreProgress: restoreProgress((fields) => log.info(fields, 'restoring a snapshot')),
   };
   const opened = await new Promise<OpenedDisk<Disk>>((resolve, reject) => {
@@ -120,12 +155,22 @@ async function openMachine(
 
 /** The snapshot with which the state begins when the database cannot be trusted. */
 function snapshotToRestore(
-  snapshots: SnapshotStore,
-  journal: Storage['journal'],
+  { storage: { journal }, snapshots, usable }: StoredParts,
   log: Logger,
 ): string | undefined {
-  const snapshot = findRestorable(snapshots, journal, (text) => log.error(text));
-  if (snapshot === undefined) return undefined;
+  const all = snapshots.all.filter((each) => !usable.damaged.has(each));
+  const verifySync = snapshots.verifySync.bind(snapshots);
+  const snapshot = findRestorable({ all, verifySync }, journal, (text) => log.error(text));
+  usable.restored = snapshot;
+  if (snapshot === undefined) {
+    const isLost = usable.damaged.size > 0 && journal.baseIndex > 0;
+    if (!isLost || usable.indexFromLeader !== undefined) return undefined;
+    // Before live.db is deleted: what is left in it may be the only copy.
+    throw new DirectoryError(
+      'Cannot rebuild the state: no intact snapshot joins the log, and no other replica is known ' +
+        'to have one. Restore a backup (docs/operations.md)',
+    );
+  }
   const { index } = snapshot.manifest;
   log.info({ index, bytes: snapshotBytes(snapshot.manifest) }, 'the state begins with a snapshot');
   return snapshot.path;

@@ -57,6 +57,8 @@ export class ReplicatedMachine implements StateMachine {
   readonly #onBrokenPromise: (pending: PendingCommand, reply: Reply) => void;
   readonly #onFatal: (error: Error) => void;
   readonly #guard: Guard | undefined;
+  readonly #checkSnapshot: ((directory: string) => Promise<Error | undefined>) | undefined;
+  readonly #awaitedIndex: number;
   readonly #timers: Pick<Timers, 'atTurnEnd'>;
   #log: AppliedLog | undefined;
   #replies: ReplyReceiver | undefined;
@@ -96,6 +98,10 @@ export class ReplicatedMachine implements StateMachine {
     /** The state is not what was written: this replica cannot continue. */
     readonly onFatal: (error: Error) => void;
     readonly guard?: Guard;
+    /** Resolves with an error if the snapshot that was written must not be published. */
+    readonly checkSnapshot?: (directory: string) => Promise<Error | undefined>;
+    /** The state is lost until a snapshot from the leader reaches this index. */
+    readonly awaitedIndex?: number | undefined;
     readonly timers: Pick<Timers, 'atTurnEnd'>;
     readonly times: ExecutionTimes;
     readonly nowMicroseconds: () => number;
@@ -106,6 +112,8 @@ export class ReplicatedMachine implements StateMachine {
     this.#onBrokenPromise = options.onBrokenPromise;
     this.#onFatal = options.onFatal;
     this.#guard = options.guard;
+    this.#checkSnapshot = options.checkSnapshot;
+    this.#awaitedIndex = options.awaitedIndex ?? 0;
     this.#timers = options.timers;
     this.#times = options.times;
     this.#nowMicroseconds = options.nowMicroseconds;
@@ -145,7 +153,12 @@ export class ReplicatedMachine implements StateMachine {
     return this.#machine.lastStamp;
   }
 
+  get awaitsSnapshot(): boolean {
+    return this.#machine.appliedIndex < this.#awaitedIndex;
+  }
+
   get heldIndex(): number | undefined {
+    if (this.awaitsSnapshot) return this.#awaitedIndex;
     return this.#guard?.held?.index ?? this.#machine.missedRecords[0]?.index;
   }
 
@@ -243,7 +256,9 @@ export class ReplicatedMachine implements StateMachine {
     done: (error: Error | undefined, written: WrittenSnapshot | undefined) => void,
   ): void {
     this.#machine.writeSnapshot(directory, (error, written) => {
-      if (!(error instanceof FatalMachineError)) done(error, written);
+      if (error === undefined && this.#checkSnapshot !== undefined) {
+        void this.#checkSnapshot(directory).then((bad) => done(bad, bad ? undefined : written));
+      } else if (!(error instanceof FatalMachineError)) done(error, written);
       // After a failure it throws at every call.
       else if (!this.#hasFailed) this.#onFatal(error);
     });

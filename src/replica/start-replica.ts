@@ -60,6 +60,7 @@ import { passesDryRun } from './script-screen.js';
 import { ServedSlots } from './served-slots.js';
 import { SlowEntries } from './slow-entries.js';
 import { StandingWatch } from './standing.js';
+import { StateRepair } from './state-repair.js';
 import { bufferPool } from './thread-memory.js';
 
 /** The apply version that has the steps by which slots move. */
@@ -69,8 +70,14 @@ const slotMovesVersion = 3;
 export async function startReplica(
   config: ReplicaConfig,
   log: Logger,
-  events: ReplicaEvents,
+  server: ReplicaEvents,
 ): Promise<Replica> {
+  const repair = new StateRepair(config.directory, log, server);
+  const events: ReplicaEvents = {
+    ...server,
+    onFatal: (error) => repair.onFatal(error),
+    onFailed: (error) => repair.onFailed(error),
+  };
   const peerNames: PeerNames = new Map();
   // Others can connect from now on, and proxies are sent away until there is a replica.
   let replica: Replica | undefined;
@@ -99,7 +106,7 @@ export async function startReplica(
       log,
       onFatal: (error) => events.onFatal(error),
     });
-    const opened = { bus, peerNames, settings, measurements, state };
+    const opened = { bus, peerNames, settings, measurements, state, repair };
     replica = assemble(config, log, events, opened);
     await replica.start();
     return replica;
@@ -117,15 +124,16 @@ interface Opened {
   readonly settings: Settings;
   readonly measurements: Measurements;
   readonly state: ReplicaState;
+  readonly repair: StateRepair;
 }
 
 function assemble(
   config: ReplicaConfig,
   log: Logger,
   events: ReplicaEvents,
-  { bus, peerNames, settings, measurements, state }: Opened,
+  { bus, peerNames, settings, measurements, state, repair }: Opened,
 ): Replica {
-  const { storage, snapshots, machine } = state;
+  const { storage, snapshots, machine, usable, awaitedIndex } = state;
   const { group, replicaId, directory, options } = config;
   const onEvent = (level: 'info' | 'warn', text: string, fields: object): void =>
     log[level](fields, text);
@@ -193,6 +201,8 @@ function assemble(
       ),
     onFatal: (error) => events.onFatal(error),
     guard,
+    checkSnapshot: (path) => repair.checkSnapshot(path),
+    awaitedIndex,
     timers: nodeTimers,
     times: measurements.times,
     nowMicroseconds: measurements.nowMicroseconds,
@@ -217,6 +227,9 @@ function assemble(
     memoryUse: () => ownRoom.memoryUse,
     whyNoRoom: () => ownRoom.whyNoSnapshot,
   });
+  repair.attach({ node, machine, usable });
+  // The node has read their manifests. They must not be sent to followers.
+  if (awaitedIndex === undefined) for (const each of usable.damaged) snapshots.disown(each);
 
   // The parts that write into the log. First come the commands of clients and proxies, with the
   // parts that decide whether they are taken. Then comes the work without a client, which gives way

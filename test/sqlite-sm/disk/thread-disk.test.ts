@@ -422,9 +422,7 @@ describe('ThreadDisk', () => {
       );
       await test.close();
       const again = openDisk(test.directory);
-      assert.equal(again.startedFrom, 'live');
-      model.rows.delete(7);
-      model.assertStored(again.state, again.disk);
+      assert.equal(again.startedFrom, 'empty', 'a file that lacks a row is damaged');
       again.disk.close();
     });
 

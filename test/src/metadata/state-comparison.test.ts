@@ -54,6 +54,17 @@ describe('The comparison of samples', () => {
     assert.equal(found()[0]?.index, 7);
   });
 
+  it('compares what live.db has, among the replicas whose release reports it', () => {
+    comparison.add({ ...sampleOf('a1', 7, 'x'), stored: 1 });
+    comparison.add(sampleOf('b1', 7, 'x'));
+    comparison.add(sampleOf('c1', 7, 'x'));
+    assert.deepEqual(found(), []);
+    comparison.add({ ...sampleOf('a1', 8, 'y'), stored: 1 });
+    comparison.add({ ...sampleOf('b1', 8, 'y'), stored: 0 });
+    comparison.add({ ...sampleOf('c1', 8, 'y'), stored: 1 });
+    assert.deepEqual(found(), [{ group: 1, index: 8, replicaIds: ['b1'] }]);
+  });
+
   it('forgets replicas that were replaced', () => {
     comparison.add(sampleOf('a1', 7, 'x'));
     comparison.add(sampleOf('gone1', 7, 'y'));
