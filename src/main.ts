@@ -122,13 +122,14 @@ const program = yargs(hideBin(process.argv))
     (args) => runAdopt(args),
   )
   .command(
-    'verify',
-    'Check the directory of a stopped server. Exit codes: 0 whole, 1 damaged, 2 not checked',
+    'verify [dir]',
+    'Check a backup, or the directory of a stopped server. Exit codes: 0 whole, 1 damaged, ' +
+      '2 not checked',
     (command) =>
       command.option('dir', {
         type: 'string',
         demandOption: true,
-        describe: "The server's directory",
+        describe: "The backup, or the server's directory",
       }),
     (args) => runVerify(args),
   )

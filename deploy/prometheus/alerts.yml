@@ -56,7 +56,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The replicas of a group do not have the same data."
-          description: "Take a backup of each replica, then replace the one that `holt cluster status` names."
+          description: "Hold a snapshot of each replica, then replace the one that `holt cluster status` names."
       - alert: HoltDiskLow
         expr: holt_disk_low == 1
         labels: { severity: critical }

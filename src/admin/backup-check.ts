@@ -1,33 +1,126 @@
-// Checks that `holt restore` would take a backup, by reading all of it from the disk.
+// Checks that `holt restore` would accept a backup, by reading all of it from the disk.
 
-import { join } from 'node:path';
-import { checkSnapshotDatabase, readSnapshotSlots } from '../../sqlite-sm/index.js';
-import { DirectoryError, uncachedFiles } from '../disk/index.js';
+import fs from 'node:fs';
+import { basename, join } from 'node:path';
+import { openLoneSnapshot, RaftError, snapshotBytes } from '../../raft/index.js';
+import { readSnapshotSlots } from '../../sqlite-sm/index.js';
+import { checkInThread, DirectoryError, uncachedFiles } from '../disk/index.js';
+import { missingFiles } from '../server/index.js';
 import { missingSlots } from './past-moves.js';
-import { usersIn } from './past-users.js';
-import { openSources } from './source.js';
+import { storedUsers } from './past-users.js';
+import { isSnapshot, openSources } from './source.js';
+import type { Finding } from './verification.js';
 
 /**
- * `users`: what `keepUsers` was given. Changes nothing. Throws `DirectoryError` or `RaftError`,
- * each with what is wrong.
+ * For a new backup whose databases have passed `checkDatabase`. `users`: what `keepUsers` was
+ * given. Changes nothing. Throws `DirectoryError` or `RaftError`, each with what is wrong.
  */
 export function checkBackup(backup: string, users: string | undefined): void {
   // This compares every file with the checksum in its manifest.
-  const groups = openSources(backup, uncachedFiles()).map(({ group }) => {
-    const directory = join(backup, `group-${group}`);
-    // The checksum is right for a database that was damaged before the snapshot was taken.
-    const [problem] = checkSnapshotDatabase(directory);
-    if (problem !== undefined) {
-      throw new DirectoryError(`The database of group ${group} is damaged: ${problem}`);
-    }
-    return { group, at: readSnapshotSlots(directory) };
-  });
+  const groups = openSources(backup, uncachedFiles()).map(({ group }) => ({
+    group,
+    at: readSnapshotSlots(join(backup, `group-${group}`)),
+  }));
   const [missing] = missingSlots(groups);
-  if (missing !== undefined) {
-    throw new DirectoryError(`No group has the hash slots ${missing[0]} to ${missing[1]}`);
-  }
+  if (missing !== undefined) throw new DirectoryError(noOwner(missing));
   const wanted: unknown = users === undefined ? undefined : JSON.parse(users).users;
-  if (JSON.stringify(usersIn([backup])) !== JSON.stringify(wanted)) {
+  if (JSON.stringify(storedUsers(backup)) !== JSON.stringify(wanted)) {
     throw new DirectoryError('The users on the disk are not those of the cluster');
   }
+}
+
+function noOwner([first, last]: readonly [number, number]): string {
+  return `No group has the hash slots ${first} to ${last}`;
+}
+
+/** Nothing is known about the database, for example because a newer release wrote it. */
+export class UncheckedError extends DirectoryError {}
+
+/**
+ * Checks the database of a snapshot, whose checksum also matches if it was damaged before it was
+ * copied. `title` names it in the `DirectoryError`.
+ */
+export async function checkDatabase(directory: string, title: string): Promise<void> {
+  const { damage, failure } = await checkInThread(directory);
+  if (failure !== undefined) throw new UncheckedError(`Cannot check ${title}: ${failure}`);
+  if (damage !== undefined) {
+    throw new DirectoryError(`The database of ${title} is damaged: ${damage}`);
+  }
+}
+
+/** Whether the directory looks like a backup or a single snapshot, however damaged. */
+export function isBackup(directory: string): boolean {
+  return snapshotsIn(directory).length > 0;
+}
+
+function snapshotsIn(directory: string): string[] {
+  if (fs.statSync(directory, { throwIfNoEntry: false })?.isDirectory() !== true) return [];
+  const hasFiles = (path: string): boolean =>
+    isSnapshot(path) || fs.existsSync(join(path, 'data.db'));
+  if (hasFiles(directory)) return [directory];
+  const groups = fs
+    .readdirSync(directory)
+    .filter((name) => /^group-\d+$/.test(name))
+    .sort((one, other) => one.length - other.length || (one < other ? -1 : 1))
+    .map((name) => join(directory, name));
+  return groups.some(hasFiles) ? groups : [];
+}
+
+/** Reports on every part of a backup, or on a single snapshot. Throws `UncheckedError`. */
+export async function verifyBackup(backup: string): Promise<Finding[]> {
+  const findings: Finding[] = [];
+  const check = async (about: string, work: () => Promise<string> | string): Promise<void> => {
+    try {
+      const text = await work();
+      findings.push({ verdict: text === noUsers ? 'note' : 'whole', about, text });
+    } catch (error) {
+      const isVerdict = error instanceof DirectoryError || error instanceof RaftError;
+      if (!isVerdict || error instanceof UncheckedError) throw error;
+      findings.push({ verdict: 'damaged', about, text: error.message });
+    }
+  };
+  const directories = snapshotsIn(backup);
+  const groups: Parameters<typeof missingSlots>[0][number][] = [];
+  const clusters = new Set<string>();
+  for (const directory of directories) {
+    await check(basename(directory), async () => {
+      const { manifest } = openLoneSnapshot(uncachedFiles(), directory);
+      const { group, index, stamp, clusterId } = manifest;
+      await checkDatabase(directory, `group ${group}`);
+      groups.push({ group, at: readSnapshotSlots(directory) });
+      clusters.add(clusterId);
+      const size = `${snapshotBytes(manifest)} bytes`;
+      const time = new Date(stamp).toISOString();
+      return `index ${index}, ${time}, ${size}; checksum and database pass`;
+    });
+  }
+  if (directories[0] === backup) return findings;
+  if (groups.length === directories.length) {
+    await check('hash slots', () => {
+      if (clusters.size > 1) throw new DirectoryError('The groups are of different clusters');
+      const [missing] = missingSlots(groups);
+      if (missing !== undefined) throw new DirectoryError(noOwner(missing));
+      return 'all are there';
+    });
+  }
+  await check('users', () => {
+    const count = storedUsers(backup)?.length;
+    return count === undefined ? noUsers : `${count}, all readable`;
+  });
+  for (const path of await missingFiles(backup)) {
+    findings.push({ verdict: 'damaged', about: path, text: lostFile });
+  }
+  return findings;
+}
+
+const noUsers = 'none, and no password: a restored cluster accepts every client';
+const lostFile = 'backup.json lists it, and it is missing or has another size';
+
+/** A copy of a scheduled backup may be incomplete. Throws `DirectoryError`. */
+export async function checkListedFiles(backup: string): Promise<void> {
+  const [path] = await missingFiles(backup);
+  if (path === undefined) return;
+  throw new DirectoryError(
+    `Cannot restore "${join(backup, path)}": ${lostFile}. Remove backup.json to restore the rest`,
+  );
 }

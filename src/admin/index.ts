@@ -1,6 +1,13 @@
-// Work on the directories of stopped servers.
+// Work on backups, and on the directories of stopped servers.
 
-export { checkBackup } from './backup-check.js';
+export {
+  checkBackup,
+  checkDatabase,
+  checkListedFiles,
+  isBackup,
+  UncheckedError,
+  verifyBackup,
+} from './backup-check.js';
 export { giveSnapshot } from './new-cluster.js';
 export {
   checkTime,
@@ -16,7 +23,7 @@ export {
 } from './past-groups.js';
 export { missingSlots } from './past-moves.js';
 export { parseBound } from './past-state.js';
-export { keepUsers, usersIn } from './past-users.js';
+export { keepUsers, localUsersIn, usersIn } from './past-users.js';
 export { newestMembership, type OpenSource, openOwnSources, openSources } from './source.js';
 export { stepsOf } from './steps.js';
 export { type Finding, verifyMetadataReplica, verifyReplica } from './verification.js';

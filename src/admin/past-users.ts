@@ -1,35 +1,76 @@
 // The users of a cluster, next to the data of its groups.
 //
-//   backup             users.json   only if the cluster has users
-//   server's directory map.json     with the rest of the cluster's map
+//   backup              users.json           unless the cluster has neither users nor a password
+//   server's directory  map.json             with the rest of the cluster's map
+//                       restored-users.acl   local users: see `restoredUsersName`
 
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { crc32 } from 'node:zlib';
 import { DirectoryError, writeFileDurably } from '../disk/index.js';
-import { isHash, parseKeyRule, type User } from '../users/index.js';
+import {
+  defaultUser,
+  isHash,
+  parseKeyRule,
+  restoredUsersName,
+  type User,
+  userText,
+} from '../users/index.js';
 
 const usersName = 'users.json';
 
 /** `users`: the reply to HOLT BACKUP USERS. */
 export function keepUsers(backup: string, users: string): void {
-  writeFileDurably(join(backup, usersName), Buffer.from(users));
+  const content = JSON.parse(users) as Readonly<Record<string, unknown>>;
+  const text = JSON.stringify({ ...content, crc32: checksumOf(content) });
+  writeFileDurably(join(backup, usersName), Buffer.from(text));
+}
+
+function checksumOf({ crc32: _, ...content }: Readonly<Record<string, unknown>>): number {
+  return crc32(JSON.stringify(content));
 }
 
 /**
- * The users in backups and in the directories of stopped servers; undefined when there are none.
- * The server with the newest map counts. Throws `DirectoryError`.
+ * The cluster's users in backups and in the directories of stopped servers; undefined when it has
+ * none. The server with the newest map counts. Throws `DirectoryError`.
  */
 export function usersIn(directories: readonly string[]): readonly User[] | undefined {
   let newest: KnownUsers | undefined;
   for (const found of directories.map(readUsers)) {
+    if (found.areLocal === true) continue;
     if (newest === undefined || found.revision > newest.revision) newest = found;
   }
   return newest?.users;
 }
 
+/**
+ * The users that the servers had from `aclfile` or `requirepass`, as an `aclfile`; undefined when
+ * the sources have none. Throws `DirectoryError`.
+ */
+export function localUsersIn(directories: readonly string[]): Buffer | undefined {
+  for (const directory of directories) {
+    const { users, areLocal } = readUsers(directory);
+    if (users !== undefined && areLocal === true) {
+      // Without a line, `default` follows the `requirepass` of the new server.
+      const listed = users.filter((user) => !isDeepStrictEqual(user, defaultUser('')));
+      return Buffer.from(listed.map((user) => `${userText(user)}\n`).join(''), 'latin1');
+    }
+    const path = join(directory, restoredUsersName);
+    if (fs.existsSync(path)) return fs.readFileSync(path);
+  }
+  return undefined;
+}
+
+/** The users of either kind in one backup. Throws `DirectoryError`. */
+export function storedUsers(backup: string): readonly User[] | undefined {
+  return readUsers(backup).users;
+}
+
 interface KnownUsers {
   readonly revision: number;
   readonly users?: readonly User[];
+  readonly areLocal?: boolean;
 }
 
 function readUsers(directory: string): KnownUsers {
@@ -40,10 +81,14 @@ function readUsers(directory: string): KnownUsers {
   const content = parse(path);
   if (!isObject(content)) throw damaged(path);
   const { users } = content;
+  const isOfBackup = path.endsWith(usersName);
+  // Backups before 0.6.0 have no checksum.
+  if (isOfBackup && 'crc32' in content && content.crc32 !== checksumOf(content))
+    throw damaged(path);
   const revision = Number(content.revision ?? 1);
-  if (users === undefined) return { revision };
+  if (users === undefined && !isOfBackup) return { revision };
   if (!Array.isArray(users) || !users.every(isUser)) throw damaged(path);
-  return { revision, users };
+  return { revision, users, areLocal: content.areLocal === true };
 }
 
 function parse(path: string): unknown {

@@ -52,7 +52,7 @@ function entriesOf(directory: string): string[] {
   return fs.existsSync(directory) ? fs.readdirSync(directory) : [];
 }
 
-function isSnapshot(directory: string): boolean {
+export function isSnapshot(directory: string): boolean {
   return fs.existsSync(join(directory, 'manifest.json'));
 }
 

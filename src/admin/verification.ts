@@ -22,7 +22,7 @@ import {
   snapshotBytes,
   type VoteFileContents,
 } from '../../raft/index.js';
-import { checkDatabaseCopy, inspectMarker } from '../../sqlite-sm/index.js';
+import { checkDatabaseCopy, checkSnapshotDatabase, inspectMarker } from '../../sqlite-sm/index.js';
 import { machineFiles, makeScratch } from '../disk/index.js';
 import { metadataDirectory } from '../metadata/index.js';
 import type { HostedReplica, Identity } from '../server/index.js';
@@ -60,13 +60,30 @@ export function verifyReplica(
     { directory: ownDirectory, identity: { clusterId, group, replicaId }, files },
     voteFile,
   );
-  const { log, snapshots } = storage;
+  const { log } = storage;
+  steps.begin('checking the snapshots');
+  const snapshots = withDatabasesChecked(join(ownDirectory, 'snapshots'), storage.snapshots);
   const database = verifyDatabase(ownDirectory, steps);
-  const findings = [...verifyStorage(storage), ...database.findings];
+  const findings = [...verifyStorage({ ...storage, snapshots }), ...database.findings];
   if (!(log instanceof Error) && database.index !== undefined) {
     findings.push(verifyJoin(log, snapshots, database.index));
   }
   return findings;
+}
+
+/** A snapshot that an earlier release took of a damaged database has the right checksum. */
+function withDatabasesChecked(directory: string, found: SnapshotsContents): SnapshotsContents {
+  const problems = [...found.problems];
+  const intact = found.whole.filter(({ snapshotId, index }) => {
+    const name = fs
+      .readdirSync(directory)
+      .find((each) => each.endsWith(`-${snapshotId}`) && each.startsWith('snapshot-'));
+    const [problem] = checkSnapshotDatabase(join(directory, name!));
+    if (problem !== undefined)
+      problems.push(`the database of entry ${index} is damaged: ${problem}`);
+    return problem === undefined;
+  });
+  return { whole: intact, problems };
 }
 
 /** Checks the server's replica of the metadata group. Throws the errors of the files. */

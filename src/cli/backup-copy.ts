@@ -16,7 +16,7 @@ import {
   type SlotRange,
   type SnapshotSlots,
 } from '../../sqlite-sm/index.js';
-import { missingSlots } from '../admin/index.js';
+import { checkDatabase, missingSlots } from '../admin/index.js';
 import { cutName, cutsMax, haveCommonSlots, isNoCut, noCut } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { DiskError, onDisk } from './disk-error.js';
@@ -58,6 +58,8 @@ export interface CopyPlace {
    * others write to the disk as well.
    */
   checkRoom(leftBytes: number, groupBytes: number): void;
+  /** A replica has failed, and another one is tried if there is one. */
+  readonly onPassedOver?: (replica: string, reason: string) => void;
 }
 
 export type CopyProgress = Pick<Progress, 'begin' | 'report'>;
@@ -95,6 +97,7 @@ export async function copyAll(
   let shards = await source.shards();
   const failed = new Set<string>();
   for (let count = 1; shards.length > 1; count += 1) {
+    const failedBefore = failed.size;
     try {
       return { manifests: await copyCut(source, shards, failed, place, progress) };
     } catch (error) {
@@ -103,7 +106,8 @@ export async function copyAll(
         fs.rmSync(join(place.directory, name), { recursive: true });
       }
       trouble = error;
-      if (!isNoCut(error) || count === cutsMax) break;
+      // A copy is found damaged only after its cut, so the next replica needs another one.
+      if (!isNoCut(error) || (count >= cutsMax && failed.size === failedBefore)) break;
     }
     await new Promise((resolve) => setTimeout(resolve, roundPauseMs));
     shards = await source.shards();
@@ -139,14 +143,6 @@ async function copyCut(
   const bytes = shards.map(() => ({ done: 0, total: 0, left: 0 }));
   const sum = (field: keyof (typeof bytes)[number]): number =>
     bytes.reduce((all, each) => all + each[field], 0);
-  const watched: BackupSource = {
-    shards: () => source.shards(),
-    withSnapshot: (replica, ...rest) =>
-      source.withSnapshot(replica, ...rest).catch((error: unknown) => {
-        if (!isNoCut(error)) failed.add(replica);
-        throw error;
-      }),
-  };
   progress.begin(`copying ${shards.length} groups`);
   const outcomes = await Promise.allSettled(
     shards.map((shard, at) => {
@@ -161,8 +157,8 @@ async function copyCut(
         Object.assign(bytes[at]!, { done, total, left: Math.max(0, total - done) });
         progress.report(sum('done'), sum('total'));
       };
-      const group = { title: `group ${at + 1} of ${shards.length}`, replicas, cut };
-      return copyGroup(watched, group, { ...place, checkRoom }, { begin: () => {}, report });
+      const group = { title: `group ${at + 1} of ${shards.length}`, replicas, cut, failed };
+      return copyGroup(source, group, { ...place, checkRoom }, { begin: () => {}, report });
     }),
   );
   const errors = outcomes.flatMap((each) => (each.status === 'rejected' ? [each.reason] : []));
@@ -233,14 +229,17 @@ function nameOf({ group }: SnapshotManifest): string {
   return `group-${group}`;
 }
 
-/** Copies from the first replica that can. */
+interface GroupToCopy extends Pick<Shard, 'replicas'> {
+  readonly title: string;
+  readonly cut?: string;
+  /** Collects the replicas that gave no snapshot, or a damaged one. */
+  readonly failed?: Set<string>;
+}
+
+/** Copies from the first replica that gives an intact snapshot. */
 async function copyGroup(
   source: BackupSource,
-  {
-    title,
-    replicas,
-    cut,
-  }: Pick<Shard, 'replicas'> & { readonly title: string; readonly cut?: string },
+  { title, replicas, cut, failed }: GroupToCopy,
   place: CopyPlace,
   progress: CopyProgress,
 ): Promise<SnapshotManifest> {
@@ -258,12 +257,17 @@ async function copyGroup(
         },
         cut,
       );
+      progress.begin(`${title}: checking the copy`);
+      // Servers before 0.6.0 do not check their snapshots.
+      await checkDatabase(underWay, `group ${manifest.group} at replica ${replica}`);
       onDisk(disk, () => fs.renameSync(underWay, join(directory, nameOf(manifest))));
       return manifest;
     } catch (error) {
       if (!(error instanceof DirectoryError) || error instanceof DiskError) throw error;
       fs.rmSync(underWay, { recursive: true, force: true });
       if (isNoCut(error)) throw error;
+      failed?.add(replica);
+      place.onPassedOver?.(replica, error.message);
       troubles.push(error);
     }
   }

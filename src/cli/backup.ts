@@ -1,17 +1,19 @@
 // `holt backup`: copies all data while the cluster serves.
 //
 // It reads snapshots at the ports for clients, so it can run on any machine. The backup gets its
-// name only when every byte is on the disk and matches the checksums of the manifests.
+// name only when its databases have passed their check, and every byte on the disk matches the
+// checksums of the manifests.
 
 import fs from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { nodeFiles, snapshotBytes } from '../../raft/index.js';
 import type { SlotRange } from '../../sqlite-sm/index.js';
-import { keepUsers } from '../admin/index.js';
+import { checkBackup, keepUsers } from '../admin/index.js';
 import { type AdminClient, type AdminReply, AdminReplyError } from '../cluster/index.js';
 import { DirectoryError, makeScratch } from '../disk/index.js';
 import type { AccessArguments } from './access.js';
 import { type BackupSource, copyAll, type Shard, type SnapshotReader } from './backup-copy.js';
+import { readUsers } from './backup-users.js';
 import { checkRoom, onDisk } from './disk-error.js';
 import { inMebibytes, Progress } from './progress.js';
 import { fieldsOf } from './reply-fields.js';
@@ -24,7 +26,7 @@ export interface BackupArguments extends AccessArguments {
   readonly connect: string;
 }
 
-/** Throws `DirectoryError`. */
+/** Throws `DirectoryError` or `RaftError`. */
 export async function runBackup(args: BackupArguments): Promise<void> {
   const target = resolve(args.to);
   if (fs.existsSync(target)) {
@@ -40,14 +42,19 @@ export async function runBackup(args: BackupArguments): Promise<void> {
   try {
     const whole = join(scratch.path, 'backup');
     onDisk(parent, () => fs.mkdirSync(whole));
+    const passedOver = new Map<string, string>();
     const place = {
       directory: whole,
       disk: parent,
       checkRoom: (leftBytes: number) => checkRoom(parent, leftBytes),
+      onPassedOver: (replica: string, reason: string) => passedOver.set(replica, reason),
     };
-    const { manifests, doubt } = await copyAll(clientSource(args), place, progress);
-    const users = await withReplica(args, readUsers);
+    const cluster = new ClusterQuestions(args);
+    const { manifests, doubt } = await copyAll(clientSource(args, cluster), place, progress);
+    const users = await cluster.users();
     if (users !== undefined) onDisk(parent, () => keepUsers(whole, users));
+    progress.begin('reading the backup back');
+    checkBackup(whole, users);
     onDisk(parent, () => {
       nodeFiles.syncDirectorySync(whole);
       fs.renameSync(whole, target);
@@ -60,6 +67,11 @@ export async function runBackup(args: BackupArguments): Promise<void> {
           `${inMebibytes(snapshotBytes(manifest))} MiB, to ${args.to}\n`,
       );
     }
+    for (const [replica, reason] of passedOver) {
+      // That a server is down, or of an earlier release, is no news for the operator.
+      if (!/damaged|differs/.test(reason)) continue;
+      process.stderr.write(`warning: replica ${replica} was skipped: ${reason}\n`);
+    }
     if (doubt !== undefined) process.stderr.write(`warning: ${doubt}\n`);
   } finally {
     progress.end();
@@ -67,25 +79,50 @@ export async function runBackup(args: BackupArguments): Promise<void> {
   }
 }
 
-/** As JSON. Undefined: the cluster has none, or the server is of a release without them. */
-async function readUsers(client: AdminClient): Promise<string | undefined> {
-  try {
-    return ((await client.command('HOLT', 'BACKUP', 'USERS')) as string | null) ?? undefined;
-  } catch (error) {
-    const isUnknown = error instanceof AdminReplyError && error.message === 'ERR syntax error';
-    if (!isUnknown) throw error;
-    return undefined;
+/** Asks about the whole cluster: at --connect, or at another replica if that one has gone. */
+class ClusterQuestions {
+  readonly #args: BackupArguments;
+  readonly #addresses: Set<string>;
+
+  constructor(args: BackupArguments) {
+    this.#args = args;
+    this.#addresses = new Set([args.connect]);
+  }
+
+  async shards(): Promise<Shard[]> {
+    const shards = await this.#ask(readShards);
+    for (const address of shards.flatMap(({ replicas }) => replicas)) this.#addresses.add(address);
+    return shards;
+  }
+
+  users(): Promise<string | undefined> {
+    return this.#ask((client) => readUsers(client, this.#args));
+  }
+
+  async #ask<Result>(question: (client: AdminClient) => Promise<Result>): Promise<Result> {
+    let first: unknown;
+    for (const connect of this.#addresses) {
+      try {
+        return await withReplica({ ...this.#args, connect }, question);
+      } catch (error) {
+        // A refusal is an answer. Another server might have no users, and so none to refuse.
+        if ((error as Error).cause instanceof AdminReplyError) throw error;
+        first ??= error;
+      }
+    }
+    throw first;
   }
 }
 
-function clientSource(args: BackupArguments): BackupSource {
+function clientSource(args: BackupArguments, cluster: ClusterQuestions): BackupSource {
   return {
     async shards() {
-      const shards = await withReplica(args, readShards);
       // The replica of --connect is asked before the others of its group.
-      return shards.map(({ slots, replicas }) => ({
+      return (await cluster.shards()).map(({ slots, replicas }) => ({
         slots,
-        replicas: replicas.includes(args.connect) ? [args.connect, ...replicas] : replicas,
+        replicas: replicas.includes(args.connect)
+          ? [...new Set([args.connect, ...replicas])]
+          : replicas,
       }));
     },
     withSnapshot: (connect, use, cut) =>

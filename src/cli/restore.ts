@@ -7,13 +7,16 @@
 
 import fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { nodeFiles } from '../../raft/index.js';
+import { nodeFiles, type Snapshot } from '../../raft/index.js';
 import {
+  checkDatabase,
+  checkListedFiles,
   checkTime,
   checkWhole,
   furthestOfEach,
   giveSnapshot,
   leftOut,
+  localUsersIn,
   type OpenSource,
   openSources,
   type PastGroup,
@@ -22,9 +25,9 @@ import {
   warningsOf,
   writeGroups,
 } from '../admin/index.js';
-import { DirectoryError, makeScratch, type Scratch } from '../disk/index.js';
+import { DirectoryError, makeScratch, type Scratch, writeFileDurably } from '../disk/index.js';
 import { groupDirectory } from '../server/index.js';
-import type { User } from '../users/index.js';
+import { restoredUsersName, type User } from '../users/index.js';
 import { fullDiskError } from './disk-error.js';
 import {
   checkNoServers,
@@ -58,8 +61,11 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
     for (const from of args.from) {
       progress.begin(`reading "${from}"`, bytesToRead(from));
       opened.push(...openSources(from, progress.reading(nodeFiles)));
+      await checkListedFiles(from);
     }
-    const sources = furthestOfEach(opened);
+    const users = usersIn(args.from);
+    const localUsers = users === undefined ? localUsersIn(args.from) : undefined;
+    const sources = furthestOfEach(await intactSources(opened, progress));
     if (bound.kind === 'index' && sources.length > 1) {
       throw new DirectoryError(
         `Cannot go to index ${bound.index}: each of the ${sources.length} groups counts its own ` +
@@ -69,12 +75,11 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
     checkTime(sources, bound);
     scratch = makeScratch({ parent: args.dir, purpose: 'restore', heedsSignals: true });
     const groups = await writeGroups(sources, bound, scratch.path, progress);
-    const users = usersIn(args.from);
     const slots = groups.map(({ at }) => at.slots);
     checkWhole(groups, bound);
     const size = { ...layoutSize({ ...args, groups: groups.length }), slots };
     const servers = planCluster(args.dir, addresses, size);
-    await makeRestoredServers(servers, { groups, users }, scratch.path, progress);
+    await makeRestoredServers(servers, { groups, users, localUsers }, scratch.path, progress);
     progress.end();
     for (const { directory } of servers) process.stdout.write(`${directory}\n`);
     for (const [number, { title, at, sourceIndex }] of groups.entries()) {
@@ -84,6 +89,7 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
       );
     }
     for (const text of warningsOf(groups)) process.stderr.write(`warning: ${text}\n`);
+    if (users === undefined && localUsers === undefined) process.stderr.write(noUsersWarning);
   } catch (error) {
     throw fullDiskError(args.dir, error) ?? error;
   } finally {
@@ -93,15 +99,57 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
   }
 }
 
+const noUsersWarning =
+  'warning: the source has no users and no password, so the new cluster accepts every client ' +
+  'unless its servers are started with requirepass or aclfile\n';
+
+/**
+ * Leaves out damaged snapshots, and the sources that cannot do without them. Throws
+ * `DirectoryError` if no source of a group is left.
+ */
+async function intactSources(
+  opened: readonly OpenSource[],
+  progress: Progress,
+): Promise<OpenSource[]> {
+  const intact: OpenSource[] = [];
+  const lost = new Map<number, Error>();
+  for (const source of opened) {
+    const { group, title, log } = source;
+    progress.begin(`group ${group}: checking ${title}`);
+    const snapshots: Snapshot[] = [];
+    const errors: Error[] = [];
+    for (const snapshot of source.snapshots) {
+      await checkDatabase(snapshot.path, `"${snapshot.path}"`).then(
+        () => snapshots.push(snapshot),
+        (error: Error) => errors.push(error),
+      );
+    }
+    const base = log?.baseIndex ?? Number.POSITIVE_INFINITY;
+    const isUsable = base === 0 || snapshots.some(({ manifest }) => manifest.index >= base);
+    if (errors.length === 0 || isUsable) intact.push({ ...source, snapshots });
+    else lost.set(group, errors[0]!);
+    if (errors.length > 0) progress.end();
+    for (const { message } of errors) process.stderr.write(`left out: ${message}\n`);
+  }
+  for (const [group, cause] of lost) {
+    if (intact.some((source) => source.group === group)) continue;
+    throw new DirectoryError(`Cannot restore: no source has an intact group ${group}`, { cause });
+  }
+  return intact;
+}
+
 /** No server becomes visible before all have their snapshots. */
 async function makeRestoredServers(
   servers: readonly PlannedServer[],
   {
     groups,
     users,
+    localUsers,
   }: {
     readonly groups: readonly PastGroup[];
     readonly users: readonly User[] | undefined;
+    /** As `localUsersIn` returns them. */
+    readonly localUsers: Buffer | undefined;
   },
   scratch: string,
   progress: Progress,
@@ -127,6 +175,11 @@ async function makeRestoredServers(
       nodeFiles.makeDirectory(dirname(path));
       fs.renameSync(temporary, path);
       nodeFiles.syncDirectorySync(dirname(path));
+    }
+    for (const { directory } of servers) {
+      if (localUsers === undefined) break;
+      nodeFiles.makeDirectory(directory);
+      writeFileDurably(join(directory, restoredUsersName), localUsers);
     }
     // Last, because a server that could be started without its snapshot would begin empty.
     makeServers(servers, users);

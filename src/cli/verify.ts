@@ -1,4 +1,5 @@
-// `holt verify`: reports what is intact in the directory of a stopped server, and changes nothing.
+// `holt verify`: reports what is intact in a backup or in the directory of a stopped server, and
+// changes nothing.
 //
 //   group 1, replica 8f…
 //     whole    vote file: term 3, voted for 8f…; both copies are sound
@@ -8,21 +9,47 @@
 
 import { existsSync } from 'node:fs';
 import { nodeFiles } from '../../raft/index.js';
-import { type Finding, stepsOf, verifyMetadataReplica, verifyReplica } from '../admin/index.js';
+import {
+  type Finding,
+  isBackup,
+  stepsOf,
+  UncheckedError,
+  verifyBackup,
+  verifyMetadataReplica,
+  verifyReplica,
+} from '../admin/index.js';
 import { DirectoryError, lockForReading } from '../disk/index.js';
 import { groupDirectory, identityPath, readIdentity } from '../server/index.js';
 import { bytesToRead, Progress } from './progress.js';
 
 const exitCodes = { whole: 0, damaged: 1, unusable: 2 } as const;
 
-export function runVerify(args: { readonly dir: string }): void {
-  process.exitCode = exitCodes[verify(args.dir)];
+export async function runVerify(args: { readonly dir: string }): Promise<void> {
+  process.exitCode = exitCodes[await verify(args.dir)];
 }
 
-function verify(directory: string): keyof typeof exitCodes {
-  if (!existsSync(identityPath(directory))) {
-    return refuse(`Cannot verify "${directory}": it is not a directory made by \`holt init\``);
+async function verify(directory: string): Promise<keyof typeof exitCodes> {
+  if (existsSync(identityPath(directory))) return verifyServer(directory);
+  if (!isBackup(directory)) {
+    return refuse(
+      `Cannot verify "${directory}": it is not a directory made by \`holt init\`, and not a backup`,
+    );
   }
+  let findings: readonly Finding[];
+  try {
+    findings = await verifyBackup(directory);
+  } catch (error) {
+    if (error instanceof UncheckedError) return refuse(error.message);
+    throw error;
+  }
+  say(directory);
+  for (const finding of findings) sayFinding(finding);
+  const isWhole = findings.every(({ verdict }) => verdict !== 'damaged');
+  say(isWhole ? 'whole' : 'damaged: use another backup');
+  return isWhole ? 'whole' : 'damaged';
+}
+
+function verifyServer(directory: string): keyof typeof exitCodes {
   let unlock: () => void;
   try {
     unlock = lockForReading(directory);
@@ -48,9 +75,7 @@ function sayFindings(directory: string): boolean {
     const sayAll = (title: string, ofReplica: readonly Finding[]): void => {
       progress.end();
       say(title);
-      for (const { verdict, about, text } of ofReplica) {
-        say(`  ${verdict.padEnd('damaged'.length)}  ${about}: ${text}`);
-      }
+      for (const finding of ofReplica) sayFinding(finding);
       findings.push(...ofReplica);
     };
     for (const replica of identity.replicas) {
@@ -68,6 +93,10 @@ function sayFindings(directory: string): boolean {
     say(`  damaged  identity: ${error.message}`);
     return false;
   }
+}
+
+function sayFinding({ verdict, about, text }: Finding): void {
+  say(`  ${verdict.padEnd('damaged'.length)}  ${about}: ${text}`);
 }
 
 function say(line: string): void {

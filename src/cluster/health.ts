@@ -39,6 +39,17 @@ export interface StateDifference {
   readonly replicaIds: readonly ReplicaId[];
 }
 
+/** Whether a majority of the group's `memberCount` replicas has other data than this one. */
+export function isOutvoted(
+  { differing = [] }: ClusterTroubles,
+  replicaId: ReplicaId,
+  memberCount: number,
+): boolean {
+  return differing.some(
+    ({ replicaIds }) => replicaIds.includes(replicaId) && 2 * replicaIds.length < memberCount,
+  );
+}
+
 export const noTroubles: ClusterTroubles = Object.freeze({
   failed: [],
   behind: [],

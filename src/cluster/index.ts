@@ -30,7 +30,7 @@ export {
   replicasPerServerMax,
   slotsOf,
 } from './first-layout.js';
-export type { ClusterTroubles, StateDifference } from './health.js';
+export { type ClusterTroubles, isOutvoted, type StateDifference } from './health.js';
 export {
   askIntroduction,
   type Introduction,

@@ -1,7 +1,10 @@
 // The option `aclfile` at the start of a server: a cluster that has no users yet gets those of the
 // file. That needs a majority of the metadata group, so they hold at this server meanwhile. Later
-// the file is read by ACL LOAD only.
+// the file is read by ACL LOAD only. Without the option, the file that `holt restore` has left in
+// the server's directory takes its place.
 
+import fs from 'node:fs';
+import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Timers } from '../../raft/index.js';
 import { type ClusterAccess, commandRights } from '../client/index.js';
@@ -9,7 +12,16 @@ import type { ClusterMap } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { replacingUsers, type UsersStep } from '../metadata/index.js';
 import type { ServerOptions } from '../options/index.js';
-import { changeUser, defaultUser, newUser, readUserFile, type User } from '../users/index.js';
+import {
+  changeUser,
+  defaultUser,
+  isOfRequirepass,
+  type ListedUser,
+  newUser,
+  readUserFile,
+  restoredUsersName,
+  type User,
+} from '../users/index.js';
 
 /** The other servers may still be starting, or be upgraded. */
 const retryMs = 2000;
@@ -30,18 +42,33 @@ interface ClusterOfUsers {
  * ends.
  */
 export function readFirstUsers(
-  { aclfile, bind, requirepass }: Pick<ServerOptions, 'aclfile' | 'bind' | 'requirepass'>,
+  options: Pick<ServerOptions, 'aclfile' | 'bind' | 'requirepass'> & { readonly dir?: string },
   map: Pick<ClusterMap, 'users'>,
 ): FirstUsers | undefined {
-  if (aclfile === '' || map.users !== undefined) return undefined;
-  const read = readUserFile(aclfile, bind, commandRights);
+  const { aclfile, bind, requirepass, dir } = options;
+  const path = aclfile === '' ? restoredUsersIn(dir) : aclfile;
+  if (path === undefined || map.users !== undefined) return undefined;
+  const read = readUserFile(path, bind, commandRights);
   if ('trouble' in read) throw new DirectoryError(`Cannot take users: ${read.trouble}`);
   const first = defaultUser(requirepass);
-  const users = read.users.map(({ name, rules }) => changeUser(newUser(name), rules));
+  // A password that is given now replaces the `requirepass` of the cluster that was backed up.
+  const isReplaced = (user: ListedUser): boolean =>
+    aclfile === '' && requirepass !== '' && isOfRequirepass(userOf(user));
+  const listed = read.users.filter((user) => !isReplaced(user));
+  const users = listed.map(userOf);
   if (!users.some(({ name }) => name === first.name)) users.push(first);
   // The cluster would see no change, and go on without users.
   if (isDeepStrictEqual(users, [first])) return undefined;
-  return { users, step: { ...replacingUsers(first, read.users), areFirst: true } };
+  return { users, step: { ...replacingUsers(first, listed), areFirst: true } };
+}
+
+function userOf({ name, rules }: ListedUser): User {
+  return changeUser(newUser(name), rules);
+}
+
+function restoredUsersIn(directory: string | undefined): string | undefined {
+  const path = directory === undefined ? undefined : join(directory, restoredUsersName);
+  return path !== undefined && fs.existsSync(path) ? path : undefined;
 }
 
 /** Asks until the cluster has users: these, or those that somebody else has made. */

@@ -31,6 +31,7 @@ import { parseBind } from '../options/index.js';
 import { ClusterProxy } from '../proxy/index.js';
 import type { MessageHub } from '../pubsub/index.js';
 import { memoryBudget } from '../replica/index.js';
+import { defaultUser } from '../users/index.js';
 import { warnOfAddresses } from './address-warnings.js';
 import { ServerBackups } from './backups/index.js';
 import { BusSecrets } from './bus-secrets.js';
@@ -285,7 +286,10 @@ export class Server {
     });
     // The changes since the start of the proxy began.
     proxy.changeSettings(settings);
-    backups.start({ self, view, secrets, replicas, minFreeDisk: () => settings.minFreeDisk });
+    backups.start({
+      ...{ self, view, secrets, replicas, minFreeDisk: () => settings.minFreeDisk },
+      localUsers: () => firstUsers?.users ?? [defaultUser(settings.requirepass)],
+    });
     monitor.attach({ proxy, replicas, metadata: cluster, view, messages });
     const parts = { cluster, replicas, proxy, messages, secrets, monitor, backups };
     return new Server({ log, directory: options.dir, unlock, ...parts });

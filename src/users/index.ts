@@ -13,6 +13,7 @@ export {
   type User,
   type UserGrant,
 } from './user.js';
+export { isOfRequirepass, restoredUsersName, usersForBackup } from './user-backup.js';
 export { type ListedUser, readUserFile } from './user-file.js';
 export { byName, changeBetween, findUser, type ListChange, withChange } from './user-list.js';
 export { databasesText, userFlags, userText } from './user-text.js';

@@ -3,13 +3,14 @@
 //   HOLT BACKUP BEGIN [cut]                takes a snapshot; returns its manifest as JSON
 //   HOLT BACKUP READ id file offset        up to 256 KiB; empty after the end
 //   HOLT BACKUP END id                     the snapshot is no longer needed
-//   HOLT BACKUP USERS                      the users of the cluster as JSON, or nil
+//   HOLT BACKUP USERS                      the users as JSON, or nil
 
 import fs from 'node:fs';
 import { join } from 'node:path';
 import type { Snapshot } from '../../../raft/index.js';
 import { errorReply, errors, okReply, type Reply } from '../../../resp/index.js';
-import { sizeOfCut } from '../../cluster/index.js';
+import { isOutvoted, sizeOfCut } from '../../cluster/index.js';
+import { usersForBackup } from '../../users/index.js';
 import type { ServerContext } from '../server-context.js';
 import { parseCount } from './numbers.js';
 import { type Blocking, lowerCase } from './table.js';
@@ -30,10 +31,11 @@ export const backupHelp = [
   'BACKUP END <id>',
   '    Release the snapshot.',
   'BACKUP USERS',
-  '    Return the users of the cluster as JSON, or nil if it has none.',
+  '    Return the users as JSON, or nil if there are neither users nor a password.',
 ];
 
 const goesOn = errorReply('ERR the snapshot is still being taken, in the background');
+const hasOtherData = errorReply('ERR the data of this replica differs from that of the others');
 const noLease = errorReply(
   'ERR no such backup: it was ended, or nothing was read of it for too long',
 );
@@ -41,17 +43,22 @@ const noLease = errorReply(
 /** `words`: from BACKUP on. */
 export function runBackup(context: ServerContext, words: readonly Buffer[]): Reply | Blocking {
   const action = lowerCase(words[1]!);
+  if (action === 'begin' && differs(context)) return hasOtherData;
   if (action === 'begin' && words.length === 2) return begin(context);
   if (action === 'begin' && words.length === 3) return beginAtCut(context, words[2]!.toString());
   if (action === 'read' && words.length === 5) return read(context, words);
   if (action === 'users' && words.length === 2) {
-    const { areOfCluster, all: users } = context.users;
-    return areOfCluster ? Buffer.from(JSON.stringify({ format: 1, users })) : null;
+    const users = usersForBackup(context.users.all, !context.users.areOfCluster);
+    return users === undefined ? null : Buffer.from(users);
   }
   if (action === 'end' && words.length === 3) {
     return context.replica.leases.end(words[2]!.toString('latin1')) ? okReply : noLease;
   }
   return errors.syntax;
+}
+
+function differs({ troubles, topology }: ServerContext): boolean {
+  return isOutvoted(troubles(), topology.selfId, topology.members.length);
 }
 
 function begin({ replica: { snapshots, leases } }: ServerContext): Reply | Blocking {

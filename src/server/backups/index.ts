@@ -14,6 +14,7 @@ export {
   type HookOutcome,
   isWhole,
   listBackups,
+  missingFiles,
   newestWhole,
   readHookOutcome,
   workDirectory,

@@ -90,11 +90,22 @@ export async function listBackups({ directory, clusterId }: BackupPlace): Promis
 
 /** Whether its files are still there, with their sizes. Their bytes are not read again. */
 export async function isWhole(directory: string, { name, files }: BackupRecord): Promise<boolean> {
+  return (await lackingIn(join(directory, name), files)).length === 0;
+}
+
+/** The same for a backup anywhere: the paths that fail. None if it has no `backup.json`. */
+export async function missingFiles(backup: string): Promise<string[]> {
+  const found = await readJson(join(backup, recordName));
+  return isRecord(found) ? lackingIn(backup, found.files) : [];
+}
+
+async function lackingIn(backup: string, files: BackupRecord['files']): Promise<string[]> {
+  const paths: string[] = [];
   for (const [path, byteLength] of Object.entries(files)) {
-    const stat = await unlessMissing(fs.promises.stat(join(directory, name, path)));
-    if (stat?.size !== byteLength) return false;
+    const stat = await unlessMissing(fs.promises.stat(join(backup, path)));
+    if (stat?.size !== byteLength) paths.push(path);
   }
-  return true;
+  return paths;
 }
 
 /** `records` as `listBackups` returns them. */

@@ -1,12 +1,12 @@
 // Which replicas a scheduled backup asks for their snapshots.
 
-import type { ClusterView, PlacedReplica } from '../../cluster/index.js';
+import { type ClusterView, isOutvoted, type PlacedReplica } from '../../cluster/index.js';
 import { metadataMember } from '../../metadata/index.js';
 import type { BackupLayout } from './job.js';
 
 /**
  * The replica of this server comes first, because its bytes need not cross the network. Followers
- * come before the leader, which has the most work.
+ * come before the leader, which has the most work. One whose data is wrong is left out.
  */
 export function groupsToCopy(view: ClusterView, ownNumber: number): BackupLayout['groups'] {
   const servers = new Map(view.map.servers.map((server) => [server.serverNumber, server]));
@@ -16,7 +16,9 @@ export function groupsToCopy(view: ClusterView, ownNumber: number): BackupLayout
       if (replica.serverNumber === ownNumber) return 0;
       return replica === view.leaderOf(group) ? 2 : 1;
     };
-    const ranked = replicas.toSorted((one, other) => rankOf(one) - rankOf(other));
+    const ranked = replicas
+      .filter(({ replicaId }) => !isOutvoted(view.troubles, replicaId, replicas.length))
+      .toSorted((one, other) => rankOf(one) - rankOf(other));
     return {
       group,
       slots: view.slotsOf(group),

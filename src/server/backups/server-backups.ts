@@ -8,6 +8,7 @@ import type { ClusterView, ServerRecord } from '../../cluster/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import type { ServerOptions } from '../../options/index.js';
 import type { Logger, Replica } from '../../replica/index.js';
+import { type User, usersForBackup } from '../../users/index.js';
 import type { BackupJob, BackupLayout } from './job.js';
 import { type BackupPlace, listBackups, newestWhole, readHookOutcome } from './kept-backups.js';
 import { Launcher } from './launcher.js';
@@ -28,6 +29,8 @@ export interface BackupHost {
   readonly replicas: { find(replicaId: string): Pick<Replica, 'snapshotOffer'> | undefined };
   /** Read for each use, because CONFIG SET changes it. */
   readonly minFreeDisk: () => number;
+  /** From `aclfile` or `requirepass`. They apply while the cluster has no users. */
+  readonly localUsers: () => readonly User[];
 }
 
 /** A disk for backups that hangs keeps the server from its clients no longer than this. */
@@ -154,11 +157,11 @@ export class ServerBackups {
   }
 
   #layout(): BackupLayout {
-    const { self, view, secrets } = this.#host!;
+    const { self, view, secrets, localUsers } = this.#host!;
     const { users, isEncrypted } = view.map;
     return {
       groups: groupsToCopy(view, self.serverNumber),
-      users: users && JSON.stringify({ format: 1, users }),
+      users: usersForBackup(users ?? localUsers(), users === undefined),
       replicaId: self.directoryReplicaId,
       secret: secrets.values[0]!,
       isEncrypted: isEncrypted === true,

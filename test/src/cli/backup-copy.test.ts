@@ -2,9 +2,13 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
-import { copyAll } from '../../../src/cli/backup-copy.js';
+import { encodeManifest } from '../../../raft/snapshot/manifest.js';
+import type { SlotRange } from '../../../sqlite-sm/index.js';
+import { type BackupSource, copyAll } from '../../../src/cli/backup-copy.js';
 import { noCut } from '../../../src/cluster/index.js';
 import { DirectoryError } from '../../../src/disk/index.js';
+import { makeDirectory, removeDirectories } from '../../sqlite-sm/machine-fixture.js';
+import { damagedCopy, databaseOf, manifestOf } from './backup-fixture.js';
 
 describe('A backup of a group that no replica gives', () => {
   it('fails with the reason of each replica, once', async () => {
@@ -48,5 +52,53 @@ describe('A backup whose groups find no cut', () => {
     } finally {
       fs.rmSync(directory, { recursive: true });
     }
+  });
+});
+
+describe('A backup from replicas with damaged snapshots', () => {
+  afterEach(removeDirectories);
+
+  /** Replicas are named by their group, and by what they give: `1 bad`. */
+  async function copy(...groups: readonly (readonly string[])[]) {
+    const halves: SlotRange[] = [
+      [0, 8191],
+      [8192, 16_383],
+    ];
+    const slots: SlotRange[] = groups.length === 1 ? [[0, 16_383]] : halves;
+    const intact = await Promise.all(slots.map(databaseOf));
+    const directory = makeDirectory();
+    const askedInCut = new Set<string>();
+    const source: BackupSource = {
+      shards: async () => groups.map((replicas, at) => ({ slots: [slots[at]!], replicas })),
+      async withSnapshot(replica, use, cut) {
+        const group = Number.parseInt(replica, 10);
+        // A cut is over when each group has taken one snapshot.
+        if (cut !== undefined && askedInCut.has(`${cut} ${group}`)) throw new DirectoryError(noCut);
+        askedInCut.add(`${cut} ${group}`);
+        const data = replica.includes('bad') ? damagedCopy(intact[group - 1]!) : intact[group - 1]!;
+        const manifest = manifestOf(group, 'a'.repeat(32), data);
+        const read = async (name: string, offset: number): Promise<Buffer> =>
+          (name === 'data.db' ? data : encodeManifest(manifest)).subarray(
+            offset,
+            offset + 256 * 1024,
+          );
+        await use({ manifest, read });
+        return manifest;
+      },
+    };
+    const place = { directory, disk: directory, checkRoom: () => {} };
+    const { doubt } = await copyAll(source, place, { begin: () => {}, report: () => {} });
+    assert.equal(doubt, undefined);
+    for (const [at, data] of intact.entries()) {
+      assert(fs.readFileSync(join(directory, `group-${at + 1}`, 'data.db')).equals(data));
+    }
+  }
+
+  it('takes the snapshot of another replica', () => copy(['1 bad', '1 good']));
+
+  it('takes another cut for that', () => copy(['1 good'], ['2 bad', '2 good']));
+
+  it('fails when all are damaged', async () => {
+    await assert.rejects(copy(['1 bad', '1 also bad']), /replica 1 bad is damaged.*1 also bad is/);
   });
 });

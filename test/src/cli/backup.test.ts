@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
+import { encodeManifest } from '../../../raft/snapshot/manifest.js';
 import { encodeReply } from '../../../resp/index.js';
 import {
   readSnapshotSlots,
@@ -20,6 +20,7 @@ import {
   makeDirectory,
   removeDirectories,
 } from '../../sqlite-sm/machine-fixture.js';
+import { manifestOf } from './backup-fixture.js';
 import { ScriptedServer } from './scripted-server.js';
 
 describe('holt backup', () => {
@@ -62,7 +63,7 @@ describe('holt backup', () => {
     for (const harness of [source, target]) harness.raiseVersion();
     source.run(...takeSlotsArgs([all]));
     source.run('SET', 'a', '1');
-    const before = await snapshotOf(target, 2, 'before');
+    const before = await snapshotOf(target, 2, 'b'.repeat(32));
     const number = target.run(...slotMoveArgs.begin(1, [all])) as number;
     const keys = source.machine.copySlots([all]).next(1000)!;
     target.run(...slotMoveArgs.takeKeys(number, 1, keys));
@@ -70,9 +71,9 @@ describe('holt backup', () => {
     target.run(...slotMoveArgs.finish(number, 1, 0, source.machine.counter + 1));
     source.run(...slotMoveArgs.endHandOver(2, number, true));
     const offered = [
-      await snapshotOf(source, 1, 'given'),
+      await snapshotOf(source, 1, 'a'.repeat(32)),
       before,
-      await snapshotOf(target, 2, 'after'),
+      await snapshotOf(target, 2, 'c'.repeat(32)),
     ];
     for (const { machine } of [source, target]) machine.close();
 
@@ -118,11 +119,10 @@ describe('holt backup', () => {
     const directory = makeDirectory();
     await new Promise((resolve) => machine.writeSnapshot(directory, resolve));
     const data = fs.readFileSync(join(directory, 'data.db'));
-    const sums = [{ name: 'data.db', byteLength: data.length, crc32: crc32(data) }];
-    const manifest = JSON.stringify({ group, snapshotId, index: 1, files: sums });
+    const manifest = encodeManifest(manifestOf(group, snapshotId, data));
     return new Map([
       ['data.db', data],
-      ['manifest.json', Buffer.from(manifest)],
+      ['manifest.json', manifest],
       ['id', Buffer.from(snapshotId)],
     ]);
   }

@@ -222,7 +222,7 @@ describe('A job of scheduled backups', () => {
     const pageBytes = database.readUInt16BE(16);
     const page = Math.floor(database.lastIndexOf('key:250') / pageBytes) * pageBytes;
     const source = sourceOf(Buffer.from(database).fill(0xff, page, page + 100));
-    await assertFails(/verification.*database of group 1 is damaged/, { source });
+    await assertFails(/database of group 1 at replica one is damaged/, { source });
   });
 
   it('refuses a copy whose users are lost', async () => {

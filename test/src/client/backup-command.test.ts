@@ -18,6 +18,7 @@ describe('HOLT BACKUP', () => {
   let snapshot: Snapshot;
   let takes: SnapshotTaken[];
   let isTaking: boolean;
+  let differing: string[];
   let context: ServerContext;
 
   beforeEach(() => {
@@ -34,7 +35,10 @@ describe('HOLT BACKUP', () => {
       take: (done: SnapshotTaken) => void takes.push(done),
     };
     const leases = new SnapshotLeases(() => () => {}, { after: () => () => {} });
-    context = { replica: { snapshots, leases } } as unknown as ServerContext;
+    differing = [];
+    const topology = { selfId: 'a', members: ['a', 'b', 'c'] };
+    const troubles = () => ({ differing: [{ replicaIds: differing }] });
+    context = { replica: { snapshots, leases }, topology, troubles } as unknown as ServerContext;
   });
   afterEach(() => fs.rmSync(directory, { recursive: true }));
 
@@ -54,6 +58,13 @@ describe('HOLT BACKUP', () => {
   function errorOf(reply: Reply | Blocking): string {
     return (reply as ErrorReply).text;
   }
+
+  it('is refused by a replica whose data differs from that of the majority', () => {
+    differing = ['a'];
+    assert.match(errorOf(ask('begin')), /differs from that of the others/);
+    assert.deepEqual(takes, []);
+    for (differing of [['b'], ['a', 'b', 'c']]) begin();
+  });
 
   it('gives the manifest when the snapshot is there, then its files, until the end', () => {
     const blocking = begin();

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Answer, ClusterRequest } from '../../../src/metadata/index.js';
 import { replacingUsers, usersAfter } from '../../../src/metadata/users-step.js';
 import { askAfterFirstUsers, readFirstUsers } from '../../../src/server/first-users.js';
-import { defaultUser } from '../../../src/users/index.js';
+import { defaultUser, restoredUsersName } from '../../../src/users/index.js';
 
 describe('The users of aclfile', () => {
   let directory: string;
@@ -35,6 +35,23 @@ describe('The users of aclfile', () => {
 
   it('are none when the file changes nothing', () => {
     assert.equal(read('user default on >option ~* &* +@all\n'), undefined);
+  });
+
+  it('are those that a restore has left, as far as the options give no others', () => {
+    const dir = fs.mkdtempSync(join(directory, 'server-'));
+    const options = { dir, aclfile: '', bind: '127.0.0.1', requirepass: '' };
+    const restored = (text: string, given: Partial<typeof options> = {}) => {
+      fs.writeFileSync(join(dir, restoredUsersName), text);
+      return readFirstUsers({ ...options, ...given }, {})?.users;
+    };
+    const oldPassword = 'user default on >old ~* &* +@all\n';
+    assert.deepEqual(restored(oldPassword)?.[0]?.passwords, defaultUser('old').passwords);
+    assert.equal(restored(oldPassword, { requirepass: 'new' }), undefined);
+    assert.equal(restored('user default off\n', { requirepass: 'new' })?.[0]?.isOn, false);
+    const aclfile = join(dir, 'other.acl');
+    fs.writeFileSync(aclfile, 'user bob on');
+    const names = restored('user ada on', { aclfile })?.map(({ name }) => name);
+    assert.deepEqual(names, ['bob', 'default']);
   });
 
   describe('and a change that a client asks for', () => {
