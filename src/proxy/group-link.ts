@@ -599,9 +599,10 @@ export class GroupLink {
   }
 
   #onNews(frame: Frame): void {
-    const { onNews, crossingClientOf } = this.#options;
+    const { onNews, crossingClientOf, group } = this.#options;
     const { number, detail } = frame;
-    const news = readNews(frame);
+    const told = readNews(frame);
+    const news = told.names === 'all' ? { ...told, group } : told;
     if (number === 0) onNews(news, undefined, false);
     else if (detail === crossingDetail) onNews(news, crossingClientOf?.(number), true);
     // Nothing may come between the two: the command may also have read the keys.

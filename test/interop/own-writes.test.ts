@@ -130,6 +130,8 @@ describe('The own writes of a client', () => {
         // The second time there are no keys.
         assert.equal(await heard(client, 'FLUSHALL'), 'OK [invalidate,null]');
         assert.equal(await heard(client, 'FLUSHALL'), 'OK [invalidate,null]');
+        await other.call('FLUSHALL');
+        assert.deepEqual(plain(await client.next()), ['invalidate', null]);
       });
 
       it('are not invalidated with NOLOOP', async () => {

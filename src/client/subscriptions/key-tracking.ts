@@ -59,6 +59,9 @@ export class KeyTracking {
   #readCount = 0;
   /** For broadcasts: the clients that want to be told of keys with a prefix. */
   readonly #prefixes = new KeyPrefixes<Session>();
+  /** The groups that have reported the latest flush, and clients that got no reply since then. */
+  readonly #flushedGroups = new Set<number>();
+  readonly #emptied = new Set<Session>();
   readonly #ownChanges = new Map<Session, OwnChanges>();
 
   constructor(options: KeyTrackingOptions) {
@@ -104,6 +107,7 @@ export class KeyTracking {
     session.tracking = undefined;
     for (const prefix of tracking.prefixes) this.#prefixes.delete(prefix, session);
     this.#ownChanges.delete(session);
+    this.#emptied.delete(session);
     this.#clients.delete(session.id);
     if (this.isInUse) return;
     this.#readers.clear();
@@ -118,6 +122,7 @@ export class KeyTracking {
     if (tracked === undefined || tracked.names.length === 0 || isErrorReply(reply)) return;
     const { session } = connection;
     if (session.tracking === undefined) return;
+    this.#emptied.delete(session);
     if (connection.takesParts === true) session.client?.onPartRead?.(tracked);
     if (tracked.isUntold) return this.#tell(session, tracked.names);
     if (session.tracking.isBroadcast) return;
@@ -171,6 +176,18 @@ export class KeyTracking {
     this.#sendRedirected(source);
   }
 
+  /**
+   * At a proxy, before `onChanged` with `all`. Every group reports a FLUSHALL, and a client whose
+   * cache is still empty is told only once. A group that reports again begins another flush.
+   */
+  onFlushOf(group: number): void {
+    if (this.#flushedGroups.has(group)) {
+      this.#flushedGroups.clear();
+      this.#emptied.clear();
+    }
+    this.#flushedGroups.add(group);
+  }
+
   /** The client is told of these changes of its own in `onAnswered`. */
   addOwnChanges(session: Session, names: readonly string[] | 'all'): void {
     if (session.tracking === undefined || (session.tracking.isNoLoop && names !== 'all')) return;
@@ -182,6 +199,7 @@ export class KeyTracking {
 
   /** A command of the client was answered, and `onRead` was called for it. */
   onAnswered(session: Session): void {
+    this.#emptied.delete(session);
     const own = this.#ownChanges.get(session);
     if (own === undefined) return;
     this.#ownChanges.delete(session);
@@ -200,7 +218,11 @@ export class KeyTracking {
     if (names === 'all') {
       this.#readers.clear();
       this.#readCount = 0;
-      for (const session of this.#clients.values()) if (isTold(session)) this.#tell(session, null);
+      for (const session of this.#clients.values()) {
+        if (!isTold(session) || this.#emptied.has(session)) continue;
+        this.#tell(session, null);
+        if (this.#flushedGroups.size > 0) this.#emptied.add(session);
+      }
       return;
     }
     for (const name of names) this.#invalidate(name, isTold);

@@ -20,6 +20,8 @@ export interface KeyNews {
   readonly events: readonly KeyEvent[];
   /** For changes of a round, when their client tracks keys. */
   readonly author?: Author;
+  /** At a proxy, with `all`: the group that was flushed. */
+  readonly group?: number;
 }
 
 export function newsOf(executed: ExecutedCommand): KeyNews {
@@ -63,8 +65,14 @@ export class KeyWatch {
   }
 
   /** `source` and `isBeforeReply`: as in `KeyTracking.onChanged`. */
-  onNews({ names, events }: KeyNews, source: Session | undefined, isBeforeReply = false): void {
+  onNews(
+    { names, events, group }: KeyNews,
+    source: Session | undefined,
+    isBeforeReply = false,
+  ): void {
     this.#notifications.onEvents(events);
-    if (this.tracking.isInUse) this.tracking.onChanged(names, source, isBeforeReply);
+    if (!this.tracking.isInUse) return;
+    if (group !== undefined) this.tracking.onFlushOf(group);
+    this.tracking.onChanged(names, source, isBeforeReply);
   }
 }

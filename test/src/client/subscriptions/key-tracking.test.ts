@@ -130,6 +130,20 @@ describe('Clients that keep what they read', () => {
     assert.equal(told.at(-1), '1: >2 invalidate *1 4997');
   });
 
+  it('are told once of a flush that several groups report, unless they have read meanwhile', () => {
+    const [one, two] = [connect(1), connect(2)];
+    start(one);
+    start(two);
+    const flush = (group: number): string[] => {
+      tracking.onFlushOf(group);
+      tracking.onChanged('all', undefined);
+      return told.splice(0).map((message) => message.slice(0, 1));
+    };
+    assert.deepEqual(flush(1), ['1', '2']);
+    read(two, ['a']);
+    assert.deepEqual([flush(2), flush(3), flush(2)], [['2'], [], ['1', '2']]);
+  });
+
   it('must forget at once what nobody will tell them about', () => {
     const [one, two] = [connect(1), connect(2)];
     start(one);
