@@ -37,5 +37,16 @@ describe('A directory of release 0.5.0', function () {
     await cluster.leaderOf(2);
     assert.equal(await call('EXISTS', '{c}before', 'a', 'b'), 3);
     assert.equal(await call('INCR', '{c}inside'), 1);
+
+    // The groups still have the old apply version. Such a transaction raises it, at either port.
+    for (const [client, key] of [
+      [await RespConnection.open(server.basePort), 'c'],
+      [await server.replica(3).connect(), 'a'],
+    ] as const) {
+      await client.call('MULTI');
+      for (let at = 0; at < 5; at++) await client.call('EVAL', 'while true do end', '1', key);
+      const replies = (await client.call('EXEC').finally(() => client.close())) as unknown[];
+      assert.match(String(replies.at(-1)), /^-ERR This takes more time or memory/);
+    }
   });
 });
