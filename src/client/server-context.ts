@@ -238,6 +238,8 @@ export interface ClusterAccess {
   readonly exports?: Exports;
   /** Writes a line to the server's log. */
   audit(record: AuditRecord): void;
+  /** Logs a warning. Left out where there are no files, as in the simulator. */
+  warn?(text: string): void;
 }
 
 /** A line of the audit trail, besides the time: see `audit.ts`. */

@@ -44,12 +44,14 @@ interface ClusterOfUsers {
 export function readFirstUsers(
   options: Pick<ServerOptions, 'aclfile' | 'bind' | 'requirepass'> & { readonly dir?: string },
   map: Pick<ClusterMap, 'users'>,
+  warn?: (text: string) => void,
 ): FirstUsers | undefined {
   const { aclfile, bind, requirepass, dir } = options;
   const path = aclfile === '' ? restoredUsersIn(dir) : aclfile;
   if (path === undefined || map.users !== undefined) return undefined;
   const read = readUserFile(path, bind, commandRights);
   if ('trouble' in read) throw new DirectoryError(`Cannot take users: ${read.trouble}`);
+  for (const warning of read.warnings) warn?.(warning);
   const first = defaultUser(requirepass);
   // A password that is given now replaces the `requirepass` of the cluster that was backed up.
   const isReplaced = (user: ListedUser): boolean =>

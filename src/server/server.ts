@@ -123,7 +123,7 @@ export class Server {
   ): Promise<Server> {
     const clientsMax = clientsMaxOf(nodeDescriptors.max, identity.replicas.length);
     const map = readMap(nodeFiles, options.dir, identity.clusterId) ?? firstMap(identity);
-    const firstUsers = readFirstUsers(options, map);
+    const firstUsers = readFirstUsers(options, map, (text) => log.warn(text));
     const hasUsers = (): boolean => view.map.users !== undefined;
     const self = serverOf(identity);
     const ownNames = [self.host, self.announced?.host ?? '', options.announceHost];
@@ -170,6 +170,7 @@ export class Server {
         return exports;
       },
       audit: (record) => auditLog.info(record, 'a change was asked for'),
+      warn: (text) => log.warn(text),
     };
     if (map.isEncrypted) network.refusePlain();
     network.introduceWith(access.introduce);

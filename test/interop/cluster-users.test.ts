@@ -137,8 +137,10 @@ describe('A file of users from a Redis', () => {
     fs.writeFileSync(path, 'user ada on >pw +nothing\n');
     const sentence = await server.refusal(options);
     assert.match(sentence, /Cannot take users: .*users\.acl:1: .*Unknown command or category name/);
-    fs.writeFileSync(path, 'user ada on >pw ~* &* +@all\nuser bob on nopass +ping\n');
+    fs.writeFileSync(path, 'user ada on >"pw" ~* &* +@all\nuser bob on nopass +ping -delex\n');
     await server.start(options);
+    const warningCount = () => server.log.match(/users\.acl:1: as in Redis, quotes/g)?.length;
+    await eventually('the start warns of the quotes', async () => warningCount() === 1);
     await eventually('the cluster has the users', async () => {
       return (await at(server.basePort, 'ACL WHOAMI', 'ada pw')) === 'ada';
     });
@@ -151,13 +153,16 @@ describe('A file of users from a Redis', () => {
       return (await at(server.basePort, 'ACL LOAD')) === 'OK';
     });
     assert.deepEqual(await at(server.basePort, 'ACL USERS'), ['ada', 'bob', 'default', 'eve']);
+    await eventually('ACL LOAD warns of the quotes', async () => warningCount()! > 1);
+    fs.writeFileSync(path, '');
+    assert.match(String(await at(server.basePort, 'ACL LOAD')), /^-ERR .*defines no user/);
     fs.writeFileSync(path, 'ada on\n');
     assert.match(
       String(await at(server.basePort, 'ACL LOAD')),
       /^-ERR .*:1: line should start with/,
     );
     assert.deepEqual(await at(server.basePort, 'ACL USERS'), ['ada', 'bob', 'default', 'eve']);
-    assert.doesNotMatch(server.log, />pw/);
+    assert.doesNotMatch(server.log, />"?pw/);
   }).timeout(120_000);
 });
 

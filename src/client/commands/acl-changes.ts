@@ -70,6 +70,7 @@ const readLoad: ReadChange = (context) => {
   if ('trouble' in read) {
     return `${read.trouble}. WARNING: ACL errors detected, no change to the users was made`;
   }
+  for (const warning of read.warnings) context.cluster.warn?.(warning);
   return replacingUsers(firstUser(context), read.users);
 };
 
