@@ -3,6 +3,20 @@
 
 export type PauseMode = 'none' | 'write' | 'all';
 
+/** Whether a data command or a server command waits during CLIENT PAUSE WRITE. */
+export function isPausedAsWrite(command: { name: string; isWrite?: boolean }): boolean {
+  return exceptions.get(command.name) ?? command.isWrite === true;
+}
+
+/** Redis pauses what it may replicate, which is not quite what Holt logs. */
+const exceptions: ReadonlyMap<string, boolean> = new Map([
+  ['pfcount', true],
+  ['publish', true],
+  ['spublish', true],
+  ['script|flush', false],
+  ['script|load', false],
+]);
+
 export class ClientPause {
   readonly #monotonicMs: () => number;
   readonly #onEnd: () => void;

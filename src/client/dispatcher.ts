@@ -42,7 +42,7 @@ import { checkedRow } from './access.js';
 import { AccessChecks } from './access-checks.js';
 import type { BlockedClients } from './blocked/blocked-clients.js';
 import { type BlockedPops, mayFollowWrites } from './blocked/blocked-pops.js';
-import type { ClientPause } from './client-pause.js';
+import { type ClientPause, isPausedAsWrite } from './client-pause.js';
 import {
   allVersions,
   type CommandLog,
@@ -305,6 +305,9 @@ export class Dispatcher {
       return this.#refuse(connection, notWhileListening(this.#commandName!));
     }
     if (this.#holds.pause.mode === 'all') return this.#hold(connection, 'pause');
+    if (this.#holds.pause.mode === 'write' && isPausedAsWrite(command)) {
+      return this.#hold(connection, 'pause');
+    }
     if (data !== undefined) {
       return this.#dispatchData(connection, data, [Buffer.from(data.name), ...args.slice(1)]);
     }
@@ -335,7 +338,7 @@ export class Dispatcher {
       ? this.#statistics.of(this.#commandName!)
       : this.#count(connection, this.#commandName!);
     if (followsWrites && command.runEverywhere !== undefined && this.#context.isProxy === true) {
-      return this.#runEverywhere(connection, command.runEverywhere, counts, args);
+      return this.#runEverywhere(connection, command, counts, args);
     }
     if (this.#runBlocking(connection, command, counts, args)) return true;
     const isAnswered = keyspaces?.ask(session);
@@ -357,19 +360,19 @@ export class Dispatcher {
   /** To later commands it is like a read: other reads may overtake it, and writes may not. */
   #runEverywhere(
     connection: Connection,
-    run: NonNullable<ServerCommand['runEverywhere']>,
+    command: ServerCommand,
     counts: CommandStatistics,
     args: readonly Buffer[],
   ): boolean {
     const pending = new PendingRead(connection, 0, 0, noArguments);
     connection.replyLater(pending);
     const startedAt = this.#nowMicroseconds();
-    run(this.#context, connection.session, args, (reply) => {
+    command.runEverywhere!(this.#context, connection.session, args, (reply) => {
       this.#calls.countIfFailed(counts, reply);
       connection.settle(pending, reply);
       this.#context.subscriptions.flushes.add(connection);
     });
-    connection.spend(this.#nowMicroseconds() - startedAt);
+    this.#calls.addTime(connection, command, counts, args, startedAt);
     return true;
   }
 
@@ -410,8 +413,7 @@ export class Dispatcher {
   }
 
   /**
-   * A command that blocks spends its time waiting, not executing, so the time is not counted.
-   * Returns false when the command never waits.
+   * The time that a command waits is not counted. Returns false when the command never waits.
    */
   #runBlocking(
     connection: Connection,
@@ -419,8 +421,11 @@ export class Dispatcher {
     counts: CommandStatistics,
     args: readonly Buffer[],
   ): boolean {
-    const outcome = command.block?.(this.#context, connection.session, args);
+    if (command.block === undefined) return false;
+    const startedAt = this.#nowMicroseconds();
+    const outcome = command.block(this.#context, connection.session, args);
     if (outcome === undefined) return false;
+    this.#calls.addTime(connection, command, counts, args, startedAt);
     if (isBlocking(outcome)) {
       const pending = new PendingCommand(connection);
       this.#blocked.block(connection, pending, outcome);
@@ -433,7 +438,7 @@ export class Dispatcher {
 
   #dispatchData(connection: Connection, command: Command, args: Buffer[]): boolean {
     const { mode } = this.#holds.pause;
-    if (mode !== 'none' && (mode === 'all' || command.isWrite)) {
+    if (mode !== 'none' && (mode === 'all' || isPausedAsWrite(command))) {
       const name = mode === 'write' ? this.#scripts.readFormOf(args) : undefined;
       if (name === undefined) return this.#hold(connection, 'pause');
       const readForm = Buffer.from(name);
@@ -520,7 +525,7 @@ export class Dispatcher {
     const isLogged = command.isWrite || isBehindWrite;
     this.#statistics.hotKeys.see(connection.session.database, keys);
     const isSum = spread !== undefined && spread.parts.length > 1 && command.name === 'dbsize';
-    if (isSum) this.#countKeys(connection, command);
+    if (isSum) this.#countKeys(connection, command, args);
     else if (spread !== undefined) this.#spread(connection, command, spread, isLogged);
     else {
       const { slot, isSlotOpen } = route as Extract<Route, { kind: 'here' }>;
@@ -606,11 +611,12 @@ export class Dispatcher {
   }
 
   /** While slots move, the answers of the groups have to fit each other: see `GroupKeyspaces`. */
-  #countKeys(connection: Connection, { name }: Command): void {
+  #countKeys(connection: Connection, command: Command, args: readonly Buffer[]): void {
+    const startedAt = this.#nowMicroseconds();
     const { session } = connection;
     const { keyspace } = this.#context;
     const keyspaces = this.#context.keyspaces!;
-    this.#count(connection, name);
+    const counts = this.#count(connection, command.name);
     this.#blocked.block(connection, new PendingCommand(connection), {
       isDone: keyspaces.ask(session),
       reply: () =>
@@ -619,6 +625,7 @@ export class Dispatcher {
       timeoutMs: 0,
       isBrief: true,
     });
+    this.#calls.addTime(connection, command, counts, args, startedAt);
   }
 
   /** Sends each group its part. Nothing can happen in between, because all groups have room. */

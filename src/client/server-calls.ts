@@ -8,7 +8,7 @@ import type { Connection } from './connection/connection.js';
 import { advance, type Steps, type Unfinished, unfinished } from './connection/steps.js';
 import type { ExecutionTimes } from './execution-times.js';
 import type { ServerContext } from './server-context.js';
-import type { CommandStatistics, Statistics } from './statistics/statistics.js';
+import type { CommandStatistics, Executed, Statistics } from './statistics/statistics.js';
 
 export interface ServerCallsOptions {
   readonly context: ServerContext;
@@ -73,12 +73,37 @@ export class ServerCalls {
     counts: CommandStatistics,
     args: readonly Buffer[],
   ): Reply {
-    const { context, nowMicroseconds } = this.#options;
+    const { context, nowMicroseconds, statistics } = this.#options;
+    const { resetCount } = statistics;
     const startedAt = nowMicroseconds();
     const reply = command.run(context, connection.session, args);
     const microseconds = nowMicroseconds() - startedAt;
     connection.spend(microseconds);
-    return this.#conclude(connection, command, counts, args, reply, microseconds);
+    const kept = statistics.resetCount === resetCount ? counts : this.#countReset();
+    return this.#conclude(connection, command, kept, args, reply, microseconds);
+  }
+
+  /** As in Redis, CONFIG RESETSTAT is the first command of the new statistics. */
+  #countReset(): CommandStatistics {
+    const counts = this.#options.statistics.of('config|resetstat');
+    counts.calls += 1;
+    return counts;
+  }
+
+  /** For a command whose reply may come later: the time that it has run since `startedAt`. */
+  addTime(
+    connection: Connection,
+    command: Executed,
+    counts: CommandStatistics,
+    args: readonly Buffer[],
+    startedAt: number,
+  ): void {
+    const { times, nowMicroseconds } = this.#options;
+    const microseconds = nowMicroseconds() - startedAt;
+    connection.spend(microseconds);
+    if (times.add(counts, microseconds)) {
+      times.addSlow(command, microseconds, connection.session, args);
+    }
   }
 
   countIfFailed(counts: CommandStatistics, reply: Reply): void {

@@ -23,7 +23,7 @@ import {
 import type { Route, Router } from '../cluster/index.js';
 import { limits } from '../options/index.js';
 import type { Verdict } from './access-checks.js';
-import type { ClientPause } from './client-pause.js';
+import { type ClientPause, isPausedAsWrite } from './client-pause.js';
 import { allVersions, type CommandLog, type CommandVersions } from './command-log.js';
 import { parseDatabase } from './commands/connection.js';
 import { checkSubcommand } from './commands/containers.js';
@@ -133,6 +133,7 @@ export class Transactions {
     if (overflow !== undefined) return this.#gate.refuse(connection, overflow);
     const startedAt = this.#nowMicroseconds();
     transaction.queueServer(args);
+    if (isPausedAsWrite(command)) transaction.isPausedAsWrite = true;
     connection.spend(this.#nowMicroseconds() - startedAt);
     transaction.database = this.#databaseAfter(args, transaction.database);
     return this.#answerQueued(connection);
@@ -157,6 +158,7 @@ export class Transactions {
       for (const name of readNamesOf(command, args)) transaction.readKeys.push(name);
     }
     transaction.queueData(command, args);
+    if (isPausedAsWrite(command)) transaction.isPausedAsWrite = true;
     return this.#answerQueued(connection);
   }
 
@@ -249,7 +251,7 @@ export class Transactions {
     const { session } = connection;
     const { transaction, watched } = session;
     if (transaction === undefined) return this.#gate.refuse(connection, execWithoutMulti);
-    if (transaction.hasWrites && this.#pause.mode !== 'none') {
+    if (transaction.isPausedAsWrite && this.#pause.mode !== 'none') {
       return this.#gate.hold(connection, 'pause');
     }
     // The versions are only known when the WATCH under way is done. A write also waits for earlier

@@ -540,7 +540,7 @@ export class ProxyLink implements ReplyTarget {
     if (kind === frameKind.versions) {
       const watched = args.slice(1).map((name) => new WatchedKey(db, name));
       const watch = new LinkWatch(this, db, 0, args, watched);
-      this.#owner.statistics.of('watch').calls += 1;
+      this.#timeLater(watch, { name: 'watch', flags: ['fast'] });
       return this.#owner.log.requestRead(numbered(watch, frame));
     }
     const read = numbered(new LinkRead(this, db, 0, args), frame);

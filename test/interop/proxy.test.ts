@@ -43,6 +43,18 @@ describe('The proxy', () => {
       assert(slowData.every((entry) => entry[4] === `127.0.0.1:${localPort}`));
       assert.deepEqual((answers.at(-1) as unknown[][])[1]!.slice(0, 2), ['calls', 4]);
       assert.match(String(await client.call('INFO', 'stats')), /keyspace_misses:1\r\n/);
+      for (const [name, ...words] of [
+        ['client|list', 'CLIENT', 'LIST'],
+        ['publish', 'PUBLISH', 'c', 'x'],
+        ['pubsub|channels', 'PUBSUB', 'CHANNELS'],
+        ['wait', 'WAIT', '0', '0'],
+        ['watch', 'WATCH', 'a'],
+        ['dbsize', 'DBSIZE'],
+      ] as const) {
+        await client.call(...words);
+        const histogram = (await client.call('LATENCY', 'HISTOGRAM', name)) as unknown[][];
+        assert.deepEqual(histogram[1]?.slice(0, 2), ['calls', 1], name);
+      }
       client.close();
     }
   });

@@ -57,6 +57,8 @@ export class Transaction {
   isFlawed = false;
   /** It contains a command that needs disk space. */
   isGrowing = false;
+  /** It contains a command that CLIENT PAUSE WRITE holds. */
+  isPausedAsWrite = false;
   /** It contains a write that concerns all keys. */
   isAboutAllKeys = false;
   /** It contains a command that sees or changes keys which it does not name. */

@@ -88,6 +88,11 @@ describe('A proxy before two groups', () => {
     );
   });
 
+  it('has CONFIG RESETSTAT as the first command of its histograms', () => {
+    client.ask('GET a', 'CONFIG RESETSTAT');
+    assert.match(client.ask('LATENCY HISTOGRAM config'), /config\|resetstat \*4 \$5 calls :1 /);
+  });
+
   it('tells how long commands took at the groups, and whose were slow', () => {
     const other = proxy.client();
     other.ask('SET other 1');

@@ -381,6 +381,31 @@ describe('A transaction at the gate', () => {
       assert.equal(client.take(), '+QUEUED');
     });
 
+    it('WRITE holds PUBLISH, SPUBLISH and PFCOUNT, alone and in a transaction', () => {
+      gate.harness.raiseVersion();
+      for (const line of ['PUBLISH c x', 'SPUBLISH c x', 'PFCOUNT h']) {
+        const [alone, queued] = [gate.connect(), gate.connect()];
+        assert.equal(queued.send('MULTI', line), '+OK +QUEUED');
+        gate.pause.start('write', 1000);
+        assert.deepEqual([alone.send(line), queued.send('EXEC')], ['', ''], line);
+        for (const { connection } of [alone, queued]) assert.equal(connection.holdReason, 'pause');
+        gate.pause.end();
+        for (const { connection } of [alone, queued]) connection.resume();
+        gate.confirm();
+        gate.commit();
+        assert.deepEqual([alone.take(), queued.take()], [':0', '*1 :0'], line);
+      }
+    });
+
+    it('WRITE lets SCRIPT LOAD and SCRIPT FLUSH run', () => {
+      gate.harness.raiseVersion();
+      gate.pause.start('write', 1000);
+      client.send('SCRIPT LOAD return', 'MULTI', 'SCRIPT FLUSH', 'EXEC');
+      gate.commit();
+      assert.match(client.take(), /^\$40 [0-9a-f]{40} \+OK \+QUEUED \*1 \+OK$/);
+      gate.pause.end();
+    });
+
     it('WRITE lets scripts run that promise not to write', () => {
       gate.harness.raiseVersion();
       const script = `return redis.call('GET', KEYS[1])`;
