@@ -12,8 +12,20 @@ import { bound, count, double, isKnown, number, pattern, text } from './values.j
 
 export type Words = readonly (string | Buffer)[];
 
-/** Keys with these tags belong to different groups. */
-export const tags = ['{a}', '{b}'] as const;
+/** Keys with these tags belong to different groups; of two groups, the first also has `{c}`. */
+export const tags = ['{a}', '{b}', '{c}'] as const;
+
+/** What the keys of a command look like. */
+export interface KeyNames {
+  /** Each key has one of them. */
+  readonly tags: readonly string[];
+  readonly areLong: boolean;
+}
+
+/** The longest that a key may be. */
+const longKeyBytes = 64 * 1024;
+/** In one command. More would make it longer than a server reads. */
+const longKeysMax = 100;
 
 /** By the group of the command: the first part of the names of its keys. */
 const typeOfGroup: Readonly<Record<string, string>> = {
@@ -71,11 +83,12 @@ const sha1 = (script: string): string => createHash('sha1').update(script).diges
 
 interface Filling {
   readonly command: string;
-  readonly tag: string;
+  readonly names: KeyNames;
   readonly type: string | undefined;
   /** As `numkeys` or `numfields` said, for the argument behind it. */
   promised: number | undefined;
   keyCount: number;
+  longKeyCount: number;
 }
 
 export class ExtremeCommands {
@@ -92,8 +105,8 @@ export class ExtremeCommands {
   }
 
   /** The next command, and before it what it needs to succeed, if that is much. */
-  some(tag: string): readonly Words[] {
-    const command = this.next(tag);
+  some(names: KeyNames): readonly Words[] {
+    const command = this.next(names);
     const [name, subcommand, ...rest] = command.map(String);
     const isOfGroup = /^x(?:claim|autoclaim|readgroup|ack|pending)$/.test(name!);
     if (!isOfGroup || this.#random() < 0.5) return [command];
@@ -107,26 +120,37 @@ export class ExtremeCommands {
     ];
   }
 
-  /** All keys have the tag. */
-  next(tag: string): Words {
+  next(names: KeyNames): Words {
     for (;;) {
       const row = pickOne(this.#random, this.#rows);
       if (seldom.test(row.name) && this.#random() > seldomChance) continue;
-      return [...nameOf(row), ...this.#argumentsOf(row, tag)];
+      return [...nameOf(row), ...this.#argumentsOf(row, names)];
     }
   }
 
-  #argumentsOf(row: DataCommand, tag: string): Words {
+  nextScript(names: KeyNames): Words {
+    const name = pickOne(this.#random, ['eval', 'eval', 'eval_ro', 'evalsha', 'fcall']);
+    return [name, ...this.#script(name, names)];
+  }
+
+  #argumentsOf(row: DataCommand, names: KeyNames): Words {
     const random = this.#random;
-    if (/^(?:eval|fcall)/.test(row.name)) return this.#script(row.name, tag);
+    if (/^(?:eval|fcall)/.test(row.name)) return this.#script(row.name, names);
     const isUsual = random() < 0.93;
     const type = isUsual ? typeOfGroup[row.group] : undefined;
-    const filling = { command: row.name, tag, type, promised: undefined, keyCount: 1 };
+    const filling = {
+      command: row.name,
+      names,
+      type,
+      promised: undefined,
+      keyCount: 1,
+      longKeyCount: 0,
+    };
     return (row.arguments ?? []).flatMap((argument) => this.#fill(argument, filling));
   }
 
   /** With a command that the script runs. */
-  #script(name: string, tag: string): Words {
+  #script(name: string, names: KeyNames): Words {
     const random = this.#random;
     const isExtreme = name.startsWith('eval') && random() < 0.3;
     const script = pickOne(random, isExtreme ? extremeScripts : scripts);
@@ -140,8 +164,10 @@ export class ExtremeCommands {
       // No script may call these.
       if (row.flags.includes('noscript') || row.group === 'scripting') continue;
       if ((isRead || called === 'read') && !row.flags.includes('readonly')) continue;
-      const words = [...nameOf(row), ...this.#argumentsOf(row, tag)];
-      const keys = [...new Set(words.map(String).filter((word) => word.startsWith(tag)))];
+      const words = [...nameOf(row), ...this.#argumentsOf(row, names)];
+      const keys = [
+        ...new Set(words.map(String).filter((word) => tags.some((tag) => word.startsWith(tag)))),
+      ];
       return [body, String(keys.length), ...keys, ...words];
     }
   }
@@ -208,9 +234,15 @@ export class ExtremeCommands {
     }
   }
 
-  #key({ type, tag }: Filling): string {
+  #key(filling: Filling): string {
     const random = this.#random;
-    return `${tag}${type ?? pickOne(random, types)}${Math.floor(random() * keysOfType)}`;
+    const { type = pickOne(random, types), names } = filling;
+    const name = `${pickOne(random, names.tags)}${type}`;
+    if (!names.areLong || filling.longKeyCount >= longKeysMax) {
+      return `${name}${Math.floor(random() * keysOfType)}`;
+    }
+    filling.longKeyCount += 1;
+    return name.padEnd(longKeyBytes, 'x');
   }
 
   /** Undefined: its type says enough. */

@@ -1,21 +1,31 @@
-// Commands that random ones hardly ever become: two for each kind in which a command once stopped
-// others. Each is a sequence for one client, on keys of one slot.
+// Sequences that random commands hardly ever become, for each way in which one client could stop the
+// others. Each is sent on a connection of its own, with keys of one slot and of two groups.
 
 import type { Words } from './commands.js';
+import {
+  elementMoves,
+  type InputKeys,
+  longName,
+  longNames,
+  many,
+  manyMoves,
+  manyScripts,
+  type Sequence,
+  serverCommands,
+} from './transaction-inputs.js';
 
-const many = (count: number, make: (at: number) => string | string[]): string[] =>
-  Array.from({ length: count }, (_, at) => make(at)).flat();
+export interface Input {
+  readonly name: string;
+  /** Several commands are a transaction. */
+  readonly steps: () => readonly (readonly Words[])[];
+  readonly mustSucceed: boolean;
+}
+
 const nested = (depth: number, step: string): string =>
   `redis.setresp(3) local t='x' for i=1,${depth} do ${step} end return t`;
-
-const key = '{a}input';
-const other = '{a}other';
 const large = many(20_000, (at) => `m${at}`);
 
-/** Before each. */
-export const clearInputs: Words = ['DEL', key, other];
-
-export const inputs: Readonly<Record<string, readonly Words[]>> = {
+const singleCommands = ({ key, other }: InputKeys): Record<string, Sequence> => ({
   'a reply of maps, 90 deep': [['EVAL', nested(90, 't={map={k=t}}'), '0']],
   'a reply of sets, 90 deep': [['EVAL', nested(90, 't={set={[t]=true}}'), '0']],
   'a read-only script with a reply 300 deep': [
@@ -96,4 +106,37 @@ export const inputs: Readonly<Record<string, readonly Words[]>> = {
     ['SSCAN', key, '0', 'MATCH', `${'*a'.repeat(15_000)}b`],
   ],
   'a pattern that has to try everything': [['KEYS', `${'*?'.repeat(1000)}b`]],
-};
+});
+
+const together: InputKeys = { key: '{a}input', other: '{a}other' };
+const apart: InputKeys = { key: '{a}input', other: '{b}other' };
+const usedKeys = [together.key, together.other, apart.other];
+const clear: Words = ['DEL', ...usedKeys, ...usedKeys.map(longName)];
+
+function stepsOf(sequence: Sequence, keys: InputKeys): (readonly Words[])[] {
+  const steps = sequence.map((step) => (typeof step === 'function' ? step() : [step]));
+  const last = steps.pop()!;
+  const hasOther = last.some((words) => words.some((word) => String(word).startsWith(keys.other)));
+  // What has only one key, or none, reaches two groups in a transaction.
+  const more = keys === apart && !hasOther ? [['EXISTS', keys.key, keys.other]] : [];
+  return [[clear], ...steps, [...last, ...more]];
+}
+
+function inputsOf(kind: (keys: InputKeys) => Record<string, Sequence>, keys: InputKeys): Input[] {
+  return Object.keys(kind(keys)).map((name) => ({
+    name: keys === apart ? `${name}, over two groups` : name,
+    // Only when they are needed, because all together take much memory.
+    steps: () => stepsOf(kind(keys)[name]!, keys),
+    mustSucceed: kind === elementMoves,
+  }));
+}
+
+const kinds = [singleCommands, manyScripts, longNames, serverCommands, elementMoves, manyMoves];
+
+export const inputs: readonly Input[] = kinds.flatMap((kind) => [
+  ...inputsOf(kind, together),
+  ...inputsOf(kind, apart),
+]);
+
+/** Many of the others take seconds. */
+export const briefInputs: readonly Input[] = inputsOf(singleCommands, together);

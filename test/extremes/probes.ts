@@ -6,6 +6,7 @@ import { tags } from './commands.js';
 import type { FairClock } from './fair-clock.js';
 
 const everyMs = 50;
+const briefMs = 300;
 
 class Probe {
   readonly port: number;
@@ -15,6 +16,8 @@ class Probe {
   /** Undefined: it has its answer. */
   #sinceMs: number | undefined;
   #longestMs = 0;
+  /** Of the tag whose group is asked next. */
+  #place = 0;
   #isStopped = false;
   readonly #done: Promise<void>;
 
@@ -27,8 +30,13 @@ class Probe {
 
   /** Since `takeLongest` was called last, with the answer that is still missing. */
   get longestMs(): number {
+    return Math.max(this.#longestMs, this.waitingMs);
+  }
+
+  /** For how long it has been waiting. */
+  get waitingMs(): number {
     const { nowMs } = this.#clock;
-    return Math.max(this.#longestMs, nowMs - (this.#sinceMs ?? nowMs));
+    return nowMs - (this.#sinceMs ?? nowMs);
   }
 
   forget(): void {
@@ -45,11 +53,16 @@ class Probe {
       this.#sinceMs = this.#clock.nowMs;
       // Asked again until it succeeds: a client waits for so long.
       while (!(await this.#ask()) && !this.#isStopped) await pause(everyMs);
-      this.#longestMs = this.longestMs;
+      this.#onServed();
       this.#sinceMs = undefined;
       await pause(everyMs);
     }
     this.#connection?.close();
+  }
+
+  #onServed(): void {
+    this.#longestMs = this.longestMs;
+    this.#sinceMs = this.#clock.nowMs;
   }
 
   async #ask(): Promise<boolean> {
@@ -64,9 +77,11 @@ class Probe {
         const answer = String(await connection.call('GET', `${tags[0]}probe`));
         return !/^-(?:CLUSTERDOWN|LOADING)/.test(answer);
       }
-      for (const tag of tags) {
-        if ((await connection.call('SET', `${tag}probe`, 'x')) !== 'OK') return false;
+      for (; this.#place < tags.length; this.#place += 1) {
+        if ((await connection.call('SET', `${tags[this.#place]}probe`, 'x')) !== 'OK') return false;
+        this.#onServed();
       }
+      this.#place = 0;
       return true;
     } catch {
       return false;
@@ -82,6 +97,11 @@ export class Probes {
       ...basePorts.map((port) => new Probe(port, true, clock)),
       ...replicaPorts.map((port) => new Probe(port, false, clock)),
     ];
+  }
+
+  /** Resolves when no client has been waiting for long. */
+  async served(): Promise<void> {
+    while (this.#probes.some(({ waitingMs }) => waitingMs > briefMs)) await pause(everyMs);
   }
 
   /** The port whose client has waited longest since the last call, and for how long. */

@@ -7,21 +7,24 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
-import { slotOf } from '../../sqlite-sm/index.js';
+import { databaseCount, slotOf } from '../../sqlite-sm/index.js';
 import {
   type ClusterUnderTest,
   mainPath,
-  type ReplicaUnderTest,
   type ServerUnderTest,
 } from '../interop/cluster-under-test.js';
 import { within } from '../interop/eventually.js';
 import { freeBasePorts } from '../interop/free-ports.js';
-import { RespConnection } from '../interop/resp-connection.js';
+import { type Answer, ErrorAnswer, RespConnection } from '../interop/resp-connection.js';
 import { type ProgramResult, runProgram } from '../interop/run-program.js';
 import { tags } from './commands.js';
 
 /** Operators would wait less. Where others use the machine, everything takes many times as long. */
 export const standingMsMax = 900_000;
+
+type Operation = (cluster: ClusterUnderTest) => Promise<void>;
+
+const streams = tags.flatMap((tag) => [0, 1, 2].map((at) => `${tag}stream${at}`));
 
 async function ask(port: number, ...words: (string | number)[]): Promise<unknown> {
   const connection = await RespConnection.open(port);
@@ -34,14 +37,14 @@ async function ask(port: number, ...words: (string | number)[]): Promise<unknown
 }
 
 /** Digests leave out groups of consumers, which dumps of streams have. */
-async function contentsOf({ clientPort }: ReplicaUnderTest): Promise<string> {
-  const connection = await RespConnection.open(clientPort);
+async function contentsAt(port: number): Promise<string> {
+  const connection = await RespConnection.open(port);
   try {
     await connection.call('READONLY');
-    const streams = tags.flatMap((tag) => [0, 1, 2].map((at) => `${tag}stream${at}`));
     const answers = [await connection.call('DEBUG', 'DIGEST')];
     for (const stream of streams) {
       const dump = String(await connection.call('DUMP', stream));
+      assert.doesNotMatch(dump, /^-(?!MOVED)/);
       answers.push(dump.startsWith('-MOVED') ? 'moved' : dump);
     }
     const text = JSON.stringify(answers);
@@ -56,11 +59,54 @@ async function contentsOf({ clientPort }: ReplicaUnderTest): Promise<string> {
 export async function isSameEverywhere({ servers, groups }: ClusterUnderTest): Promise<void> {
   for (const group of groups) {
     await within(standingMsMax, `the replicas of group ${group} have the same data`, async () => {
-      const replicas = servers.map((server) => server.replica(group));
-      const [first, ...others] = await Promise.all(replicas.map(contentsOf));
+      const ports = servers.map((server) => server.replica(group).clientPort);
+      const [first, ...others] = await Promise.all(ports.map(contentsAt));
       if (others.every((each) => each === first)) return true;
       throw new Error([first, ...others].map((text) => text!.slice(0, 200)).join('\n'));
     });
+  }
+}
+
+/** Keys and fields that would expire within a day do so in a day. */
+async function postponeExpiry(port: number): Promise<true> {
+  const later = [24 * 3600, 'GT'];
+  const connection = await RespConnection.open(port);
+  const call = async (...words: (string | number | Buffer)[]): Promise<Answer> => {
+    const answer = await connection.callBytes(...words);
+    if (answer instanceof ErrorAnswer) throw new Error(`${words[0]}: ${answer.text}`);
+    return answer;
+  };
+  try {
+    for (let db = 0; db < databaseCount; db++) {
+      await call('SELECT', db);
+      for (const key of (await call('KEYS', '*')) as Buffer[]) {
+        await call('EXPIRE', key, ...later);
+        const fields = (await call('TYPE', key)) === 'hash' ? await call('HKEYS', key) : [];
+        const { length } = fields as Buffer[];
+        if (length === 0) continue;
+        await call('HEXPIRE', key, ...later, 'FIELDS', length, ...(fields as Buffer[]));
+      }
+    }
+    return true;
+  } finally {
+    connection.close();
+  }
+}
+
+/** All base ports serve the same data after the operation as before it. */
+export async function keepsData(cluster: ClusterUnderTest, operate: Operation): Promise<void> {
+  const ports = cluster.servers.map(({ basePort }) => basePort);
+  // A port answers with errors while a group has no leader.
+  const servedAt = (port: number): Promise<string> =>
+    within(standingMsMax, `port ${port} serves the data`, () => contentsAt(port));
+  await within(standingMsMax, 'nothing expires', () => postponeExpiry(ports[0]!));
+  const before = await servedAt(ports[0]!);
+  await operate(cluster);
+  await isSameEverywhere(cluster);
+  for (const port of ports) {
+    const after = await servedAt(port);
+    const digests = `${before.slice(2, 42)} before, ${after.slice(2, 42)} now`;
+    assert(after === before, `port ${port} serves other data or streams: digest ${digests}`);
   }
 }
 
@@ -101,6 +147,12 @@ async function restartAll(cluster: ClusterUnderTest): Promise<void> {
   await Promise.all(cluster.groups.map((group) => cluster.leaderOf(group, standingMsMax)));
 }
 
+/** The servers apply again what their databases lack. */
+export async function killAll({ servers }: ClusterUnderTest): Promise<void> {
+  await Promise.all(servers.map((server) => server.kill9()));
+  await Promise.all(servers.map(start));
+}
+
 async function emptyFollower(cluster: ClusterUnderTest): Promise<void> {
   const leader = await cluster.leaderOf(2, standingMsMax);
   const follower = cluster.servers.find((server) => server !== leader.server)!;
@@ -122,12 +174,21 @@ async function statusOf({ servers }: ClusterUnderTest): Promise<Status> {
   return JSON.parse(String(await ask(servers[0]!.basePort, 'HOLT', 'CLUSTER', 'STATUS'))) as Status;
 }
 
+const slotOfTag = (tag: string): number => slotOf(0, Buffer.from(tag));
+
+/** The group that has the keys with this tag. */
+export async function ownerOf(cluster: ClusterUnderTest, tag: string): Promise<number> {
+  const slot = slotOfTag(tag);
+  const { groups } = await within(standingMsMax, 'the status', () => statusOf(cluster));
+  return groups.find(({ slots }) => slots.some(([a, b]) => a <= slot && slot <= b))!.group;
+}
+
+/** Each tag moves to the next group, so those of different groups stay apart. */
 async function moveSlots(cluster: ClusterUnderTest): Promise<void> {
   for (const tag of tags) {
-    const slot = slotOf(0, Buffer.from(tag));
-    const { groups } = await within(standingMsMax, 'the status', () => statusOf(cluster));
-    const owner = groups.find(({ slots }) => slots.some(([a, b]) => a <= slot && slot <= b))!;
-    await change(cluster, 'move-slots', `${slot}-${slot}`, '--to', `${3 - owner.group}`);
+    const slot = slotOfTag(tag);
+    const next = ((await ownerOf(cluster, tag)) % cluster.groups.length) + 1;
+    await change(cluster, 'move-slots', `${slot}-${slot}`, '--to', `${next}`);
     await within(standingMsMax, `slot ${slot} has moved`, async () => {
       return (await statusOf(cluster)).moves === undefined;
     });
@@ -165,13 +226,10 @@ async function backup(cluster: ClusterUnderTest): Promise<void> {
 }
 
 /** In turns. */
-export const operations: readonly (readonly [
-  string,
-  (cluster: ClusterUnderTest) => Promise<void>,
-])[] = [
+export const operations: readonly (readonly [string, Operation])[] = [
   ['a restart of all servers', restartAll],
   ['a move of slots', moveSlots],
   ['a snapshot for an empty follower', emptyFollower],
   ['a backup', backup],
-  ['the end of a leader', restartOne],
+  ['a crash of a leader', restartOne],
 ];

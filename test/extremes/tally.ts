@@ -1,7 +1,7 @@
 // How often each command succeeded, with what the others were refused, and what else there was.
 
-import { type Answer, ErrorAnswer } from '../interop/resp-connection.js';
 import type { Words } from './commands.js';
+import type { Refusal } from './skimming-connection.js';
 
 interface Count {
   succeeded: number;
@@ -19,6 +19,10 @@ export class Tally {
   readonly #inputs = new Map<string, number>();
   readonly #operations = new Map<string, number>();
   #commands = 0;
+  /** The longest that another client has waited. */
+  longestWaitMs = 0;
+  /** Those that commands have not caused. */
+  excusedElections = 0;
 
   addInput(name: string): void {
     this.#inputs.set(name, (this.#inputs.get(name) ?? 0) + 1);
@@ -28,11 +32,15 @@ export class Tally {
     this.#operations.set(name, (this.#operations.get(name) ?? 0) + 1);
   }
 
+  took(inputName: string): number {
+    return this.#inputs.get(inputName) ?? 0;
+  }
+
   operated(name: string): number {
     return this.#operations.get(name) ?? 0;
   }
 
-  add(words: Words, answer: Answer): void {
+  add(words: Words, refusal: Refusal): void {
     this.#commands += 1;
     const [name, subcommand] = words.slice(0, 2).map((word) => String(word).toLowerCase());
     const fullName = containers.test(name!) ? `${name}|${subcommand}` : name!;
@@ -41,13 +49,13 @@ export class Tally {
       count = { succeeded: 0, refused: 0, lastRefusal: '' };
       this.#counts.set(fullName, count);
     }
-    if (!(answer instanceof ErrorAnswer)) {
+    if (refusal === undefined) {
       count.succeeded += 1;
       return;
     }
     count.refused += 1;
-    count.lastRefusal = answer.text.slice(0, 100);
-    const code = answer.text.split(' ', 1)[0]!;
+    count.lastRefusal = refusal.slice(0, 100);
+    const code = refusal.split(' ', 1)[0]!;
     this.#refusals.set(code, (this.#refusals.get(code) ?? 0) + 1);
   }
 
@@ -70,6 +78,8 @@ export class Tally {
     return [
       ...lines,
       `${this.#commands} commands, ${this.#inputs.size} inputs; ${times.join(', ')}`,
+      `others waited up to ${Math.round(this.longestWaitMs)} ms; ` +
+        `${this.excusedElections} elections with another cause`,
       `refusals: ${refusals.join(', ')}`,
       ...never,
     ];
