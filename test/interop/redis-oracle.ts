@@ -13,14 +13,15 @@ export class RedisOracle {
   readonly port: number;
   readonly #process: ChildProcess;
 
-  static async start(): Promise<RedisOracle> {
+  /** `more`: further arguments of redis-server. */
+  static async start(more: readonly string[] = []): Promise<RedisOracle> {
     assert(
       existsSync(redisServer),
       `This test compares with a real Redis: install redis-server 7, so that there is ${redisServer}`,
     );
     const port = await freePort();
     const options = ['--port', port, '--bind', '127.0.0.1', '--save', '', '--appendonly', 'no'];
-    const child = spawn(redisServer, options.map(String), { stdio: 'ignore' });
+    const child = spawn(redisServer, [...options.map(String), ...more], { stdio: 'ignore' });
     const oracle = new RedisOracle(port, child);
     await eventually('redis-server takes connections', async () => {
       assert.equal(child.exitCode, null, 'redis-server ended by itself');
