@@ -19,7 +19,7 @@ function portsOf({ number, basePort, replicas }: LocalServer): number[] {
   return [number, basePort, replicas[0]!.clientPort, replicas[0]!.busPort];
 }
 
-describe('local cluster', () => {
+describe('local cluster [slow]', () => {
   let directory: string;
 
   beforeEach(() => {

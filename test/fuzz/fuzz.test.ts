@@ -13,8 +13,7 @@ const quiet: FuzzTarget = {
 
 describe('Fuzzing', () => {
   for (const target of targets) {
-    it(`${target.name} keeps its promises [slow]`, function () {
-      this.timeout(120_000);
+    it(`${target.name} keeps its promises [slow]`, () => {
       const found = { accepted: 0, refused: 0 };
       for (let seed = 1; seed <= target.runsInTest; seed += 1) found[runOnce(target, seed)] += 1;
       // Inputs that were all refused, or all taken, would prove little.

@@ -8,5 +8,5 @@ describe('Lua code that nests deeply', () => {
     // Node's own limit is 984 KiB.
     const { stdout, stderr } = spawnSync(process.execPath, ['--stack-size=750', program]);
     assert.equal(stdout.toString(), 'done\n', stderr.toString());
-  }).timeout(60_000);
+  });
 });

@@ -6,8 +6,7 @@ import { join } from 'node:path';
 import { regressionSeeds } from '../simulation/regression-seeds.js';
 import { allMutants, copyBuild, filesOf, plant, uproot } from './mutant.js';
 
-describe('Deliberate bugs', function () {
-  this.timeout(120_000);
+describe('Deliberate bugs [slow]', () => {
   const mutants = allMutants();
   let directory: string;
 

@@ -16,7 +16,7 @@ const increments = [
 /** A lender asks several times meanwhile, and due keys are looked for. */
 const longMs = 1_500;
 
-describe('A round', () => {
+describe('A round [slow]', () => {
   const scenario = (name: string, play: (groups: SeveralGroups) => void): void => {
     it(name, playingWith(2, play)).timeout(600_000);
   };

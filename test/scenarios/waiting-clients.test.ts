@@ -44,7 +44,7 @@ function play(
   assert.deepEqual(all, isPushed ? ['a', 'b', 'c', 'd'] : ['c', 'd']);
 }
 
-describe('Clients that wait get each element once', () => {
+describe('Clients that wait get each element once [slow]', () => {
   for (const [name, change] of Object.entries(changes)) {
     it(`when the leader ${name}`, () => {
       for (const ms of moments) playing({}, (cluster) => play(cluster, change, ms))();
@@ -52,7 +52,7 @@ describe('Clients that wait get each element once', () => {
   }
 });
 
-describe('Clients that wait are not told that there is nothing', () => {
+describe('Clients that wait are not told that there is nothing [slow]', () => {
   it(
     'by a leader that was replaced and does not know',
     playing({}, (cluster) => {
@@ -82,7 +82,7 @@ describe('Clients that wait are not told that there is nothing', () => {
   );
 });
 
-describe('Clients that wait in a full cache', () => {
+describe('Clients that wait in a full cache [slow]', () => {
   const memory = {
     memoryBytes: 2 ** 30,
     dataBytesMax: 20_000,

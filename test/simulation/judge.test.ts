@@ -6,15 +6,14 @@ import { judge } from './judge.js';
 import { makeMemoryDirectory } from './memory-directory.js';
 import { simulate } from './simulation.js';
 
-describe('The judge of a simulation', () => {
+describe('The judge of a simulation [slow]', () => {
   let directory: string;
   let history: readonly Operation[];
   let storeTimes: StoreTimes;
   /** As the last reads of the run showed it. */
   const contents = new Map<string, string>();
 
-  before(function () {
-    this.timeout(60_000);
+  before(() => {
     directory = makeMemoryDirectory();
     ({ history, storeTimes } = simulate(1, directory, { safetyMs: 5_000, onlyStrings: true }));
     for (const { client, command, reply } of history) {

@@ -7,7 +7,7 @@ describe('An entry that deletes due keys', () => {
   const run = (...args: string[]) => harness().run(...args);
   const expireDue = () => run(expireDueCommand.name);
 
-  it('deletes what is due at its own stamp, in all databases', () => {
+  it('deletes what is due at its own stamp, in all databases [slow]', () => {
     run('SET', 'a', '1', 'PX', '10');
     run('SET', 'b', '1', 'PX', '11');
     run('SET', 'c', '1');

@@ -140,7 +140,7 @@ function assertCounters(machine: SqliteStateMachine, directory: string): void {
   file.close();
 }
 
-describe('Two replicas that apply the same entries', () => {
+describe('Two replicas that apply the same entries [slow]', () => {
   afterEach(removeDirectories);
 
   for (const seed of [11, 12, 13]) {
@@ -229,7 +229,7 @@ describe('Two replicas that apply the same entries', () => {
   }
 });
 
-describe('Two replicas whose commands are ended by their budget', () => {
+describe('Two replicas whose commands are ended by their budget [slow]', () => {
   const limits = { ...recordLimits };
 
   afterEach(() => {
@@ -293,7 +293,7 @@ describe('Two replicas whose commands are ended by their budget', () => {
   }
 });
 
-describe('The digest', () => {
+describe('The digest [slow]', () => {
   afterEach(removeDirectories);
 
   it('differs when anything does', () => {

@@ -74,13 +74,13 @@ function makeEntries(random: SeededRandom): readonly MachineEntry[] {
   });
 }
 
-describe('Scripts and functions', () => {
+describe('Scripts and functions [slow]', () => {
   afterEach(removeDirectories);
 
   for (const seed of [1, 2, 3]) {
     it(`are the same whatever becomes of a replica (seed ${seed})`, async () => {
       const random = new SeededRandom(seed);
       await compareWithRestless(makeEntries(random), random, { commands: [undone] });
-    }).timeout(120_000);
+    });
   }
 });

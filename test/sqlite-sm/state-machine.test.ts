@@ -157,9 +157,8 @@ describe('live.db', () => {
     assert(!timers.isPending);
   });
 
-  it('follows when a restart would have much to apply again', function () {
+  it('follows when a restart would have much to apply again [slow]', () => {
     // It writes values of hundreds of megabytes.
-    this.timeout(60_000);
     const { machine } = harness();
     const value = Buffer.alloc(unsavedBytesMax / 4);
     for (let i = 0; i < 3; i++) harness().run('SET', `key:${i}`, value);

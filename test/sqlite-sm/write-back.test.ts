@@ -256,9 +256,8 @@ class Replica {
   }
 }
 
-describe('live.db behind a state in memory', function () {
+describe('live.db behind a state in memory', () => {
   // Ends one that hangs.
-  this.timeout(300_000);
 
   afterEach(removeDirectories);
 

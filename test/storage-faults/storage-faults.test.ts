@@ -58,9 +58,7 @@ type Outcome =
   | { readonly values: readonly (string | null)[]; readonly startedFrom: string }
   | Refused;
 
-describe('A replica whose files are damaged', function () {
-  this.timeout(120_000);
-
+describe('A replica whose files are damaged [slow]', () => {
   let parent: string;
   let stopped: Original;
   let killed: Original;

@@ -385,8 +385,7 @@ class RandomSchedule {
 }
 
 describe('RaftCore under a random schedule', () => {
-  it('is safe after every input and recovers when the trouble ends', function () {
-    this.timeout(120_000);
+  it('is safe after every input and recovers when the trouble ends [slow]', () => {
     const { first, last } = chosenSeeds();
     const isTraced = process.env.HOLT_RAFT_TRACE !== undefined;
     const trace = isTraced ? (line: string) => console.log(line) : () => {};

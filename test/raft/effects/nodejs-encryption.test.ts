@@ -241,8 +241,7 @@ describe('EncryptedNetwork', () => {
     await assert.rejects(dial(encrypted(), port), /secret is not ours/);
   });
 
-  it('closes a connection that says nothing, and one that stops half way', async function () {
-    this.timeout(20_000);
+  it('closes a connection that says nothing, and one that stops half way', async () => {
     const { port, accepted } = await listen(encrypted());
     const halves = [Buffer.alloc(0), Buffer.from([0x16, 3, 1, 2, 0, 1])];
     const closed = halves.map((half) => {
@@ -280,8 +279,7 @@ describe('EncryptedNetwork', () => {
     assert.equal(accepted.length, 0);
   });
 
-  it('gives up a peer that does not answer', async function () {
-    this.timeout(20_000);
+  it('gives up a peer that does not answer', async () => {
     const silent = net.createServer(() => {});
     servers.push(silent);
     await new Promise<void>((resolve) => silent.listen(0, host, resolve));

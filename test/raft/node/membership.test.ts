@@ -98,8 +98,7 @@ function startKilling(cluster: SimCluster): () => void {
 }
 
 describe('RaftNode: members come and go', () => {
-  it('from one to three, to five and back to three, while commands are written', function () {
-    this.timeout(120_000);
+  it('from one to three, to five and back to three, while commands are written', () => {
     for (const seed of seedsToRun(3)) {
       const cluster = bootCluster({ voters: 1 }, seed);
       const stopWriting = startWriting(cluster, 10);
@@ -115,8 +114,7 @@ describe('RaftNode: members come and go', () => {
     }
   });
 
-  it('and go on coming and going while replicas die', function () {
-    this.timeout(120_000);
+  it('and go on coming and going while replicas die', () => {
     for (const seed of seedsToRun(4)) {
       const cluster = bootCluster({ voters: 2 }, seed);
       const stopWriting = startWriting(cluster);

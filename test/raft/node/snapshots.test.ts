@@ -312,8 +312,7 @@ describe('RaftNode: a start with snapshots', () => {
 });
 
 describe('RaftNode: power cut between rotation, snapshot and cut', () => {
-  it('loses nothing that was acknowledged, at whichever operation', function () {
-    this.timeout(120_000);
+  it('loses nothing that was acknowledged, at whichever operation', () => {
     let operations = 0;
     for (let nth = 1; ; nth += 3) {
       const single = boot({}, nth);
@@ -332,8 +331,7 @@ describe('RaftNode: power cut between rotation, snapshot and cut', () => {
     assert(operations > 60, `${operations} operations`);
   });
 
-  it('loses nothing under load with snapshots all the time', function () {
-    this.timeout(120_000);
+  it('loses nothing under load with snapshots all the time', () => {
     for (const seed of seedsToRun(15)) {
       const single = boot({ snapshotMinLogSize: 64 * KiB, snapshotsKept: 1 + (seed % 2) }, seed);
       const { cluster, replica } = single;

@@ -130,8 +130,7 @@ describe('Snapshot installation', () => {
     until(cluster, () => isStopped, 'a stop');
   });
 
-  it('ends although clients go on writing and the leader goes on cutting its log', function () {
-    this.timeout(60_000);
+  it('ends although clients go on writing and the leader goes on cutting its log', () => {
     for (const seed of seedsToRun(2)) {
       const { cluster, leader, follower } = leaveOneBehind({ diskMsMax: 5 }, seed);
       const stop = pump(cluster);
@@ -212,8 +211,7 @@ describe('Snapshot installation', () => {
     cluster.assertNothingLost();
   });
 
-  it('survives a power cut at any file operation of the follower', function () {
-    this.timeout(60_000);
+  it('survives a power cut at any file operation of the follower', () => {
     let operations = 0;
     for (let nth = 1, isOver = false; !isOver; nth += 1) {
       const { cluster, follower } = leaveOneBehind({}, nth);
@@ -295,8 +293,7 @@ describe('Snapshot installation', () => {
     }
   });
 
-  it('loses nothing whatever happens, with snapshots at any time', function () {
-    this.timeout(60_000);
+  it('loses nothing whatever happens, with snapshots at any time', () => {
     for (const seed of seedsToRun(10)) {
       const cluster = bootCluster({ diskMsMax: 5 }, seed);
       const { world } = cluster;

@@ -175,7 +175,7 @@ describe('The rows of keys', () => {
     assert.deepEqual(read(), rows);
   });
 
-  it('comes to an end when the file is damaged, wherever', () => {
+  it('comes to an end when the file is damaged, wherever [slow]', () => {
     const rows = Array.from({ length: 1500 }, (_, i) => {
       return makeRow(i + 1, 5, randomBytes(i % 100 === 0 ? 20_000 : 300));
     });
@@ -271,7 +271,7 @@ describe('The rows of elements', () => {
     assert.deepEqual(read(), expected);
   });
 
-  it('come to an end when the file is damaged, wherever', () => {
+  it('come to an end when the file is damaged, wherever [slow]', () => {
     insert(150, () => random.pick([10, 300, 5000]));
     database.emptyWal();
     readDamaged(path, rowsOf);

@@ -66,7 +66,7 @@ describe('IndexedElements', () => {
       }
       for (const each of pairs) assertSame(each);
       assert(pairs.length > 3);
-    }).timeout(60_000);
+    });
   }
 
   it('begin small, and give ranks', () => {
@@ -177,5 +177,5 @@ describe('IndexedElements', () => {
         model.map(({ number }) => number).sort((a, b) => a - b),
       );
     }
-  }).timeout(60_000);
+  });
 });

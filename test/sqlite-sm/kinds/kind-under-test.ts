@@ -60,7 +60,7 @@ export function testKind({ kind, randomCommand }: KindUnderTest): void {
         const random = new SeededRandom(seed);
         const entries = makeEntries(random, (key) => randomCommand(random, key));
         await compareWithRestless(entries, random, options);
-      }).timeout(120_000);
+      });
     }
 
     it('leaves no elements behind in live.db', async () => {
@@ -78,7 +78,7 @@ export function testKind({ kind, randomCommand }: KindUnderTest): void {
       for (let i = 0; i < 1000 && deadRows(directory, kind) > 0; i++) await turns(20);
       assert.equal(deadRows(directory, kind), 0);
       machine.close();
-    }).timeout(120_000);
+    });
   });
 }
 

@@ -80,6 +80,6 @@ describe('StreamPages', () => {
       }
       for (const each of pairs) assertSame(each.pages, each.model);
       assert(pairs.length > 3);
-    }).timeout(60_000);
+    });
   }
 });

@@ -30,7 +30,7 @@ describe('Slots that move between two groups', () => {
   afterEach(removeDirectories);
 
   for (const seed of [1, 2, 3, 4]) {
-    it(`have each key once, whatever happens on the way (seed ${seed})`, () => {
+    it(`have each key once, whatever happens on the way (seed ${seed}) [slow]`, () => {
       const random = new SeededRandom(seed);
       const world = new TwoGroups();
       let move: SlotMove | undefined;
@@ -57,7 +57,7 @@ describe('Slots that move between two groups', () => {
       world.compare();
       assert(moveCount > 15, `${moveCount} moves`);
       world.close();
-    }).timeout(120_000);
+    });
   }
 });
 

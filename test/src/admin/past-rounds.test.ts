@@ -86,8 +86,7 @@ function transfer(): Group[] {
   return groups;
 }
 
-describe('A restored transaction over several groups', function () {
-  this.timeout(120_000);
+describe('A restored transaction over several groups', () => {
   let groups: Group[];
   const [whole, nothing] = [
     [-10, 7, 3],

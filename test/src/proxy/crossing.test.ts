@@ -440,7 +440,7 @@ describe('Commands over two groups', () => {
     assert.equal(client.ask('RENAME a c'), '+OK');
   });
 
-  it('answers random transactions as one group does', () => {
+  it('answers random transactions as one group does [slow]', () => {
     const whole = new ScriptedProxy([0, 16383]);
     whole.groups[0]!.harness.raiseVersion();
     const same = whole.client();

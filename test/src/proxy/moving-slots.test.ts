@@ -225,7 +225,7 @@ describe('A proxy while slots move', () => {
       }
       assert(clients.every(({ answered }) => answered > 20));
       assert.equal(proxy.groups[0]!.harness.machine.ownsSlot(keySlot(Buffer.from('b'))), false);
-    }).timeout(60_000);
+    });
   }
 
   it('counts every key once', async () => {

@@ -424,7 +424,7 @@ describe('The mover of slots', () => {
     assert(!world.events.includes('slots have not moved, and will be tried again'));
   });
 
-  it('moves a large value that clients change all the time', async () => {
+  it('moves a large value that clients change all the time [slow]', async () => {
     const [source, target] = world.groups;
     source.harness.run('SETRANGE', 'busy', '17000000', 'x');
     let changes = 0;

@@ -48,8 +48,7 @@ describe('The bus secrets of a server', () => {
     assert.deepEqual(start('given').values, ['given']);
   });
 
-  it('follow the file, and stay as they are while it cannot be read', async function () {
-    this.timeout(60_000);
+  it('follow the file, and stay as they are while it cannot be read', async () => {
     fs.writeFileSync(path, 'one\n');
     const secrets = start('one');
     const changes: (readonly string[])[] = [];

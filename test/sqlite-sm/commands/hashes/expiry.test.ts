@@ -510,6 +510,6 @@ describe('Fields of hashes that expire', () => {
       const left: ShownReply = run('HKEYS', 'h');
       const forEver = [...model].filter(([, dueMs]) => dueMs === Number.POSITIVE_INFINITY);
       assert.deepEqual((left as string[]).toSorted(), forEver.map(([field]) => field).toSorted());
-    }).timeout(120_000);
+    });
   }
 });

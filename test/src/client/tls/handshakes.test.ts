@@ -113,7 +113,7 @@ describe('TLS handshakes', () => {
     });
     assert.match(String(outcome), /the client closed the connection/);
     await closed;
-  }).timeout(20_000);
+  });
 
   it('begin when all of the first message is there, in however many pieces', async () => {
     const hello = await clientHello();
