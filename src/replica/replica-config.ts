@@ -1,5 +1,5 @@
-// The parts from which a replica is made, and its reports to the server. All of them are plain data
-// or functions: replicas share nothing that changes, so that each could run in a thread of its own.
+// The parts from which a replica is made, and its reports to the server. `ProcessFacts` and the
+// objects in `ReplicaEvents` are live and shared, so all replicas of a server run on one thread.
 
 import type {
   FileIdentity,
