@@ -76,8 +76,7 @@ describe('Redis and a base port of three groups', function () {
       assert.deepEqual(actual, expected);
     } catch (error) {
       const lines = calls.map(({ words }) => JSON.stringify(words).slice(0, 600));
-      (error as Error).message = [`${what}, database ${step.db}:`, ...lines].join('\n');
-      throw error;
+      throw new Error([`${what}, database ${step.db}:`, ...lines].join('\n'), { cause: error });
     }
     return theirs;
   }

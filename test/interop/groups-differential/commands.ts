@@ -112,7 +112,8 @@ export class RandomCommands {
       ['SADD', this.#key('set'), element],
       ['SMOVE', ...two('set'), element],
       ['SORT', this.#key('list'), 'ALPHA', 'STORE', this.#key('list')],
-      ['SORT', any[0], 'ALPHA', 'GET', '#'],
+      // Without STORE, Redis orders by its locale, and only up to the first zero byte.
+      ['SORT', any[0], 'ALPHA', 'GET', '#', 'STORE', `${tag}list`],
       ['SORT', `${tag}list`, 'BY', 'nosort', 'GET', `${tag}*`],
       ['XGROUP', 'CREATE', this.#key('stream'), 'g1', '0', 'MKSTREAM'],
       ['XREADGROUP', 'GROUP', 'g1', 'alice', 'STREAMS', ...two('stream'), '>', '>'],

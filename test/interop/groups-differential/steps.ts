@@ -70,7 +70,9 @@ export class RandomSteps {
     const alone = (calls: readonly Call[]): Step => ({ db, pipelines: [{ client: 0, calls }] });
     switch (random.below(8)) {
       case 0:
-        return alone(this.#calls(2 + random.below(5)));
+        return alone(
+          random.below(5) === 0 ? this.#overAllKeys() : this.#calls(2 + random.below(5)),
+        );
       case 1:
       case 2:
         return alone(this.#transaction(db));
@@ -109,6 +111,14 @@ export class RandomSteps {
       { client: 1, calls: between },
       { client: 0, calls: this.#transaction(db) },
     ];
+  }
+
+  /** Its other commands have one key each, because it must not copy keys. */
+  #overAllKeys(): Call[] {
+    const hasOneKey = (words: Words): boolean => isForScripts(words) && keysOf(words).length === 1;
+    const all = this.#random.pick([['DBSIZE'], ['KEYS', '*'], ['SCRIPT', 'EXISTS', sha1Of(body)]]);
+    const inner = [...this.#commands.some(2, hasOneKey), all].map((words) => call(...words));
+    return [call('MULTI'), ...inner, { words: ['EXEC'], inner }];
   }
 
   /** What EVAL has run in one group is known in all. */
