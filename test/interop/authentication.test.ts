@@ -120,7 +120,7 @@ describe('Authentication', () => {
       assert(!fs.existsSync(to));
       const taken = await runHolt(args, { HOLT_REQUIREPASS: password });
       assert.equal(taken.code, 0, taken.stderr);
-      assert.deepEqual(fs.readdirSync(to), ['group-1']);
+      assert.deepEqual(fs.readdirSync(to), ['group-1', 'users.json']);
     });
   });
 
