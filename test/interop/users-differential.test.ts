@@ -11,6 +11,7 @@ import { type CheckedCommand, findCommand, refusalOf } from '../../sqlite-sm/ind
 import { checkedRow, sentenceOf } from '../../src/client/access.js';
 import { commandRights } from '../../src/client/command-rights.js';
 import { findServerCommand } from '../../src/client/commands/index.js';
+import { isForeignCommand } from '../../src/users/foreign-commands.js';
 import {
   changeUser,
   hashedRules,
@@ -134,7 +135,7 @@ describe('Users of Redis and of Holt', () => {
       const names = (await redis.call('ACL', 'CAT', category)) as string[];
       named.set(
         category,
-        names.filter((name) => commandRights.has(name)),
+        names.filter((name) => commandRights.has(name) && !isForeignCommand(name)),
       );
       for (const name of names) all.add(name);
     }

@@ -140,3 +140,8 @@ export function requestsForScript([name, ...args]: readonly string[]): Requests 
 export function isFailure(answer: unknown): boolean {
   return answer instanceof Error && answer.message.startsWith(`${failure} `);
 }
+
+/** NOTE calls DBSIZE, so it is undone at a base port when its group has only some of the slots. */
+export function isRefusedCount([name]: readonly string[], error: string): boolean {
+  return name === 'NOTE' && error.startsWith('-ERR DBSIZE in a script would cover only');
+}

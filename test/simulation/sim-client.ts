@@ -26,7 +26,7 @@ import type { CommandSource } from './commands.js';
 import type { Flushes } from './flushes.js';
 import type { History, Operation } from './history.js';
 import { databaseFor, type Requests, requestsFor } from './requests.js';
-import { isFailure, loadLibrary } from './scripts.js';
+import { isFailure, isRefusedCount, loadLibrary } from './scripts.js';
 import type { SimServer } from './sim-server.js';
 import { SimSocket } from './sim-socket.js';
 import type { Transcript } from './transcript.js';
@@ -321,8 +321,9 @@ export class SimClient {
       else history.return(operation, reply);
       this.completed += 1;
       this.#answeredUpTo = serial;
-    } else if (withoutEffect.test(text)) history.forget(operation);
-    else if (/^-(?:MOVED|CLUSTERDOWN|TRYAGAIN) /.test(text)) {
+    } else if (withoutEffect.test(text) || isRefusedCount(operation.command, text)) {
+      history.forget(operation);
+    } else if (/^-(?:MOVED|CLUSTERDOWN|TRYAGAIN) /.test(text)) {
       this.#onRefused(awaited, text);
     } else if (!text.startsWith('-UNCERTAIN')) assert.fail(`${shown(operation.command)}: ${text}`);
     this.#goOn();
