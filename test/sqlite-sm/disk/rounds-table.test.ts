@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import Sqlite from 'better-sqlite3';
 import { roundsRowLimits } from '../../../sqlite-sm/disk/rounds-table.js';
+import { Sqlite } from '../../../sqlite-sm/driver.js';
 import { raiseVersionArgs, roundArgs, roundsApplyVersion } from '../../../sqlite-sm/index.js';
 import { copyAsAfterKill, useMachine } from '../machine-fixture.js';
 
