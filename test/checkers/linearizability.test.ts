@@ -189,7 +189,7 @@ describe('checkLinearizability', () => {
     });
   });
 
-  it('answers as the definition does, also about what nobody heard of', () => {
+  it('answers as the definition does, also about what nobody heard of [slow]', () => {
     const counts = { linearizable: 0, violation: 0 };
     for (const seed of seedsToRun(2000)) {
       const random = seededRandom(seed);

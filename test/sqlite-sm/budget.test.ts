@@ -128,7 +128,7 @@ describe('The budget of a record', () => {
     }
   });
 
-  it('counts the texts that a script keeps as often as they are there', () => {
+  it('counts the texts that a script keeps as often as they are there [slow]', () => {
     raise(correctedApplyVersion);
     recordLimits.bytes = 1024 * bytesMax;
     for (const length of [1000, 1_000_000]) {
@@ -200,7 +200,7 @@ describe('The budget of a record', () => {
     assert.equal(run('GET', 'a'), '2');
   });
 
-  it('counts what a command copies out of a collection, also many short elements', () => {
+  it('counts what a command copies out of a collection, also many short elements [slow]', () => {
     raise(correctedApplyVersion);
     const numbers = Array.from({ length: 3000 }, (_, n) => String(n));
     const fill = (...args: string[]): ShownReply => run(...args);

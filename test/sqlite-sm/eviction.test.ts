@@ -88,7 +88,7 @@ describe('Eviction', () => {
     return shareOf(keyCount / 2, keyCount);
   }
 
-  it('frees what is asked for, and counts it', () => {
+  it('frees what is asked for, and counts it [slow]', () => {
     fill();
     harness.machine.save();
     const before = harness.machine.dataBytes;
@@ -190,7 +190,7 @@ describe('Eviction', () => {
     }
   });
 
-  it('evicts collections, and counts what they take', () => {
+  it('evicts collections, and counts what they take [slow]', () => {
     for (let i = 0; i < 100; i++) {
       harness.nowMs += 1000;
       const fields = Array.from({ length: 600 }, (_, at) => [`field ${at}`, 'v'.repeat(20)]);

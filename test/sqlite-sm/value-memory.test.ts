@@ -24,7 +24,7 @@ describe('Values beyond the memory for them', () => {
     for (let i = 0; i < 50; i++) await turn();
   }
 
-  it('are left to live.db, and read from there', async () => {
+  it('are left to live.db, and read from there [slow]', async () => {
     const value = (i: number): string => `${i}`.repeat(1000);
     for (let i = 0; i < 5000; i++) harness.run('SET', `key:${i}`, value(i));
     assert(budget.usedBytes > limitBytes);
@@ -70,7 +70,7 @@ describe('Values beyond the memory for them', () => {
     assert.equal(harness.run('GET', 'key:299'), value(299));
   });
 
-  it('are none where names and short values fill it, however busy the machine is', async () => {
+  it('are none where names and short values fill it, however busy the machine is [slow]', async () => {
     for (let i = 0; !budget.isExhausted; i++) {
       assert(i < 40_000, `${budget.neededBytes} bytes are needed after ${i} keys`);
       harness.run('SET', `key:${i}`, 'short');
@@ -103,7 +103,7 @@ describe('Values beyond the memory for them', () => {
     });
   }
 
-  it('change like all others (seed 1)', async () => {
+  it('change like all others (seed 1) [slow]', async () => {
     const random = new SeededRandom(1);
     const whole = new MachineHarness();
     const key = (): string => `key:${random.below(300)}`;

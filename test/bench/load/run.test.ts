@@ -25,7 +25,7 @@ describe('load', () => {
     await Promise.all(servers.splice(0).map((server) => server.stop()));
   });
 
-  it('makes as many requests as it was told to, and counts each', async () => {
+  it('makes as many requests as it was told to, and counts each [slow]', async () => {
     const server = await serve(([name]) => (name === 'GET' ? '$-1\r\n' : '+OK\r\n'));
     const result = await load(server, { mix: { set: 1, get: 1 }, requests: 1001, pipeline: 4 });
     assert.equal(server.requests.length, 1001);
@@ -38,7 +38,7 @@ describe('load', () => {
     assert.deepEqual(result.errors, {});
   });
 
-  it('writes each key once when keys are sequential', async () => {
+  it('writes each key once when keys are sequential [slow]', async () => {
     const server = await serve(() => '+OK\r\n');
     const options = { mix: { set: 1 }, keys: 500, requests: 500, pipeline: 7 };
     await load(server, { ...options, distribution: 'sequential' });
@@ -129,7 +129,7 @@ describe('load', () => {
     await assert.rejects(load({ port }, {}), /: no server listens there/);
   });
 
-  it('sends each key to the leader of its slot, and learns from MOVED who that is', async () => {
+  it('sends each key to the leader of its slot, and learns from MOVED who that is [slow]', async () => {
     const ports: number[] = [];
     /** All believe that node 0 leads everything. */
     const answer = (node: number): Answer => {

@@ -241,7 +241,7 @@ describe('EncryptedNetwork', () => {
     await assert.rejects(dial(encrypted(), port), /secret is not ours/);
   });
 
-  it('closes a connection that says nothing, and one that stops half way', async () => {
+  it('closes a connection that says nothing, and one that stops half way [slow]', async () => {
     const { port, accepted } = await listen(encrypted());
     const halves = [Buffer.alloc(0), Buffer.from([0x16, 3, 1, 2, 0, 1])];
     const closed = halves.map((half) => {
@@ -279,7 +279,7 @@ describe('EncryptedNetwork', () => {
     assert.equal(accepted.length, 0);
   });
 
-  it('gives up a peer that does not answer', async () => {
+  it('gives up a peer that does not answer [slow]', async () => {
     const silent = net.createServer(() => {});
     servers.push(silent);
     await new Promise<void>((resolve) => silent.listen(0, host, resolve));

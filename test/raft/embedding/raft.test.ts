@@ -183,7 +183,7 @@ describe('Raft', () => {
       assert.deepEqual(leader.machine.texts, ['kept']);
     });
 
-    it('is uncertain when the majority is gone before it answered', async () => {
+    it('is uncertain when the majority is gone before it answered [slow]', async () => {
       const options = { electionTimeoutMilliseconds: 800 };
       const leader = await openCluster(3, { options });
       // The leader notices after an election timeout that it is alone.

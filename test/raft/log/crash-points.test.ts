@@ -75,7 +75,7 @@ describe('Journal with the power cut at every file operation', () => {
     assert(operations >= 8, `${operations} operations`);
   });
 
-  it('rotates', () => {
+  it('rotates [slow]', () => {
     const operations = enumerate({
       before: (disk) => {
         const journal = open(disk);
@@ -93,7 +93,7 @@ describe('Journal with the power cut at every file operation', () => {
     assert(operations >= 20, `${operations} operations`);
   });
 
-  it('compacts, and goes on in a recycled segment', () => {
+  it('compacts, and goes on in a recycled segment [slow]', () => {
     const before = (disk: Disk): void => {
       const journal = open(disk);
       for (let index = 1; index <= 12; index += 1) {
@@ -131,7 +131,7 @@ describe('Journal with the power cut at every file operation', () => {
     assert(operations >= 3, `${operations} operations`);
   });
 
-  it('opens after writes that failed, whose bytes only the page cache has', () => {
+  it('opens after writes that failed, whose bytes only the page cache has [slow]', () => {
     let cached = 0;
     // Next to the frame before it, and in a segment that begins with it.
     for (const payloadBytes of [20, 9000]) {

@@ -295,7 +295,7 @@ describe('Journal recovery', () => {
     }
   });
 
-  it('never loses an acknowledged entry silently, whichever byte is damaged', () => {
+  it('never loses an acknowledged entry silently, whichever byte is damaged [slow]', () => {
     const { files: pristine, frames } = filesWithThreeSegments();
     const acknowledged = entriesOf(1, 8, 1);
     let refused = 0;

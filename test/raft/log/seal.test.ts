@@ -286,7 +286,7 @@ describe('An honest start', () => {
     assert(server.disk.files.list(directory).some((name) => name.startsWith('seal-')));
   });
 
-  it('succeeds after the power went at any moment', () => {
+  it('succeeds after the power went at any moment [slow]', () => {
     const live = (server: Server): void => {
       server.start();
       server.write();

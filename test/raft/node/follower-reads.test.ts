@@ -34,7 +34,7 @@ function untilDecided(cluster: SimCluster, reads: readonly SimRead[]): void {
 }
 
 describe('RaftNode: reads on followers', () => {
-  it('see every write that was acknowledged before, under load', () => {
+  it('see every write that was acknowledged before, under load [slow]', () => {
     for (const seed of seedsToRun(10)) {
       const cluster = bootCluster({ diskMsMax: 4 }, seed);
       const leader = cluster.untilLeader();

@@ -321,7 +321,7 @@ describe('RaftNode: catching up', () => {
     cluster.assertNothingLost();
   });
 
-  it('keeps entries that go from file and cache in order, while more are proposed', () => {
+  it('keeps entries that go from file and cache in order, while more are proposed [slow]', () => {
     for (const seed of seedsToRun(10)) {
       const cluster = bootCluster({ diskMsMax: 5 }, seed);
       const [follower] = followersOf(cluster, cluster.untilLeader());
@@ -344,7 +344,7 @@ describe('RaftNode: catching up', () => {
     cluster.assertNothingLost();
   });
 
-  it('keeps a bounded part of the log in memory for a follower that is slow or gone', () => {
+  it('keeps a bounded part of the log in memory for a follower that is slow or gone [slow]', () => {
     for (const trouble of ['slow', 'gone'] as const) {
       const cluster = bootCluster();
       const leader = cluster.untilLeader();
@@ -554,7 +554,7 @@ describe('RaftNode: buffers', () => {
     cluster.assertNothingLost();
   });
 
-  it('are never used after they were given back', () => {
+  it('are never used after they were given back [slow]', () => {
     // Every pool overwrites the buffers that it gets back, links read late, and partitions leave
     // entries that are truncated while they are written. The simulated world checks every byte that
     // is applied.

@@ -172,7 +172,7 @@ describe('Snapshot installation', () => {
     cluster.assertNothingLost();
   });
 
-  it('holds a bounded part of the log in memory while the state is replaced', () => {
+  it('holds a bounded part of the log in memory while the state is replaced [slow]', () => {
     const { cluster, follower } = leaveOneBehind();
     follower.boot();
     const goOn = holdState(follower);
@@ -293,7 +293,7 @@ describe('Snapshot installation', () => {
     }
   });
 
-  it('loses nothing whatever happens, with snapshots at any time', () => {
+  it('loses nothing whatever happens, with snapshots at any time [slow]', () => {
     for (const seed of seedsToRun(10)) {
       const cluster = bootCluster({ diskMsMax: 5 }, seed);
       const { world } = cluster;

@@ -70,7 +70,7 @@ describe('Commands on bits', () => {
     }
   });
 
-  it('cost a script what they look at', () => {
+  it('cost a script what they look at [slow]', () => {
     const source = "for i = 1, 200 do redis.call('BITCOUNT', 'a') end return 'done'";
     run('SETBIT', 'a', '100', '1');
     assert.equal(run('EVAL', source, '1', 'a'), 'done');

@@ -195,7 +195,7 @@ describe('DUMP and RESTORE', () => {
     assert.deepEqual(eventsOf('removed'), ['del']);
   });
 
-  it('a stream entry with more fields than fit into the arguments of a function', () => {
+  it('a stream entry with more fields than fit into the arguments of a function [slow]', () => {
     const fields = Array.from({ length: 130_000 }, (_, at) => [`f${at}`, 'v']).flat();
     harness().runBatch([['XADD', 'k', '1-1', ...fields]]);
     const script = "return redis.call('restore', KEYS[2], 0, redis.call('dump', KEYS[1]))";

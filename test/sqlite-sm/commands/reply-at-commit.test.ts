@@ -45,7 +45,7 @@ describe('Replies at commit', () => {
     it(`${line}: no`, () => assert.equal(isOkAtCommit(line.split(' ')), false));
   }
 
-  it('are what applying comes to, whatever the arguments, the state and the time', () => {
+  it('are what applying comes to, whatever the arguments, the state and the time [slow]', () => {
     const random = new SeededRandom(11);
     const times = {
       seconds: ['1', '2', '100', '999999999999'],

@@ -135,7 +135,7 @@ describe('The rows of keys', () => {
     assert.deepEqual(read(), rows);
   });
 
-  it('finds its way in a file whose pages have been used again', () => {
+  it('finds its way in a file whose pages have been used again [slow]', () => {
     const rows = new Map<number, StoredRow>();
     for (let id = 1; id <= 6000; id++) rows.set(id, makeRow(id, 9, randomBytes(random.below(900))));
     insert(rows.values());
@@ -255,13 +255,13 @@ describe('The rows of elements', () => {
     assert.deepEqual(read(), []);
   });
 
-  it('come in the order of their collections, whatever their length', () => {
+  it('come in the order of their collections, whatever their length [slow]', () => {
     const lengths = [0, 5, 60, 400, 950, 1000, 1050, 4000, 4092, 9000];
     const expected = insert(3000, () => random.pick(lengths) + random.below(30));
     assert.deepEqual(read(), expected);
   });
 
-  it('come from pages that are three levels deep', () => {
+  it('come from pages that are three levels deep [slow]', () => {
     const expected = insert(20_000, () => 90 + random.below(10));
     assert.deepEqual(read(), expected);
   });

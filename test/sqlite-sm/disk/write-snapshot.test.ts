@@ -309,7 +309,7 @@ describe('SqliteDisk.writeSnapshot', () => {
     });
   }
 
-  it('fails when another program has written live.db', () => {
+  it('fails when another program has written live.db [slow]', () => {
     for (const moment of ['before a checkpoint', 'before the end']) {
       const test = open();
       const snapshot = test.start();

@@ -121,7 +121,7 @@ describe('IndexedElements', () => {
     assert.deepEqual(ranked, expected);
   });
 
-  it('lose ranges of ranks, also in copies, and after an undo', () => {
+  it('lose ranges of ranks, also in copies, and after an undo [slow]', () => {
     const random = new SeededRandom(4);
     const undo = new Undo();
     const listedFrom = 2;

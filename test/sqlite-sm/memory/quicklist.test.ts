@@ -205,7 +205,7 @@ describe('Quicklist', () => {
     assert(rowCount < 3000 * 150, `${rowCount} rows`);
   });
 
-  it('keeps little free memory, whatever the length of its elements', () => {
+  it('keeps little free memory, whatever the length of its elements [slow]', () => {
     const slabBytes = 1024 * 1024;
     for (const length of [10, 100, 700, 1030, 3000, 70_000]) {
       const fixture = new Fixture();

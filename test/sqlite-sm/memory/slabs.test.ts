@@ -3,7 +3,7 @@ import { Slabs, slabBlockBytesMax } from '../../../sqlite-sm/memory/slabs.js';
 import { SeededRandom } from '../machine-fixture.js';
 
 describe('Slabs', () => {
-  it('keep blocks apart, whatever comes and goes (seed 1)', () => {
+  it('keep blocks apart, whatever comes and goes (seed 1) [slow]', () => {
     const random = new SeededRandom(1);
     const slabs = new Slabs();
     const blocks: { reference: number; byteLength: number; mark: number }[] = [];

@@ -180,7 +180,7 @@ describe('A group that gets slots', () => {
     assert.deepEqual(harness().run('LRANGE', 'list', '0', '-1'), names);
   });
 
-  it('takes a string that is longer than an entry, also when it starts again meanwhile', () => {
+  it('takes a string that is longer than an entry, also when it starts again meanwhile [slow]', () => {
     const source = new MachineHarness();
     source.raiseVersion();
     const length = 65 * 1024 * 1024;

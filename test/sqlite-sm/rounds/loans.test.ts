@@ -161,7 +161,7 @@ describe('A loan', () => {
     assert.deepEqual(tried(hold([['INCR', '{t}']], long)), [[1], 'later']);
   });
 
-  it('leaves the leader as its followers are, whatever it tries', () => {
+  it('leaves the leader as its followers are, whatever it tries [slow]', () => {
     const [follower, plain] = [newGroup(), newGroup()];
     const random = new SeededRandom(6);
     const streams = new RandomStreamCommands();

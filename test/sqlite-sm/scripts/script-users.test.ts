@@ -211,7 +211,7 @@ describe('The script of a user who may not do everything', () => {
     other.machine.close();
   });
 
-  it('pays for the comparison of its keys with many patterns', () => {
+  it('pays for the comparison of its keys with many patterns [slow]', () => {
     const patterns = Array.from({ length: 3000 }, (_, at) => key(`${at}:*`));
     const script = `for i = 1, 100000 do redis.call('EXISTS', 'nobody:' .. i) end`;
     const reply = evaluate(permissionsOf({ keys: [...patterns, key('nobody:*')] }), script);

@@ -94,7 +94,7 @@ async function restore(sources: readonly OpenSource[], second: number): Promise<
 describe('A moment at which slots move', () => {
   afterEach(removeDirectories);
 
-  it('has each of them once, with what was written until then', async () => {
+  it('has each of them once, with what was written until then [slow]', async () => {
     const sources = moveAll(0);
     const found: unknown[] = [];
     for (let second = 1; second <= 12; second += 1) found.push(await restore(sources, second));

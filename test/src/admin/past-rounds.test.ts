@@ -115,7 +115,7 @@ describe('A restored transaction over several groups', () => {
     return { balances, warnings: warningsOf(restored) };
   }
 
-  it('is whole from its decision on, and absent before', async () => {
+  it('is whole from its decision on, and absent before [slow]', async () => {
     for (let second = 0; second <= 8; second += 1) {
       const bound = { kind: 'time', ms: beginMs + second * 1000 } as const;
       const sources = groups.map((group) => group.source());
@@ -124,7 +124,7 @@ describe('A restored transaction over several groups', () => {
     }
   });
 
-  it('is whole if the logs have its holds and its decision, wherever they end', async () => {
+  it('is whole if the logs have its holds and its decision, wherever they end [slow]', async () => {
     for (const steps of ['012', '122', '202', '211', '302', '320', '412', '411', '402', '422']) {
       const [crossing, one, other] = [...steps].map(Number) as [number, number, number];
       const sources = groups.map((group, at) =>

@@ -31,7 +31,7 @@ describe('A backup of a group that no replica gives', () => {
 });
 
 describe('A backup whose groups find no cut', () => {
-  it('tries another one, and asks a replica last that has made the others wait', async () => {
+  it('tries another one, and asks a replica last that has made the others wait [slow]', async () => {
     const asked: string[] = [];
     const directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-copy-'));
     try {
@@ -96,7 +96,7 @@ describe('A backup from replicas with damaged snapshots', () => {
 
   it('takes the snapshot of another replica', () => copy(['1 bad', '1 good']));
 
-  it('takes another cut for that', () => copy(['1 good'], ['2 bad', '2 good']));
+  it('takes another cut for that [slow]', () => copy(['1 good'], ['2 bad', '2 good']));
 
   it('fails when all are damaged', async () => {
     await assert.rejects(copy(['1 bad', '1 also bad']), /replica 1 bad is damaged.*1 also bad is/);

@@ -57,7 +57,7 @@ describe('holt backup', () => {
     assert.deepEqual(fs.readdirSync(parent), []);
   });
 
-  it('copies a group again to which slots have moved after it was copied', async () => {
+  it('copies a group again to which slots have moved after it was copied [slow]', async () => {
     const all: SlotRange = [0, 16383];
     const [source, target] = [new MachineHarness(), new MachineHarness()];
     for (const harness of [source, target]) harness.raiseVersion();

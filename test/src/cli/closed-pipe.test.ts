@@ -19,7 +19,7 @@ describe('A pipe that its reader has closed', () => {
   });
   afterEach(() => fs.rmSync(directory, { recursive: true }));
 
-  it('ends a command without a word, and what it did is done', async () => {
+  it('ends a command without a word, and what it did is done [slow]', async () => {
     const args = ['init', '--dir', directory, '--server', '127.0.0.1:7000'];
     const child = spawn(process.execPath, [program, ...args]);
     child.stdout.destroy();
@@ -28,7 +28,7 @@ describe('A pipe that its reader has closed', () => {
     assert(fs.existsSync(join(directory, 'server-1/identity.json')));
   });
 
-  it('ends one that complains, too', async () => {
+  it('ends one that complains, too [slow]', async () => {
     const child = spawn(process.execPath, [program, 'verify', '--dir', directory]);
     child.stderr.destroy();
     const [code] = await once(child, 'exit');

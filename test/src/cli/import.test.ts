@@ -87,7 +87,7 @@ describe('holt import', () => {
     );
   });
 
-  it('goes on behind keys that cannot come, and lists them at the end', async () => {
+  it('goes on behind keys that cannot come, and lists them at the end [slow]', async () => {
     const file = join(directory, 'dump.rdb');
     const large = 'x'.repeat(65 * 1024 * 1024);
     const keys = [

@@ -88,7 +88,7 @@ describe('holt init', () => {
     }
   });
 
-  it('refuses more groups than there are slots, and a map that is too large to be sent', () => {
+  it('refuses more groups than there are slots, and a map that is too large to be sent [slow]', () => {
     const server = Array.from({ length: 200 }, (_, at) => `10.0.0.${at + 1}:7000`);
     assert.equal(layoutSize({ dir, server, groups: 16_384, replicas: 1 }).groups, 16_384);
     assert.throws(() => layoutSize({ dir, server, groups: 16_385, replicas: 1 }), {

@@ -25,7 +25,7 @@ describe('A command that cannot be carried out', () => {
     return stderr.replaceAll(directory, 'DIR');
   };
 
-  it('says why in one line', () => {
+  it('says why in one line [slow]', () => {
     fs.mkdirSync(join(directory, 'server-1'));
     fs.writeFileSync(join(directory, 'server-1/identity.json'), '');
     const server = ['--dir', directory, '--server', '127.0.0.1:7000'];

@@ -23,7 +23,7 @@ describe('The first layout', () => {
     ]);
   });
 
-  it('leaves no slot out and gives none twice, whatever the number of groups', () => {
+  it('leaves no slot out and gives none twice, whatever the number of groups [slow]', () => {
     for (const count of [2, 5, 7, 90, 1000, 16384]) {
       const groups = firstGroups(servers(1000), { groups: count, replicas: 1 });
       let next = 0;

@@ -119,7 +119,7 @@ describe('A directory', () => {
     }
   });
 
-  it('gives a new group its share, and takes a group away when its slots are elsewhere', () => {
+  it('gives a new group its share, and takes a group away when its slots are elsewhere [slow]', () => {
     for (const seed of seeds) {
       const directory = new SimMetadata(seed, 5);
       const counts = (): number[] =>
@@ -334,7 +334,7 @@ describe('A directory', () => {
     }
   });
 
-  it('carries out what was asked for, whatever breaks meanwhile', () => {
+  it('carries out what was asked for, whatever breaks meanwhile [slow]', () => {
     for (const seed of seeds) {
       const directory = new SimMetadata(seed, 5);
       const { world } = directory;
@@ -380,7 +380,7 @@ describe('A directory', () => {
     }
   });
 
-  it('tells all servers which replicas are of no use to clients, until they are back', () => {
+  it('tells all servers which replicas are of no use to clients, until they are back [slow]', () => {
     for (const seed of seeds) {
       const directory = new SimMetadata(seed, 5);
       directory.ask(1, { kind: 'create', groups: 5, replicas: 3 });

@@ -16,7 +16,7 @@ function server(serverNumber: number, zone: string): ServerRecord {
 }
 
 describe('Requests to the metadata group', () => {
-  it('are refused where they would make the map too large to be sent', () => {
+  it('are refused where they would make the map too large to be sent [slow]', () => {
     const map = { ...emptyState.map, servers: [server(1, 'z'.repeat(40 * 1024 * 1024))] };
     const join = (zone: string) => {
       const request = { kind: 'join', server: server(2, zone), wallMs: 0 } as const;
@@ -28,7 +28,7 @@ describe('Requests to the metadata group', () => {
     assert.match(refused.refusal, /^the map of the cluster would be too large/);
   });
 
-  it('count the removed groups, which are sent with the map', () => {
+  it('count the removed groups, which are sent with the map [slow]', () => {
     const map = { ...emptyState.map, servers: [server(1, 'z'.repeat(messageBytesMax - 50_000))] };
     const request = { kind: 'join', server: server(2, 'rack 1'), wallMs: 0 } as const;
     const joinAt = (nextGroup: number) =>

@@ -73,7 +73,7 @@ describe('HttpPort', () => {
     }
   });
 
-  it('gives up an answer that is not read', async () => {
+  it('gives up an answer that is not read [slow]', async () => {
     await open({ requestMs: 1000 });
     const { socket, received } = await connect('GET /large HTTP/1.1\r\n\r\n');
     socket.pause();

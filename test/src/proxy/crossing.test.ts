@@ -165,7 +165,7 @@ describe('Commands over two groups', () => {
     assert.equal(client.ask('MGET k0 k999', 'DBSIZE'), '*2 $2 20 $2 20 :1002');
   });
 
-  it('takes a thousand keys over a hundred groups, in one round', () => {
+  it('takes a thousand keys over a hundred groups, in one round [slow]', () => {
     const firstOf = (at: number) => Math.floor((at * slotCount) / 100);
     const many = new ScriptedProxy(
       ...Array.from({ length: 100 }, (_, at) => [firstOf(at), firstOf(at + 1) - 1] as const),

@@ -228,7 +228,7 @@ describe('A proxy while slots move', () => {
     });
   }
 
-  it('counts every key once', async () => {
+  it('counts every key once [slow]', async () => {
     const client = proxy.client();
     const names = Array.from({ length: 200 }, (_, at) => `key${at}`);
     client.ask(...names.map((name) => `SET ${name} 1`));

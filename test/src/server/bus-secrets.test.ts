@@ -48,7 +48,7 @@ describe('The bus secrets of a server', () => {
     assert.deepEqual(start('given').values, ['given']);
   });
 
-  it('follow the file, and stay as they are while it cannot be read', async () => {
+  it('follow the file, and stay as they are while it cannot be read [slow]', async () => {
     fs.writeFileSync(path, 'one\n');
     const secrets = start('one');
     const changes: (readonly string[])[] = [];

@@ -175,7 +175,7 @@ describe('A server that joins', () => {
       return initOwnServer(resolveOptions({}, variables));
     }
 
-    it('tries until it is taken, with the same ids, and says once why it waits', async () => {
+    it('tries until it is taken, with the same ids, and says once why it waits [slow]', async () => {
       refusal = 'its address is that of server 2';
       const joined = joinIt({ joinWait: 'yes' });
       await eventually('it has asked twice', () => newcomers.length >= 2);
@@ -186,7 +186,7 @@ describe('A server that joins', () => {
       assert.match(warnings[0]!, /^waiting: Cannot join .*: its address is that of server 2$/);
     });
 
-    it('becomes the first server of a cluster only when it is told to', async () => {
+    it('becomes the first server of a cluster only when it is told to [slow]', async () => {
       await stopServer();
       const joined = joinIt({ joinWait: 'yes' });
       await eventually('it waits', () => warnings.length > 0);
@@ -197,7 +197,7 @@ describe('A server that joins', () => {
       assert.equal(serverOf(await joined).host, 'one');
     });
 
-    it('does not say the password to one that does not know the bus secret', async () => {
+    it('does not say the password to one that does not know the bus secret [slow]', async () => {
       isOfEarlierRelease = true;
       const joined = joinIt({ joinWait: 'yes', requirepass: 'of clients' });
       await eventually('it has an answer', () => warnings.length + newcomers.length > 0);
