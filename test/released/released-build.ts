@@ -19,6 +19,8 @@ const commits = {
   '0.2.0': '73699ba84dc8cd75d87d16feb65266bdbfe37519',
   /** Apply version 6. */
   '0.5.0': '5283fc394793f8e1c354352356c07820f10e921e',
+  /** Apply version 7. */
+  '0.6.0': 'f10be6e69d9044f7b7628e1f73463b37103c4509',
 };
 
 type Release = keyof typeof commits;
