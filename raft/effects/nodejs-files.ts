@@ -19,6 +19,7 @@ import fs from 'node:fs';
 import { dirname } from 'node:path';
 import type { Done, FileHandle, FileStat, Files, OpenMode } from './effects.js';
 import { nodeDescriptors } from './nodejs-descriptors.js';
+import { nodeThreadPool } from './nodejs-thread-pool.js';
 
 /** Throws on Windows, where a directory cannot be synced: a power loss could undo a new file. */
 function checkPlatform(): void {
@@ -46,6 +47,16 @@ const directFlags: Record<OpenMode, number> = {
  * change as the time of birth. `/proc`, which has no birth times, then seems to have one, too.
  */
 const hasBirthTimes = !fs.statSync('/proc/self', { throwIfNoEntry: false })?.birthtimeMs;
+
+/** Runs an operation other than a durable write when the thread pool has room for it. */
+function inPool(done: Done, operation: (done: (error?: Error | null) => void) => void): void {
+  nodeThreadPool().run('files', (release) =>
+    operation((error) => {
+      release();
+      done(error ?? undefined);
+    }),
+  );
+}
 
 export const nodeFiles: Files = {
   stat(path): FileStat | undefined {
@@ -78,10 +89,10 @@ export const nodeFiles: Files = {
   },
   rename: (source, target) => fs.renameSync(source, target),
   remove: (path) => fs.unlinkSync(path),
-  removeLarge: (path, done) => fs.unlink(path, (error) => done(error ?? undefined)),
+  removeLarge: (path, done) => inPool(done, (end) => fs.unlink(path, end)),
   removeTreeSync: (path) => fs.rmSync(path, { recursive: true, force: true }),
   removeTree(path, done) {
-    fs.rm(path, { recursive: true, force: true }, (error) => done(error ?? undefined));
+    inPool(done, (end) => fs.rm(path, { recursive: true, force: true }, end));
   },
   syncDirectorySync(directory) {
     const descriptor = fs.openSync(directory, fs.constants.O_RDONLY);
@@ -92,11 +103,13 @@ export const nodeFiles: Files = {
     }
   },
   syncDirectory(directory, done) {
-    fs.open(directory, fs.constants.O_RDONLY, (openError, descriptor) => {
-      if (openError !== null) return done(openError);
-      fs.fsync(descriptor, (error) => {
-        fs.closeSync(descriptor);
-        done(error ?? undefined);
+    inPool(done, (end) => {
+      fs.open(directory, fs.constants.O_RDONLY, (openError, descriptor) => {
+        if (openError !== null) return end(openError);
+        fs.fsync(descriptor, (error) => {
+          fs.closeSync(descriptor);
+          end(error);
+        });
       });
     });
   },
@@ -104,6 +117,7 @@ export const nodeFiles: Files = {
 
 class NodeFile implements FileHandle {
   protected readonly descriptor: number;
+  readonly #isDurable: boolean;
   /**
    * For writes of whole blocks past the page cache. Undefined where the file system does not
    * support them.
@@ -113,6 +127,7 @@ class NodeFile implements FileHandle {
 
   constructor(path: string, mode: OpenMode) {
     this.descriptor = fs.openSync(path, openFlags[mode], 0o600);
+    this.#isDurable = mode === 'durable';
     this.#direct = openDirect(path, directFlags[mode]);
     nodeDescriptors.count(this.#direct === undefined ? 1 : 2);
   }
@@ -134,6 +149,11 @@ class NodeFile implements FileHandle {
   }
 
   read(target: Buffer, position: number, done: Done): void {
+    if (target.length === 0) return done(undefined);
+    inPool(done, (end) => this.#read(target, position, end));
+  }
+
+  #read(target: Buffer, position: number, done: Done): void {
     const step = (offset: number): void => {
       if (offset === target.length) return done(undefined);
       const rest = target.length - offset;
@@ -153,6 +173,19 @@ class NodeFile implements FileHandle {
   }
 
   write(sources: readonly Buffer[], position: number, done: Done): void {
+    if (!this.#isDurable) return inPool(done, (end) => this.writeNow(sources, position, end));
+    nodeThreadPool().write(
+      (release) =>
+        this.writeNow(sources, position, (error) => {
+          release();
+          done(error);
+        }),
+      { descriptor: this.descriptor, sources, position },
+      done,
+    );
+  }
+
+  protected writeNow(sources: readonly Buffer[], position: number, done: Done): void {
     const total = sources.reduce((sum, source) => sum + source.length, 0);
     const areWholeBlocks = position % blockBytes === 0 && total % blockBytes === 0;
     if (
@@ -217,7 +250,7 @@ class NodeFile implements FileHandle {
   }
 
   sync(done: Done): void {
-    fs.fsync(this.descriptor, (error) => done(error ?? undefined));
+    inPool(done, (end) => fs.fsync(this.descriptor, end));
   }
 
   closeSync(): void {
@@ -245,8 +278,8 @@ class FlushedFile extends NodeFile {
     fs.fdatasyncSync(this.descriptor);
   }
 
-  override write(sources: readonly Buffer[], position: number, done: Done): void {
-    super.write(sources, position, (error) => {
+  protected override writeNow(sources: readonly Buffer[], position: number, done: Done): void {
+    super.writeNow(sources, position, (error) => {
       if (error !== undefined) return done(error);
       fs.fdatasync(this.descriptor, (syncError) => done(syncError ?? undefined));
     });

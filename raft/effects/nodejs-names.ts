@@ -8,6 +8,7 @@
 import dns from 'node:dns';
 import type { LookupFunction } from 'node:net';
 import type { Timers } from './effects.js';
+import { nodeThreadPool } from './nodejs-thread-pool.js';
 
 type Addresses = readonly dns.LookupAddress[];
 type Done = (error: NodeJS.ErrnoException | null, addresses: Addresses) => void;
@@ -16,10 +17,18 @@ export type Resolve = (host: string, options: dns.LookupAllOptions, done: Done) 
 /** Well below the half second after which a proxy tries another replica. */
 const patienceMs = 100;
 
+const resolveInPool: Resolve = (host, options, done) =>
+  nodeThreadPool().run('lookups', (release) =>
+    dns.lookup(host, options, (error, addresses) => {
+      release();
+      done(error, addresses);
+    }),
+  );
+
 /** For the option `lookup` of `net.connect`. */
 export function peerLookup(
   timers: Pick<Timers, 'after'>,
-  resolve: Resolve = (host, options, done) => dns.lookup(host, options, done),
+  resolve: Resolve = resolveInPool,
 ): LookupFunction {
   const lastAnswers = new Map<string, Addresses>();
   /** One lookup of a name at a time: each takes a thread, and so does a write of the log. */

@@ -37,7 +37,14 @@ import { ServerBackups } from './backups/index.js';
 import { BusSecrets } from './bus-secrets.js';
 import { askAfterFirstUsers, bringFirstUsers, readFirstUsers } from './first-users.js';
 import { HostedReplicas } from './hosted-replicas.js';
-import { firstMap, type Identity, portsOf, readIdentity, serverOf } from './identity.js';
+import {
+  firstMap,
+  type Identity,
+  identityPath,
+  portsOf,
+  readIdentity,
+  serverOf,
+} from './identity.js';
 import { joinCluster } from './join.js';
 import { clientsMaxOf, serverProcess } from './process-facts.js';
 import { checkProtection, openCertificates } from './protection.js';
@@ -46,6 +53,7 @@ import { groupDirectory } from './server-directory.js';
 import { serverExports } from './server-exports.js';
 import { limitMemory, warnOfLimit } from './server-limits.js';
 import { connectTo, messagesBetween } from './server-links.js';
+import { sizeThreadPool } from './thread-pool.js';
 import { aliveWhileWaiting } from './while-waiting.js';
 
 /** What has to be stopped. */
@@ -80,8 +88,9 @@ export class Server {
     const isJoining = options.join !== '';
     // Read before the lock is taken, which is a file in the directory, so that a wrong directory
     // gets its own message.
-    if (!isJoining) readIdentity(directory);
-    else nodeFiles.makeDirectory(directory);
+    const isNew = isJoining && !fs.existsSync(identityPath(directory));
+    sizeThreadPool(isNew ? 0 : readIdentity(directory).replicas.length);
+    if (isJoining) nodeFiles.makeDirectory(directory);
     const unlock = lockDirectory(directory);
     const secrets = new BusSecrets(options, log);
     try {
