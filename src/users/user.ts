@@ -120,7 +120,11 @@ function selectorOf(rule: string): UserGrant {
 
 /** `( ~a +get )` has two. */
 export function rulesOfSelector(selector: string): string[] {
-  return selector.slice(1, -1).split(/\s+/).filter(isNotEmpty);
+  // Not \s: it matches 0xA0, the last byte of "à" in UTF-8.
+  return selector
+    .slice(1, -1)
+    .split(/[\t\n\v\f\r ]+/)
+    .filter(isNotEmpty);
 }
 
 function isNotEmpty(text: string): boolean {

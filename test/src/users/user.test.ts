@@ -44,6 +44,8 @@ describe('changeUser', () => {
       '( ~a +get ) () +set',
       'off resetchannels -@all +set (~a resetchannels -@all +get) (resetchannels -@all)',
     ],
+    // "voilà:*" in UTF-8.
+    ['(~voil\xc3\xa0:*)', 'off resetchannels -@all (~voil\xc3\xa0:* resetchannels -@all)'],
     ['(~a) clearselectors', 'off resetchannels -@all'],
     ['on nopass ~a &b +c db=1 (~a) reset', 'off resetchannels -@all'],
   ];
