@@ -17,6 +17,11 @@ export interface RaftNodeEvents extends ReadEvents {
   onLeadershipChange(): void;
   onCommandsDropped(contexts: readonly unknown[], fate: Fate): void;
   /**
+   * The command is longer than `entryPayloadBytesMax`, and never takes effect. Omitted: it is
+   * dropped as `refused`.
+   */
+  onCommandTooLong?(context: unknown): void;
+  /**
    * An entry with commands of this replica is on the disks of a majority, perhaps not yet on this
    * one, and will be applied. The contexts are passed to the state machine again when it is.
    */

@@ -232,6 +232,8 @@ export class RaftNode {
       commands: this.#commands,
       reads: this.#reads,
       onRefused: (contexts) => config.events.onCommandsDropped(contexts, 'refused'),
+      // Not at once: the caller is still writing the command.
+      onTooLong: (context) => config.timers.atTurnEnd(() => this.#onTooLong(context)),
     });
     this.#sender = new Sender({
       core: this.#core,
@@ -623,6 +625,12 @@ export class RaftNode {
     assert(this.isServing, 'Commands are taken by a serving leader only');
     this.#schedule();
     return this.#proposals.reserve(byteLength, context);
+  }
+
+  #onTooLong(context: unknown): void {
+    const { events } = this.#config;
+    if (events.onCommandTooLong === undefined) events.onCommandsDropped([context], 'refused');
+    else events.onCommandTooLong(context);
   }
 
   get batchBuffer(): Buffer {

@@ -29,11 +29,15 @@ export interface ProposalsOptions {
   readonly reads: Reads;
   /** These commands never take effect. */
   readonly onRefused: (contexts: readonly unknown[]) => void;
+  /** Nor does this one, which is longer than an entry may be. Called within `reserve`. */
+  readonly onTooLong: (context: unknown) => void;
 }
 
 export class Proposals {
   readonly #options: ProposalsOptions;
   #batch: Batch | undefined;
+  /** Takes the bytes of a command that is too long, until the next `reserve` or `seal`. */
+  #discarded: Buffer | undefined;
   /** Entries that the core has taken, and not yet returned as appended. */
   readonly #proposed: Entry[] = [];
 
@@ -58,9 +62,14 @@ export class Proposals {
     return isFull ? undefined : payloadOffset + open.payloadBytes;
   }
 
-  /** Returns the offset of the command in `batchBuffer`. */
+  /** Returns the offset of the command in `batchBuffer`. Every command enters the log here. */
   reserve(byteLength: number, context: unknown): number {
-    assert(byteLength <= entryPayloadBytesMax, 'No follower would take so long an entry');
+    if (byteLength > entryPayloadBytesMax) {
+      this.#discarded = Buffer.allocUnsafe(byteLength);
+      this.#options.onTooLong(context);
+      return 0;
+    }
+    this.#discarded = undefined;
     const { options, pool } = this.#options;
     if (this.#batch !== undefined && this.offsetOfNext(byteLength) === undefined) this.seal();
     this.#batch ??= new Batch(pool, Math.max(byteLength, options.entryBytesMax));
@@ -68,13 +77,14 @@ export class Proposals {
   }
 
   get batchBuffer(): Buffer {
-    return this.#batch!.buffer;
+    return this.#discarded ?? this.#batch!.buffer;
   }
 
   /** Closes the open batch and proposes it. */
   seal(): void {
     const { core, cache, leaderClock, commands, reads, onRefused } = this.#options;
     const batch = this.#batch;
+    this.#discarded = undefined;
     if (batch === undefined && !reads.needsEntry) return;
     this.#batch = undefined;
     const payloadBytes = batch?.payloadBytes ?? 0;

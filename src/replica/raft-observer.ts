@@ -21,7 +21,7 @@ import type { MovingSlots } from './moving-slots.js';
 import type { ReplicaEvents } from './replica-config.js';
 import type { ReplicaGate } from './replica-gate.js';
 import type { Logger } from './replica-state.js';
-import type { ReplicatedMachine } from './replicated-machine.js';
+import type { CommandContext, ReplicatedMachine } from './replicated-machine.js';
 import type { RoomWatch } from './room-watch.js';
 import type { Rounds } from './rounds/rounds.js';
 import { logSnapshot } from './snapshot-log.js';
@@ -86,6 +86,10 @@ export class RaftObserver implements RaftNodeEvents {
 
   onCommandsDropped(contexts: readonly unknown[], fate: Fate): void {
     this.#users!.gate.replies.onCommandsDropped(contexts, fate);
+  }
+
+  onCommandTooLong(context: unknown): void {
+    this.#users!.gate.replies.onTooLong(context as CommandContext);
   }
 
   onCommitted(index: number, contexts: readonly unknown[]): void {

@@ -6,8 +6,8 @@
 //
 // It needs no sockets, so the simulation runs it unchanged.
 
-import type { Fate, RaftNode, Timers } from '../../raft/index.js';
-import { isErrorReply, okReply, type Reply } from '../../resp/index.js';
+import { entryPayloadBytesMax, type Fate, type RaftNode, type Timers } from '../../raft/index.js';
+import { errorReply, isErrorReply, okReply, type Reply } from '../../resp/index.js';
 import type {
   BlockedClients,
   PendingCommand,
@@ -43,6 +43,10 @@ interface Stranded {
   /** Milliseconds on the monotonic clock. */
   readonly until: number;
 }
+
+const recordTooLong = errorReply(
+  `ERR The command needs a log record of more than ${entryPayloadBytesMax} bytes. Nothing was done`,
+);
 
 /** How often stranded commands are checked for those that have waited too long. */
 const strandedCheckMs = 50;
@@ -164,6 +168,11 @@ export class Replies {
     statistics.uncertainReplies += open.length;
     for (const pending of open) this.settle(pending, uncertainReply);
     waiting.flush();
+  }
+
+  onTooLong(context: CommandContext): void {
+    this.onReply(context, recordTooLong);
+    this.#options.waiting.flush();
   }
 
   #resumeIfThereIsRoom(): void {

@@ -3,6 +3,7 @@
 // same.
 
 import assert from 'node:assert/strict';
+import { entryPayloadBytesMax } from '../../../raft/index.js';
 import { seedsToRun } from '../../faults/seeded-random.js';
 import {
   type Command,
@@ -61,6 +62,20 @@ describe('RaftNode: commands', () => {
     // What `settle` proposes comes in the same turn.
     cluster.settle();
     assert.equal(leader.node.status().lastIndex, before + 1);
+  });
+
+  it('refuses a command that no follower would take, and keeps those around it', () => {
+    const cluster = bootCluster();
+    const leader = cluster.untilLeader();
+    const before = cluster.propose(leader, 100);
+    const tooLong: Command = { value: 'long', fate: 'pending', committedAt: undefined };
+    const offset = leader.node.reserve(entryPayloadBytesMax + 1, tooLong);
+    leader.node.batchBuffer.fill(0xff, offset, offset + KiB);
+    leader.node.batchBuffer.writeUInt8(0xff, offset + entryPayloadBytesMax);
+    const after = cluster.propose(leader, 100);
+    cluster.settle();
+    assert.deepEqual([tooLong.fate, ...fates([before, after])], ['refused', 'acknowledged']);
+    cluster.assertNothingLost();
   });
 
   it('closes an entry at its limits of bytes and of commands', () => {

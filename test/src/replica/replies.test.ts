@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import type { ErrorReply } from '../../../resp/index.js';
+import { PendingCommand, type ReplyTarget } from '../../../src/client/index.js';
 import { Replies, type RepliesOptions } from '../../../src/replica/replies.js';
 import { defaultOptions } from '../options/default-options.js';
 
@@ -37,5 +39,18 @@ describe('Clients whose command blocks', () => {
     lead(false);
     lead(false);
     assert.equal(ended, 1);
+  });
+});
+
+describe('A record that is too long for the log', () => {
+  it('gets an error', () => {
+    const sent: unknown[] = [];
+    const statistics = { countError: () => {} };
+    const waiting = { markDirty: () => {}, flush: () => sent.push('flushed') };
+    const replies = new Replies({ statistics, waiting } as unknown as RepliesOptions);
+    const settle = (_: unknown, { text }: ErrorReply) => sent.push(text);
+    const connection = { session: {}, settle };
+    replies.onTooLong(new PendingCommand(connection as unknown as ReplyTarget));
+    assert.match(sent.join(), /^ERR The command needs a log record of more than \d+ .*,flushed$/);
   });
 });
