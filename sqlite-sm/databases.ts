@@ -8,6 +8,7 @@
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
+import type { ChangeCounter } from './change-counter.js';
 import { CollectionLoader } from './collection-loader.js';
 import type { Collections } from './collections.js';
 import { databaseCount } from './command-codec.js';
@@ -32,6 +33,7 @@ export interface KeyContents {
 
 /** Brings changes to live.db, including FLUSHALL. */
 export interface DatabaseChanges extends ChangeLog {
+  readonly counter?: ChangeCounter;
   /** Returns a function that undoes it. */
   onFlushAll(generation: number): () => void;
 }
@@ -134,7 +136,11 @@ export class Databases {
 
   #replace(databases: readonly Keys[], undoMore: () => void): void {
     const before = this.all;
-    for (const keys of before) if (!databases.includes(keys)) keys.dropUnsavedElements();
+    for (const keys of before) {
+      if (databases.includes(keys)) continue;
+      this.#options.changes.counter?.onFlush(keys.orders.count);
+      keys.dropUnsavedElements();
+    }
     const use = (chosen: readonly Keys[]): void => {
       this.all = chosen;
       this.#options.onReplace();

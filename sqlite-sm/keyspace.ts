@@ -222,6 +222,7 @@ export class Keyspace extends ReleasedStrings {
   settle(): void {
     this.undo.settle();
     this.#options.changes.elements.settle();
+    this.#options.changes.counter?.settle();
   }
 
   // ---------------------------------------------------------------------------- reads
@@ -487,6 +488,7 @@ export class Keyspace extends ReleasedStrings {
     this.undo.undo();
     if (this.calls !== undefined) this.calls = [];
     this.#options.changes.elements.rollBack();
+    this.#options.changes.counter?.rollBack();
     this.numbers.last = counter;
   }
 

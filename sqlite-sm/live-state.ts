@@ -10,6 +10,7 @@
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
+import { Scrubber } from './digests/scrubber.js';
 import { StateSampler } from './digests/state-samples.js';
 import type { Disk, StoredState } from './disk/disk.js';
 import { damaged } from './disk/page-file.js';
@@ -66,6 +67,9 @@ export class LiveState {
   readonly #observers = new Set<KeyObserver>();
   readonly #valueFetch: ValueFetch;
   readonly sampler: StateSampler;
+  readonly #scrubber: Scrubber;
+  /** A step of the scrubber waits for the next write-back. */
+  #onScrubDifference: (() => void) | undefined;
   /** Measures the uses of keys, whatever keyspace they are in. */
   readonly accesses: AccessClock;
   /** Some commands of the entry behind the last one were applied. */
@@ -79,6 +83,8 @@ export class LiveState {
   #lastStamp = 0;
   /** The last entry that live.db includes. */
   #savedIndex = 0;
+  /** The total of the write-back's `counter` when the last snapshot was begun. */
+  #snapshotChanges = 0;
   /** Called when the write-back under way is committed. */
   #whenSaved: (() => void)[] = [];
   #status: 'loading' | 'open' | 'installing' | 'failed' | 'closed' = 'loading';
@@ -97,6 +103,7 @@ export class LiveState {
     this.#writeBack = this.#makeWriteBack();
     this.accesses = new AccessClock(options.random);
     this.sampler = new StateSampler(timers, disk, () => this.#writeBack.isUnderWay);
+    this.#scrubber = new Scrubber(disk);
     this.#keyspace = this.#makeKeyspace();
     this.#valueMemory = new ValueMemory({
       budget: options.memory ?? new MemoryBudget(memoryBytesDefault),
@@ -132,6 +139,10 @@ export class LiveState {
 
   get savedIndex(): number {
     return this.#savedIndex;
+  }
+
+  get changesSinceSnapshot(): number {
+    return this.#writeBack.counter.total - this.#snapshotChanges;
   }
 
   get lastStamp(): number {
@@ -260,8 +271,10 @@ export class LiveState {
     if (this.#isSaveDue || this.#writeBack.isUnderWay) return;
     const index = this.#appliedIndex;
     this.#pace.onBegun();
+    const compare = this.#beginScrub();
     const onSaved = (): void => {
       this.#savedIndex = index;
+      if (this.#status === 'open') compare?.();
       this.#tellWaiting();
       if (this.#status === 'open') this.#valueMemory.look();
     };
@@ -279,6 +292,14 @@ export class LiveState {
     done: (error: Error | undefined, written: WrittenSnapshot | undefined) => void,
   ): void {
     const index = this.#appliedIndex;
+    const { counter } = this.#writeBack;
+    const changes = counter.total;
+    const onWritten: typeof done = (error, written) => {
+      if (error === undefined && counter === this.#writeBack.counter) {
+        this.#snapshotChanges = changes;
+      }
+      done(error, written);
+    };
     const write = (): void => {
       if (this.#status !== 'open') {
         const reason = 'the state machine was closed, or its state is being replaced';
@@ -286,7 +307,7 @@ export class LiveState {
       }
       // A write-back that was already under way does not include everything.
       if (this.#savedIndex < index) this.save(write);
-      else this.#disk.writeSnapshot(directory, done);
+      else this.#disk.writeSnapshot(directory, onWritten);
     };
     write();
   }
@@ -294,6 +315,28 @@ export class LiveState {
   /** The state is saved, or the machine has failed, which its status says. */
   #tellWaiting(): void {
     for (const callback of this.#whenSaved.splice(0)) callback();
+  }
+
+  // ---------------------------------------------------------------------------- checks
+
+  /** As `SqliteStateMachine.scrub`. */
+  scrub(onDifference: () => void): void {
+    if (this.#status !== 'open') return;
+    this.#onScrubDifference = onDifference;
+    const isSaved = this.#savedIndex === this.#appliedIndex && !this.#writeBack.isUnderWay;
+    if (isSaved && !this.isMidEntry) this.#beginScrub()?.();
+  }
+
+  #beginScrub(): (() => void) | undefined {
+    const onDifference = this.#onScrubDifference;
+    this.#onScrubDifference = undefined;
+    return onDifference && this.#scrubber.begin(this.#keyspace, onDifference);
+  }
+
+  /** As `SqliteStateMachine.takeIdleSample`. */
+  takeIdleSample(period: number): void {
+    if (this.#status !== 'open' || this.isMidEntry) return;
+    this.sampler.onIdle(this.#keyspace, this.#appliedIndex, period);
   }
 
   // ---------------------------------------------------------------------------- replacing, closing
@@ -384,6 +427,7 @@ export class LiveState {
   /** Starts with everything but the keys. */
   #begin(stored: StoredState): void {
     this.isMidEntry = false;
+    this.#snapshotChanges = 0;
     this.#appliedIndex = stored.index;
     this.#savedIndex = stored.index;
     this.#appliedTerm = stored.term;

@@ -383,6 +383,11 @@ export class SqliteStateMachine extends ReleasedMachine {
     return packScripts(this.#keyspace);
   }
 
+  /** Keys that were written or deleted since the last snapshot, or since the machine was opened. */
+  get changesSinceSnapshot(): number {
+    return this.#state.changesSinceSnapshot;
+  }
+
   /** The last number that was given out, as a version or whatever else. */
   get counter(): number {
     return this.#keyspace.numbers.last;
@@ -696,6 +701,16 @@ export class SqliteStateMachine extends ReleasedMachine {
   /** From now on, or never when it is undefined. */
   takeSamples(options: SampleOptions | undefined): void {
     this.#state.sampler.options = options;
+  }
+
+  /** A sample without an entry. Those of replicas are equal at the same index and `period`. */
+  takeIdleSample(period: number): void {
+    this.#state.takeIdleSample(period);
+  }
+
+  /** Compares the next rows of live.db with memory, now or at the next write-back. */
+  scrub(onDifference: () => void): void {
+    this.#state.scrub(onDifference);
   }
 
   /**

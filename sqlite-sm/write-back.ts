@@ -18,6 +18,7 @@
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
+import { ChangeCounter } from './change-counter.js';
 import type { Disk, LibraryRow, ScriptRow, SessionRow, StateHead } from './disk/disk.js';
 import { damaged } from './disk/page-file.js';
 import {
@@ -98,6 +99,7 @@ interface Part {
 
 export class WriteBack implements ChangeLog {
   readonly elements = new ElementLog();
+  readonly counter = new ChangeCounter();
   readonly #options: WriteBackOptions;
   /** The flag of the list that gets new changes. */
   #flag: number = listedFlags[0];
@@ -155,6 +157,7 @@ export class WriteBack implements ChangeLog {
   onChange(keys: Keys, entry: number): void {
     const { observers } = this.#options;
     if (observers.size > 0) for (const observer of observers) observer.onChange(keys, entry);
+    this.counter.onKey(keys.entries.id(entry));
     let info = keys.entries.info(entry);
     if (info & this.#pendingFlag) {
       this.#handOver(keys, entry);

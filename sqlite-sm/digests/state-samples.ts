@@ -24,6 +24,8 @@ import { StoredValues } from './stored-values.js';
 export interface StateSample {
   /** As of this entry. */
   readonly index: number;
+  /** Of a sample that was taken while no entries came. It chooses the keys, instead of a stamp. */
+  readonly period?: number;
   readonly hash: string;
   /**
    * The hash of the long values in the sample. Left out when some are in live.db alone.
@@ -80,13 +82,22 @@ export class StateSampler {
     if (options === undefined) return;
     const number = Math.floor(stampMs / (options.everyMs ?? sampleEveryMs));
     if (number === Math.floor(beforeMs / (options.everyMs ?? sampleEveryMs))) return;
+    if (options.isWanted(stampMs)) this.#take(keyspace, number, { index });
+  }
+
+  onIdle(keyspace: Keyspace, index: number, period: number): void {
+    this.#take(keyspace, period, { index, period });
+  }
+
+  #take(keyspace: Keyspace, number: number, at: Pick<StateSample, 'index' | 'period'>): void {
+    const { options } = this;
     // The last sample is not done.
-    if (this.#cancel !== undefined || !options.isWanted(stampMs)) return;
+    if (options === undefined || this.#cancel !== undefined) return;
     const stored = new StoredValues(number, this.#isSaving());
     const sample = new Sample(keyspace, number, stored);
     this.#sum(stored, (sum) =>
       this.#finish(sample, () =>
-        options.onSample({ index, ...sample.hashes, ...(sum !== undefined && { stored: sum }) }),
+        options.onSample({ ...at, ...sample.hashes, ...(sum !== undefined && { stored: sum }) }),
       ),
     );
   }

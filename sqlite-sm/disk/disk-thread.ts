@@ -80,6 +80,8 @@ class DiskServer {
         });
       case 'sumKeys':
         return this.#openDisk.sumKeys(question.ids, (sum) => port.post({ kind: 'sum', sum }));
+      case 'sumRows':
+        return this.#openDisk.sumRows(question.ranges, (sum) => port.post({ kind: 'sum', sum }));
       case 'writeSnapshot':
         return this.#openDisk.writeSnapshot(question.directory, (error, written) => {
           port.post({ kind: 'snapshot', error: error && packError(error), written });

@@ -19,6 +19,7 @@
 import type { Buffer } from 'node:buffer';
 import type { RecordPlace } from '../left-out.js';
 import type { SlotRange } from '../owned-slots.js';
+import type { RowRange } from './row-sums.js';
 import type { WrittenSnapshot } from './snapshot.js';
 
 /** All of the state except for the keys, as of one entry. */
@@ -137,10 +138,13 @@ export interface Disk {
   readValues(ids: Float64Array, done: (rows: Buffer) => void): void;
 
   /**
-   * Adds up the checksums of these keys (key-sums.ts), as of the calls so far. One call at a time;
-   * `done` may be called before this returns. Without it, samples do not cover the file.
+   * Adds up the checksums of these keys (key-sums.ts), as of the calls so far. `done` may be
+   * called before this returns. Without it, samples do not cover the file.
    */
   sumKeys?(ids: Float64Array, done: (sum: number) => void): void;
+
+  /** The checksum of these rows (row-sums.ts), as of the calls so far. */
+  sumRows?(ranges: readonly RowRange[], done: (sum: number) => void): void;
 
   /**
    * Copies the file as of the last commit, or a later one, into `directory`, which exists and is

@@ -10,6 +10,7 @@
 
 import type { StoredState, WriteBackHead } from './disk.js';
 import type { PackedError } from './error-codec.js';
+import type { RowRange } from './row-sums.js';
 import type { WrittenSnapshot } from './snapshot.js';
 
 export type Question =
@@ -28,6 +29,7 @@ export type Question =
   | { readonly kind: 'commit' }
   | { readonly kind: 'readValues'; readonly ids: Float64Array }
   | { readonly kind: 'sumKeys'; readonly ids: Float64Array }
+  | { readonly kind: 'sumRows'; readonly ranges: readonly RowRange[] }
   | { readonly kind: 'writeSnapshot'; readonly directory: string }
   | { readonly kind: 'stopSnapshot'; readonly reason: PackedError }
   | { readonly kind: 'load'; readonly valueBytesMax: number }

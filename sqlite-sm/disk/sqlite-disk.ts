@@ -16,6 +16,7 @@ import { createEmptyDatabase, removeDatabaseFiles } from './live-database.js';
 import { checkMarker, markClosed, markOpen, removeMarker, writeMarker } from './marker.js';
 import { damaged } from './page-file.js';
 import { Reclaimer } from './reclaimer.js';
+import { type RowRange, sumStoredRows } from './row-sums.js';
 import {
   checkSnapshot,
   type SnapshotEnd,
@@ -181,6 +182,10 @@ export class SqliteDisk implements Disk {
 
   sumKeys(ids: Float64Array, done: (sum: number) => void): void {
     done(this.#attempt(() => sumStoredKeys(this.#store.live.database, ids)));
+  }
+
+  sumRows(ranges: readonly RowRange[], done: (sum: number) => void): void {
+    done(this.#attempt(() => sumStoredRows(this.#store.live.database, ranges)));
   }
 
   /** Gives back the memory of cached pages. */

@@ -13,6 +13,7 @@ import { packError, unpackError } from './error-codec.js';
 import { removeMarker } from './marker.js';
 import type { Answer, DiskPort, Question } from './messages.js';
 import { damaged } from './page-file.js';
+import type { RowRange } from './row-sums.js';
 import { checkSnapshot, snapshotPath, type WrittenSnapshot } from './snapshot.js';
 import type { DiskOptions, OpenedDisk } from './sqlite-disk.js';
 
@@ -44,7 +45,7 @@ export class ThreadDisk implements Disk {
   /** Callbacks of writes and commits, in order; undefined when they are no longer needed. */
   #waiting: ((() => void) | undefined)[] = [];
   #onValues: ((rows: Buffer) => void) | undefined;
-  #onSum: ((sum: number) => void) | undefined;
+  #onSums: ((sum: number) => void)[] = [];
   #onSnapshot: SnapshotDone | undefined;
   #onRows: ((rows: Buffer) => void) | undefined;
   #onLoaded: DiskDone | undefined;
@@ -126,9 +127,14 @@ export class ThreadDisk implements Disk {
 
   sumKeys(ids: Float64Array, done: (sum: number) => void): void {
     this.#assertOpen();
-    assert(this.#onSum === undefined, 'Keys are summed once at a time');
-    this.#onSum = done;
+    this.#onSums.push(done);
     this.#port.post({ kind: 'sumKeys', ids });
+  }
+
+  sumRows(ranges: readonly RowRange[], done: (sum: number) => void): void {
+    this.#assertOpen();
+    this.#onSums.push(done);
+    this.#port.post({ kind: 'sumRows', ranges });
   }
 
   writeSnapshot(directory: string, done: SnapshotDone): void {
@@ -184,7 +190,7 @@ export class ThreadDisk implements Disk {
     this.#onValues = undefined;
     this.#onRows = undefined;
     this.#onLoaded = undefined;
-    this.#onSum = undefined;
+    this.#onSums = [];
     this.#reader?.close();
     this.#reader = undefined;
   }
@@ -210,11 +216,8 @@ export class ThreadDisk implements Disk {
         this.#onValues = undefined;
         return done?.(toBuffer(answer.rows));
       }
-      case 'sum': {
-        const done = this.#onSum;
-        this.#onSum = undefined;
-        return done?.(answer.sum);
-      }
+      case 'sum':
+        return this.#onSums.shift()?.(answer.sum);
       case 'snapshot': {
         const done = this.#onSnapshot;
         this.#onSnapshot = undefined;

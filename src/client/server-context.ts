@@ -87,7 +87,6 @@ export interface ServerContext {
   /** At a proxy: those of the leaders of all groups. See `GroupSnapshots`. */
   readonly groupSnapshots?: {
     readonly savedMs: number | undefined;
-    readonly unsavedEntries: number;
     readonly take: (
       session: Session,
       isInBackground: boolean,
@@ -131,6 +130,8 @@ export interface ReplicaContext {
   readonly disk: Pick<DiskWatch, 'isLow' | 'freeBytes'> & Partial<Pick<DiskWatch, 'totalBytes'>>;
   readonly snapshots: {
     readonly status: () => SnapshotStatus;
+    /** Keys that were written or deleted since the newest one. */
+    readonly changes: () => number;
     /** See `RaftNode.takeSnapshot`. */
     readonly take: (done: SnapshotTaken) => void;
     /** See `SnapshotStore.hold`. */

@@ -206,6 +206,7 @@ export class MetadataHub {
       case 'report':
         session.held = message.held ?? session.held;
         for (const sample of message.samples ?? []) this.#comparison.add(sample);
+        for (const sample of message.idleSamples ?? []) this.#comparison.add(sample);
         return this.#onReport(session, message.reports, message.ended);
       case 'ask':
         return this.#onAsk(session, message.id, message.request);

@@ -33,7 +33,7 @@ import {
   silenceMsMax,
 } from './messages.js';
 import { type Answer, type ClusterRequest, versionOf } from './requests.js';
-import type { ReplicaSample } from './state-comparison.js';
+import { type ReplicaSample, samplesInReport } from './state-comparison.js';
 
 export interface LinkOptions {
   /** 0 for a server that is about to join. */
@@ -358,7 +358,7 @@ export class MetadataLink {
     channel.send({
       ...{ kind: 'report', reports: changed, ended },
       ...(isHeldNew && { held }),
-      ...(samples.length > 0 && { samples }),
+      ...(samples.length > 0 && samplesInReport(samples)),
     });
   }
 

@@ -47,6 +47,8 @@ export type ServerMessage =
       readonly held?: readonly HeldReplica[];
       /** The last one of each replica of this server, if it is new. */
       readonly samples?: readonly ReplicaSample[];
+      /** Those with a `period`. Releases before 0.7.0 would compare them by their index alone. */
+      readonly idleSamples?: readonly ReplicaSample[];
     }
   | { readonly kind: 'ask'; readonly id: number; readonly request: ClusterRequest }
   | { readonly kind: 'stepDone'; readonly id: number; readonly trouble?: string | undefined }

@@ -11,6 +11,16 @@ import type { StateDifference } from '../cluster/index.js';
 export interface ReplicaSample extends StateSample {
   readonly group: number;
   readonly replicaId: ReplicaId;
+  /** The replica has found that its live.db differs from its memory. */
+  readonly isFileDifferent?: boolean;
+}
+
+/** The fields of a server's report. */
+export function samplesInReport(all: readonly ReplicaSample[]) {
+  return {
+    samples: all.filter(({ period }) => period === undefined),
+    idleSamples: all.filter(({ period }) => period !== undefined),
+  };
 }
 
 /** The part of a `ClusterMap` that the comparison needs. */
@@ -25,17 +35,18 @@ interface MappedReplicas {
 const entriesMax = 16;
 
 export class StateComparison {
-  /** By group and index. */
-  readonly #samples = new Map<number, Map<number, Map<ReplicaId, ReplicaSample>>>();
+  /** By group, and by index and period in the order of their arrival. */
+  readonly #samples = new Map<number, Map<string, Map<ReplicaId, ReplicaSample>>>();
   readonly #differences = new Map<number, StateDifference>();
 
   add(sample: ReplicaSample): void {
-    const { group, index, replicaId } = sample;
-    const ofGroup = this.#samples.get(group) ?? new Map<number, Map<ReplicaId, ReplicaSample>>();
+    const { group, index, period, replicaId } = sample;
+    const ofGroup = this.#samples.get(group) ?? new Map<string, Map<ReplicaId, ReplicaSample>>();
     this.#samples.set(group, ofGroup);
-    const ofEntry = ofGroup.get(index) ?? new Map<ReplicaId, ReplicaSample>();
-    ofGroup.set(index, ofEntry.set(replicaId, sample));
-    const [oldest] = [...ofGroup.keys()].sort((a, b) => a - b);
+    const moment = `${index} ${period}`;
+    const ofEntry = ofGroup.get(moment) ?? new Map<ReplicaId, ReplicaSample>();
+    ofGroup.set(moment, ofEntry.set(replicaId, sample));
+    const [oldest] = ofGroup.keys();
     if (ofGroup.size > entriesMax) ofGroup.delete(oldest!);
     const replicaIds = othersThanMost([...ofEntry.values()]);
     if (replicaIds.length > 0) this.#differences.set(group, { group, index, replicaIds });
@@ -61,7 +72,7 @@ function othersThanMost(samples: readonly ReplicaSample[]): ReplicaId[] {
     const others = othersIn(having, (sample) => sample[part]);
     if (others.length > 0) return others;
   }
-  return [];
+  return samples.filter((sample) => sample.isFileDifferent).map(({ replicaId }) => replicaId);
 }
 
 /** All, when no hash is that of most. */

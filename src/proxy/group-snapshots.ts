@@ -10,7 +10,7 @@ import { type ReplicaContext, type Session, saveInProgressReply } from '../clien
 import type { ClusterView } from '../cluster/index.js';
 
 /** The snapshots of a replica. */
-export interface Snapshots extends Pick<ReplicaContext['snapshots'], 'take'> {
+export interface Snapshots extends Pick<ReplicaContext['snapshots'], 'take' | 'changes'> {
   readonly status: () => Pick<SnapshotStatus, 'isTaking' | 'newest' | 'lastError'>;
 }
 
@@ -23,11 +23,13 @@ export interface SnapshotsTold {
   readonly appliedIndex: number;
   /** Why the last attempt failed; empty when it did not. */
   readonly error: string;
+  /** Changed keys since the newest one. For releases before 0.7.0: log entries. */
+  readonly changes: number;
 }
 
 /** `isSaving`: begins a snapshot first. */
 export function packSnapshots(
-  { status, take }: Snapshots,
+  { status, take, changes }: Snapshots,
   appliedIndex: number,
   isSaving: boolean,
 ): Reply {
@@ -40,14 +42,16 @@ export function packSnapshots(
   const { isTaking, newest, lastError } = status();
   const { index = 0, createdMs = 0 } = newest?.manifest ?? {};
   const error = Buffer.from(refusal ?? lastError ?? '');
-  return [isTaking ? 1 : 0, index, Math.floor(createdMs), appliedIndex, error];
+  return [isTaking ? 1 : 0, index, Math.floor(createdMs), appliedIndex, error, changes()];
 }
 
 /** Undefined when the leader is of an earlier release, and says nothing of them. */
 export function unpackSnapshots(told: Reply | undefined): SnapshotsTold | undefined {
   if (!Array.isArray(told)) return undefined;
   const [isTaking = 0, index = 0, savedMs = 0, appliedIndex = 0] = told.slice(0, 4).map(Number);
-  return { isTaking: isTaking === 1, index, savedMs, appliedIndex, error: String(told[4]) };
+  const error = String(told[4]);
+  const changes = Number(told[5] ?? Math.max(0, appliedIndex - index));
+  return { isTaking: isTaking === 1, index, savedMs, appliedIndex, error, changes };
 }
 
 /** A question to leaders about their snapshots, which goes with the one about their keys. */
@@ -104,12 +108,9 @@ export class GroupSnapshots {
     return oldest === 0 || !Number.isFinite(oldest) ? undefined : oldest;
   }
 
-  /** Log entries that the leaders have applied since their newest snapshots. */
-  get unsavedEntries(): number {
-    return this.#keyspaces.told.reduce(
-      (sum, each) => sum + (each === undefined ? 0 : Math.max(0, each.appliedIndex - each.index)),
-      0,
-    );
+  /** Keys that have changed since the newest snapshots of the leaders. */
+  get changes(): number {
+    return this.#keyspaces.told.reduce((sum, each) => sum + (each?.changes ?? 0), 0);
   }
 
   /** `done` is called once: when all groups have saved or, in the background, have begun to. */

@@ -59,7 +59,7 @@ const noSnapshots = new Error('a proxy has no state of its own: ask a replica');
 /** Stands for a replica, which a proxy does not have. */
 export function withoutReplica(
   view: ClusterView,
-  snapshots: Pick<GroupSnapshots, 'isTaking'>,
+  snapshots: Pick<GroupSnapshots, 'isTaking' | 'changes'>,
 ): ReplicaContext {
   return {
     raft: () => standingAlone(view),
@@ -79,6 +79,7 @@ export function withoutReplica(
         lastMs: undefined,
         logBytes: 0,
       }),
+      changes: () => snapshots.changes,
       take: (done) => done(noSnapshots, undefined),
       hold: (_snapshot, done) => done(noSnapshots),
     },

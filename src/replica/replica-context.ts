@@ -73,6 +73,7 @@ export function replicaContext(parts: ContextParts): ServerContext {
       disk: parts.ownRoom.disk,
       snapshots: {
         status: () => node.snapshotStatus,
+        changes: () => machine.changesSinceSnapshot,
         take: (done) => node.takeSnapshot(done),
         leaseAtCut: (cut) => snapshotOffer(node, parts.leases, parts.rounds).leaseSnapshot(cut),
         hold: (snapshot, done) =>

@@ -168,6 +168,7 @@ export class ReplicaGate {
       scripts: () => machine.scriptCounts,
       snapshots: {
         status: () => node.snapshotStatus,
+        changes: () => machine.changesSinceSnapshot,
         take: (done) => node.takeSnapshot(done),
       },
       statistics,

@@ -55,6 +55,7 @@ import type { RoomWatch } from './room-watch.js';
 import type { Rounds } from './rounds/rounds.js';
 import { type SnapshotOffer, snapshotOffer } from './snapshot-offer.js';
 import type { StandingWatch } from './standing.js';
+import { StateChecks, stateCheckMs } from './state-checks.js';
 
 export interface ReplicaParts {
   readonly config: ReplicaConfig;
@@ -93,9 +94,6 @@ const handOverPollMs = 5;
 const slotCheckMs = 1000;
 const versionCheckMs = 1000;
 
-/** Older entries are being applied again, or this replica is far behind. */
-const sampleAgeMsMax = 120_000;
-
 const differenceSentence =
   'THE REPLICAS OF THIS GROUP DO NOT HAVE THE SAME DATA: docs/operations.md says what to do. ' +
   'The replicas named here differ from most';
@@ -104,7 +102,7 @@ export class Replica {
   readonly #parts: ReplicaParts;
   #cancels: readonly (() => void)[] = [];
   #loopCheckedMs = 0;
-  #sample: ReplicaSample | undefined;
+  readonly #checks: StateChecks;
   /** The last message to the log about replicas that differ. */
   #toldDifference: string | undefined;
   /** Describes the record at which this replica waits, as soon as the record was read. */
@@ -112,6 +110,15 @@ export class Replica {
 
   constructor(parts: ReplicaParts) {
     this.#parts = parts;
+    const { config, machine, log } = parts;
+    this.#checks = new StateChecks({
+      group: config.group,
+      replicaId: config.replicaId,
+      machine,
+      clock: nodeClock,
+      onFileDiffers: () =>
+        log.error('live.db differs from the data in memory: docs/operations.md says what to do'),
+    });
   }
 
   /** Takes part in the group, and accepts clients. */
@@ -119,7 +126,6 @@ export class Replica {
     const { config, log, node, machine, leftOut, group, gate, clients, dispatcher } = this.#parts;
     const { measurements, housekeeping, roomWatch, slots } = this.#parts;
     this.#measureUses();
-    this.#takeSamples();
     await clients.listen(dispatcher);
     leftOut.onMap(config.map);
     node.start();
@@ -131,6 +137,7 @@ export class Replica {
     this.#cancels = [
       measurements.start(nodeTimers),
       nodeTimers.every(loopCheckMs, () => this.#checkLoop()),
+      nodeTimers.every(stateCheckMs, () => this.#checks.check()),
       nodeTimers.every(slotCheckMs, () => this.#checkSlots()),
       nodeTimers.every(versionCheckMs, () => this.#checkVersion()),
     ];
@@ -277,18 +284,7 @@ export class Replica {
 
   /** The last one that was taken of the state, for the metadata group. */
   get sample(): ReplicaSample | undefined {
-    return this.#sample;
-  }
-
-  #takeSamples(): void {
-    const { config, machine } = this.#parts;
-    const { group, replicaId } = config;
-    machine.takeSamples({
-      isWanted: (stampMs) => nodeClock.wallMs() - stampMs < sampleAgeMsMax,
-      onSample: (sample) => {
-        this.#sample = { group, replicaId, ...sample };
-      },
-    });
+    return this.#checks.sample;
   }
 
   /** Takes options that were set at a port of this server. */

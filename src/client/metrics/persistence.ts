@@ -35,14 +35,9 @@ export const persistenceSection: MetricSection = {
       name: 'rdb_changes_since_last_save',
       kind: 'gauge',
       meaning:
-        'Log entries applied since the newest snapshot; none is lost in a crash. Concurrent ' +
-        'writes share an entry. At a proxy: the sum over all groups',
-      read: ({ replica, groupSnapshots }) =>
-        groupSnapshots?.unsavedEntries ??
-        Math.max(
-          0,
-          replica.raft().appliedIndex - (replica.snapshots.status().newest?.manifest.index ?? 0),
-        ),
+        'Writes and deletions of keys since the newest snapshot or the start; none is lost in a ' +
+        'crash. A command counts once for each key. At a proxy: the sum over all groups',
+      read: ({ replica }) => replica.snapshots.changes(),
     },
     {
       name: 'rdb_bgsave_in_progress',

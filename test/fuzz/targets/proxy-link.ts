@@ -105,6 +105,7 @@ function hear(pieces: readonly Buffer[]): Outcome {
     scripts: () => noScripts,
     snapshots: {
       status: () => ({ isTaking: false, newest: undefined, lastError: undefined }),
+      changes: () => 0,
       take: () => {},
     },
     room: anyRoom,

@@ -91,6 +91,20 @@ describe('The checksum of what live.db stores', () => {
     assert.notEqual(second!.stored, first!.stored);
   });
 
+  it('differs between idle replicas, which choose the keys by the period', () => {
+    run(['SET', 'key', 'the value']);
+    other.reopen();
+    damage('the value');
+    const taken: StateSample[] = [];
+    for (const { machine } of [one, other]) {
+      machine.takeSamples({ isWanted: () => false, onSample: (sample) => taken.push(sample) });
+      machine.takeIdleSample(77);
+    }
+    const [first, second] = taken;
+    assert.deepEqual({ ...second, stored: 0 }, { ...first, period: 77, stored: 0 });
+    assert.notEqual(second!.stored, first!.stored);
+  });
+
   for (const command of [
     ['SET', 'key', 'the value'],
     ['HSET', 'key', 'field', 'the value'],

@@ -232,6 +232,7 @@ function context(statistics = new Statistics(0)): ServerContext {
           lastMs: undefined,
           logBytes: 100,
         }),
+        changes: () => 0,
         take: () => assert.fail('No snapshot was asked for'),
         hold: () => assert.fail('No snapshot was asked for'),
       },

@@ -30,10 +30,11 @@ class Snapshots {
     process: { startedAtMs: 1_600_000_000_000 },
     settings: { values: { minFreeDisk: 1000 } },
     replica: {
-      raft: () => ({ appliedIndex: 9 }),
+      raft: () => ({ appliedIndex: 20 }),
       disk: { isLow: false, freeBytes: 5000 },
       snapshots: {
         status: () => ({ isTaking: this.waiting.length > 0, logBytes: 500, ...this.state }),
+        changes: () => (this.state.newest === undefined ? 9 : 2),
         take: (done: SnapshotTaken) => {
           if (this.refusal !== undefined) return done(new Error(this.refusal), undefined);
           this.waiting.push(done);

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import type { ClusterMap } from '../../../src/cluster/cluster-map.js';
-import { type ReplicaSample, StateComparison } from '../../../src/metadata/state-comparison.js';
+import {
+  type ReplicaSample,
+  StateComparison,
+  samplesInReport,
+} from '../../../src/metadata/state-comparison.js';
 
 const map = {
   groups: [1, 2].map((group) => ({
@@ -63,6 +67,24 @@ describe('The comparison of samples', () => {
     comparison.add({ ...sampleOf('b1', 8, 'y'), stored: 0 });
     comparison.add({ ...sampleOf('c1', 8, 'y'), stored: 1 });
     assert.deepEqual(found(), [{ group: 1, index: 8, replicaIds: ['b1'] }]);
+  });
+
+  it('compares samples of an idle group by their period, and hides them from old releases', () => {
+    const idle = (replicaId: string, period: number, hash: string) => ({
+      ...sampleOf(replicaId, 7, hash),
+      period,
+    });
+    const all = [sampleOf('a1', 7, 'x'), idle('b1', 1, 'y'), idle('c1', 2, 'z')];
+    for (const sample of all) comparison.add(sample);
+    assert.deepEqual(found(), []);
+    assert.deepEqual(samplesInReport(all), { samples: [all[0]], idleSamples: all.slice(1) });
+    comparison.add(idle('a1', 2, 'other'));
+    assert.deepEqual(found()[0]?.replicaIds, ['c1', 'a1']);
+  });
+
+  it('names a replica whose file differs from its memory', () => {
+    comparison.add({ ...sampleOf('b1', 7, 'x'), isFileDifferent: true });
+    assert.deepEqual(found(), [{ group: 1, index: 7, replicaIds: ['b1'] }]);
   });
 
   it('forgets replicas that were replaced', () => {

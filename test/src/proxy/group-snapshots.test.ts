@@ -70,15 +70,9 @@ describe('A save at a proxy', () => {
     assert.deepEqual([first!.begun, second!.begun], [2, 2]);
   });
 
-  it('resets rdb_changes_since_last_save, which adds up the groups', () => {
-    const changes = () =>
-      /rdb_changes_since_last_save:(\d+)/.exec(client.ask('INFO persistence'))?.[1];
-    assert.equal(changes(), '10');
-    client.ask('BGSAVE');
-    for (const each of snapshots()) each.end(5, 20_000);
-    assert.equal(changes(), '0');
-    proxy.groups[1]!.leader!.shownIndex = 8;
-    assert.equal(changes(), '3');
+  it('adds up rdb_changes_since_last_save of the groups', () => {
+    for (const [at, each] of snapshots().entries()) each.changeCount = 100 + at;
+    assert.match(client.ask('INFO persistence'), /rdb_changes_since_last_save:201\b/);
   });
 
   it('begins in a transaction as well', () => {

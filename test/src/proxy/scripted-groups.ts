@@ -87,6 +87,9 @@ export class ScriptedSnapshots {
     lastError: this.#lastError,
   });
 
+  changeCount = 0;
+  readonly changes = () => this.changeCount;
+
   readonly take = (done: SnapshotTaken): void => {
     if (this.#taking.length === 0) this.begun += 1;
     this.#taking.push(done);
