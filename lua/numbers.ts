@@ -88,9 +88,8 @@ function exponentText(exponent: number): string {
  * people use.
  */
 export function exactNumberText(value: number): string {
-  if (Number.isInteger(value) && Math.abs(value) < 2 ** 63) {
-    return Math.abs(value) < 1e21 ? String(BigInt(value)) : '';
-  }
+  if (Number.isSafeInteger(value)) return String(value);
+  if (Number.isInteger(value) && Math.abs(value) < 2 ** 63) return String(BigInt(value));
   if (Number.isNaN(value)) return '-nan';
   if (!Number.isFinite(value)) return infiniteText(value);
   const sign = value < 0 ? '-' : '';

@@ -306,7 +306,11 @@ export class LuaTable extends LuaObject {
       }
     }
     for (let node = keys.length - 1; node >= 0; node--) {
-      if (values[node] !== undefined) this.set(keys[node], values[node]);
+      const key = keys[node];
+      if (values[node] === undefined) continue;
+      // It is known to be absent. The search for a long key stays, because it has a price.
+      if (typeof key === 'string' && key.length < paidLengthMin) this.#insert(key, values[node]);
+      else this.set(key, values[node]);
     }
   }
 

@@ -23,6 +23,8 @@ import type { ScriptCalls } from './script-calls.js';
 
 type Arguments = readonly Value[];
 
+const loopedLengthMax = 32;
+
 function call(machine: Machine, args: Arguments, raises: boolean): Value {
   const calls = machine.host as ScriptCalls;
   const given = argumentsOf(machine, args);
@@ -49,9 +51,17 @@ function argumentsOf(machine: Machine, args: Arguments): readonly Buffer[] | Lua
     }
     if (typeof arg === 'number') machine.heap.spend(stepsOfText(arg));
     machine.heap.allocate(text.length);
-    given.push(Buffer.from(text, 'latin1'));
+    given.push(bytesOf(text));
   }
   return given;
+}
+
+/** For a short text, a loop is faster than the native call. */
+function bytesOf(text: string): Buffer {
+  if (text.length > loopedLengthMax) return Buffer.from(text, 'latin1');
+  const bytes = Buffer.allocUnsafe(text.length);
+  for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);
+  return bytes;
 }
 
 function aclCheckCmd(machine: Machine, args: Arguments): Value {

@@ -25,11 +25,17 @@ import {
   needsRoom,
 } from '../commands/table.js';
 import type { Keyspace } from '../keyspace.js';
-import { slabBlockBytesMax } from '../memory/slabs.js';
 import type { CheckedCommand, Refusal } from '../permissions.js';
 import { movesData } from '../rounds/used-keys.js';
 import { usersApplyVersion } from '../schema.js';
 import { parseInteger } from '../values/integers.js';
+import {
+  canGrowString,
+  chargeCall,
+  slotsSteps,
+  stepsOfGrowth,
+  stepsOfStringCopy,
+} from './call-prices.js';
 import { type OwnCommand, ownCommands } from './own-commands.js';
 import { refusalOfPartialView } from './partial-views.js';
 import type { ScriptBudget } from './script-budget.js';
@@ -65,44 +71,8 @@ const commandsOfClients: ReadonlySet<string> = new Set(
 
 /** For `redis.acl_check_cmd`, besides the patterns. */
 const checkSteps = 60;
-/** For commands that visit elements without returning them: per element of their keys. */
-const visitSteps = 10;
-const visitors =
-  /^(?:s(?:union|inter|diff)|z(?:union|inter|diff|remrange)|sort|lrem|lpos|linsert|ltrim|copy|[hsz]scan)/;
-/** For commands that compute a distance to each. */
-const distanceSteps = 80;
-const measurers = /^geo(?:radius|search)/;
-/** For commands that pass over fields that are due. */
-const fieldVisitors = /^h(?:getall|keys|vals|randfield)$/;
-/** A sorted set with so few elements may have to be sorted for each command. */
-const unsortedMax = 512;
-const sortSteps = 3;
-const sortedReads = /^z(?:rev)?range/;
-/** For commands that look at all of a string: how much of it is worth a step. */
-const bytesPerStep = 32;
-const stringVisitors = /^bit(?:count|op|pos)/;
-const registerBytesPerStep = 4;
-/** For commands that visit all keys of a database, and its slots. */
-const keyVisitors = /^(?:keys|scan|flushall|flushdb)$/;
-const slotsSteps = 1000;
 /** For each command that COMMAND tells of. */
 const describedSteps = 400;
-/** For commands that take longer than others, whatever their arguments are. */
-const extraSteps: readonly (readonly [RegExp, number])[] = [
-  [/^h?incrbyfloat$/, 200],
-  [/^x(?:pending|autoclaim|claim|info)/, 600],
-  [/^x/, 200],
-];
-/** For commands that copy all bytes of a string. */
-const copiers = /^(?:copy|move|rename|renamenx)$/;
-/** For commands that may make a string longer by more than they are given. */
-const stretchers = /^(?:append|bitfield|setbit|setrange)$/;
-const newBytesPerStep = 16;
-/** A string of up to this length is copied when a part of it changes, and kept for the undo. */
-const copiedBytesMax = slabBlockBytesMax;
-/** Two strings are compared by a table of so many cells a step. */
-const cellsPerStep = 4;
-
 /** A message that a script publishes. */
 export interface ScriptMessage {
   readonly channel: Buffer;
@@ -238,9 +208,9 @@ export class ScriptCalls {
     const { db: database, undo } = keyspace;
     keyspace.onScriptCall?.(database, args);
     const from = undo.stepCount;
-    const stretched = stretchers.test(command.name) ? (args[1] as Buffer) : undefined;
+    const stretched = canGrowString(command) ? (args[1] as Buffer) : undefined;
     const lengthBefore = stretched === undefined ? 0 : keyspace.strings.peekLength(stretched);
-    if (lengthBefore <= copiedBytesMax) this.#heap.spend(Math.floor(lengthBefore / bytesPerStep));
+    this.#heap.spend(stepsOfStringCopy(lengthBefore));
     const { left } = keyspace.budget;
     const { bytes } = left;
     const reply = command.run(keyspace, this.#settled(command, args));
@@ -249,8 +219,7 @@ export class ScriptCalls {
     if (!command.isWrite) left.bytes = bytes;
     else this.#budget.keep(args, bytes - left.bytes);
     if (stretched !== undefined) {
-      const addedBytes = keyspace.strings.peekLength(stretched) - lengthBefore;
-      this.#heap.spend(Math.floor(Math.max(0, addedBytes) / newBytesPerStep));
+      this.#heap.spend(stepsOfGrowth(keyspace.strings.peekLength(stretched) - lengthBefore));
     }
     if (keyspace.calls !== undefined) {
       const changes = keyspace.describeChanges(from);
@@ -307,7 +276,7 @@ export class ScriptCalls {
     if (!keys.every((key) => keyspace.owns(keyspace.db, key))) {
       return isDeclaredOnly ? undeclaredKey : foreignKey;
     }
-    this.#spendFor(command, keys);
+    chargeCall(this.#heap, keyspace, command, keys);
     return undefined;
   }
 
@@ -321,44 +290,6 @@ export class ScriptCalls {
     const isRefused =
       shortage === shortages.maxmemory && !this.#mayExceedMaxmemory && !this.#hasWritten;
     return isRefused ? beyondMaxmemory : undefined;
-  }
-
-  #spendFor({ name }: Command, keys: readonly Buffer[]): void {
-    const { keyspace } = this;
-    if (copiers.test(name)) {
-      for (const key of keys)
-        this.#heap.spend(Math.ceil(keyspace.strings.peekLength(key) / bytesPerStep));
-    }
-    const stepsOfElement = measurers.test(name) ? distanceSteps : visitSteps;
-    const isVisitor = visitors.test(name) || measurers.test(name);
-    if (isVisitor || name === 'zrangestore' || name === 'memory|usage') {
-      for (const key of keys) {
-        const collection = keyspace.peekCollection(key);
-        const count = (collection?.count ?? 0) + (collection?.expiring?.dueCount ?? 0);
-        this.#heap.spend(stepsOfElement * count);
-      }
-    } else if (fieldVisitors.test(name)) {
-      for (const key of keys) {
-        this.#heap.spend(visitSteps * (keyspace.peekCollection(key)?.expiring?.dueCount ?? 0));
-      }
-    } else if (sortedReads.test(name)) {
-      for (const key of keys) {
-        const count = keyspace.peekCollection(key)?.count ?? 0;
-        if (count <= unsortedMax) this.#heap.spend(sortSteps * count);
-      }
-    } else if (stringVisitors.test(name) || name.startsWith('pf')) {
-      const unit = name.startsWith('pf') ? registerBytesPerStep : bytesPerStep;
-      for (const key of keys) {
-        this.#heap.spend(Math.ceil(keyspace.strings.peekLength(key) / unit));
-      }
-    } else if (name === 'lcs') {
-      const cells = keys.reduce((product, key) => product * keyspace.strings.peekLength(key), 1);
-      this.#heap.spend(Math.ceil(cells / cellsPerStep));
-    } else if (keyVisitors.test(name)) {
-      this.#heap.spend(slotsSteps + visitSteps * keyspace.databases.count(keyspace.db));
-    } else {
-      this.#heap.spend(extraSteps.find(([pattern]) => pattern.test(name))?.[1] ?? 0);
-    }
   }
 
   /**
