@@ -18,12 +18,15 @@ export interface HeapLimits {
    * Texts that are there several times count as often, and numbers in lists with what they take.
    */
   readonly countsCopies?: boolean;
+  /** Steps for each node of a table that is too large for the CPU's caches. Default: 1. */
+  readonly largeTableNodeSteps?: number;
 }
 
 const bytesPerStep = 64;
 /** V8 gives each larger piece pages of its own. */
 const largeBytesMin = 256 * 1024;
 const largeBytesPerStep = 16;
+const largeTableNodesMin = 8192;
 
 export class Heap {
   /** Steps that are left. */
@@ -61,6 +64,12 @@ export class Heap {
   spend(steps: number): void {
     this.steps -= steps;
     if (this.steps < 0) throw new BudgetError('steps');
+  }
+
+  /** A table gets so many nodes, and puts its keys into them. */
+  spendForNodes(count: number): void {
+    const steps = count < largeTableNodesMin ? 1 : (this.#limits.largeTableNodeSteps ?? 1);
+    this.spend(8 + steps * count);
   }
 
   /** To be called before the memory is used. */

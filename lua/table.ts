@@ -328,7 +328,7 @@ export class LuaTable extends LuaObject {
   #setNodeCount(count: number): void {
     const size = count === 0 ? 0 : 2 ** bitsOf(count);
     this.#heap.allocate(size * nodeBytes);
-    this.#heap.spend(8 + size);
+    this.#heap.spendForNodes(size);
     this.#lastFree = size;
     this.#nodeOf = size > scannedNodesMax ? new Map() : undefined;
     if (size === 0) {

@@ -32,6 +32,8 @@ export const loneCommandFactor = 4;
 const halvingsMax = 10;
 
 const elementSteps = 10;
+/** For an index in memory and a row for live.db. */
+const changeSteps = 130;
 const bytesPerStep = 64;
 const comparisonsPerStep = 8;
 /** The memory of a small JavaScript object, besides the bytes that are in it. */
@@ -40,6 +42,12 @@ const objectBytes = 100;
 export interface Allowance {
   steps: number;
   bytes: number;
+  /**
+   * How often a change of an element is paid for: once in a transaction, and twice in a script,
+   * which may have to undo it. 0 for a command alone, whose changes are bounded by its arguments
+   * and the data, and in apply versions below 8.
+   */
+  changeWeight: number;
   /** Scripts whose compilation it has paid for, by `keyOfSource`. */
   compiled: Map<string, Script> | undefined;
 }
@@ -54,6 +62,7 @@ export const beyondBudget = errorReply(
 const unlimited: Allowance = {
   steps: Number.POSITIVE_INFINITY,
   bytes: Number.POSITIVE_INFINITY,
+  changeWeight: 0,
   compiled: undefined,
 };
 
@@ -75,6 +84,7 @@ export class Budget {
     const allowance = this.#ofRecord;
     allowance.steps = this.stepsMax ?? recordLimits.steps;
     allowance.bytes = bytes;
+    allowance.changeWeight = 0;
     allowance.compiled = undefined;
     this.left = allowance;
   }
@@ -93,6 +103,13 @@ export class Budget {
     if (abortedScripts === 0 || left === unlimited) return;
     const steps = recordLimits.steps / 2 ** Math.min(abortedScripts, halvingsMax);
     left.steps = Math.min(left.steps, steps);
+  }
+
+  /** Returns the weight that it had. */
+  weighChanges(weight: number): number {
+    const before = this.left.changeWeight;
+    if (this.left !== unlimited) this.left.changeWeight = weight;
+    return before;
   }
 
   /** The record can run the script again without paying for its compilation. */
@@ -127,6 +144,12 @@ export class Budget {
   /** So many elements are looked at. */
   visit(count: number): void {
     this.spend(count * elementSteps);
+  }
+
+  /** So many elements are added, changed or removed. */
+  change(count: number): void {
+    const weight = this.left.changeWeight;
+    if (weight !== 0) this.spend(weight * count * changeSteps);
   }
 
   /** So many bytes are looked at. */

@@ -6,7 +6,7 @@
 import type { Allowance } from './budget.js';
 import { type DecodedCommand, readKind } from './command-codec.js';
 import type { Keyspace } from './keyspace.js';
-import { recordBudgetApplyVersion } from './schema.js';
+import { fullCostApplyVersion, recordBudgetApplyVersion } from './schema.js';
 
 /** The share of a record's steps for reads that a write follows. */
 const earlyReadShare = 1 / 4;
@@ -26,6 +26,7 @@ export class TransactionAllowances {
     // Only the leader runs a transaction on copied keys, so nothing is skipped there.
     this.#ofReads = declared === undefined ? { ...budget.left } : budget.left;
     if (declared !== undefined || applyVersion < recordBudgetApplyVersion) return;
+    if (applyVersion >= fullCostApplyVersion) budget.weighChanges(1);
     this.#takeOverAt = commands.findLastIndex(({ kind }) => kind !== readKind) + 1;
     this.#earlyReadSteps = earlyReadShare * budget.left.steps;
     this.#ofReads.steps = this.#earlyReadSteps;

@@ -10,6 +10,9 @@
 // There is no object for each element. All memory belongs to the collection, so it is freed at
 // once, whatever is in it. A block is written once, and an old one is kept until the command is
 // done.
+//
+// Undoing a change costs as much as making it. So when a command has changed a good part of the
+// collection, a copy-on-write checkpoint takes the place of further undo steps.
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
@@ -17,9 +20,10 @@ import { isSameName, type NameHash, putBytes } from '../memory/name-hash.js';
 import { NameTable } from '../memory/name-table.js';
 import { type Memory, Slabs, slabBlockBytesMax } from '../memory/slabs.js';
 import { SortedEntries } from '../memory/sorted-entries.js';
-import type { Undo, UndoStep } from '../memory/undo.js';
+import type { Undo } from '../memory/undo.js';
 import type { Large } from './body.js';
 import type { Element, OnStored } from './element.js';
+import { Addition, RangeRemoval, Removal, Replacement } from './element-steps.js';
 import type { PackedLayout } from './packed-elements.js';
 
 const lengthBytes = 8;
@@ -40,6 +44,9 @@ const largeBlock = 2 ** 32;
 const fetchedTogether = 64;
 /** Looking at so many elements takes less time than finding one element in the order of all. */
 const seenWhileOneIsFound = 32;
+const checkpointChangesMin = 1024;
+/** Writes after a checkpoint may copy all memory. Each change so far justifies so many bytes. */
+const checkpointBytesPerChange = 256;
 /** Most collections that are large are not very large. */
 const slabsOptions = { firstSlabBytes: 2048, firstSlabBlocks: 1, growth: 2, keepsLast: false };
 
@@ -50,9 +57,9 @@ export class IndexedElements implements Large {
   readonly #hash: NameHash;
   readonly #undo: Undo;
   readonly #layout: PackedLayout;
-  readonly #slabs: Slabs;
-  readonly #table: NameTable;
-  readonly #order: SortedEntries;
+  #slabs!: Slabs;
+  #table!: NameTable;
+  #order!: SortedEntries;
   /** Made for the first element with a detail. */
   #ranks: SortedEntries | undefined;
   /** Made for the first element that belongs there: see `PackedLayout.listedFrom`. */
@@ -68,23 +75,33 @@ export class IndexedElements implements Large {
   /** The element that `find` found last, -1 when there was none, and the hash of the name. */
   #found = -1;
   #soughtHash = 0;
+  /** Changes by the running command, and whether a checkpoint undoes the further ones. */
+  #changeCount = 0;
+  #countedCommand = -1;
+  #hasCheckpoint = false;
 
   /** With the elements of another collection, or empty. */
   constructor(hash: NameHash, undo: Undo, layout: PackedLayout, source?: IndexedElements) {
     this.#hash = hash;
     this.#undo = undo;
     this.#layout = layout;
-    const byNumber = (a: number, b: number): number => this.numberOf(a) - this.numberOf(b);
-    if (source === undefined) {
-      this.#slabs = new Slabs(slabsOptions);
-      this.#table = new NameTable(this.#slabs, 1);
-      this.#order = new SortedEntries(byNumber);
+    if (source !== undefined) {
+      this.#shareMemoryOf(source);
       return;
     }
+    this.#slabs = new Slabs(slabsOptions);
+    this.#table = new NameTable(this.#slabs, 1);
+    this.#order = new SortedEntries((a, b) => this.numberOf(a) - this.numberOf(b));
+  }
+
+  #shareMemoryOf(source: IndexedElements): void {
     this.#slabs = source.#slabs.copy();
     this.#table = source.#table.copy(this.#slabs);
-    this.#order = source.#order.copy(byNumber);
-    this.#ranks = source.#ranks?.copy((a, b) => this.#compareRanks(a, b));
+    this.#order = source.#order.copy((a, b) => this.numberOf(a) - this.numberOf(b));
+    this.#ranks = source.#ranks?.copy(
+      (a, b) => this.#compareRanks(a, b),
+      (element) => this.#detailOf(element),
+    );
     this.#list = source.#list?.copy((a, b) => this.#compareNames(a, b));
     this.#chunks = [...source.#chunks];
     source.#sharedChunks = source.#chunks.map(() => true);
@@ -107,7 +124,8 @@ export class IndexedElements implements Large {
 
   /** Memory that it takes. */
   get usedBytes(): number {
-    return this.#slabs.byteLength + (elementBytes + orderBytes) * this.#end;
+    const ranked = this.#ranks?.length ?? 0;
+    return this.#slabs.byteLength + (elementBytes + orderBytes) * this.#end + detailBytes * ranked;
   }
 
   // --------------------------------------------------------------------- as NamedElements has them
@@ -149,9 +167,10 @@ export class IndexedElements implements Large {
 
   /** In the place of the element that was found; or, when none was, a new one of this name. */
   put(element: Element): void {
+    this.#beginChanges(1);
     if (this.#found >= 0) return this.#replace(this.#found, element);
     this.#add(element);
-    this.#undo.push(new Addition(this, this.#found));
+    if (!this.#hasCheckpoint) this.#undo.push(new Addition(this, this.#found));
   }
 
   /** Adds an element while this object is being made: nothing can undo it. */
@@ -162,6 +181,7 @@ export class IndexedElements implements Large {
 
   /** The element that was found. */
   remove(): void {
+    this.#beginChanges(1);
     const element = this.#found;
     this.#unlink(element, this.#hashOf(element));
     this.#undo.push(new Removal(this, element));
@@ -211,6 +231,7 @@ export class IndexedElements implements Large {
   }
 
   #removeMany(removed: Uint32Array, onRemoved: OnRemoved): void {
+    this.#beginChanges(removed.length);
     if (removed.length * seenWhileOneIsFound < this.count) {
       for (const element of removed) {
         onRemoved([this.numberOf(element)]);
@@ -258,6 +279,11 @@ export class IndexedElements implements Large {
     const last = this.#ranks?.last;
     if (last === undefined || this.#ranks?.length !== this.count) return undefined;
     return this.#detailOf(last);
+  }
+
+  /** Whether at least one element, or at least two, have this detail. */
+  hasDetail(detail: number, count: 1 | 2): boolean {
+    return this.#ranks?.hasKey(detail, count) === true;
   }
 
   /** How many elements come before a bound in the order of details and names. */
@@ -374,12 +400,20 @@ export class IndexedElements implements Large {
     else this.#slabs.free(block);
   }
 
+  undoReplacement(element: number, before: number): void {
+    if (this.#hasCheckpoint) return;
+    const block = this.blockOf(element);
+    this.replaceBlock(element, before);
+    this.freeBlock(block);
+  }
+
   undoAddition(element: number): void {
     this.#unlink(element, this.#hashOf(element));
     this.forget(element);
   }
 
   undoRemoval(element: number): void {
+    if (this.#hasCheckpoint) return;
     this.#table.add(0, this.#hashOf(element), element);
     this.#order.add(element);
     this.#rank(element);
@@ -393,6 +427,25 @@ export class IndexedElements implements Large {
   }
 
   // ---------------------------------------------------------------------------- inside
+
+  #beginChanges(count: number): void {
+    const { commandNumber } = this.#undo;
+    if (commandNumber !== this.#countedCommand) this.#changeCount = 0;
+    this.#countedCommand = commandNumber;
+    this.#changeCount += count;
+    if (this.#changeCount < checkpointChangesMin || this.#hasCheckpoint) return;
+    if (this.#changeCount * checkpointBytesPerChange < this.usedBytes) return;
+    const checkpoint = new IndexedElements(this.#hash, this.#undo, this.#layout, this);
+    this.#hasCheckpoint = true;
+    const settle = (): void => {
+      this.#hasCheckpoint = false;
+    };
+    const undo = (): void => {
+      this.#shareMemoryOf(checkpoint);
+      settle();
+    };
+    this.#undo.push({ undo, settle });
+  }
 
   #locate(block: number): Memory {
     // A remainder of doubles would be a division in software.
@@ -548,8 +601,11 @@ export class IndexedElements implements Large {
 
   #rank(element: number, staysInList = false): void {
     if (!this.#hasDetail(element)) return;
-    this.#ranks ??= new SortedEntries((a, b) => this.#compareRanks(a, b));
-    this.#ranks.add(element, this.#rankOrder(element));
+    this.#ranks ??= new SortedEntries(
+      (a, b) => this.#compareRanks(a, b),
+      (element) => this.#detailOf(element),
+    );
+    this.#ranks.add(element);
     if (staysInList || !this.#isListed(element)) return;
     this.#list ??= new SortedEntries((a, b) => this.#compareNames(a, b));
     this.#list.add(element);
@@ -557,7 +613,7 @@ export class IndexedElements implements Large {
 
   #unrank(element: number, staysInList = false): void {
     if (this.#ranks === undefined || !this.#hasDetail(element)) return;
-    this.#ranks.remove(element, this.#rankOrder(element));
+    this.#ranks.remove(element);
     if (!staysInList && this.#isListed(element)) this.#list?.remove(element);
   }
 
@@ -569,16 +625,6 @@ export class IndexedElements implements Large {
   #isListedWith(detail: number | undefined): boolean {
     const { listedFrom } = this.#layout;
     return listedFrom !== undefined && detail !== undefined && detail >= listedFrom;
-  }
-
-  /** Compares others with this element, whose detail is read once. */
-  #rankOrder(element: number): (other: number) => number {
-    const detail = this.#detailOf(element);
-    return (other) => {
-      const otherDetail = this.#detailOf(other);
-      if (otherDetail !== detail) return otherDetail < detail ? -1 : 1;
-      return this.#compareRanks(other, element);
-    };
   }
 
   #allocate(): number {
@@ -629,78 +675,4 @@ function compareNamesAt(first: Memory, firstAt: number, second: Memory, secondAt
     if (difference !== 0) return difference;
   }
   return firstLength - secondLength;
-}
-
-class Addition implements UndoStep {
-  readonly #elements: IndexedElements;
-  readonly #element: number;
-
-  constructor(elements: IndexedElements, element: number) {
-    this.#elements = elements;
-    this.#element = element;
-  }
-
-  undo(): void {
-    this.#elements.undoAddition(this.#element);
-  }
-
-  settle(): void {}
-}
-
-class Removal implements UndoStep {
-  readonly #elements: IndexedElements;
-  readonly #element: number;
-
-  constructor(elements: IndexedElements, element: number) {
-    this.#elements = elements;
-    this.#element = element;
-  }
-
-  undo(): void {
-    this.#elements.undoRemoval(this.#element);
-  }
-
-  settle(): void {
-    this.#elements.forget(this.#element);
-  }
-}
-
-class RangeRemoval implements UndoStep {
-  readonly #elements: IndexedElements;
-  readonly #removed: Uint32Array;
-
-  constructor(elements: IndexedElements, removed: Uint32Array) {
-    this.#elements = elements;
-    this.#removed = removed;
-  }
-
-  undo(): void {
-    for (const element of this.#removed) this.#elements.undoRemoval(element);
-  }
-
-  settle(): void {
-    for (const element of this.#removed) this.#elements.forget(element);
-  }
-}
-
-class Replacement implements UndoStep {
-  readonly #elements: IndexedElements;
-  readonly #element: number;
-  readonly #before: number;
-
-  constructor(elements: IndexedElements, element: number, before: number) {
-    this.#elements = elements;
-    this.#element = element;
-    this.#before = before;
-  }
-
-  undo(): void {
-    const block = this.#elements.blockOf(this.#element);
-    this.#elements.replaceBlock(this.#element, this.#before);
-    this.#elements.freeBlock(block);
-  }
-
-  settle(): void {
-    this.#elements.freeBlock(this.#before);
-  }
 }

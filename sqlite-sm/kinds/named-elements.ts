@@ -16,11 +16,14 @@ import { StreamElements } from './stream-elements.js';
 
 /** When one of so many elements stays, those that stay are made anew. */
 const stayingShare = 16;
+/** A collection with more elements has an index on every replica. */
+export const smallCountMax = 1024;
 
 export class NamedElements {
   readonly #body: Body;
   readonly #layout: PackedLayout;
   #elements: PackedElements | IndexedElements;
+  #hasChanged = false;
 
   constructor(body: Body, layout: PackedLayout) {
     this.#body = body;
@@ -56,6 +59,7 @@ export class NamedElements {
   put(name: Uint8Array, value?: Uint8Array, detail?: number): void {
     const { budget } = this.#body.owner;
     budget.visit(1);
+    this.#chargeChange(detail !== undefined);
     budget.write(name.length + (value?.length ?? 0));
     const elements = this.#elements;
     const number = elements.isAtElement ? elements.number : elements.number + 1;
@@ -66,6 +70,8 @@ export class NamedElements {
 
   /** Removes the element that was found just now. */
   remove(): void {
+    // Small collections are emptied in other ways, depending on how they lie in memory.
+    if ((this.indexed?.count ?? 0) > smallCountMax) this.#chargeChange(this.detail !== undefined);
     this.#body.remove(this.#elements.number);
     this.#elements.remove();
   }
@@ -172,6 +178,12 @@ export class NamedElements {
     }
     this.#elements = indexed;
     body.large = indexed;
+  }
+
+  /** The price of a command covers its first change. A detail is in a second index. */
+  #chargeChange(hasDetail: boolean): void {
+    if (this.#hasChanged) this.#body.owner.budget.change(hasDetail ? 2 : 1);
+    this.#hasChanged = true;
   }
 
   #put(element: Element): void {

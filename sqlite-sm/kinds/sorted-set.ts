@@ -8,7 +8,7 @@ import { Buffer } from 'node:buffer';
 import type { Body } from './body.js';
 import type { Element, OnStored } from './element.js';
 import type { Collection, Kind } from './kind.js';
-import { NamedElements, walkCounted } from './named-elements.js';
+import { NamedElements, smallCountMax, walkCounted } from './named-elements.js';
 import type { PackedLayout } from './packed-elements.js';
 
 /**
@@ -19,6 +19,7 @@ const listpackMembersMax = 128;
 const listpackBytesMax = 64;
 
 const skiplistForm = 1;
+const doublingsPerChange = 2;
 
 const layout: PackedLayout = { hasValues: false };
 
@@ -79,6 +80,7 @@ export class SortedSet implements Collection {
   set(member: Uint8Array, score: number): number | undefined {
     const before = this.score(member);
     if (before === score) return before;
+    this.#chargeSearches(before, score);
     this.#ordered = undefined;
     // SQLite has no negative zero, so no replica may have one.
     this.#members.put(member, undefined, score === 0 ? 0 : score);
@@ -99,6 +101,7 @@ export class SortedSet implements Collection {
   /** Returns whether the member existed. */
   delete(member: Uint8Array): boolean {
     if (!this.#members.find(member)) return false;
+    this.#chargeSearches(this.#members.detail, undefined);
     this.#ordered = undefined;
     this.#members.remove();
     return true;
@@ -202,6 +205,22 @@ export class SortedSet implements Collection {
 
   load(element: Element): void {
     this.#members.load(element);
+  }
+
+  /**
+   * A member leaves its position, takes one, or both. Among equal scores the search compares
+   * members, which costs a cache miss for each doubling of the set.
+   */
+  #chargeSearches(from: number | undefined, to: number | undefined): void {
+    const { budget } = this.body.owner;
+    const { indexed } = this.#members;
+    if (budget.left.changeWeight === 0 || indexed === undefined) return;
+    const { count } = indexed;
+    if (count <= smallCountMax) return;
+    const tieCost = (Math.clz32(smallCountMax) - Math.clz32(count)) / doublingsPerChange;
+    if (from !== undefined && indexed.hasDetail(from, 2)) budget.change(tieCost);
+    if (from !== undefined && to !== undefined) budget.change(2);
+    if (to !== undefined && indexed.hasDetail(to, 1)) budget.change(tieCost);
   }
 
   #inOrder(): readonly ScoredMember[] {

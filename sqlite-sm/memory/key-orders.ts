@@ -8,18 +8,22 @@ import type { Entries, Expiry } from './entries.js';
 import { SortedEntries } from './sorted-entries.js';
 
 const expiriesSampled = 16;
+const longListMin = 100_000;
 
 export class KeyOrders {
   readonly #entries: Entries;
   readonly #byId: SortedEntries;
   readonly #expiries: SortedEntries;
   readonly #elementsDue: SortedEntries;
+  /** Counts the expiries that were put before others in a long list, which takes a search. */
+  expirySearches = 0;
 
   constructor(entries: Entries) {
     this.#entries = entries;
     this.#byId = new SortedEntries((a, b) => entries.id(a) - entries.id(b));
     this.#expiries = new SortedEntries(
       (a, b) => entries.expiryMs(a) - entries.expiryMs(b) || entries.id(a) - entries.id(b),
+      (entry) => entries.expiryMs(entry),
     );
     this.#elementsDue = new SortedEntries(
       (a, b) =>
@@ -31,7 +35,7 @@ export class KeyOrders {
 
   add(entry: number): void {
     this.#byId.add(entry);
-    if (this.#entries.expiryMs(entry) !== 0) this.#expiries.add(entry);
+    if (this.#entries.expiryMs(entry) !== 0) this.#addExpiry(entry);
     if (this.#entries.elementsDueMs(entry) !== 0) this.#elementsDue.add(entry);
   }
 
@@ -45,7 +49,15 @@ export class KeyOrders {
   setExpiry(entry: number, expiry: Expiry): void {
     if (this.#entries.expiryMs(entry) !== 0) this.#expiries.remove(entry);
     this.#entries.setExpiry(entry, expiry);
-    if (expiry !== null) this.#expiries.add(entry);
+    if (expiry !== null) this.#addExpiry(entry);
+  }
+
+  #addExpiry(entry: number): void {
+    const expiries = this.#expiries;
+    expiries.add(entry);
+    if (expiries.length < longListMin) return;
+    const entries = this.#entries;
+    if (entries.expiryMs(entry) < entries.expiryMs(expiries.last as number)) this.expirySearches++;
   }
 
   /**

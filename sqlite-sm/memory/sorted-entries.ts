@@ -4,6 +4,10 @@
 // array. Most come at the end, since ids rise and so do most expiries; then arrays fill up to the
 // last place.
 //
+// A comparison reads two entries, which lie anywhere in memory. Lists that are changed in random
+// order therefore keep a numeric sort key beside each entry, and compare entries only when their
+// keys are equal. That takes 8 bytes an entry and avoids most cache misses of a search.
+//
 // The rank of an entry is its number in the order, from 0. How many entries lie before each array
 // is counted when a rank is asked for, and kept up to the first array that has changed since.
 
@@ -13,9 +17,11 @@ const entriesMax = 1024;
 
 interface Run {
   entries: Uint32Array;
+  /** The sort keys of the entries, in a list that has them. */
+  keys: Float64Array | undefined;
   length: number;
   /** A copy of the list has the same entries: they are not to be written to. */
-  isShared?: boolean;
+  isShared: boolean;
 }
 
 /** The position of an entry, or where it would be. Valid until the next change. */
@@ -24,23 +30,29 @@ interface Place {
   readonly at: number;
 }
 
+type Compare = (a: number, b: number) => number;
+type KeyOf = (entry: number) => number;
+
 export class SortedEntries {
   /** No array is empty. */
   readonly #runs: Run[] = [];
   /** Below 0 when the first entry comes first. Never 0 for two different entries. */
-  readonly #compare: (a: number, b: number) => number;
+  readonly #compare: Compare;
+  readonly #keyOf: KeyOf | undefined;
   #length = 0;
   /** By run: how many entries lie before it. True of the first `#startsKnown` runs. */
   #starts = new Uint32Array(8);
   #startsKnown = 0;
 
-  constructor(compare: (a: number, b: number) => number) {
+  /** `keyOf`: the first criterion of `compare`. */
+  constructor(compare: Compare, keyOf?: KeyOf) {
     this.#compare = compare;
+    this.#keyOf = keyOf;
   }
 
   /** Returns a list with the same entries. Both share the memory until one of them changes it. */
-  copy(compare: (a: number, b: number) => number): SortedEntries {
-    const copy = new SortedEntries(compare);
+  copy(compare: Compare, keyOf?: KeyOf): SortedEntries {
+    const copy = new SortedEntries(compare, keyOf);
     for (const run of this.#runs) {
       run.isShared = true;
       copy.#runs.push({ ...run });
@@ -63,32 +75,31 @@ export class SortedEntries {
     return run?.entries[run.length - 1];
   }
 
-  /** `order` says what `compare` says of another entry and this one, and may be quicker. */
-  add(entry: number, order = (other: number) => this.#compare(other, entry)): void {
+  add(entry: number): void {
     this.#length++;
+    const key = this.#keyOf?.(entry) ?? 0;
     const last = this.#runs.at(-1);
-    const isLast = last === undefined || order(last.entries[last.length - 1] as number) < 0;
-    if (isLast && last !== undefined && last.length < entriesMax) {
-      // The capacity is doubled when needed, because most databases are small.
-      if (last.length === last.entries.length) lengthen(last);
-      else own(last);
-      last.entries[last.length] = entry;
-      last.length++;
-    } else if (isLast) {
-      // The other runs stay as they are, so `#starts` remains true.
-      this.#runs.push({ entries: Uint32Array.of(entry), length: 1 });
+    if (last !== undefined && !this.#isBefore(last, last.length - 1, entry, key)) {
+      this.#insert(entry, key);
+    } else if (last !== undefined && last.length < entriesMax) {
+      insertAt(last, last.length, entry, key);
     } else {
-      this.#insert(entry, order);
+      // The other runs stay as they are, so `#starts` remains true.
+      insertAt(this.#addRun(1), 0, entry, key);
     }
   }
 
-  /** The entry must exist, and its sort keys must not have changed. `order`: as in `add`. */
-  remove(entry: number, order = (other: number) => this.#compare(other, entry)): void {
-    const place = this.#find(order);
+  /** The entry must exist, and its sort keys must not have changed. */
+  remove(entry: number): void {
+    const place =
+      entry === this.last
+        ? { run: this.#runs.length - 1, at: (this.#runs.at(-1) as Run).length - 1 }
+        : this.#findEntry(entry, this.#keyOf?.(entry) ?? 0);
     const run = this.#runs[place.run];
     assert(run?.entries[place.at] === entry, 'An entry to remove was not there');
     own(run);
     run.entries.copyWithin(place.at, place.at + 1, run.length);
+    run.keys?.copyWithin(place.at, place.at + 1, run.length);
     run.length--;
     this.#length--;
     this.#forgetStartsBehind(place.run);
@@ -108,7 +119,7 @@ export class SortedEntries {
     let left = count;
     let last: Run | undefined;
     for (const run of runs) {
-      const { entries, length } = run;
+      const { entries, keys, length } = run;
       if (left === 0) {
         this.#runs.push(run);
         this.#length += length;
@@ -120,12 +131,8 @@ export class SortedEntries {
           left--;
           continue;
         }
-        if (last === undefined || last.length === entriesMax) {
-          last = { entries: new Uint32Array(entriesMax), length: 0 };
-          this.#runs.push(last);
-        }
-        last.entries[last.length] = entry;
-        last.length++;
+        if (last === undefined || last.length === entriesMax) last = this.#addRun(entriesMax);
+        insertAt(last, last.length, entry, keys?.[at] ?? 0);
         this.#length++;
       }
     }
@@ -136,7 +143,7 @@ export class SortedEntries {
    * whether an entry is at or before the position.
    */
   walk(isBefore: (entry: number) => boolean, onEntry: (entry: number) => boolean): void {
-    let { run, at } = this.#find((entry) => (isBefore(entry) ? -1 : 1));
+    let { run, at } = this.#find((run, at) => isBefore(run.entries[at] as number));
     for (; run < this.#runs.length; run++, at = 0) {
       const { entries, length } = this.#runs[run] as Run;
       for (; at < length; at++) if (!onEntry(entries[at] as number)) return;
@@ -158,8 +165,17 @@ export class SortedEntries {
 
   /** How many entries lie before a position. `isBefore` says whether a given entry does. */
   countBefore(isBefore: (entry: number) => boolean): number {
-    const { run, at } = this.#find((entry) => (isBefore(entry) ? -1 : 1));
+    const { run, at } = this.#find((run, at) => isBefore(run.entries[at] as number));
     return run === this.#runs.length ? this.#length : this.#startOf(run) + at;
+  }
+
+  /** Whether at least one entry, or at least two, have this sort key. */
+  hasKey(key: number, count: 1 | 2): boolean {
+    const { run, at } = this.#find((run, at) => (run.keys?.[at] as number) < key);
+    const last = at + count - 1;
+    const found = this.#runs[run];
+    if (found === undefined) return false;
+    return (last < found.length ? found.keys?.[last] : this.#runs[run + 1]?.keys?.[0]) === key;
   }
 
   /** Calls back with the entries from a rank on, in their order, until it returns false. */
@@ -220,17 +236,24 @@ export class SortedEntries {
     if (this.#startsKnown > run + 1) this.#startsKnown = run + 1;
   }
 
-  /**
-   * The first position whose entry is not before the searched one: `order` returns a number below 0
-   * for those before.
-   */
-  #find(order: (entry: number) => number): Place {
+  /** Whether what a run has at a position comes before an entry with this key. */
+  #isBefore({ entries, keys }: Run, at: number, entry: number, key: number): boolean {
+    const other = keys === undefined ? key : (keys[at] as number);
+    return other === key ? this.#compare(entries[at] as number, entry) < 0 : other < key;
+  }
+
+  #findEntry(entry: number, key: number): Place {
+    return this.#find((run, at) => this.#isBefore(run, at, entry, key));
+  }
+
+  /** The first position for which `isBefore` is false. */
+  #find(isBefore: (run: Run, at: number) => boolean): Place {
     let low = 0;
     let high = this.#runs.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      const { entries, length } = this.#runs[middle] as Run;
-      if (order(entries[length - 1] as number) < 0) low = middle + 1;
+      const run = this.#runs[middle] as Run;
+      if (isBefore(run, run.length - 1)) low = middle + 1;
       else high = middle;
     }
     const run = low;
@@ -240,29 +263,31 @@ export class SortedEntries {
     high = found.length - 1;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (order(found.entries[middle] as number) < 0) low = middle + 1;
+      if (isBefore(found, middle)) low = middle + 1;
       else high = middle;
     }
     return { run, at: low };
   }
 
+  #addRun(capacity: number): Run {
+    const keys = this.#keyOf === undefined ? undefined : new Float64Array(capacity);
+    const run = { entries: new Uint32Array(capacity), keys, length: 0, isShared: false };
+    this.#runs.push(run);
+    return run;
+  }
+
   /** For an entry that does not come last. */
-  #insert(entry: number, order: (other: number) => number): void {
-    const place = this.#find(order);
+  #insert(entry: number, key: number): void {
+    const place = this.#findEntry(entry, key);
     const run = this.#runs[place.run] as Run;
-    if (run.length === entriesMax) {
-      const half = entriesMax / 2;
-      this.#runs.splice(place.run + 1, 0, { entries: run.entries.slice(half), length: half });
-      run.length = half;
-      this.#forgetStartsBehind(place.run);
-      return this.#insert(entry, order);
-    }
-    if (run.length === run.entries.length) lengthen(run);
-    else own(run);
-    run.entries.copyWithin(place.at + 1, place.at, run.length);
-    run.entries[place.at] = entry;
-    run.length++;
     this.#forgetStartsBehind(place.run);
+    if (run.length < entriesMax) return insertAt(run, place.at, entry, key);
+    const half = entriesMax / 2;
+    const entries = run.entries.slice(half);
+    const keys = run.keys?.slice(half);
+    this.#runs.splice(place.run + 1, 0, { entries, keys, length: half, isShared: false });
+    run.length = half;
+    this.#insert(entry, key);
   }
 
   /** Merges the array with the next one when both together are at most half full. */
@@ -270,22 +295,40 @@ export class SortedEntries {
     const run = this.#runs[at] as Run;
     const next = this.#runs[at + 1];
     if (next === undefined || run.length + next.length > entriesMax / 2) return;
-    const entries = new Uint32Array(entriesMax);
-    entries.set(run.entries.subarray(0, run.length));
-    entries.set(next.entries.subarray(0, next.length), run.length);
-    this.#runs.splice(at, 2, { entries, length: run.length + next.length });
+    reallocate(run, entriesMax);
+    run.entries.set(next.entries.subarray(0, next.length), run.length);
+    run.keys?.set((next.keys as Float64Array).subarray(0, next.length), run.length);
+    run.length += next.length;
+    this.#runs.splice(at + 1, 1);
   }
 }
 
-function lengthen(run: Run): void {
-  const longer = new Uint32Array(Math.min(entriesMax, 2 * run.entries.length));
-  longer.set(run.entries);
-  run.entries = longer;
+/** The run must have fewer than `entriesMax` entries. */
+function insertAt(run: Run, at: number, entry: number, key: number): void {
+  // The capacity is doubled when needed, because most lists are short.
+  if (run.length === run.entries.length) reallocate(run, Math.min(entriesMax, 2 * run.length));
+  else own(run);
+  const { entries, keys, length } = run;
+  if (at < length) {
+    entries.copyWithin(at + 1, at, length);
+    keys?.copyWithin(at + 1, at, length);
+  }
+  entries[at] = entry;
+  if (keys !== undefined) keys[at] = key;
+  run.length++;
+}
+
+function reallocate(run: Run, capacity: number): void {
+  const { entries, keys } = run;
+  run.entries = new Uint32Array(capacity);
+  run.entries.set(entries);
+  if (keys !== undefined) {
+    run.keys = new Float64Array(capacity);
+    run.keys.set(keys);
+  }
   run.isShared = false;
 }
 
 function own(run: Run): void {
-  if (run.isShared !== true) return;
-  run.entries = run.entries.slice();
-  run.isShared = false;
+  if (run.isShared) reallocate(run, run.entries.length);
 }

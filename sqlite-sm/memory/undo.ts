@@ -36,6 +36,8 @@ export class Undo {
    */
   #steps: (UndoStep | undefined)[] = [];
   #count = 0;
+  /** Rises whenever the steps are settled or undone. */
+  commandNumber = 0;
 
   /** The running command has changed nothing yet. */
   get isEmpty(): boolean {
@@ -56,6 +58,7 @@ export class Undo {
   }
 
   settle(): void {
+    this.commandNumber++;
     for (let at = 0; at < this.#count; at++) {
       this.#steps[at]?.settle();
       this.#steps[at] = undefined;
@@ -65,6 +68,7 @@ export class Undo {
   }
 
   undo(): void {
+    this.commandNumber++;
     while (this.#count > 0) {
       this.#count--;
       const step = this.#steps[this.#count];

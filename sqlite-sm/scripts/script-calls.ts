@@ -71,6 +71,7 @@ const commandsOfClients: ReadonlySet<string> = new Set(
 
 /** For `redis.acl_check_cmd`, besides the patterns. */
 const checkSteps = 60;
+const changesPerSearch = 2;
 /** For each command that COMMAND tells of. */
 const describedSteps = 400;
 /** A message that a script publishes. */
@@ -213,7 +214,10 @@ export class ScriptCalls {
     this.#heap.spend(stepsOfStringCopy(lengthBefore));
     const { left } = keyspace.budget;
     const { bytes } = left;
+    const { orders } = keyspace.keys;
+    const { expirySearches } = orders;
     const reply = command.run(keyspace, this.#settled(command, args));
+    keyspace.budget.change(changesPerSearch * (orders.expirySearches - expirySearches));
     // A read's copies are free when the script has the reply: the heap counts the memory that the
     // script keeps.
     if (!command.isWrite) left.bytes = bytes;

@@ -28,7 +28,11 @@ import type { CommandTable } from '../commands/table.js';
 import type { Keyspace } from '../keyspace.js';
 import type { Refusal } from '../permissions.js';
 import { seededRandom } from '../random-ranks.js';
-import { correctedApplyVersion, recordBudgetApplyVersion } from '../schema.js';
+import {
+  correctedApplyVersion,
+  fullCostApplyVersion,
+  recordBudgetApplyVersion,
+} from '../schema.js';
 import { errorText, readableText, toReply } from './conversions.js';
 import type { FoundFunction } from './library-store.js';
 import { presentGlobals, releasedGlobals } from './redis-library.js';
@@ -49,6 +53,7 @@ export const scriptLimits = {
   bytes: 96 * 1024 * 1024,
   countsCopies: true,
 };
+const largeTableNodeSteps = 6;
 /** The reply of a script is there several times: as values, as bytes, and as it is sent. */
 const replyBytesMax = 64 * 1024 * 1024;
 /** All commands over several groups wait for such a script, and only a leader runs it. */
@@ -256,6 +261,7 @@ export class ScriptRunner {
     heap.measure = () => liveBytes(machine);
     keyspace.random = chance;
     keyspace.isInScript = true;
+    const changeWeight = keyspace.budget.weighChanges(paysFullCost(keyspace) ? 2 : 0);
     try {
       const [result] = start(machine, listOf(heap, keys), listOf(heap, args));
       const { protocol } = calls;
@@ -283,6 +289,7 @@ export class ScriptRunner {
     } finally {
       keyspace.random = random;
       keyspace.isInScript = false;
+      keyspace.budget.weighChanges(changeWeight);
     }
   }
 }
@@ -291,8 +298,14 @@ function isCorrected({ applyVersion }: Keyspace): boolean {
   return applyVersion >= correctedApplyVersion;
 }
 
+/** Over several groups a script has a tenth of the budget, and needs no further prices. */
+function paysFullCost({ applyVersion, declared }: Keyspace): boolean {
+  return applyVersion >= fullCostApplyVersion && declared === undefined;
+}
+
 function limitsOf(keyspace: Keyspace): HeapLimits {
   if (keyspace.declared !== undefined) return { ...scriptLimits, steps: crossingStepsMax };
+  if (paysFullCost(keyspace)) return { ...scriptLimits, largeTableNodeSteps };
   return isCorrected(keyspace) ? scriptLimits : releasedLimits;
 }
 

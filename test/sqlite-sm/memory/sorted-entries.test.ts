@@ -3,11 +3,16 @@ import { SortedEntries } from '../../../sqlite-sm/memory/sorted-entries.js';
 import { SeededRandom } from '../machine-fixture.js';
 
 describe('SortedEntries', () => {
-  for (const isRising of [true, false]) {
-    it(`are in order, whatever comes and goes${isRising ? ', mostly at the end' : ''}`, () => {
+  for (const [how, isRising, hasKeys] of [
+    ['mostly at the end', true, false],
+    ['anywhere', false, false],
+    ['anywhere, with sort keys that are often equal', false, true],
+  ] as const) {
+    it(`are in order, whatever comes and goes ${how}`, () => {
       const random = new SeededRandom(7);
       const ranks: number[] = [];
-      const sorted = new SortedEntries((a, b) => ranks[a]! - ranks[b]!);
+      const keyOf = hasKeys ? (entry: number) => Math.floor(ranks[entry]!) : undefined;
+      const sorted = new SortedEntries((a, b) => ranks[a]! - ranks[b]!, keyOf);
       const present = new Set<number>();
       for (let step = 0; step < 20_000; step++) {
         if (present.size === 0 || random.below(10) < (step < 12_000 ? 8 : 2)) {
@@ -50,7 +55,7 @@ describe('SortedEntries', () => {
       const back: number[] = [];
       sorted.walkBackFrom(expected.length - 1, (entry) => back.push(entry) > 0);
       assert.deepEqual(back, expected.toReversed());
-      const copy = sorted.copy((a, b) => ranks[a]! - ranks[b]!);
+      const copy = sorted.copy((a, b) => ranks[a]! - ranks[b]!, keyOf);
       const kept = expected.filter((entry) => entry % 3 === 0);
       const marks = Uint8Array.from(ranks, (_, entry) => entry % 3);
       copy.removeMarked(marks, expected.length - kept.length);
@@ -65,4 +70,14 @@ describe('SortedEntries', () => {
       );
     });
   }
+
+  it('find equal sort keys, also at the border of two arrays', () => {
+    const keyOf = (entry: number) => (entry === 1024 ? 1023 : entry);
+    const sorted = new SortedEntries((a, b) => a - b, keyOf);
+    for (let entry = 0; entry < 2048; entry++) sorted.add(entry);
+    const found = (key: number) => [sorted.hasKey(key, 1), sorted.hasKey(key, 2)];
+    assert.deepEqual(found(1023), [true, true]);
+    for (const key of [0, 1022, 2047]) assert.deepEqual(found(key), [true, false]);
+    for (const key of [-1, 1024, 2048]) assert.deepEqual(found(key), [false, false]);
+  });
 });
