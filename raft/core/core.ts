@@ -234,6 +234,13 @@ export class RaftCore {
     return !this.#readIndexRequests.isUnderWay && this.#electionElapsed + 1 < this.#campaignTicks;
   }
 
+  /** The next `count` ticks may be made late and together, unless another input comes first. */
+  mayDelayTicks(count: number): boolean {
+    if (this.#role.kind === 'leader') return this.#role.mayDelayTicks;
+    if (this.#role.kind !== 'follower' || this.#readIndexRequests.isUnderWay) return false;
+    return this.#electionElapsed + count < this.#campaignTicks;
+  }
+
   termAt(index: LogIndex): Term | undefined {
     return this.#log.termAt(index);
   }

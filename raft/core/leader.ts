@@ -123,6 +123,12 @@ export class Leader {
     );
   }
 
+  /** Ticks only bring the heartbeats of an idle leader, and the check of its quorum. */
+  get mayDelayTicks(): boolean {
+    const isIdle = this.#idleTicks >= this.#options.electionTicks;
+    return isIdle && this.#transfer === undefined && !this.#isRemoved;
+  }
+
   /** Removed members that are still told of their removal. */
   get departing(): ReplicaId[] {
     return [...this.#progress.keys()].filter((peer) => !isMember(this.#configuration, peer));

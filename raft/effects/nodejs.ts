@@ -11,54 +11,83 @@ export const nodeClock: Clock = {
   monotonicMs: () => performance.now(),
 };
 
-/**
- * One timer for all callbacks with the same period. A process has many replicas, each with some of
- * these. With timers of their own they would wake it up thousands of times a second.
- */
-class Beat {
-  readonly #ms: number;
+/** The callbacks of one period. */
+interface Beat {
   /** Each callback has an object of its own, because the same function may be added twice. */
-  readonly #listeners = new Set<{ readonly callback: () => void }>();
+  readonly listeners: Set<{ readonly callback: () => void }>;
+  dueMs: number;
+}
+
+/**
+ * One timer for all periodic callbacks of the process, because waking up costs more than they do.
+ * They are due at the multiples of their period, so that a period of 100 ms and one of a second
+ * share their wake-ups.
+ */
+class Beats {
+  /** By period. */
+  readonly #beats = new Map<number, Beat>();
   #timer: NodeJS.Timeout | undefined;
+  #timerDueMs = Number.POSITIVE_INFINITY;
 
-  constructor(ms: number) {
-    this.#ms = ms;
-  }
-
-  add(callback: () => void): () => void {
+  add(ms: number, callback: () => void): () => void {
+    const beat = this.#beats.get(ms) ?? {
+      listeners: new Set(),
+      dueMs: multipleAfter(performance.now(), ms),
+    };
     const listener = { callback };
-    this.#listeners.add(listener);
-    this.#timer ??= setInterval(() => {
-      // A callback that is added during the calls waits for the next time, and one that was removed
-      // is not called.
-      for (const each of [...this.#listeners]) if (this.#listeners.has(each)) each.callback();
-    }, this.#ms);
+    beat.listeners.add(listener);
+    this.#beats.set(ms, beat);
+    this.#setTimer();
     return () => {
-      this.#listeners.delete(listener);
-      if (this.#listeners.size > 0) return;
-      clearInterval(this.#timer);
-      this.#timer = undefined;
+      if (!beat.listeners.delete(listener) || beat.listeners.size > 0) return;
+      this.#beats.delete(ms);
+      this.#setTimer();
     };
   }
-}
 
-const beats = new Map<number, Beat>();
+  readonly #onTimer = (): void => {
+    const nowMs = performance.now();
+    const due: Beat[] = [];
+    for (const [ms, beat] of this.#beats) {
+      if (beat.dueMs > nowMs) continue;
+      // A late call is not followed at once by the next.
+      beat.dueMs = multipleAfter(nowMs + ms / 2, ms);
+      due.push(beat);
+    }
+    this.#timerDueMs = Number.NaN;
+    this.#setTimer();
+    for (const { listeners } of due) {
+      // A callback that is added during the calls waits for the next time, and one that was removed
+      // is not called.
+      for (const each of [...listeners]) if (listeners.has(each)) each.callback();
+    }
+  };
 
-function beatOf(ms: number): Beat {
-  let beat = beats.get(ms);
-  if (beat === undefined) {
-    beat = new Beat(ms);
-    beats.set(ms, beat);
+  #setTimer(): void {
+    let dueMs = Number.POSITIVE_INFINITY;
+    for (const beat of this.#beats.values()) dueMs = Math.min(dueMs, beat.dueMs);
+    if (dueMs === this.#timerDueMs) return;
+    this.#timerDueMs = dueMs;
+    clearTimeout(this.#timer);
+    if (this.#beats.size === 0) return;
+    // Node's timers count whole milliseconds, and may be up to one early.
+    const ms = Math.max(0, Math.ceil(dueMs - performance.now())) + 1;
+    this.#timer = setTimeout(this.#onTimer, ms);
   }
-  return beat;
 }
+
+function multipleAfter(timeMs: number, periodMs: number): number {
+  return (Math.floor(timeMs / periodMs) + 1) * periodMs;
+}
+
+const beats = new Beats();
 
 export const nodeTimers: Timers = {
   after(ms, callback) {
     const timer = setTimeout(callback, ms);
     return () => clearTimeout(timer);
   },
-  every: (ms, callback) => beatOf(ms).add(callback),
+  every: (ms, callback) => beats.add(ms, callback),
   // The check phase: after every socket and file event that this turn of the loop had.
   atTurnEnd(callback) {
     setImmediate(callback);

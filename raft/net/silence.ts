@@ -37,10 +37,11 @@ export class Silence {
 
   /**
    * To be called once a period, before the questions below. Returns for how long the loop was
-   * blocked since the last time: the sockets are not read yet.
+   * blocked since the last time: the sockets are not read yet. `periodMs`: of a timer whose period
+   * varies.
    */
-  check(nowMs: number): number {
-    this.#lateMs = Math.max(0, nowMs - this.#checkedMs - this.#periodMs);
+  check(nowMs: number, periodMs = this.#periodMs): number {
+    this.#lateMs = Math.max(0, nowMs - this.#checkedMs - periodMs);
     this.#checkedMs = nowMs;
     this.#deafMs += this.#lateMs;
     this.#patienceMs += this.#lateMs;

@@ -76,7 +76,7 @@ import { Reads } from './reads.js';
 import { Sender } from './sender.js';
 import { SnapshotExchange } from './snapshot-exchange.js';
 import { type RaftStatus, statusOf } from './status.js';
-import { Ticks } from './ticks.js';
+import { restTicksMax, Ticks } from './ticks.js';
 import { VoteWriter } from './vote-writer.js';
 
 export interface RaftNodeConfig {
@@ -146,8 +146,9 @@ export class RaftNode {
   #isTurnScheduled = false;
   /** The owner was told of commits up to this index. */
   #announcedIndex: LogIndex = 0;
+  /** Undefined while the tick timer rests. */
   #cancelTicks: (() => void) | undefined;
-  #cancelSnapshotChecks: (() => void) | undefined;
+  #cancelPeriods: (() => void) | undefined;
   #phase: 'new' | 'running' | 'stopping' | 'stopped' = 'new';
   /** Log and vote file are open. */
   #hasFiles = true;
@@ -352,7 +353,10 @@ export class RaftNode {
         this.#inbox.push(incoming);
         this.#schedule();
       },
-      onLinkAlive: (from) => this.#core.onLinkAlive(from),
+      onLinkAlive: (from) => {
+        if (this.#cancelTicks === undefined) this.#catchUpTicks();
+        this.#core.onLinkAlive(from);
+      },
       onLinkLost: (to) => {
         this.#core.onLinkLost(to);
         this.#schedule();
@@ -361,12 +365,11 @@ export class RaftNode {
     });
     this.#exchange.start(this.#toRestore);
     this.#ticks.start();
-    this.#cancelTicks = timers.every(options.heartbeatPeriodMilliseconds / ticksPerHeartbeat, () =>
-      this.#onTickTimer(),
-    );
-    this.#cancelSnapshotChecks = timers.every(options.heartbeatPeriodMilliseconds, () =>
-      this.#compaction.maybeTakeSnapshot(),
-    );
+    this.#startTickTimer();
+    this.#cancelPeriods = timers.every(options.heartbeatPeriodMilliseconds, () => {
+      this.#restTickTimer();
+      this.#compaction.maybeTakeSnapshot();
+    });
     this.#memberships.settle();
     this.#schedule();
   }
@@ -454,7 +457,7 @@ export class RaftNode {
   #silence(): void {
     this.#phase = 'stopped';
     this.#cancelTicks?.();
-    this.#cancelSnapshotChecks?.();
+    this.#cancelPeriods?.();
     this.#idleFrame.stop();
     this.#leadership.stop();
     this.#applier.stop();
@@ -711,9 +714,48 @@ export class RaftNode {
 
   /** Made once, because turns are wanted for every command. */
   readonly #onTurnEnd = (): void => {
+    const isResting = this.#cancelTicks === undefined;
+    if (isResting && this.#phase !== 'stopped') this.#catchUpTicks();
+    const wasBlocked = this.#ticks.missed > 0;
     this.#isTurnScheduled = false;
     if (this.#phase !== 'stopped') this.#turn();
+    if (!isResting || this.#phase === 'stopped') return;
+    if (wasBlocked || !this.#mayTickTimerRest) this.#startTickTimer();
   };
+
+  #startTickTimer(): void {
+    const { timers, options } = this.#config;
+    const tickMs = options.heartbeatPeriodMilliseconds / ticksPerHeartbeat;
+    this.#cancelTicks = timers.every(tickMs, () => this.#onTickTimer());
+  }
+
+  /** Once per heartbeat period: lets the tick timer rest, or makes the ticks of its rest. */
+  #restTickTimer(): void {
+    if (this.#cancelTicks === undefined) return this.#catchUpTicks();
+    if (this.#isTickDue || !this.#mayTickTimerRest) return;
+    this.#cancelTicks();
+    this.#cancelTicks = undefined;
+  }
+
+  get #mayTickTimerRest(): boolean {
+    if (this.#ticks.missed > 0 || this.#reads.hasFollowerReads) return false;
+    return this.#core.mayDelayTicks(restTicksMax) && !this.#exchange.isReplacingLog;
+  }
+
+  /** Makes the ticks that have passed while the timer rested. */
+  #catchUpTicks(): void {
+    let needsTurn = false;
+    for (let left = this.#ticks.takePassed(); left > 0; left--) {
+      if (this.#exchange.isReplacingLog) break;
+      const isCommonBeat = left === 1 && this.#ticks.takeCommonBeat();
+      this.#core.isBehind = this.#fitness.isBehind;
+      needsTurn ||= !this.#core.isNextTickIdle(isCommonBeat);
+      this.#core.tick(isCommonBeat);
+    }
+    if (!needsTurn && this.#mayTickTimerRest) return;
+    this.#leadership.notice();
+    this.#schedule();
+  }
 
   #onTickTimer(): void {
     const isCommonBeat = this.#ticks.next();

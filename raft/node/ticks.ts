@@ -3,6 +3,10 @@
 // A timer brings them. It is late when anything has blocked the loop, whichever replica of the
 // process that was: this one was deaf as well, and the core has to know for how long.
 //
+// While no tick is urgent the timer rests, because it would be most of what an idle process does.
+// The ticks are then read from the clock: once per heartbeat period, and before anything else
+// reaches the core.
+//
 // Idle leaders send their heartbeats in common beats. These are derived from the clock, because
 // that is what all replicas of a process have in common.
 
@@ -14,11 +18,17 @@ import type { Clock } from '../effects/effects.js';
  */
 const commonBeatsPerTimeout = 4;
 
+/**
+ * The most ticks that count at once after a rest: a heartbeat period, and half of one for a timer
+ * that is late. Any more were missed.
+ */
+export const restTicksMax = 6;
+
 export class Ticks {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #tickMs: number;
   readonly #electionTimeoutMs: number;
-  /** When the timer last fired. */
+  /** When the last tick was counted. */
   #lastMs = 0;
   #missed = 0;
   /** Number of the latest common beat. */
@@ -40,7 +50,21 @@ export class Ticks {
     const nowMs = this.#clock.monotonicMs();
     this.#missed += Math.max(0, Math.floor((nowMs - this.#lastMs) / this.#tickMs) - 1);
     this.#lastMs = nowMs;
-    const beat = Math.floor((nowMs * commonBeatsPerTimeout) / this.#electionTimeoutMs);
+    return this.takeCommonBeat();
+  }
+
+  /** While the timer rests: the number of ticks since the last one that was counted. */
+  takePassed(): number {
+    const nowMs = this.#clock.monotonicMs();
+    const count = Math.floor(nowMs / this.#tickMs) - Math.floor(this.#lastMs / this.#tickMs);
+    this.#lastMs = nowMs;
+    this.#missed += Math.max(0, count - restTicksMax);
+    return Math.min(count, restTicksMax);
+  }
+
+  /** Whether a common beat has become due up to the last tick. */
+  takeCommonBeat(): boolean {
+    const beat = Math.floor((this.#lastMs * commonBeatsPerTimeout) / this.#electionTimeoutMs);
     const isCommonBeat = beat !== this.#beat;
     this.#beat = beat;
     return isCommonBeat;

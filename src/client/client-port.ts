@@ -2,7 +2,7 @@
 // that are open, and `waiting-connections.ts` manages those that wait.
 
 import net from 'node:net';
-import { nodeClock, nodeDescriptors, WarningLimit } from '../../raft/index.js';
+import { nodeClock, nodeDescriptors, nodeTimers, WarningLimit } from '../../raft/index.js';
 import type { ServerOptions } from '../options/index.js';
 import { addressText, type BindAddress, listenOnEach, outputLimitsOf } from '../options/index.js';
 import type { Users } from '../users/index.js';
@@ -63,7 +63,7 @@ export class ClientPort {
   /** One for each address. */
   #servers: readonly net.Server[] = [];
   #dispatcher: Dispatcher | undefined;
-  #idleTimer: NodeJS.Timeout | undefined;
+  #cancelIdleChecks: (() => void) | undefined;
   #endUsers: (() => void) | undefined;
   #nextId: number;
   readonly #warnings = new WarningLimit(() => nodeClock.monotonicMs());
@@ -78,7 +78,7 @@ export class ClientPort {
   async listen(dispatcher: Dispatcher): Promise<void> {
     this.#dispatcher = dispatcher;
     this.#servers = await this.#listenAt(this.#options.port);
-    this.#idleTimer = setInterval(() => this.#checkIdle(), idleCheckMs);
+    this.#cancelIdleChecks = nodeTimers.every(idleCheckMs, () => this.#checkIdle());
     this.#endUsers = this.#options.users.onChange(() => {
       for (const connection of [...this.#options.clients]) takeUser(connection, this.#options);
     });
@@ -138,7 +138,7 @@ export class ClientPort {
   }
 
   closeAll(): void {
-    clearInterval(this.#idleTimer);
+    this.#cancelIdleChecks?.();
     this.#endUsers?.();
     this.#options.waiting.stop();
     this.stopListening();

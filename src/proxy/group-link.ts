@@ -230,6 +230,11 @@ export class GroupLink {
     return this.#state.kind === 'open';
   }
 
+  /** It neither looks for a leader nor waits for an answer. */
+  get isQuiet(): boolean {
+    return this.#state.kind === 'idle' || (this.isOpen && this.#sent.count === 0);
+  }
+
   get #isTold(): boolean {
     return this.toldSinceMs !== Number.POSITIVE_INFINITY;
   }
@@ -390,10 +395,10 @@ export class GroupLink {
   // ---------------------------------------------------------------------------- finding the leader
 
   /** Called regularly for all commands that wait. */
-  tick(): void {
+  tick(periodMs = linkTickMs): void {
     const state = this.#state;
     const now = this.#options.monotonicMs();
-    const blockedMs = this.#silence.check(now);
+    const blockedMs = this.#silence.check(now, periodMs);
     this.#lostAtMs += blockedMs;
     switch (state.kind) {
       case 'idle':

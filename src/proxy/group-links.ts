@@ -129,11 +129,17 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
     return count;
   }
 
+  /** No link waits for a leader, an answer or news. */
+  get isQuiet(): boolean {
+    for (const link of this.#links.values()) if (!link.isQuiet) return false;
+    return !this.#options.wantsNews();
+  }
+
   /** Called regularly for all commands that wait. */
-  tick(): void {
+  tick(periodMs: number): void {
     this.#tellPause();
     if (this.#options.wantsNews()) this.#wakeAll();
-    for (const link of this.#links.values()) link.tick();
+    for (const link of this.#links.values()) link.tick(periodMs);
     this.crossing.tick();
     this.#goOn();
   }

@@ -28,9 +28,10 @@ import type { ClusterView } from '../cluster/index.js';
 import type { ServerOptions } from '../options/index.js';
 import type { Told } from './executed-commands.js';
 import { GroupKeyspaces, type Removed } from './group-keyspaces.js';
-import { type Connect, type GroupLinkOptions, linkTickMs } from './group-link.js';
+import type { Connect, GroupLinkOptions } from './group-link.js';
 import { GroupLinks } from './group-links.js';
 import { GroupSnapshots } from './group-snapshots.js';
+import { startLinkTicks } from './link-ticks.js';
 import { ScriptSharing } from './script-sharing.js';
 import { ScriptsElsewhere } from './scripts-elsewhere.js';
 import { spreading } from './spread.js';
@@ -129,10 +130,14 @@ export class ProxyGate {
       timers,
     );
     this.snapshots = new GroupSnapshots(options.view, this.keyspaces);
-    this.#cancelTicks = timers.every(linkTickMs, () => {
-      this.links.tick();
+    let commandCount = 0;
+    this.#cancelTicks = startLinkTicks(timers, (periodMs) => {
+      this.links.tick(periodMs);
       this.snapshots.tick();
       if (this.sharing.tick()) this.waiting.flush();
+      const countBefore = commandCount;
+      commandCount = options.statistics.commandsProcessed;
+      return commandCount === countBefore && this.links.isQuiet;
     });
   }
 

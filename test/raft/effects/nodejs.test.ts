@@ -28,6 +28,26 @@ describe('nodeTimers.every', () => {
     }
   });
 
+  it('calls those with a multiple of a period in a wake-up of that period', async () => {
+    let isAwake = false;
+    const wereAwake: boolean[] = [];
+    const cancelShort = nodeTimers.every(20, () => {
+      isAwake = true;
+      queueMicrotask(() => {
+        isAwake = false;
+      });
+    });
+    await new Promise((resolve) => setTimeout(resolve, 7));
+    const cancelLong = nodeTimers.every(40, () => wereAwake.push(isAwake));
+    // A call that is late may be alone.
+    while (wereAwake.length < 20 && !wereAwake.includes(true)) {
+      await new Promise((resolve) => setTimeout(resolve, 10));
+    }
+    cancelShort();
+    cancelLong();
+    assert(wereAwake.includes(true));
+  });
+
   it('does not call at once who begins again while it is called', async () => {
     let count = 0;
     let cancel = (): void => {};
