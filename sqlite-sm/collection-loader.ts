@@ -19,6 +19,8 @@ export class CollectionLoader {
   readonly #databases = new Set<Keys>();
   /** By number: collections whose keys have another id, because they were renamed. */
   readonly #renamed = new Map<number, Place>();
+  /** The collection that was loaded last. The next rows may have more of its elements. */
+  #last: (Place & { readonly number: number }) | undefined;
 
   constructor(collections: Collections) {
     this.#collections = collections;
@@ -31,12 +33,15 @@ export class CollectionLoader {
     if (number !== keys.entries.id(entry)) this.#renamed.set(number, { keys, entry });
   }
 
-  /** Packed, by collection and number. Those of dead collections are passed over. */
-  loadElements(rows: Buffer): void {
+  /**
+   * Packed, by collection and number. Those of dead collections are passed over. When memory
+   * `isFull`, small collections are left to live.db as soon as they are complete.
+   */
+  loadElements(rows: Buffer, isFull: boolean): void {
     let elements: LoadedElement[] = [];
     const loadAll = (): void => {
       const [first] = elements;
-      if (first !== undefined) this.#load(first.collection, elements);
+      if (first !== undefined) this.#load(first.collection, elements, isFull);
       elements = [];
     };
     unpackElements(rows, (element) => {
@@ -46,9 +51,14 @@ export class CollectionLoader {
     loadAll();
   }
 
-  #load(number: number, elements: readonly LoadedElement[]): void {
+  #load(number: number, elements: readonly LoadedElement[], isFull: boolean): void {
     const place = this.#renamed.get(number) ?? this.#findById(number);
     if (place === undefined) return;
+    const last = this.#last;
+    if (isFull && last !== undefined && last.number !== number) {
+      last.keys.blocks.leaveToFile(last.entry);
+    }
+    this.#last = { ...place, number };
     this.#collections.load(place.keys, place.entry, (collection) => {
       for (const element of elements) collection.load(element);
     });

@@ -2,13 +2,16 @@
 //
 // A small collection is in the value of its key. For a large one the value has only the number, and
 // `Keys.large` has the elements. A change of a key changes both, and the rows of the elements in
-// live.db.
+// live.db. A small collection that has left memory is packed again from these rows.
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import { Body, type BodyOwner, numberValue } from './kinds/body.js';
+import { damaged } from './disk/page-file.js';
+import { Body, type BodyOwner, numberBytes, numberValue, type StoredValue } from './kinds/body.js';
+import type { Element } from './kinds/element.js';
 import { codeMask, formOf, kindOf, typeOf } from './kinds/index.js';
 import type { Collection, Kind } from './kinds/kind.js';
+import { valueInFileFlag } from './memory/entries.js';
 import type { Keys } from './memory/keys.js';
 
 const noName = Buffer.alloc(0);
@@ -27,24 +30,41 @@ export class Collections {
     kind: Kind<Value>,
     name: Uint8Array,
   ): Value | null {
-    const type = keys.type(entry);
-    if ((type & codeMask) !== kind.code) return null;
-    const { memory, start, nameLength } = keys.blocks.view(entry);
-    const valueStart = start + nameLength;
-    const body = new Body(this.#owner, kind.code, name, entry, formOf(type), {
-      bytes: memory.bytes,
-      start: valueStart,
-      end: valueStart + keys.entries.valueLength(entry),
-    });
+    if ((keys.type(entry) & codeMask) !== kind.code) return null;
+    keys.blocks.useCollection(entry);
+    return this.#open(keys, entry, kind, name);
+  }
+
+  /** The value of a key that is no string. One that has left memory is read, but not kept. */
+  at(keys: Keys, entry: number): Collection {
+    const kind = kindOf(keys.type(entry));
+    assert(kind !== undefined, 'A string has no elements');
+    return this.#open(keys, entry, kind, noName);
+  }
+
+  #open<Value extends Collection>(
+    keys: Keys,
+    entry: number,
+    kind: Kind<Value>,
+    name: Uint8Array,
+  ): Value {
+    const form = formOf(keys.type(entry));
+    const body = new Body(this.#owner, kind.code, name, entry, form, storedValue(keys, entry));
     if (body.start === body.end) body.large = keys.large.get(body.number);
     return kind.open(body);
   }
 
-  /** The value of a key that is no string, to be read only. */
-  at(keys: Keys, entry: number): Collection {
-    const kind = kindOf(keys.type(entry));
-    assert(kind !== undefined, 'A string has no elements');
-    return this.open(keys, entry, kind, noName) as Collection;
+  /** The value that a small collection had when it left memory, from its rows in live.db. */
+  pack(type: number, number: number, elements: readonly Element[], byteLength: number): Buffer {
+    const kind = kindOf(type) as Kind;
+    const empty = { bytes: numberValue(number), start: 0, end: numberBytes };
+    const body = new Body(this.#owner, kind.code, noName, -1, formOf(type), empty);
+    body.staysPacked = true;
+    const collection = kind.open(body);
+    for (const element of elements) collection.load(element);
+    const { value } = body;
+    if (value.length !== byteLength) throw damaged(`collection ${number} has other elements`);
+    return value;
   }
 
   /** The value of a key that is no string, as it is now, whatever changes later. */
@@ -117,6 +137,7 @@ export class Collections {
       target.orders.setElementsDueMs(copy, keys.entries.elementsDueMs(entry));
       return;
     }
+    keys.blocks.useCollection(entry);
     budget.free(() => {
       this.at(keys, entry).walk(Number.NEGATIVE_INFINITY, (element) => {
         elements.put(type & codeMask, number, element);
@@ -141,4 +162,14 @@ export class Collections {
     // Frees the memory that a large value keeps for an undo.
     this.#owner.undo.settle();
   }
+}
+
+function storedValue({ blocks, entries }: Keys, entry: number): StoredValue {
+  if (entries.info(entry) & valueInFileFlag) {
+    const bytes = blocks.peekValue(entry);
+    return { bytes, start: 0, end: bytes.length };
+  }
+  const { memory, start, nameLength } = blocks.view(entry);
+  const valueStart = start + nameLength;
+  return { bytes: memory.bytes, start: valueStart, end: valueStart + entries.valueLength(entry) };
 }

@@ -15,9 +15,9 @@ import { databaseCount } from './command-codec.js';
 import { isOfElements } from './disk/row-codec.js';
 import { unpackRows } from './disk/row-unpacker.js';
 import type { DrawnNumbers } from './drawn-numbers.js';
-import { typeNameOf } from './kinds/index.js';
+import { codeMask, typeNameOf } from './kinds/index.js';
 import type { AccessClock } from './memory/access-clock.js';
-import { type ChangeLog, Keys } from './memory/keys.js';
+import { type ChangeLog, Keys, type KeysOptions } from './memory/keys.js';
 import type { NameHash } from './memory/name-hash.js';
 import type { Undo } from './memory/undo.js';
 import type { SlotMoves } from './moves/slot-moves.js';
@@ -77,8 +77,8 @@ export class Databases {
   }
 
   /** Keys from the file, by rising id, and behind them the elements of collections. */
-  loadRows(rows: Buffer): void {
-    if (isOfElements(rows)) return this.#loader.loadElements(rows);
+  loadRows(rows: Buffer, isMemoryFull = false): void {
+    if (isOfElements(rows)) return this.#loader.loadElements(rows, isMemoryFull);
     unpackRows(rows, (row) => {
       const keys = this.all.find(({ space }) => space === row.space);
       assert(keys !== undefined, 'A row that was loaded is of no database');
@@ -221,7 +221,13 @@ export class Databases {
   }
 
   #makeKeys(db: number, space: number): Keys {
-    const { hash, undo, changes, accesses } = this.#options;
-    return new Keys({ space, slot: undividedSlot(db), hash, undo, changes, accesses });
+    const { hash, undo, changes, accesses, collections } = this.#options;
+    const { readElements } = changes;
+    const readCollection: KeysOptions['readCollection'] =
+      readElements &&
+      ((type, number, byteLength) =>
+        collections.pack(type, number, readElements(type & codeMask, number), byteLength));
+    const slot = undividedSlot(db);
+    return new Keys({ space, slot, hash, undo, changes, accesses, readCollection });
   }
 }

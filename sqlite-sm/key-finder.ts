@@ -216,6 +216,7 @@ export class KeyFinder {
     const expiresMs = keys.expiresMs(entry);
     // The last element is not due before the first one.
     if (!this.areElementsDue(keys, entry, this.nowMs)) return expiresMs;
+    keys.blocks.useCollection(entry);
     const lastDueMs = this.collections.at(keys, entry).expiring?.lastDueMs;
     if (lastDueMs === undefined) return expiresMs;
     return expiresMs === null ? lastDueMs : Math.min(expiresMs, lastDueMs);

@@ -271,6 +271,7 @@ export class Keyspace extends ReleasedStrings {
   peekCollection(name: Buffer): Collection | undefined {
     const entry = this.findLive(name);
     if (entry < 0 || this.keys.type(entry) === stringType) return undefined;
+    this.keys.blocks.useCollection(entry);
     return this.collections.at(this.keys, entry);
   }
 

@@ -195,7 +195,9 @@ export class LiveState {
   loadNow(): void {
     const disk = this.#disk;
     assert(disk instanceof SqliteDisk, 'Another thread cannot be waited for');
-    disk.loadNow(this.#promptBytes, (rows) => this.#keyspace.databases.loadRows(rows));
+    disk.loadNow(this.#promptBytes, (rows) =>
+      this.#keyspace.databases.loadRows(rows, this.#valueMemory.isFull()),
+    );
     this.#onLoaded();
   }
 
@@ -206,7 +208,7 @@ export class LiveState {
       (rows) => {
         if (this.hasFailed) return;
         try {
-          keyspace.databases.loadRows(rows);
+          keyspace.databases.loadRows(rows, this.#valueMemory.isFull());
         } catch (error) {
           // Rows that SQLite can read but that make no sense would fail every start.
           done(this.fail(isFatal(error) ? error : damaged(String(error)), 'read live.db'));

@@ -1,7 +1,7 @@
 // Which values stay in memory when not all of them fit.
 //
-// All names are in memory, and values while there is room. Beyond that, values that were not used
-// lately are left to live.db. The keys are visited in a circle, and a value that was read since the
+// All names and large collections are in memory, and strings and small collections while there is
+// room. Beyond that, those that were not used lately are left to live.db. The keys are visited in a circle, and a value that was read since the
 // last visit stays for another round
 // (https://en.wikipedia.org/wiki/Page_replacement_algorithm#Clock).
 //
@@ -122,6 +122,12 @@ export class ValueMemory {
   get roomBytes(): number {
     const { limitBytes, usedBytes } = this.#options.budget;
     return Math.max(0, limitBytes - usedBytes);
+  }
+
+  /** Counts anew. Unlike `look` it drops nothing, so it may be called while keys are loaded. */
+  isFull(): boolean {
+    this.#count();
+    return this.#options.budget.isFull;
   }
 
   onApplied(payloadBytes: number): void {

@@ -100,6 +100,7 @@ interface Part {
 export class WriteBack implements ChangeLog {
   readonly elements = new ElementLog();
   readonly counter = new ChangeCounter();
+  readonly readElements: ChangeLog['readElements'];
   readonly #options: WriteBackOptions;
   /** The flag of the list that gets new changes. */
   #flag: number = listedFlags[0];
@@ -128,6 +129,13 @@ export class WriteBack implements ChangeLog {
   constructor(options: WriteBackOptions) {
     this.#options = options;
     this.#rows = this.#newSlice();
+    const { disk, onFileRead } = options;
+    this.readElements =
+      disk.readElements &&
+      ((kindCode, collection) => {
+        onFileRead();
+        return disk.readElements!(kindCode, collection);
+      });
   }
 
   get observers(): Set<KeyObserver> {

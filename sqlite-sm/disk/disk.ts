@@ -17,6 +17,7 @@
 // `done` if that takes an error. Every later call throws, too.
 
 import type { Buffer } from 'node:buffer';
+import type { Element } from '../kinds/element.js';
 import type { RecordPlace } from '../left-out.js';
 import type { SlotRange } from '../owned-slots.js';
 import type { RowRange } from './row-sums.js';
@@ -128,6 +129,12 @@ export interface Disk {
    * caller's thread.
    */
   readValue(id: number): Buffer | null;
+
+  /**
+   * As `readValue`, for all elements of a collection in their order. Without it, collections stay
+   * in memory.
+   */
+  readElements?(kindCode: number, collection: number): Element[];
 
   /**
    * Reads values that no command waits for, and returns them as packed rows without names, in the

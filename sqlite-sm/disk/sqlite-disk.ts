@@ -10,6 +10,7 @@ import type { DatabaseOptions } from '../database.js';
 import type { CopyProgress, MachineClock, MachineFiles, MachineTimers } from '../effects.js';
 import { isDamage, isOfOtherTables, isOutdated } from '../error-kinds.js';
 import { FatalMachineError } from '../errors.js';
+import type { Element } from '../kinds/element.js';
 import type { Disk, DiskDone, StoredState, WriteBackHead } from './disk.js';
 import { sumStoredKeys } from './key-sums.js';
 import { createEmptyDatabase, removeDatabaseFiles } from './live-database.js';
@@ -174,6 +175,10 @@ export class SqliteDisk implements Disk {
       if (value === undefined) throw damaged(`Row ${id} is not in live.db`);
       return value;
     });
+  }
+
+  readElements(kindCode: number, collection: number): Element[] {
+    return this.#attempt(() => this.#store.elementReader.read(kindCode, collection));
   }
 
   readValues(ids: Float64Array, done: (rows: Buffer) => void): void {

@@ -6,6 +6,7 @@ import type { MachineFiles } from '../effects.js';
 import { elementsApplyVersion, stringType } from '../schema.js';
 import { DeadRows } from './dead-rows.js';
 import type { StateHead, StoredState, WriteBackHead } from './disk.js';
+import { ElementReader } from './element-reader.js';
 import { ElementRows } from './element-rows.js';
 import { ElementTables } from './element-tables.js';
 import { replaceOldIndexes } from './key-indexes.js';
@@ -45,6 +46,7 @@ export class Store {
   readonly #rows: RowWriter;
   readonly #elements: ElementTables;
   readonly dead: DeadRows;
+  readonly elementReader: ElementReader;
   readonly #tables: StateTables;
   readonly #begin: WriteStatement;
   readonly #commit: WriteStatement;
@@ -76,6 +78,7 @@ export class Store {
     this.#rows = new RowWriter(database);
     this.#begin = database.prepareWrite('BEGIN IMMEDIATE');
     this.#commit = database.prepareWrite('COMMIT');
+    this.elementReader = new ElementReader(live.database);
     this.#value = database.prepareColumn('SELECT value FROM keys WHERE id = ?');
   }
 

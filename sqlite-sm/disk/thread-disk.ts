@@ -8,7 +8,9 @@ import { Buffer } from 'node:buffer';
 import { Database, type RowStatement } from '../database.js';
 import { isDamage } from '../error-kinds.js';
 import { FatalMachineError } from '../errors.js';
+import type { Element } from '../kinds/element.js';
 import type { Disk, DiskDone, SessionRow, StoredState, WriteBackHead } from './disk.js';
+import { ElementReader } from './element-reader.js';
 import { packError, unpackError } from './error-codec.js';
 import { removeMarker } from './marker.js';
 import type { Answer, DiskPort, Question } from './messages.js';
@@ -104,16 +106,26 @@ export class ThreadDisk implements Disk {
   }
 
   readValue(id: number): Buffer | null {
+    return this.#read('row', id, (reader) => reader.read(id));
+  }
+
+  readElements(kindCode: number, collection: number): Element[] {
+    return this.#read('collection', collection, ({ elements }) =>
+      elements.read(kindCode, collection),
+    );
+  }
+
+  #read<Value>(what: string, number: number, read: (reader: ValueReader) => Value): Value {
     this.#assertOpen();
     try {
       this.#reader ??= new ValueReader(this.#path);
-      return this.#reader.read(id);
+      return read(this.#reader);
     } catch (error) {
       this.#status = 'failed';
       this.#forgetWork();
       // A damaged file is still damaged after a restart; without a marker it is not opened again.
       if (isDamage(error)) removeMarker(this.#options.files, this.#path);
-      const message = `Cannot read row ${id} of live.db: ${String(error)}`;
+      const message = `Cannot read ${what} ${number} of live.db: ${String(error)}`;
       throw new FatalMachineError('resource', message, { cause: error });
     }
   }
@@ -303,11 +315,13 @@ export class ThreadDisk implements Disk {
 }
 
 class ValueReader {
+  readonly elements: ElementReader;
   readonly #database: Database;
   readonly #value: RowStatement<Buffer | null>;
 
   constructor(path: string) {
     this.#database = Database.openReader(path);
+    this.elements = new ElementReader(this.#database);
     this.#value = this.#database.prepareColumn('SELECT value FROM keys WHERE id = ?');
   }
 

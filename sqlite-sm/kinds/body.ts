@@ -78,6 +78,8 @@ export class Body {
    * Set by the kind when there are too many elements to be packed. The packed ones no longer count.
    */
   large: Large | undefined;
+  /** Elements that were packed before are being loaded, and must be packed again. */
+  staysPacked = false;
   #isChanged = false;
 
   /** `value` is undefined when the key does not exist yet. */

@@ -271,7 +271,8 @@ export class List implements Collection, RowLog {
     const next = { position: count === 0 ? number : position, count: count + 1 };
     const byteLength = elementByteLength(name);
     // In a short list positions follow each other.
-    const isShort = number === endOf(next) - 1 && end - start + byteLength <= listpackBytesMax;
+    const fits = body.staysPacked || end - start + byteLength <= listpackBytesMax;
+    const isShort = number === endOf(next) - 1 && fits;
     if (this.#quicklist !== undefined || !isShort) {
       this.#makeLong().load(number, name);
     } else if (this.#isOwn && end + byteLength <= body.bytes.length) {

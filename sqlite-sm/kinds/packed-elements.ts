@@ -71,6 +71,7 @@ export class PackedElements {
 
   /** Whether the elements need an index before one more is added, or one becomes longer. */
   get isFull(): boolean {
+    if (this.#body.staysPacked) return false;
     return this.#walked >= elementsMax || this.#body.end - this.#body.start > bytesMax;
   }
 

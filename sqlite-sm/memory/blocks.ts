@@ -6,9 +6,11 @@
 // is done, so an undo copies nothing; one that the same command has made is not kept. Only large
 // blocks are changed in place, because otherwise appending a byte to 500 MB would copy all of it.
 //
-// A long value may leave memory when live.db has it. It is back when it is read.
+// A long value may leave memory when live.db has it. It is back when it is read. The same holds for
+// the packed elements of a small collection, whose number stays in the block.
 
 import { Buffer } from 'node:buffer';
+import { numberBytes } from '../kinds/body.js';
 import { assertFitsRow } from '../row-limit.js';
 import { stringType } from '../schema.js';
 import { copyBytes, copyOf } from './copies.js';
@@ -36,7 +38,12 @@ export interface BlocksOptions {
     /** Reads the value of a row, for a key whose value is not in memory. */
     readValue(id: number): Buffer;
   };
+  /** Undefined: collections stay in memory. */
+  readonly readCollection: ReadCollection | undefined;
 }
+
+/** Packs the elements that live.db has of a collection into the value that they were. */
+export type ReadCollection = (type: number, number: number, byteLength: number) => Buffer;
 
 /** The length of the name. */
 export const nameLengthBytes = 4;
@@ -99,7 +106,7 @@ export class Blocks {
   usedValue(entry: number): Buffer {
     const info = this.#entries.info(entry);
     if (info & valueInFileFlag) {
-      const value = this.#options.changes.readValue(this.#entries.id(entry));
+      const value = this.#readFromFile(entry);
       // An undo may need the present block of the key.
       if (this.#options.undo.isEmpty) {
         this.#keepValue(entry, value);
@@ -113,9 +120,7 @@ export class Blocks {
 
   /** As `usedValue`, but does not mark the value as used. */
   peekValue(entry: number): Buffer {
-    if (this.#entries.info(entry) & valueInFileFlag) {
-      return this.#options.changes.readValue(this.#entries.id(entry));
-    }
+    if (this.#entries.info(entry) & valueInFileFlag) return this.#readFromFile(entry);
     const { memory, start, nameLength } = this.view(entry);
     const valueStart = start + nameLength;
     return memory.bytes.subarray(valueStart, valueStart + this.#entries.valueLength(entry));
@@ -208,24 +213,46 @@ export class Blocks {
   leaveToFile(entry: number): boolean {
     const entries = this.#entries;
     const info = entries.info(entry);
-    const isInFileAlone = (info & valueInFileFlag) !== 0;
     const isAsInFile = (info & inFileFlag) !== 0 && !(info & (valueChangedFlag | anyListedFlag));
-    if (!isAsInFile || isInFileAlone || entries.valueLength(entry) < valueInFileBytesMin)
-      return false;
-    if (((info >>> typeShift) & typeMask) !== stringType) return false;
+    if (!isAsInFile) return false;
+    const leavableBytes = this.#leavable(info, entries.valueLength(entry));
+    if (leavableBytes === 0) return false;
     if (info & usedFlag) {
       entries.setInfo(entry, info & ~usedFlag);
       return true;
     }
-    this.#leavableBytes -= leavable(info, entries.valueLength(entry));
-    this.replaceValue(entry, noBytes);
+    this.#leavableBytes -= leavableBytes;
+    const kept = isString(info) ? noBytes : this.peekValue(entry).subarray(0, numberBytes);
+    this.replaceValue(entry, kept);
     entries.setInfo(entry, entries.info(entry) | valueInFileFlag);
     return true;
   }
 
-  /** The length of a value that only live.db has; 0 when it is in memory. */
+  /** The length of a string that only live.db has; 0 for all other values. */
   bytesInFile(entry: number): number {
-    return this.#entries.info(entry) & valueInFileFlag ? this.#entries.valueLength(entry) : 0;
+    const info = this.#entries.info(entry);
+    return info & valueInFileFlag && isString(info) ? this.#entries.valueLength(entry) : 0;
+  }
+
+  /**
+   * Brings a collection into memory and marks it as used. Unlike a string, it may get its new block
+   * in the middle of a command: this is also called before each change of its key, so no step of
+   * the undo knows the block without the elements.
+   */
+  useCollection(entry: number): void {
+    const entries = this.#entries;
+    if (entries.info(entry) & valueInFileFlag) this.#keepValue(entry, this.#readFromFile(entry));
+    entries.setInfo(entry, entries.info(entry) | usedFlag);
+  }
+
+  #readFromFile(entry: number): Buffer {
+    const { changes, readCollection } = this.#options;
+    const entries = this.#entries;
+    const info = entries.info(entry);
+    if (isString(info)) return changes.readValue(entries.id(entry));
+    const { memory, start, nameLength } = this.view(entry);
+    const number = memory.bytes.readDoubleLE(start + nameLength);
+    return readCollection!((info >>> typeShift) & typeMask, number, entries.valueLength(entry));
   }
 
   /**
@@ -240,7 +267,8 @@ export class Blocks {
   /** A value that was only in live.db is in memory from now on. */
   #keepValue(entry: number, value: Buffer): void {
     this.replaceValue(entry, value);
-    this.#leavableBytes += leavable(this.#entries.info(entry), this.#entries.valueLength(entry));
+    const entries = this.#entries;
+    this.#leavableBytes += this.#leavable(entries.info(entry), entries.valueLength(entry));
   }
 
   /** The key itself does not change, so this is not a change to be undone or written. */
@@ -274,8 +302,8 @@ export class Blocks {
   count(entry: number): void {
     const info = this.#entries.info(entry);
     const valueLength = this.#entries.valueLength(entry);
-    this.#leavableBytes += leavable(info, valueLength);
-    this.#longBytes += long(info, valueLength);
+    this.#leavableBytes += this.#leavable(info, valueLength);
+    this.#longBytes += this.#long(info, valueLength);
   }
 
   /**
@@ -283,8 +311,20 @@ export class Blocks {
    * the old value.
    */
   discount(info: number, valueLength: number): void {
-    this.#leavableBytes -= leavable(info, valueLength);
-    this.#longBytes -= long(info, valueLength);
+    this.#leavableBytes -= this.#leavable(info, valueLength);
+    this.#longBytes -= this.#long(info, valueLength);
+  }
+
+  /** Bytes of a value that may be left to live.db, now or when that has it. */
+  #leavable(info: number, valueLength: number): number {
+    return info & valueInFileFlag ? 0 : this.#long(info, valueLength);
+  }
+
+  /** The same, of a value that may be in live.db already. */
+  #long(info: number, valueLength: number): number {
+    if (valueLength < valueInFileBytesMin) return 0;
+    if (isString(info)) return valueLength;
+    return this.#options.readCollection === undefined ? 0 : valueLength - numberBytes;
   }
 
   #locate(entry: number): Memory {
@@ -293,15 +333,8 @@ export class Blocks {
   }
 }
 
-/** Bytes of a value that may be left to live.db, now or when that has it. */
-function leavable(info: number, valueLength: number): number {
-  return info & valueInFileFlag ? 0 : long(info, valueLength);
-}
-
-/** The same, of a value that may be in live.db already. */
-function long(info: number, valueLength: number): number {
-  const isString = ((info >>> typeShift) & typeMask) === stringType;
-  return isString && valueLength >= valueInFileBytesMin ? valueLength : 0;
+function isString(info: number): boolean {
+  return ((info >>> typeShift) & typeMask) === stringType;
 }
 
 function spareFromStart(length: number): number {

@@ -24,7 +24,7 @@ export const typeMask = 0x1f;
 export const largeFlag = 1 << 19;
 /** The expiry has the bits of an i64. */
 export const exactExpiryFlag = 1 << 20;
-/** The value is only in live.db; the block has the name. */
+/** The value is only in live.db; the block has the name, and the number of a collection. */
 export const valueInFileFlag = 1 << 21;
 /** The value was read since the last search for values that can be dropped. */
 export const usedFlag = 1 << 22;

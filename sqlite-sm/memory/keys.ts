@@ -9,12 +9,13 @@
 
 import { Buffer } from 'node:buffer';
 import type { ElementChanges } from '../kinds/body.js';
+import type { Element } from '../kinds/element.js';
 import { codeMask } from '../kinds/index.js';
 import { assertFitsRow } from '../row-limit.js';
 import { stringType } from '../schema.js';
 import { keySlot, slotCount } from '../slot.js';
 import type { AccessClock } from './access-clock.js';
-import { Blocks, nameLengthBytes } from './blocks.js';
+import { Blocks, nameLengthBytes, type ReadCollection } from './blocks.js';
 import { copyBytes } from './copies.js';
 import {
   Entries,
@@ -56,6 +57,8 @@ export interface ChangeLog {
   onRemovalUndone(id: number): void;
   /** Reads the value of a row, for a key whose value is not in memory. */
   readValue(id: number): Buffer;
+  /** As `readValue`, for a collection. Without it, collections stay in memory. */
+  readonly readElements?: ((kindCode: number, collection: number) => Element[]) | undefined;
   readonly elements: ElementChanges;
 }
 
@@ -68,6 +71,7 @@ export interface KeysOptions {
   readonly undo: Undo;
   readonly changes: ChangeLog;
   readonly accesses: AccessClock;
+  readonly readCollection?: ReadCollection | undefined;
 }
 
 /** A block that is replaced and need not be kept. */
@@ -97,7 +101,9 @@ export class Keys {
   constructor(options: KeysOptions) {
     this.#options = options;
     const { undo, changes } = options;
-    this.blocks = new Blocks({ entries: this.entries, slabs: this.#slabs, undo, changes });
+    const { entries } = this;
+    const { readCollection } = options;
+    this.blocks = new Blocks({ entries, slabs: this.#slabs, undo, changes, readCollection });
     this.prefetch = new Prefetch({
       table: this.#table,
       entries: this.entries,
@@ -238,8 +244,10 @@ export class Keys {
 
   /** Adds elements that the file has of the value, at a start, without reporting a change. */
   loadValue(entry: number, value: Uint8Array): void {
+    this.blocks.discount(this.entries.info(entry), this.entries.valueLength(entry));
     this.blocks.replaceValue(entry, value);
     this.entries.setValueLength(entry, value.length);
+    this.blocks.count(entry);
   }
 
   /**
@@ -507,6 +515,7 @@ export class Keys {
 
   #beforeChange(entry: number): HeadBefore {
     const { changes, undo } = this.#options;
+    if (this.type(entry) !== stringType) this.blocks.useCollection(entry);
     changes.onChange(this, entry);
     if (this.ownsBlock(entry)) this.disownBlock(entry);
     const before = new HeadBefore(this, entry);

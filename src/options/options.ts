@@ -552,8 +552,9 @@ export const serverOptionTable = {
     max: 1024 * 1024 * MiB,
     isMutable: true,
     meaning:
-      'Memory for keys and values of all replicas of a server. Values beyond it are read ' +
-      'from the disk when they are used; 0: 40 % of the memory that the process may use',
+      'Memory for keys and values of all replicas of a server. Strings and small collections ' +
+      'beyond it are read from the disk when they are used; 0: 40 % of the memory that the ' +
+      'process may use',
     whyDefault: 'the rest is for connections, the log and the file cache of the system',
   },
   maxmemory: {

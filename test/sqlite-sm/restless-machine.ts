@@ -6,7 +6,12 @@
 
 import assert from 'node:assert/strict';
 import { packedReply } from '../../resp/index.js';
-import type { MachineEntry, MachineOptions, SqliteStateMachine } from '../../sqlite-sm/index.js';
+import {
+  type MachineEntry,
+  type MachineOptions,
+  MemoryBudget,
+  type SqliteStateMachine,
+} from '../../sqlite-sm/index.js';
 import {
   copyTrustedAsAfterKill,
   makeDirectory,
@@ -30,6 +35,36 @@ export async function compareWithRestless(
   }
   assert.equal(restless.machine.digest(), steady.digest());
   for (const machine of [restless.machine, steady]) machine.close();
+}
+
+/** The second machine has no memory for values: whatever may leave memory soon does. */
+export async function compareWithPagedOut(
+  entries: readonly MachineEntry[],
+  random: SeededRandom,
+  options: Partial<MachineOptions> = {},
+): Promise<void> {
+  const steady = openMachine(makeDirectory(), options);
+  const paged = new RestlessMachine(entries, { ...options, ...withMemory(1) });
+  for (const entry of entries) {
+    assert.deepEqual(paged.apply(entry), repliesOf(steady, entry));
+    assert.deepEqual(dueSoon(paged.machine, entry), dueSoon(steady, entry));
+    if (random.below(100) === 0) await paged.suffer(random);
+    if (random.below(3) === 0) await pageOut(paged.machine);
+    if (random.below(30) === 0) assert.equal(paged.machine.digest(), steady.digest());
+  }
+  assert.equal(paged.machine.digest(), steady.digest());
+  for (const machine of [paged.machine, steady]) machine.close();
+}
+
+/** Its clock stands still, so that values are dropped without pauses. */
+export function withMemory(limitBytes: number) {
+  return { memory: new MemoryBudget(limitBytes), clock: { monotonicMs: () => 0 } };
+}
+
+/** Lets a machine `withMemory` drop what it can. */
+export async function pageOut(machine: SqliteStateMachine): Promise<void> {
+  machine.save();
+  for (let turn = 0; turn < 3; turn++) await new Promise((resolve) => setImmediate(resolve));
 }
 
 /** A restart finds out again what is due when. */

@@ -4,6 +4,7 @@
 // have no element that belongs to no key.
 
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { Sqlite } from '../../../sqlite-sm/driver.js';
 import {
   applyVersionMax,
@@ -12,6 +13,7 @@ import {
   findCommand,
   type MachineEntry,
   raiseVersionArgs,
+  SqliteDisk,
 } from '../../../sqlite-sm/index.js';
 import type { Kind } from '../../../sqlite-sm/kinds/kind.js';
 import {
@@ -23,7 +25,7 @@ import {
   removeDirectories,
   SeededRandom,
 } from '../machine-fixture.js';
-import { compareWithRestless } from '../restless-machine.js';
+import { compareWithPagedOut, compareWithRestless } from '../restless-machine.js';
 import { writeCommand } from '../write-command.js';
 
 export interface KindUnderTest {
@@ -49,7 +51,17 @@ export const undone: DataCommand = {
   },
 };
 
-const options = { commands: [undone] };
+/** Runs what its arguments say, and adds what is left of the budget to the reply. */
+const metered: DataCommand = {
+  ...undone,
+  name: 'metered',
+  run: (keyspace, args) => [
+    findCommand(args[1]!)!.run(keyspace, args.slice(1)),
+    Buffer.from(JSON.stringify(keyspace.budget.left)),
+  ],
+};
+
+const options = { commands: [undone, metered] };
 
 export function testKind({ kind, randomCommand }: KindUnderTest): void {
   describe(`A ${kind.name}, as every kind of value`, () => {
@@ -62,6 +74,18 @@ export function testKind({ kind, randomCommand }: KindUnderTest): void {
         await compareWithRestless(entries, random, options);
       });
     }
+
+    it('gives the same replies for the same budget when it has left memory [slow]', async () => {
+      const reads = mock.method(SqliteDisk.prototype, 'readElements');
+      try {
+        const random = new SeededRandom(Number(process.env.HOLT_SEED ?? 5));
+        const entries = makeEntries(random, (key) => randomCommand(random, key), ['metered']);
+        await compareWithPagedOut(entries, random, options);
+        assert(reads.mock.callCount() > 20, `only ${reads.mock.callCount()} reads of live.db`);
+      } finally {
+        reads.mock.restore();
+      }
+    });
 
     it('leaves no elements behind in live.db', async () => {
       const random = new SeededRandom(4);
@@ -85,6 +109,7 @@ export function testKind({ kind, randomCommand }: KindUnderTest): void {
 function makeEntries(
   random: SeededRandom,
   commandOn: (key: string) => Argument[],
+  prefix: readonly Argument[] = [],
 ): readonly MachineEntry[] {
   let stamp = 1_700_000_000_000;
   return Array.from({ length: entryCount }, (_, i) => {
@@ -94,7 +119,9 @@ function makeEntries(
       const draw = () => (random.below(4) === 0 ? generalCommand(random) : commandOn(key));
       const command = random.below(12) === 0 ? scriptOf([draw(), draw(), draw()]) : draw();
       const isUndone = random.below(12) === 0;
-      return encodeBatch([isUndone ? ['undone', ...command] : command], { db: random.below(2) });
+      return encodeBatch([[...(isUndone ? ['undone'] : prefix), ...command]], {
+        db: random.below(2),
+      });
     });
     if (i === 0) batches.unshift(encodeBatch([raiseVersionArgs(applyVersionMax)]));
     return { index: i + 1, term: 1, stamp, kind: 'command', payload: Buffer.concat(batches) };
