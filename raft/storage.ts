@@ -31,6 +31,8 @@ export interface StorageOptions {
    */
   readonly timers?: Pick<Timers, 'every'>;
   readonly maxSegmentFileSize: number;
+  /** As in `JournalOptions`. */
+  readonly defersCheck?: boolean;
   readonly onWarning: (message: string) => void;
 }
 

@@ -204,6 +204,11 @@ export class Database {
     this.#connection.pragma(`wal_autocheckpoint = ${areOn ? checkpointPages : 0}`);
   }
 
+  /** Reads through a memory mapping from now on, as the connections to live.db do. */
+  mapFile(): void {
+    this.#connection.pragma(`mmap_size = ${mappedBytesMax}`);
+  }
+
   /** Gives back the memory of cached pages. */
   freeCache(): void {
     this.#connection.pragma('shrink_memory');

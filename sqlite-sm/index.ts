@@ -245,10 +245,12 @@ export {
 export { MemoryBudget } from './value-memory.js';
 export { isMatchAll, matchesGlob } from './values/glob.js';
 export {
+  longShareFree,
   unsavedBytesMax,
   /** @deprecated Use `unsavedBytesMax`. */
   unsavedBytesMax as transactionBytesMax,
   type WriteBackLimits,
+  type WriteBackSchedule,
   waitMsMax,
   /** @deprecated Use `waitMsMax`. */
   waitMsMax as transactionMillisecondsMax,

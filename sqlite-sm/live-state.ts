@@ -28,7 +28,7 @@ import type { Library } from './scripts/library.js';
 import { promptValueBytesMax, ValueFetch } from './value-fetch.js';
 import { MemoryBudget, ValueMemory } from './value-memory.js';
 import { type KeyObserver, WriteBack } from './write-back.js';
-import { type WriteBackLimits, WriteBackPace } from './write-back-pace.js';
+import { type WriteBackLimits, WriteBackPace, type WriteBackSchedule } from './write-back-pace.js';
 
 /** The budget of a state that shares none with others. */
 const memoryBytesDefault = 2 * 1024 * 1024 * 1024;
@@ -143,6 +143,10 @@ export class LiveState {
 
   get changesSinceSnapshot(): number {
     return this.#writeBack.counter.total - this.#snapshotChanges;
+  }
+
+  get writeBacks(): WriteBackSchedule {
+    return this.#pace;
   }
 
   get lastStamp(): number {
@@ -302,6 +306,7 @@ export class LiveState {
       }
       done(error, written);
     };
+    this.#pace.onSnapshot();
     const write = (): void => {
       if (this.#status !== 'open') {
         const reason = 'the state machine was closed, or its state is being replaced';
@@ -365,6 +370,7 @@ export class LiveState {
       this.#writeBack = this.#makeWriteBack();
       this.#keyspace = this.#makeKeyspace();
       this.#begin(stored);
+      this.#pace.onSnapshot();
       this.#load(done);
     });
   }

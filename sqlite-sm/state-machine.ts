@@ -82,6 +82,7 @@ import { readFormOf } from './scripts/promised-reads.js';
 import type { ScriptMessage } from './scripts/script-calls.js';
 import { ScriptRunner } from './scripts/script-runner.js';
 import type { ScriptCounts } from './scripts/script-store.js';
+import type { WriteBackSchedule } from './write-back-pace.js';
 
 /** Returned by `read` when the applied stamp must first catch up with the reader's clock. */
 export const needsNewerStamp: unique symbol = Symbol('needsNewerStamp');
@@ -231,6 +232,10 @@ export class SqliteStateMachine extends ReleasedMachine {
    */
   get savedIndex(): number {
     return this.#state.savedIndex;
+  }
+
+  get writeBacks(): WriteBackSchedule {
+    return this.#state.writeBacks;
   }
 
   /** Stamp of the last entry applied, in milliseconds since the epoch; 0 before the first. */

@@ -3,10 +3,13 @@
 // A key that changes ten times between two write-backs is written once, so rare write-backs are
 // better. But after a crash everything that live.db lacks is applied again. So a write-back begins
 //
-// - when a restart would have to apply some seconds of log; how many is left to chance, because
-//   replicas apply the same entries, and without a majority that is not busy all writes are slow
+// - when a restart would have to apply some seconds of log
 // - when nothing was applied for a second, because then it does not slow down clients
-// - after a minute at the latest
+// - after a minute, which is stretched as far as long values count less than their size
+//
+// Replicas apply the same entries, and all writes are slow while a majority is busy. So their
+// write-backs are staggered: when a load begins, each replica shortens its first interval according
+// to its position in the group. Later intervals have about the same length, which keeps them apart.
 
 import type { MachineClock, MachineTimers } from './effects.js';
 
@@ -15,14 +18,16 @@ import type { MachineClock, MachineTimers } from './effects.js';
  * more than its payload.
  */
 export const unsavedBytesMax = 256 * 1024 * 1024;
-/** The size at which it begins is at least this share of the maximum. */
-const unsavedShareMin = 0.75;
+/** Intervals vary down to this share, so that replicas that happen to be in step drift apart. */
+const randomShareMin = 0.95;
+/** From this share of its interval on, a write-back is imminent. */
+const imminentShare = 0.9;
 const entryBytes = 256;
 /**
- * Long values are applied again more than three times as fast as short commands, so this share of
- * their size need not count.
+ * Per byte, long values are applied again more than five times as fast as short commands, so this
+ * share of their size need not count.
  */
-const longShareFree = 0.6;
+export const longShareFree = 0.8;
 /**
  * But waiting saves work only where they change again before they are written, so no more is free
  * than this many times the size of such changes. In a large state there are few, and its start,
@@ -56,12 +61,25 @@ export interface WriteBackPaceOptions {
   readonly limits?: WriteBackLimits | undefined;
 }
 
-export class WriteBackPace {
+/** What the owner of a state machine uses to coordinate write-backs with its own work. */
+export interface WriteBackSchedule {
+  /** This replica's position in its group, from 0 to below 1. */
+  position: () => number;
+  readonly isImminent: boolean;
+  /** Size of the long strings that were written since the last snapshot began, or the start. */
+  readonly longBytesSinceSnapshot: number;
+}
+
+export class WriteBackPace implements WriteBackSchedule {
+  position = (): number => 0;
+  longBytesSinceSnapshot = 0;
   readonly #options: WriteBackPaceOptions;
   readonly #limits: WriteBackLimits;
   readonly #begin: () => void;
-  /** A write-back begins when there are so many unsaved bytes. */
-  #bytesMax: number;
+  /** The share of the limits at which the next write-back begins. */
+  #share = 1;
+  /** The replica has started or was idle, and so probably were the others. */
+  #isFirstInterval = true;
   #unsavedBytes = 0;
   #longBytes = 0;
   #repeatedBytes = 0;
@@ -74,30 +92,35 @@ export class WriteBackPace {
     this.#options = options;
     this.#limits = options.limits ?? limitsDefault;
     this.#begin = begin;
-    this.#bytesMax = this.#chooseBytesMax();
+  }
+
+  get isImminent(): boolean {
+    return this.#progress >= imminentShare;
   }
 
   onApplied(payloadBytes: number, long: LongChanges = noLongChanges): void {
-    if (this.#cancelLook === undefined) {
-      this.#firstMs = this.#options.clock.monotonicMs();
-      this.#lookLater();
-    }
+    if (this.#cancelLook === undefined) this.#beginInterval();
     this.#unsavedBytes += entryBytes + payloadBytes;
     // A short command, such as EXPIRE, may change a long value, too.
-    this.#longBytes += Math.min(payloadBytes, long.bytes);
+    const longBytes = Math.min(payloadBytes, long.bytes);
+    this.#longBytes += longBytes;
+    this.longBytesSinceSnapshot += longBytes;
     this.#repeatedBytes += Math.min(payloadBytes, long.repeatedBytes);
-    const free = Math.min(longShareFree * this.#longBytes, freePerRepeated * this.#repeatedBytes);
-    if (this.#unsavedBytes - free >= this.#bytesMax) this.#begin();
+    if (this.#progress >= 1) this.#begin();
   }
 
   /** A write-back has begun that includes everything applied so far. */
   onBegun(): void {
     this.stop();
-    this.#bytesMax = this.#chooseBytesMax();
     this.#unsavedBytes = 0;
     this.#longBytes = 0;
     this.#repeatedBytes = 0;
     this.#seenBytes = 0;
+  }
+
+  /** A snapshot is about to be taken, or was installed. */
+  onSnapshot(): void {
+    this.longBytesSinceSnapshot = 0;
   }
 
   stop(): void {
@@ -105,18 +128,33 @@ export class WriteBackPace {
     this.#cancelLook = undefined;
   }
 
-  #chooseBytesMax(): number {
-    const share = unsavedShareMin + (1 - unsavedShareMin) * this.#options.random();
-    return share * this.#limits.unsavedBytesMax;
+  /** A write-back is due at 1. */
+  get #progress(): number {
+    return this.#countedBytes / (this.#share * this.#limits.unsavedBytesMax);
+  }
+
+  get #countedBytes(): number {
+    const free = Math.min(longShareFree * this.#longBytes, freePerRepeated * this.#repeatedBytes);
+    return this.#unsavedBytes - free;
+  }
+
+  #beginInterval(): void {
+    this.#share = randomShareMin + (1 - randomShareMin) * this.#options.random();
+    if (this.#isFirstInterval) this.#share *= 1 - this.position();
+    this.#isFirstInterval = false;
+    this.#firstMs = this.#options.clock.monotonicMs();
+    this.#lookLater();
   }
 
   #lookLater(): void {
     const { lookMs, waitMsMax } = this.#limits;
     this.#cancelLook = this.#options.timers.after(lookMs, () => {
       const isIdle = this.#unsavedBytes === this.#seenBytes;
-      const isLate = this.#options.clock.monotonicMs() - this.#firstMs >= waitMsMax;
+      const waitMs = this.#share * waitMsMax * (this.#unsavedBytes / this.#countedBytes);
+      const isLate = this.#options.clock.monotonicMs() - this.#firstMs >= waitMs;
       this.#seenBytes = this.#unsavedBytes;
       this.#cancelLook = undefined;
+      if (isIdle) this.#isFirstInterval = true;
       if (isIdle || isLate) this.#begin();
       // If an earlier write-back is still under way it lacks these entries, and there may be no
       // further ones.

@@ -31,7 +31,8 @@ export const boundedDisk: GroupRow = {
     isOver = true;
     await looking;
     const written = requests * valueBytes;
-    const bound = 3 * dataBytes + 1024 * mebibyte;
+    // With a postponed snapshot: docs/snapshots.md.
+    const bound = 3 * dataBytes + 3072 * mebibyte;
     return [
       {
         work:

@@ -128,14 +128,26 @@ export function beginsFrame(bytes: Buffer, segmentId: Buffer): boolean {
   return bytes.compare(segmentId, 0, segmentId.length, 8, 24) === 0;
 }
 
-/** As `decodeFrame`, without looking at the payloads. */
-export function decodeFrameHeader(bytes: Buffer, segmentId: Buffer): DecodedFrame | undefined {
+/** From a header that has not been checked yet. */
+export function readEntryCount(bytes: Buffer): number {
+  return bytes.readUInt32LE(36);
+}
+
+/**
+ * As `decodeFrame`, without looking at the payloads. With `restBytes`, the distance to the end of
+ * the segment, `bytes` only need to include the rows.
+ */
+export function decodeFrameHeader(
+  bytes: Buffer,
+  segmentId: Buffer,
+  restBytes = bytes.length,
+): DecodedFrame | undefined {
   if (!beginsFrame(bytes, segmentId)) return undefined;
-  const entryCount = bytes.readUInt32LE(36);
+  const entryCount = readEntryCount(bytes);
   const bodyBytes = bytes.readUInt32LE(40);
   const byteLength = alignFrame(frameHeaderBytes + bodyBytes);
   if (entryCount > entryCountMax || entryCount * entryRowBytes > bodyBytes) return undefined;
-  if (byteLength > bytes.length) return undefined;
+  if (byteLength > restBytes) return undefined;
   const crc = bytes.readUInt32LE(crcOffset);
   if (headerCrc(bytes, entryCount) !== crc) return undefined;
 

@@ -7,7 +7,8 @@ import type { LogIndex, Term } from '../core/index.js';
 import { readOnly } from '../effects/read-only-files.js';
 import { RaftError, rejoinAdvice } from '../errors.js';
 import { checkDurable, type JournalOptions, openSegments } from './opening.js';
-import { checkFollows, closeAll, type ScannedSegment, scanSegments } from './recovery.js';
+import { checkFollows, closeAll, scanSegments } from './recovery.js';
+import type { ScannedSegment } from './scanned.js';
 import { isSpareName, segmentNumberOf } from './segment.js';
 
 /** The contents of an intact log. */

@@ -36,14 +36,8 @@ import {
 import { type EntryLocation, LogIndexTable } from './log-index.js';
 import { checkDurable, type JournalOptions, openLog } from './opening.js';
 import { scanWithReadAhead } from './read-ahead.js';
-import {
-  checkFollows,
-  locateEntries,
-  type ScannedFrame,
-  type ScannedSegment,
-  type ScanResult,
-  scanSegments,
-} from './recovery.js';
+import { checkFollows, locateEntries, type ScanResult, scanSegments } from './recovery.js';
+import type { ScannedFrame, ScannedSegment } from './scanned.js';
 import {
   createSegmentSync,
   encodeSegmentHeader,
@@ -55,6 +49,7 @@ import {
   segmentPath,
 } from './segment.js';
 import { nextPiece, SegmentReads, type WantedEntry } from './segment-reads.js';
+import { countSkimmable } from './skim.js';
 import { type Spare, Spares } from './spares.js';
 
 interface PendingAppend {
@@ -89,13 +84,19 @@ export class Journal {
   #readsUnderWay = 0;
   /** Files of full segments, to be closed when no read is under way. */
   #filesToClose: FileHandle[] = [];
+  /** The number of segments that the start may skim, and the first segment after them. */
+  readonly #skimCount: number;
+  readonly #firstCheckedSegment: number;
+  /** Entries of skimmed segments up to here have been checked since. */
+  #checkedIndex: LogIndex = 0;
 
   /** Opens or creates the log. Synchronous, because nothing is served yet. Throws `RaftError`. */
   static open(options: JournalOptions): Journal {
     const scanned = openLog(options);
     const journal = new Journal(options, scanned);
     orClose(journal, () => {
-      journal.#load(scanSegments(scanned, (found) => journal.#takeScanned(found)));
+      const onFrame = (found: ScannedFrame): void => journal.#takeScanned(found);
+      journal.#load(scanSegments(scanned, onFrame, journal.#skimCount));
     });
     return journal;
   }
@@ -108,7 +109,7 @@ export class Journal {
     const scanned = openLog(options);
     const journal = new Journal(options, scanned);
     const onFrame = (found: ScannedFrame): void => journal.#takeScanned(found);
-    scanWithReadAhead(scanned, onFrame, (scanError, result) => {
+    scanWithReadAhead(scanned, onFrame, journal.#skimCount, (scanError, result) => {
       const error = scanError ?? attempt(() => journal.#load(result!));
       if (error === undefined) return done(undefined, journal);
       journal.closeSync();
@@ -129,6 +130,9 @@ export class Journal {
     this.#table = new LogIndexTable(first.previousIndex);
     this.#baseTerm = first.previousTerm;
     this.#segments = scanned.map((segment) => ({ ...segment, indexMax: 0 }));
+    const tailBytes = 2 * options.maxSegmentFileSize;
+    this.#skimCount = options.defersCheck === true ? countSkimmable(scanned, tailBytes) : 0;
+    this.#firstCheckedSegment = scanned[this.#skimCount]!.segmentNumber;
   }
 
   #load(result: ScanResult): void {
@@ -203,6 +207,18 @@ export class Journal {
 
   at(index: LogIndex): EntryLocation {
     return this.#table.at(index);
+  }
+
+  /** The first entry after `index` whose payload has not been checked since the start, if any. */
+  uncheckedAfter(index: LogIndex): LogIndex | undefined {
+    const next = Math.max(index, this.#checkedIndex, this.baseIndex) + 1;
+    if (next > this.lastIndex) return undefined;
+    return this.#table.at(next).segmentNumber < this.#firstCheckedSegment ? next : undefined;
+  }
+
+  /** All entries up to `index` have been read. */
+  onChecked(index: LogIndex): void {
+    this.#checkedIndex = index;
   }
 
   /** The terms of the whole log, for the core. */
@@ -378,7 +394,9 @@ export class Journal {
         for (const { index, location } of piece.entries) {
           const start = location.offset - piece.offset;
           const payload = bytes.subarray(start, start + location.byteLength);
-          if (crc32(payload) !== location.checksum) return finish(changedOnDisk(index, location));
+          if (crc32(payload) !== location.checksum) {
+            return finish(this.#changedOnDisk(index, location));
+          }
           entries.push({ index, payload, ...entryRow(location) });
         }
         next();
@@ -399,13 +417,19 @@ export class Journal {
         const location = this.#table.at(index);
         const payload = Buffer.allocUnsafeSlow(location.byteLength);
         reads.fileOf(this.#segmentOf(location)).readSync(payload, location.offset);
-        if (crc32(payload) !== location.checksum) throw changedOnDisk(index, location);
+        if (crc32(payload) !== location.checksum) throw this.#changedOnDisk(index, location);
         entries.push({ index, payload, ...entryRow(location) });
       }
     } finally {
       reads.close();
     }
     return entries;
+  }
+
+  #changedOnDisk(index: LogIndex, { segmentNumber }: EntryLocation): RaftError {
+    const path = segmentPath(this.#options.directory, segmentNumber);
+    const what = `entry ${index} in segment ${segmentNumber} has changed on the disk ("${path}")`;
+    return new RaftError('DAMAGED', `Cannot trust the log: ${what}. ${rejoinAdvice}`);
   }
 
   #segmentOf(location: EntryLocation): Segment {
@@ -498,6 +522,11 @@ export class Journal {
       else this.#filesToClose.push(segment.file);
       segment.file = undefined;
     }
+  }
+
+  /** Keeps recycled segments for a log of this size, if that is more than the usual number. */
+  keepSpares(logBytes: number): void {
+    this.#spares.keep(logBytes);
   }
 
   /** Removes recycled segments, because the disk is short of space. */
@@ -654,8 +683,3 @@ interface EncodedFrame {
 }
 
 const zeroBlock = Buffer.alloc(frameAlignment);
-
-function changedOnDisk(index: LogIndex, { segmentNumber }: EntryLocation): RaftError {
-  const what = `entry ${index} in segment ${segmentNumber} has changed on the disk`;
-  return new RaftError('DAMAGED', `Cannot trust the log: ${what}. ${rejoinAdvice}`);
-}

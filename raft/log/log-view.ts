@@ -9,14 +9,8 @@ import { decodeMembership, type Membership } from '../membership.js';
 import { openForReading } from './inspect.js';
 import { LogIndexTable } from './log-index.js';
 import type { JournalOptions } from './opening.js';
-import {
-  checkFollows,
-  closeAll,
-  locateEntries,
-  type ScannedFrame,
-  type ScannedSegment,
-  scanSegments,
-} from './recovery.js';
+import { checkFollows, closeAll, locateEntries, scanSegments } from './recovery.js';
+import type { ScannedFrame, ScannedSegment } from './scanned.js';
 
 export class LogView {
   readonly #segments: readonly ScannedSegment[];

@@ -3,7 +3,8 @@
 import type { Chance, FileHandle, Files } from '../effects/effects.js';
 import { orClose, RaftError, rejoinAdvice } from '../errors.js';
 import type { ReplicaIdentity } from '../identity.js';
-import { closeAll, type ScannedSegment, type ScanResult } from './recovery.js';
+import { closeAll, type ScanResult } from './recovery.js';
+import type { ScannedSegment } from './scanned.js';
 import {
   createSegmentSync,
   decodeSegmentHeader,
@@ -27,6 +28,11 @@ export interface JournalOptions {
   readonly mustExist: boolean;
   /** Frames up to this one were durable, according to the owner's records. */
   readonly durableFrames?: number | undefined;
+  /**
+   * Payloads in old segments are not checked at the start. Damage in them is reported when they are
+   * read, which a `RaftNode` does for all of them in the background.
+   */
+  readonly defersCheck?: boolean | undefined;
   /** Called with a text for the owner's log. */
   readonly onWarning: (message: string) => void;
 }

@@ -21,9 +21,10 @@
 // Nothing is truncated on a guess. Segments that a later one replaces are removed before anything
 // is read. Damage confined to the very last frame cannot be told from a torn write; for that reason
 // an idle log ends in an empty frame.
+//
+// Of old segments, a start may read only the frame headers (`skim.ts`).
 
 import type { LogIndex } from '../core/index.js';
-import type { FileHandle } from '../effects/effects.js';
 import type { EntryRow } from '../entry.js';
 import { RaftError, rejoinAdvice } from '../errors.js';
 import {
@@ -33,19 +34,9 @@ import {
   decodeFrameHeader,
   frameAlignment,
 } from './frame.js';
-import { type SegmentHeader, segmentHeaderBytes } from './segment.js';
-
-export interface ScannedSegment extends SegmentHeader {
-  readonly path: string;
-  readonly file: FileHandle;
-}
-
-export interface ScannedFrame {
-  readonly segment: ScannedSegment;
-  /** The position of the frame, from the start of the segment. */
-  readonly offset: number;
-  readonly frame: DecodedFrame;
-}
+import type { ScannedFrame, ScannedSegment } from './scanned.js';
+import { segmentHeaderBytes } from './segment.js';
+import { skimSync } from './skim.js';
 
 export interface ScanResult {
   /** The last sound frame, or its last copy; undefined when there is none yet. */
@@ -62,34 +53,51 @@ export function closeAll(segments: readonly ScannedSegment[]): void {
   for (const { file } of segments) file.closeSync();
 }
 
-/** Calls `onFrame` for every sound frame in order, including copies. Throws `RaftError` DAMAGED. */
+/**
+ * Calls `onFrame` for every sound frame in order, including copies. In the first `skimCount`
+ * segments payloads may be left unchecked. Throws `RaftError` DAMAGED.
+ */
 export function scanSegments(
   segments: readonly ScannedSegment[],
   onFrame: (found: ScannedFrame) => void,
+  skimCount = 0,
 ): ScanResult {
   // All segments are read into the same memory: fresh pages take longer than the reading.
   const longest = segments.reduce((most, { byteLength }) => Math.max(most, byteLength), 0);
   const memory = Buffer.allocUnsafeSlow(longest);
   const steps = scanSteps(segments, onFrame);
   let step = steps.next();
-  while (!step.done) {
+  for (let at = 0; !step.done; at += 1) {
     const { file, byteLength } = step.value;
-    step = steps.next(memory.subarray(0, file.readSync(memory.subarray(0, byteLength), 0)));
+    const frames = at < skimCount ? skimSync(step.value, segments[at + 1]!) : undefined;
+    step = steps.next(
+      frames ?? memory.subarray(0, file.readSync(memory.subarray(0, byteLength), 0)),
+    );
   }
   return step.value;
 }
 
-/** `scanSegments` without the reading: yields each segment, and is given its bytes. */
+/** The bytes of a segment, or its frames if it was skimmed. */
+export type SegmentContents = Buffer | readonly ScannedFrame[];
+
+/** `scanSegments` without the reading: yields each segment, and is given its contents. */
 export function* scanSteps(
   segments: readonly ScannedSegment[],
   onFrame: (found: ScannedFrame) => void,
-): Generator<ScannedSegment, ScanResult, Buffer> {
+): Generator<ScannedSegment, ScanResult, SegmentContents> {
   const first = segments[0]!;
   let expected = first.firstFrameNumber;
   let previousCrc = first.previousCrc;
   let last: ScannedFrame | undefined;
   let nextOffset = segmentHeaderBytes;
   let isTornFrameDropped = false;
+  const take = (found: ScannedFrame): ScannedFrame => {
+    onFrame(found);
+    expected = found.frame.frameNumber + 1;
+    previousCrc = found.frame.crc;
+    nextOffset = found.offset + found.frame.byteLength;
+    return found;
+  };
 
   for (const [at, segment] of segments.entries()) {
     if (last !== undefined && repeats(segment, last.frame)) {
@@ -99,6 +107,10 @@ export function* scanSteps(
     checkSegmentFollows(segments[at - 1], segment, expected, previousCrc);
     const bytes = yield segment;
     nextOffset = segmentHeaderBytes;
+    if (!Buffer.isBuffer(bytes)) {
+      for (const found of bytes) last = take(found);
+      continue;
+    }
     for (let offset = segmentHeaderBytes; offset < bytes.length; ) {
       const block = bytes.subarray(offset);
       const frame = decodeFrameHeader(block, segment.segmentId);
@@ -113,12 +125,8 @@ export function* scanSteps(
         offset += frameAlignment;
         continue;
       }
-      last = { segment, offset, frame };
-      onFrame(last);
-      expected = frame.frameNumber + 1;
-      previousCrc = frame.crc;
-      offset += frame.byteLength;
-      nextOffset = offset;
+      last = take({ segment, offset, frame });
+      offset = nextOffset;
     }
     // A recycled segment may contain frames from its former use, which are ignored.
     const rest = bytes.subarray(nextOffset);

@@ -35,16 +35,17 @@ export interface SparesOptions {
 }
 
 /**
- * How many freed segments of full size are kept: as many as a log of the usual length before a
- * snapshot (512 MiB) needs, so that no new one has to be made.
+ * How many freed segments of full size are kept by default: as many as a log of the usual length
+ * before a snapshot (512 MiB) needs, so that no new one has to be made.
  */
-const keptMax = 8;
+const keptDefault = 8;
 /** Zeros are written as fast as frames, so the rest of the segment leaves enough time for them. */
 const dueShare = 1 / 4;
 
 export class Spares {
   readonly #options: SparesOptions;
   readonly #spares: Spare[] = [];
+  #keptBytesMax = 0;
   #isMaking = false;
   /**
    * A spare could not be made, and none was needed yet. The next attempt is made when one is
@@ -57,6 +58,21 @@ export class Spares {
 
   constructor(options: SparesOptions) {
     this.#options = options;
+    this.keep(0);
+  }
+
+  /** Keeps enough spares for a log of this size from now on, and removes those beyond that. */
+  keep(logBytes: number): void {
+    const { files, maxSegmentFileSize } = this.#options;
+    const count = Math.max(keptDefault, Math.ceil(logBytes / maxSegmentFileSize));
+    this.#keptBytesMax = count * maxSegmentFileSize;
+    while (this.#spares.length > 1 && this.#byteLength > this.#keptBytesMax) {
+      files.removeLarge(this.#spares.pop()!.path, () => {});
+    }
+  }
+
+  get #byteLength(): number {
+    return this.#spares.reduce((sum, spare) => sum + spare.byteLength, 0);
   }
 
   /** `usedBytes` of the current segment's `byteLength` bytes are written. */
@@ -87,8 +103,7 @@ export class Spares {
     const { byteLength } = dropped;
     // The first segments are small, and the log has outgrown them.
     const isOutgrown = byteLength < Math.min(currentByteLength, maxSegmentFileSize);
-    const spareBytes = this.#spares.reduce((sum, spare) => sum + spare.byteLength, byteLength);
-    if (isOutgrown || spareBytes > keptMax * maxSegmentFileSize) return undefined;
+    if (isOutgrown || this.#byteLength + byteLength > this.#keptBytesMax) return undefined;
     const path = sparePath(directory, chance.bytes(8));
     files.rename(dropped.path, path);
     return { path, byteLength };

@@ -20,7 +20,10 @@ import {
 export interface CompactionOptions
   extends Omit<SnapshotterConfig, 'commitIndex' | 'journal' | 'onTaken'> {
   readonly core: Pick<RaftCore, 'commitIndex' | 'compactedTo' | 'configuration' | 'progressOf'>;
-  readonly journal: Pick<Journal, 'baseIndex' | 'bytesBehind' | 'compactTo' | 'lastIndex'>;
+  readonly journal: Pick<
+    Journal,
+    'baseIndex' | 'bytesBehind' | 'compactTo' | 'keepSpares' | 'lastIndex'
+  >;
 }
 
 export class Compaction {
@@ -32,7 +35,11 @@ export class Compaction {
     this.#snapshotter = new Snapshotter({
       ...options,
       commitIndex: () => options.core.commitIndex,
-      onTaken: () => this.#cutLog(),
+      onTaken: (postponedBytes) => {
+        // The log will probably grow to that size again.
+        options.journal.keepSpares(postponedBytes);
+        this.#cutLog();
+      },
     });
   }
 

@@ -45,6 +45,7 @@ import type { RaftOptions } from '../options.js';
 import {
   checkStateJoinsLog,
   membershipAtStart,
+  type PostponesSnapshot,
   repairInstallation,
   type Snapshot,
   type SnapshotStatus,
@@ -63,6 +64,7 @@ import { IdleFrame } from './idle-frame.js';
 import { LeaderClock } from './leader-clock.js';
 import { LeadershipChanges } from './leadership-changes.js';
 import { Lease, leaseMilliseconds } from './lease.js';
+import { LogCheck } from './log-check.js';
 import {
   type MembershipChange,
   type MembershipChangeResult,
@@ -106,6 +108,8 @@ export interface RaftNodeConfig {
    * checked.
    */
   readonly whyNoRoom?: () => string | undefined;
+  /** Without it a snapshot is taken as soon as it is due. */
+  readonly postponesSnapshot?: PostponesSnapshot;
 }
 
 /** Ticks per heartbeat period: fine enough that two candidates rarely draw the same timeout. */
@@ -137,6 +141,7 @@ export class RaftNode {
   readonly #votes: VoteWriter;
   readonly #intake: EntryIntake;
   readonly #idleFrame: IdleFrame;
+  readonly #logCheck: LogCheck;
   readonly #cacheLimit: CacheLimit;
   readonly #ticks: Ticks;
 
@@ -333,6 +338,7 @@ export class RaftNode {
     });
     const isRunning = (): boolean => this.#phase === 'running';
     this.#idleFrame = new IdleFrame(journal, this.#writer, config.timers, isRunning);
+    this.#logCheck = new LogCheck({ journal, reader: this.#reader, timers: config.timers });
     this.#cacheLimit = new CacheLimit({
       self: config.identity.replicaId,
       core: this.#core,
@@ -365,6 +371,7 @@ export class RaftNode {
     });
     this.#exchange.start(this.#toRestore);
     this.#ticks.start();
+    this.#logCheck.start();
     this.#startTickTimer();
     this.#cancelPeriods = timers.every(options.heartbeatPeriodMilliseconds, () => {
       this.#restTickTimer();
@@ -387,6 +394,7 @@ export class RaftNode {
     }
     assert(this.#phase === 'running');
     this.#phase = 'stopping';
+    this.#logCheck.stop();
     const { timers, options } = this.#config;
     // Commands that were taken are proposed before the handover begins, because it refuses
     // proposals.
@@ -459,6 +467,7 @@ export class RaftNode {
     this.#cancelTicks?.();
     this.#cancelPeriods?.();
     this.#idleFrame.stop();
+    this.#logCheck.stop();
     this.#leadership.stop();
     this.#applier.stop();
     this.#exchange.stop();

@@ -12,6 +12,7 @@ export {
 export { openLoneSnapshot, openSnapshotsToRead } from './reading.js';
 export { repairInstallation } from './repair.js';
 export { checkStateJoinsLog, findRestorable, membershipAtStart } from './restart.js';
+export type { PostponesSnapshot } from './schedule.js';
 export {
   type SnapshotEvent,
   type SnapshotStatus,

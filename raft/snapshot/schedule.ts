@@ -5,6 +5,8 @@
 //
 // A snapshot writes the whole state. With half of its size as a limit, snapshots of a state that
 // does not grow write at most twice as much as the log, and log and snapshots stay in proportion.
+// The owner may postpone a snapshot that is due by the size of the log, if it knows better what a
+// restart costs and how much disk space is free.
 
 import type { LogIndex } from '../core/index.js';
 import type { Clock } from '../effects/effects.js';
@@ -24,9 +26,13 @@ export interface SnapshotState {
   readonly logBytes: number;
 }
 
+/** Whether a snapshot that is due by the size of the log should wait. Called repeatedly. */
+export type PostponesSnapshot = (logBytes: number, newestSnapshotBytes: number) => boolean;
+
 export class SnapshotSchedule {
   readonly #options: Pick<RaftOptions, 'snapshotMinLogSize' | 'snapshotPeriodSeconds'>;
   readonly #clock: Clock;
+  readonly #postpones: PostponesSnapshot | undefined;
   #newest: SnapshotManifest | undefined;
   /**
    * When the newest snapshot was taken, or else when this replica started. Monotonic clock,
@@ -34,14 +40,22 @@ export class SnapshotSchedule {
    */
   #newestAtMs: number;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
+  #postponedBytes = 0;
 
   constructor(
     options: Pick<RaftOptions, 'snapshotMinLogSize' | 'snapshotPeriodSeconds'>,
     clock: Clock,
+    postpones?: PostponesSnapshot,
   ) {
     this.#options = options;
     this.#clock = clock;
+    this.#postpones = postpones;
     this.#newestAtMs = clock.monotonicMs();
+  }
+
+  /** The size of the log up to which the next snapshot has been postponed; 0 if it has not. */
+  get postponedBytes(): number {
+    return this.#postponedBytes;
   }
 
   onTaken(): void {
@@ -60,7 +74,10 @@ export class SnapshotSchedule {
     if (newest !== this.#newest) this.#onNewest(newest, nowMs);
     if (appliedIndex <= (newest?.index ?? 0) || nowMs < this.#notBeforeMs) return undefined;
     const newestBytes = newest === undefined ? 0 : snapshotBytes(newest);
-    if (logBytes > Math.max(snapshotMinLogSize, newestBytes / 2)) return 'the log has grown';
+    if (logBytes > Math.max(snapshotMinLogSize, newestBytes / 2)) {
+      if (this.#postpones?.(logBytes, newestBytes) !== true) return 'the log has grown';
+      this.#postponedBytes = logBytes;
+    }
     if (nowMs - this.#newestAtMs >= snapshotPeriodSeconds * 1000) return 'the last one is old';
     return undefined;
   }
@@ -68,6 +85,7 @@ export class SnapshotSchedule {
   /** The newest snapshot was taken here, found at the start, or received from another replica. */
   #onNewest(newest: SnapshotManifest | undefined, nowMs: number): void {
     this.#newest = newest;
+    this.#postponedBytes = 0;
     // A wall clock that was set back must not delay the next snapshot.
     const ageMs = newest === undefined ? 0 : this.#clock.wallMs() - newest.createdMs;
     this.#newestAtMs = nowMs - Math.max(0, ageMs);

@@ -14,7 +14,7 @@ import type { Membership } from '../membership.js';
 import type { RaftOptions } from '../options.js';
 import type { StateMachine } from '../state-machine.js';
 import { type Snapshot, snapshotBytes } from './manifest.js';
-import { retryMs, SnapshotSchedule } from './schedule.js';
+import { type PostponesSnapshot, retryMs, SnapshotSchedule } from './schedule.js';
 import type { SnapshotStore } from './store.js';
 
 export type SnapshotTaken = (error: Error | undefined, snapshot: Snapshot | undefined) => void;
@@ -56,8 +56,9 @@ export interface SnapshotterConfig {
   readonly whyNot: () => string | undefined;
   /** Why the disk has no room for a snapshot, as the end of a sentence; undefined when it has. */
   readonly whyNoRoom: () => string | undefined;
-  /** The snapshot is durable. */
-  readonly onTaken: () => void;
+  readonly postponesSnapshot?: PostponesSnapshot | undefined;
+  /** The snapshot is durable. `postponedBytes`: see `SnapshotSchedule`. */
+  readonly onTaken: (postponedBytes: number) => void;
   readonly onEvent: (event: SnapshotEvent) => void;
 }
 
@@ -76,7 +77,7 @@ export class Snapshotter {
 
   constructor(config: SnapshotterConfig) {
     this.#config = config;
-    this.#schedule = new SnapshotSchedule(config.options, config.clock);
+    this.#schedule = new SnapshotSchedule(config.options, config.clock, config.postponesSnapshot);
   }
 
   get status(): SnapshotStatus {
@@ -199,7 +200,7 @@ export class Snapshotter {
     onEvent({ kind: 'taken', snapshot, byteLength, milliseconds: this.#lastMs! });
     for (const done of waiting) done(undefined, snapshot);
     store.prune(options.snapshotsKept);
-    onTaken();
+    onTaken(this.#schedule.postponedBytes);
   }
 
   #fail(error: Error): void {

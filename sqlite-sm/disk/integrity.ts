@@ -16,6 +16,8 @@ import { snapshotPath } from './snapshot.js';
 export function findSnapshotDamage(directory: string): string | undefined {
   const database = Database.openReadOnly(snapshotPath(directory));
   try {
+    // The check visits every page. Mapped, that takes a fraction of the processor time of reads.
+    database.mapFile();
     // quick_check would miss an index that disagrees with its table, which fails a later write.
     const verdict = database.prepareColumn<string>('PRAGMA integrity_check(1)').get() ?? '';
     if (verdict !== 'ok') return verdict.replace(/^\*\*\*.*\n/, '');

@@ -24,6 +24,8 @@ import { readExpiry } from './row-unpacker.js';
  * help where keys were deleted and made anew in between.
  */
 const runBytesMax = 8 * 1024 * 1024;
+/** Long rows share few pages with their neighbours, so gathering them is not worth the copy. */
+const longRowBytesMin = 2048;
 
 export class RowWriter {
   readonly #statements: Statements;
@@ -47,8 +49,9 @@ export class RowWriter {
     for (const id of ids.sort()) assertChanged(remove.run(id).changes, id);
   }
 
-  /** They are copied, and written later, but before `flush` returns. */
+  /** They may be copied and written later, but before `flush` returns. */
   write(rows: Buffer): void {
+    if (areLong(rows)) return this.#writeRows(rows);
     if (this.#end + rows.length > runBytesMax) this.#writeRun();
     if (rows.length > runBytesMax) return this.#writeRows(rows);
     this.#run ??= Buffer.allocUnsafeSlow(runBytesMax);
@@ -130,6 +133,16 @@ function readValue(
   // The column takes a number as what it is bound as, and a double is no integer there.
   if ((flags & numberFlag) !== 0) return BigInt(rows.readDoubleLE(nameEnd));
   return rows.subarray(nameEnd, nameEnd + rows.readUInt32LE(offset + 8));
+}
+
+/** On average. */
+function areLong(rows: Buffer): boolean {
+  let count = 0;
+  for (let offset = 0; offset < rows.length; offset = rowEnd(rows, offset)) {
+    count += 1;
+    if (count * longRowBytesMin > rows.length) return false;
+  }
+  return true;
 }
 
 function rowEnd(rows: Buffer, offset: number): number {

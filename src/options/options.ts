@@ -457,7 +457,8 @@ export const serverOptionTable = {
     max: 1024 * 1024 * MiB,
     meaning:
       'A snapshot is taken when the log since the last one has this size, or half the size of ' +
-      'that snapshot if that is more',
+      'that snapshot if that is more. With the default value it may be postponed while the ' +
+      'disk has plenty of space and a restart stays short',
     whyDefault:
       'most disks have this space, and snapshots cost throughput; a restart after a power ' +
       'failure has to apply this log',

@@ -55,6 +55,16 @@ export class OwnRoom {
     return this.disk.whyNoRoomFor(this.liveBytes);
   }
 
+  /** Free disk space above `min-free-disk`; 0 when it is unknown. */
+  get spareDiskBytes(): number {
+    return Math.max(0, (this.disk.freeBytes ?? 0) - this.#options.settings.minFreeDisk);
+  }
+
+  /** The size of the data of all groups of this server, at least that of this `live.db`. */
+  get serverDataBytes(): number {
+    return Math.max(memoryBudget.dataBytes, this.liveBytes);
+  }
+
   /** The size of `live.db`, and about that of the next snapshot. */
   get liveBytes(): number {
     return machineFiles.stat(join(this.#options.directory, 'live.db'))?.byteLength ?? 0;

@@ -70,7 +70,7 @@ export async function openReplicaState(options: ReplicaStateOptions): Promise<Re
   startDiskThread();
   const storage = await new Promise<Storage>((resolve, reject) => {
     openStorageInBackground(
-      { ...common, directory, timers: nodeTimers, maxSegmentFileSize },
+      { ...common, directory, timers: nodeTimers, maxSegmentFileSize, defersCheck: true },
       voteFile,
       (error, opened) => (opened === undefined ? reject(error) : resolve(opened)),
     );

@@ -59,6 +59,7 @@ import { Rounds } from './rounds/rounds.js';
 import { passesDryRun } from './script-screen.js';
 import { ServedSlots } from './served-slots.js';
 import { SlowEntries } from './slow-entries.js';
+import { postponesSnapshot } from './snapshot-postponement.js';
 import { StandingWatch } from './standing.js';
 import { StateRepair } from './state-repair.js';
 import { bufferPool } from './thread-memory.js';
@@ -143,6 +144,10 @@ function assemble(
   const served = new ServedSlots({ group, machine, cluster, clock: nodeClock });
   const owns = (slot: number): boolean => served.owns(slot);
   const view = new GroupView(config, log, bus, cluster, owns, peerNames);
+  machine.writeBacks.position = () => {
+    const { voters, self } = view.topology;
+    return Math.max(0, voters.indexOf(self)) / Math.max(1, voters.length);
+  };
   const ownRoom = new OwnRoom({ directory, settings: settings.values, machine, log });
   const slowEntries = new SlowEntries({
     group,
@@ -210,6 +215,7 @@ function assemble(
   const observer = new RaftObserver({
     ...{ machine, replicated, group: view, watch, keyChanges, measurements, events, log },
   });
+  const lastIndexAtStart = storage.journal.lastIndex;
   const node = new RaftNode({
     identity: identityOf(config),
     membership: config.membership,
@@ -226,6 +232,16 @@ function assemble(
     events: observer,
     memoryUse: () => ownRoom.memoryUse,
     whyNoRoom: () => ownRoom.whyNoSnapshot,
+    postponesSnapshot: (logBytes, snapshotBytes) =>
+      postponesSnapshot({
+        logBytes,
+        databaseBytes: Math.max(snapshotBytes, ownRoom.liveBytes),
+        snapshotMinLogSize: config.raft.snapshotMinLogSize,
+        writeBacks: machine.writeBacks,
+        spareDiskBytes: ownRoom.spareDiskBytes,
+        dataBytes: ownRoom.serverDataBytes,
+        isRecovering: machine.appliedIndex < lastIndexAtStart,
+      }),
   });
   repair.attach({ node, machine, usable });
   // The node has read their manifests. They must not be sent to followers.

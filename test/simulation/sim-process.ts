@@ -155,7 +155,7 @@ export class SimProcess {
     const chance = world.chance();
     const onWarning = (text: string): void => server.tell(`warns: ${text}`);
     const storageOptions = { ...server.storageOptions, chance, timers, onWarning };
-    const storage = openStorage(storageOptions, server.born);
+    const storage = openStorage({ ...storageOptions, defersCheck: true }, server.born);
     this.#storage = storage;
     const snapshots = SnapshotStore.open({
       ...storageOptions,

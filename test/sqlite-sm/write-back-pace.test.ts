@@ -22,24 +22,77 @@ describe('The pace of write-backs', () => {
     assert.equal(timers.pending, 0, 'There is nothing more to write');
   });
 
-  it('does not let replicas that apply the same entries all begin at once', () => {
-    const begunAt = [0, 0.5, 0.999].map((chance) => {
-      const timers = new ManualTimers();
-      const limits = { unsavedBytesMax: 100_000, waitMsMax: 60_000, lookMs: 1000 };
-      let appliedBytes = 0;
-      let begunBytes = 0;
-      const options = { clock: timers, timers, random: () => chance, limits };
-      const pace = new WriteBackPace(options, () => {
-        begunBytes = appliedBytes;
-        pace.onBegun();
+  describe('of three replicas that apply the same entries', () => {
+    const limits = { unsavedBytesMax: 90_000, waitMsMax: 60_000, lookMs: 1000 };
+
+    /** For each replica, the steps at which its write-backs begin. */
+    function beginnings(
+      steps: number,
+      stepMs: number,
+      step: (pace: WriteBackPace, timers: ManualTimers, at: number) => void,
+    ): number[][] {
+      return [0, 1 / 3, 2 / 3].map((position) => {
+        const timers = new ManualTimers();
+        const begun: number[] = [];
+        let at = 1;
+        const clock = { monotonicMs: () => stepMs * at };
+        const pace = new WriteBackPace({ clock, timers, random: () => 0.999, limits }, () => {
+          begun.push(at);
+          pace.onBegun();
+        });
+        pace.position = () => position;
+        for (; at <= steps; at++) step(pace, timers, at);
+        return begun;
       });
-      while (begunBytes === 0) {
-        appliedBytes += 1000;
-        pace.onApplied(1000 - 256);
-      }
-      return begunBytes;
+    }
+
+    it('staggers them by size, and again after an idle time', () => {
+      const begun = beginnings(300, 1, (pace, timers, at) => {
+        if (at !== 200) return pace.onApplied(1000 - 256);
+        timers.fire();
+        timers.fire();
+      });
+      assert.deepEqual(begun, [
+        [90, 180, 200, 290],
+        [60, 150, 200, 260],
+        [30, 120, 200, 230],
+      ]);
     });
-    assert.deepEqual(begunAt, [75_000, 88_000, 100_000]);
+
+    it('staggers them by time when little is written', () => {
+      const begun = beginnings(125, 1000, (pace, timers) => {
+        pace.onApplied(10);
+        timers.fire();
+      });
+      assert.deepEqual(begun, [
+        [61, 122],
+        [41, 102],
+        [21, 82],
+      ]);
+    });
+
+    it('waits for longer than a minute while the same long values are overwritten', () => {
+      const begun = beginnings(20, 20_000, (pace, timers) => {
+        pace.onApplied(10_000, { bytes: 10_000, repeatedBytes: 10_000 });
+        timers.fire();
+      });
+      assert.deepEqual(begun[0], [15]);
+    });
+  });
+
+  it('counts long values since the last snapshot, and tells when a write-back is imminent', () => {
+    const writeBackLimits = { unsavedBytesMax: 100_000, waitMsMax: 60_000, lookMs: 1000 };
+    const test = new MachineHarness({ writeBackLimits, random: () => 0.999 });
+    const { writeBacks } = test.machine;
+    test.run('SET', 'short', 'x'.repeat(1000));
+    test.run('SET', 'a', 'x'.repeat(80_000));
+    assert.deepEqual([writeBacks.longBytesSinceSnapshot, writeBacks.isImminent], [80_000, false]);
+    test.run('SET', 'b', 'x'.repeat(10_000));
+    assert.deepEqual([writeBacks.longBytesSinceSnapshot, writeBacks.isImminent], [90_000, true]);
+    test.machine.writeSnapshot(`${test.directory}/missing`, () => {});
+    assert.deepEqual([writeBacks.longBytesSinceSnapshot, writeBacks.isImminent], [0, false]);
+    test.machine.close(() => {});
+    removeDirectories();
   });
 
   it('waits longer when long values change again and again, and only then', () => {
@@ -59,12 +112,12 @@ describe('The pace of write-backs', () => {
     const oneKey = (): string[][] => [['SET', 'key:0', long]];
     assert.deepEqual(
       [eachOnce, oneKey, eachOnce, () => short].map(entriesUntilSaved),
-      [73, 175, 73, 73],
+      [93, 416, 93, 92],
     );
     // Half of the bytes are short commands, which count in full.
     assert.equal(
       entriesUntilSaved((entry) => (entry % 2 === 0 ? oneKey() : short)),
-      103,
+      150,
     );
     test.machine.close(() => {});
     removeDirectories();

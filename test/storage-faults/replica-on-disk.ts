@@ -5,6 +5,7 @@
 // told by a `Ledger`. Appending and counting show an entry that was applied twice, or not at all.
 
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { attempt } from '../../raft/errors.js';
 import {
@@ -16,6 +17,7 @@ import {
   nodeClock,
   nodeFiles,
   nodeTimers,
+  openStorage,
   RaftNode,
   type RaftNodeEvents,
   type StateMachine,
@@ -131,6 +133,11 @@ export function createReplica(directory: string): FileIdentity {
   return createStorage(storageOptions(directory, []));
 }
 
+/** As a start opens it. */
+export function openOnlyStorage({ directory, recorded }: StartOptions): Storage {
+  return openStorage({ ...storageOptions(directory, []), defersCheck: true }, recorded);
+}
+
 function storageOptions(directory: string, warnings: string[]) {
   return {
     directory,
@@ -206,6 +213,13 @@ export class ReplicaOnDisk {
 
   get baseIndex(): number {
     return this.#storage.journal.baseIndex;
+  }
+
+  /** Resolves when the whole log has been checked. Rejects when the replica fails before. */
+  async untilChecked(): Promise<void> {
+    while (this.#storage.journal.uncheckedAfter(0) !== undefined) {
+      await Promise.race([sleep(5), this.#failure.promise]);
+    }
   }
 
   /** The values of all keys, in the order of the `Ledger`. */

@@ -3,7 +3,8 @@
 // What it breaks: bits, bytes and sectors of the log, the vote file, the snapshots, the database
 // and its marker, on real files; and it cuts files off. What it checks: each start has the state of
 // before, or refuses with a reason that says which file it is; and a refusal changes nothing, so
-// that with the good bytes back the replica starts.
+// that with the good bytes back the replica starts. Damage to a payload in an old segment of the
+// log may stop the replica shortly after its start instead.
 //
 // Two things cannot be told, and are left out. Damage to the very last frame of the log looks like
 // a write that was under way: that frame may be gone, and only that. Where several frames at the
@@ -39,6 +40,7 @@ import {
   createReplica,
   identity,
   Ledger,
+  openOnlyStorage,
   Refused,
   ReplicaOnDisk,
   type StartOptions,
@@ -136,6 +138,19 @@ describe('A replica whose files are damaged [slow]', () => {
       assert(isEither, 'It is neither the state of before nor the one without the last frame');
     });
     if (verdicts.size < 2) assert.equal(seedsToRun(2).length, 1, 'All of one kind proves little');
+  });
+
+  it('finds a damaged payload in an old segment after the start, and keeps the log', async () => {
+    // `killed` has entries that live.db lacks, as just before a write-back.
+    for (const original of [stopped, killed]) {
+      const copy = copyOf(original, true);
+      const path = damageOldPayload(copy.directory);
+      const { journal, voteFile } = openOnlyStorage(copy);
+      assert(journal.lastIndex >= original.ledger.lastIndex);
+      journal.closeSync();
+      voteFile.closeSync();
+      await assertRefused(await startIn(copy), copy, original, [path]);
+    }
   });
 
   it('notices a lost end of its log while the state is there', async () => {
@@ -269,6 +284,7 @@ async function startIn(copy: StartOptions): Promise<Outcome> {
   }
   try {
     const { values, startedFrom: from } = replica;
+    await replica.untilChecked();
     await replica.stop();
     return { values, startedFrom: from };
   } catch (error) {
@@ -319,6 +335,18 @@ function damageLog(random: Random, directory: string): LogDamage {
   }
   damageUnused(random, pick(random, all));
   return { path, expected: 'right' };
+}
+
+/** In the oldest segment without copies of frames, which a start does not read in full. */
+function damageOldPayload(directory: string): string {
+  const frames = segmentPaths(directory)
+    .map((path) => framesOf(path).filter(({ firstIndex }) => firstIndex !== undefined))
+    .find((each) => new Set(each.map(({ firstIndex }) => firstIndex)).size === each.length)!;
+  const { path, end } = frames[1]!;
+  const bytes = fs.readFileSync(path);
+  bytes[end - 1]! ^= 1;
+  fs.writeFileSync(path, bytes);
+  return path;
 }
 
 /** The padding behind a frame, or what is behind the last one of its segment. */

@@ -18,7 +18,7 @@ interface Story {
 }
 
 function open(disk: Disk): Journal {
-  return openJournal(disk, { maxSegmentFileSize: segmentBytes });
+  return openJournal(disk, { maxSegmentFileSize: segmentBytes, defersCheck: true });
 }
 
 /** Appends, but does not wait for a callback that never comes. */

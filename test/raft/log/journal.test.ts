@@ -399,6 +399,19 @@ describe('Journal', () => {
       return names(disk).filter((name) => name.startsWith('spare'));
     }
 
+    it('keeps more spares for a longer log, until the log is short again', () => {
+      const disk = new Disk();
+      const journal = openJournal(disk, { maxSegmentFileSize: 16 * KiB });
+      for (const each of entriesOf(1, 60, 1)) append(disk, journal, [each]);
+      journal.keepSpares(12 * 16 * KiB);
+      journal.compactTo(60);
+      disk.drain();
+      assert.equal(spares(disk).length, 12);
+      journal.keepSpares(0);
+      disk.drain();
+      assert.equal(spares(disk).length, 8);
+    });
+
     it('makes no new file while what a snapshot freed is there', () => {
       const disk = new Disk();
       const journal = openJournal(disk, { maxSegmentFileSize: segmentBytes });

@@ -8,7 +8,7 @@ import type { EntryKind } from '../../../raft/core/index.js';
 import type { Entry } from '../../../raft/entry.js';
 import { RaftError, type RaftErrorCode } from '../../../raft/errors.js';
 import type { ReplicaIdentity } from '../../../raft/identity.js';
-import { Journal } from '../../../raft/log/index.js';
+import { Journal, type JournalOptions } from '../../../raft/log/index.js';
 import { FaultyFiles } from '../../faults/faulty-files.js';
 import { randomBytes, seededRandom } from '../../faults/seeded-random.js';
 
@@ -65,10 +65,15 @@ export interface OpenOptions {
   readonly warnings?: string[];
   /** Known to have been durable. */
   readonly durableFrames?: number;
+  readonly defersCheck?: boolean;
 }
 
 export function openJournal(disk: Disk, options: OpenOptions = {}): Journal {
-  return Journal.open({
+  return Journal.open(journalOptions(disk, options));
+}
+
+export function journalOptions(disk: Disk, options: OpenOptions): JournalOptions {
+  return {
     directory: logDirectory,
     identity: options.identity ?? identity,
     files: disk.files,
@@ -76,8 +81,9 @@ export function openJournal(disk: Disk, options: OpenOptions = {}): Journal {
     maxSegmentFileSize: options.maxSegmentFileSize ?? 32 * 1024,
     mustExist: options.mustExist ?? false,
     durableFrames: options.durableFrames,
+    defersCheck: options.defersCheck,
     onWarning: (text) => options.warnings?.push(text),
-  });
+  };
 }
 
 export function segmentFile(number: number): string {

@@ -17,6 +17,8 @@ class World {
   /** Indexes, oldest first. */
   snapshots: number[] = [];
   followers: Follower[] = [];
+  isPostponed = false;
+  spareBytes: number | undefined;
   readonly #compaction: Compaction;
 
   constructor() {
@@ -27,6 +29,9 @@ class World {
       },
       lastIndex: 100,
       bytesBehind: (index) => 100 - index,
+      keepSpares: (logBytes) => {
+        this.spareBytes = logBytes;
+      },
       compactTo: (index: number) => {
         this.baseIndex = index;
         return index;
@@ -76,8 +81,13 @@ class World {
       membershipAt: (index) => ({ index, voters: [], learners: [] }),
       whyNot: () => undefined,
       whyNoRoom: () => undefined,
+      postponesSnapshot: () => this.isPostponed,
       onEvent: () => {},
     });
+  }
+
+  maybeTakeSnapshot(): void {
+    this.#compaction.maybeTakeSnapshot();
   }
 
   /** Takes a snapshot of entry 100. Returns where the log begins afterwards. */
@@ -100,6 +110,15 @@ describe('Compaction', () => {
 
   it('cuts the log up to the snapshot that it has taken', () => {
     assert.equal(world.compact(), 100);
+  });
+
+  it('lets the owner postpone a snapshot, and then keeps spares for a log of that size', () => {
+    world.isPostponed = true;
+    world.maybeTakeSnapshot();
+    assert.deepEqual(world.snapshots, []);
+    world.isPostponed = false;
+    world.maybeTakeSnapshot();
+    assert.deepEqual([world.snapshots, world.spareBytes], [[100], 100]);
   });
 
   it('keeps what the oldest snapshot lacks', () => {

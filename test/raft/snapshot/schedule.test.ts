@@ -55,6 +55,17 @@ describe('SnapshotSchedule', () => {
     assert.equal(schedule.whyDue({ ...taken, appliedIndex: 10 }), 'the last one is old');
   });
 
+  it('postpones only one that is due by the size of the log', () => {
+    schedule = new SnapshotSchedule(options, clock, () => true);
+    const grown = { ...state, logBytes: 999 * MiB };
+    assert.equal(schedule.whyDue(grown), undefined);
+    assert.equal(schedule.postponedBytes, 999 * MiB);
+    clock.ms = hourMs;
+    assert.equal(schedule.whyDue(grown), 'the last one is old');
+    schedule.whyDue({ ...state, newest: manifest(9, 1000, clock.wallMs()) });
+    assert.equal(schedule.postponedBytes, 0);
+  });
+
   it('wants none before anything was applied, however long the log is', () => {
     clock.ms = 9 * hourMs;
     const nothing = { ...state, appliedIndex: 0, logBytes: 999 * MiB };
