@@ -1,8 +1,8 @@
 // Which values stay in memory when not all of them fit.
 //
 // All names and large collections are in memory, and strings and small collections while there is
-// room. Beyond that, those that were not used lately are left to live.db. The keys are visited in a circle, and a value that was read since the
-// last visit stays for another round
+// room. Beyond that, those that were not used lately are left to live.db. The keys are visited in a
+// circle, and a value that was read since the last visit stays for another round
 // (https://en.wikipedia.org/wiki/Page_replacement_algorithm#Clock).
 //
 // Only values that live.db has unchanged may be dropped. So nothing is dropped while a write-back
