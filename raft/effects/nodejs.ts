@@ -54,6 +54,7 @@ class Beats {
       beat.dueMs = multipleAfter(nowMs + ms / 2, ms);
       due.push(beat);
     }
+    // Equal to no time, so that the timer is set again even if it has fired early.
     this.#timerDueMs = Number.NaN;
     this.#setTimer();
     for (const { listeners } of due) {

@@ -56,15 +56,20 @@ export async function compareWithPagedOut(
   for (const machine of [paged.machine, steady]) machine.close();
 }
 
-/** Its clock stands still, so that values are dropped without pauses. */
+/** Its clock is slow, so that values are dropped in few turns. */
 export function withMemory(limitBytes: number) {
-  return { memory: new MemoryBudget(limitBytes), clock: { monotonicMs: () => 0 } };
+  let nowMs = 0;
+  const monotonicMs = (): number => {
+    nowMs += 0.02;
+    return nowMs;
+  };
+  return { memory: new MemoryBudget(limitBytes), clock: { monotonicMs } };
 }
 
 /** Lets a machine `withMemory` drop what it can. */
 export async function pageOut(machine: SqliteStateMachine): Promise<void> {
   machine.save();
-  for (let turn = 0; turn < 3; turn++) await new Promise((resolve) => setImmediate(resolve));
+  for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setImmediate(resolve));
 }
 
 /** A restart finds out again what is due when. */
