@@ -77,7 +77,7 @@ export class WriteBackPace implements WriteBackSchedule {
   readonly #limits: WriteBackLimits;
   readonly #begin: () => void;
   /** The share of the limits at which the next write-back begins. */
-  #share = 1;
+  #share: number;
   /** The replica has started or was idle, and so probably were the others. */
   #isFirstInterval = true;
   #unsavedBytes = 0;
@@ -92,6 +92,7 @@ export class WriteBackPace implements WriteBackSchedule {
     this.#options = options;
     this.#limits = options.limits ?? limitsDefault;
     this.#begin = begin;
+    this.#share = this.#chooseShare();
   }
 
   get isImminent(): boolean {
@@ -112,6 +113,7 @@ export class WriteBackPace implements WriteBackSchedule {
   /** A write-back has begun that includes everything applied so far. */
   onBegun(): void {
     this.stop();
+    this.#share = this.#chooseShare();
     this.#unsavedBytes = 0;
     this.#longBytes = 0;
     this.#repeatedBytes = 0;
@@ -138,8 +140,11 @@ export class WriteBackPace implements WriteBackSchedule {
     return this.#unsavedBytes - free;
   }
 
+  #chooseShare(): number {
+    return randomShareMin + (1 - randomShareMin) * this.#options.random();
+  }
+
   #beginInterval(): void {
-    this.#share = randomShareMin + (1 - randomShareMin) * this.#options.random();
     if (this.#isFirstInterval) this.#share *= 1 - this.position();
     this.#isFirstInterval = false;
     this.#firstMs = this.#options.clock.monotonicMs();
