@@ -243,7 +243,7 @@ export {
   SqliteStateMachine,
 } from './state-machine.js';
 export { MemoryBudget } from './value-memory.js';
-export { isMatchAll, matchesGlob } from './values/glob.js';
+export { isMatchAll, matchesGlob, matchGlobInSlices } from './values/glob.js';
 export {
   longShareFree,
   unsavedBytesMax,

@@ -146,7 +146,15 @@ function specReply(type: string, fields: readonly (readonly [string, number | st
   ]);
 }
 
+/** Building all of them again for each COMMAND DOCS causes long garbage collections. */
+const commandDocs = new WeakMap<DescribedCommand, [Reply, Reply]>();
+
 function commandDoc(command: DescribedCommand): [Reply, Reply] {
+  if (!commandDocs.has(command)) commandDocs.set(command, buildDoc(command));
+  return commandDocs.get(command)!;
+}
+
+function buildDoc(command: DescribedCommand): [Reply, Reply] {
   const { subcommands = [] } = command;
   const given = command.arguments ?? [];
   return [

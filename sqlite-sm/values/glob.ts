@@ -64,6 +64,36 @@ export function matchesGlob(
   return p === pattern.length;
 }
 
+const stepsOfSlice = 50_000;
+
+/** As `matchesGlob`, for a long text. Yields the number of its steps from time to time. */
+export function* matchGlobInSlices(
+  pattern: Uint8Array,
+  text: Uint8Array,
+): Generator<number, boolean> {
+  if (text.length === 0) return pattern.length === 0;
+  let [p, t, retryPattern, retryText, steps] = [0, 0, -1, 0, 0];
+  while (t < text.length) {
+    if (steps >= stepsOfSlice) {
+      yield steps;
+      steps = 0;
+    }
+    if (pattern[p] === star) {
+      retryPattern = ++p;
+      retryText = t;
+      if (p === pattern.length) return true;
+      continue;
+    }
+    steps += elementEnd(pattern, p) - p;
+    const next = p < pattern.length ? matchOne(pattern, p, text[t] as number) : -1;
+    if (next < 0 && retryPattern < 0) return false;
+    p = next < 0 ? retryPattern : next;
+    t = next < 0 ? ++retryText : t + 1;
+  }
+  while (pattern[p] === star) p++;
+  return p === pattern.length;
+}
+
 /** A class is as long as its members. */
 function elementEnd(pattern: Uint8Array, p: number): number {
   if (pattern[p] !== openingBracket) return p + 1;

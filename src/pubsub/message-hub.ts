@@ -21,6 +21,7 @@ import {
   readMessage,
   readQuestion,
 } from './frames.js';
+import { Gathered, OrderedAnswers } from './late-answers.js';
 import { OpenQuestions } from './open-questions.js';
 import { ServerLink, type ServerLinkOptions, serverTickMs } from './server-link.js';
 
@@ -79,18 +80,21 @@ export class MessageHub implements MessageExchange {
   // ---------------------------------------------------------------------------- to other ports
 
   #publish(from: ExchangePort, message: Message, done?: (receivers: number) => void): void {
-    let receivers = this.#deliver(message, from);
-    if (!this.#hasOthers) return done?.(receivers);
-    const number =
-      done === undefined
-        ? 0
-        : this.#expectAnswers(
-            (count) => {
-              receivers += Number(count);
-            },
-            () => done(receivers),
-          );
-    this.#send(messageFrame(number, message));
+    const counts = new Gathered<number>((all) => done?.(sum(all)));
+    for (const port of this.#ports) if (port !== from) port.deliver(message, counts.expect());
+    if (this.#hasOthers) {
+      const number = done === undefined ? 0 : this.#expectCounts(counts.expect());
+      this.#send(messageFrame(number, message));
+    }
+    counts.close();
+  }
+
+  #expectCounts(done: (receivers: number) => void): number {
+    const counts: number[] = [];
+    return this.#expectAnswers(
+      (count) => counts.push(Number(count)),
+      () => done(sum(counts)),
+    );
   }
 
   #ask(
@@ -98,27 +102,19 @@ export class MessageHub implements MessageExchange {
     question: readonly Buffer[],
     done: (answers: readonly Reply[]) => void,
   ): void {
-    const answers = this.#answersHere(question, from);
-    if (!this.#hasOthers) return done(answers);
+    const elsewhere: Reply[] = [];
+    const here = new Gathered<Reply>((all) => done([...all, ...elsewhere]));
+    for (const port of this.#ports) if (port !== from) port.answer(question, here.expect());
+    if (!this.#hasOthers) return here.close();
     const number = this.#expectAnswers(
       (ofServer) => {
         const isAnswer = Array.isArray(ofServer) && ofServer.every(Array.isArray);
         if (!isAnswer) throw new FrameError('an answer is none');
-        for (const answer of ofServer as readonly Reply[]) answers.push(answer);
+        for (const answer of ofServer as readonly Reply[]) elsewhere.push(answer);
       },
-      () => done(answers),
+      () => here.close(),
     );
     this.#send(questionFrame(number, question));
-  }
-
-  #deliver(message: Message, from?: ExchangePort): number {
-    let receivers = 0;
-    for (const port of this.#ports) if (port !== from) receivers += port.deliver(message);
-    return receivers;
-  }
-
-  #answersHere(question: readonly Buffer[], from?: ExchangePort): Reply[] {
-    return [...this.#ports].filter((port) => port !== from).map((port) => port.answer(question));
   }
 
   /** Returns the number of the question, or 0 when no server can be asked. */
@@ -195,43 +191,55 @@ export class MessageHub implements MessageExchange {
     this.#accepted.set(from, connection);
     this.#links.get(from)?.hurry();
     const reader = new FrameReader();
+    const answers = new OrderedAnswers((bytes) => {
+      if (this.#accepted.get(from) === connection) connection.write([bytes], ignore);
+    });
     connection.onClose(() => {
       if (this.#accepted.get(from) === connection) this.#accepted.delete(from);
     });
     connection.onData((chunk) => {
       if (this.#accepted.get(from) !== connection) return;
-      const answers: Buffer[] = [];
+      answers.hold();
       try {
-        reader.feed(chunk, (frame) => {
-          const answer = this.#onFrame(frame);
-          if (answer !== undefined) answers.push(answer);
-        });
+        reader.feed(chunk, (frame) => this.#onFrame(frame, answers));
       } catch (error) {
         if (!(error instanceof FrameError || error instanceof MalformedReplyError)) throw error;
         const { message: reason } = error;
         this.#options.onEvent('warn', 'closing a connection for messages', { reason });
         return connection.destroy();
       }
-      if (answers.length > 0) connection.write([Buffer.concat(answers)], ignore);
+      answers.release();
     });
   }
 
-  #onFrame(frame: Frame): Buffer | undefined {
+  #onFrame(frame: Frame, answers: OrderedAnswers): void {
     const { kind, number } = frame;
     switch (kind) {
       case messageKind.message:
       case messageKind.shardMessage: {
-        const receivers = this.#deliver(readMessage(frame));
-        return number === 0 ? undefined : answerFrame(number, receivers);
+        const message = readMessage(frame);
+        const answer = number === 0 ? undefined : answers.expect();
+        const counts = new Gathered<number>((all) => answer?.(answerFrame(number, sum(all))));
+        for (const port of this.#ports) port.deliver(message, counts.expect());
+        return counts.close();
       }
-      case messageKind.question:
-        return answerFrame(number, this.#answersHere(readQuestion(frame)));
+      case messageKind.question: {
+        const question = readQuestion(frame);
+        const answer = answers.expect();
+        const here = new Gathered<Reply>((all) => answer(answerFrame(number, all)));
+        for (const port of this.#ports) port.answer(question, here.expect());
+        return here.close();
+      }
       case messageKind.ping:
-        return pongFrame();
+        return answers.sendFirst(pongFrame());
       default:
         throw new FrameError(`a server sends a frame of kind ${kind}`);
     }
   }
+}
+
+function sum(counts: readonly number[]): number {
+  return counts.reduce((total, count) => total + count, 0);
 }
 
 function ignore(): void {}

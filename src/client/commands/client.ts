@@ -103,7 +103,7 @@ function* tracking(
   session: Session,
   args: readonly Buffer[],
 ): Steps<Reply> {
-  const mode = parseTracking(context, args);
+  const mode = yield* parseTracking(context, args);
   if ('kind' in mode) return mode;
   if (mode.prefixes.size > 1) yield;
   const isOn = parseSwitch(args[2]!);
@@ -124,12 +124,13 @@ function* tracking(
   return okReply;
 }
 
-function parseTracking(
+function* parseTracking(
   context: ServerContext,
   args: readonly Buffer[],
-): ClientTracking | ErrorReply {
+): Steps<ClientTracking | ErrorReply> {
   const mode = new ClientTracking();
-  for (let at = 3; at < args.length; at += 1) {
+  for (let at = 3, count = 1; at < args.length; at += 1, count += 1) {
+    if (count % prefixesOfStep === 0) yield;
     const value = args[at + 1];
     const option = lowerCase(args[at]!);
     if (option === 'redirect' && value !== undefined) {

@@ -7,13 +7,36 @@ import { errorReply, type Reply, severalReplies } from '../../../resp/index.js';
 import { arg, type CommandKeys, keySlot } from '../../../sqlite-sm/index.js';
 import type { SubscriptionKind } from '../connection/client-subscriptions.js';
 import type { Session } from '../connection/session.js';
+import { finish, type Steps } from '../connection/steps.js';
 import { crossSlotReply, movedReply, slotNotServedReply } from '../error-replies.js';
 import type { ServerContext } from '../server-context.js';
 import type { Message } from '../subscriptions/message-exchange.js';
 import { container, helpRow } from './containers.js';
 import { refusalOfPattern } from './patterns.js';
 import { isOpenSubscription } from './sentinel-access.js';
-import type { RunEverywhere, ServerCommand, Subcommands } from './table.js';
+import type { RunEverywhere, ServerCommand, Subcommand, Subcommands } from './table.js';
+
+type Begin = (
+  context: ServerContext,
+  args: readonly Buffer[],
+  done: (reply: Reply) => void,
+) => void;
+
+/** For a command whose reply may be queued behind the matching of many patterns. */
+function queued(begin: Begin): Pick<Subcommand, 'run' | 'steps'> {
+  function* steps(context: ServerContext, _: Session, args: readonly Buffer[]): Steps<Reply> {
+    let result: Reply | undefined;
+    begin(context, args, (reply) => {
+      result = reply;
+    });
+    while (result === undefined) {
+      yield;
+      context.subscriptions.advance();
+    }
+    return result;
+  }
+  return { steps, run: (...call) => finish(steps(...call)) };
+}
 
 // ------------------------------------------------------------------------------ subscribing
 
@@ -58,14 +81,15 @@ function messageOf(args: readonly Buffer[], isSharded: boolean): Message {
   return { channel: args[1]!, text: args[2]!, isSharded };
 }
 
-function publish({ subscriptions }: ServerContext, _session: Session, args: readonly Buffer[]) {
-  return subscriptions.publish(messageOf(args, false));
-}
+const publish = queued(({ subscriptions }, args, done) =>
+  subscriptions.publish(messageOf(args, false), done),
+);
 
-function spublish(context: ServerContext, _session: Session, args: readonly Buffer[]): Reply {
+const spublish = queued((context, args, done) => {
   const refusal = refusalOfSlots(context, [args[1]!]);
-  return refusal ?? context.subscriptions.publish(messageOf(args, true));
-}
+  if (refusal === undefined) context.subscriptions.publish(messageOf(args, true), done);
+  else done(refusal);
+});
 
 function publishEverywhere(isSharded: boolean): NonNullable<ServerCommand['runEverywhere']> {
   return ({ subscriptions }, _session, args, done) =>
@@ -87,14 +111,16 @@ const helpLines = [
   '    Count the subscribers of each given shard channel.',
 ];
 
-function answerHere(context: ServerContext, _session: Session, args: readonly Buffer[]): Reply {
-  return context.subscriptions.answer(args.slice(1));
-}
+const answerHere = queued(({ subscriptions }, args, done) =>
+  subscriptions.answer(args.slice(1), done),
+);
 
 /** CHANNELS and SHARDCHANNELS take one pattern at most. */
-function namesHere(context: ServerContext, session: Session, args: readonly Buffer[]): Reply {
-  return refusalOfNames(args) ?? answerHere(context, session, args);
-}
+const namesHere = queued(({ subscriptions }, args, done) => {
+  const refusal = refusalOfNames(args);
+  if (refusal === undefined) subscriptions.answer(args.slice(1), done);
+  else done(refusal);
+});
 
 function refusalOfNames(args: readonly Buffer[]): Reply | undefined {
   return args.length > 3 ? tooMany(args) : args[2] && refusalOfPattern(args[2]);
@@ -152,7 +178,7 @@ const subcommands: Subcommands = {
     arity: -2,
     arguments: [arg.pattern('pattern', arg.optional)],
     summary: 'Return the channels that have subscribers.',
-    run: namesHere,
+    ...namesHere,
     runEverywhere: namesEverywhere,
   },
   help: helpRow('pubsub', '6.2.0', helpLines),
@@ -169,7 +195,7 @@ const subcommands: Subcommands = {
     arity: -2,
     arguments: [arg.string('channel', arg.optionalMultiple)],
     summary: 'Count the subscribers of each given channel.',
-    run: answerHere,
+    ...answerHere,
     runEverywhere: numsubEverywhere,
   },
   shardchannels: {
@@ -178,7 +204,7 @@ const subcommands: Subcommands = {
     arguments: [arg.pattern('pattern', arg.optional)],
     since: '7.0.0',
     summary: 'Return the shard channels that have subscribers.',
-    run: namesHere,
+    ...namesHere,
     runEverywhere: namesEverywhere,
   },
   shardnumsub: {
@@ -187,7 +213,7 @@ const subcommands: Subcommands = {
     arguments: [arg.string('shardchannel', arg.optionalMultiple)],
     since: '7.0.0',
     summary: 'Count the subscribers of each given shard channel.',
-    run: answerHere,
+    ...answerHere,
     runEverywhere: numsubEverywhere,
   },
 };
@@ -247,7 +273,7 @@ export const pubsubCommands = [
     since: '2.0.0',
     summary: 'Send a message to the subscribers of a channel.',
     complexity: 'O(N + M) for N subscribers, M patterns',
-    run: publish,
+    ...publish,
     runEverywhere: publishEverywhere(false),
   },
   container({
@@ -276,7 +302,7 @@ export const pubsubCommands = [
     since: '7.0.0',
     summary: 'Send a message to the subscribers of a shard channel.',
     complexity: 'O(N) for N subscribers',
-    run: spublish,
+    ...spublish,
     runEverywhere: publishEverywhere(true),
   },
   {

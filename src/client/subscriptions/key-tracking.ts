@@ -16,7 +16,7 @@
 // lost its leader or its state was replaced, or the proxy has lost the leader of a group.
 
 import { isErrorReply, pushReply, type Reply } from '../../../resp/index.js';
-import { mayKnowKey } from '../../../sqlite-sm/index.js';
+import { mayKnowKey, type Permissions } from '../../../sqlite-sm/index.js';
 import { type ClientTracking, invalidationOf } from '../connection/client-tracking.js';
 import type { PendingCommand } from '../connection/pending-command.js';
 import type { Session } from '../connection/session.js';
@@ -308,8 +308,30 @@ export class KeyTracking {
   }
 }
 
-/** Who has no right to a key must not learn of it either. */
-function readable({ permissions }: Session, names: readonly string[]): readonly string[] {
-  if (permissions === undefined) return names;
+/** Bytes of keys times key patterns of a user: some tens of milliseconds at worst. */
+const comparedBytesMax = 2_000_000;
+
+/** By a list of keys that goes to many clients, and their user. */
+const filtered = new WeakMap<readonly string[], Map<Permissions, readonly string[] | null>>();
+
+/**
+ * Who has no right to a key must not learn of it either. Null: checking would hold up other
+ * clients, so this one must forget all keys.
+ */
+function readable({ permissions }: Session, names: readonly string[]): readonly string[] | null {
+  if (permissions === undefined || permissions.some(({ keys }) => keys === 'all')) return names;
+  if (names.length === 1) return filter(permissions, names);
+  const byUser = filtered.get(names) ?? new Map<Permissions, readonly string[] | null>();
+  filtered.set(names, byUser);
+  if (!byUser.has(permissions)) {
+    const patternCount = permissions.reduce((sum, { keys }) => sum + keys.length, 0);
+    const byteLength = names.reduce((sum, name) => sum + name.length + 1, 0);
+    const isCostly = patternCount * byteLength > comparedBytesMax;
+    byUser.set(permissions, isCostly ? null : filter(permissions, names));
+  }
+  return byUser.get(permissions) ?? null;
+}
+
+function filter(permissions: Permissions, names: readonly string[]): readonly string[] {
   return names.filter((name) => mayKnowKey(permissions, Buffer.from(name, 'latin1')));
 }

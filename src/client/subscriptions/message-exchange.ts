@@ -13,10 +13,10 @@ export interface Message {
 
 /** A port, as the exchange sees it. */
 export interface ExchangePort {
-  /** Returns the number of clients that get the message. */
-  deliver(message: Message): number;
+  /** `done` gets the number of clients that get the message, usually at once. */
+  deliver(message: Message, done: (receivers: number) => void): void;
   /** See `Subscriptions.answer`. */
-  answer(question: readonly Buffer[]): Reply;
+  answer(question: readonly Buffer[], done: (answer: Reply) => void): void;
 }
 
 /** The exchange, as a port sees it. */

@@ -4,14 +4,18 @@
 //                       └─▶ exchange ─▶ `deliver` of every other port, here and at other servers
 //
 // Messages are not stored. A client that is not connected, or reads too slowly, misses them.
+//
+// Matching a channel against very many patterns takes several turns of the event loop. Later
+// messages queue behind it, so their order is kept.
 
 import type { Timers } from '../../../raft/index.js';
 import { pushReply, type Reply } from '../../../resp/index.js';
-import { keySlot, matchesGlob } from '../../../sqlite-sm/index.js';
+import { keySlot, matchesGlob, matchGlobInSlices } from '../../../sqlite-sm/index.js';
 import { ClientSubscriptions, type SubscriptionKind } from '../connection/client-subscriptions.js';
 import type { Session } from '../connection/session.js';
 import { SharedReply } from '../connection/shared-reply.js';
 import type { ExchangeMember, ExchangePort, Message, MessageExchange } from './message-exchange.js';
+import { type Job, PacedQueue } from './paced-queue.js';
 import { TurnEndFlush } from './turn-end-flush.js';
 
 const confirmations = {
@@ -25,6 +29,17 @@ interface Subscribers {
   readonly sessions: Set<Session>;
 }
 
+/** In the unit of `PacedQueue`: the work for a name besides its bytes, and for a match. */
+const workOfName = 32;
+const workOfMatch = 200;
+/** A comparison that may take more is made in slices. */
+const workOfSlice = 50_000;
+
+/** The memory of a queued job besides its message. */
+const jobBytes = 512;
+
+const ignore = (): void => {};
+
 export class Subscriptions implements ExchangePort {
   /** At a proxy: answers other questions than those about channels, for other proxies. */
   answerOther: (question: readonly Buffer[]) => Reply = () => [];
@@ -33,6 +48,9 @@ export class Subscriptions implements ExchangePort {
   /** For replies that are written outside of the turns of their clients. */
   readonly flushes: TurnEndFlush;
   readonly #exchange: ExchangeMember;
+  readonly #queue: PacedQueue;
+  /** The sum of `retriedBytes` over the patterns. */
+  #retriedBytes = 0;
   readonly #subscribers: Readonly<Record<SubscriptionKind, Map<string, Subscribers>>> = {
     channel: new Map(),
     pattern: new Map(),
@@ -41,11 +59,17 @@ export class Subscriptions implements ExchangePort {
 
   constructor(exchange: MessageExchange, timers: Pick<Timers, 'atTurnEnd'>) {
     this.flushes = new TurnEndFlush(timers);
+    this.#queue = new PacedQueue(timers);
     this.#exchange = exchange.join(this);
   }
 
   stop(): void {
     this.#exchange.leave();
+  }
+
+  /** Continues queued work for a client that waits for it, within that client's turn. */
+  advance(): void {
+    this.#queue.step();
   }
 
   /** The number of different names that have subscribers here. */
@@ -66,6 +90,7 @@ export class Subscriptions implements ExchangePort {
       // The name is copied, because it keeps what the client has sent in memory.
       subscribers = { name: Buffer.from(name), sessions: new Set() };
       all.set(key, subscribers);
+      if (kind === 'pattern') this.#retriedBytes += retriedBytes(name);
     }
     subscribers.sessions.add(session);
     return confirmation(kind, 'subscribed', subscribers.name, session);
@@ -115,45 +140,81 @@ export class Subscriptions implements ExchangePort {
     const { subscriptions } = session;
     if (subscriptions?.[kind].delete(key) !== true) return;
     if (subscriptions.count === 0) session.subscriptions = undefined;
-    const { sessions } = this.#subscribers[kind].get(key)!;
+    const { name, sessions } = this.#subscribers[kind].get(key)!;
     sessions.delete(session);
-    if (sessions.size === 0) this.#subscribers[kind].delete(key);
+    if (sessions.size > 0) return;
+    this.#subscribers[kind].delete(key);
+    if (kind === 'pattern') this.#retriedBytes -= retriedBytes(name);
   }
 
   // ---------------------------------------------------------------------------- messages
 
-  /** Sends a message to all subscribers of the cluster. Returns how many of them are here. */
-  publish(message: Message): number {
+  /** Sends a message to all subscribers of the cluster. `done` gets the number of those here. */
+  publish(message: Message, done: (receivers: number) => void = ignore): void {
     this.#exchange.publish(message);
-    return this.deliver(message);
+    this.deliver(message, done);
   }
 
   /** The same. `done` gets the number of all of them, as far as is known within a second. */
   publishAndCount(message: Message, done: (receivers: number) => void): void {
-    const here = this.deliver(message);
-    this.#exchange.publish(message, (elsewhere) => done(here + elsewhere));
+    let first: number | undefined;
+    const add = (receivers: number): void => {
+      if (first === undefined) first = receivers;
+      else done(first + receivers);
+    };
+    this.deliver(message, add);
+    this.#exchange.publish(message, add);
   }
 
   /** Sends a message to the subscribers at this port alone. */
-  deliver(message: Message): number {
-    return !message.isSharded && this.isReserved(message.channel) ? 0 : this.deliverOwn(message);
+  deliver(message: Message, done: (receivers: number) => void = ignore): void {
+    if (!message.isSharded && this.isReserved(message.channel)) done(0);
+    else this.deliverOwn(message, done);
   }
 
   /** The same for a message of this port itself, whose channel may be reserved. */
-  deliverOwn({ channel, text, isSharded }: Message): number {
-    const { channel: channels, pattern: patterns, shard } = this.#subscribers;
-    let count = 0;
-    const subscribers = (isSharded ? shard : channels).get(channel.toString('latin1'));
-    if (subscribers !== undefined) {
-      const kind = isSharded ? 'smessage' : 'message';
-      count += this.#send(subscribers, pushReply([kind, subscribers.name, text]));
+  deliverOwn(message: Message, done: (receivers: number) => void = ignore): void {
+    const { channel, text, isSharded } = message;
+    const patterns = this.#subscribers.pattern;
+    const workOfPattern = workOfName + text.length / 64;
+    const work = isSharded
+      ? 0
+      : patterns.size * workOfPattern + this.#retriedBytes * channel.length;
+    if (!this.#queue.admits(work)) {
+      const copy = { channel: Buffer.from(channel), text: Buffer.from(text), isSharded };
+      const byteLength = channel.length + text.length + jobBytes;
+      return this.#queue.add(this.#deliverInSlices(copy, done), byteLength);
     }
-    if (isSharded || patterns.size === 0) return count;
+    let count = this.#sendToChannel(message);
+    if (isSharded || patterns.size === 0) return done(count);
     for (const matching of patterns.values()) {
-      if (!matchesGlob(matching.name, channel)) continue;
-      count += this.#send(matching, pushReply(['pmessage', matching.name, channel, text]));
+      if (matchesGlob(matching.name, channel)) count += this.#sendToPattern(matching, message);
     }
-    return count;
+    done(count);
+  }
+
+  *#deliverInSlices(message: Message, done: (receivers: number) => void): Job {
+    const { channel, text, isSharded } = message;
+    let count = this.#sendToChannel(message);
+    yield count * workOfMatch;
+    for (const matching of isSharded ? [] : this.#subscribers.pattern.values()) {
+      if (!(yield* matches(matching.name, channel))) continue;
+      count += this.#sendToPattern(matching, message);
+      yield workOfMatch + (channel.length + text.length) / 8;
+    }
+    done(count);
+  }
+
+  #sendToChannel({ channel, text, isSharded }: Message): number {
+    const all = this.#subscribers[isSharded ? 'shard' : 'channel'];
+    const subscribers = all.get(channel.toString('latin1'));
+    if (subscribers === undefined) return 0;
+    const kind = isSharded ? 'smessage' : 'message';
+    return this.#send(subscribers, pushReply([kind, subscribers.name, text]));
+  }
+
+  #sendToPattern(subscribers: Subscribers, { channel, text }: Message): number {
+    return this.#send(subscribers, pushReply(['pmessage', subscribers.name, channel, text]));
   }
 
   #send({ sessions }: Subscribers, reply: Reply): number {
@@ -174,37 +235,46 @@ export class Subscriptions implements ExchangePort {
    * - `channels [pattern]`, `shardchannels [pattern]`, `patterns`: the names that have subscribers;
    * - `numsub name …`, `shardnumsub name …`: each name with the number of its subscribers.
    */
-  answer(words: readonly Buffer[]): Reply {
+  answer(words: readonly Buffer[], done: (answer: Reply) => void): void {
     const [question, ...names] = words;
     switch (question!.toString('latin1').toLowerCase()) {
       case 'channels':
-        return this.#names('channel', names[0]);
+        return this.#findNames('channel', names[0], done);
       case 'shardchannels':
-        return this.#names('shard', names[0]);
+        return this.#findNames('shard', names[0], done);
       case 'patterns':
-        return this.#names('pattern', undefined);
+        return this.#findNames('pattern', undefined, done);
       case 'numsub':
-        return this.#counts('channel', names);
+        return done(this.#counts('channel', names));
       case 'shardnumsub':
-        return this.#counts('shard', names);
+        return done(this.#counts('shard', names));
       default:
-        return this.answerOther(words);
+        return done(this.answerOther(words));
     }
   }
 
   /** `done` gets the answers of all ports, beginning with this one. */
   ask(question: readonly Buffer[], done: (answers: readonly Reply[]) => void): void {
-    const own = this.answer(question);
-    this.askOthers(question, (others) => done([own, ...others]));
+    const copy = question.map((word) => Buffer.from(word));
+    this.answer(question, (own) => this.askOthers(copy, (others) => done([own, ...others])));
   }
 
   askOthers(question: readonly Buffer[], done: (answers: readonly Reply[]) => void): void {
     this.#exchange.ask(question, done);
   }
 
-  #names(kind: SubscriptionKind, pattern: Buffer | undefined): Buffer[] {
-    const names = [...this.#subscribers[kind].values()].map(({ name }) => name);
-    return pattern === undefined ? names : names.filter((name) => matchesGlob(pattern, name));
+  #findNames(kind: SubscriptionKind, pattern: Buffer | undefined, done: (names: Reply) => void) {
+    this.#queue.add(this.#names(kind, pattern && Buffer.from(pattern), done), jobBytes);
+  }
+
+  *#names(kind: SubscriptionKind, pattern: Buffer | undefined, done: (names: Reply) => void): Job {
+    const found: Buffer[] = [];
+    for (const { name } of this.#subscribers[kind].values()) {
+      if (pattern === undefined) yield workOfName;
+      else if (!(yield* matches(pattern, name))) continue;
+      found.push(name);
+    }
+    done(found);
   }
 
   #counts(kind: SubscriptionKind, names: readonly Buffer[]): Reply[] {
@@ -213,6 +283,18 @@ export class Subscriptions implements ExchangePort {
       return [name, subscribers?.sessions.size ?? 0];
     });
   }
+}
+
+/** The part of a pattern that may be compared again at every byte of a name. */
+function retriedBytes(pattern: Buffer): number {
+  const first = pattern.indexOf(0x2a);
+  return first < 0 ? 0 : pattern.length - 1 - first;
+}
+
+function* matches(pattern: Buffer, name: Buffer): Job<boolean> {
+  const work = workOfName + pattern.length + retriedBytes(pattern) * name.length;
+  yield Math.min(work, workOfSlice);
+  return work > workOfSlice ? yield* matchGlobInSlices(pattern, name) : matchesGlob(pattern, name);
 }
 
 /** Channels and patterns count together, and those of SSUBSCRIBE by themselves. */

@@ -45,8 +45,8 @@ export class VitalsExchange {
   constructor(sources: VitalsSources) {
     this.#sources = sources;
     this.#member = sources.messages.join({
-      deliver: () => 0,
-      answer: (words) => this.#answer(words),
+      deliver: (_message, done) => done(0),
+      answer: (words, done) => done(this.#answer(words)),
     });
   }
 

@@ -1,10 +1,15 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import { matchesGlob } from '../../../sqlite-sm/index.js';
+import { matchesGlob, matchGlobInSlices } from '../../../sqlite-sm/index.js';
 import { SeededRandom } from '../machine-fixture.js';
 
 function matches(pattern: string, text: string): boolean {
-  return matchesGlob(Buffer.from(pattern, 'latin1'), Buffer.from(text, 'latin1'));
+  const given = [Buffer.from(pattern, 'latin1'), Buffer.from(text, 'latin1')] as const;
+  const slices = matchGlobInSlices(...given);
+  let step = slices.next();
+  while (step.done !== true) step = slices.next();
+  assert.equal(step.value, matchesGlob(...given), 'in slices');
+  return step.value;
 }
 
 describe('matchesGlob', () => {

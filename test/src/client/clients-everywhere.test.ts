@@ -23,7 +23,11 @@ class Exchange implements MessageExchange {
       publish: () => {},
       ask: (question, done) => {
         this.asked += 1;
-        done(this.#ports.filter((each) => each !== port).map((each) => each.answer(question)));
+        const answers: Reply[] = [];
+        for (const each of this.#ports) {
+          if (each !== port) each.answer(question, (answer) => answers.push(answer));
+        }
+        done(answers);
       },
       leave: () => {},
     };

@@ -2,8 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
+import type { Reply } from '../../../resp/index.js';
 import { serverCommands } from '../../../src/client/commands/index.js';
+import type { Session } from '../../../src/client/connection/session.js';
 import { SharedReply } from '../../../src/client/connection/shared-reply.js';
+import { noOtherPorts } from '../../../src/client/subscriptions/message-exchange.js';
+import { Subscriptions } from '../../../src/client/subscriptions/subscriptions.js';
 import { limits } from '../../../src/options/index.js';
 import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { type Client, Gate } from './scripted-gate.js';
@@ -40,6 +44,73 @@ describe('Messages of clients to clients', () => {
       '*3 $7 message $1 a $3 one *4 $8 pmessage $5 [ab]* $1 a $3 one ' +
         '*4 $8 pmessage $5 [ab]* $2 bb $5 three',
     );
+  });
+
+  function makeQueue() {
+    const turnEnds: (() => void)[] = [];
+    const subscriptions = new Subscriptions(noOtherPorts, {
+      atTurnEnd: (callback) => turnEnds.push(callback),
+    });
+    const pushed: string[] = [];
+    const session = {
+      client: { push: ({ reply }: SharedReply) => pushed.push(textOf(reply)), flush: () => {} },
+    } as unknown as Session;
+    const textOf = (reply: Reply) => String((reply as unknown as { items: Reply[] }).items.at(-1));
+    const countTurns = (): number => {
+      let turns = 0;
+      for (; turnEnds.length > 0; turns++) for (const callback of turnEnds.splice(0)) callback();
+      return turns;
+    };
+    return { subscriptions, session, pushed, countTurns };
+  }
+
+  for (const [what, patternCount, channelBytes] of [
+    ['many patterns', 20_000, 100],
+    ['a long channel', 1, 2_000_000],
+  ] as const) {
+    it(`are matched over several turns, and keep their order: ${what}`, () => {
+      const { subscriptions, session, pushed, countTurns } = makeQueue();
+      for (let at = 0; at < patternCount; at++) {
+        subscriptions.subscribe('pattern', session, Buffer.from(`*ccc${at}`));
+      }
+      subscriptions.subscribe('channel', session, Buffer.from('plain'));
+      const counts: number[] = [];
+      for (const [name, word] of [
+        [`${'c'.repeat(channelBytes)}${patternCount - 1}`, 'first'],
+        ['plain', 'second'],
+      ] as const) {
+        const [channel, text] = [Buffer.from(name), Buffer.from(word)];
+        subscriptions.publish({ channel, text, isSharded: false }, (count) => counts.push(count));
+        text.fill(0);
+      }
+      assert.deepEqual([counts, pushed], [[], []]);
+      assert(countTurns() > 5);
+      assert.deepEqual([counts.join(), pushed.join()], ['1,1', 'first,second']);
+    });
+  }
+
+  it('have their channels searched over several turns', () => {
+    const { subscriptions, session, countTurns } = makeQueue();
+    for (let at = 0; at < 20_000; at++) {
+      subscriptions.subscribe('channel', session, Buffer.from(`${at}`.padStart(100, 'c')));
+    }
+    let found: Reply = null;
+    subscriptions.answer([Buffer.from('channels'), Buffer.from('*ccc777')], (names) => {
+      found = names;
+    });
+    assert(countTurns() > 5);
+    assert.equal(String(found), '777'.padStart(100, 'c'));
+  });
+
+  it('are counted when the matching takes long, also in a transaction', async () => {
+    client.send(`PSUBSCRIBE *${'c'.repeat(100)}x`);
+    const publish = `PUBLISH ${'c'.repeat(20_000)}x text`;
+    let output = publisher.send(publish, 'MULTI', publish, 'EXEC');
+    for (let turn = 0; turn < 1000 && !output.endsWith('*1 :1'); turn++) {
+      await setImmediate();
+      output = `${output} ${publisher.take()}`.trim();
+    }
+    assert.equal(output, ':1 +OK +QUEUED *1 :1');
   });
 
   it('are pushes in RESP3, where a subscriber may do everything else', async () => {

@@ -26,18 +26,21 @@ class Port implements ExchangePort {
   readonly received: string[] = [];
   readonly member: ExchangeMember;
   receivers = 1;
+  /** Set: counts come when these are called. */
+  delayed: (() => void)[] | undefined;
 
   constructor(hub: MessageHub) {
     this.member = hub.join(this);
   }
 
-  deliver({ channel, text, isSharded }: Message): number {
+  deliver({ channel, text, isSharded }: Message, done: (receivers: number) => void): void {
     this.received.push(`${isSharded ? 's:' : ''}${channel} ${text}`);
-    return this.receivers;
+    if (this.delayed === undefined) done(this.receivers);
+    else this.delayed.push(() => done(this.receivers));
   }
 
-  answer(question: readonly Buffer[]): Reply {
-    return [...question, this.receivers];
+  answer(question: readonly Buffer[], done: (answer: Reply) => void): void {
+    done([...question, this.receivers]);
   }
 
   publish(text: string, isSharded = false): Promise<number> {
@@ -110,6 +113,15 @@ describe('Messages between servers', () => {
     assert.deepEqual(ports[0]!.received, []);
     assert.equal(await within(ports[1]!.publish('four', true)), 3);
     assert.equal(ports[0]!.received.at(-1), 's:c four');
+  });
+
+  it('are counted in order when ports answer late', async () => {
+    const late = [new Port(hubs[0]!), new Port(hubs[1]!)];
+    for (const port of late) port.delayed = [];
+    const counts = ['one', 'two'].map((text) => ports[0]!.publish(text));
+    world.run(100);
+    for (const port of late) for (const answer of port.delayed!.reverse()) answer();
+    assert.deepEqual(await within(Promise.all(counts), 100), [4, 4]);
   });
 
   it('do not wait for a server that is down, nor long for one that is silent', async () => {

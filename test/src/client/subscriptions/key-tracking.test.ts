@@ -78,6 +78,22 @@ describe('Clients that keep what they read', () => {
     );
   }
 
+  it('forget everything when checking the keys against their patterns would take long', () => {
+    const session = connect(1);
+    const keys = Array.from({ length: 1000 }, (_, at) => ({
+      pattern: Buffer.from(`key:${at}`),
+      mayRead: true,
+      mayWrite: true,
+    }));
+    const permissions = [{ commands: 'all', keys, channels: 'all', databases: 'all' }];
+    Object.defineProperty(session, 'permissions', { value: permissions });
+    start(session, { isBroadcast: true }, '');
+    const names = Array.from({ length: 1000 }, (_, at) => `key:${at + 999}`);
+    tracking.onChanged(names.slice(0, 10), undefined);
+    tracking.onChanged(names, undefined);
+    assert.deepEqual(told, ['1: >2 invalidate *1 key:999', '1: >2 invalidate _']);
+  });
+
   it('are told once of each key, and only of what they have read', () => {
     const [one, two] = [connect(1), connect(2)];
     start(one);
