@@ -1,6 +1,6 @@
 // Compares live.db with the state in memory, a few thousand rows at a time and in a cycle: names,
-// types, expiry times, and all elements with their scores. Strings may be only on disk, so they are
-// compared between replicas instead (stored-values.ts).
+// types, expiry times, and all elements with their scores. Strings, and collections that have left
+// memory, are compared between replicas instead (state-samples.ts).
 //
 // The two agree only right after a write-back. So memory is summed when a write-back begins and the
 // file when it is committed, which also covers keys that change all the time.
@@ -8,6 +8,7 @@
 import type { Disk } from '../disk/disk.js';
 import { type RowRange, RowSum } from '../disk/row-sums.js';
 import type { Keyspace } from '../keyspace.js';
+import { valueInFileFlag } from '../memory/entries.js';
 import type { Keys } from '../memory/keys.js';
 import { stringType } from '../schema.js';
 
@@ -73,7 +74,8 @@ class Step {
     this.#cost += 1 + key.length / 1024;
     let count = 0;
     let next: number | undefined;
-    if (keys.type(entry) !== stringType) {
+    const hasElements = keys.type(entry) !== stringType && !(entries.info(entry) & valueInFileFlag);
+    if (hasElements) {
       collections.at(keys, entry).walk(from, ({ number, name, value, detail }) => {
         if (this.isFull) next = number;
         else {
@@ -85,7 +87,8 @@ class Step {
       });
     }
     // After the last element the file must have no further row.
-    this.ranges.push([entries.id(entry), from, next === undefined ? count + 1 : count]);
+    const isAtEnd = hasElements && next === undefined;
+    this.ranges.push([entries.id(entry), from, isAtEnd ? count + 1 : count]);
     return next;
   }
 }

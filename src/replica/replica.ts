@@ -41,6 +41,7 @@ import type { Users } from '../users/index.js';
 import { snapshotsForExports } from './export-snapshots.js';
 import type { GroupVersion } from './group-version.js';
 import type { GroupView } from './group-view.js';
+import { guardedTimers } from './guarded-timers.js';
 import type { Housekeeping } from './housekeeping.js';
 import type { KeyChanges } from './key-changes.js';
 import type { LeftOut } from './left-out.js';
@@ -134,10 +135,12 @@ export class Replica {
     this.#parts.rounds.start();
     roomWatch.start(gate);
     this.#loopCheckedMs = nodeClock.monotonicMs();
+    const guarded = guardedTimers(nodeTimers, (error) => this.#parts.events.onFatal(error));
     this.#cancels = [
       measurements.start(nodeTimers),
       nodeTimers.every(loopCheckMs, () => this.#checkLoop()),
-      nodeTimers.every(stateCheckMs, () => this.#checks.check()),
+      // A sample may read live.db, and find it damaged.
+      guarded.every(stateCheckMs, () => this.#checks.check()),
       nodeTimers.every(slotCheckMs, () => this.#checkSlots()),
       nodeTimers.every(versionCheckMs, () => this.#checkVersion()),
     ];

@@ -40,6 +40,16 @@ describe('Small collections beyond the memory for values', () => {
     assert.deepEqual(harness.run('HMGET', 'h4321', 'a', 'b'), [longValue(4321), '4321']);
   });
 
+  it('are not read by the scrubber, which has nothing to compare them with', async () => {
+    open(1);
+    harness.run('HSET', 'h', 'a', longValue(1));
+    await pageOut(harness.machine);
+    const reads = mock.method(SqliteDisk.prototype, 'readElements');
+    const sums = mock.method(SqliteDisk.prototype, 'sumRows');
+    harness.machine.scrub(() => assert.fail('a difference'));
+    assert.deepEqual([reads.mock.callCount(), sums.mock.callCount()], [0, 1]);
+  });
+
   it('are read once by a script that has changed something', async () => {
     open(1);
     harness.run('HSET', 'h', 'a', longValue(1));
