@@ -148,6 +148,7 @@ export type { KeyChange } from './keyspace.js';
 export { KeyspaceCounts } from './keyspace-counts.js';
 export type { RecordPlace } from './left-out.js';
 export { mayTakeLong } from './long-commands.js';
+export { trimAllocator } from './malloc-trim.js';
 export type { UseMeasure } from './memory/access-clock.js';
 export { prefetchedMax } from './memory/prefetch.js';
 export type { SlotCopy } from './moves/slot-copy.js';

@@ -36,6 +36,9 @@ import type { Undo } from './memory/undo.js';
 export const keptReplyBytesMax = 1024 * 1024;
 
 /** The session of a proxy, which lasts from one start of its server to the next. */
+/** The map of a session's replies is made anew after this many commands. */
+const renewalPeriod = 16 * 1024;
+
 export interface ProxySession {
   /** A number from the replicated counter, never reused. */
   readonly session: number;
@@ -53,7 +56,7 @@ export interface ProxySession {
 interface SessionState extends ProxySession {
   lastTaken: number;
   confirmed: number;
-  readonly replies: Map<number, Reply>;
+  replies: Map<number, Reply>;
   /** As `packedReplyLength` counts. */
   replyBytes: number;
 }
@@ -214,6 +217,11 @@ function forgetReplies(state: SessionState, confirmed: number): void {
       forget(number);
     }
   }
+  // In V8, each outdated table of a Map points to its successor. Once one of them is in the old
+  // generation, all later ones follow it there, and pile up until the next full collection.
+  const isRenewalDue =
+    Math.floor(confirmed / renewalPeriod) > Math.floor(state.confirmed / renewalPeriod);
+  if (isRenewalDue) state.replies = new Map(replies);
   state.confirmed = confirmed;
 }
 

@@ -26,6 +26,8 @@ export class MemoryBudget {
   dataLimitBytes = Number.POSITIVE_INFINITY;
   /** Keys that have an expiry. */
   volatileCount = 0;
+  /** One for each machine that may have values to drop. Called when the budget is exceeded. */
+  readonly reclaimers = new Set<() => void>();
   /** Since when there is more data than there may be, on the monotonic clock. */
   #excessSinceMs: number | undefined;
   #pastExcessMs = 0;
@@ -143,13 +145,21 @@ export class ValueMemory {
   look(): void {
     this.#appliedBytes = 0;
     this.#count();
-    if (this.#options.budget.isFull && this.#cancel === undefined) this.#later();
+    const { budget } = this.#options;
+    budget.reclaimers.add(this.#reclaim);
+    // The memory may be that of a machine which is idle, and does not look by itself.
+    if (budget.isFull) for (const reclaim of budget.reclaimers) reclaim();
   }
+
+  readonly #reclaim = (): void => {
+    if (this.#cancel === undefined) this.#later();
+  };
 
   /** This machine needs no memory any more. */
   stop(): void {
     this.#cancel?.();
     this.#cancel = undefined;
+    this.#options.budget.reclaimers.delete(this.#reclaim);
     this.#tell(noUse);
   }
 
@@ -188,7 +198,10 @@ export class ValueMemory {
       if (!budget.isFull) return;
       if (!isRound) continue;
       // All remaining values have changed since the last write-back, or are needed.
-      if (!this.#isWorthARound) return save();
+      if (!this.#isWorthARound) {
+        budget.reclaimers.delete(this.#reclaim);
+        return save();
+      }
       this.#isWorthARound = false;
     } while (clock.monotonicMs() < endMs);
     this.#later();

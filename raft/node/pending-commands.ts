@@ -63,6 +63,9 @@ export class PendingCommands {
       if (pending.term === term) contexts = pending.contexts;
       else this.#onDropped(pending.contexts, 'refused');
     }
+    // V8's outdated tables of the map still point here. From the old generation they would keep
+    // all contexts alive until the next full collection.
+    here.length = 0;
     return contexts;
   }
 

@@ -19,6 +19,8 @@ export interface DiskThreadEffects {
 
 /** A write-back of this size is large. */
 const largeBytesMin = 16 * 1024 * 1024;
+/** What a deleted row counts for, because its page is cached, too. */
+const deletedRowBytes = 128;
 
 /** Serves the live.db of one replica until that sends `close` or ends. */
 export function serveDisk(port: DiskPort<Answer, Question>, effects: DiskThreadEffects): void {
@@ -62,12 +64,15 @@ class DiskServer {
           return SqliteDisk.openAnew(this.#diskOptions, question.reason, question.directory);
         });
       case 'begin':
+        for (const ids of question.head.deleted) this.#writtenBytes += ids.length * deletedRowBytes;
         return this.#openDisk.begin(question.head);
       case 'write':
         this.#writtenBytes += question.rows.length;
         this.#openDisk.write(toBuffer(question.rows));
         return port.post({ kind: 'done' });
       case 'writeLong':
+        // This thread shares the memory of the value until it collects its garbage.
+        this.#writtenBytes += question.value.length;
         this.#openDisk.writeLong(toBuffer(question.row), question.value);
         return port.post({ kind: 'done' });
       case 'commit':

@@ -95,6 +95,7 @@ export class Reclaimer {
   #work(): void {
     if (this.#options.dead.isEmpty) this.#shrink();
     else this.#deleteSlice();
+    if (this.#options.dead.isEmpty) this.#options.database.freeCache();
   }
 
   #deleteSlice(): void {

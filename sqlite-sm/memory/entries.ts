@@ -62,40 +62,86 @@ const chunkMask = chunkEntries - 1;
 const numbersPerHead = headBytes / 8;
 const wordsPerHead = headBytes / 4;
 
+/** Stands for every chunk that was released, so that free entries can be read. Never written. */
+const vacantWords = new Uint32Array(wordsPerHead * chunkEntries);
+const vacantNumbers = new Float64Array(vacantWords.buffer);
+
+/** The use of a chunk's entries. */
+interface ChunkUse {
+  readonly number: number;
+  count: number;
+  /** The entries from this position on were never used. */
+  unusedAt: number;
+  /** The entry that was freed last, + 1. The block of each free entry names the next one. */
+  free: number;
+}
+
 export class Entries {
   /** The memory of the chunks, in two views. */
   readonly #numbers: Float64Array[] = [];
   readonly #words: Uint32Array[] = [];
   readonly #expiries = new RareNumbers();
   readonly #elementsDue = new RareNumbers();
+  readonly #uses: ChunkUse[] = [];
+  /** The chunks that are not full. The last one is used next. */
+  readonly #withRoom: ChunkUse[] = [];
+  /** The chunk that became empty last keeps its memory, because it may soon be needed. */
+  #spare: ChunkUse | undefined;
+  #chunksInMemory = 0;
   #end = 0;
-  /** The entry that was freed last, + 1. The block of each free entry names the next one. */
-  #free = 0;
 
   allocate(): number {
-    if (this.#free !== 0) {
-      const entry = this.#free - 1;
-      this.#free = this.block(entry);
+    const use = this.#withRoom.at(-1) ?? this.#addChunk();
+    if (this.#words[use.number] === vacantWords) this.#giveMemory(use);
+    if (++use.count === chunkEntries) this.#withRoom.pop();
+    if (use.free !== 0) {
+      const entry = use.free - 1;
+      use.free = this.block(entry);
       return entry;
     }
-    const entry = this.#end;
-    if ((entry & chunkMask) === 0) {
-      const memory = new ArrayBuffer(headBytes * chunkEntries);
-      this.#numbers.push(new Float64Array(memory));
-      this.#words.push(new Uint32Array(memory));
-      this.#expiries.addChunk();
-      this.#elementsDue.addChunk();
-    }
-    this.#end++;
+    const entry = use.number * chunkEntries + use.unusedAt++;
+    if (entry >= this.#end) this.#end = entry + 1;
     return entry;
   }
 
   /** Its `info` is 0 until it is used again. */
   free(entry: number): void {
+    const use = this.#uses[entry >>> chunkShift]!;
     this.setInfo(entry, 0);
     this.setElementsDueMs(entry, 0);
-    this.setBlock(entry, this.#free);
-    this.#free = entry + 1;
+    this.setBlock(entry, use.free);
+    use.free = entry + 1;
+    if (use.count-- === chunkEntries) this.#withRoom.push(use);
+    if (use.count > 0 || use === this.#spare) return;
+    if (this.#spare?.count === 0) this.#releaseMemory(this.#spare);
+    this.#spare = use;
+  }
+
+  #addChunk(): ChunkUse {
+    const use = { number: this.#uses.length, count: 0, unusedAt: 0, free: 0 };
+    this.#uses.push(use);
+    this.#withRoom.push(use);
+    this.#expiries.addChunk();
+    this.#elementsDue.addChunk();
+    this.#giveMemory(use);
+    return use;
+  }
+
+  #giveMemory({ number }: ChunkUse): void {
+    const memory = new ArrayBuffer(headBytes * chunkEntries);
+    this.#numbers[number] = new Float64Array(memory);
+    this.#words[number] = new Uint32Array(memory);
+    this.#chunksInMemory++;
+  }
+
+  #releaseMemory(use: ChunkUse): void {
+    use.unusedAt = 0;
+    use.free = 0;
+    this.#numbers[use.number] = vacantNumbers;
+    this.#words[use.number] = vacantWords;
+    this.#expiries.releaseChunk(use.number);
+    this.#elementsDue.releaseChunk(use.number);
+    this.#chunksInMemory--;
   }
 
   /** Entries are below this number. */
@@ -104,7 +150,7 @@ export class Entries {
   }
 
   get byteLength(): number {
-    const headsBytes = this.#numbers.length * chunkEntries * headBytes;
+    const headsBytes = this.#chunksInMemory * chunkEntries * headBytes;
     return headsBytes + this.#expiries.byteLength + this.#elementsDue.byteLength;
   }
 
@@ -190,6 +236,7 @@ export class Entries {
 
   setAllAccesses(access: number): void {
     for (const words of this.#words) {
+      if (words === vacantWords) continue;
       for (let at = 3; at < words.length; at += wordsPerHead) words[at] = access;
     }
   }
@@ -202,6 +249,11 @@ class RareNumbers {
 
   addChunk(): void {
     this.#chunks.push(undefined);
+  }
+
+  releaseChunk(number: number): void {
+    this.byteLength -= this.#chunks[number]?.byteLength ?? 0;
+    this.#chunks[number] = undefined;
   }
 
   get(entry: number): number {

@@ -5,7 +5,7 @@ import v8 from 'node:v8';
 import { type DestinationStream, pino } from 'pino';
 import { RaftError } from '../../raft/index.js';
 import { DirectoryError } from '../disk/index.js';
-import { Server } from '../server/index.js';
+import { Server, startMemoryRelease } from '../server/index.js';
 import { watchNpmParent } from './npm-parent.js';
 import { hasColours, readableLine } from './readable-log.js';
 import { resolveOptions, unknownVariables } from './resolve-options.js';
@@ -54,6 +54,7 @@ export async function runServer(args: Readonly<Record<string, unknown>>): Promis
 
   const manager = new ServiceManager((text) => log.warn(text));
   manager.starting();
+  startMemoryRelease(log);
   let server: Server;
   try {
     server = await Server.start(options, log, (error) => die(error, `ending: ${error.message}`));

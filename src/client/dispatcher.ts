@@ -489,6 +489,10 @@ export class Dispatcher {
     if (log.pendingBytes > limits.pendingBytesMax) {
       return this.#hold(connection, 'overload');
     }
+    if (command.isWrite && this.#room.holdsWrites()) return this.#hold(connection, 'backpressure');
+    if (connection.pendingCount >= limits.pendingCommandsMax) {
+      return this.#hold(connection, 'order');
+    }
     if (command.isWrite && connection.hasPendingRead) {
       return this.#hold(connection, 'order');
     }

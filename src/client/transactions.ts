@@ -309,6 +309,9 @@ export class Transactions {
       return this.#gate.hold(connection, 'election');
     }
     if (log.pendingBytes > limits.pendingBytesMax) return this.#gate.hold(connection, 'overload');
+    if (transaction.isGrowing && this.#room.holdsWrites()) {
+      return this.#gate.hold(connection, 'backpressure');
+    }
     // Many small ones may follow each other. One with more reads than that goes alone.
     const reads = connection.loggedReadCount + transaction.readCount;
     if (connection.loggedReadCount > 0 && reads > limits.loggedReadsMax) {

@@ -100,6 +100,7 @@ export class WaitingConnections implements Holds {
         this.#awaitingApply.add(connection);
         return;
       case 'overload':
+      case 'backpressure':
         this.#awaitingRoom.add(connection);
         return;
       case 'pause':
@@ -133,7 +134,12 @@ export class WaitingConnections implements Holds {
 
   /** There is room again. */
   onRoom(): void {
-    resumeAll(this.#awaitingRoom);
+    const waiting = this.#awaitingRoom;
+    if (waiting.size === 0) return;
+    const [first] = waiting;
+    resumeAll(waiting);
+    // The first one may have taken all the room, and goes to the end of the queue.
+    if (waiting.delete(first!)) waiting.add(first!);
   }
 
   #checkHolds(): void {

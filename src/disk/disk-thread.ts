@@ -4,6 +4,7 @@
 import { MessageChannel, Worker } from 'node:worker_threads';
 import type { Answer, DiskPort, Question } from '../../sqlite-sm/index.js';
 import { diskPort } from './disk-port.js';
+import { workerLimits } from './garbage.js';
 import { ShortTurns } from './short-turns.js';
 
 export class DiskThread {
@@ -14,7 +15,7 @@ export class DiskThread {
 
   /** `program` is the file that the thread runs. */
   constructor(program = new URL('./disk-worker.js', import.meta.url)) {
-    this.#worker = new Worker(program);
+    this.#worker = new Worker(program, { resourceLimits: workerLimits });
     this.#worker.on('error', (error) => this.#onEnd(error));
     this.#worker.on('exit', (code) => this.#onEnd(new Error(`it ended with code ${code}`)));
     this.#worker.unref();

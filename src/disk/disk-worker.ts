@@ -1,8 +1,6 @@
 // The program of the thread that has the databases of all replicas of this process
 // (`disk-thread.ts`).
 
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { type MessagePort, parentPort } from 'node:worker_threads';
 import { nodeClock, nodeTimers } from '../../raft/effects/index.js';
 import {
@@ -13,6 +11,7 @@ import {
 } from '../../sqlite-sm/disk/index.js';
 import { diskPort } from './disk-port.js';
 import { machineFiles } from './files.js';
+import { collectGarbage } from './garbage.js';
 
 const timers: MachineTimers = {
   after(milliseconds, callback) {
@@ -22,10 +21,6 @@ const timers: MachineTimers = {
     return () => clearImmediate(immediate);
   },
 };
-
-/** Only contexts that are made after the flag is set have this function. */
-setFlagsFromString('--expose-gc');
-const collectGarbage = runInNewContext('gc') as () => void;
 
 parentPort?.on('message', (port: MessagePort) => {
   const watchEnd = (onEnd: (reason: Error) => void): void => {

@@ -15,5 +15,6 @@ export {
   readFileIfExists,
   writeFileDurably,
 } from './files.js';
+export { collectGarbage } from './garbage.js';
 export { makeScratch, type Scratch } from './scratch.js';
 export { uncachedFiles } from './uncached-files.js';

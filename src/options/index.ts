@@ -9,6 +9,7 @@ export {
   parseBind,
 } from './bind-addresses.js';
 export { canonicalHost, isLoopback } from './host.js';
+export { type MemoryShares, memoryShares, memorySharesOf } from './memory-shares.js';
 export {
   fieldOf,
   limits,

@@ -555,7 +555,7 @@ export const serverOptionTable = {
     meaning:
       'Memory for keys and values of all replicas of a server. Strings and small collections ' +
       'beyond it are read from the disk when they are used; 0: 40 % of the memory that the ' +
-      'process may use',
+      'process may use, and less if that is under 347 MiB',
     whyDefault: 'the rest is for connections, the log and the file cache of the system',
   },
   maxmemory: {
@@ -759,6 +759,11 @@ export const limits = Object.freeze({
   watchedKeysMax: 10_000,
   /** Bytes of commands that are accepted and not applied yet. Beyond this, sockets pause. */
   pendingBytesMax: 64 * MiB,
+  /**
+   * Commands of one client that are not answered. Beyond this, its commands wait. The objects of a
+   * longer pipeline would outlive V8's young generation, and pile up as garbage in the old one.
+   */
+  pendingCommandsMax: 2048,
   /** Bytes of replies that a client has not read. Beyond this, its commands wait. */
   outputPauseBytes: MiB,
   /** Bytes of replies that a client has not read. Beyond this, its connection is closed. */

@@ -60,7 +60,7 @@ import {
   WatchRead,
 } from '../client/index.js';
 import type { ClusterView, PlacedReplica } from '../cluster/index.js';
-import type { ServerOptions } from '../options/index.js';
+import { memoryShares, type ServerOptions } from '../options/index.js';
 import {
   confirmFrame,
   crossingDetail,
@@ -144,6 +144,8 @@ export interface GroupLinkOptions {
 const unansweredMax = 16 * 1024;
 /** The memory of these commands, in bytes. */
 export const unansweredBytesMax = 16 * 1024 * 1024;
+/** Less where memory is short. */
+const windowBytes = (): number => Math.min(unansweredBytesMax, memoryShares.commandBytes);
 /** After this time the proxy gives up a replica and tries another one, which may lead. */
 const attemptMs = 500;
 /** A leader that owes an answer and is silent for this long is sent a ping, and then given up. */
@@ -256,7 +258,7 @@ export class GroupLink {
 
   get hasRoom(): boolean {
     const { count, byteLength } = this.#sent;
-    const hasRoom = count < unansweredMax && byteLength <= unansweredBytesMax;
+    const hasRoom = count < unansweredMax && byteLength <= windowBytes();
     if (!hasRoom) this.#isFull = true;
     return hasRoom;
   }
@@ -733,7 +735,7 @@ export class GroupLink {
 
   #noticeRoom(): void {
     const { count, byteLength } = this.#sent;
-    if (!this.#isFull || count > unansweredMax / 2 || byteLength > unansweredBytesMax / 2) return;
+    if (!this.#isFull || count > unansweredMax / 2 || byteLength > windowBytes() / 2) return;
     this.#isFull = false;
     this.#options.onRoom();
   }

@@ -448,6 +448,7 @@ export class ProxyLink implements ReplyTarget {
     }
     if (log.pendingBytes > limits.pendingBytesMax) return false;
     const { kind, body } = frame;
+    if (kind === frameKind.command && this.#owner.room.holdsWrites()) return false;
     if (kind >= frameKind.moment) return this.#takeForRounds(frame);
     const record = decodeRecord(body, 0);
     if (record.end !== body.length || record.kind === numberedKind) {

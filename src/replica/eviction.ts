@@ -44,12 +44,18 @@ export interface WaitingClients {
 /** Commands on their way may take up to this share of the limit, and keys make room for them. */
 const pendingShareMax = 1 / 16;
 
+/** Close to the limit, this share of it may still be pending, so that writes are batched. */
+const pendingShareMin = 1 / 1024;
+/** A small key takes up to this many times the size of the command that creates it. */
+const growthPerByte = 4;
+
 const { applyVersion = 1 } = evictCommand;
 
 export class Eviction {
   readonly #options: EvictionOptions;
   /** Commands on their way that delete keys. */
   #proposedCount = 0;
+  #pendingBytesMax = Number.POSITIVE_INFINITY;
 
   constructor(options: EvictionOptions) {
     this.#options = options;
@@ -60,6 +66,14 @@ export class Eviction {
     const limit = this.#limit;
     if (limit === undefined || this.#options.machine.dataBytes <= limit.bytes) return false;
     return !this.#canEvict(limit.policy);
+  }
+
+  /**
+   * With more bytes of commands pending, the data could exceed its limit before writes are refused
+   * or keys are evicted. As of the last `look`.
+   */
+  get pendingBytesMax(): number {
+    return this.#pendingBytesMax;
   }
 
   /** The server whose limit is the reason, if this one has room. */
@@ -74,9 +88,9 @@ export class Eviction {
   /** To be called when entries were applied, and every so often: a limit may have changed. */
   look(clients: WaitingClients): void {
     const { machine, log, samples } = this.#options;
-    if (this.#proposedCount > 0 || !log.isServing) return;
-    const limit = this.#limit;
-    if (limit === undefined) return;
+    const limit = log.isServing ? this.#limit : undefined;
+    this.#pendingBytesMax = this.#windowFor(limit);
+    if (this.#proposedCount > 0 || limit === undefined) return;
     const { bytes, policy } = limit;
     const pendingBytes = Math.min(log.pendingBytes, pendingShareMax * bytes);
     const excessBytes = machine.dataBytes + pendingBytes - bytes;
@@ -90,6 +104,17 @@ export class Eviction {
     for (const db of new Set(victims.map((victim) => victim.db))) {
       this.#propose(db, evictArgs(victims.filter((victim) => victim.db === db)));
     }
+  }
+
+  #windowFor(limit: GroupLimit | undefined): number {
+    if (limit === undefined) return Number.POSITIVE_INFINITY;
+    const { bytes, policy } = limit;
+    const freeBytes = bytes - this.#options.machine.dataBytes;
+    const canEvict = this.#canEvict(policy);
+    // Writes that need memory are refused, and deletes need not wait.
+    if (freeBytes < 0 && !canEvict) return Number.POSITIVE_INFINITY;
+    const evictedBytes = canEvict ? pendingShareMax * bytes : 0;
+    return Math.max((freeBytes + evictedBytes) / growthPerByte, pendingShareMin * bytes);
   }
 
   /** The one that leaves least. */

@@ -32,6 +32,7 @@ import {
   machineFiles,
   startDiskThread,
 } from '../disk/index.js';
+import { memoryShares } from '../options/index.js';
 import { guardedTimers } from './guarded-timers.js';
 import { restoreProgress } from './restore-progress.js';
 import { memoryBudget } from './thread-memory.js';
@@ -123,6 +124,7 @@ async function openMachine(
     directory,
     bootId,
     files: machineFiles,
+    cacheBytes: memoryShares.pageCacheBytes,
     restoreFrom: () => snapshotToRestore(parts, log),
     onRestoreProgress: restoreProgress((fields) => log.info(fields, 'restoring a snapshot')),
   };

@@ -12,7 +12,8 @@ import {
 import type { SqliteStateMachine } from '../../sqlite-sm/index.js';
 import { type HandingOver, type Room, roomOf } from '../client/index.js';
 import type { Topology } from '../cluster/index.js';
-import type { ServerOptions } from '../options/index.js';
+import { memoryShares, type ServerOptions } from '../options/index.js';
+import { Backpressure } from './backpressure.js';
 import { Eviction, type EvictionOptions, type WaitingClients } from './eviction.js';
 import type { GroupLimit } from './group-limit.js';
 import type { OwnRoom } from './own-room.js';
@@ -26,15 +27,17 @@ export interface RoomWatchOptions {
   readonly settings: Readonly<Pick<ServerOptions, 'maxmemorySamples'>>;
   readonly node: Pick<
     RaftNode,
-    'isLeader' | 'removeSpares' | 'snapshotStatus' | 'status' | 'takeSnapshot'
+    'isLeader' | 'lagEntries' | 'removeSpares' | 'snapshotStatus' | 'status' | 'takeSnapshot'
   > &
     EvictionOptions['log'];
-  readonly machine: Pick<SqliteStateMachine, 'appliedIndex' | 'stringLength'> &
+  readonly machine: Pick<SqliteStateMachine, 'appliedIndex' | 'savedIndex' | 'stringLength'> &
     EvictionOptions['machine'];
   readonly snapshots: Pick<SnapshotStore, 'newest'>;
   readonly topology: Pick<Topology, 'voters'>;
   /** As in `RoomOptions`. */
   readonly handingOver: () => HandingOver;
+  /** Writes that have waited may go on. */
+  readonly onRoom: () => void;
   readonly versions: EvictionOptions['versions'];
   readonly log: Logger;
 }
@@ -47,6 +50,7 @@ export class RoomWatch {
   readonly #options: RoomWatchOptions;
   readonly #voterMemory: VoterMemory;
   readonly #eviction: Eviction;
+  readonly #backpressure: Backpressure;
   #cancels: readonly (() => void)[] = [];
 
   constructor(options: RoomWatchOptions) {
@@ -65,6 +69,15 @@ export class RoomWatch {
       limits: () => this.#groupLimits,
       samples: () => settings.maxmemorySamples,
     });
+    this.#backpressure = new Backpressure({
+      log: node,
+      machine,
+      budget: memoryBudget,
+      shares: memoryShares,
+      pendingBytesMax: () => this.#eviction.pendingBytesMax,
+      timers: nodeTimers,
+      onRoom: options.onRoom,
+    });
     this.room = roomOf({
       disk: own.disk,
       data: this.#eviction,
@@ -72,6 +85,7 @@ export class RoomWatch {
       voters: this.#voterMemory,
       lengthOf: (db, name) => machine.stringLength(db, name),
       handingOver,
+      holdsWrites: () => this.#backpressure.holdsWrites(),
     });
   }
 
@@ -88,6 +102,7 @@ export class RoomWatch {
 
   stop(): void {
     for (const cancel of this.#cancels) cancel();
+    this.#backpressure.stop();
     this.#options.own.disk.stop();
   }
 

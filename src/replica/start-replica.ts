@@ -265,7 +265,7 @@ function assemble(
       return known === 0 ? 1 : known;
     },
   });
-  const roomWatch = new RoomWatch({
+  const roomWatch: RoomWatch = new RoomWatch({
     own: ownRoom,
     settings: settings.values,
     node,
@@ -274,6 +274,11 @@ function assemble(
     topology: view.topology,
     versions,
     handingOver: () => served.handingOver,
+    onRoom: () => {
+      gate.waiting.onRoom();
+      gate.links.onRoom();
+      gate.waiting.flush();
+    },
     log,
   });
   const gate = new ReplicaGate({

@@ -19,3 +19,4 @@ export { founderAddress } from './join.js';
 export { lentPortsWarning } from './lent-ports.js';
 export { holtVersion, Server } from './server.js';
 export { bootId, groupDirectory } from './server-directory.js';
+export { startMemoryRelease } from './server-limits.js';

@@ -9,6 +9,7 @@ import os from 'node:os';
 import { nodeClock } from '../../raft/index.js';
 import type { MemoryBudget } from '../../sqlite-sm/index.js';
 import type { ProcessFacts } from '../client/index.js';
+import { cgroupMemoryBytes } from './cgroup-memory.js';
 
 /** The sources of memory figures. Each may throw. */
 export interface MemorySources {
@@ -19,6 +20,12 @@ export interface MemorySources {
   /** The highest resident size so far. */
   readonly peakBytes: () => number;
 }
+
+export const ownMemory: MemorySources = {
+  status: () => fs.readFileSync('/proc/self/status', 'utf8'),
+  residentBytes: () => process.memoryUsage.rss(),
+  peakBytes: () => process.resourceUsage().maxRSS * 1024,
+};
 
 /** Excludes mapped files, whose pages the system takes back when it needs them. */
 export function memoryBytes(sources: MemorySources): number {
@@ -42,7 +49,7 @@ export function unlessHidden<Value>(read: () => Value): Value | undefined {
 
 /** The memory that this process may use. */
 export function availableMemoryBytes(): number {
-  const machineBytes = os.totalmem();
+  const machineBytes = Math.min(os.totalmem(), cgroupMemoryBytes());
   // 0 or more than the machine has means that there is no limit.
   const limitBytes = unlessHidden(() => process.constrainedMemory()) ?? 0;
   return limitBytes > 0 ? Math.min(machineBytes, limitBytes) : machineBytes;
@@ -68,21 +75,15 @@ export function serverProcess(
   budget: MemoryBudget,
 ): ProcessFacts {
   const startedAtMs = Date.now();
-  const peakBytes = (): number => process.resourceUsage().maxRSS * 1024;
-  const sources: MemorySources = {
-    status: () => fs.readFileSync('/proc/self/status', 'utf8'),
-    residentBytes: () => process.memoryUsage.rss(),
-    peakBytes,
-  };
   return {
     clientsMax,
     version,
     runId: randomBytes(20).toString('hex'),
     pid: process.pid,
     startedAtMs,
-    memoryBytes: () => memoryBytes(sources),
-    startupMemoryBytes: memoryBytes(sources),
-    residentBytes: () => residentBytes(sources),
+    memoryBytes: () => memoryBytes(ownMemory),
+    startupMemoryBytes: memoryBytes(ownMemory),
+    residentBytes: () => residentBytes(ownMemory),
     system: `${process.platform} ${process.arch}`,
     systemMemoryBytes: os.totalmem(),
     data: () => ({ bytes: budget.dataBytes, excessMs: budget.excessMs(nodeClock) }),
@@ -92,7 +93,7 @@ export function serverProcess(
       return {
         userMicroseconds: userCPUTime,
         systemMicroseconds: systemCPUTime,
-        memoryPeakBytes: peakBytes(),
+        memoryPeakBytes: ownMemory.peakBytes(),
       };
     },
   };

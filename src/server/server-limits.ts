@@ -1,10 +1,13 @@
 // The limits of a server for memory and clients, as far as its machine allows them.
 
-import { nodeClock, nodeDescriptors } from '../../raft/index.js';
-import type { ServerOptions } from '../options/index.js';
+import { nodeClock, nodeDescriptors, nodeTimers } from '../../raft/index.js';
+import { trimAllocator } from '../../sqlite-sm/index.js';
+import { collectGarbage } from '../disk/index.js';
+import { memoryShares, memorySharesOf, type ServerOptions } from '../options/index.js';
 import type { Logger } from '../replica/index.js';
 import { memoryBudget } from '../replica/index.js';
-import { availableMemoryBytes } from './process-facts.js';
+import { MemoryRelease } from './memory-release.js';
+import { availableMemoryBytes, memoryBytes, ownMemory } from './process-facts.js';
 
 export function warnOfLimit(log: Logger, asked: number, maxclients: number): void {
   const openFiles = nodeDescriptors.max;
@@ -16,18 +19,35 @@ export function warnOfLimit(log: Logger, asked: number, maxclients: number): voi
   );
 }
 
-/**
- * The share of the memory that the process may use, which is less in a container than on the
- * machine.
- */
-const valueMemoryShare = 0.4;
-
-export function limitMemory({
-  valueMemory,
-  maxmemory,
-}: Pick<ServerOptions, 'valueMemory' | 'maxmemory'>): void {
-  memoryBudget.limitBytes =
-    valueMemory === 0 ? Math.floor(valueMemoryShare * availableMemoryBytes()) : valueMemory;
+export function limitMemory(
+  { valueMemory, maxmemory }: Pick<ServerOptions, 'valueMemory' | 'maxmemory'>,
+  groupCount: number,
+): void {
+  Object.assign(memoryShares, memorySharesOf(availableMemoryBytes(), groupCount));
+  memoryBudget.limitBytes = valueMemory === 0 ? memoryShares.valueBytes : valueMemory;
   memoryBudget.dataLimitBytes = maxmemory === 0 ? Number.POSITIVE_INFINITY : maxmemory;
   memoryBudget.timeExcess(nodeClock);
+}
+
+/** For this process. It runs until the process exits. */
+export function startMemoryRelease(log: Logger): void {
+  let obstacle: string | undefined;
+  new MemoryRelease({
+    timers: nodeTimers,
+    monotonicMs: () => nodeClock.monotonicMs(),
+    busyMs: () => {
+      const { user, system } = process.cpuUsage();
+      // On an overloaded machine, a busy event loop gets little processor time.
+      return (user + system) / 1000 + performance.eventLoopUtilization().active;
+    },
+    processBytes: () => memoryBytes(ownMemory),
+    dataBytes: () => memoryBudget.usedBytes,
+    shares: memoryShares,
+    collectGarbage,
+    trim: () => {
+      if (obstacle !== undefined) return;
+      obstacle = trimAllocator();
+      if (obstacle !== undefined) log.debug({ obstacle }, 'the C library has no malloc_trim');
+    },
+  }).start();
 }

@@ -153,10 +153,10 @@ export class Server {
     /** As changed by CONFIG SET at any port. */
     let settings = { ...options, maxclients: Math.min(options.maxclients, clientsMax) };
     if (settings.maxclients < options.maxclients) warnOfLimit(log, options.maxclients, clientsMax);
-    limitMemory(settings);
+    limitMemory(settings, map.groups.length);
     const onSettings = (change: SettingsChange): void => {
       settings = { ...settings, ...change };
-      limitMemory(settings);
+      limitMemory(settings, view.map.groups.length);
       for (const each of [log, metadataLog]) each.level = settings.logLevel;
       replicas.changeSettings(change);
       proxy?.changeSettings(change);
@@ -243,6 +243,7 @@ export class Server {
             log.info('from now on servers connect to each other with encryption only');
           }
           view.replaceMap(newer);
+          limitMemory(settings, newer.groups.length);
           replicas.onMap(newer);
           tellOfUsers(newer);
         },

@@ -44,6 +44,20 @@ describe('Values beyond the memory for them', () => {
     assert(budget.usedBytes <= limitBytes);
   });
 
+  it('are dropped by an idle machine when another one needs the memory', async () => {
+    for (let i = 0; i < 150; i++) harness.run('SET', `key:${i}`, 'v'.repeat(10_000));
+    await comeToRest();
+    const other = new MachineHarness({ memory: budget });
+    try {
+      for (let i = 0; i < 25; i++) other.run('SET', `${i}`.padEnd(40_000, '.'), '');
+      assert(budget.isFull && !budget.isExhausted);
+      for (let i = 0; i < 200 && budget.isFull; i++) await turn();
+      assert(!budget.isFull, `${budget.usedBytes} bytes in memory`);
+    } finally {
+      other.machine.close();
+    }
+  });
+
   it('follow after a start, as far as there is room', async () => {
     const value = (i: number): string => `${i}.`.repeat(1000);
     for (let i = 0; i < 300; i++) harness.run('SET', `key:${i}`, value(i));

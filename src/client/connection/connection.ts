@@ -9,6 +9,7 @@
 // replies gets no more commands executed, and is finally closed.
 
 import type { Socket } from 'node:net';
+import { nodeTimers } from '../../../raft/index.js';
 import {
   errorReply,
   okReply,
@@ -16,11 +17,12 @@ import {
   ReplyBuffer,
   RequestParser,
 } from '../../../resp/index.js';
-import { limits } from '../../options/index.js';
+import { limits, memoryShares } from '../../options/index.js';
 import type { ByteStream } from '../rdb-transfer.js';
 import { invalidationOf, type TrackedKeys } from './client-tracking.js';
 import { DirectWrite } from './direct-write.js';
 import { type Claim, ExecReply } from './exec-reply.js';
+import { InputBudget, unreservedBytes } from './input-budget.js';
 import { ParkedReads } from './parked-reads.js';
 import { PendingCommand, PendingRead, type ReplyTarget, WatchRead } from './pending-command.js';
 import type { Session } from './session.js';
@@ -39,6 +41,8 @@ export type HoldReason =
   | 'apply'
   /** For commands of all clients to be applied. */
   | 'overload'
+  /** For writes of all clients to be applied or saved, because memory is short. */
+  | 'backpressure'
   /** For the end of CLIENT PAUSE. */
   | 'pause';
 
@@ -78,6 +82,9 @@ class QueuedPush extends PendingCommand {
 /** The queue of all connections without a command under way. Nothing is ever added to it. */
 const noCommands: PendingCommand[] = [];
 
+/** Shared by all ports of the process. */
+const inputBudget = new InputBudget(memoryShares, nodeTimers);
+
 export class Connection implements ReplyTarget {
   readonly takesBulks = true;
   readonly flow: ParkedReads;
@@ -113,6 +120,8 @@ export class Connection implements ReplyTarget {
   #spentMicroseconds = 0;
   #isGivingWay = false;
   #isPaused = false;
+  /** It has a reservation in the input budget, or waits for one. */
+  #hasMuchInput = false;
   #isProcessing = false;
   #isClosed = false;
   #hasEnded = false;
@@ -208,6 +217,12 @@ export class Connection implements ReplyTarget {
   /** It has used up its turn, and resumes in the next one. */
   get isGivingWay(): boolean {
     return this.#isGivingWay;
+  }
+
+  /** Its next command waits until the server has caught up with writes. */
+  get isThrottled(): boolean {
+    const { holdReason } = this;
+    return this.#held !== undefined && (holdReason === 'overload' || holdReason === 'backpressure');
   }
 
   get pendingCount(): number {
@@ -533,9 +548,10 @@ export class Connection implements ReplyTarget {
     else if (exec.goOn(this)) this.#exec = undefined;
   }
 
-  /** The held command waits only for earlier ones of this connection. */
-  get #waitsForItself(): boolean {
-    return this.holdReason === 'order' || this.holdReason === 'apply';
+  /** The held command waits only for earlier commands, and runs even if the client has ended. */
+  get #waitsBriefly(): boolean {
+    const { holdReason } = this;
+    return holdReason === 'order' || holdReason === 'apply' || holdReason === 'backpressure';
   }
 
   #process(): void {
@@ -551,7 +567,7 @@ export class Connection implements ReplyTarget {
       this.#held = undefined;
       if (!this.#owner.dispatch(this, args)) {
         this.#held = args;
-        if (this.#hasEnded && !this.#waitsForItself) this.#drop();
+        if (this.#hasEnded && !this.#waitsBriefly) this.#drop();
         break;
       }
       this.heldSince = 0;
@@ -600,11 +616,23 @@ export class Connection implements ReplyTarget {
   #pauseOrResume(): void {
     const isWaiting =
       this.#held !== undefined || this.#isOutputFull || this.#isBlocked || this.#isGivingWay;
-    const mustPause = isWaiting && this.parser.bufferedBytes > limits.inputPauseBytes;
-    if (mustPause === this.#isPaused || this.#isClosed) return;
+    if (this.#isClosed) return;
+    // Input that waits for long becomes garbage that only a full collection frees.
+    const isAhead = this.isThrottled || this.pendingCount >= limits.pendingCommandsMax;
+    const pauseBytes = isAhead ? unreservedBytes : limits.inputPauseBytes;
+    const mustPause =
+      !this.#isInputInBudget() || (isWaiting && this.parser.bufferedBytes > pauseBytes);
+    if (mustPause === this.#isPaused) return;
     this.#isPaused = mustPause;
     if (mustPause) this.#socket.pause();
     else this.#socket.resume();
+  }
+
+  #isInputInBudget(): boolean {
+    const hasMuch = this.parser.bufferedBytes > unreservedBytes;
+    if (this.#hasMuchInput && !hasMuch) inputBudget.release(this);
+    this.#hasMuchInput = hasMuch;
+    return !hasMuch || inputBudget.mayRead(this);
   }
 
   /**
@@ -626,14 +654,14 @@ export class Connection implements ReplyTarget {
 
   /**
    * The client will send nothing more. Accepted commands are answered, and a command that only
-   * waits for earlier ones of this connection still runs. A command that waits for a leader or for
-   * room is dropped, because the client has probably gone.
+   * waits for earlier ones still runs. A command that waits for a leader or in an overload is
+   * dropped, because the client has probably gone.
    */
   #onEnd(): void {
     this.#hasEnded = true;
     this.#endIfNobodyWaits();
     this.#process();
-    if (this.#held !== undefined && !this.#waitsForItself) this.#drop();
+    if (this.#held !== undefined && !this.#waitsBriefly) this.#drop();
     this.flush();
   }
 
@@ -663,6 +691,7 @@ export class Connection implements ReplyTarget {
     this.#isClosed = true;
     this.#held = undefined;
     this.flow.drop();
+    if (this.#hasMuchInput) inputBudget.release(this);
     this.#owner.onClosed(this);
     // Transactions that were committed, and not answered because the client had not read enough.
     // A paused one goes on by itself.

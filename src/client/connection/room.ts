@@ -35,6 +35,8 @@ export interface Room {
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined;
   /** Some slots are served by no group just now: writes that concern all keys have to wait. */
   readonly isHandingOver: boolean;
+  /** Writes arrive faster than they are applied or saved, and the next one has to wait. */
+  holdsWrites(): boolean;
 }
 
 /** Whether some slots are served by no group, and whether that has taken long. */
@@ -70,10 +72,14 @@ export interface RoomOptions {
   readonly lengthOf: (db: number, name: Buffer) => number;
   /** Left out: no slots move. */
   readonly handingOver?: () => HandingOver;
+  /** Left out: writes never wait. */
+  readonly holdsWrites?: () => boolean;
 }
 
-export function roomOf({ disk, data, memory, voters, lengthOf, handingOver }: RoomOptions): Room {
+export function roomOf(options: RoomOptions): Room {
+  const { disk, data, memory, voters, lengthOf, handingOver, holdsWrites = () => false } = options;
   return {
+    holdsWrites,
     get refusal() {
       if (disk.isLow) return diskLowReply;
       if (data.isFull) return maxmemoryReply(data.fullServer);
@@ -111,4 +117,5 @@ export const anyRoom: Room = {
   shortage: shortages.none,
   refusalOf: () => undefined,
   isHandingOver: false,
+  holdsWrites: () => false,
 };

@@ -59,8 +59,13 @@ export class FakeSocket extends EventEmitter {
   }
   cork(): void {}
   uncork(): void {}
-  pause(): void {}
-  resume(): void {}
+  isPaused = false;
+  pause(): void {
+    this.isPaused = true;
+  }
+  resume(): void {
+    this.isPaused = false;
+  }
   destroySoon(): void {
     this.destroy();
   }
@@ -155,6 +160,7 @@ export class Gate {
   servesFollowerReads = false;
   appliedIndex = 0;
   pendingBytes = 0;
+  holdsWrites = false;
   batchBuffer = Buffer.alloc(4096);
   /** Records taken, each with who waits for it. */
   taken: { readonly record: Buffer; readonly pending: PendingCommand }[] = [];
@@ -182,6 +188,7 @@ export class Gate {
         memory: { isExhausted: false },
         voters: { fullServer: undefined },
         lengthOf: () => 0,
+        holdsWrites: () => this.holdsWrites,
       }),
       context: {
         topology: this.topology,

@@ -41,6 +41,25 @@ describe('Connections that wait for a leader', () => {
     waiting.hold(connection(), 'election');
   });
 
+  it('do not include those that wait for memory, which take turns when there is little', () => {
+    let hasRoom = false;
+    for (const name of ['a', 'b', 'c']) {
+      const client = {
+        resume: () => {
+          if (hasRoom) answers.push(name);
+          hasRoom = false;
+          waiting.hold(client, 'backpressure');
+        },
+      } as unknown as Connection;
+      waiting.hold(client, 'backpressure');
+    }
+    for (let round = 0; round < 4; round++) {
+      hasRoom = true;
+      waiting.onRoom();
+    }
+    assert.deepEqual(answers, ['a', 'b', 'c', 'a']);
+  });
+
   it('are refused when their time is up, however often they tried', () => {
     nowMs = electionHoldMs - 1;
     check!();

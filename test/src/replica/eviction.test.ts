@@ -96,6 +96,21 @@ describe('Eviction by the leader', () => {
     assert.equal(world.eviction.isFull, false);
   });
 
+  it('lets fewer commands be pending as the data nears a limit that refuses writes', () => {
+    const windowAt = (dataBytes: number): number => {
+      world.dataBytes = dataBytes;
+      world.eviction.look(world);
+      return world.eviction.pendingBytesMax;
+    };
+    world.limits = [{ bytes: 1024_000, policy: 'noeviction' }];
+    assert.deepEqual([0, 1000_000, 1024_000].map(windowAt), [256_000, 6000, 1000]);
+    assert.equal(windowAt(1024_001), Number.POSITIVE_INFINITY, 'deletes do not wait');
+    world.limits = [{ bytes: 1024_000, policy: 'allkeys-lru' }];
+    assert.deepEqual([1024_000, 1100_000].map(windowAt), [16_000, 1000]);
+    world.limits = [];
+    assert.equal(windowAt(1100_000), Number.POSITIVE_INFINITY);
+  });
+
   it('waits for the commands of all databases', () => {
     world.victims = [0, 1, 0].map((db) => ({ db, id: 1, version: 1 }));
     world.eviction.look(world);

@@ -1,0 +1,19 @@
+// The garbage collection of the server's threads.
+
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+
+/** Workers keep few objects, and the default young generation would take up to 48 MiB each. */
+export const workerLimits = { maxYoungGenerationSizeMb: 6 };
+
+let gc: (() => void) | undefined;
+
+/** A full collection of the calling thread's heap. */
+export function collectGarbage(): void {
+  if (gc === undefined) {
+    // Only contexts that are made after the flag is set have the function.
+    setFlagsFromString('--expose-gc');
+    gc = runInNewContext('gc') as () => void;
+  }
+  gc();
+}

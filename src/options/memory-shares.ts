@@ -1,0 +1,43 @@
+// How the memory that the process may use is divided. docs/sizing.md explains it for operators.
+
+import { limits } from './options.js';
+
+const MiB = 1024 * 1024;
+
+export interface MemoryShares {
+  /** Keys and values: the default of `value-memory`. */
+  valueBytes: number;
+  /** Values beyond `value-memory` that wait for a write-back. Beyond this, writes wait. */
+  unsavedBytes: number;
+  /** Commands of one group that are accepted and not applied. Beyond this, writes wait. */
+  commandBytes: number;
+  /** Requests that were read from sockets and not accepted yet. Beyond this, sockets pause. */
+  inputBytes: number;
+  /** SQLite's page cache for the write-backs of one group. */
+  pageCacheBytes: number;
+  /** When the process has this much, garbage is collected at once. */
+  collectAtBytes: number;
+}
+
+/** The runtime, its threads, the other shares and garbage need this much on a small machine. */
+const reservedBytes = 208 * MiB;
+
+export function memorySharesOf(limitBytes: number, groupCount: number): MemoryShares {
+  const ofGroup = limitBytes / 64 / Math.max(1, groupCount);
+  const unreserved = Math.max(limitBytes - reservedBytes, limitBytes / 8);
+  return {
+    valueBytes: Math.floor(Math.min(0.4 * limitBytes, unreserved)),
+    unsavedBytes: limitBytes / 32,
+    commandBytes: clamp(ofGroup, MiB / 2, limits.pendingBytesMax),
+    inputBytes: limitBytes / 32,
+    pageCacheBytes: clamp(ofGroup, MiB, 32 * MiB),
+    collectAtBytes: 0.65 * limitBytes,
+  };
+}
+
+function clamp(bytes: number, least: number, most: number): number {
+  return Math.floor(Math.min(Math.max(bytes, least), most));
+}
+
+/** The shares of this process. Unlimited until a server has started. */
+export const memoryShares = memorySharesOf(Number.MAX_SAFE_INTEGER, 1);

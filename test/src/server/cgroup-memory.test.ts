@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { dirname, join } from 'node:path';
+import { cgroupMemoryBytes } from '../../../src/server/cgroup-memory.js';
+import { makeDirectory, removeDirectories } from '../../sqlite-sm/machine-fixture.js';
+
+function limitWith(cgroup: string, limits: Readonly<Record<string, string>>): number {
+  const root = makeDirectory();
+  const write = (path: string, text: string): void => {
+    fs.mkdirSync(dirname(join(root, path)), { recursive: true });
+    fs.writeFileSync(join(root, path), `${text}\n`);
+  };
+  write('proc/self/cgroup', cgroup);
+  for (const [path, text] of Object.entries(limits)) write(`sys/fs/cgroup/${path}`, text);
+  return cgroupMemoryBytes(root);
+}
+
+describe('The memory limit of a control group', () => {
+  after(removeDirectories);
+
+  it('is the lowest of the group and its ancestors', () => {
+    const limits = {
+      'pods/memory.max': '9000',
+      'pods/pod/memory.max': '5000',
+      'pods/pod/holt/memory.max': 'max',
+      'pods/other/memory.max': '1000',
+    };
+    assert.equal(limitWith('0::/pods/pod/holt', limits), 5000);
+    assert.equal(limitWith('0::/pods/pod/holt', { ...limits, 'pods/memory.high': '4000' }), 4000);
+  });
+
+  it('is found with cgroup v1, also where only the group itself is mounted', () => {
+    const cgroup = '5:cpu,cpuacct:/other\n4:memory:/docker/holt\n0::/';
+    const limits = {
+      'memory/docker/memory.limit_in_bytes': '7000',
+      'memory/docker/holt/memory.limit_in_bytes': '9223372036854771712',
+      'memory/other/memory.limit_in_bytes': '1000',
+    };
+    assert.equal(limitWith(cgroup, limits), 7000);
+    assert.equal(limitWith(cgroup, { 'memory/memory.limit_in_bytes': '3000' }), 3000);
+  });
+
+  it('is infinite when the files are missing, make no sense or are those of another group', () => {
+    const none = Number.POSITIVE_INFINITY;
+    assert.equal(cgroupMemoryBytes(makeDirectory()), none);
+    assert.equal(limitWith('nonsense\n0::/a', { 'a/memory.max': '', 'memory.max': '-1' }), none);
+    assert.equal(limitWith('0::/../a', { 'memory.max': '1000' }), none);
+  });
+});

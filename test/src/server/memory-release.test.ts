@@ -1,0 +1,120 @@
+import assert from 'node:assert/strict';
+import { MemoryRelease } from '../../../src/server/memory-release.js';
+
+const MiB = 1024 * 1024;
+
+/** A process whose garbage leaves when it is collected and then trimmed. Sizes are in MiB. */
+class Process {
+  data = 0;
+  overhead = 70;
+  garbage = 0;
+  /** Garbage per millisecond. */
+  rate = 0;
+  isBusy = false;
+  collections = 0;
+  peak = 0;
+  #collected = 0;
+  #nowMs = 0;
+  #busyMs = 0;
+  #timer = { dueMs: 0, callback: (): void => {} };
+
+  constructor(collectAt = 10_000) {
+    new MemoryRelease({
+      timers: {
+        after: (ms, callback) => {
+          this.#timer = { dueMs: this.#nowMs + ms, callback };
+          return () => {};
+        },
+      },
+      monotonicMs: () => this.#nowMs,
+      busyMs: () => this.#busyMs,
+      processBytes: () => this.size * MiB,
+      dataBytes: () => this.data * MiB,
+      shares: { collectAtBytes: collectAt * MiB },
+      collectGarbage: () => {
+        this.collections++;
+        this.#collected += this.garbage;
+        this.garbage = 0;
+      },
+      trim: () => {
+        this.#collected = 0;
+      },
+    }).start();
+  }
+
+  get size(): number {
+    return this.data + this.overhead + this.garbage + this.#collected;
+  }
+
+  run(seconds: number): void {
+    for (let ms = 0; ms < 1000 * seconds; ms++) {
+      this.#nowMs++;
+      if (this.isBusy) this.#busyMs++;
+      this.garbage += this.rate;
+      this.peak = Math.max(this.peak, this.size);
+      if (this.#nowMs >= this.#timer.dueMs) this.#timer.callback();
+    }
+  }
+}
+
+describe('Unused memory', () => {
+  it('is returned when the server becomes idle, and an idle server is then left alone', () => {
+    const process = new Process();
+    process.run(30);
+    Object.assign(process, { isBusy: true, data: 100, garbage: 200 });
+    process.run(30);
+    assert.equal(process.collections, 0);
+    process.isBusy = false;
+    process.run(10);
+    assert.equal(process.size, 170);
+    process.run(120);
+    assert.equal(process.collections, 3);
+  });
+
+  it('is not looked for again and again when it turns out to be in use', () => {
+    const process = new Process();
+    process.overhead = 300;
+    process.run(120);
+    assert.equal(process.collections, 3);
+    process.garbage = 20;
+    process.run(10);
+    assert.equal(process.size, 300);
+  });
+
+  it('is returned by a busy server after much was deleted', () => {
+    const process = new Process();
+    Object.assign(process, { isBusy: true, data: 1000 });
+    process.run(5);
+    Object.assign(process, { data: 900, garbage: 100 });
+    process.run(5);
+    assert.equal(process.collections, 0);
+    Object.assign(process, { data: 500, garbage: 500 });
+    process.run(30);
+    assert.deepEqual([process.size, process.collections], [570, 1]);
+  });
+
+  it('includes the overhead of keys that were deleted', () => {
+    const process = new Process();
+    Object.assign(process, { data: 500, overhead: 200 });
+    process.run(30);
+    Object.assign(process, { data: 0, overhead: 70, garbage: 630 });
+    process.run(30);
+    process.garbage = 40;
+    process.run(30);
+    assert.equal(process.size, 70);
+  });
+
+  it('is collected before the process reaches its limit', () => {
+    const process = new Process(160);
+    Object.assign(process, { isBusy: true, rate: 0.5 });
+    process.run(10);
+    assert(process.peak < 170, `${process.peak} MiB`);
+  });
+
+  it('is not collected without pause when the process needs more than the threshold', () => {
+    const process = new Process(160);
+    Object.assign(process, { isBusy: true, data: 150 });
+    process.run(10);
+    assert.equal(process.collections, 1);
+  });
+});
