@@ -1,5 +1,5 @@
-// `npm run bench`: compares Holt with Redis or with another build of itself, and measures what a
-// group costs its clients while it also does other work.
+// `npm run bench`: compares Holt with Redis and the floor, or with another build of itself, and
+// measures what a group costs its clients while it also does other work.
 //
 //   rows ─▶ for each round, for each peer: start it on an empty disk ─▶ measure ─▶ remove it
 //                                                                          │
@@ -20,6 +20,7 @@ import { contest, say, turnsOf } from './contest.js';
 import { makeDirectory } from './directory.js';
 import { describeMachine } from './machine.js';
 import { type Conditions, MeasuredFile } from './measured.js';
+import { floor } from './peers/floor.js';
 import { holt, holtOf, holtProxy, holtWithGroups } from './peers/holt.js';
 import type { Peer } from './peers/peer.js';
 import { redis, redisWithReplicas } from './peers/redis.js';
@@ -81,7 +82,7 @@ const args = await yargs(hideBin(process.argv))
   .option('port', {
     type: 'number',
     default: 21_000,
-    describe: 'Base port of the first Holt server; Redis listens at 301 to 303 above it',
+    describe: 'Base port of the first Holt server; the other peers listen at 301 to 313 above it',
   })
   .strict()
   .version(false)
@@ -149,8 +150,13 @@ function contestants(): (row: Row) => readonly Peer[] {
   }
   return (row) => {
     if (row.kind === 'group') return [holt];
-    const isForAll = row.kind === 'throughput' && row.isForAll;
-    return [holt, redis, ...(isForAll ? [redisWithReplicas, holtWithGroups, holtProxy] : [])];
+    if (row.kind !== 'throughput') return [holt, redis];
+    return [
+      holt,
+      redis,
+      floor,
+      ...(row.isForAll ? [redisWithReplicas, holtWithGroups, holtProxy] : []),
+    ];
   };
 }
 

@@ -29,6 +29,7 @@ export const rows: readonly Row[] = [
   throughput({ mix: get, valueBytes: 64, clients: 200, wanted: '0.85 × Redis' }),
   throughput({ mix: get, valueBytes: 64, clients: 200, pipeline: 16, wanted: '0.45 × Redis' }),
   throughput({ mix: get, valueBytes: 4096, clients: 50, wanted: '0.65 × Redis' }),
+  throughput({ mix: set, valueBytes: 64, clients: 1 }),
   // The picture shows these.
   throughput({ mix: both, valueBytes: 4096, clients: 1 }),
   throughput({ mix: both, valueBytes: 4096, clients: 50 }),
