@@ -332,6 +332,16 @@ export class RaftCore {
     if (this.#role.kind === 'leader') this.#role.tellCommit();
   }
 
+  /** As leader: the last `ready()` has deferred entries (`thrifty-appends.ts`). */
+  get hasDeferredEntries(): boolean {
+    return this.#role.kind === 'leader' && this.#role.hasDeferredEntries;
+  }
+
+  /** The next `ready()` sends them. */
+  releaseDeferredEntries(): void {
+    if (this.#role.kind === 'leader') this.#role.releaseDeferredEntries();
+  }
+
   /**
    * As leader: registers a read and returns the round that will confirm it (see `Ready.reads`).
    * Undefined when this replica does not lead. Rounds end with the leadership.

@@ -18,6 +18,7 @@ import { Progress } from './progress.js';
 import { majorityValue } from './quorum.js';
 import { type ConfirmedRound, ReadIndexRounds } from './read-index.js';
 import { RoundAudience } from './round-audience.js';
+import { ThriftyAppends } from './thrifty-appends.js';
 import type {
   AppendReply,
   Configuration,
@@ -63,6 +64,8 @@ export class Leader {
   readonly #progress = new Map<ReplicaId, Progress>();
   readonly #rounds = new ReadIndexRounds();
   readonly #audience = new RoundAudience();
+  readonly #thrift: ThriftyAppends;
+  #hasDeferredEntries = false;
   readonly #followerRequests = new FollowerRequests();
   /** Since the last look at who was heard from. */
   #quorumTicks = 0;
@@ -81,6 +84,7 @@ export class Leader {
     this.#term = term;
     this.#log = log;
     this.firstIndex = log.lastIndex + 1;
+    this.#thrift = new ThriftyAppends(this.firstIndex);
     for (const peer of membersOf(this.#configuration)) {
       if (peer !== this.#id) this.#progress.set(peer, new Progress(this.firstIndex));
     }
@@ -102,6 +106,11 @@ export class Leader {
     return this.#followerRequests.wantsEntryAfter(this.#log.lastIndex);
   }
 
+  /** See `RaftCore`. */
+  get hasDeferredEntries(): boolean {
+    return this.#hasDeferredEntries;
+  }
+
   get startedRound(): number {
     return this.#rounds.started;
   }
@@ -119,6 +128,7 @@ export class Leader {
       this.#quorumTicks + 1 < this.#options.electionTicks &&
       this.#transfer === undefined &&
       this.#audience.isEveryone &&
+      !this.#hasDeferredEntries &&
       !this.#isRemoved
     );
   }
@@ -166,6 +176,7 @@ export class Leader {
     this.#forgetDeparted();
     const mayLackAnswers = this.#rounds.isUnderWay && !this.#audience.isEveryone;
     this.#audience.onTick();
+    this.#thrift.onTick(this.#log.lastIndex);
     if (mayLackAnswers) this.#broadcastHeartbeat();
     this.#heartbeatTicks += 1;
     this.#idleTicks += 1;
@@ -241,13 +252,29 @@ export class Leader {
   /** See `RaftCore`. */
   propose(byteLength: number): LogIndex | undefined {
     if (this.#transfer !== undefined) return undefined;
-    return this.#log.appendOwn('proposal', { term: this.#term, byteLength });
+    const index = this.#log.appendOwn('proposal', { term: this.#term, byteLength });
+    this.#thrift.onProposed(index, byteLength);
+    return index;
   }
 
   /** Sends what is new: the rounds that reads wait for, and entries. */
   sendNews(): void {
     this.#maybeStartRound();
-    for (const [peer, progress] of this.#progress) this.#replicateTo(peer, progress);
+    this.#hasDeferredEntries = false;
+    for (const [peer, progress] of this.#progress) {
+      if (!this.#defers(peer, progress)) this.#replicateTo(peer, progress);
+      else if (progress.next <= this.#log.lastIndex) this.#hasDeferredEntries = true;
+    }
+  }
+
+  #defers(peer: ReplicaId, { state, next }: Progress): boolean {
+    const isSteady = state.kind === 'replicate' && this.#transfer === undefined;
+    return isSteady && this.#thrift.defers(peer, next);
+  }
+
+  /** See `RaftCore`. */
+  releaseDeferredEntries(): void {
+    this.#thrift.release(this.#log.lastIndex);
   }
 
   #replicateTo(to: ReplicaId, progress: Progress): void {
@@ -289,6 +316,7 @@ export class Leader {
   /** See `RaftCore`. Heartbeats would not do: they stop at what the follower has acknowledged. */
   tellCommit(): void {
     for (const [to, progress] of this.#progress) {
+      if (this.#defers(to, progress)) this.#replicateTo(to, progress);
       if (!progress.lacksCommit(this.#log.commitIndex)) continue;
       this.#passCompacted(progress);
       this.#sendAppend(to, progress, []);
@@ -338,7 +366,10 @@ export class Leader {
       }
       return;
     }
-    if (progress.onAccepted(message)) this.maybeCommit();
+    if (progress.onAccepted(message)) {
+      this.#thrift.onStored(message.from, progress.match, this.#configuration.voters);
+      this.maybeCommit();
+    }
     this.#maybeAskToCampaign();
   }
 
@@ -395,6 +426,7 @@ export class Leader {
     const progress = this.#progress.get(message.from);
     if (progress === undefined || progress.state.kind === 'refused') return;
     this.#idleTicks = 0;
+    this.#thrift.onRead(message.from);
     this.#followerRequests.add(message, () => this.#rounds.want(), this.#log.lastIndex);
   }
 

@@ -23,13 +23,14 @@
 //   entry-intake.ts           appended entries go into the cache and to the log writer
 //   vote-writer.ts            term and vote are written
 //   sender.ts                 messages get the bytes of their entries
+//   deferred-entries.ts       followers outside the fastest majority get entries together
 //   applier.ts                entries are applied
 //   reads.ts                  reads are confirmed
 //   compaction.ts, snapshot-exchange.ts    snapshots are taken, sent, received and installed
 //
-// Batches need no timers: under load the log write sets their pace, and at rest they are as small
-// as what one turn brought. Everything here runs on one thread without `await`: nothing else
-// happens between two lines of a turn, and term and role change together or not at all.
+// Under load the log write sets the pace of batches, and at rest they are as small as what one turn
+// brought. Everything here runs on one thread without `await`: nothing else happens between two
+// lines of a turn, and term and role change together or not at all.
 
 import assert from 'node:assert/strict';
 import type { BufferPool } from '../buffer-pool.js';
@@ -57,6 +58,7 @@ import type { IncomingMessage, Transport } from '../transport.js';
 import { Applier } from './applier.js';
 import { CacheLimit } from './cache-limit.js';
 import { Compaction } from './compaction.js';
+import { DeferredEntries } from './deferred-entries.js';
 import { EntryIntake } from './entry-intake.js';
 import type { RaftNodeEvents } from './events.js';
 import { Fitness } from './fitness.js';
@@ -142,6 +144,7 @@ export class RaftNode {
   readonly #intake: EntryIntake;
   readonly #idleFrame: IdleFrame;
   readonly #logCheck: LogCheck;
+  readonly #deferred: DeferredEntries;
   readonly #cacheLimit: CacheLimit;
   readonly #ticks: Ticks;
 
@@ -339,6 +342,7 @@ export class RaftNode {
     const isRunning = (): boolean => this.#phase === 'running';
     this.#idleFrame = new IdleFrame(journal, this.#writer, config.timers, isRunning);
     this.#logCheck = new LogCheck({ journal, reader: this.#reader, timers: config.timers });
+    this.#deferred = new DeferredEntries(this.#core, config.timers, () => this.#schedule());
     this.#cacheLimit = new CacheLimit({
       self: config.identity.replicaId,
       core: this.#core,
@@ -468,6 +472,7 @@ export class RaftNode {
     this.#cancelPeriods?.();
     this.#idleFrame.stop();
     this.#logCheck.stop();
+    this.#deferred.stop();
     this.#leadership.stop();
     this.#applier.stop();
     this.#exchange.stop();
@@ -805,6 +810,7 @@ export class RaftNode {
     this.#leadership.notice();
     this.#memberships.settle();
     this.#idleFrame.onTurn();
+    this.#deferred.onTurn();
     this.#cacheLimit.evict();
     this.#announceCommitted();
     this.#answerReads();
