@@ -27,6 +27,13 @@ const failed = (name: string, reason: string) =>
   `ERR CONFIG SET failed (possibly related to argument '${name}') - ${reason}`;
 
 describe('Settings', () => {
+  it('match patterns with letters that the name lacks in a class', () => {
+    for (const pattern of ['maxclient[sz9]', 'maxclient[^z]', 'm?xc\\lient*']) {
+      assert.deepEqual(got([pattern]), { maxclients: '12000' });
+    }
+    assert.deepEqual(got(['maxclient*z', 'maxclient*9']), {});
+  });
+
   it('show options and the parameters of Redis that tools ask for', () => {
     assert.deepEqual(got(['maxclients', 'save', 'appendonly', 'port', 'nosuch']), {
       maxclients: '12000',
