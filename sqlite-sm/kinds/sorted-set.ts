@@ -219,7 +219,7 @@ export class SortedSet implements Collection {
     if (count <= smallCountMax) return;
     const tieCost = (Math.clz32(smallCountMax) - Math.clz32(count)) / doublingsPerChange;
     if (from !== undefined && indexed.hasDetail(from, 2)) budget.change(tieCost);
-    if (from !== undefined && to !== undefined) budget.change(2);
+    if (from !== undefined && to !== undefined) budget.change(4);
     if (to !== undefined && indexed.hasDetail(to, 1)) budget.change(tieCost);
   }
 
