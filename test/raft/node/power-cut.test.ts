@@ -17,6 +17,8 @@ import { SimWorld } from '../../faults/sim-world.js';
 
 const KiB = 1024;
 const rounds = 3;
+/** Few enough for the usual timeout on a busy machine. */
+const seedsPerTest = 20;
 
 interface Load {
   /** The longest pause between two commands of a client. */
@@ -28,16 +30,17 @@ interface Load {
 const fullLoad: Load = { pauseMs: 30, largeShare: 0.05 };
 
 describe('RaftNode: power cut of all replicas', () => {
-  it('loses nothing that was acknowledged [slow]', function () {
-    // Only ends a test that hangs: the time for 200 seeds depends on the machine.
-    this.timeout(600_000);
-    let acknowledged = 0;
-    for (const seed of seedsToRun(200)) {
-      const cluster = runSeed(seed, { forgetsDsync: false });
-      acknowledged += cluster.commands.filter(({ fate }) => fate === 'acknowledged').length;
-    }
-    assert(acknowledged > 0);
-  });
+  const seeds = seedsToRun(200);
+  for (let at = 0; at < seeds.length; at += seedsPerTest) {
+    it(`loses nothing that was acknowledged, from seed ${seeds[at]} on [slow]`, () => {
+      let acknowledged = 0;
+      for (const seed of seeds.slice(at, at + seedsPerTest)) {
+        const cluster = runSeed(seed, { forgetsDsync: false });
+        acknowledged += cluster.commands.filter(({ fate }) => fate === 'acknowledged').length;
+      }
+      assert(acknowledged > 0);
+    });
+  }
 
   it('would be caught if O_DSYNC were forgotten', () => {
     const caught: string[] = [];
