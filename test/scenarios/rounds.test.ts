@@ -37,7 +37,13 @@ describe('A transaction over two groups [slow]', function () {
 
   it(
     'takes effect as a whole or not at all, at whichever step its client leaves',
-    playingWith(2, (groups) => atEveryStep(groups, (client) => client.leave())),
+    playingWith(2, (groups) =>
+      atEveryStep(groups, (client) => {
+        client.leave();
+        // Its request may still be on its way, and would then run between the two reads.
+        groups.world.run(100);
+      }),
+    ),
   );
 
   it(
