@@ -32,6 +32,7 @@ const loads: Readonly<Record<string, Load>> = {
 };
 const warmUpSeconds = 8;
 const seconds = 8;
+const samplesMin = 100;
 
 /** The first that matches a frame, from the innermost frame outwards. */
 const mainLayers: readonly (readonly [string, RegExp])[] = [
@@ -78,6 +79,7 @@ function record(pid: number, path: string): () => Promise<Map<string, number>> {
       maxBuffer: 2 ** 29 - 24,
     });
     const samples = text.trim().split('\n\n');
+    if (samples.length < samplesMin) throw new Error(`perf took too few samples of process ${pid}`);
     const byLayer = new Map<string, number>();
     for (const sample of samples) {
       const layer = layerOf(sample.split('\n'));
