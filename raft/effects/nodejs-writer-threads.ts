@@ -1,5 +1,5 @@
-// Extra threads for durable writes, for which Node's thread pool has no room. Each takes several
-// megabytes, so they start on demand, one at a time, and exit when they are no longer used.
+// Extra threads for durable writes when Node's thread pool is full. Each takes several megabytes,
+// so they start on demand, one at a time, and exit when idle.
 
 import { Worker } from 'node:worker_threads';
 import type { Done } from './effects.js';
