@@ -19,9 +19,13 @@ import type { Script } from './scripts/script.js';
 /**
  * The same on all replicas, so these are no options; only tests change them. A step is worth about
  * ten nanoseconds. `bytes`: what may be written or copied, and what one command may replace, which
- * is kept for the undo until it is complete.
+ * is kept for the undo until it is complete. `cheapChanges`: see `Allowance`.
  */
-export const recordLimits = { steps: 1_000_000_000, bytes: 256 * 1024 * 1024 };
+export const recordLimits = {
+  steps: 1_000_000_000,
+  bytes: 256 * 1024 * 1024,
+  cheapChanges: 2_100_000,
+};
 /**
  * A command that is alone in its record may use this many times the bytes. It cannot write and
  * answer much more than the data that exists, and its client has asked for a large answer.
@@ -34,6 +38,9 @@ const halvingsMax = 10;
 const elementSteps = 10;
 /** For an index in memory and a row for live.db. */
 const changeSteps = 130;
+const lateChangeSteps = 2000;
+/** A call finds its key and logs it for the undo, besides what it does to elements. */
+const changesPerScriptWrite = 2;
 const bytesPerStep = 64;
 const comparisonsPerStep = 8;
 /** The memory of a small JavaScript object, besides the bytes that are in it. */
@@ -48,6 +55,11 @@ export interface Allowance {
    * and the data, and in apply versions below 8.
    */
   changeWeight: number;
+  /**
+   * Changes left before each costs `lateChangeSteps` more. A record that has made so many has
+   * outgrown the processor's caches and has much to undo. Infinite in apply versions below 9.
+   */
+  cheapChanges: number;
   /** Scripts whose compilation it has paid for, by `keyOfSource`. */
   compiled: Map<string, Script> | undefined;
 }
@@ -63,6 +75,7 @@ const unlimited: Allowance = {
   steps: Number.POSITIVE_INFINITY,
   bytes: Number.POSITIVE_INFINITY,
   changeWeight: 0,
+  cheapChanges: Number.POSITIVE_INFINITY,
   compiled: undefined,
 };
 
@@ -85,8 +98,14 @@ export class Budget {
     allowance.steps = this.stepsMax ?? recordLimits.steps;
     allowance.bytes = bytes;
     allowance.changeWeight = 0;
+    allowance.cheapChanges = Number.POSITIVE_INFINITY;
     allowance.compiled = undefined;
     this.left = allowance;
+  }
+
+  /** To be called after `begin`. */
+  limitCheapChanges(): void {
+    this.#ofRecord.cheapChanges = recordLimits.cheapChanges;
   }
 
   /** The record is this command alone. */
@@ -149,7 +168,21 @@ export class Budget {
   /** So many elements are added, changed or removed. */
   change(count: number): void {
     const weight = this.left.changeWeight;
-    if (weight !== 0) this.spend(weight * count * changeSteps);
+    if (weight === 0) return;
+    this.spend(weight * count * changeSteps);
+    this.#countChanges(count);
+  }
+
+  /** A script has called a write command. */
+  scriptWrite(): void {
+    if (this.left.changeWeight !== 0) this.#countChanges(changesPerScriptWrite);
+  }
+
+  #countChanges(count: number): void {
+    const { left } = this;
+    const cheap = Math.min(count, left.cheapChanges);
+    left.cheapChanges -= cheap;
+    if (cheap < count) this.spend((count - cheap) * lateChangeSteps);
   }
 
   /** So many bytes are looked at. */

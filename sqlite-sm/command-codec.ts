@@ -53,6 +53,7 @@ import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import { commandName, viewOf } from '../resp/index.js';
 import { FatalMachineError } from './errors.js';
+import { lazyArguments } from './lazy-arguments.js';
 import { putBytes } from './memory/name-hash.js';
 
 /** A command that may change state: every replica runs it. */
@@ -96,6 +97,9 @@ const ownPermissions = 1;
 const sharedPermissions = 2;
 /** Bytes that `sharePermissions` adds to a record. */
 export const sharedPermissionsBytes = 8;
+
+/** With more arguments than one command may have, a transaction makes their views on access. */
+const eagerArgumentsMax = 1024 * 1024;
 
 /** A key as a client saw it. */
 export interface WatchedVersion {
@@ -431,13 +435,8 @@ function decodeTransaction(payload: Buffer, offset: number): DecodedTransaction 
     return { db, name: payload.subarray(start, position), version };
   });
   // Cut at its end, so that no command can reach beyond it. A transaction in it is not decoded.
-  const own = payload.subarray(0, end);
-  const commands = Array.from({ length: commandCount }, () => {
-    const command = decodeCommand(own, position);
-    if (command.permissions !== undefined) throw malformed(position, 'it has a user of its own');
-    position = command.end;
-    return command;
-  });
+  const commands = decodeCommands(payload.subarray(0, end), position, commandCount);
+  position = commands.at(-1)?.end ?? position;
   const transaction: DecodedTransaction = {
     kind: transactionKind,
     shortage,
@@ -452,14 +451,33 @@ function decodeTransaction(payload: Buffer, offset: number): DecodedTransaction 
   return transaction;
 }
 
+/** The `count` commands of a transaction, from `offset` on. */
+export function decodeCommands(payload: Buffer, offset: number, count: number): DecodedCommand[] {
+  const memory = payload.buffer;
+  let argumentCount = 0;
+  for (let at = 0, start = offset; at < count; at++) {
+    const end = recordEnd(payload, start, headBytes);
+    argumentCount += lengthAt(payload, start + 8);
+    start = end;
+  }
+  let position = offset;
+  return Array.from({ length: count }, () => {
+    const command = decodeCommand(payload, position, memory, argumentCount > eagerArgumentsMax);
+    if (command.permissions !== undefined) throw malformed(position, 'it has a user of its own');
+    position = command.end;
+    return command;
+  });
+}
+
 /**
  * Reads the command at `offset`. Throws `FatalMachineError` (`corruptEntry`) when the bytes are not
- * exactly one well-formed command.
+ * exactly one well-formed command. `isLazy`: see lazy-arguments.ts.
  */
 export function decodeCommand(
   payload: Buffer,
   offset: number,
   memory = payload.buffer,
+  isLazy = false,
 ): DecodedCommand {
   const end = recordEnd(payload, offset, headBytes);
   const kind = payload[offset + 4];
@@ -473,7 +491,7 @@ export function decodeCommand(
     throw malformed(offset, `it claims ${count} arguments in ${end - offset} bytes`);
   }
 
-  const args = new Array<Buffer>(count);
+  const views = new Array<Buffer>(isLazy ? 1 : count);
   const { byteOffset } = payload;
   let position = offset + headBytes;
   for (let i = 0; i < count; i++) {
@@ -481,17 +499,43 @@ export function decodeCommand(
     if (start > end) throw malformed(offset, `argument ${i} starts behind its end`);
     position = start + lengthAt(payload, position);
     if (position > end) throw malformed(offset, `argument ${i} ends behind its end`);
-    args[i] =
-      i === 0
-        ? commandName(payload, start, position)
-        : viewOf(memory, byteOffset + start, position - start);
+    if (i === 0) views[0] = commandName(payload, start, position);
+    else if (!isLazy) views[i] = viewOf(memory, byteOffset + start, position - start);
   }
+  const args = isLazy ? argumentsAt(payload, offset, views[0] as Buffer) : views;
   if (payload[offset + userAt] !== 0) {
     const permissions = readPermissions(payload, offset, position, end);
     return { kind, db, shortage, args, end, permissions };
   }
   if (position !== end) throw malformed(offset, `${end - position} bytes follow its arguments`);
   return { kind, db, shortage, args, end };
+}
+
+/** Of the command at `offset`, which has been checked. */
+function argumentsAt(payload: Buffer, offset: number, name: Buffer): readonly Buffer[] {
+  const { buffer, byteOffset } = payload;
+  /** Where the arguments begin, with their lengths, as far as they were needed. */
+  const offsets = [offset + headBytes];
+  const view = (at: number): Buffer =>
+    viewOf(buffer, byteOffset + at + argumentLengthBytes, lengthAt(payload, at));
+  const next = (at: number): number => at + argumentLengthBytes + lengthAt(payload, at);
+  const count = lengthAt(payload, offset + 8);
+  return lazyArguments({
+    count,
+    one(index) {
+      while (offsets.length <= index) offsets.push(next(offsets.at(-1) as number));
+      return index === 0 ? name : view(offsets[index] as number);
+    },
+    all() {
+      const views = new Array<Buffer>(count).fill(name);
+      let at = offset + headBytes;
+      for (let index = 1; index < count; index++) {
+        at = next(at);
+        views[index] = view(at);
+      }
+      return views;
+    },
+  });
 }
 
 /** What follows from `position` on to the `end` of the record at `offset`. */

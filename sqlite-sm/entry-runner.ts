@@ -46,12 +46,13 @@ import { FatalMachineError } from './errors.js';
 import type { ExecutedCommand } from './key-changes.js';
 import type { Keyspace } from './keyspace.js';
 import type { KeyspaceCounts } from './keyspace-counts.js';
+import { plainArguments } from './lazy-arguments.js';
 import { leftOutReply } from './left-out.js';
 import { keptReplyBytesMax, takenBefore } from './proxy-sessions.js';
 import { RecordsAhead } from './records-ahead.js';
 import { HeldSlotError, heldSlot } from './rounds/open-rounds.js';
 import { RowTooLongError, rowTooLong } from './row-limit.js';
-import { correctedApplyVersion } from './schema.js';
+import { correctedApplyVersion, lateChangesApplyVersion } from './schema.js';
 import { TransactionAllowances } from './transaction-allowances.js';
 
 /**
@@ -153,7 +154,7 @@ export class EntryRunner {
     this.#options = options;
     this.#keyspace = keyspace;
     this.#ahead = new RecordsAhead(keyspace);
-    keyspace.runInPart = (command) => this.#execute(command, keyspace.stampMs);
+    keyspace.runInPart = (command) => this.#execute(withPlainArguments(command), keyspace.stampMs);
   }
 
   /** `goOn` runs it. Without a sink only the writes are run, and what is numbered. */
@@ -217,6 +218,7 @@ export class EntryRunner {
     this.#isHeard = !isSilent;
     this.#isNoTouch = sink?.isNoTouch?.(position) === true;
     if (applyVersion >= correctedApplyVersion) budget.begin();
+    if (applyVersion >= lateChangesApplyVersion) budget.limitCheapChanges();
     const transaction = this.#stepsOf(record, entry.stamp, isSilent);
     if (transaction !== undefined) return this.#goOnWith(transaction, underWay, isPauseDue);
     const reply = this.#runSingle(record as DecodedCommand | DecodedNumbered, entry.stamp);
@@ -368,7 +370,7 @@ export class EntryRunner {
         replies.push(replyTooLong);
         continue;
       }
-      const reply = this.#execute(command, stamp);
+      const reply = this.#execute(withPlainArguments(command), stamp);
       bytesLeft -= this.#measure(reply);
       const given = bytesLeft > 0 ? reply : replyTooLong;
       if (isOnlyKept) keptBytesLeft -= packedReplyLength(given, 2);
@@ -403,7 +405,7 @@ export class EntryRunner {
     if ((command.applyVersion ?? 1) > keyspace.applyVersion) return notAgreed(command.name);
     if (isLone && command.isScript !== true) keyspace.budget.beginLone();
     const counter = keyspace.numbers.last;
-    const { steps, bytes } = keyspace.budget.left;
+    const { steps, bytes, cheapChanges } = keyspace.budget.left;
     try {
       return this.#run(command, decoded, stamp);
     } catch (error) {
@@ -412,7 +414,7 @@ export class EntryRunner {
       if (error instanceof RowTooLongError) return rowTooLong;
       if (error instanceof BeyondBudgetError) return beyondBudget;
       if (error instanceof HeldSlotError) return heldSlot;
-      Object.assign(keyspace.budget.left, { steps, bytes });
+      Object.assign(keyspace.budget.left, { steps, bytes, cheapChanges });
       return this.#runAgain(command, decoded, stamp, error);
     }
   }
@@ -508,6 +510,10 @@ export class EntryRunner {
       this.#sinkFailure ??= { error };
     }
   }
+}
+
+function withPlainArguments({ kind, db, args }: ExecutableCommand): ExecutableCommand {
+  return { kind, db, args: plainArguments(args) };
 }
 
 const expireDueArgs = [Buffer.from(expireDueCommand.name)];

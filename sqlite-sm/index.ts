@@ -12,6 +12,7 @@ export {
   type DecodedTransaction,
   databaseCount,
   decodeCommand,
+  decodeCommands,
   decodeRecord,
   encodeCommand,
   encodeNumbered,

@@ -64,12 +64,14 @@ export const roundsApplyVersion = 6;
 export const recordBudgetApplyVersion = 7;
 /** From here on the budget of a record also pays for searches in sorted sets and for rollbacks. */
 export const fullCostApplyVersion = 8;
+/** From here on the changes of a record cost more after the first two million. */
+export const lateChangesApplyVersion = 9;
 /**
  * The newest version that this program can apply. A file with a higher one was written by a newer
  * program. Each release that has new commands, or changes what applying one does, has the next
  * number.
  */
-export const applyVersionMax = 8;
+export const applyVersionMax = 9;
 /** From here on there are values with elements, and tables for them: see disk/element-tables.ts. */
 export const elementsApplyVersion = 2;
 

@@ -10,6 +10,7 @@ import { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, type Reply, wrongArity } from '../../resp/index.js';
 import { loneCommandFactor, recordLimits } from '../budget.js';
 import type { Keyspace } from '../keyspace.js';
+import { plainArguments } from '../lazy-arguments.js';
 import { undividedApplyVersion } from '../schema.js';
 import { firstUndividedDatabase, keySlot, undividedSlot } from '../slot.js';
 import { parseInteger } from '../values/integers.js';
@@ -401,7 +402,8 @@ export function keysInRange(
   }
   if (range.firstKey === 0) return keys;
   const last = range.lastKey < 0 ? args.length + range.lastKey : range.lastKey;
-  for (let i = range.firstKey; i <= last; i += range.keyStep) keys.push(args[i] as Buffer);
+  const read = range.lastKey < 0 ? plainArguments(args) : args;
+  for (let i = range.firstKey; i <= last; i += range.keyStep) keys.push(read[i] as Buffer);
   return keys;
 }
 

@@ -54,7 +54,12 @@ export class Undo {
 
   /** The changes of keys by the running command, in order, from this step on. */
   describe(from: number): (KeyTouch | 'all')[] {
-    return this.#steps.slice(from, this.#count).flatMap((step) => step?.describe?.() ?? []);
+    const touches: (KeyTouch | 'all')[] = [];
+    for (let at = from; at < this.#count; at++) {
+      const touch = this.#steps[at]?.describe?.();
+      if (touch !== undefined) touches.push(touch);
+    }
+    return touches;
   }
 
   settle(): void {

@@ -51,16 +51,25 @@ function argumentsOf(machine: Machine, args: Arguments): readonly Buffer[] | Lua
     }
     if (typeof arg === 'number') machine.heap.spend(stepsOfText(arg));
     machine.heap.allocate(text.length);
-    given.push(bytesOf(text));
+    given.push(bytesOf(text, given.length));
   }
   return given;
 }
 
-/** For a short text, a loop is faster than the native call. */
-function bytesOf(text: string): Buffer {
+/** By position in a call: a loop mostly repeats its command and key. Commands never change them. */
+const recent = Array.from({ length: 3 }, () => ({ text: '', bytes: Buffer.alloc(0) }));
+
+function bytesOf(text: string, position: number): Buffer {
   if (text.length > loopedLengthMax) return Buffer.from(text, 'latin1');
+  const last = recent[position];
+  if (last?.text === text) return last.bytes;
+  // For a short text, a loop is faster than the native call.
   const bytes = Buffer.allocUnsafe(text.length);
   for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);
+  if (last !== undefined) {
+    last.text = text;
+    last.bytes = bytes;
+  }
   return bytes;
 }
 

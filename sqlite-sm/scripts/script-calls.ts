@@ -218,6 +218,7 @@ export class ScriptCalls {
     const { expirySearches } = orders;
     const reply = command.run(keyspace, this.#settled(command, args));
     keyspace.budget.change(changesPerSearch * (orders.expirySearches - expirySearches));
+    if (command.isWrite) keyspace.budget.scriptWrite();
     // A read's copies are free when the script has the reply: the heap counts the memory that the
     // script keeps.
     if (!command.isWrite) left.bytes = bytes;

@@ -9,6 +9,7 @@ import {
   addPermissions,
   type Command,
   commandByteLength,
+  commandKeys,
   commandSlots,
   encodeTransaction,
   keyInOtherDatabase,
@@ -149,6 +150,10 @@ export class Transactions {
     if (overflow !== undefined) return this.#gate.refuse(connection, overflow);
     const { database, slots } = transaction;
     const needed = commandSlots(command, database, args);
+    transaction.keyCount += commandKeys(command, args).length;
+    if (transaction.keyCount > limits.transactionKeysMax) {
+      return this.#gate.refuse(connection, tooManyKeys);
+    }
     for (const slot of needed) slots.add(slot);
     if (needed.length === 0 && isKeyless(command, args)) transaction.needsAllGroups = true;
     // A replica runs MOVE where its key is, and answers with an error if the target is elsewhere.
@@ -434,6 +439,9 @@ const transactionTooLong = errorReply(
 );
 const tooManyQueued = errorReply(
   `ERR more commands are queued than the limit of ${limits.transactionCommandsMax}`,
+);
+const tooManyKeys = errorReply(
+  `ERR the queued commands name more keys than the limit of ${limits.transactionKeysMax}`,
 );
 const tooManyWatched = errorReply(
   `ERR more keys are watched than the limit of ${limits.watchedKeysMax}`,

@@ -755,6 +755,8 @@ export const limits = Object.freeze({
   transactionBytesMax: 64 * MiB,
   /** Commands of a transaction. They run without a pause, in some tenths of a second. */
   transactionCommandsMax: 20_000,
+  /** The leader checks the slots of all of them without a pause. As many as one command may have. */
+  transactionKeysMax: 1024 * 1024,
   /** Keys that a client watches. Their versions are read and compared without a pause. */
   watchedKeysMax: 10_000,
   /** Bytes of commands that are accepted and not applied yet. Beyond this, sockets pause. */

@@ -251,6 +251,7 @@ export class GroupLink {
     if (kind >= frameKind.moment) {
       return this.knows(roundsApplyVersion) ? undefined : unknownElsewhereReply;
     }
+    if (this.knows(applyVersionMax)) return undefined;
     const record = decodeRecord(bytes, 0);
     const isKnown = record.kind === numberedKind || this.knows(versionOf(record, bytes.length));
     return isKnown ? undefined : unknownReply(record);

@@ -21,6 +21,7 @@ import {
   FatalMachineError,
   mayTakeLong,
   numberedKind,
+  peekRecord,
   type ReplySink,
   type SqliteStateMachine,
 } from '../../sqlite-sm/index.js';
@@ -310,9 +311,10 @@ export class ReplicatedMachine implements StateMachine {
     for (; this.#soughtPosition < position; this.#soughtPosition += 1) {
       this.#soughtOffset = endOfRecord(this.#payload, this.#soughtOffset);
     }
+    // The slow log leaves out EXEC.
+    if (peekRecord(this.#payload, this.#soughtOffset).name === undefined) return [];
     const found = decodeRecord(this.#payload, this.#soughtOffset);
     const record = found.kind === numberedKind ? found.record : found;
-    // The slow log leaves out EXEC.
     return 'args' in record ? record.args : [];
   }
 }

@@ -8,6 +8,7 @@ import {
   longName,
   longNames,
   many,
+  manyArguments,
   manyMoves,
   manyScripts,
   type Sequence,
@@ -131,7 +132,15 @@ function inputsOf(kind: (keys: InputKeys) => Record<string, Sequence>, keys: Inp
   }));
 }
 
-const kinds = [singleCommands, manyScripts, longNames, serverCommands, elementMoves, manyMoves];
+const kinds = [
+  singleCommands,
+  manyScripts,
+  manyArguments,
+  longNames,
+  serverCommands,
+  elementMoves,
+  manyMoves,
+];
 
 export const inputs: readonly Input[] = kinds.flatMap((kind) => [
   ...inputsOf(kind, together),

@@ -53,6 +53,18 @@ export function manyScripts({ key, other }: InputKeys): Record<string, Sequence>
   };
 }
 
+/** The shortest arguments that there are, so that a transaction has millions. */
+export function manyArguments({ key }: InputKeys): Record<string, Sequence> {
+  const empty = many(100_000, () => '');
+  return {
+    'a transaction of six million empty members': [transaction(60, () => ['SADD', key, ...empty])],
+    'a transaction of a million empty members': [transaction(10, () => ['SADD', key, ...empty])],
+    'a transaction of a million keys': [
+      transaction(10, () => ['EXISTS', ...many(100_000, () => key)]),
+    ],
+  };
+}
+
 export function longNames({ key, other }: InputKeys): Record<string, Sequence> {
   const [long, longOther] = [longName(key), longName(other)];
   const repeated = (count: number, calls: string): Words => {

@@ -21,6 +21,8 @@ const commits = {
   '0.5.0': '5283fc394793f8e1c354352356c07820f10e921e',
   /** Apply version 7. */
   '0.6.0': 'f10be6e69d9044f7b7628e1f73463b37103c4509',
+  /** Apply version 8. */
+  '0.7.0': 'cb879093cf98577221ba0d3760472e8a05d56c81',
 };
 
 type Release = keyof typeof commits;

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { recordLimits } from '../../sqlite-sm/budget.js';
 import { raiseVersionArgs, recordBudgetApplyVersion } from '../../sqlite-sm/index.js';
 import { IndexedElements } from '../../sqlite-sm/kinds/indexed-elements.js';
-import { fullCostApplyVersion } from '../../sqlite-sm/schema.js';
+import { fullCostApplyVersion, lateChangesApplyVersion } from '../../sqlite-sm/schema.js';
 import {
   encodeBatch,
   encodeTransactionRecord,
@@ -88,6 +88,36 @@ describe('Many changes in one record', () => {
     it('large Lua tables', () => {
       const work = () => run("local t = {} for i = 1, 20000 do t['k' .. i] = i end");
       refusesOnlyNow(() => {}, work, 7_000_000);
+    });
+  });
+
+  describe('cost more after the cheap ones, from apply version 9 on:', () => {
+    const loop = (count: number, call: string) => `for i = 1, ${count} do redis.call(${call}) end`;
+    const transact = (...commands: string[][]) => {
+      const record = encodeTransactionRecord(commands.map((command) => encodeBatch([command])));
+      return (harness.runPayload(record)[0] as ShownReply[]).map(String);
+    };
+
+    beforeEach(() => {
+      raiseTo(fullCostApplyVersion);
+      Object.assign(recordLimits, { steps: 4_000_000, cheapChanges: 4000 });
+    });
+
+    it('writes of a script, but not its reads', () => {
+      assert.equal(run(loop(4000, "'set', 'k', i")), null);
+      raiseTo(lateChangesApplyVersion);
+      assert.match(`${run(loop(4000, "'set', 'k', i"))}`, tooMuch);
+      assert.equal(run(loop(2000, "'set', 'k', i")), null);
+      assert.equal(run(loop(4000, "'get', 'k'")), null);
+    });
+
+    it('elements of all commands in a transaction together', () => {
+      const commands = ['a', 'b', 'c'].map((key) => ['SADD', key, ...numbers(2000)]);
+      assert.deepEqual(transact(...commands, ['DEL', 'a', 'b', 'c']).at(-1), '3');
+      raiseTo(lateChangesApplyVersion);
+      const replies = transact(...commands);
+      assert.deepEqual(replies.slice(0, 2), ['2000', '2000']);
+      assert.match(replies[2]!, tooMuch);
     });
   });
 

@@ -2,11 +2,13 @@ import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import {
   type CommandKind,
+  type DecodedTransaction,
   decodeRecord,
   FatalMachineError,
   setCommandDatabase,
   type WatchedVersion,
 } from '../../sqlite-sm/index.js';
+import { plainArguments } from '../../sqlite-sm/lazy-arguments.js';
 import {
   encodeBatch,
   encodeTransactionRecord,
@@ -41,6 +43,40 @@ describe('The transaction codec', () => {
         '020100000077' +
         '18000000020300000200000003000000474554010000006b',
     );
+  });
+
+  describe('with more arguments than a command may have', () => {
+    const count = 20;
+    const members = Array.from({ length: 100_000 }, (_, at) => `${at % 1000}`);
+    const record = () =>
+      encodeTransactionRecord(Array(count).fill(encodeBatch([['SADD', ...members]])));
+
+    it('keeps no object for each argument', () => {
+      const bytes = record();
+      const before = process.memoryUsage().heapUsed;
+      const decoded = decodeRecord(bytes, 0) as DecodedTransaction;
+      const added = process.memoryUsage().heapUsed - before;
+      assert.equal(decoded.commands.length, count);
+      assert(added < 10 * count * members.length, `${added} bytes`);
+    });
+
+    it('gives them in any order, and as an array does', () => {
+      const { args } = (decodeRecord(record(), 0) as DecodedTransaction).commands.at(-1)!;
+      assert.equal(args.length, 1 + members.length);
+      assert.deepEqual([args.at(-1), args[2], args[args.length]].map(String), [
+        '999',
+        '1',
+        'undefined',
+      ]);
+      assert.deepEqual(args.slice(1, 4).map(String), ['0', '1', '2']);
+      assert.deepEqual(plainArguments(args).slice(1).map(String), members);
+    });
+
+    it('still checks the length of each', () => {
+      const bytes = record();
+      bytes.writeUInt32LE(4, bytes.length - 7);
+      assertMalformed(bytes, /argument 100000 ends behind its end/);
+    });
   });
 
   it('reads back what it wrote, among other records', () => {

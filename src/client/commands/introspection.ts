@@ -1,6 +1,7 @@
 // COMMAND and its subcommands, for clients: made from the two command tables.
 // https://redis.io/docs/latest/commands/command/
 
+import type { Reply } from '../../../resp/index.js';
 import {
   arg,
   commandQuestions,
@@ -11,6 +12,7 @@ import {
   KnownCommands,
 } from '../../../sqlite-sm/index.js';
 import type { CommandFacts } from '../command-facts.js';
+import type { Steps } from '../connection/steps.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow } from './containers.js';
 import { refusalOfPattern } from './patterns.js';
@@ -64,6 +66,17 @@ function answered(name: keyof typeof commandQuestions): Pick<Subcommand, 'arity'
   return { arity, run: (context, _session, args) => answer(knownAt(context), args) };
 }
 
+/** The docs of a command are built at the first request. All together take some 30 ms. */
+function* allDocs(context: ServerContext, args: readonly Buffer[]): Steps<Reply> {
+  const commands = knownAt(context);
+  const { answer } = commandQuestions.docs!;
+  for (const { name } of commands.all) {
+    yield;
+    answer(commands, [...args, Buffer.from(name)]);
+  }
+  return answer(commands, args);
+}
+
 /** The columns that most subcommands have in common. */
 const usual = {
   flags: ['loading', 'stale'],
@@ -82,6 +95,7 @@ const subcommands: Subcommands = {
   docs: {
     ...usual,
     ...answered('docs'),
+    steps: (context, _session, args) => (args.length === 2 ? allDocs(context, args) : undefined),
     arguments: [arg.string('command-name', arg.optionalMultiple)],
     tips: ['nondeterministic_output_order'],
     since: '7.0.0',
@@ -156,5 +170,7 @@ export const introspectionCommands = [
     complexity: 'O(N) for N commands',
     run: (context, session, args) =>
       args.length === 1 ? describeAll(knownAt(context)) : questions.run(context, session, args),
+    steps: (context, session, args) =>
+      args.length === 1 ? undefined : questions.steps?.(context, session, args),
   },
 ] satisfies readonly ServerCommand[];

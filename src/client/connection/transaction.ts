@@ -15,7 +15,7 @@ import {
   type Command,
   commandByteLength,
   type DecodedCommand,
-  decodeCommand,
+  decodeCommands,
   encodeCommand,
   findSubcommand,
   needsRoom,
@@ -77,6 +77,8 @@ export class Transaction {
   readCount = 0;
   /** The names of the data commands, in lower case and in order. */
   readonly names: string[] = [];
+  /** The keys that its commands name, with repetitions. */
+  keyCount = 0;
   /** Those of its keys. */
   readonly slots = new Set<number>();
   /** In order. A number is the offset of a record. */
@@ -123,9 +125,7 @@ export class Transaction {
 
   /** The data commands, for another check. */
   get dataCommands(): readonly DecodedCommand[] {
-    return this.#items
-      .filter((item) => typeof item === 'number')
-      .map((at) => decodeCommand(this.#records, at));
+    return decodeCommands(this.records, 0, this.dataCommandCount);
   }
 
   /** The data commands in the form that `encodeTransaction` takes. */

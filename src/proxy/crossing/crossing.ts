@@ -38,7 +38,7 @@ import { type GroupLink, type GroupLinkOptions, unansweredBytesMax } from '../gr
 import { decodeOwn, slotsOf } from '../records.js';
 import { type Division, divide, hasWrites } from './division.js';
 import { Placeholders } from './element-moves.js';
-import { type Asked, askedBy, type Job, keyCountOf } from './jobs.js';
+import { type Asked, argumentCountOf, askedBy, type Job, keyCountOf } from './jobs.js';
 import { isKeylessCall, keylessNeedsUpgrade } from './keyless-commands.js';
 import { MomentReads } from './moment-reads.js';
 import { ReadOrder } from './read-order.js';
@@ -93,6 +93,12 @@ const keysMax = 100_000;
 const tooManyKeys = errorReply(
   `ERR A command or transaction over several groups can have up to ${keysMax} keys. Nothing was ` +
     'done. Give its keys one hash tag, or use an undivided database (16 to 31)',
+);
+/** Each is copied several times without a pause. As many as one command may have. */
+const argumentsMax = 1024 * 1024;
+const tooManyArguments = errorReply(
+  `ERR A transaction over several groups can have up to ${argumentsMax} arguments. Nothing was ` +
+    'done. Give its keys one hash tag, or use a single-shard database (16 to 31)',
 );
 const beyondLimits = new Set([beyondBudget, beyondRound, replyTooLong].map(({ text }) => text));
 
@@ -215,6 +221,7 @@ export class Crossing {
     const record = decodeOwn(job.record);
     // Before anything else is done with each of them.
     if (keyCountOf(record) > keysMax) return this.#split(lane, tooManyKeys, record);
+    if (argumentCountOf(record) > argumentsMax) return this.#answer(lane, [tooManyArguments]);
     const asked = askedBy(record);
     const division = this.#divide(job, asked);
     if (division === undefined) return this.#rest(lane);

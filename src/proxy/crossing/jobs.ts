@@ -43,6 +43,11 @@ export function keyCountOf(record: DecodedCommand | DecodedTransaction): number 
   return commands.reduce((sum, call) => sum + commandKeys(commandOf(call), call.args).length, 0);
 }
 
+export function argumentCountOf(record: DecodedCommand | DecodedTransaction): number {
+  const commands = record.kind === transactionKind ? record.commands : [record];
+  return commands.reduce((sum, { args }) => sum + args.length, 0);
+}
+
 const msetName = Buffer.from('mset');
 
 export function askedBy(record: DecodedCommand | DecodedTransaction): Asked {

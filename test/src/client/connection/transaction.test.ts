@@ -292,6 +292,16 @@ describe('A transaction at the gate', () => {
     assert(transaction.byteLength >= before + 16 * 1000);
   });
 
+  it('is limited in the keys that it names', () => {
+    const half = encodeRequest(['DEL', ...Array(limits.transactionKeysMax / 2).fill('k')]);
+    client.send('MULTI');
+    client.socket.emit('data', Buffer.concat([half, half]));
+    assert.equal(client.connection.session.transaction!.count, 2);
+    client.take();
+    assert.match(client.send('GET k'), /^-ERR the queued commands name more keys than the limit/);
+    assert.match(client.send('EXEC'), /^-EXECABORT /);
+  });
+
   it('is limited in commands', () => {
     client.send('MULTI');
     const commands = Buffer.alloc(14 * limits.transactionCommandsMax, encodeRequest(['PING']));
