@@ -30,6 +30,8 @@ export interface GroupSetup {
   readonly directory: string;
   readonly basePort: number;
   readonly groups: number;
+  /** Default: 3. */
+  readonly servers?: number;
   /** The `holt` command. */
   readonly program: string;
   /** Arguments of `holt server`. */
@@ -45,8 +47,8 @@ export class RunningGroup {
 
   /** Resolves when a leader serves. */
   static async start(setup: GroupSetup): Promise<RunningGroup> {
-    const { directory, basePort, groups, program } = setup;
-    const cluster = makeCluster(directory, { servers: 3, groups, port: basePort }, program);
+    const { directory, basePort, groups, servers = 3, program } = setup;
+    const cluster = makeCluster(directory, { servers, groups, port: basePort }, program);
     await assertPortsFree(cluster.servers);
     const group = new RunningGroup(cluster, setup);
     await Promise.all(cluster.servers.map((server) => group.startServer(server)));
