@@ -6,6 +6,7 @@
 
 export { BulkWriter, isBulks, withoutBulks } from './bulks.js';
 export { commandName } from './command-name.js';
+export { constantMapReply } from './constant-maps.js';
 export { doubleText, longDoubleText } from './double-text.js';
 export { splitInlineCommand } from './inline-command.js';
 export * from './reply.js';

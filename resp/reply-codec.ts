@@ -28,6 +28,7 @@
 
 import { Buffer, constants } from 'node:buffer';
 import { BulkWriter, copyText, doubleOf, eachBulk } from './bulks.js';
+import { constantMaps } from './constant-maps.js';
 import {
   type BulksReply,
   bigNumber,
@@ -137,7 +138,12 @@ export function packedReplyLength(reply: Reply, level = 0): number {
       return elementsLength(reply.items, level);
     case 'several':
       return elementsLength(reply.replies, level);
-    case 'map':
+    case 'map': {
+      const lengths = constantMaps.get(reply)?.lengths;
+      if (lengths === undefined) return entriesLength(reply.entries, level);
+      lengths[level] ??= entriesLength(reply.entries, level);
+      return lengths[level];
+    }
     case 'pairMap':
       return entriesLength(reply.entries, level);
     case 'pairs':

@@ -21,9 +21,11 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { eachBulk } from './bulks.js';
+import { constantMaps } from './constant-maps.js';
 import { doubleText, longDoubleText } from './double-text.js';
 import {
   type BulksReply,
+  type MapReply,
   okReply,
   pongReply,
   queuedReply,
@@ -240,13 +242,7 @@ export class ReplyBuffer {
         else this.#appendText(reply.text);
         return;
       case 'map':
-        if (isResp3) this.#appendHeader(type.map, reply.entries.length);
-        else this.#appendHeader(type.array, reply.entries.length * 2);
-        for (const [key, value] of reply.entries) {
-          this.append(key, protocol);
-          this.append(value, protocol);
-        }
-        return;
+        return this.#appendMap(reply, protocol);
       case 'pairMap':
         this.#appendHeader(isResp3 ? type.map : type.array, reply.entries.length);
         for (const entry of reply.entries) {
@@ -291,6 +287,26 @@ export class ReplyBuffer {
     if (isResp3 && as !== 'pairs') this.#appendHeader(type[as], as === 'map' ? count / 2 : count);
     else this.#appendHeader(type.array, count);
     for (const piece of pieces) this.appendEncoded(piece);
+  }
+
+  #appendMap(reply: MapReply, protocol: ProtocolVersion): void {
+    const encoded = constantMaps.get(reply)?.encoded;
+    if (encoded === undefined) return this.#appendEntries(reply, protocol);
+    if (encoded[protocol] === undefined) {
+      const own = new ReplyBuffer();
+      own.#appendEntries(reply, protocol);
+      encoded[protocol] = Buffer.concat(own.take());
+    }
+    this.appendEncoded(encoded[protocol]);
+  }
+
+  #appendEntries({ entries }: MapReply, protocol: ProtocolVersion): void {
+    if (protocol === 3) this.#appendHeader(type.map, entries.length);
+    else this.#appendHeader(type.array, entries.length * 2);
+    for (const [key, value] of entries) {
+      this.append(key, protocol);
+      this.append(value, protocol);
+    }
   }
 
   #appendScored(reply: BulksReply): void {

@@ -6,6 +6,7 @@
 
 import { Buffer } from 'node:buffer';
 import {
+  constantMapReply,
   type ErrorReply,
   errorReply,
   errors,
@@ -159,7 +160,7 @@ function buildDoc(command: DescribedCommand): [Reply, Reply] {
   const given = command.arguments ?? [];
   return [
     command.name,
-    mapReply([
+    constantMapReply([
       ['summary', command.summary],
       ['since', command.since],
       ['group', command.group],

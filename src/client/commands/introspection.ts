@@ -1,7 +1,12 @@
 // COMMAND and its subcommands, for clients: made from the two command tables.
 // https://redis.io/docs/latest/commands/command/
 
-import type { Reply } from '../../../resp/index.js';
+import {
+  type ProtocolVersion,
+  packedReplyLength,
+  type Reply,
+  ReplyBuffer,
+} from '../../../resp/index.js';
 import {
   arg,
   commandQuestions,
@@ -66,13 +71,20 @@ function answered(name: keyof typeof commandQuestions): Pick<Subcommand, 'arity'
   return { arity, run: (context, _session, args) => answer(knownAt(context), args) };
 }
 
-/** The docs of a command are built at the first request. All together take some 30 ms. */
-function* allDocs(context: ServerContext, args: readonly Buffer[]): Steps<Reply> {
+/** The docs of a command are built, measured and encoded once. All together take some 50 ms. */
+function* allDocs(
+  context: ServerContext,
+  args: readonly Buffer[],
+  protocol: ProtocolVersion,
+): Steps<Reply> {
   const commands = knownAt(context);
   const { answer } = commandQuestions.docs!;
+  const discarded = new ReplyBuffer();
   for (const { name } of commands.all) {
     yield;
-    answer(commands, [...args, Buffer.from(name)]);
+    const reply = answer(commands, [...args, Buffer.from(name)]);
+    packedReplyLength(reply);
+    discarded.append(reply, protocol);
   }
   return answer(commands, args);
 }
@@ -95,7 +107,8 @@ const subcommands: Subcommands = {
   docs: {
     ...usual,
     ...answered('docs'),
-    steps: (context, _session, args) => (args.length === 2 ? allDocs(context, args) : undefined),
+    steps: (context, { protocol }, args) =>
+      args.length === 2 ? allDocs(context, args, protocol) : undefined,
     arguments: [arg.string('command-name', arg.optionalMultiple)],
     tips: ['nondeterministic_output_order'],
     since: '7.0.0',
