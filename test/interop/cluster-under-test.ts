@@ -66,6 +66,8 @@ export class ClusterUnderTest {
       await options.prepare?.(cluster.servers);
       await Promise.all(cluster.servers.map((server) => server.start()));
       await Promise.all(cluster.groups.map((group) => cluster.leaderOf(group)));
+      // The base port opens after the replicas' ports.
+      await eventually('the base ports are open', () => cluster.servers.every(isListening));
     } catch (error) {
       const logs = cluster.logText();
       cluster.#destroy();
@@ -541,6 +543,15 @@ export class ReplicaUnderTest {
       throw error;
     }
   }
+}
+
+/** Without a connection, which the server would count. */
+function isListening({ pid, basePort }: ServerUnderTest): boolean {
+  const port = basePort.toString(16).toUpperCase().padStart(4, '0');
+  const tables = ['tcp', 'tcp6'].map((name) => `/proc/${pid}/net/${name}`).filter(fs.existsSync);
+  return tables.some((path) =>
+    new RegExp(`:${port} 0+:0000 0A `).test(fs.readFileSync(path, 'latin1')),
+  );
 }
 
 interface LogLine {
