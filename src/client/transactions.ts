@@ -53,6 +53,7 @@ import {
 import type { ExecutionTimes } from './execution-times.js';
 import { refusalOfScripts, type ScriptPermissions } from './script-permissions.js';
 import type { ServerContext } from './server-context.js';
+import { toShare } from './shared-scripts.js';
 import type { CommandStatistics, Executed, Statistics } from './statistics/statistics.js';
 
 /** The outcomes of a step. Each returns the result of `Dispatcher.dispatch`. */
@@ -350,8 +351,8 @@ export class Transactions {
     const { names, runsScripts } = transaction;
     if (this.#scripts.share === undefined) return true;
     if (!runsScripts && !names.includes('script|flush')) return true;
-    return transaction.dataCommands.every(({ args }, at) => {
-      return this.#scripts.share!(connection, names[at]!, args);
+    return toShare(transaction).every(({ name, args }) => {
+      return this.#scripts.share!(connection, name, args);
     });
   }
 

@@ -1,0 +1,26 @@
+import assert from 'node:assert/strict';
+import { decodeCommands } from '../../../sqlite-sm/index.js';
+import { toShare } from '../../../src/client/shared-scripts.js';
+import { encodeBatch } from '../../sqlite-sm/machine-fixture.js';
+
+function chosen(commands: string[][]): string[] {
+  const names = commands.map(([name]) => name!);
+  const dataCommands = decodeCommands(encodeBatch(commands), 0, commands.length);
+  return toShare({ names, dataCommands }).map(({ args }) => String(args[1]).trim());
+}
+
+describe('The scripts of a transaction that all groups get', () => {
+  const scripts = (count: number, length = 0) =>
+    Array.from({ length: count }, (_, at) => ['eval', `${at}`.padEnd(length), '0']);
+
+  it('are the last 500 different ones, in their order among the other commands', () => {
+    const again = Array(1000).fill(['eval_ro', '599', '0']);
+    const all = chosen([['script|flush', 'flush'], ...scripts(600), ...again]);
+    assert.deepEqual([all.length, all[0], all[1], all.at(-1)], [501, 'flush', '100', '599']);
+  });
+
+  it('are fewer when they are long, but at least the last', () => {
+    assert.deepEqual(chosen(scripts(5, 600_000)), ['3', '4']);
+    assert.deepEqual(chosen(scripts(2, 2_000_000)), ['1']);
+  });
+});
