@@ -348,6 +348,11 @@ export function peekRecord(
   return { name, end };
 }
 
+/** With its name, of a command whose name `peekRecord` has found. */
+export function peekArgumentCount(payload: Buffer, offset: number): number {
+  return lengthAt(payload, plainOffset(payload, offset) + 8);
+}
+
 /** Where the next record starts. Of the record at `offset`, only the length must be well-formed. */
 export function endOfRecord(payload: Buffer, offset: number): number {
   return recordEnd(payload, offset, headBytes);

@@ -1,12 +1,15 @@
-// Which entries may take long to execute, as far as their commands' names tell.
+// Which entries may take long to execute, as far as their commands' names and sizes tell.
 
 import type { Buffer } from 'node:buffer';
-import { peekRecord } from './command-codec.js';
+import { peekArgumentCount, peekRecord } from './command-codec.js';
 import { findCommand } from './commands/index.js';
 import { roundCommands } from './commands/internal/rounds.js';
 import type { Command } from './commands/table.js';
 
-const stepBytesMax = 64 * 1024;
+/** Redis flags ZADD as fast, also with a million members. */
+const shortBytesMax = 64 * 1024;
+/** With a count, these may take a whole collection. */
+const pops = new Set(['lpop', 'rpop', 'spop', 'zpopmax', 'zpopmin']);
 
 /**
  * False when the entry only has commands that take some microseconds each, as most commands of most
@@ -16,13 +19,17 @@ export function mayTakeLong(payload: Buffer): boolean {
   let shortName: Buffer | undefined;
   for (let offset = 0; offset < payload.length; ) {
     const { name, end } = peekRecord(payload, offset);
-    const byteLength = end - offset;
+    const start = offset;
     offset = end;
-    if (name === undefined) return true;
+    if (name === undefined || end - start > shortBytesMax) return true;
     if (name === shortName) continue;
     const command = findCommand(name);
-    if (command !== undefined && isShort(command)) shortName = name;
-    else if (!isShortStep(name, byteLength)) return true;
+    if (command === undefined) {
+      if (!isStep(name)) return true;
+    } else if (pops.has(command.name)) {
+      if (peekArgumentCount(payload, start) > 2) return true;
+    } else if (isShort(command)) shortName = name;
+    else return true;
   }
   return false;
 }
@@ -33,10 +40,10 @@ function isShort({ flags, group, isWrite }: Command): boolean {
 }
 
 /**
- * Whether this is a small `hold`, `decide` or `release`. Only a release executes commands, and the
- * budget of a round limits them (`roundShare`). A large one may also store many keys.
+ * Whether this is `hold`, `decide` or `release`. Only a release executes commands, and the budget of
+ * a two-phase commit limits them (`roundShare`).
  */
-function isShortStep(name: Buffer, byteLength: number): boolean {
+function isStep(name: Buffer): boolean {
   const text = name.toString('latin1');
-  return byteLength <= stepBytesMax && roundCommands.some((command) => command.name === text);
+  return roundCommands.some((command) => command.name === text);
 }

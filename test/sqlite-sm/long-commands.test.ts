@@ -39,6 +39,14 @@ describe('mayTakeLong', () => {
     }
   });
 
+  it('is true for a fast command with many elements, or a pop with a count', () => {
+    for (const text of [`zadd z${' 1 m'.repeat(10_000)}`, 'zpopmin z 1000000', 'lpop l 5']) {
+      const others = [command('zadd z 1 a'), command('lpop l')];
+      assert.equal(mayTakeLong(Buffer.concat(others)), false);
+      assert(mayTakeLong(Buffer.concat([...others, numbered(command(text))])), text.slice(0, 9));
+    }
+  });
+
   it('is false for the entries of rounds, unless they bring much', () => {
     for (const step of ['hold', 'decide', 'release']) {
       assert.equal(mayTakeLong(command(`holt|${step} x`)), false, step);
