@@ -16,7 +16,7 @@
 //
 // Parts of the work have files of their own, and this one says when they run:
 //
-//   ticks.ts                  time passes
+//   tick-timer.ts, ticks.ts   time passes
 //   leadership-changes.ts     a leadership begins or ends
 //   fitness.ts                another replica should lead
 //   proposals.ts              commands gather in a batch and become an entry
@@ -80,7 +80,8 @@ import { Reads } from './reads.js';
 import { Sender } from './sender.js';
 import { SnapshotExchange } from './snapshot-exchange.js';
 import { type RaftStatus, statusOf } from './status.js';
-import { restTicksMax, Ticks } from './ticks.js';
+import { TickTimer } from './tick-timer.js';
+import { Ticks } from './ticks.js';
 import { VoteWriter } from './vote-writer.js';
 
 export interface RaftNodeConfig {
@@ -146,16 +147,12 @@ export class RaftNode {
   readonly #logCheck: LogCheck;
   readonly #deferred: DeferredEntries;
   readonly #cacheLimit: CacheLimit;
-  readonly #ticks: Ticks;
+  readonly #tickTimer: TickTimer;
 
   #inbox: IncomingMessage[] = [];
-  #isTickDue = false;
-  #isCommonBeatDue = false;
   #isTurnScheduled = false;
   /** The owner was told of commits up to this index. */
   #announcedIndex: LogIndex = 0;
-  /** Undefined while the tick timer rests. */
-  #cancelTicks: (() => void) | undefined;
   #cancelPeriods: (() => void) | undefined;
   #phase: 'new' | 'running' | 'stopping' | 'stopped' = 'new';
   /** Log and vote file are open. */
@@ -174,7 +171,6 @@ export class RaftNode {
     this.#cache = new EntryCache(journal.lastIndex);
     this.#reader = new LogReader(this.#cache, journal, config.pool, (error) => this.#fail(error));
     const tickMs = options.heartbeatPeriodMilliseconds / ticksPerHeartbeat;
-    this.#ticks = new Ticks(config.clock, tickMs, options.electionTimeoutMilliseconds);
     const electionTicks = Math.ceil(options.electionTimeoutMilliseconds / tickMs);
     const usesLease = options.readMode === 'lease';
     this.#core = new RaftCore({
@@ -270,6 +266,18 @@ export class RaftNode {
       onApplied: () => this.#onApplied(),
       onFailed: (error) => this.#fail(error),
     });
+    this.#tickTimer = new TickTimer({
+      core: this.#core,
+      ticks: new Ticks(config.clock, tickMs, options.electionTimeoutMilliseconds),
+      timers: config.timers,
+      tickMs,
+      isBehind: () => this.#fitness.isBehind,
+      hasFollowerReads: () => this.#reads.hasFollowerReads,
+      isReplacingLog: () => this.#exchange.isReplacingLog,
+      isTurnScheduled: () => this.#isTurnScheduled,
+      scheduleTurn: () => this.#schedule(),
+      onCaughtUp: () => this.#leadership.notice(),
+    });
     this.#peerMemory = new PeerMemory(
       config.clock,
       electionTimeoutsWithoutNews * options.electionTimeoutMilliseconds,
@@ -364,7 +372,7 @@ export class RaftNode {
         this.#schedule();
       },
       onLinkAlive: (from) => {
-        if (this.#cancelTicks === undefined) this.#catchUpTicks();
+        this.#tickTimer.catchUp();
         this.#core.onLinkAlive(from);
       },
       onLinkLost: (to) => {
@@ -374,11 +382,10 @@ export class RaftNode {
       onSnapshotConnection: (from, connection) => this.#exchange.receive(from, connection),
     });
     this.#exchange.start(this.#toRestore);
-    this.#ticks.start();
     this.#logCheck.start();
-    this.#startTickTimer();
+    this.#tickTimer.start();
     this.#cancelPeriods = timers.every(options.heartbeatPeriodMilliseconds, () => {
-      this.#restTickTimer();
+      this.#tickTimer.onPeriod();
       this.#compaction.maybeTakeSnapshot();
     });
     this.#memberships.settle();
@@ -468,7 +475,7 @@ export class RaftNode {
   /** From now on nothing is sent, written or awaited. */
   #silence(): void {
     this.#phase = 'stopped';
-    this.#cancelTicks?.();
+    this.#tickTimer.stop();
     this.#cancelPeriods?.();
     this.#idleFrame.stop();
     this.#logCheck.stop();
@@ -728,69 +735,17 @@ export class RaftNode {
 
   /** Made once, because turns are wanted for every command. */
   readonly #onTurnEnd = (): void => {
-    const isResting = this.#cancelTicks === undefined;
-    if (isResting && this.#phase !== 'stopped') this.#catchUpTicks();
-    const wasBlocked = this.#ticks.missed > 0;
+    if (this.#phase !== 'stopped') this.#tickTimer.beforeTurn();
     this.#isTurnScheduled = false;
     if (this.#phase !== 'stopped') this.#turn();
-    if (!isResting || this.#phase === 'stopped') return;
-    if (wasBlocked || !this.#mayTickTimerRest) this.#startTickTimer();
+    this.#tickTimer.afterTurn();
   };
-
-  #startTickTimer(): void {
-    const { timers, options } = this.#config;
-    const tickMs = options.heartbeatPeriodMilliseconds / ticksPerHeartbeat;
-    this.#cancelTicks = timers.every(tickMs, () => this.#onTickTimer());
-  }
-
-  /** Once per heartbeat period: lets the tick timer rest, or makes the ticks of its rest. */
-  #restTickTimer(): void {
-    if (this.#cancelTicks === undefined) return this.#catchUpTicks();
-    if (this.#isTickDue || !this.#mayTickTimerRest) return;
-    this.#cancelTicks();
-    this.#cancelTicks = undefined;
-  }
-
-  get #mayTickTimerRest(): boolean {
-    if (this.#ticks.missed > 0 || this.#reads.hasFollowerReads) return false;
-    return this.#core.mayDelayTicks(restTicksMax) && !this.#exchange.isReplacingLog;
-  }
-
-  /** Makes the ticks that have passed while the timer rested. */
-  #catchUpTicks(): void {
-    let needsTurn = false;
-    for (let left = this.#ticks.takePassed(); left > 0; left--) {
-      if (this.#exchange.isReplacingLog) break;
-      const isCommonBeat = left === 1 && this.#ticks.takeCommonBeat();
-      this.#core.isBehind = this.#fitness.isBehind;
-      needsTurn ||= !this.#core.isNextTickIdle(isCommonBeat);
-      this.#core.tick(isCommonBeat);
-    }
-    if (!needsTurn && this.#mayTickTimerRest) return;
-    this.#leadership.notice();
-    this.#schedule();
-  }
-
-  #onTickTimer(): void {
-    const isCommonBeat = this.#ticks.next();
-    this.#core.isBehind = this.#fitness.isBehind;
-    const isIdle = this.#core.isNextTickIdle(isCommonBeat) && !this.#reads.hasFollowerReads;
-    const isQuiet = isIdle && this.#ticks.missed === 0 && !this.#isTurnScheduled;
-    if (isQuiet && !this.#exchange.isReplacingLog) return this.#core.tick();
-    this.#isTickDue = true;
-    this.#isCommonBeatDue = isCommonBeat;
-    this.#schedule();
-  }
 
   #turn(): void {
     const inbox = this.#inbox;
     this.#inbox = [];
     for (const incoming of inbox) this.#step(incoming);
-    const missedTicks = this.#ticks.takeMissed();
-    if (missedTicks > 0) this.#core.onBlocked(missedTicks);
-    const isTick = this.#isTickDue;
-    this.#isTickDue = false;
-    if (isTick && !this.#exchange.isReplacingLog) this.#core.tick(this.#isCommonBeatDue);
+    const isTick = this.#tickTimer.tick();
     this.#leadership.notice();
     if (!this.#writer.isBusy) this.#proposals.seal();
 

@@ -3,10 +3,6 @@
 // A timer brings them. It is late when anything has blocked the loop, whichever replica of the
 // process that was: this one was deaf as well, and the core has to know for how long.
 //
-// While no tick is urgent the timer rests, because it would be most of what an idle process does.
-// The ticks are then read from the clock: once per heartbeat period, and before anything else
-// reaches the core.
-//
 // Idle leaders send their heartbeats in common beats. These are derived from the clock, because
 // that is what all replicas of a process have in common.
 
