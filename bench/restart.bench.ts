@@ -44,9 +44,7 @@ launch.start(server);
 await launch.untilServing();
 await loadKeys(target, valueBytes, keys);
 // Write-backs may lag far behind that pipelined load.
-const saver = connect();
-await saver.command('SAVE');
-saver.close();
+await takeSnapshot();
 for (const isPowerLost of [false, true]) {
   const written = await writeUntilWorstMoment();
   if (isPowerLost) fs.rmSync(`${database}.marker`);
@@ -58,6 +56,16 @@ for (const isPowerLost of [false, true]) {
   console.log(`${fault}: ${seconds.toFixed(1)} s, with ${cpu.toFixed(1)} s of processor time`);
 }
 await kill();
+
+async function takeSnapshot(): Promise<void> {
+  const client = connect();
+  for (;;) {
+    const reply = await client.command('SAVE').catch((error: Error) => error);
+    if (!(reply instanceof Error)) return client.close();
+    if (!reply.message.includes('already in progress')) throw reply;
+    await sleep(1000);
+  }
+}
 
 /** Kills the server. Returns the value of the key `last`, the last write that was acknowledged. */
 async function writeUntilWorstMoment(): Promise<string> {

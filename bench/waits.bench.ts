@@ -2,10 +2,10 @@
 //
 //   node dist/bench/waits.bench.js [base port] [pattern of the names of the cases] [servers]
 //
-// A second client of the leader's base port sends PING after PING, or GET during a record. Beside the longest wait, the
-// table has the most processor time that the server's main thread used during one wait (Linux
-// only). Three replicas run a record at the same time, so with fewer than three cores the wait is
-// longer than the processor time.
+// A second client of the leader's base port sends PING after PING, or GET during a record. Beside
+// the longest wait, the table has the most processor time that the server's main thread used during
+// one wait (Linux only). All replicas run a record at the same time, so with more servers than
+// cores the wait is longer than the processor time.
 
 import { fork } from 'node:child_process';
 import { once } from 'node:events';

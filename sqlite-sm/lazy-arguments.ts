@@ -1,8 +1,8 @@
 // The arguments of a command in a large transaction, as an array whose elements are made on access.
 //
 // A view takes some 200 bytes of heap, and an argument as few as 4 bytes of a record. Views of all
-// arguments of a transaction of 64 MiB would exhaust the heap. The checks before the log mostly read
-// only a command's name and keys, and the runner makes the views of one command at a time.
+// arguments of a transaction of 64 MiB would exhaust the heap. The checks before the log mostly
+// read only a command's name and keys, and the runner makes the views of one command at a time.
 
 import type { Buffer } from 'node:buffer';
 

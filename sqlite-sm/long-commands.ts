@@ -40,8 +40,8 @@ function isShort({ flags, group, isWrite }: Command): boolean {
 }
 
 /**
- * Whether this is `hold`, `decide` or `release`. Only a release executes commands, and the budget of
- * a two-phase commit limits them (`roundShare`).
+ * Whether this is `hold`, `decide` or `release`. Only a release executes commands, and the budget
+ * of a two-phase commit limits them (`roundShare`).
  */
 function isStep(name: Buffer): boolean {
   const text = name.toString('latin1');

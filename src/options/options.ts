@@ -755,7 +755,7 @@ export const limits = Object.freeze({
   transactionBytesMax: 64 * MiB,
   /** Commands of a transaction. They run without a pause, in some tenths of a second. */
   transactionCommandsMax: 20_000,
-  /** The leader checks the slots of all of them without a pause. As many as one command may have. */
+  /** As many as one command may have: the leader checks their slots without a pause. */
   transactionKeysMax: 1024 * 1024,
   /** Keys that a client watches. Their versions are read and compared without a pause. */
   watchedKeysMax: 10_000,
