@@ -221,6 +221,13 @@ describe('Commands over two groups', () => {
     assert.match(replies, /-ERR A command or transaction over several groups can have up to/);
   });
 
+  it('refuses a transaction with more arguments than a command may have [slow]', () => {
+    const members = Array<string>(600_000).fill('');
+    const commands = ['a', 'b'].map((key) => ['SADD', key, ...members]);
+    const replies = client.askWords(['MULTI'], ...commands, ['EXEC']);
+    assert.match(replies, /-ERR A transaction over several groups can have up to 1048576 arg/);
+  });
+
   it('does not repeat long options of XREADGROUP for each of many streams', () => {
     const names = Array.from({ length: 5000 }, (_, at) => `k${at}`);
     const options = ['GROUP', 'g', 'c'.repeat(1024 * 1024), 'STREAMS'];
