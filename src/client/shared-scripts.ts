@@ -19,6 +19,9 @@ export function toShare({
   names,
   dataCommands,
 }: Pick<Transaction, 'names' | 'dataCommands'>): Call[] {
+  // Scripts are sent ahead of the transaction, so its flush would remove them.
+  const flushAt = names.indexOf('script|flush');
+  if (flushAt >= 0) return [{ name: 'script|flush', args: dataCommands[flushAt]!.args }];
   const calls: Call[] = [];
   const sources = new Set<string>();
   let sourceBytes = 0;

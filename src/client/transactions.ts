@@ -349,11 +349,12 @@ export class Transactions {
   /** As `SharedScripts.share`, for each command. */
   #shareScripts(connection: Connection, transaction: Transaction): boolean {
     const { names, runsScripts } = transaction;
-    if (this.#scripts.share === undefined) return true;
+    if (this.#scripts.share === undefined || transaction.hasSharedScripts) return true;
     if (!runsScripts && !names.includes('script|flush')) return true;
-    return toShare(transaction).every(({ name, args }) => {
+    transaction.hasSharedScripts = toShare(transaction).every(({ name, args }) => {
       return this.#scripts.share!(connection, name, args);
     });
+    return transaction.hasSharedScripts;
   }
 
   /** On a follower, from its state: checks the watched keys and reads, without interruption. */

@@ -69,6 +69,8 @@ export class Transaction {
   hasScripts = false;
   /** The same, or a script that only reads. */
   runsScripts = false;
+  /** EXEC may wait for that, and must not send them again when it is retried. */
+  hasSharedScripts = false;
   /** The least version of a group that has all of its commands. */
   applyVersion = 1;
   /** The keys that it reads, as latin1, if its client keeps what it reads. */

@@ -15,8 +15,12 @@ describe('The scripts of a transaction that all groups get', () => {
 
   it('are the last 500 different ones, in their order among the other commands', () => {
     const again = Array(1000).fill(['eval_ro', '599', '0']);
-    const all = chosen([['script|flush', 'flush'], ...scripts(600), ...again]);
-    assert.deepEqual([all.length, all[0], all[1], all.at(-1)], [501, 'flush', '100', '599']);
+    const all = chosen([['script|load', 'load'], ...scripts(600), ...again]);
+    assert.deepEqual([all.length, all[0], all[1], all.at(-1)], [501, 'load', '100', '599']);
+  });
+
+  it('are none beside SCRIPT FLUSH', () => {
+    assert.deepEqual(chosen([['script|flush', 'flush'], ...scripts(2)]), ['flush']);
   });
 
   it('are fewer when they are long, but at least the last', () => {

@@ -100,6 +100,16 @@ describe('Three groups behind a base port', () => {
       assert.equal(client.askWords(['EVAL', source, '0'], ...everywhere), ':7 :7 :7 :7');
     });
 
+    it('is not sent again and again while its transaction waits', () => {
+      const exec = (...commands: string[][]) =>
+        client
+          .askWords(['MULTI'], ['GET', 'a'], ['SET', 'b', '1'], ...commands, ['EXEC'])
+          .replace(/^\+OK( \+QUEUED)+/, '');
+      assert.match(exec(['SCRIPT', 'FLUSH'], ['EVAL', source, '0']), /^ -CROSSSLOT /);
+      const different = Array.from({ length: 450 }, (_, at) => ['EVAL', `return ${at}`, '0']);
+      assert.match(exec(...different), /^ \*452 .* :449$/);
+    });
+
     it('is sent once', () => {
       client.askWords(['EVAL', source, '0']);
       const { machine } = proxy.groups[2]!.harness;
