@@ -4,8 +4,8 @@
 //   node dist/bench/restart.bench.js [MiB of values] [base port] [holt program]
 //
 // The worst moment is during a snapshot, when the log is longest, and late in a write-back, when
-// live.db lacks most. A power loss is imitated by removing the marker of live.db. The page cache
-// stays warm, so after a real one the snapshot takes longer to read.
+// live.db lacks most. A power loss is imitated by another boot id in live.db's marker. The page
+// cache stays warm, so after a real one the snapshot takes longer to read.
 
 import fs from 'node:fs';
 import { join } from 'node:path';
@@ -47,7 +47,7 @@ await loadKeys(target, valueBytes, keys);
 await takeSnapshot();
 for (const isPowerLost of [false, true]) {
   const written = await writeUntilWorstMoment();
-  if (isPowerLost) fs.rmSync(`${database}.marker`);
+  if (isPowerLost) pretendReboot();
   const seconds = await restartSeconds(written);
   const cpu = cpuSeconds([
     Number.parseInt(fs.readFileSync(join(server.directory, 'pid'), 'utf8'), 10),
@@ -56,6 +56,11 @@ for (const isPowerLost of [false, true]) {
   console.log(`${fault}: ${seconds.toFixed(1)} s, with ${cpu.toFixed(1)} s of processor time`);
 }
 await kill();
+
+function pretendReboot(): void {
+  const marker = `${database}.marker`;
+  fs.writeFileSync(marker, fs.readFileSync(marker, 'latin1').replace(/^boot .*/m, 'boot earlier'));
+}
 
 async function takeSnapshot(): Promise<void> {
   const client = connect();

@@ -120,6 +120,7 @@ export class LiveState {
       timers,
       databases: () => this.#keyspace.databases.all,
       roomBytes: () => this.#valueMemory.roomBytes,
+      isRecovering: () => this.#pace.isRecovering(),
       onFetched: () => this.#valueMemory.look(),
     });
     this.#begin(stored);

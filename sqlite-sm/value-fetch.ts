@@ -30,6 +30,7 @@ const sliceBytes = 256 * 1024;
 const entriesMax = 10_000;
 /** Between two slices, for clients and write-backs. */
 const pauseMs = 2;
+const recoveryPauseMs = 100;
 
 export interface ValueFetchOptions {
   readonly disk: Pick<Disk, 'readValues'>;
@@ -37,6 +38,8 @@ export interface ValueFetchOptions {
   readonly databases: () => readonly Keys[];
   /** Memory for more values. */
   readonly roomBytes: () => number;
+  /** As in `WriteBackSchedule`. Fetching would slow that down, and read values that it replaces. */
+  readonly isRecovering: () => boolean;
   /** Values came into memory. */
   readonly onFetched: () => void;
 }
@@ -66,15 +69,16 @@ export class ValueFetch {
     this.#cancel?.();
   }
 
-  #later(): void {
+  #later(ms = pauseMs): void {
     const { databases, timers } = this.#options;
     while (databases()[this.#db]?.entries.end === 0) this.#db++;
     if (this.#isStopped || databases()[this.#db] === undefined) return;
-    this.#cancel = timers.after(pauseMs, () => this.#goOn());
+    this.#cancel = timers.after(ms, () => this.#goOn());
   }
 
   #goOn(): void {
     const { disk, databases, roomBytes, onFetched } = this.#options;
+    if (this.#options.isRecovering()) return this.#later(recoveryPauseMs);
     const keys = databases()[this.#db] as Keys;
     const entries = this.#nextEntries(keys);
     if (entries.length === 0) return this.#later();

@@ -22,6 +22,8 @@ export const unsavedBytesMax = 256 * 1024 * 1024;
 const randomShareMin = 0.95;
 /** From this share of its interval on, a write-back is imminent. */
 const imminentShare = 0.9;
+/** A write-back slows a start down. But one that is interrupted again and again must get ahead. */
+const recoveryShare = 4;
 const entryBytes = 256;
 /**
  * Per byte, long values are applied again more than five times as fast as short commands, so this
@@ -65,6 +67,8 @@ export interface WriteBackPaceOptions {
 export interface WriteBackSchedule {
   /** This replica's position in its group, from 0 to below 1. */
   position: () => number;
+  /** Whether the replica is still applying the log that it started with. Clients wait for that. */
+  isRecovering?: () => boolean;
   readonly isImminent: boolean;
   /** Size of the long strings that were written since the last snapshot began, or the start. */
   readonly longBytesSinceSnapshot: number;
@@ -72,6 +76,7 @@ export interface WriteBackSchedule {
 
 export class WriteBackPace implements WriteBackSchedule {
   position = (): number => 0;
+  isRecovering = (): boolean => false;
   longBytesSinceSnapshot = 0;
   readonly #options: WriteBackPaceOptions;
   readonly #limits: WriteBackLimits;
@@ -132,7 +137,8 @@ export class WriteBackPace implements WriteBackSchedule {
 
   /** A write-back is due at 1. */
   get #progress(): number {
-    return this.#countedBytes / (this.#share * this.#limits.unsavedBytesMax);
+    const share = this.isRecovering() ? recoveryShare : this.#share;
+    return this.#countedBytes / (share * this.#limits.unsavedBytesMax);
   }
 
   get #countedBytes(): number {

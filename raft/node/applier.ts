@@ -43,6 +43,8 @@ const sliceMs = 4;
 /** How much is read from the files at once. A larger entry is read alone. */
 const loadBytesMax = 1024 * 1024;
 const loadEntriesMax = 1024;
+/** The files are read while earlier entries are applied, so many loads ahead. */
+const loadedMax = 4;
 
 /** Entries that were read from the files, until all are applied. */
 interface Loaded {
@@ -56,7 +58,8 @@ export class Applier {
   readonly #options: ApplierOptions;
   #isScheduled = false;
   #isLoading = false;
-  #loaded: Loaded | undefined;
+  /** In the order of the log. */
+  readonly #loaded: Loaded[] = [];
   /** The last entry that was applied when `onApplied` was called. */
   #toldIndex: LogIndex = 0;
   #isStopped = false;
@@ -87,7 +90,8 @@ export class Applier {
 
   #isDue(): boolean {
     const { machine, isInstalling, applicableIndex } = this.#options;
-    if (this.#isLoading || isInstalling() || machine.isBusy === true) return false;
+    if (isInstalling() || machine.isBusy === true) return false;
+    if (this.#isLoading && this.#loadedEntry(machine.appliedIndex + 1) === undefined) return false;
     if (machine.heldIndex !== undefined && machine.heldIndex <= machine.appliedIndex + 1) {
       return false;
     }
@@ -114,6 +118,7 @@ export class Applier {
       if (clock.monotonicMs() >= until) break;
     }
     this.#releaseLoaded();
+    this.#readAhead();
     this.#tell();
     this.scheduleIfDue();
   }
@@ -125,8 +130,14 @@ export class Applier {
   }
 
   #entryAt(index: LogIndex): Entry | undefined {
-    const loaded = this.#loaded;
-    return loaded?.entries[index - loaded.firstIndex] ?? this.#options.cache.get(index);
+    return this.#loadedEntry(index) ?? this.#options.cache.get(index);
+  }
+
+  #loadedEntry(index: LogIndex): Entry | undefined {
+    for (const { firstIndex, lastIndex, entries } of this.#loaded) {
+      if (index <= lastIndex) return entries[index - firstIndex];
+    }
+    return undefined;
   }
 
   #apply(entry: Entry): void {
@@ -154,19 +165,29 @@ export class Applier {
     this.#isLoading = true;
     reader.load(firstIndex, lastIndex, (entries, blocks) => {
       this.#isLoading = false;
-      this.#loaded = { firstIndex, lastIndex, entries, blocks };
+      this.#loaded.push({ firstIndex, lastIndex, entries, blocks });
+      this.#readAhead();
       this.schedule();
     });
+  }
+
+  #readAhead(): void {
+    const last = this.#loaded.at(-1);
+    if (last === undefined || this.#loaded.length >= loadedMax) return;
+    const { machine, cache, applicableIndex, isInstalling } = this.#options;
+    if (this.#isLoading || this.#isStopped || isInstalling()) return;
+    const next = last.lastIndex + 1;
+    const isInFiles = next > machine.appliedIndex && next < cache.firstIndex;
+    if (isInFiles && next <= applicableIndex()) this.#load(next);
   }
 
   /** Also when a snapshot has replaced log and state meanwhile, which is beyond them. */
   #releaseLoaded(): void {
     const { machine } = this.#options;
-    const loaded = this.#loaded;
-    if (loaded === undefined || machine.appliedIndex < loaded.lastIndex) return;
-    this.#loaded = undefined;
-    // A machine that still reads the payloads keeps the blocks, which are then collected.
-    if (machine.flushedIndex < loaded.lastIndex) return;
-    for (const block of loaded.blocks) block.release();
+    while (this.#loaded.length > 0 && this.#loaded[0]!.lastIndex <= machine.appliedIndex) {
+      const { lastIndex, blocks } = this.#loaded.shift()!;
+      // A machine that still reads the payloads keeps the blocks, which are then collected.
+      if (machine.flushedIndex >= lastIndex) for (const block of blocks) block.release();
+    }
   }
 }

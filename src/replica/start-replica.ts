@@ -148,6 +148,10 @@ function assemble(
     const { voters, self } = view.topology;
     return Math.max(0, voters.indexOf(self)) / Math.max(1, voters.length);
   };
+  const lastIndexAtStart = storage.journal.lastIndex;
+  const isRecovering = (): boolean =>
+    machine.appliedIndex < Math.min(lastIndexAtStart, storage.journal.lastIndex);
+  machine.writeBacks.isRecovering = isRecovering;
   const ownRoom = new OwnRoom({ directory, settings: settings.values, machine, log });
   const slowEntries = new SlowEntries({
     group,
@@ -215,7 +219,6 @@ function assemble(
   const observer = new RaftObserver({
     ...{ machine, replicated, group: view, watch, keyChanges, measurements, events, log },
   });
-  const lastIndexAtStart = storage.journal.lastIndex;
   const node = new RaftNode({
     identity: identityOf(config),
     membership: config.membership,
@@ -240,7 +243,7 @@ function assemble(
         writeBacks: machine.writeBacks,
         spareDiskBytes: ownRoom.spareDiskBytes,
         dataBytes: ownRoom.serverDataBytes,
-        isRecovering: machine.appliedIndex < lastIndexAtStart,
+        isRecovering: isRecovering(),
       }),
   });
   repair.attach({ node, machine, usable });

@@ -84,6 +84,21 @@ describe('Values beyond the memory for them', () => {
     assert.equal(harness.run('GET', 'key:299'), value(299));
   });
 
+  it('do not follow while the start applies its log', async () => {
+    for (let i = 0; i < 300; i++) harness.run('SET', `key:${i}`, `${i}.`.repeat(1000));
+    await comeToRest();
+    const { usedBytes } = budget;
+    harness.reopen({ memory: budget, promptValueBytesMax: 0 });
+    let questions = 0;
+    harness.machine.writeBacks.isRecovering = () => {
+      questions += 1;
+      if (questions <= 3) assert(budget.usedBytes < usedBytes / 4, `${budget.usedBytes} bytes`);
+      return questions < 3;
+    };
+    for (let i = 0; i < 2000 && budget.usedBytes < usedBytes * 0.9; i++) await turn();
+    assert(questions >= 3 && budget.usedBytes > usedBytes * 0.9, `${budget.usedBytes} bytes`);
+  });
+
   it('are none where names and short values fill it, however busy the machine is [slow]', async () => {
     for (let i = 0; !budget.isExhausted; i++) {
       assert(i < 40_000, `${budget.neededBytes} bytes are needed after ${i} keys`);

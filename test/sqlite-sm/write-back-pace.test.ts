@@ -22,6 +22,20 @@ describe('The pace of write-backs', () => {
     assert.equal(timers.pending, 0, 'There is nothing more to write');
   });
 
+  it('waits four times as long while a start applies the log, and no longer afterwards', () => {
+    const timers = new ManualTimers();
+    const limits = { unsavedBytesMax: 10_000, waitMsMax: 60_000, lookMs: 1000 };
+    const begun: number[] = [];
+    let at = 1;
+    const pace = new WriteBackPace({ clock: timers, timers, random: () => 0.999, limits }, () => {
+      begun.push(at);
+      pace.onBegun();
+    });
+    pace.isRecovering = () => at < 60;
+    for (; at <= 70; at++) pace.onApplied(1000 - 256);
+    assert.deepEqual(begun, [40, 60, 70]);
+  });
+
   describe('of three replicas that apply the same entries', () => {
     const limits = { unsavedBytesMax: 90_000, waitMsMax: 60_000, lookMs: 1000 };
 

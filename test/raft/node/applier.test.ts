@@ -223,6 +223,21 @@ describe('Applier', () => {
     assert.equal(world.machine.appliedIndex, 7);
   });
 
+  it('reads ahead while it applies, but not without limit', () => {
+    world.firstCached = 100;
+    world.applicableIndex = 99;
+    world.byteLength = 1024 * 1024;
+    world.applier.scheduleIfDue();
+    world.endTurn();
+    for (let load = 0; load < 4; load += 1) world.finishLoad();
+    assert.deepEqual([world.machine.appliedIndex, world.loads.length], [0, 4]);
+    world.applyMs = 4;
+    world.endTurn();
+    assert.deepEqual([world.machine.appliedIndex, world.loads.length], [1, 5]);
+    while (world.endTurn());
+    assert.equal(world.machine.appliedIndex, 4, 'The fifth is still being read');
+  });
+
   it('drops what it has read when a snapshot replaces the state', () => {
     world.firstCached = 6;
     world.applicableIndex = 5;
