@@ -43,7 +43,7 @@ const sliceMs = 4;
 /** How much is read from the files at once. A larger entry is read alone. */
 const loadBytesMax = 1024 * 1024;
 const loadEntriesMax = 1024;
-/** The files are read while earlier entries are applied, so many loads ahead. */
+/** The most loads that are held in memory: the next ones are read while one is applied. */
 const loadedMax = 4;
 
 /** Entries that were read from the files, until all are applied. */
