@@ -210,7 +210,10 @@ export class RoundLeader {
     const debts = releases.filter(({ isOwed }) => isOwed);
     const args = roundArgs.decide({ paid: this.#takePaid(), debts, commands, scripts });
     if (!fitsLog(args)) return this.#abortTooLong(entrants, releases);
+    // Otherwise `look` could send them first, without their authors.
+    for (const debt of debts) this.#sent.add(idOf(debt));
     const reply = yield* wait<Reply | undefined>((done) => log.propose(args, done));
+    for (const debt of debts) this.#sent.delete(idOf(debt));
     if (reply !== 1) return this.#abandon(round);
     this.#undecided = undefined;
     this.decidedCount += 1;

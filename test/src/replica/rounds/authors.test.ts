@@ -3,6 +3,8 @@ import { readKind, writeKind } from '../../../../sqlite-sm/index.js';
 import { authorsIn } from '../../../../src/replica/rounds/authors.js';
 import { packMessage, readMessage } from '../../../../src/replica/rounds/messages.js';
 import type { Entrant } from '../../../../src/replica/rounds/round.js';
+import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
+import { ScriptedProxy } from '../../proxy/scripted-groups.js';
 
 describe('The authors of the changes in a round', () => {
   const author = { server: Buffer.alloc(16, 1), number: 7 };
@@ -24,6 +26,33 @@ describe('The authors of the changes in a round', () => {
     ];
     assert.deepEqual([...authorsIn(1, entrants).keys()], [12, 13]);
     assert.equal(authorsIn(2, entrants).size, 0);
+  });
+
+  it('are not overtaken by a release that the coordinator repeats', () => {
+    const proxy = new ScriptedProxy([0, 8191], [8192, 16383]);
+    try {
+      const client = proxy.client();
+      assert.equal(client.ask('RENAME a b'), '-ERR no such key');
+      assert.equal(client.ask('SET a 1'), '+OK');
+      let releases = 0;
+      proxy.toGroup = (bytes) => {
+        releases += bytes.toString('latin1').split('release').length - 1;
+        return bytes;
+      };
+      // The coordinator looks for unsent releases as soon as any entry is applied.
+      for (const group of proxy.groups) {
+        group.replyWith = (reply) => {
+          group.leader!.rounds!.onLeadershipChange();
+          return reply;
+        };
+      }
+      assert.equal(client.ask('RENAME a b'), '+OK');
+      proxy.world.run(50);
+      assert.equal(releases, 2);
+    } finally {
+      proxy.close();
+      removeDirectories();
+    }
   });
 
   it('travel with a release', () => {
