@@ -470,6 +470,10 @@ describe('The connect set', () => {
     }
     assert.equal(await connection.call('BGSAVE'), 'Background saving started');
     assert.equal(typeof (await connection.call('LASTSAVE')), 'number');
+    // The next test sends SAVE.
+    await eventually('the snapshot is complete', async () => {
+      return (await leader.info('persistence')).get('rdb_bgsave_in_progress') === '0';
+    });
     connection.close();
   });
 });
