@@ -37,6 +37,8 @@ export class PackedElements {
   #isOwn = false;
   /** Elements up to the cursor. */
   #walked = 0;
+  /** `#walked` includes elements that were removed. */
+  #hasRemoved = false;
   /** The offsets of the element at the cursor and of the next one. */
   #at: number;
   #nextAt: number;
@@ -55,10 +57,11 @@ export class PackedElements {
     this.#nextAt = body.start;
   }
 
+  /** Leaves the cursor after the last element. After a search, few or none are left to count. */
   get count(): number {
-    let count = 0;
-    for (this.rewind(); this.next(); ) count++;
-    return count;
+    if (this.#hasRemoved) this.rewind();
+    while (this.next());
+    return this.#walked;
   }
 
   /** Moves the cursor before the first element. */
@@ -66,6 +69,7 @@ export class PackedElements {
     this.#at = this.#body.start;
     this.#nextAt = this.#at;
     this.#walked = 0;
+    this.#hasRemoved = false;
     this.number = 0;
   }
 
@@ -256,6 +260,7 @@ export class PackedElements {
     bytes.copyWithin(this.#at, this.#nextAt, end);
     this.#body.end = end - (this.#nextAt - this.#at);
     this.#nextAt = this.#at;
+    this.#hasRemoved = true;
   }
 
   /**
