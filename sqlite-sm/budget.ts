@@ -178,6 +178,13 @@ export class Budget {
     if (this.left.changeWeight !== 0) this.#countChanges(changesPerScriptWrite);
   }
 
+  /** A script has failed. `cheapChanges`: as it began. Undoing its changes counts them again. */
+  undoScript(cheapChanges: number): void {
+    const { left } = this;
+    if (left.cheapChanges === cheapChanges) return;
+    left.cheapChanges = Math.max(0, 2 * left.cheapChanges - cheapChanges);
+  }
+
   #countChanges(count: number): void {
     const { left } = this;
     const cheap = Math.min(count, left.cheapChanges);

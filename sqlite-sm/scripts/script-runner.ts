@@ -262,6 +262,7 @@ export class ScriptRunner {
     keyspace.random = chance;
     keyspace.isInScript = true;
     const changeWeight = keyspace.budget.weighChanges(paysFullCost(keyspace) ? 2 : 0);
+    const { cheapChanges } = keyspace.budget.left;
     try {
       const [result] = start(machine, listOf(heap, keys), listOf(heap, args));
       const { protocol } = calls;
@@ -284,6 +285,7 @@ export class ScriptRunner {
       // The record's budget, or a mistake of ours: the caller undoes the command.
       if (reply === undefined) throw error;
       budget.settle();
+      keyspace.budget.undoScript(cheapChanges);
       if (!isRead) keyspace.rollBack(counter);
       return reply;
     } finally {

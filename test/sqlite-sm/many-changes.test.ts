@@ -111,6 +111,13 @@ describe('Many changes in one record', () => {
       assert.equal(run(loop(4000, "'get', 'k'")), null);
     });
 
+    it('writes of a script that fails, twice', () => {
+      raiseTo(lateChangesApplyVersion);
+      const writes = (count: number, end = '') => ['EVAL', loop(count, "'set', 'k', i") + end, '0'];
+      assert.equal(transact(writes(1000), writes(1400))[1], 'null');
+      assert.match(transact(writes(1000, ' error("no")'), writes(1400))[1]!, tooMuch);
+    });
+
     it('elements of all commands in a transaction together', () => {
       const commands = ['a', 'b', 'c'].map((key) => ['SADD', key, ...numbers(2000)]);
       assert.deepEqual(transact(...commands, ['DEL', 'a', 'b', 'c']).at(-1), '3');
