@@ -451,7 +451,8 @@ export class EntryRunner {
     const keyspace = this.#keyspace;
     keyspace.calls = command.isScript ? [] : undefined;
     const reply = command.run(keyspace, args);
-    const changes = keyspace.describeChanges();
+    const isUnwanted = command.isScript === true && keyspace.calls === undefined;
+    const changes = isUnwanted ? [] : keyspace.describeChanges();
     const calls = keyspace.calls ?? [{ args, database, reply, changes }];
     keyspace.settle();
     if (changes.length === 0) return reply;

@@ -116,6 +116,8 @@ export class Keyspace extends ReleasedStrings {
   scriptRunner!: ScriptRunner;
   /** The calls of the running script; undefined while `onKeyChanges` is not set. */
   calls: ScriptCall[] | undefined;
+  /** Asked after each addition to `calls`. False ends the collection. */
+  wantsMoreCalls: (() => boolean) | undefined;
   /** Told of every command that a script calls, before that runs. */
   onScriptCall: ((database: number, args: readonly Buffer[]) => void) | undefined;
   /**

@@ -125,6 +125,11 @@ export class SqliteStateMachine extends ReleasedMachine {
    */
   onKeyChanges: ((executed: ExecutedCommand) => void) | undefined;
   /**
+   * Told when a running script has made a change that is collected for `onKeyChanges`. If its owner
+   * unsets `onKeyChanges` now, none of the script's changes is told.
+   */
+  onScriptChange: (() => void) | undefined;
+  /**
    * Told of each record of an entry before it is executed, by its 0-based number, under the same
    * conditions.
    */
@@ -195,6 +200,10 @@ export class SqliteStateMachine extends ReleasedMachine {
         });
         keyspace.onScriptCall = (db, args) => {
           if (keyspace.isOutsideLog || this.#runner.isHeard) this.onScriptCall?.(db, args);
+        };
+        keyspace.wantsMoreCalls = () => {
+          this.onScriptChange?.();
+          return this.onKeyChanges !== undefined;
         };
         this.#runner = this.#makeRunner(keyspace);
       },

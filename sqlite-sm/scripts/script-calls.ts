@@ -229,7 +229,9 @@ export class ScriptCalls {
     if (keyspace.calls !== undefined) {
       const changes = keyspace.describeChanges(from);
       // A script may read a thousand times as much as there is.
-      if (changes.length > 0) keyspace.calls.push({ args, database, reply, changes });
+      if (changes.length === 0) return reply;
+      keyspace.calls.push({ args, database, reply, changes });
+      if (keyspace.wantsMoreCalls?.() === false) keyspace.calls = undefined;
     }
     return reply;
   }

@@ -26,7 +26,11 @@ import { type Authors, RoundCommand } from './rounds/authors.js';
 import type { ScriptWatch } from './script-watch.js';
 
 export interface KeyChangesOptions {
-  readonly machine: Pick<SqliteStateMachine, 'onKeyChanges' | 'onMiss' | 'ownedSlots' | 'ownsSlot'>;
+  readonly machine: Pick<
+    SqliteStateMachine,
+    'onKeyChanges' | 'onMiss' | 'ownedSlots' | 'ownsSlot'
+  > &
+    Partial<Pick<SqliteStateMachine, 'onScriptChange'>>;
   readonly timers: Pick<Timers, 'after' | 'atTurnEnd'>;
 }
 
@@ -90,6 +94,13 @@ export class KeyChanges {
 
   #keep(news: KeyNews[] | undefined): void {
     this.#kept = news;
+    // A script with more changes than can be kept would spend a third of its time collecting them.
+    let changesLeft = keptNewsMax;
+    const countChange = (): void => {
+      changesLeft -= 1;
+      if (changesLeft < 0) this.#keep(undefined);
+    };
+    this.#options.machine.onScriptChange = news === undefined ? undefined : countChange;
     this.onUse();
   }
 

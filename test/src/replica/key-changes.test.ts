@@ -1,7 +1,17 @@
 import assert from 'node:assert/strict';
-import { type ExecutedCommand, findCommand, type SlotRange } from '../../../sqlite-sm/index.js';
+import {
+  applyVersionMax,
+  type ExecutedCommand,
+  findCommand,
+  raiseVersionArgs,
+  type SlotRange,
+} from '../../../sqlite-sm/index.js';
 import { KeyChanges } from '../../../src/replica/key-changes.js';
-import { ManualTimers } from '../../sqlite-sm/machine-fixture.js';
+import {
+  MachineHarness,
+  ManualTimers,
+  removeDirectories,
+} from '../../sqlite-sm/machine-fixture.js';
 
 describe('Changes of keys at a replica', () => {
   it('are not told of slots that have moved away, so clients forget all keys', () => {
@@ -96,6 +106,38 @@ describe('Changes of keys at a replica', () => {
       timers.fire();
       assert.equal(changes.kept.length, 0);
       assert.equal(machine.onKeyChanges, undefined);
+    });
+
+    it('are not collected to the end of a script that makes too many, unless a client listens', () => {
+      for (const [isInUse, expected] of [
+        [false, 0],
+        [true, 10_001],
+      ] as const) {
+        const harness = new MachineHarness();
+        harness.run(...raiseVersionArgs(applyVersionMax));
+        const told: string[] = [];
+        const real = new KeyChanges({
+          machine: harness.machine,
+          timers: { atTurnEnd: () => {}, after: () => () => {} },
+        });
+        real.attach({
+          watch: {
+            isInUse,
+            wantsMisses: false,
+            onNews: ({ names }) => told.push(...names),
+            tracking: { forgetAll: () => {} },
+          },
+          links: { wantsNews: false, wantsMisses: false, tellNews: () => {} },
+          scripts: { onUse: () => {} },
+        });
+        real.onServing(true);
+        harness.run('EVAL', "for i = 1, 10001 do redis.call('set', i, i) end", '0');
+        real.tell(undefined);
+        assert.equal(harness.run('DBSIZE'), 10_001);
+        assert.equal(told.length, expected);
+        harness.machine.close();
+      }
+      removeDirectories();
     });
 
     it('are not kept when it no longer leads, nor when they are many', () => {
