@@ -32,6 +32,7 @@ export type {
   Network,
   OpenMode,
   Timers,
+  Watchdog,
 } from './effects/effects.js';
 export { nodeChance, nodeClock, nodeTimers } from './effects/nodejs.js';
 export { nodeDescriptors } from './effects/nodejs-descriptors.js';
@@ -42,6 +43,7 @@ export {
 } from './effects/nodejs-encryption.js';
 export { nodeFiles } from './effects/nodejs-files.js';
 export { nodeNetwork } from './effects/nodejs-network.js';
+export { NodeWatchdog } from './effects/nodejs-watchdog.js';
 export {
   adoptDirectory,
   BusyError,

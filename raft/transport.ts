@@ -25,7 +25,7 @@ export interface IncomingMessage {
 
 export interface TransportEvents {
   onMessage(incoming: IncomingMessage): void;
-  /** Part of a message has arrived. */
+  /** Part of a message has arrived, or a notice that `from` is busy. */
   onLinkAlive(from: ReplicaId): void;
   /** Messages that were on their way to `to` may be lost. */
   onLinkLost(to: ReplicaId): void;

@@ -286,7 +286,7 @@ export class RaftCore {
     }
   }
 
-  /** Part of a message from `from` has arrived: a leader that sends slowly is alive. */
+  /** Part of a message or a busy notice has arrived: a slow or busy leader is alive. */
   onLinkAlive(from: ReplicaId): void {
     if (this.#role.kind === 'follower' && from === this.#leaderId) this.#onLeaderHeard();
   }

@@ -132,3 +132,9 @@ export interface Network {
     done: (error: Error | undefined, connection: Connection | undefined) => void,
   ): void;
 }
+
+/** Speaks for the event loop while it is busy (`busy-notice.ts`). */
+export interface Watchdog {
+  /** The peer at `address` gets notices that are signed with `key`. Returns a function to stop. */
+  watch(address: { readonly host: string; readonly port: number }, key: Buffer): () => void;
+}

@@ -40,6 +40,8 @@ export interface RaftConfig<Result> {
   readonly listenHost?: string;
   /** See `BusOptions`. */
   readonly onOwnerConnection?: BusOptions['onOwnerConnection'];
+  /** See `BusOptions`. */
+  readonly onPeerBusy?: BusOptions['onPeerBusy'];
   /** For tests: replacements for the real files, sockets and clocks. */
   readonly effects?: RaftEffects;
 }
@@ -67,6 +69,7 @@ export async function openRaft<Result>(config: RaftConfig<Result>): Promise<Raft
     pool,
     ...effects,
     onOwnerConnection: config.onOwnerConnection,
+    onPeerBusy: config.onPeerBusy,
     onEvent: (event) => warn(event, raft?.membership ?? found.membership, events),
   });
   const onWarning = (text: string): void => events.onWarning?.(text);

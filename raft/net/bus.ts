@@ -23,8 +23,17 @@
 // is about to join: its address will come with the log.
 
 import type { BufferPool } from '../buffer-pool.js';
+import { BusyNotices, isBusyNotice } from '../busy-notice.js';
 import type { ReplicaId } from '../core/index.js';
-import type { Chance, Clock, Connection, Listener, Network, Timers } from '../effects/effects.js';
+import type {
+  Chance,
+  Clock,
+  Connection,
+  Listener,
+  Network,
+  Timers,
+  Watchdog,
+} from '../effects/effects.js';
 import type { ReplicaIdentity } from '../identity.js';
 import type {
   IncomingMessage,
@@ -75,6 +84,10 @@ export interface BusOptions {
   readonly clock: Clock;
   readonly chance: Chance;
   readonly pool: BufferPool;
+  /** Without it, peers take an event loop that is busy for an election timeout for dead. */
+  readonly watchdog?: Watchdog | undefined;
+  /** Called several times a second while the watchdog of a peer says that it is busy. */
+  readonly onPeerBusy?: ((peer: ReplicaId) => void) | undefined;
   /** Called with a line for the log, for each event that matters. */
   readonly onEvent: (event: BusEvent) => void;
   /**
@@ -130,6 +143,7 @@ const redialMsMax = 1_000;
 interface AcceptedLink {
   readonly connection: Connection;
   readonly queue: OutgoingQueue;
+  readonly busyNotices: BusyNotices;
   /** Wall clock. */
   readonly sinceMs: number;
 }
@@ -301,6 +315,10 @@ export class Bus implements Transport {
     connection.onClose(endGreeting);
 
     connection.read(helloBytes, (diallerHello) => {
+      if (isBusyNotice(diallerHello)) {
+        this.#onBusyNotice(diallerHello);
+        return connection.destroy();
+      }
       const hello = decodeHello(diallerHello, identity);
       if (typeof hello === 'string') {
         this.#tellRefusal(hello, undefined);
@@ -327,9 +345,18 @@ export class Bus implements Transport {
           return connection.destroy();
         }
         endGreeting();
-        this.#hand(connection, hello);
+        this.#hand(connection, hello, proof(secret, 'busy', diallerHello, own));
       });
     });
+  }
+
+  #onBusyNotice(notice: Buffer): void {
+    for (const [peer, { busyNotices }] of this.#accepted) {
+      if (!busyNotices.accept(notice)) continue;
+      this.#events!.onLinkAlive(peer);
+      this.#links.get(peer)?.onHeard();
+      this.#options.onPeerBusy?.(peer);
+    }
   }
 
   #tellRefusal(reason: string, peer: ReplicaId | undefined): void {
@@ -338,11 +365,11 @@ export class Bus implements Transport {
     );
   }
 
-  #hand(connection: Connection, hello: Hello): void {
+  #hand(connection: Connection, hello: Hello, busyKey: Buffer): void {
     const peer = hello.identity.replicaId;
     switch (hello.purpose) {
       case 'messages':
-        return this.#accept(connection, hello);
+        return this.#accept(connection, hello, new BusyNotices(busyKey));
       case 'snapshot':
         return this.#events!.onSnapshotConnection(peer, connection);
       case 'owner': {
@@ -356,12 +383,12 @@ export class Bus implements Transport {
     }
   }
 
-  #accept(connection: Connection, hello: Hello): void {
+  #accept(connection: Connection, hello: Hello, busyNotices: BusyNotices): void {
     const peer = hello.identity.replicaId;
     const older = this.#accepted.get(peer);
     const queue = new OutgoingQueue();
     const sinceMs = this.#options.clock.wallMs();
-    this.#accepted.set(peer, { connection, queue, sinceMs });
+    this.#accepted.set(peer, { connection, queue, busyNotices, sinceMs });
     older?.queue.drop();
     older?.connection.destroy();
     this.#event('info', 'accepted a connection from the peer', peer);
@@ -425,6 +452,7 @@ class DialledLink {
   #isStopped = false;
   #redialMs = redialMsMin;
   #cancelRedial: (() => void) | undefined;
+  #unwatch: (() => void) | undefined;
   #lastTrouble = '';
   /** Since bytes were sent without anything heard from the peer. */
   readonly #silence: Silence;
@@ -527,6 +555,7 @@ class DialledLink {
   stop(): void {
     this.#isStopped = true;
     this.#cancelRedial?.();
+    this.#unwatch?.();
     this.#connection?.destroy();
   }
 
@@ -547,10 +576,11 @@ class DialledLink {
   #greet(raw: Connection): void {
     const connection = new GreetingConnection(raw);
     this.#connection = connection;
-    greetAcceptor(connection, this.#greeting('messages'), (trouble, ownerVersion) => {
+    greetAcceptor(connection, this.#greeting('messages'), (trouble, ownerVersion, busyKey) => {
       if (trouble !== undefined) return this.#onClosed(trouble);
       connection.onClose((reason) => this.#onClosed(this.#closeReason ?? reason));
-      const { pool, identity } = this.#options;
+      const { pool, identity, watchdog } = this.#options;
+      this.#unwatch = watchdog?.watch(this.#peer, busyKey!);
       const reader = new PacketReader({
         pool,
         self: identity,
@@ -583,6 +613,7 @@ class DialledLink {
   }
 
   #onClosed(reason: string): void {
+    this.#unwatch?.();
     this.#connection = undefined;
     this.#closeReason = undefined;
     this.#isAnswerDue = false;

@@ -109,12 +109,12 @@ export interface Greeting {
 /**
  * The dialler's side of the handshake. Calls back once: without a reason when both sides have
  * proved themselves, or else with what went wrong, after which the connection is closed. The
- * acceptor's owner version comes along.
+ * acceptor's owner version comes along, and the key for busy notices.
  */
 export function greetAcceptor(
   connection: GreetingConnection,
   greeting: Greeting,
-  done: (trouble: string | undefined, ownerVersion: number) => void,
+  done: (trouble: string | undefined, ownerVersion: number, busyKey?: Buffer) => void,
 ): void {
   const { identity, to, purpose, chance, timers } = greeting;
   const { ownerVersion = 0, topic = 0 } = greeting;
@@ -146,7 +146,7 @@ export function greetAcceptor(
     cancelTimeout();
     connection.onClose(ignore);
     connection.write([proof(secret, 'dial', own, acceptorHello)], ignore);
-    done(undefined, hello.ownerVersion);
+    done(undefined, hello.ownerVersion, proof(secret, 'busy', own, acceptorHello));
   });
 }
 

@@ -111,9 +111,10 @@ function purposeOf(code: number): Purpose | undefined {
   return (Object.keys(purposeCodes) as Purpose[]).find((purpose) => purposeCodes[purpose] === code);
 }
 
+/** The result for `busy` is never sent: it is the key of the link's busy notices. */
 export function proof(
   secret: Buffer,
-  side: 'dial' | 'accept',
+  side: 'dial' | 'accept' | 'busy',
   diallerHello: Buffer,
   acceptorHello: Buffer,
 ): Buffer {

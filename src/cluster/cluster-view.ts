@@ -9,6 +9,9 @@ import { type SlotRange, slotCount } from '../../sqlite-sm/index.js';
 import type { ClusterMap, GroupLeadership, GroupRecord, PlacedReplica } from './cluster-map.js';
 import { type ClusterTroubles, type Health, noTroubles } from './health.js';
 
+/** A busy server sends several notices in this time. */
+const busyMs = 1000;
+
 export class ClusterView {
   #map: ClusterMap;
   /** The group that owns each slot. 0: none. */
@@ -20,6 +23,8 @@ export class ClusterView {
   #groups: ReadonlyMap<number, GroupRecord> = new Map();
   readonly #leaderships = new Map<number, GroupLeadership>();
   #troubles = noTroubles;
+  /** When each server last sent a busy notice, on the monotonic clock. */
+  readonly #busyAtMs = new Map<number, number>();
   readonly #listeners = new Set<() => void>();
 
   constructor(map: ClusterMap) {
@@ -80,6 +85,15 @@ export class ClusterView {
 
   onTroubles(troubles: ClusterTroubles): void {
     this.#troubles = troubles;
+  }
+
+  onBusy(serverNumber: number, nowMs: number): void {
+    this.#busyAtMs.set(serverNumber, nowMs);
+  }
+
+  /** The server runs a long command, so its silence is no failure. */
+  isBusy(serverNumber: number, nowMs: number): boolean {
+    return nowMs - (this.#busyAtMs.get(serverNumber) ?? Number.NEGATIVE_INFINITY) < busyMs;
   }
 
   termOf(group: number): number {

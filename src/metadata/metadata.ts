@@ -77,6 +77,8 @@ export interface MetadataEvents {
   onMap(map: ClusterMap): void;
   onLeadership(leadership: GroupLeadership): void;
   onTroubles(troubles: ClusterTroubles): void;
+  /** Another server is busy with a long command. `from` is its id in the metadata group. */
+  onBusy?(from: ReplicaId): void;
   /** The server was removed from the cluster. */
   onRemoved(): void;
   /** Another server wants to pass on messages. By default it is disconnected. */
@@ -269,6 +271,7 @@ export class Metadata {
       options: raft,
       effects: { ...this.#effects, network },
       onOwnerConnection: (from, connection, topic) => this.#onConnection(from, connection, topic),
+      onPeerBusy: (from) => this.#events.onBusy?.(from),
       events: {
         onFatal: (error) => this.#events.onFatal(error),
         onLeadershipChange: ({ term, isServing }) => {

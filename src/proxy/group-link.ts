@@ -423,11 +423,19 @@ export class GroupLink {
         // A leader that owes nothing may be silent, unless its news is waited for.
         if (state.kind === 'open' && this.#sent.count === 0 && !this.#isTold)
           this.#silence.end(now);
-        if (this.#silence.isLongerThan(silenceMsMax, now)) {
+        if (this.#isSilentForTooLong(state.to, now)) {
           this.#lose(state.connection, 'it says nothing', 'silence');
         } else if (this.#silence.ms(now) > pingAfterMs) this.ping();
     }
     if (!this.isOpen) this.#giveUpLate(now - this.#lostAtMs);
+  }
+
+  #isSilentForTooLong({ serverNumber }: PlacedReplica, now: number): boolean {
+    if (!this.#silence.isLongerThan(silenceMsMax, now)) return false;
+    if (this.#options.view.isBusy(serverNumber, now)) return false;
+    // A long read runs again on each new link, so each link has to wait longer for it.
+    const silences = this.#sent.list().reduce((most, each) => Math.max(most, each.silences), 0);
+    return this.#silence.isLongerThan((1 + silences) * silenceMsMax, now);
   }
 
   /** The commands that needed the link have been answered or given up. */
@@ -726,7 +734,8 @@ export class GroupLink {
       if (number <= lastNumber) {
         if (how === 'end' && hasGoneOn) command.lostLinks += 1;
         // A leader that was only slow is there again.
-        else if (how === 'end' || (how === 'silence' && !isSame)) command.lostLeaders += 1;
+        else if (how === 'silence' && isSame) command.silences += 1;
+        else if (how !== 'farewell') command.lostLeaders += 1;
       }
       if (command.lostLeaders === lostLeadersMax) this.#settle(number, leadersLostReply);
       else if (command.lostLinks === lostLinksMax) this.#settle(number, linksLostReply);

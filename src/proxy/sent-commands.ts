@@ -39,6 +39,8 @@ export interface SentCommand {
   lostLeaders: number;
   /** How many links were lost to leaders that went on. */
   lostLinks: number;
+  /** How many links were given up because a leader that went on was silent. */
+  silences: number;
 }
 
 export class SentCommands {
@@ -112,7 +114,7 @@ export class SentCommands {
     piece.unanswered += 1;
     this.#sessions[number % sessionsKept] = session;
     const { end } = piece;
-    const losses = { lostLeaders: 0, lostLinks: 0 };
+    const losses = { lostLeaders: 0, lostLinks: 0, silences: 0 };
     this.#commands.push({ number, isNumbered, pending, piece, start, end, ...losses });
     this.#count += 1;
     return offset;

@@ -27,7 +27,7 @@ import { ServerLink, type ServerLinkOptions, serverTickMs } from './server-link.
 
 export interface MessageHubOptions extends Pick<ServerLinkOptions, 'monotonicMs' | 'onEvent'> {
   readonly serverNumber: number;
-  readonly view: Pick<ClusterView, 'map' | 'onChange'>;
+  readonly view: Pick<ClusterView, 'map' | 'onChange' | 'isBusy'>;
   /** Connects to another server, whose hub gets the connection by `accept`. Calls back once. */
   readonly dial: (
     server: ServerRecord,
@@ -169,6 +169,7 @@ export class MessageHub implements MessageExchange {
       const link = new ServerLink({
         ...this.#options,
         dial: (done) => dial(server, done),
+        isBusy: (nowMs) => this.#options.view.isBusy(to, nowMs),
         onAnswer: (number, answer) => this.#questions.onAnswer(number, answer),
         onLost: (first, last) => this.#questions.onLost(first, last),
         onEvent: (level, text, fields) => onEvent(level, text, { server: to, ...fields }),

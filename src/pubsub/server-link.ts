@@ -18,6 +18,8 @@ export interface ServerLinkOptions {
   readonly onAnswer: (number: number, answer: Reply) => void;
   /** The server owes the answers to these questions and to those between them, and gives none. */
   readonly onLost: (first: number, last: number) => void;
+  /** The server is running a long command. */
+  readonly isBusy: (nowMs: number) => boolean;
   readonly onEvent: (level: 'info' | 'warn', text: string, fields: object) => void;
 }
 
@@ -90,7 +92,8 @@ export class ServerLink {
     const nowMs = this.#options.monotonicMs();
     this.#silence.check(nowMs);
     if (connection === undefined || !this.#isAnswerDue) return;
-    if (this.#silence.isLongerThan(silenceMsMax, nowMs)) connection.destroy();
+    const isLate = this.#silence.isLongerThan(silenceMsMax, nowMs);
+    if (isLate && !this.#options.isBusy(nowMs)) connection.destroy();
     else connection.write([pingFrame()], ignore);
   }
 

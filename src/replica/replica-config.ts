@@ -7,6 +7,7 @@ import type {
   Network,
   RaftOptions,
   ReplicaIdentity,
+  Watchdog,
 } from '../../raft/index.js';
 import type { ClusterAccess, MessageExchange, ProcessFacts } from '../client/index.js';
 import type { ClusterMap, GroupLeadership, GroupMember } from '../cluster/index.js';
@@ -54,6 +55,8 @@ export interface ReplicaEvents {
   readonly cluster: ClusterAccess;
   /** How the other replicas of the group are reached. */
   readonly network: Network;
+  /** The same for all replicas of the process. */
+  readonly watchdog: Watchdog;
   /** How the leader of another group is reached. */
   readonly connect: Connect;
   readonly messages: MessageExchange;

@@ -14,7 +14,6 @@ import {
   Bus,
   type BusOptions,
   type Connection,
-  type Network,
   nodeChance,
   nodeClock,
   nodeFiles,
@@ -87,7 +86,7 @@ export async function startReplica(
     else if (topic === exportTopic) replica.acceptExport(connection);
     else replica.acceptProxy(from, connection);
   };
-  const bus = await listenOnBus(config, events.network, log, peerNames, onOwnerConnection);
+  const bus = await listenOnBus(config, events, log, peerNames, onOwnerConnection);
   try {
     // While another program uses the port, the start is repeated. Checking the port first avoids
     // opening all files each time.
@@ -380,7 +379,7 @@ function assemble(
 
 function listenOnBus(
   config: ReplicaConfig,
-  network: Network,
+  { network, watchdog }: ReplicaEvents,
   log: Logger,
   names: PeerNames,
   onOwnerConnection: NonNullable<BusOptions['onOwnerConnection']>,
@@ -403,6 +402,7 @@ function listenOnBus(
         clock: nodeClock,
         chance: nodeChance,
         pool: bufferPool,
+        watchdog,
         onOwnerConnection,
         onEvent: ({ level, text, peer }) =>
           log[level]({ peer: peer === undefined ? undefined : (names.get(peer) ?? peer) }, text),

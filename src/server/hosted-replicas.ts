@@ -17,6 +17,7 @@ import {
   nodeChance,
   nodeDescriptors,
   nodeFiles,
+  type Watchdog,
 } from '../../raft/index.js';
 import type { ClusterAccess, MeasuredPort, MessageExchange, Standing } from '../client/index.js';
 import type { ClusterTroubles, ClusterView, GroupMember } from '../cluster/index.js';
@@ -57,6 +58,7 @@ export interface HostedReplicasOptions {
   readonly directoryOf: (group: number) => string;
   readonly cluster: ClusterAccess;
   readonly network: Network;
+  readonly watchdog: Watchdog;
   readonly connect: Connect;
   readonly messages: MessageExchange;
   /** The news that the server has heard about the cluster. */
@@ -376,6 +378,7 @@ export class HostedReplicas {
         },
         cluster,
         network: this.#options.network,
+        watchdog: this.#options.watchdog,
         connect: this.#options.connect,
         messages,
       });

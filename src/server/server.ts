@@ -8,6 +8,8 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 import {
   EncryptedNetwork,
+  NodeWatchdog,
+  nodeClock,
   nodeDescriptors,
   nodeEffects,
   nodeFiles,
@@ -192,6 +194,7 @@ export class Server {
       );
     };
     const view = new ClusterView(map);
+    const watchdog = new NodeWatchdog(options.electionTimeoutMs);
     const messages = messagesBetween(identity.clusterId, self, view, options, network, log);
     const exports: Exports = serverExports({
       ...{ self, view, network, log, busSecret: options.busSecret },
@@ -206,6 +209,7 @@ export class Server {
         directoryOf: (group) => groupDirectory(options.dir, group),
         cluster: access,
         network,
+        watchdog,
         connect: (to, done) => connect(to, done),
         messages,
         view,
@@ -233,7 +237,7 @@ export class Server {
         secret: options.busSecret,
         raft: metadataOptions(options),
         replaceAfterMs: () => settings.replaceAfter * 1000,
-        effects: { ...nodeEffects, network },
+        effects: { ...nodeEffects, network, watchdog },
       },
       {
         onFatal,
@@ -254,6 +258,10 @@ export class Server {
         onTroubles: (troubles) => {
           view.onTroubles(troubles);
           replicas.onTroubles(troubles);
+        },
+        onBusy: (from) => {
+          const server = view.map.servers.find((each) => each.directoryReplicaId === from);
+          if (server !== undefined) view.onBusy(server.serverNumber, nodeClock.monotonicMs());
         },
         onRemoved: () => {
           backups.stop();

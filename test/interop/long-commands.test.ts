@@ -1,8 +1,9 @@
 // A command that takes seconds on every replica costs these seconds, and no more: all groups keep
-// their leaders, and proxies their links.
+// their leaders, and proxies their links. The same holds for a read, which only one replica runs.
 
 import assert from 'node:assert/strict';
 import { ClusterUnderTest } from './cluster-under-test.js';
+import { within } from './eventually.js';
 import { RespConnection } from './resp-connection.js';
 
 const slow = new URL('./programs/slow-command.js', import.meta.url);
@@ -55,4 +56,39 @@ describe('A command that takes two seconds on every replica', () => {
     for (const client of clients) client.close();
     assert.deepEqual(await changes(), before);
   });
+
+  it('changes no leader either when it is a read, which only the leader runs', async () => {
+    const client = await RespConnection.open(cluster.server(1).basePort);
+    const before = await changes();
+    assert.equal(await client.call('STRLEN', 'busy:3000'), 0);
+    client.close();
+    assert.deepEqual(await changes(), before);
+  });
+});
+
+describe('A leader whose event loop does not return', () => {
+  for (const [how, key, electionTimeoutMs] of [
+    ['computes', 'busy:600000', 300],
+    // Ten timeouts would be longer than the wait below.
+    ['waits', 'asleep:600000', 2000],
+  ] as const) {
+    it(`is replaced while it ${how}`, async () => {
+      const environment = {
+        NODE_OPTIONS: `--import=${slow.href}`,
+        HOLT_ELECTION_TIMEOUT_MS: String(electionTimeoutMs),
+      };
+      const cluster = await ClusterUnderTest.start({ environment });
+      try {
+        const [leader, followers] = [await cluster.leader(), await cluster.followers()];
+        const client = await leader.connect();
+        client.call('STRLEN', key).catch(() => {});
+        await within(18_000, 'a follower leads', async () => {
+          const infos = await Promise.all(followers.map((each) => each.info('replication')));
+          return infos.some((info) => info.get('role') === 'master');
+        });
+      } finally {
+        cluster.dispose();
+      }
+    });
+  }
 });

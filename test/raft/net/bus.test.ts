@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import net from 'node:net';
 import { crc32 } from 'node:zlib';
+import { encodeBusyNotice } from '../../../raft/busy-notice.js';
 import type { Heartbeat, ReplicaId } from '../../../raft/core/index.js';
 import type { Connection, Network, Timers } from '../../../raft/effects/effects.js';
 import { nodeChance, nodeClock, nodeTimers } from '../../../raft/effects/nodejs.js';
@@ -97,6 +98,9 @@ class End {
   readonly lost: ReplicaId[] = [];
   /** How often bytes arrived. */
   alive = 0;
+  /** The keys of the links that the watchdog would speak for. */
+  readonly busyKeys = new Set<Buffer>();
+  readonly busyPeers: ReplicaId[] = [];
   readonly snapshots: Talk[] = [];
   readonly owners: Talk[] = [];
   readonly pool = new GarblingPool(64 * 1024 * 1024);
@@ -141,6 +145,13 @@ class End {
           clock: { ...nodeClock, monotonicMs: () => nodeClock.monotonicMs() + this.aheadMs },
           chance: nodeChance,
           pool: this.pool,
+          onPeerBusy: (peer) => this.busyPeers.push(peer),
+          watchdog: {
+            watch: (_address, key) => {
+              this.busyKeys.add(key);
+              return () => this.busyKeys.delete(key);
+            },
+          },
           onEvent: (event) => this.events.push(event),
           onOwnerConnection:
             options.hearsOwners === true
@@ -306,6 +317,33 @@ describe('Bus', () => {
       Array.from({ length: 50 }, (_, at) => at + 1),
     );
     await until(() => a.pool.given === 1);
+  });
+
+  it('takes a busy notice for a sign of life: once, and only with the key of the link', async () => {
+    const [a, b] = await pair();
+    await until(() => b.bus.links.length > 0);
+    const [key] = a.busyKeys;
+    const notify = async (notice: Buffer): Promise<number> => {
+      const raw = dialRaw(b);
+      raw.socket.write(notice);
+      await until(() => raw.isClosed);
+      assert.equal(raw.received.length, 0);
+      return b.alive;
+    };
+    assert.equal(await notify(encodeBusyNotice(key!, 2)), 1);
+    assert.equal(await notify(encodeBusyNotice(key!, 2)), 1);
+    assert.equal(await notify(encodeBusyNotice(key!, 1)), 1);
+    assert.equal(await notify(encodeBusyNotice(secret, 9)), 1);
+    assert.equal(await notify(encodeBusyNotice(key!, 3)), 2);
+    assert.deepEqual(b.busyPeers, [idA, idA]);
+
+    a.bus.setPeers([]);
+    assert.equal(a.busyKeys.size, 0);
+    a.bus.setPeers([addressOf(b)]);
+    await until(() => a.busyKeys.size === 1);
+    assert.equal(await notify(encodeBusyNotice(key!, 4)), 2);
+    b.bus.stop();
+    await until(() => a.busyKeys.size === 0);
   });
 
   it('tells which connections there are', async () => {

@@ -318,6 +318,43 @@ describe('A proxy whose link breaks', () => {
     assert.equal(silences, 3);
   });
 
+  it('waits longer for a read that has outlasted a link', () => {
+    const client = proxy.client();
+    assert.equal(client.ask('SET a 1'), '+OK');
+    let runs = 0;
+    let runsUntilMs = 0;
+    proxy.toGroup = (bytes) => {
+      if (bytes[4] === frameKind.open) runsUntilMs = 0;
+      if (bytes.includes('GET')) [runs, runsUntilMs] = [runs + 1, proxy.world.nowMs + 4000];
+      return bytes;
+    };
+    const held: Buffer[] = [];
+    proxy.toProxy = (bytes) => {
+      if (runsUntilMs === 0) held.length = 0;
+      held.push(Buffer.from(bytes));
+      return proxy.world.nowMs < runsUntilMs ? 'swallow' : Buffer.concat(held.splice(0));
+    };
+    client.send('GET a');
+    proxy.world.run(20_000);
+    assert.equal(client.take(), '$1 1');
+    assert.equal(runs, 3);
+  });
+
+  it('keeps the link to a silent leader whose server says that it is busy', () => {
+    const client = proxy.client();
+    assert.equal(client.ask('SET a 1'), '+OK');
+    const hasLost = () => proxy.events.some((event) => event.startsWith('lost the leader'));
+    proxy.toProxy = () => 'swallow';
+    client.send('GET a');
+    for (let notice = 0; notice < 40; notice += 1) {
+      proxy.view.onBusy(1, proxy.world.nowMs);
+      proxy.world.run(200);
+    }
+    assert(!hasLost());
+    proxy.world.run(1000);
+    assert(hasLost());
+  });
+
   it('sends again for as long as leaders say that others lead', () => {
     const client = proxy.client();
     assert.equal(client.ask('INCR a'), ':1');

@@ -91,6 +91,7 @@ describe('A replica that waits for its port', () => {
             ({ clusterId, group, replicaId, options, self: own }) as unknown as ReplicaConfig,
           messages: noOtherPorts,
           network: nodeNetwork,
+          watchdog: { watch: () => () => {} },
           connect: () => assert.fail(),
           directoryOf: () => join(dir, 'group'),
           cluster: {
