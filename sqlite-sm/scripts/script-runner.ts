@@ -31,6 +31,7 @@ import { seededRandom } from '../random-ranks.js';
 import {
   correctedApplyVersion,
   fullCostApplyVersion,
+  lateChangesApplyVersion,
   recordBudgetApplyVersion,
 } from '../schema.js';
 import { errorText, readableText, toReply } from './conversions.js';
@@ -194,8 +195,9 @@ export class ScriptRunner {
     const { scripts, counts, budget } = keyspace;
     const known = scripts.find(sha1);
     const isChange = known === undefined || (isLoaded && !known.isLoaded);
-    // The store is copied for the undo log.
-    if (isChange && chargesScripts(keyspace)) budget.visit(scripts.count);
+    // Apply versions 7 and 8 charge for a copy of the store.
+    const paysCopy = chargesScripts(keyspace) && keyspace.applyVersion < lateChangesApplyVersion;
+    if (isChange && paysCopy) budget.visit(scripts.count);
     counts.evictedScripts += scripts.add(sha1, source, isLoaded);
   }
 

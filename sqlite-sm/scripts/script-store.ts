@@ -33,10 +33,11 @@ export const noScripts: ScriptCounts = {
 
 export class ScriptStore {
   readonly #undo: Undo;
-  /** By digest, in the order of their numbers. */
-  #scripts = new Map<string, ScriptRow>();
-  /** Scripts that came with EVAL. */
-  #evaluatedCount = 0;
+  /** By digest. */
+  readonly #scripts = new Map<string, ScriptRow>();
+  #byteLength = 0;
+  /** Scripts that came with EVAL, by rising number. */
+  readonly #evaluated: ScriptRow[] = [];
   #evaluatedBytes = 0;
   #lastNumber = 0;
   /** Rows of the file that are outdated. */
@@ -53,14 +54,12 @@ export class ScriptStore {
 
   /** The length of all texts. */
   get byteLength(): number {
-    let sum = 0;
-    for (const { source } of this.#scripts.values()) sum += source.length;
-    return sum;
+    return this.#byteLength;
   }
 
   /** By rising number. */
   get rows(): Iterable<ScriptRow> {
-    return this.#scripts.values();
+    return [...this.#scripts.values()].sort((a, b) => a.number - b.number);
   }
 
   /** `sha1` in lower case. */
@@ -75,66 +74,70 @@ export class ScriptStore {
   add(sha1: string, source: string, isLoaded: boolean): number {
     const known = this.#scripts.get(sha1);
     if (known !== undefined && (known.isLoaded || !isLoaded)) return 0;
-    this.#saveForUndo();
-    if (known === undefined) this.#lastNumber++;
-    else this.#countEvaluated(known, -1);
+    if (known === undefined) this.#setLastNumber(this.#lastNumber + 1);
     const script = { number: known?.number ?? this.#lastNumber, sha1, source, isLoaded };
-    this.#scripts.set(sha1, script);
-    this.#changed.add(sha1);
-    if (isLoaded) return 0;
-    this.#countEvaluated(script, 1);
+    this.#replace(known, script);
     const before = this.#scripts.size;
-    for (const each of this.#scripts.values()) {
-      const isFull =
-        this.#evaluatedCount > evaluatedMax || this.#evaluatedBytes > evaluatedBytesMax;
-      if (!isFull || each === script) break;
-      if (!each.isLoaded) this.#remove(each);
+    while (!isLoaded && this.#isFull && this.#evaluated[0] !== script) {
+      this.#replace(this.#evaluated[0], undefined);
     }
     return before - this.#scripts.size;
   }
 
   flush(): void {
     if (this.#scripts.size === 0) return;
-    this.#saveForUndo();
-    for (const script of [...this.#scripts.values()]) this.#remove(script);
-    this.#lastNumber = 0;
+    for (const script of this.rows) this.#replace(script, undefined);
+    this.#setLastNumber(0);
   }
 
-  #remove(script: ScriptRow): void {
-    this.#scripts.delete(script.sha1);
-    this.#changed.delete(script.sha1);
-    this.#removed.push(script.number);
-    if (!script.isLoaded) this.#countEvaluated(script, -1);
+  get #isFull(): boolean {
+    return this.#evaluated.length > evaluatedMax || this.#evaluatedBytes > evaluatedBytesMax;
   }
 
-  #countEvaluated({ source }: ScriptRow, sign: 1 | -1): void {
-    this.#evaluatedCount += sign;
-    this.#evaluatedBytes += sign * source.length;
-  }
-
-  #saveForUndo(): void {
-    const scripts = new Map(this.#scripts);
-    const changed = new Set(this.#changed);
-    const removed = [...this.#removed];
-    const lastNumber = this.#lastNumber;
-    this.#undo.push({
-      undo: () => {
-        this.#scripts = scripts;
-        this.#changed = changed;
-        this.#removed = removed;
-        this.#lastNumber = lastNumber;
-        this.#count();
-      },
-      settle: () => {},
+  #setLastNumber(number: number): void {
+    const before = this.#lastNumber;
+    this.#lastNumber = number;
+    this.#onUndo(() => {
+      this.#lastNumber = before;
     });
   }
 
-  #count(): void {
-    this.#evaluatedCount = 0;
-    this.#evaluatedBytes = 0;
-    for (const script of this.#scripts.values()) {
-      if (!script.isLoaded) this.#countEvaluated(script, 1);
+  /** Adds, removes or replaces one script, at a cost that does not grow with the loaded ones. */
+  #replace(before: ScriptRow | undefined, after: ScriptRow | undefined): void {
+    const { sha1, number } = (before ?? after) as ScriptRow;
+    const wasChanged = this.#changed.delete(sha1);
+    if (after === undefined) this.#removed.push(number);
+    else this.#changed.add(sha1);
+    this.#swap(before, after);
+    this.#onUndo(() => {
+      this.#swap(after, before);
+      if (after === undefined) this.#removed.pop();
+      if (wasChanged) this.#changed.add(sha1);
+      else this.#changed.delete(sha1);
+    });
+  }
+
+  #swap(before: ScriptRow | undefined, after: ScriptRow | undefined): void {
+    const evaluated = this.#evaluated;
+    if (before !== undefined) {
+      this.#scripts.delete(before.sha1);
+      this.#countBytes(before, -1);
+      if (!before.isLoaded) evaluated.splice(evaluated.indexOf(before), 1);
     }
+    if (after === undefined) return;
+    this.#scripts.set(after.sha1, after);
+    this.#countBytes(after, 1);
+    if (after.isLoaded) return;
+    evaluated.splice(evaluated.findLastIndex(({ number }) => number < after.number) + 1, 0, after);
+  }
+
+  #countBytes({ source, isLoaded }: ScriptRow, sign: 1 | -1): void {
+    this.#byteLength += sign * source.length;
+    if (!isLoaded) this.#evaluatedBytes += sign * source.length;
+  }
+
+  #onUndo(undo: () => void): void {
+    this.#undo.push({ undo, settle: () => {} });
   }
 
   /** The changes since the last call. */
@@ -148,10 +151,10 @@ export class ScriptStore {
 
   /** As the file has them. */
   load(rows: readonly ScriptRow[]): void {
-    this.#scripts = new Map(rows.map((row) => [row.sha1, row]));
+    for (const row of this.rows) this.#swap(row, undefined);
+    for (const row of rows) this.#swap(undefined, row);
     this.#lastNumber = rows.at(-1)?.number ?? 0;
     this.#changed = new Set();
     this.#removed = [];
-    this.#count();
   }
 }

@@ -44,6 +44,13 @@ export function manyScripts({ key, other }: InputKeys): Record<string, Sequence>
     'ten thousand different scripts': [
       transaction(10_000, (at) => ['EVAL', `${'do local a=1 end '.repeat(100)}return ${at}`, '0']),
     ],
+    'ten thousand loaded scripts': [
+      transaction(10_000, (at) => ['SCRIPT', 'LOAD', `return ${at}`]),
+      ['SCRIPT', 'FLUSH'],
+    ],
+    'a read-only script with endless tail calls': [
+      ['EVAL_RO', 'local function f() return f() end return f()', '1', key],
+    ],
     'ten thousand scripts that move an element': [
       ['RPUSH', key, ...many(10_000, String)],
       transaction(10_000, () => {
