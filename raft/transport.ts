@@ -25,8 +25,10 @@ export interface IncomingMessage {
 
 export interface TransportEvents {
   onMessage(incoming: IncomingMessage): void;
-  /** Part of a message has arrived, or a notice that `from` is busy. */
+  /** Part of a message has arrived. */
   onLinkAlive(from: ReplicaId): void;
+  /** The event loop of `from` is busy, and sends nothing for now. */
+  onPeerBusy?(from: ReplicaId): void;
   /** Messages that were on their way to `to` may be lost. */
   onLinkLost(to: ReplicaId): void;
   /** `from` opened a connection to send a snapshot on. The receiver of this call closes it. */

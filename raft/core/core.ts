@@ -286,9 +286,16 @@ export class RaftCore {
     }
   }
 
-  /** Part of a message or a busy notice has arrived: a slow or busy leader is alive. */
+  /** Part of a message from `from` has arrived: a leader that sends slowly is alive. */
   onLinkAlive(from: ReplicaId): void {
     if (this.#role.kind === 'follower' && from === this.#leaderId) this.#onLeaderHeard();
+  }
+
+  /** `from` is alive but cannot answer for now. That is no reason to campaign, or to step down. */
+  onPeerBusy(from: ReplicaId): void {
+    this.onLinkAlive(from);
+    const progress = this.progressOf(from);
+    if (progress !== undefined) progress.isExcused = true;
   }
 
   /** The connection to `to` was lost, perhaps with messages that were in flight. */

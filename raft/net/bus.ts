@@ -353,7 +353,7 @@ export class Bus implements Transport {
   #onBusyNotice(notice: Buffer): void {
     for (const [peer, { busyNotices }] of this.#accepted) {
       if (!busyNotices.accept(notice)) continue;
-      this.#events!.onLinkAlive(peer);
+      this.#events!.onPeerBusy?.(peer);
       this.#links.get(peer)?.onHeard();
       this.#options.onPeerBusy?.(peer);
     }

@@ -375,6 +375,10 @@ export class RaftNode {
         this.#tickTimer.catchUp();
         this.#core.onLinkAlive(from);
       },
+      onPeerBusy: (from) => {
+        this.#tickTimer.catchUp();
+        this.#core.onPeerBusy(from);
+      },
       onLinkLost: (to) => {
         this.#core.onLinkLost(to);
         this.#schedule();

@@ -64,6 +64,18 @@ describe('A command that takes two seconds on every replica', () => {
     client.close();
     assert.deepEqual(await changes(), before);
   });
+
+  it('changes no leader while both of its followers run long reads of other groups', async () => {
+    const before = await changes();
+    const reads = [2, 3].map(async (group) => {
+      const client = await (await cluster.leaderOf(group)).connect();
+      const tag = group === 2 ? 'c' : 'a';
+      assert.equal(await client.call('STRLEN', `busy:3500{${tag}}`), 0);
+      client.close();
+    });
+    await Promise.all(reads);
+    assert.deepEqual(await changes(), before);
+  });
 });
 
 describe('A leader whose event loop does not return', () => {

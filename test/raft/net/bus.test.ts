@@ -167,6 +167,9 @@ class End {
       onLinkAlive: () => {
         this.alive += 1;
       },
+      onPeerBusy: () => {
+        this.alive += 1;
+      },
       onLinkLost: (to) => this.lost.push(to),
       onSnapshotConnection: (from, connection) => this.snapshots.push(new Talk(from, connection)),
     });
