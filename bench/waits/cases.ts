@@ -102,7 +102,14 @@ const records: Record<string, Case> = {
     'k',
     ...times(100_000, () => ''),
   ),
-  'record: 10 DEL of 100,000 empty keys': repeated(10, 'DEL', ...times(100_000, () => '')),
+  'record: 20 DEL of 100,000 empty keys': repeated(20, 'DEL', ...times(100_000, () => '')),
+  'record: 20,000 MSET of 100 keys': {
+    commands: () =>
+      transaction(20_000, (batch) => [
+        'MSET',
+        ...times(100, (at) => [`{k}${batch}:${at}`, '']).flat(),
+      ]),
+  },
   'record: endless ZINCRBY among 2,000,000': {
     setup: largeSortedSet,
     ...endless("'zincrby',KEYS[1],i*7919%1000003,i*104729%2000000"),

@@ -755,8 +755,8 @@ export const limits = Object.freeze({
   transactionBytesMax: 64 * MiB,
   /** Commands of a transaction. They run without a pause, in some tenths of a second. */
   transactionCommandsMax: 20_000,
-  /** As many as one command may have: the leader checks their slots without a pause. */
-  transactionKeysMax: 1024 * 1024,
+  /** Each takes one to three microseconds. Enough for a hundred keys in each command. */
+  transactionKeysMax: 2 * 1024 * 1024,
   /** Keys that a client watches. Their versions are read and compared without a pause. */
   watchedKeysMax: 10_000,
   /** Bytes of commands that are accepted and not applied yet. Beyond this, sockets pause. */

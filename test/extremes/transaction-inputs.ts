@@ -66,8 +66,8 @@ export function manyArguments({ key }: InputKeys): Record<string, Sequence> {
   return {
     'a transaction of six million empty members': [transaction(60, () => ['SADD', key, ...empty])],
     'a transaction of a million empty members': [transaction(10, () => ['SADD', key, ...empty])],
-    'a transaction of a million keys': [
-      transaction(10, () => ['EXISTS', ...many(100_000, () => key)]),
+    'a transaction of two million keys': [
+      transaction(20, () => ['EXISTS', ...many(100_000, () => key)]),
     ],
   };
 }

@@ -293,10 +293,10 @@ describe('A transaction at the gate', () => {
   });
 
   it('is limited in the keys that it names', () => {
-    const half = encodeRequest(['DEL', ...Array(limits.transactionKeysMax / 2).fill('k')]);
+    const quarter = encodeRequest(['DEL', ...Array(limits.transactionKeysMax / 4).fill('k')]);
     client.send('MULTI');
-    client.socket.emit('data', Buffer.concat([half, half]));
-    assert.equal(client.connection.session.transaction!.count, 2);
+    client.socket.emit('data', Buffer.concat(Array(4).fill(quarter)));
+    assert.equal(client.connection.session.transaction!.count, 4);
     client.take();
     assert.match(client.send('GET k'), /^-ERR the queued commands name more keys than the limit/);
     assert.match(client.send('EXEC'), /^-EXECABORT /);
