@@ -293,7 +293,8 @@ export class RaftCore {
 
   /** `from` is alive but cannot answer for now. That is no reason to campaign, or to step down. */
   onPeerBusy(from: ReplicaId): void {
-    this.onLinkAlive(from);
+    // Patience is kept: it covers the time for which the leader works after its notices end.
+    if (this.#role.kind === 'follower' && from === this.#leaderId) this.#electionElapsed = 0;
     const progress = this.progressOf(from);
     if (progress !== undefined) progress.isExcused = true;
   }

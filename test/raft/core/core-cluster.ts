@@ -238,6 +238,11 @@ export class CoreCluster {
     this.drain(id);
   }
 
+  toldBusy(id: ReplicaId, from: ReplicaId): void {
+    this.#input(id, (core) => core.onPeerBusy(from));
+    this.drain(id);
+  }
+
   /** As before a long command: the others are told what is committed. */
   tellCommit(id: ReplicaId): void {
     this.#input(id, (core) => core.tellCommit());

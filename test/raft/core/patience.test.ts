@@ -65,6 +65,16 @@ describe('A follower whose loop was blocked', () => {
     }
   });
 
+  it('keeps its patience when the leader says that it is busy', () => {
+    const cluster = leadingAlone();
+    cluster.blocked('2', 50);
+    cluster.toldBusy('2', '1');
+    cluster.tick('2', 50 + electionTicks - 1);
+    assert.equal(cluster.core('2').role, 'follower');
+    cluster.tick('2', electionTicks + 1);
+    assert.notEqual(cluster.core('2').role, 'follower');
+  });
+
   it('votes for another one as soon as ever', () => {
     const cluster = leadingAlone();
     cluster.blocked('2', 50);
