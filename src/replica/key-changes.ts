@@ -71,9 +71,13 @@ export class KeyChanges {
 
   /** A client or a proxy may have begun or ceased to want news. */
   onUse(): void {
+    this.#receivers!.scripts.onUse();
+    this.#listen();
+  }
+
+  #listen(): void {
     const { machine } = this.#options;
-    const { watch, links, scripts } = this.#receivers!;
-    scripts.onUse();
+    const { watch, links } = this.#receivers!;
     machine.onKeyChanges =
       watch.isInUse || links.wantsNews || this.#kept !== undefined
         ? (executed) => this.#add(executed)
@@ -101,7 +105,7 @@ export class KeyChanges {
       if (changesLeft < 0) this.#keep(undefined);
     };
     this.#options.machine.onScriptChange = news === undefined ? undefined : countChange;
-    this.onUse();
+    this.#listen();
   }
 
   /** For a proxy that the last leader had told of changes. */

@@ -116,6 +116,7 @@ describe('Changes of keys at a replica', () => {
         const harness = new MachineHarness();
         harness.run(...raiseVersionArgs(applyVersionMax));
         const told: string[] = [];
+        let scriptResets = 0;
         const real = new KeyChanges({
           machine: harness.machine,
           timers: { atTurnEnd: () => {}, after: () => () => {} },
@@ -128,13 +129,15 @@ describe('Changes of keys at a replica', () => {
             tracking: { forgetAll: () => {} },
           },
           links: { wantsNews: false, wantsMisses: false, tellNews: () => {} },
-          scripts: { onUse: () => {} },
+          scripts: { onUse: () => (scriptResets += 1) },
         });
         real.onServing(true);
         harness.run('EVAL', "for i = 1, 10001 do redis.call('set', i, i) end", '0');
         real.tell(undefined);
         assert.equal(harness.run('DBSIZE'), 10_001);
         assert.equal(told.length, expected);
+        // Only `attach`: a reset would lose what the running script has read.
+        assert.equal(scriptResets, 1);
         harness.machine.close();
       }
       removeDirectories();
