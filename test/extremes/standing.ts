@@ -36,6 +36,12 @@ async function ask(port: number, ...words: (string | number)[]): Promise<unknown
   }
 }
 
+/** Fails only when all have ended. A digest takes seconds, and retries would pile them up. */
+async function allEnded<Result>(promises: readonly Promise<Result>[]): Promise<Result[]> {
+  await Promise.allSettled(promises);
+  return Promise.all(promises);
+}
+
 /** Digests leave out groups of consumers, which dumps of streams have. */
 async function contentsAt(port: number): Promise<string> {
   const connection = await RespConnection.open(port);
@@ -60,7 +66,7 @@ export async function isSameEverywhere({ servers, groups }: ClusterUnderTest): P
   for (const group of groups) {
     await within(standingMsMax, `the replicas of group ${group} have the same data`, async () => {
       const ports = servers.map((server) => server.replica(group).clientPort);
-      const [first, ...others] = await Promise.all(ports.map(contentsAt));
+      const [first, ...others] = await allEnded(ports.map(contentsAt));
       if (others.every((each) => each === first)) return true;
       throw new Error([first, ...others].map((text) => text!.slice(0, 200)).join('\n'));
     });
@@ -212,7 +218,7 @@ async function backup(cluster: ClusterUnderTest): Promise<void> {
     const args = ['server', '--dir', join(dir, 'server-1'), '--enable-debug-command', 'yes'];
     child = spawn(process.execPath, [mainPath, ...args], { stdio: 'ignore' });
     await within(standingMsMax, 'the restored cluster has the same data', async () => {
-      const digests = await Promise.all([port!, basePort].map((at) => ask(at, 'DEBUG', 'DIGEST')));
+      const digests = await allEnded([port!, basePort].map((at) => ask(at, 'DEBUG', 'DIGEST')));
       if (/^[0-9a-f]{40}$/.test(String(digests[0])) && digests[0] === digests[1]) return true;
       throw new Error(String(digests));
     });
