@@ -7,12 +7,12 @@
 // long backlog, whether it comes from the cache or from the files. Nothing is applied while the
 // machine is busy, or a snapshot replaces its state.
 
-import type { Block } from '../buffer-pool.js';
 import type { LogIndex } from '../core/index.js';
 import type { Clock, Timers } from '../effects/effects.js';
 import type { Entry } from '../entry.js';
 import type { EntryCache, LogReader } from '../log/index.js';
 import type { StateMachine } from '../state-machine.js';
+import { LoadedEntries } from './loaded-entries.js';
 import type { PendingCommands } from './pending-commands.js';
 
 export interface ApplierOptions {
@@ -40,32 +40,18 @@ export interface ApplierOptions {
 
 /** Applying yields to the sockets after this long. */
 const sliceMs = 4;
-/** How much is read from the files at once. A larger entry is read alone. */
-const loadBytesMax = 1024 * 1024;
-const loadEntriesMax = 1024;
-/** The most loads that are held in memory: the next ones are read while one is applied. */
-const loadedMax = 4;
-
-/** Entries that were read from the files, until all are applied. */
-interface Loaded {
-  readonly firstIndex: LogIndex;
-  readonly lastIndex: LogIndex;
-  readonly entries: readonly Entry[];
-  readonly blocks: readonly Block[];
-}
 
 export class Applier {
   readonly #options: ApplierOptions;
   #isScheduled = false;
-  #isLoading = false;
-  /** In the order of the log. */
-  readonly #loaded: Loaded[] = [];
+  readonly #loaded: LoadedEntries;
   /** The last entry that was applied when `onApplied` was called. */
   #toldIndex: LogIndex = 0;
   #isStopped = false;
 
   constructor(options: ApplierOptions) {
     this.#options = options;
+    this.#loaded = new LoadedEntries({ ...options, onLoaded: () => this.schedule() });
   }
 
   /** Begins a slice at the end of the turn, if there is something to apply. */
@@ -89,9 +75,13 @@ export class Applier {
   }
 
   #isDue(): boolean {
+    return this.#isWanted() && !this.#loaded.isLoading(this.#options.machine.appliedIndex + 1);
+  }
+
+  /** Whether there is a next entry, and the machine would take it. */
+  #isWanted(): boolean {
     const { machine, isInstalling, applicableIndex } = this.#options;
     if (isInstalling() || machine.isBusy === true) return false;
-    if (this.#isLoading && this.#loadedEntry(machine.appliedIndex + 1) === undefined) return false;
     if (machine.heldIndex !== undefined && machine.heldIndex <= machine.appliedIndex + 1) {
       return false;
     }
@@ -99,7 +89,7 @@ export class Applier {
   }
 
   #applySlice(): void {
-    const { machine, clock, mayApply } = this.#options;
+    const { machine, cache, clock, mayApply } = this.#options;
     // A busy machine has finished an entry, and the next one may keep it as busy: code that wants
     // to read the state has only this moment.
     if (machine.appliedIndex > this.#toldIndex && this.#isDue()) this.#tell();
@@ -107,17 +97,13 @@ export class Applier {
     const until = clock.monotonicMs() + sliceMs;
     while (this.#isDue()) {
       const index = machine.appliedIndex + 1;
-      const entry = this.#entryAt(index);
-      if (entry === undefined) {
-        this.#load(index);
-        break;
-      }
-      if (!mayApply(entry)) break;
+      const entry = this.#loaded.get(index) ?? cache.get(index);
+      if (entry === undefined || !mayApply(entry)) break;
       this.#apply(entry);
       if (this.#isStopped) return;
       if (clock.monotonicMs() >= until) break;
     }
-    this.#releaseLoaded();
+    this.#loaded.release(machine.appliedIndex, machine.flushedIndex);
     this.#readAhead();
     this.#tell();
     this.scheduleIfDue();
@@ -127,17 +113,6 @@ export class Applier {
     const { machine, onApplied } = this.#options;
     this.#toldIndex = machine.appliedIndex;
     onApplied();
-  }
-
-  #entryAt(index: LogIndex): Entry | undefined {
-    return this.#loadedEntry(index) ?? this.#options.cache.get(index);
-  }
-
-  #loadedEntry(index: LogIndex): Entry | undefined {
-    for (const { firstIndex, lastIndex, entries } of this.#loaded) {
-      if (index <= lastIndex) return entries[index - firstIndex];
-    }
-    return undefined;
   }
 
   #apply(entry: Entry): void {
@@ -151,43 +126,9 @@ export class Applier {
     }
   }
 
-  /** After a start, entries that are too old for the cache are read from the files. */
-  #load(firstIndex: LogIndex): void {
-    const { cache, reader, byteLengthAt, applicableIndex } = this.#options;
-    const end = Math.min(applicableIndex(), cache.firstIndex - 1);
-    let lastIndex = firstIndex;
-    let byteLength = byteLengthAt(firstIndex);
-    while (lastIndex < end && lastIndex < firstIndex + loadEntriesMax - 1) {
-      byteLength += byteLengthAt(lastIndex + 1);
-      if (byteLength > loadBytesMax) break;
-      lastIndex += 1;
-    }
-    this.#isLoading = true;
-    reader.load(firstIndex, lastIndex, (entries, blocks) => {
-      this.#isLoading = false;
-      this.#loaded.push({ firstIndex, lastIndex, entries, blocks });
-      this.#readAhead();
-      this.schedule();
-    });
-  }
-
   #readAhead(): void {
-    const last = this.#loaded.at(-1);
-    if (last === undefined || this.#loaded.length >= loadedMax) return;
-    const { machine, cache, applicableIndex, isInstalling } = this.#options;
-    if (this.#isLoading || this.#isStopped || isInstalling()) return;
-    const next = last.lastIndex + 1;
-    const isInFiles = next > machine.appliedIndex && next < cache.firstIndex;
-    if (isInFiles && next <= applicableIndex()) this.#load(next);
-  }
-
-  /** Also when a snapshot has replaced log and state meanwhile, which is beyond them. */
-  #releaseLoaded(): void {
-    const { machine } = this.#options;
-    while (this.#loaded.length > 0 && this.#loaded[0]!.lastIndex <= machine.appliedIndex) {
-      const { lastIndex, blocks } = this.#loaded.shift()!;
-      // A machine that still reads the payloads keeps the blocks, which are then collected.
-      if (machine.flushedIndex >= lastIndex) for (const block of blocks) block.release();
-    }
+    const { machine, cache, applicableIndex } = this.#options;
+    if (!this.#isWanted()) return;
+    this.#loaded.want(machine.appliedIndex + 1, Math.min(applicableIndex(), cache.firstIndex - 1));
   }
 }

@@ -21,7 +21,7 @@ class World {
   readonly readableAt: number[] = [];
   failure: Error | undefined;
   readonly loads: (readonly [first: number, last: number])[] = [];
-  finishLoad: () => void = () => assert.fail('Nothing is being read');
+  readonly underWay: (() => void)[] = [];
   readonly pool = new BufferPool(1024 * 1024);
   /** The machine reads the payloads of so many applied entries again. */
   kept = 0;
@@ -56,7 +56,7 @@ class World {
         load: (first, last, done) => {
           this.loads.push([first, last]);
           const entries = Array.from({ length: last - first + 1 }, (_, at) => entryAt(first + at));
-          this.finishLoad = () => done(entries, [this.pool.take(8192)]);
+          this.underWay.push(() => done(entries, [this.pool.take(8192)]));
         },
       },
       commands: { resolve: (index, term) => [`${index}/${term}`] },
@@ -75,6 +75,13 @@ class World {
         this.applier.stop();
       },
     });
+  }
+
+  /** `position`: among the loads that are under way. */
+  finishLoad(position = 0): void {
+    const [finish] = this.underWay.splice(position, 1);
+    assert(finish !== undefined, 'Nothing is being read');
+    finish();
   }
 
   /** Ends the turn. Returns false when nothing was to be done. */
@@ -208,18 +215,21 @@ describe('Applier', () => {
     world.byteLength = 400 * 1024;
     world.applier.scheduleIfDue();
     world.endTurn();
-    assert.deepEqual(world.loads, [[1, 2]]);
-    world.applier.scheduleIfDue();
-    assert(!world.endTurn(), 'Nothing overtakes the entries that are being read');
-    for (let load = 0; load < 3; load += 1) {
-      world.finishLoad();
-      world.endTurn();
-    }
     assert.deepEqual(world.loads, [
       [1, 2],
       [3, 4],
       [5, 5],
     ]);
+    world.applier.scheduleIfDue();
+    assert(!world.endTurn(), 'Nothing overtakes the entries that are being read');
+    for (const position of [2, 1]) {
+      world.finishLoad(position);
+      world.endTurn();
+      assert.equal(world.machine.appliedIndex, 0);
+    }
+    world.finishLoad();
+    world.endTurn();
+    assert.equal(world.loads.length, 3);
     assert.equal(world.machine.appliedIndex, 7);
   });
 
