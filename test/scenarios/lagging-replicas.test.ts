@@ -1,0 +1,83 @@
+// Replicas whose disk or state is behind their log.
+
+import assert from 'node:assert/strict';
+import type { SimServer } from '../simulation/sim-server.js';
+import { playing, type Scenario } from './scenario.js';
+
+const raft = { electionTimeoutMilliseconds: 1_000, heartbeatPeriodMilliseconds: 100 };
+const stallMs = 10_000;
+
+/** The next operation of the disk takes `stallMs`. */
+function stallDisk(cluster: Scenario, server: SimServer): void {
+  cluster.agree();
+  server.slowMs = stallMs;
+  cluster.ask(cluster.untilLeader(), 'SET', 'stalled', cluster.value());
+  cluster.run(50);
+  server.slowMs = 0;
+}
+
+/** Returns the last value that was acknowledged, and a follower that has not applied it. */
+function writeUntilUnapplied(cluster: Scenario): readonly [value: string, follower: SimServer] {
+  cluster.agree();
+  const leader = cluster.untilLeader();
+  for (let count = 0; count < 20; count += 1) cluster.answer(leader, 'SET', 'a', cluster.value());
+  const value = cluster.value();
+  assert.equal(cluster.answer(leader, 'SET', 'a', value), 'OK');
+  const { commitIndex } = leader.node.status();
+  const follower = cluster.followers.find(({ node }) => node.status().lastIndex >= commitIndex)!;
+  assert(follower.node.appliedIndex < commitIndex);
+  return [value, follower];
+}
+
+describe('A disk that stalls for ten seconds', () => {
+  it(
+    'at a follower delays no write',
+    playing({ raft }, (cluster) => {
+      const [follower] = cluster.followers as [SimServer];
+      cluster.startClients(4, 2);
+      stallDisk(cluster, follower);
+      const { lastIndex } = cluster.untilLeader().node.status();
+      for (let count = 0; count < 20; count += 1) {
+        const asked = cluster.ask(cluster.untilLeader(), 'SET', 'a', cluster.value());
+        cluster.run(100);
+        assert.equal(asked.reply, 'OK');
+      }
+      assert(follower.node.appliedIndex <= lastIndex, 'It is still stalled');
+    }),
+  );
+
+  it(
+    'at the leader loses no write, and clients continue afterwards',
+    playing({ raft }, (cluster) => {
+      const leader = cluster.untilLeader();
+      cluster.startClients(4, 2);
+      stallDisk(cluster, leader);
+      const asked = cluster.ask(leader, 'INCR', 'counter');
+      cluster.run(stallMs + 500);
+      assert.equal(asked.reply, 1);
+      cluster.expectProgress();
+    }),
+  );
+});
+
+describe('A follower that has not applied an acknowledged write', () => {
+  it(
+    'returns it to a read',
+    playing({ raft }, (cluster) => {
+      const [value, follower] = writeUntilUnapplied(cluster);
+      const asked = cluster.read(follower, 'a');
+      cluster.until('the reply', () => asked.reply !== undefined);
+      assert.equal(String(asked.reply), value);
+    }),
+  );
+
+  it(
+    'returns it after it is elected',
+    playing({ raft }, (cluster) => {
+      const [value, follower] = writeUntilUnapplied(cluster);
+      assert(cluster.untilLeader().node.transferLeadership(follower.id));
+      cluster.until('it serves', () => follower.node.isServing);
+      assert.equal(String(cluster.answer(follower, 'GET', 'a')), value);
+    }),
+  );
+});
