@@ -51,6 +51,7 @@ const lookMs = 1000;
 /** A step that makes others wait for so long is told of. */
 const slowMs = 1500;
 const stepsShown = 12;
+const logLinesShown = 15;
 
 export class ExtremesRun {
   readonly tally = new Tally();
@@ -76,6 +77,9 @@ export class ExtremesRun {
     } catch (error) {
       const fatal = cluster.servers.flatMap(({ unexpectedFatalLines }) => unexpectedFatalLines);
       const lines = [`seed ${options.seed}: ${error}`, ...fatal, 'The last steps:', ...run.#last];
+      for (const { number, log } of cluster.servers) {
+        lines.push(`The log of server ${number}:`, ...log.trim().split('\n').slice(-logLinesShown));
+      }
       for (const server of cluster.servers) server.expectFatal();
       throw new Error(lines.join('\n  '), { cause: error });
     } finally {
