@@ -20,6 +20,7 @@
 //   leadership-changes.ts     a leadership begins or ends
 //   fitness.ts                another replica should lead
 //   proposals.ts              commands gather in a batch and become an entry
+//   batch-pace.ts             a busy leader waits for more of them
 //   entry-intake.ts           appended entries go into the cache and to the log writer
 //   vote-writer.ts            term and vote are written
 //   sender.ts                 messages get the bytes of their entries
@@ -56,6 +57,7 @@ import {
 import type { StateMachine } from '../state-machine.js';
 import type { IncomingMessage, Transport } from '../transport.js';
 import { Applier } from './applier.js';
+import { BatchPace } from './batch-pace.js';
 import { CacheLimit } from './cache-limit.js';
 import { Compaction } from './compaction.js';
 import { DeferredEntries } from './deferred-entries.js';
@@ -129,6 +131,7 @@ export class RaftNode {
   readonly #reader: LogReader;
   readonly #commands: PendingCommands;
   readonly #reads: Reads;
+  readonly #pace: BatchPace;
   readonly #proposals: Proposals;
   readonly #sender: Sender;
   readonly #applier: Applier;
@@ -229,8 +232,10 @@ export class RaftNode {
       followerTimeoutMs: options.followerReadTimeoutMilliseconds,
       events: config.events,
     });
+    this.#pace = new BatchPace(config.timers, () => this.#schedule());
     this.#proposals = new Proposals({
       ...config,
+      pace: this.#pace,
       core: this.#core,
       cache: this.#cache,
       leaderClock: this.#clock,
@@ -262,6 +267,7 @@ export class RaftNode {
       applicableIndex: () => this.#core.applicableIndex,
       byteLengthAt: (index) => this.#reader.byteLengthAt(index),
       isInstalling: () => this.#exchange.isInstalling,
+      mayTakeLong: (entry) => entry.kind !== 'command' || machine.mayTakeLong?.(entry) !== false,
       mayApply: (entry) => this.#mayApply(entry),
       onApplied: () => this.#onApplied(),
       onFailed: (error) => this.#fail(error),
@@ -484,6 +490,7 @@ export class RaftNode {
     this.#idleFrame.stop();
     this.#logCheck.stop();
     this.#deferred.stop();
+    this.#pace.stop();
     this.#leadership.stop();
     this.#applier.stop();
     this.#exchange.stop();
@@ -751,7 +758,7 @@ export class RaftNode {
     for (const incoming of inbox) this.#step(incoming);
     const isTick = this.#tickTimer.tick();
     this.#leadership.notice();
-    if (!this.#writer.isBusy) this.#proposals.seal();
+    if (!this.#writer.isBusy) this.#proposals.sealIfDue();
 
     const beforeMs = this.#config.clock.monotonicMs();
     const ready = this.#core.ready();
@@ -774,7 +781,8 @@ export class RaftNode {
     this.#announceCommitted();
     this.#answerReads();
     if (isTick || ready.answers.length > 0) this.#reads.redirectHopeless();
-    this.#applier.scheduleIfDue();
+    if (this.#isApplyingUrgent) this.#applier.scheduleIfDue();
+    else this.#applier.scheduleSoon();
     this.#config.events.onTurn();
   }
 
@@ -828,6 +836,12 @@ export class RaftNode {
    */
   resumeApplying(): void {
     this.#applier.schedule();
+  }
+
+  /** At a follower nobody waits for an entry, except for reads and commands from its leadership. */
+  get #isApplyingUrgent(): boolean {
+    const isFollower = this.#core.role === 'follower';
+    return !isFollower || this.#reads.hasFollowerReads || this.#commands.count > 0;
   }
 
   /**

@@ -23,6 +23,7 @@ export class PendingCommands {
   readonly #pending = new Map<LogIndex, Pending[]>();
   #byteLength = 0;
   #count = 0;
+  #commandCount = 0;
 
   constructor(onDropped: (contexts: readonly unknown[], fate: 'refused' | 'unknown') => void) {
     this.#onDropped = onDropped;
@@ -31,6 +32,10 @@ export class PendingCommands {
   /** Entries with commands to answer. */
   get count(): number {
     return this.#count;
+  }
+
+  get commandCount(): number {
+    return this.#commandCount;
   }
 
   get byteLength(): number {
@@ -43,6 +48,7 @@ export class PendingCommands {
     this.#pending.set(index, here);
     this.#byteLength += pending.byteLength;
     this.#count += 1;
+    this.#commandCount += pending.contexts.length;
   }
 
   /** The commands of the entry (index, term), which is committed. They stay until it is applied. */
@@ -95,5 +101,6 @@ export class PendingCommands {
   #forget(pending: Pending): void {
     this.#byteLength -= pending.byteLength;
     this.#count -= 1;
+    this.#commandCount -= pending.contexts.length;
   }
 }

@@ -14,6 +14,7 @@ import { type Entry, emptyEntry, entryPayloadBytesMax } from '../entry.js';
 import type { EntryCache } from '../log/index.js';
 import type { RaftOptions } from '../options.js';
 import { Batch, payloadOffset } from './batch.js';
+import type { BatchPace } from './batch-pace.js';
 import type { LeaderClock } from './leader-clock.js';
 import type { PendingCommands } from './pending-commands.js';
 import type { Reads } from './reads.js';
@@ -27,6 +28,7 @@ export interface ProposalsOptions {
   readonly leaderClock: LeaderClock;
   readonly commands: PendingCommands;
   readonly reads: Reads;
+  readonly pace: BatchPace;
   /** These commands never take effect. */
   readonly onRefused: (contexts: readonly unknown[]) => void;
   /** Nor does this one, which is longer than an entry may be. Called within `reserve`. */
@@ -80,6 +82,12 @@ export class Proposals {
     return this.#discarded ?? this.#batch!.buffer;
   }
 
+  /** As `seal`, unless the batch is about to get more commands. */
+  sealIfDue(): void {
+    const { pace, commands } = this.#options;
+    if (!pace.waits(this.#batch?.contexts.length ?? 0, commands.commandCount)) this.seal();
+  }
+
   /** Closes the open batch and proposes it. */
   seal(): void {
     const { core, cache, leaderClock, commands, reads, onRefused } = this.#options;
@@ -87,6 +95,7 @@ export class Proposals {
     this.#discarded = undefined;
     if (batch === undefined && !reads.needsEntry) return;
     this.#batch = undefined;
+    if (batch !== undefined) this.#options.pace.onClosed(batch.contexts.length);
     const payloadBytes = batch?.payloadBytes ?? 0;
     const index = core.propose(payloadBytes);
     if (index === undefined) {
@@ -142,6 +151,7 @@ export class Proposals {
     const batch = this.#batch;
     if (batch === undefined) return;
     this.#batch = undefined;
+    this.#options.pace.onClosed(batch.contexts.length);
     batch.drop();
     this.#options.onRefused(batch.contexts);
   }
