@@ -14,6 +14,8 @@ describe('Changes of keys', () => {
 
   before(async () => {
     cluster = await ClusterUnderTest.start({ groupCount: 3 });
+    // Otherwise the controller does so during a test, and events may be lost when a leader changes.
+    await cluster.spreadLeaders();
   });
   after(() => cluster.dispose());
 
