@@ -24,13 +24,12 @@ export interface ApplierOptions {
   readonly reader: Pick<LogReader, 'load'>;
   readonly commands: Pick<PendingCommands, 'resolve'>;
   readonly clock: Pick<Clock, 'monotonicMs'>;
-  readonly timers: Pick<Timers, 'after' | 'atTurnEnd'>;
+  readonly timers: Pick<Timers, 'atTurnEnd'>;
   /** The last entry that is committed and durable here. */
   readonly applicableIndex: () => LogIndex;
   readonly byteLengthAt: (index: LogIndex) => number;
   /** A snapshot is replacing the state. */
   readonly isInstalling: () => boolean;
-  readonly mayTakeLong: (entry: Entry) => boolean;
   /** False: something has to be done first, in the turn that comes next. */
   readonly mayApply: (entry: Entry) => boolean;
   /** A slice has ended, so the state may be newer. */
@@ -41,8 +40,6 @@ export interface ApplierOptions {
 
 /** Applying yields to the sockets after this long. */
 const sliceMs = 4;
-/** A slice has a fixed cost, so those that nobody waits for are at least this far apart. */
-const lazyPeriodMs = 4;
 
 export class Applier {
   readonly #options: ApplierOptions;
@@ -50,11 +47,6 @@ export class Applier {
   readonly #loaded: LoadedEntries;
   /** The last entry that was applied when `onApplied` was called. */
   #toldIndex: LogIndex = 0;
-  /** When the last slice began. */
-  #sliceAtMs = Number.NEGATIVE_INFINITY;
-  /** No entry up to here that is still to be applied may take long. */
-  #shortIndex: LogIndex = 0;
-  #cancelWait: (() => void) | undefined;
   #isStopped = false;
 
   constructor(options: ApplierOptions) {
@@ -67,19 +59,7 @@ export class Applier {
     if (this.#isDue()) this.schedule();
   }
 
-  /** As `scheduleIfDue`, but entries that follow each other closely are applied together. */
-  scheduleSoon(): void {
-    if (this.#isStopped || !this.#isDue()) return;
-    const { clock, timers } = this.#options;
-    const waitMs = this.#sliceAtMs + lazyPeriodMs - clock.monotonicMs();
-    if (waitMs <= 0 || !this.#areAllShort()) return this.schedule();
-    this.#cancelWait ??= timers.after(Math.ceil(waitMs), () => {
-      this.#cancelWait = undefined;
-      this.scheduleIfDue();
-    });
-  }
-
-  /** As `scheduleIfDue`, and `onApplied` follows in any case. */
+  /** The same, and `onApplied` follows in any case. */
   schedule(): void {
     if (this.#isScheduled || this.#isStopped) return;
     this.#isScheduled = true;
@@ -92,18 +72,6 @@ export class Applier {
   /** Nothing is applied any more. */
   stop(): void {
     this.#isStopped = true;
-    this.#cancelWait?.();
-  }
-
-  /** The replicas have to begin a long entry at the same time. */
-  #areAllShort(): boolean {
-    const { machine, cache, applicableIndex, mayTakeLong } = this.#options;
-    this.#shortIndex = Math.max(this.#shortIndex, machine.appliedIndex);
-    for (; this.#shortIndex < applicableIndex(); this.#shortIndex += 1) {
-      const entry = cache.get(this.#shortIndex + 1);
-      if (entry === undefined || mayTakeLong(entry)) return false;
-    }
-    return true;
   }
 
   #isDue(): boolean {
@@ -126,10 +94,7 @@ export class Applier {
     // to read the state has only this moment.
     if (machine.appliedIndex > this.#toldIndex && this.#isDue()) this.#tell();
     if (this.#isStopped) return;
-    this.#cancelWait?.();
-    this.#cancelWait = undefined;
-    this.#sliceAtMs = clock.monotonicMs();
-    const until = this.#sliceAtMs + sliceMs;
+    const until = clock.monotonicMs() + sliceMs;
     while (this.#isDue()) {
       const index = machine.appliedIndex + 1;
       const entry = this.#loaded.get(index) ?? cache.get(index);

@@ -10,7 +10,7 @@ import type { Timers } from '../effects/effects.js';
 const share = 0.5;
 /** With fewer commands under way the group is not busy, and a wait would only add latency. */
 const busyCommandsMin = 8;
-/** With each entry, so that the estimate follows a load that falls. */
+/** The peak is multiplied by this for each entry, so that it follows a falling load. */
 const decay = 0.9;
 const waitMsMax = 1;
 
@@ -45,7 +45,7 @@ export class BatchPace {
 
   /** The batch was closed or dropped with so many commands. */
   onClosed(count: number): void {
-    // A wait in vain shows how many commands there really are.
+    // After a timeout the estimate was too high, so it falls to what this batch has reached.
     this.#peak = this.#hasWaited ? Math.min(this.#peak, count / share) : this.#peak * decay;
     this.#hasWaited = false;
     this.stop();

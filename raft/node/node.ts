@@ -267,7 +267,6 @@ export class RaftNode {
       applicableIndex: () => this.#core.applicableIndex,
       byteLengthAt: (index) => this.#reader.byteLengthAt(index),
       isInstalling: () => this.#exchange.isInstalling,
-      mayTakeLong: (entry) => entry.kind !== 'command' || machine.mayTakeLong?.(entry) !== false,
       mayApply: (entry) => this.#mayApply(entry),
       onApplied: () => this.#onApplied(),
       onFailed: (error) => this.#fail(error),
@@ -781,8 +780,7 @@ export class RaftNode {
     this.#announceCommitted();
     this.#answerReads();
     if (isTick || ready.answers.length > 0) this.#reads.redirectHopeless();
-    if (this.#isApplyingUrgent) this.#applier.scheduleIfDue();
-    else this.#applier.scheduleSoon();
+    this.#applier.scheduleIfDue();
     this.#config.events.onTurn();
   }
 
@@ -836,12 +834,6 @@ export class RaftNode {
    */
   resumeApplying(): void {
     this.#applier.schedule();
-  }
-
-  /** At a follower nobody waits for an entry, except for reads and commands from its leadership. */
-  get #isApplyingUrgent(): boolean {
-    const isFollower = this.#core.role === 'follower';
-    return !isFollower || this.#reads.hasFollowerReads || this.#commands.count > 0;
   }
 
   /**

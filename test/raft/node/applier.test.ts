@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { BufferPool } from '../../../raft/buffer-pool.js';
 import type { Entry } from '../../../raft/entry.js';
 import { Applier } from '../../../raft/node/applier.js';
-import { ManualTimers } from '../../sqlite-sm/machine-fixture.js';
 
 /** A log of entries 1, 2, 3, …, of which the first are only in the files. */
 class World {
@@ -17,7 +16,6 @@ class World {
   failsAt = 0;
   /** The entry that may not be applied yet. */
   heldBack = 0;
-  longIndex = 0;
   slices = 0;
   /** The state as it was seen between two entries. */
   readonly readableAt: number[] = [];
@@ -41,7 +39,6 @@ class World {
       this.nowMs += this.applyMs;
     },
   };
-  readonly timers = new ManualTimers();
   readonly applier: Applier;
   #turnEnd: (() => void)[] = [];
 
@@ -64,14 +61,10 @@ class World {
       },
       commands: { resolve: (index, term) => [`${index}/${term}`] },
       clock: { monotonicMs: () => this.nowMs },
-      timers: {
-        atTurnEnd: (callback) => this.#turnEnd.push(callback),
-        after: (ms, callback) => this.timers.after(ms, callback),
-      },
+      timers: { atTurnEnd: (callback) => this.#turnEnd.push(callback) },
       applicableIndex: () => this.applicableIndex,
       byteLengthAt: () => this.byteLength,
       isInstalling: () => this.isInstalling,
-      mayTakeLong: (entry) => entry.index === this.longIndex,
       mayApply: (entry) => entry.index !== this.heldBack,
       onApplied: () => {
         this.slices += 1;
@@ -121,27 +114,6 @@ describe('Applier', () => {
     assert.deepEqual(world.machine.contexts, ['1/1', '2/1', '3/1']);
     assert.equal(world.slices, 1);
     assert(!world.endTurn());
-  });
-
-  it('applies entries together that nobody waits for, unless one may take long', () => {
-    const commit = (): number => {
-      world.applicableIndex += 1;
-      world.applier.scheduleSoon();
-      world.endTurn();
-      return world.machine.appliedIndex;
-    };
-    assert.deepEqual([commit(), commit(), commit()], [1, 1, 1]);
-    world.timers.fire();
-    world.endTurn();
-    assert.deepEqual([world.machine.appliedIndex, world.slices], [3, 2]);
-    assert.equal(commit(), 3);
-    world.applier.scheduleIfDue();
-    world.endTurn();
-    assert.equal(world.machine.appliedIndex, 4);
-    world.longIndex = 6;
-    assert.deepEqual([commit(), commit(), commit()], [4, 6, 6]);
-    world.applier.stop();
-    assert(!world.timers.isPending);
   });
 
   it('lets other work run when it has taken long, wherever the entries come from', () => {
