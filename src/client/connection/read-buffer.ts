@@ -9,6 +9,24 @@ import { viewOf } from '../../../resp/index.js';
 const buffer = Buffer.allocUnsafeSlow(64 * 1024);
 const memory = buffer.buffer;
 
+/** Node's own pool serves only shorter chunks. */
+const sharedBytesMin = 4 * 1024;
+const sharedBytesMax = 16 * 1024;
+const slabBytes = 64 * 1024;
+let slab: ArrayBufferLike | undefined;
+let slabUsed = 0;
+
+/** Chunks of a few KiB share memory, because allocating and collecting each one is slow. */
+function allocate(length: number): Buffer {
+  if (length < sharedBytesMin || length > sharedBytesMax) return Buffer.allocUnsafe(length);
+  if (slab === undefined || slabUsed + length > slabBytes) {
+    slab = Buffer.allocUnsafeSlow(slabBytes).buffer;
+    slabUsed = 0;
+  }
+  slabUsed += length;
+  return viewOf(slab, slabUsed - length, length);
+}
+
 interface Handle {
   readonly useUserBuffer?: unknown;
 }
@@ -30,7 +48,7 @@ export function readThroughBuffer(accepted: net.Socket): net.Socket {
     onread: {
       buffer,
       callback(length: number): boolean {
-        const chunk = Buffer.allocUnsafe(length);
+        const chunk = allocate(length);
         chunk.set(viewOf(memory, 0, length));
         socket.emit('data', chunk);
         return true;

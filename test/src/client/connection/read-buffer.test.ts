@@ -38,6 +38,21 @@ describe('Accepted sockets that are read through one buffer', () => {
     assert.deepEqual(received, texts);
   });
 
+  it('keep chunks that share their memory', async () => {
+    const { client, socket } = await connect();
+    const sent = Array.from({ length: 40 }, (_, at) => Buffer.alloc(4000 + 333 * at, at));
+    const chunks: Buffer[] = [];
+    socket.on('data', (chunk) => chunks.push(chunk));
+    for (const bytes of sent) {
+      client.write(bytes);
+      await once(socket, 'data');
+    }
+    client.end();
+    await once(socket, 'end');
+    socket.end();
+    assert.deepEqual(Buffer.concat(chunks), Buffer.concat(sent));
+  });
+
   it('can be paused', async () => {
     const { client, socket } = await connect();
     const chunks: string[] = [];
