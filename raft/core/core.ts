@@ -350,6 +350,11 @@ export class RaftCore {
     if (this.#role.kind === 'leader') this.#role.releaseDeferredEntries();
   }
 
+  /** The same, and the fastest majority is chosen again. */
+  stopDeferring(): void {
+    if (this.#role.kind === 'leader') this.#role.stopDeferring();
+  }
+
   /**
    * As leader: registers a read and returns the round that will confirm it (see `Ready.reads`).
    * Undefined when this replica does not lead. Rounds end with the leadership.

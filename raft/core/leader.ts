@@ -84,7 +84,7 @@ export class Leader {
     this.#term = term;
     this.#log = log;
     this.firstIndex = log.lastIndex + 1;
-    this.#thrift = new ThriftyAppends(this.firstIndex);
+    this.#thrift = new ThriftyAppends(this.firstIndex, options.heartbeatTicks);
     for (const peer of membersOf(this.#configuration)) {
       if (peer !== this.#id) this.#progress.set(peer, new Progress(this.firstIndex));
     }
@@ -141,6 +141,10 @@ export class Leader {
 
   /** Removed members that are still told of their removal. */
   get departing(): ReplicaId[] {
+    const { voters, learners } = this.#configuration;
+    // The usual case: there is one for each member but this one.
+    const isVoter = voters.includes(this.#id);
+    if (isVoter && this.#progress.size < voters.length + learners.length) return [];
     return [...this.#progress.keys()].filter((peer) => !isMember(this.#configuration, peer));
   }
 
@@ -275,6 +279,11 @@ export class Leader {
   /** See `RaftCore`. */
   releaseDeferredEntries(): void {
     this.#thrift.release(this.#log.lastIndex);
+  }
+
+  /** See `RaftCore`. */
+  stopDeferring(): void {
+    this.#thrift.startRace(this.#log.lastIndex);
   }
 
   #replicateTo(to: ReplicaId, progress: Progress): void {

@@ -22,7 +22,14 @@ export function majorityValue(
   voters: readonly ReplicaId[],
   valueFor: (voter: ReplicaId) => number,
 ): LogIndex {
-  const values = voters.map(valueFor).sort((a, b) => b - a);
+  // An insertion sort: for a few values `sort` takes several times as long, on every commit.
+  const values: number[] = [];
+  for (const voter of voters) {
+    const value = valueFor(voter);
+    let at = values.length;
+    for (; at > 0 && values[at - 1]! < value; at--) values[at] = values[at - 1]!;
+    values[at] = value;
+  }
   return values[majority(voters.length) - 1]!;
 }
 

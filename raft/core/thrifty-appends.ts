@@ -2,37 +2,43 @@
 //
 // A commit needs a majority. The other followers decide nothing, yet each entry costs them a
 // wake-up, a disk write and a reply. So while entries are frequent, all followers race once in a
-// tick. Until the next tick the majority that won gets each entry at once, and the others get
-// several entries together.
+// heartbeat period. Until the next race the majority that won gets each entry at once, and the
+// others get several entries together.
 //
-//                tick                                  tick
+//                race                                  race
 //   follower a    │ 1  2  3  4  5  6  7  8  9  10 11    │ 12 13 14
 //   follower b    │ 1           2-5         6-9         │ 10-12
 //
 // Messages are only delayed, so nothing is committed that would not be otherwise. The price: when a
-// follower of that majority stalls, commits wait until the caller releases the deferred entries.
+// follower of that majority stalls, commits wait until the caller starts another race.
 
 import { majority } from './quorum.js';
 import type { LogIndex, ReplicaId } from './types.js';
 
-/** With fewer entries in a tick there is too little to save. */
-const frequentEntriesMin = 8;
+/** With fewer entries in a period there is too little to save. */
+const frequentEntriesMin = 10;
 /** The fixed cost of a larger message does not matter. */
-const deferredBytesMax = 64 * 1024;
+const deferredBytesMax = 1024 * 1024;
 
 export class ThriftyAppends {
-  /** The first entry of this tick. Every follower gets it at once. */
+  readonly #periodTicks: number;
+  #ticks = 0;
+  /** The first entry of this period. */
+  #periodIndex: LogIndex;
+  /** The first entry of the race. Every follower gets it at once. */
   #raceIndex: LogIndex;
   #areEntriesFrequent = false;
   #winners: ReplicaId[] = [];
   #isDecided = false;
-  /** Followers that have served reads in this tick. Their reads would wait for deferred entries. */
+  /** Followers that have served reads in this period. They would wait for deferred entries. */
   readonly #readers = new Set<ReplicaId>();
   /** No entry up to this one is deferred. */
   #releasedIndex: LogIndex = 0;
   #deferredBytes = 0;
 
-  constructor(firstIndex: LogIndex) {
+  constructor(firstIndex: LogIndex, periodTicks: number) {
+    this.#periodTicks = periodTicks;
+    this.#periodIndex = firstIndex;
     this.#raceIndex = firstIndex;
   }
 
@@ -65,11 +71,20 @@ export class ThriftyAppends {
   }
 
   onTick(lastIndex: LogIndex): void {
-    this.#areEntriesFrequent = lastIndex + 1 - this.#raceIndex >= frequentEntriesMin;
+    this.#ticks += 1;
+    if (this.#ticks < this.#periodTicks) return;
+    this.#ticks = 0;
+    this.#areEntriesFrequent = lastIndex + 1 - this.#periodIndex >= frequentEntriesMin;
+    this.#periodIndex = lastIndex + 1;
+    this.#readers.clear();
+    this.startRace(lastIndex);
+  }
+
+  /** Nothing is deferred until a majority has the next entry. */
+  startRace(lastIndex: LogIndex): void {
     this.#raceIndex = lastIndex + 1;
     this.#winners = [];
     this.#isDecided = false;
-    this.#readers.clear();
     this.release(lastIndex);
   }
 }

@@ -13,6 +13,8 @@ interface Address {
 }
 
 const connectTimeoutMs = 3_000;
+/** Up to here, joining buffers in Node's pool is faster than a vectored write. */
+const joinedBytesMax = 4000;
 const lookup = peerLookup(nodeTimers);
 
 export const nodeNetwork: Network = {
@@ -89,6 +91,9 @@ export class NodeConnection implements Connection {
   write(buffers: readonly Buffer[], sent: () => void): void {
     // Most messages have no entries, and need not pass through the stream's queue.
     if (buffers.length === 1) return void this.#socket.write(buffers[0]!, () => sent());
+    if (byteLengthOf(buffers) <= joinedBytesMax) {
+      return void this.#socket.write(Buffer.concat(buffers), () => sent());
+    }
     this.#socket.cork();
     for (const [at, buffer] of buffers.entries()) {
       if (at === buffers.length - 1) this.#socket.write(buffer, () => sent());
@@ -113,4 +118,8 @@ export class NodeConnection implements Connection {
     this.#reason = reason;
     this.#socket.destroy();
   }
+}
+
+function byteLengthOf(buffers: readonly Buffer[]): number {
+  return buffers.reduce((sum, { length }) => sum + length, 0);
 }

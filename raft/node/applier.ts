@@ -54,6 +54,11 @@ export class Applier {
     this.#loaded = new LoadedEntries({ ...options, onLoaded: () => this.schedule() });
   }
 
+  /** Applies a slice now, if there is something to apply and no slice is scheduled. */
+  applyIfDue(): void {
+    if (!this.#isScheduled && !this.#isStopped && this.#isDue()) this.#applySlice();
+  }
+
   /** Begins a slice at the end of the turn, if there is something to apply. */
   scheduleIfDue(): void {
     if (this.#isDue()) this.schedule();

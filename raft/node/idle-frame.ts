@@ -3,11 +3,14 @@
 import type { Timers } from '../effects/effects.js';
 import type { Journal, LogWriter } from '../log/index.js';
 
-/** The log is idle when nothing was written for so long. */
-const idleFrameMs = 10;
+/**
+ * The log is idle when nothing was written between two checks. Longer than a leader defers entries,
+ * or a follower would write twice for each message.
+ */
+const checkMs = 25;
 
 export class IdleFrame {
-  readonly #journal: Pick<Journal, 'endsInEmptyFrame'>;
+  readonly #journal: Pick<Journal, 'endsInEmptyFrame' | 'lastFrameNumber'>;
   readonly #writer: Pick<LogWriter, 'isBusy' | 'writeEmptyFrame'>;
   readonly #timers: Pick<Timers, 'after'>;
   readonly #isRunning: () => boolean;
@@ -15,7 +18,7 @@ export class IdleFrame {
 
   /** `isRunning`: false when the replica stops, which ends the log itself. */
   constructor(
-    journal: Pick<Journal, 'endsInEmptyFrame'>,
+    journal: Pick<Journal, 'endsInEmptyFrame' | 'lastFrameNumber'>,
     writer: Pick<LogWriter, 'isBusy' | 'writeEmptyFrame'>,
     timers: Pick<Timers, 'after'>,
     isRunning: () => boolean,
@@ -28,11 +31,14 @@ export class IdleFrame {
 
   /** To be called in each turn, when its writes have begun. */
   onTurn(): void {
-    if (this.#writer.isBusy) return this.stop();
-    if (this.#cancel !== undefined || this.#journal.endsInEmptyFrame) return;
-    this.#cancel = this.#timers.after(idleFrameMs, () => {
+    if (this.#cancel !== undefined || this.#writer.isBusy || this.#journal.endsInEmptyFrame) return;
+    // The timer is not restarted for each write, which would cost more than the checks.
+    const { lastFrameNumber } = this.#journal;
+    this.#cancel = this.#timers.after(checkMs, () => {
       this.#cancel = undefined;
-      if (this.#isRunning() && !this.#writer.isBusy) this.#writer.writeEmptyFrame();
+      if (!this.#isRunning() || this.#writer.isBusy) return;
+      if (this.#journal.lastFrameNumber === lastFrameNumber) this.#writer.writeEmptyFrame();
+      else this.onTurn();
     });
   }
 

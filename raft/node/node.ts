@@ -355,7 +355,13 @@ export class RaftNode {
     const isRunning = (): boolean => this.#phase === 'running';
     this.#idleFrame = new IdleFrame(journal, this.#writer, config.timers, isRunning);
     this.#logCheck = new LogCheck({ journal, reader: this.#reader, timers: config.timers });
-    this.#deferred = new DeferredEntries(this.#core, config.timers, () => this.#schedule());
+    this.#deferred = new DeferredEntries({
+      ...config,
+      core: this.#core,
+      uncommittedSinceMs: () =>
+        this.#commands.find(this.#core.commitIndex + 1, this.#core.term)?.proposedMs,
+      onReleased: () => this.#schedule(),
+    });
     this.#cacheLimit = new CacheLimit({
       self: config.identity.replicaId,
       core: this.#core,
@@ -706,6 +712,13 @@ export class RaftNode {
     return this.requestNewerStamp(context);
   }
 
+  /** Sends deferred entries now, for a caller that waits for more than a majority. */
+  replicateNow(): void {
+    if (!this.#core.hasDeferredEntries) return;
+    this.#core.releaseDeferredEntries();
+    this.#schedule();
+  }
+
   /** Hands the leadership to another voter, by default the one with the most complete log. */
   transferLeadership(target?: ReplicaId): boolean {
     if (this.#phase === 'stopped') return false;
@@ -775,13 +788,13 @@ export class RaftNode {
     this.#leadership.notice();
     this.#memberships.settle();
     this.#idleFrame.onTurn();
-    this.#deferred.onTurn();
+    this.#deferred.onTurn(beforeMs);
     this.#cacheLimit.evict();
     this.#announceCommitted();
     this.#answerReads();
     if (isTick || ready.answers.length > 0) this.#reads.redirectHopeless();
-    this.#applier.scheduleIfDue();
     this.#config.events.onTurn();
+    this.#applier.applyIfDue();
   }
 
   #step(incoming: IncomingMessage): void {
@@ -868,7 +881,9 @@ export class RaftNode {
       const pending = this.#commands.find(index, this.#core.termAt(index));
       if (pending === undefined) continue;
       const { clock, events } = this.#config;
-      events.onCommitTimed?.(clock.monotonicMs() - pending.proposedMs);
+      const milliseconds = clock.monotonicMs() - pending.proposedMs;
+      this.#deferred.onCommitted(milliseconds);
+      events.onCommitTimed?.(milliseconds);
       events.onCommitted(index, pending.contexts);
     }
   }

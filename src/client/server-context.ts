@@ -121,6 +121,8 @@ export interface ReplicaContext {
   readonly links: () => readonly BusLink[];
   /** Undefined at a proxy. */
   readonly members: MemberAdministration | undefined;
+  /** See `RaftNode.replicateNow`. Omitted at a proxy. */
+  readonly replicateNow?: () => void;
   /** Asks the leader to hand over to this replica. */
   readonly takeOver: () => void;
   readonly keysInSlot: (slot: number) => number;

@@ -64,6 +64,7 @@ export function replicaContext(parts: ContextParts): ServerContext {
     serverCommands,
     replica: {
       raft: () => Object.assign(node.status(), { isServing: node.isServing }),
+      replicateNow: () => node.replicateNow(),
       links: () => bus.links,
       members: memberAdministration(parts),
       takeOver: () => takeOver(parts),

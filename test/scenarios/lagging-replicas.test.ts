@@ -60,6 +60,45 @@ describe('A disk that stalls for ten seconds', () => {
   );
 });
 
+/** Writes until one follower lacks entries that the leader has deferred. Returns the other. */
+function writeUntilDeferred(cluster: Scenario): SimServer {
+  const leader = cluster.untilLeader();
+  for (let count = 0; count < 1000; count += 1) {
+    cluster.answer(leader, 'SET', 'a', cluster.value());
+    const [fast, slow] = cluster.followers.toSorted((a, b) => lastIndexOf(b) - lastIndexOf(a));
+    if (count > 200 && lastIndexOf(fast!) - lastIndexOf(slow!) === 3) return fast!;
+  }
+  assert.fail('No entries were deferred');
+}
+
+function lastIndexOf({ node }: SimServer): number {
+  return node.status().lastIndex;
+}
+
+describe('A follower outside the fastest majority', () => {
+  it(
+    'commits a write when the fastest one stalls',
+    playing({ raft }, (cluster) => {
+      const fast = writeUntilDeferred(cluster);
+      fast.slowMs = stallMs;
+      const asked = cluster.ask(cluster.untilLeader(), 'SET', 'a', cluster.value());
+      cluster.until('the reply', () => asked.reply === 'OK', 12);
+      fast.slowMs = 0;
+    }),
+  );
+
+  it(
+    'gets its entries at once for a caller that waits',
+    playing({ raft }, (cluster) => {
+      writeUntilDeferred(cluster);
+      const leader = cluster.untilLeader();
+      leader.node.replicateNow();
+      const hasAll = (follower: SimServer) => lastIndexOf(follower) === lastIndexOf(leader);
+      cluster.until('both have all entries', () => cluster.followers.every(hasAll), 3);
+    }),
+  );
+});
+
 describe('A follower that has not applied an acknowledged write', () => {
   it(
     'returns it to a read',

@@ -44,7 +44,9 @@ function blockOn(context: ServerContext, session: Session, wanted: Wanted): Bloc
     const { local, replicas } = disksAt(context, lastWriteIndex);
     return local >= wanted.local && replicas >= wanted.replicas;
   };
-  return isDone() ? reply() : { isDone, reply, timeoutMs: wanted.timeoutMs };
+  if (isDone()) return reply();
+  context.replica.replicateNow?.();
+  return { isDone, reply, timeoutMs: wanted.timeoutMs };
 }
 
 function parseWait(context: ServerContext, args: readonly Buffer[]): Wanted | ErrorReply {
