@@ -142,7 +142,7 @@ export class Leader {
   /** Removed members that are still told of their removal. */
   get departing(): ReplicaId[] {
     const { voters, learners } = this.#configuration;
-    // The usual case: there is one for each member but this one.
+    // Every other member has a `Progress`, so any further one belongs to a removed member.
     const isVoter = voters.includes(this.#id);
     if (isVoter && this.#progress.size < voters.length + learners.length) return [];
     return [...this.#progress.keys()].filter((peer) => !isMember(this.#configuration, peer));

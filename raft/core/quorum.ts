@@ -22,7 +22,7 @@ export function majorityValue(
   voters: readonly ReplicaId[],
   valueFor: (voter: ReplicaId) => number,
 ): LogIndex {
-  // An insertion sort: for a few values `sort` takes several times as long, on every commit.
+  // An insertion sort, because this runs for every commit and there are only a few values.
   const values: number[] = [];
   for (const voter of voters) {
     const value = valueFor(voter);

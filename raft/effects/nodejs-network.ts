@@ -13,7 +13,7 @@ interface Address {
 }
 
 const connectTimeoutMs = 3_000;
-/** Up to here, joining buffers in Node's pool is faster than a vectored write. */
+/** Buffers up to this total size are joined in Node's pool, which avoids a vectored write. */
 const joinedBytesMax = 4000;
 const lookup = peerLookup(nodeTimers);
 

@@ -118,7 +118,7 @@ describe('Transactions over several groups', () => {
 
     before(async () => {
       cluster = await ClusterUnderTest.start({ groupCount: 3 });
-      // A change of leader can leave an undecided loan in a snapshot (decision 44).
+      // A leader change can leave a prepared transaction in a snapshot (decision 44).
       await cluster.spreadLeaders();
       server = cluster.server(1);
       transfers = new Transfers(server.basePort, accounts, 4);

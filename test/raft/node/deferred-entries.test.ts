@@ -99,7 +99,7 @@ describe('Deferred entries', () => {
     });
   }
 
-  it('wait no longer than 20 ms where commits are slow', () => {
+  it('are sent after 20 ms even if commits usually take longer', () => {
     const { state, calls, runUntil } = deferring(300);
     state.uncommittedSinceMs = 0;
     runUntil(100);
