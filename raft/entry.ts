@@ -84,5 +84,9 @@ export function writeUint64(target: Buffer, offset: number, value: number): void
 }
 
 export function readUint64(source: Buffer, offset: number): number {
-  return source.readUInt32LE(offset + 4) * 0x1_0000_0000 + source.readUInt32LE(offset);
+  const low = source.readUInt32LE(offset);
+  const high = source.readUInt32LE(offset + 4);
+  // V8 boxes the product even if it is 0, and each field that gets such an index discards the
+  // optimized code of its class.
+  return high === 0 ? low : high * 0x1_0000_0000 + low;
 }

@@ -304,8 +304,8 @@ function openDirect(path: string, flags: number): number | undefined {
 
 /** A multiple of every device's logical block size. */
 const blockBytes = 4096;
-/** The largest direct write. A full entry with its table and padding fits. */
-const alignedBytes = 1024 * 1024;
+/** The largest direct write. It holds the entries that were deferred for a follower. */
+const alignedBytes = 2 * 1024 * 1024;
 /**
  * Direct writes of one process at a time: a log write and a new segment for each of a few groups.
  */

@@ -18,7 +18,7 @@
 // becomes a frame in place.
 
 import assert from 'node:assert/strict';
-import { crc32 } from 'node:zlib';
+import { crc32 } from '../crc32.js';
 import {
   type Entry,
   type EntryRow,

@@ -17,9 +17,9 @@
 // header: a recycled segment saves the zeros of a new one.
 
 import assert from 'node:assert/strict';
-import { crc32 } from 'node:zlib';
 import type { Block, BufferPool } from '../buffer-pool.js';
 import { type EntryKind, type LogIndex, LogTerms, type Term } from '../core/index.js';
+import { crc32 } from '../crc32.js';
 import type { Done, FileHandle } from '../effects/effects.js';
 import { type Entry, entryRowBytes } from '../entry.js';
 import { attempt, diskError, orClose, RaftError, rejoinAdvice } from '../errors.js';

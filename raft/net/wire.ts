@@ -13,9 +13,9 @@
 // the rows by their crc, each payload by the checksum that its leader computed.
 
 import assert from 'node:assert/strict';
-import { crc32 } from 'node:zlib';
 import type { Block, BufferPool } from '../buffer-pool.js';
 import type { Configuration, LogIndex, Message, MessageKind, ReplicaId } from '../core/index.js';
+import { crc32 } from '../crc32.js';
 import {
   type Entry,
   entryCountMax,

@@ -8,9 +8,9 @@
 //                                                         ^ end
 
 import assert from 'node:assert/strict';
-import { crc32 } from 'node:zlib';
 import type { Block, BufferPool } from '../buffer-pool.js';
 import type { EntryKind, LogIndex, Term } from '../core/index.js';
+import { crc32 } from '../crc32.js';
 import { type Entry, entryRowBytes, writeEntryRow } from '../entry.js';
 import { frameAlignment, frameHeaderBytes } from '../log/index.js';
 

@@ -1,7 +1,7 @@
 // The length and crc of a file, read in slices, so that a file of gigabytes does not hold up
 // clients.
 
-import { crc32 } from 'node:zlib';
+import { crc32 } from '../crc32.js';
 import type { Done, FileHandle, Files } from '../effects/effects.js';
 import type { FileSum } from '../state-machine.js';
 

@@ -18,9 +18,9 @@
 //     8  two fields u64, by kind           24  body bytes u32
 //    28  crc of the body u32               32  zero u32   36  crc u32 over bytes 0–35
 
-import { crc32 } from 'node:zlib';
 import type { Block, BufferPool } from '../../buffer-pool.js';
 import type { Term } from '../../core/index.js';
+import { crc32 } from '../../crc32.js';
 import { readUint64, writeUint64 } from '../../entry.js';
 import { manifestBytesMax } from '../manifest.js';
 

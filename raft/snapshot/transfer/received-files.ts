@@ -5,7 +5,7 @@
 // order, is summed on the way: reading it again would only verify the page cache.
 
 import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
+import { crc32 } from '../../crc32.js';
 import type { Done, FileHandle, Files } from '../../effects/effects.js';
 import { attempt } from '../../errors.js';
 import type { FileSum } from '../../state-machine.js';

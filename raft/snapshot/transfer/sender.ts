@@ -8,9 +8,9 @@
 // noticed here, before the receiver finds it at the end.
 
 import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
 import type { BufferPool } from '../../buffer-pool.js';
 import type { Term } from '../../core/index.js';
+import { crc32 } from '../../crc32.js';
 import type { Clock, Connection, FileHandle, Files, Timers } from '../../effects/effects.js';
 import { attempt } from '../../errors.js';
 import type { Snapshot, SnapshotFile } from '../store.js';

@@ -49,14 +49,14 @@ for (const place of places) {
     for (const [what, position, lengths] of [
       ['one block', 0, [block]],
       ['many blocks in pieces of any length', 3 * block, [100, 5 * block, block - 100]],
-      ['the largest that bypasses the page cache', block, [1024 * 1024]],
-      ['one block more than that', block, [1024 * 1024 + block]],
+      ['the largest that bypasses the page cache', block, [2 * 1024 * 1024]],
+      ['one block more than that', block, [2 * 1024 * 1024 + block]],
       ['a part of a block', 0, [100]],
       ['whole blocks between blocks', 100, [2 * block]],
     ] as const) {
       it(`writes ${what}`, async () => {
         const file = open('create');
-        const before = pattern(2 * 1024 * 1024, 1);
+        const before = pattern(3 * 1024 * 1024, 1);
         file.writeSync(before, 0);
         const sources = lengths.map((length, at) => pattern(length, 1000 * at));
         await write(file, sources, position);
