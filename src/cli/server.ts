@@ -1,7 +1,6 @@
 // `holt server`: runs a server until it is told to stop.
 
 import { isatty } from 'node:tty';
-import v8 from 'node:v8';
 import { type DestinationStream, pino } from 'pino';
 import { RaftError } from '../../raft/index.js';
 import { DirectoryError } from '../disk/index.js';
@@ -10,31 +9,11 @@ import { watchNpmParent } from './npm-parent.js';
 import { hasColours, readableLine } from './readable-log.js';
 import { resolveOptions, unknownVariables } from './resolve-options.js';
 import { ServiceManager } from './service-manager.js';
-
-/**
- * How much V8's heap may grow beyond the live objects before all of it is scanned again, in
- * percent. By default V8 allows some tens of megabytes, and counts the buffers of sockets: a busy
- * server reached that several times a second, and spent a quarter of its processor time on scanning
- * a heap of 12 MB. There are few live objects, because values and entries are in buffers outside
- * the heap.
- */
-const heapGrowthPercent = 400;
-
-/**
- * How many bytes of its bytecode a function runs before V8 considers optimising it; an eighth of
- * the default. Most of Raft runs once for hundreds of commands, so the default leaves it
- * unoptimised long after the code of the commands is fast.
- */
-const interruptBudget = 8000;
+import { tuneV8WhenBusy } from './v8-tuning.js';
 
 /** `args`: the command line as yargs returns it. */
 export async function runServer(args: Readonly<Record<string, unknown>>): Promise<void> {
   watchNpmParent(() => process.kill(process.pid, 'SIGTERM'));
-  v8.setFlagsFromString(`--heap-growing-percent=${heapGrowthPercent}`);
-  // V8 11 is that of Node.js 20. Later ones count calls instead, and complain about the flag.
-  if (process.versions.v8.startsWith('11.')) {
-    v8.setFlagsFromString(`--interrupt-budget=${interruptBudget}`);
-  }
   const options = resolveOptions(args, process.env);
   const log = pino(
     { level: options.logLevel, base: null, timestamp: pino.stdTimeFunctions.isoTime },
@@ -75,6 +54,7 @@ export async function runServer(args: Readonly<Record<string, unknown>>): Promis
   process.on('SIGTERM', stop);
   process.on('SIGINT', stop);
   manager.ready();
+  tuneV8WhenBusy();
 }
 
 /** Standard output: text for a person at a terminal, and JSON for everything else. */

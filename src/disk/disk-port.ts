@@ -1,7 +1,14 @@
 // Adapts a `MessagePort` of Node.js to the interface that sqlite-sm uses.
 
-import type { MessagePort } from 'node:worker_threads';
+import { isMainThread, type MessagePort } from 'node:worker_threads';
 import type { DiskPort } from '../../sqlite-sm/index.js';
+
+/**
+ * A thread's first transfer makes V8 discard all of its optimized code that uses typed arrays, and
+ * check each access from then on. So the main thread copies buffers of up to this size.
+ */
+const copiedBytesMax = isMainThread ? 1024 * 1024 : 0;
+const isTransferred = ({ byteLength }: ArrayBuffer): boolean => byteLength > copiedBytesMax;
 
 /** `watchEnd` calls back when the other thread has ended. */
 export function diskPort<Sent, Received>(
@@ -9,7 +16,7 @@ export function diskPort<Sent, Received>(
   watchEnd: (onEnd: (reason: Error) => void) => void,
 ): DiskPort<Sent, Received> {
   return {
-    post: (message, transfer) => port.postMessage(message, transfer),
+    post: (message, transfer) => port.postMessage(message, transfer?.filter(isTransferred)),
     listen(onMessage, onEnd) {
       port.on('message', onMessage);
       watchEnd(onEnd);

@@ -36,6 +36,8 @@ const deletedBytesMin = 64 * MiB;
 const deletedShareMin = 1 / 4;
 /** The process is idle when it works for less than this share of the time. */
 const idleShare = 0.1;
+/** A collection discards optimized code, so a short break of the load does not count. */
+const idlePeriodsMin = 3;
 /**
  * One collection is not enough: the second compacts what the first has swept, and V8 shrinks its
  * young generation only after it has seen a low rate of allocation.
@@ -59,6 +61,7 @@ export class MemoryRelease {
   /** Since the last series of passes. */
   #dataBytesMax = 0;
   #passesLeft = 0;
+  #idlePeriods = 0;
   #isTrimDue = false;
   #isOverheadDue = false;
   #restUntilMs = 0;
@@ -101,7 +104,9 @@ export class MemoryRelease {
     this.#isOverheadDue = false;
     this.#dataBytesMax = Math.max(this.#dataBytesMax, dataBytes);
     const usedMs = busyMs() - this.#busyMsAtStart;
-    const isIdle = usedMs < idleShare * (nowMs - this.#periodStartMs);
+    const wasQuiet = usedMs < idleShare * (nowMs - this.#periodStartMs);
+    this.#idlePeriods = wasQuiet ? this.#idlePeriods + 1 : 0;
+    const isIdle = this.#idlePeriods >= idlePeriodsMin;
     const deletedBytes = this.#dataBytesMax - dataBytes;
     const hasShrunk =
       deletedBytes >= Math.max(deletedBytesMin, deletedShareMin * this.#dataBytesMax);

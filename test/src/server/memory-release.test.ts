@@ -71,6 +71,15 @@ describe('Unused memory', () => {
     assert.equal(process.collections, 3);
   });
 
+  it('is kept during a short break of the load', () => {
+    const process = new Process();
+    Object.assign(process, { isBusy: true, data: 100, garbage: 200 });
+    process.run(30);
+    process.isBusy = false;
+    process.run(5);
+    assert.equal(process.collections, 0);
+  });
+
   it('is not looked for again and again when it turns out to be in use', () => {
     const process = new Process();
     process.overhead = 300;
