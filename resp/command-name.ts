@@ -3,19 +3,27 @@
 import { Buffer } from 'node:buffer';
 
 const keptBytesMax = 32;
-/** Its memory is its own: a view would keep a whole chunk. */
-let last: Buffer = Buffer.alloc(0);
+const cellCount = 256;
+/** The latest name for each hash. Its memory is its own: a view would keep a whole chunk. */
+const cells = new Array<Buffer>(cellCount).fill(Buffer.alloc(0));
 
 /**
- * The bytes from `start` to `end`, which must not be written into. Most commands have the same name
- * as the command before, and comparing costs less than a new view.
+ * The bytes from `start` to `end`, which must not be written into. An application uses few
+ * commands, and comparing costs less than a new view. A name of 1 to 32 bytes is never a view.
  */
 export function commandName(bytes: Buffer, start: number, end: number): Buffer {
-  const { length } = last;
-  let at = end - start === length ? 0 : -1;
-  while (at >= 0 && at < length && bytes[start + at] === last[at]) at++;
-  if (at === length) return last;
-  const name = bytes.subarray(start, end);
-  if (name.length <= keptBytesMax) last = Buffer.from(name);
+  const length = end - start;
+  if (length <= 0 || length > keptBytesMax || end > bytes.length) return bytes.subarray(start, end);
+  let cell = length;
+  for (let at = start; at < end; at++) cell = (cell * 31 + bytes[at]!) & (cellCount - 1);
+  const known = cells[cell]!;
+  if (known.length === length) {
+    let at = 0;
+    while (at < length && bytes[start + at] === known[at]) at++;
+    if (at === length) return known;
+  }
+  const name = Buffer.alloc(length);
+  for (let at = 0; at < length; at++) name[at] = bytes[start + at]!;
+  cells[cell] = name;
   return name;
 }

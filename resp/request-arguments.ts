@@ -6,9 +6,11 @@
 // missing or malformed. Both must skip equally many bytes, or one request could be hidden inside
 // another.
 
+import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import { commandName } from './command-name.js';
 import type { Fifo } from './fifo.js';
+import { defaultRequestLimits, plainRequestEnd } from './request-scanner.js';
 import { viewOf } from './views.js';
 
 const carriageReturn = 0x0d;
@@ -22,20 +24,66 @@ export function takeRequests(bytes: Buffer, count: number, ready: Fifo<Buffer[]>
   const { buffer, byteOffset } = bytes;
   let at = 0;
   for (let left = count; left > 0; left--) {
-    const args = new Array<Buffer>(lengthAt(bytes, at));
-    for (let i = 0; i < args.length; i++) {
-      const length = lengthAt(bytes, headerEnd);
-      const end = headerEnd + length;
-      args[i] =
-        i === 0
-          ? commandName(bytes, headerEnd, end)
-          : viewOf(buffer, byteOffset + headerEnd, length);
-      headerEnd = end + 2;
-    }
+    ready.push(argumentsAt(bytes, at, buffer, byteOffset));
     at = headerEnd;
-    ready.push(args);
   }
   return at;
+}
+
+/**
+ * Parses requests where they were received, for a caller that reuses that memory. It keeps no
+ * state of a connection, so it takes only complete, ordinary requests of authenticated clients.
+ * Everything else is for `RequestParser`.
+ */
+export class InPlaceParser {
+  readonly #bytes: Buffer;
+  readonly #memory: ArrayBufferLike;
+  #start = 0;
+  #end = -1;
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes;
+    this.#memory = bytes.buffer;
+  }
+
+  /** The name of the command at `start`; undefined if no such request ends by `limit`. */
+  find(start: number, limit: number): Buffer | undefined {
+    this.#start = start;
+    this.#end = plainRequestEnd(this.#bytes, start, limit, defaultRequestLimits);
+    if (this.#end < 0) return undefined;
+    lengthAt(this.#bytes, start);
+    const length = lengthAt(this.#bytes, headerEnd);
+    return commandName(this.#bytes, headerEnd, headerEnd + length);
+  }
+
+  /** The end of the request that was found. */
+  get end(): number {
+    return this.#end;
+  }
+
+  /** Its name and arguments. They are views, which change when the memory is reused. */
+  split(): Buffer[] {
+    assert(this.#end >= 0, 'Only a request that was found is split');
+    return argumentsAt(this.#bytes, this.#start, this.#memory, this.#bytes.byteOffset);
+  }
+}
+
+/** Leaves the end of the request in `headerEnd`. */
+function argumentsAt(
+  bytes: Buffer,
+  at: number,
+  memory: ArrayBufferLike,
+  byteOffset: number,
+): Buffer[] {
+  const args = new Array<Buffer>(lengthAt(bytes, at));
+  for (let i = 0; i < args.length; i++) {
+    const length = lengthAt(bytes, headerEnd);
+    const end = headerEnd + length;
+    args[i] =
+      i === 0 ? commandName(bytes, headerEnd, end) : viewOf(memory, byteOffset + headerEnd, length);
+    headerEnd = end + 2;
+  }
+  return args;
 }
 
 /** The number after the type byte at `at`. */

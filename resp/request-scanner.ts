@@ -183,39 +183,12 @@ export class RequestScanner {
     return 'needMore';
   }
 
-  /**
-   * Passes a request that is whole, within the limits and written as clients write it, which nearly
-   * all are, without the steps of the state machine. For any other it returns false and has changed
-   * nothing, so only the state machine refuses a request.
-   */
+  /** For any other request it returns false and has changed nothing. */
   #passPlainRequest(chunk: Buffer): boolean {
-    const limits = this.#limits;
-    const start = this.#position;
-    const { length } = chunk;
-    if (!this.authenticated || chunk[start] !== asterisk) return false;
-    let at = start;
-    // The first header has the number of the others.
-    for (let headersLeft = 1; headersLeft > 0; headersLeft--) {
-      const lineStart = at;
-      const isFirst = lineStart === start;
-      if (at >= length || (!isFirst && chunk[at] !== dollar)) return false;
-      const digitsEnd = Math.min(length, at + 1 + plainDigitsMax);
-      let value = 0;
-      for (at++; at < digitsEnd; at++) {
-        const digit = chunk[at]! - digitZero;
-        if (digit < 0 || digit > 9) break;
-        value = value * 10 + digit;
-      }
-      const lineBytes = at - lineStart;
-      if (at === length || chunk[at] !== carriageReturn) return false;
-      if (lineBytes === 1 || lineBytes > limits.headerBytesMax) return false;
-      if (lineBytes > 2 && chunk[lineStart + 1] === digitZero) return false;
-      if (isFirst && (value === 0 || value > limits.argumentsMax)) return false;
-      if (isFirst) headersLeft += value;
-      at += isFirst ? 2 : value + 4;
-    }
-    if (at > length || at - start > limits.commandBytesMax) return false;
-    this.#position = at;
+    if (!this.authenticated) return false;
+    const end = plainRequestEnd(chunk, this.#position, chunk.length, this.#limits);
+    if (end < 0) return false;
+    this.#position = end;
     return true;
   }
 
@@ -346,6 +319,42 @@ export class RequestScanner {
     this.#state = 'start';
     return true;
   }
+}
+
+/**
+ * The end of the request at `start`, if it is complete before `end`, within the limits for
+ * authenticated clients and written as clients write it, which nearly all are. Otherwise -1: only
+ * the state machine refuses a request.
+ */
+export function plainRequestEnd(
+  chunk: Buffer,
+  start: number,
+  end: number,
+  limits: RequestLimits,
+): number {
+  if (chunk[start] !== asterisk) return -1;
+  let at = start;
+  // The first header has the number of the others.
+  for (let headersLeft = 1; headersLeft > 0; headersLeft--) {
+    const lineStart = at;
+    const isFirst = lineStart === start;
+    if (at >= end || (!isFirst && chunk[at] !== dollar)) return -1;
+    const digitsEnd = Math.min(end, at + 1 + plainDigitsMax);
+    let value = 0;
+    for (at++; at < digitsEnd; at++) {
+      const digit = chunk[at]! - digitZero;
+      if (digit < 0 || digit > 9) break;
+      value = value * 10 + digit;
+    }
+    const lineBytes = at - lineStart;
+    if (at === end || chunk[at] !== carriageReturn) return -1;
+    if (lineBytes === 1 || lineBytes > limits.headerBytesMax) return -1;
+    if (lineBytes > 2 && chunk[lineStart + 1] === digitZero) return -1;
+    if (isFirst && (value === 0 || value > limits.argumentsMax)) return -1;
+    if (isFirst) headersLeft += value;
+    at += isFirst ? 2 : value + 4;
+  }
+  return at > end || at - start > limits.commandBytesMax ? -1 : at;
 }
 
 /** The byte as it is shown in an error. Like Redis, this prints line ends as spaces. */

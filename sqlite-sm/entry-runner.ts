@@ -407,7 +407,7 @@ export class EntryRunner {
     const counter = keyspace.numbers.last;
     const { steps, bytes, cheapChanges } = keyspace.budget.left;
     try {
-      return this.#run(command, decoded, stamp);
+      return this.#run(command, decoded, stamp, isLone);
     } catch (error) {
       if (isFatal(error)) throw error;
       keyspace.rollBack(counter);
@@ -419,7 +419,7 @@ export class EntryRunner {
     }
   }
 
-  #run(command: Command, { db, args }: ExecutableCommand, stamp: number): Reply {
+  #run(command: Command, { db, args }: ExecutableCommand, stamp: number, isLone = false): Reply {
     const keyspace = this.#keyspace;
     keyspace.enter(db, stamp, stamp);
     keyspace.usePartTime();
@@ -429,15 +429,15 @@ export class EntryRunner {
     const onKeyChanges = command.movesSlots ? undefined : this.#options.onKeyChanges();
     const reply =
       onKeyChanges === undefined
-        ? this.#runUnwatched(command, args)
+        ? this.#runUnwatched((isLone && command.runAlone) || command.run, args)
         : this.#runWatched(command, db, args, onKeyChanges);
     if (this.#isHeard) this.#options.counts.add(keyspace.counts);
     return this.#options.givesBulks ? reply : withoutBulks(reply);
   }
 
-  #runUnwatched(command: Command, args: readonly Buffer[]): Reply {
+  #runUnwatched(run: Command['run'], args: readonly Buffer[]): Reply {
     this.#keyspace.calls = undefined;
-    const reply = command.run(this.#keyspace, args);
+    const reply = run(this.#keyspace, args);
     this.#keyspace.settle();
     return reply;
   }

@@ -151,6 +151,7 @@ export type { RecordPlace } from './left-out.js';
 export { mayTakeLong } from './long-commands.js';
 export { trimAllocator } from './malloc-trim.js';
 export type { UseMeasure } from './memory/access-clock.js';
+export { releaseReply } from './memory/copies.js';
 export { prefetchedMax } from './memory/prefetch.js';
 export type { SlotCopy } from './moves/slot-copy.js';
 export { holdersOf } from './moves/slot-holders.js';

@@ -34,7 +34,7 @@ export class LeftOutRecords {
 
   /** Whether the next record is left out. */
   passes(index: number, position: number): boolean {
-    if (!isIn(this.#decided, { index, position })) return false;
+    if (this.#decided.length === 0 || !isIn(this.#decided, { index, position })) return false;
     this.#passed = [...this.#passed, { index, position }];
     return true;
   }

@@ -81,9 +81,9 @@ export class Strings {
 
   /**
    * Sets a string without expiry, unless the key has an expiry or another type: then it returns
-   * false, and nothing has changed. The hot path of SET.
+   * false, and nothing has changed. The hot path of SET. `isFinal`: see `Keys.overwriteValue`.
    */
-  putPlain(name: Buffer, value: Buffer): boolean {
+  putPlain(name: Buffer, value: Buffer, isFinal = false): boolean {
     const { keys, numbers, isNoTouch, budget } = this.#finder;
     budget.write(value.length);
     const entry = keys.find(name);
@@ -93,7 +93,8 @@ export class Strings {
     }
     if (keys.expiresMs(entry) !== null || keys.type(entry) !== stringType) return false;
     if (!isNoTouch) keys.use(entry);
-    keys.setValue(entry, value, numbers.draw());
+    if (isFinal) keys.overwriteValue(entry, value, numbers.draw());
+    else keys.setValue(entry, value, numbers.draw());
     return true;
   }
 

@@ -168,6 +168,11 @@ export interface DataCommand {
    */
   readonly run: (keyspace: Keyspace, args: readonly Buffer[]) => Reply;
   /**
+   * Replaces `run` when the command is its whole record and nobody watches its changes. It has the
+   * same result, but may skip the undo for its last change.
+   */
+  readonly runAlone?: (keyspace: Keyspace, args: readonly Buffer[]) => Reply;
+  /**
    * For a write: the events that clients hear of each key that it has changed
    * (`notify-keyspace-events`), or a function that tells them. Left out: one, called like the
    * command. `new` and `del` need not be named.
@@ -531,6 +536,7 @@ function blankCommand(): Record<keyof Command, undefined> {
     summary: undefined,
     complexity: undefined,
     run: undefined,
+    runAlone: undefined,
     keyEvents: undefined,
     replyAtCommit: undefined,
     awaits: undefined,

@@ -1,7 +1,7 @@
 // Copies of names and values.
 
 import { Buffer } from 'node:buffer';
-import { viewOf } from '../../resp/index.js';
+import { type Reply, viewOf } from '../../resp/index.js';
 import type { Memory } from './slabs.js';
 
 /**
@@ -32,6 +32,9 @@ let piece: ArrayBufferLike = new ArrayBuffer(0);
 let pieceWords = new Uint32Array(piece);
 /** In words. */
 let pieceEnd = 0;
+/** The copy that was cut last, and its first word. */
+let lastCopy: Buffer | undefined;
+let lastAt = 0;
 
 export function copyOf({ bytes, words }: Memory, start: number, length: number): Buffer {
   if (length > cutBytesMax) {
@@ -47,7 +50,19 @@ export function copyOf({ bytes, words }: Memory, start: number, length: number):
   const target = pieceWords;
   if (length > loopBytesMax) bytes.copy(copy, 0, start, start + length);
   else for (let i = 0; i < count; i++) target[at + i] = words[first + i] as number;
+  lastCopy = copy;
+  lastAt = at;
   return copy;
+}
+
+/**
+ * The caller has encoded the reply to a read and keeps no reference to it. If it is the latest
+ * copy of a value, the next copy reuses its memory, which is in the processor's cache.
+ */
+export function releaseReply(reply: Reply): void {
+  if (reply !== lastCopy) return;
+  lastCopy = undefined;
+  pieceEnd = lastAt;
 }
 
 /** Returns the first of `count` unused words of `piece`. */

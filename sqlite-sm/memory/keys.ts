@@ -24,6 +24,7 @@ import {
   expiryBytes,
   headBytes,
   inFileFlag,
+  largeFlag,
   listedFlags,
   ownBlockFlag,
   slotMask,
@@ -279,6 +280,29 @@ export class Keys {
     this.blocks.discount(before.info, before.valueLength);
     this.blocks.count(entry);
     this.#replaced(entry, before);
+  }
+
+  /**
+   * As `setValue` for a string, but in its present block if that has the right size. That cannot be
+   * undone and `Undo.describe` does not list it, so it must be all that an unwatched record does.
+   */
+  overwriteValue(entry: number, value: Uint8Array, version: number): void {
+    const { entries, blocks } = this;
+    const slabs = this.#slabs;
+    const block = entries.block(entry);
+    const { memory, start, nameLength } = blocks.view(entry);
+    const isInSlab = !(entries.info(entry) & (largeFlag | valueInFileFlag));
+    if (!isInSlab || !slabs.isSizeFor(block, nameLengthBytes + nameLength + value.length)) {
+      return this.setValue(entry, value, version);
+    }
+    this.#options.changes.onChange(this, entry);
+    const info = entries.info(entry);
+    putBytes(memory.bytes, start + nameLength, value);
+    blocks.discount(info, entries.valueLength(entry));
+    entries.setInfo(entry, (info & ~formFlags) | valueChangedFlag);
+    entries.setValueLength(entry, value.length);
+    entries.setVersion(entry, version);
+    blocks.count(entry);
   }
 
   /** Something of a large value has changed. */

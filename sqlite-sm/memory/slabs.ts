@@ -163,6 +163,12 @@ export class Slabs {
     return words[first]! ^ words[first + (Math.min(blockBytes - 4, cacheLineBytes) >>> 2)]!;
   }
 
+  /** Whether `allocate` would return a block of the same size as this one. */
+  isSizeFor(reference: number, byteLength: number): boolean {
+    if (byteLength > slabBlockBytesMax) return false;
+    return this.#slabs[reference >>> placeBits]!.sizeClass === sizeClassOf(byteLength);
+  }
+
   /** Returns a reference to a new block of at least `byteLength` bytes, with undefined contents. */
   allocate(byteLength: number): number {
     const sizeClass = sizeClassOf(byteLength);
@@ -184,7 +190,7 @@ export class Slabs {
       slab.hasRoom = false;
       (this.#withRoom[sizeClass] as number[]).pop();
     }
-    return number * 2 ** placeBits + offset / unitBytes;
+    return ((number << placeBits) | (offset / unitBytes)) >>> 0;
   }
 
   free(reference: number): void {
@@ -303,8 +309,9 @@ function sizeClassOf(byteLength: number): number {
     return Math.max(0, (byteLength + 7) >>> 3) - (byteLength > 0 ? 1 : 0);
   // 129 to 256 is the first doubling beyond the fine ones.
   const doubling = 31 - Math.clz32(byteLength - 1);
-  const stepBytes = 2 ** doubling / sizeStepsPerDoubling;
-  const step = Math.ceil((byteLength - 2 ** doubling) / stepBytes);
+  // Shifts, because `**` is a call of `pow`.
+  const stepBytes = (1 << doubling) / sizeStepsPerDoubling;
+  const step = Math.ceil((byteLength - (1 << doubling)) / stepBytes);
   return fineClassCount + (doubling - 7) * sizeStepsPerDoubling + step - 1;
 }
 
@@ -312,5 +319,5 @@ function blockBytesOf(sizeClass: number): number {
   if (sizeClass < fineClassCount) return (sizeClass + 1) * unitBytes;
   const doubling = 7 + Math.floor((sizeClass - fineClassCount) / sizeStepsPerDoubling);
   const step = ((sizeClass - fineClassCount) % sizeStepsPerDoubling) + 1;
-  return 2 ** doubling + (step * 2 ** doubling) / sizeStepsPerDoubling;
+  return (1 << doubling) + (step << doubling) / sizeStepsPerDoubling;
 }

@@ -456,7 +456,7 @@ export class Dispatcher {
     }
     if (route.kind === 'here' && command.isWrite) {
       const isQueued = connection.session.transaction !== undefined;
-      if (!isQueued && this.#room.isHandingOver && concernsAllKeys(command)) {
+      if (!isQueued && concernsAllKeys(command) && this.#room.isHandingOver) {
         return this.#hold(connection, 'election');
       }
       const refusal = this.#room.refusalOf(command, connection.session.database, args);

@@ -18,6 +18,7 @@ import {
   isDamage,
   needsNewerStamp,
   prefetchedMax,
+  releaseReply,
   SlicedRead,
   type SqliteStateMachine,
 } from '../../sqlite-sm/index.js';
@@ -137,6 +138,7 @@ export class ConfirmedReads {
     statistics.keyspaceReads += 1;
     this.#time(pending, microseconds);
     settle(pending, reply);
+    if (connection.keepsNoReply === true) releaseReply(reply);
   }
 
   /** A slot may have moved since the read was taken, and been written to elsewhere. */

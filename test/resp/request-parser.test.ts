@@ -374,7 +374,8 @@ describe('RequestParser', () => {
     const parser = newParser();
     const chunk = bytesOf(multibulk('SET', 'key', 'value'));
     parser.feed(chunk);
-    for (const arg of parser.next()!) assert.equal(arg.buffer, chunk.buffer);
+    // The name is shared by all commands that have it.
+    for (const arg of parser.next()!.slice(1)) assert.equal(arg.buffer, chunk.buffer);
   });
 
   it('copies only the request that was cut by the end of a chunk', () => {

@@ -93,7 +93,7 @@ export class Gate extends ReplicaGate {
       nowMs: 0,
       isAuthenticated: true,
     });
-    new Connection(socket as unknown as Socket, session, {
+    socket.reader = new Connection(socket as unknown as Socket, session, {
       dispatch: (from, args) => this.#dispatcher.dispatch(from, args),
       runQueued: (from, args) => this.#dispatcher.runQueued(from, args),
       runReads: (reads) => this.runReads(reads),

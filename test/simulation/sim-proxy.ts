@@ -92,7 +92,7 @@ export class SimProxy {
       isAuthenticated: true,
     });
     const { waiting, blocked } = this.#gate!;
-    new Connection(socket as unknown as Socket, session, {
+    socket.reader = new Connection(socket as unknown as Socket, session, {
       dispatch: (from, args) => this.#dispatcher!.dispatch(from, args),
       runQueued: (from, args) => this.#dispatcher!.runQueued(from, args),
       runReads: () => {},

@@ -4,6 +4,7 @@
 // off takes the bytes on their way along; the other end hears of a death, and of a cut nothing.
 
 import { EventEmitter } from 'node:events';
+import { type InPlaceReader, readBuffer } from '../../src/client/connection/read-buffer.js';
 import type { SimWorld } from '../faults/sim-world.js';
 
 export interface ClientEnd {
@@ -14,6 +15,9 @@ export interface ClientEnd {
 
 export class SimSocket extends EventEmitter {
   readonly writableLength = 0;
+  /** Gets every other chunk as from a socket without TLS. */
+  reader: InPlaceReader | undefined;
+  #chunkCount = 0;
   readonly #world: SimWorld;
   readonly #client: ClientEnd;
   /** Hands an event to the server's process when it is awake. */
@@ -42,9 +46,18 @@ export class SimSocket extends EventEmitter {
   send(bytes: Buffer): void {
     this.#atServer = this.#later(this.#atServer, () =>
       this.#toServer(() => {
-        if (!this.#isDestroyed) this.emit('data', bytes);
+        if (!this.#isDestroyed) this.#deliver(bytes);
       }),
     );
+  }
+
+  #deliver(bytes: Buffer): void {
+    this.#chunkCount += 1;
+    const isInPlace = this.#chunkCount % 2 === 0 && bytes.length <= readBuffer.length;
+    if (!isInPlace || this.reader === undefined) return void this.emit('data', bytes);
+    this.reader.onRead(bytes.copy(readBuffer));
+    // As the next read would.
+    readBuffer.fill('?', 0, bytes.length);
   }
 
   /** The client wants no more of it. */

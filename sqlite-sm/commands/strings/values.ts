@@ -53,9 +53,9 @@ function strlen(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   return row[typeColumn] === stringType ? row[lengthColumn] : errors.wrongType;
 }
 
-function set(keyspace: Keyspace, args: readonly Buffer[]): Reply {
+function set(keyspace: Keyspace, args: readonly Buffer[], isFinal = false): Reply {
   if (args.length > 3) return setWithOptions(keyspace, args);
-  put(keyspace, args[1] as Buffer, args[2] as Buffer);
+  put(keyspace, args[1] as Buffer, args[2] as Buffer, isFinal);
   return okReply;
 }
 
@@ -80,8 +80,8 @@ export const msetEvents: KeyEvents = ({ args, keys }, tell) => {
 };
 
 /** Replaces whatever was there, including its type and expiry. */
-export function put(keyspace: Keyspace, name: Buffer, value: Buffer): void {
-  if (keyspace.strings.putPlain(name, value)) return;
+export function put(keyspace: Keyspace, name: Buffer, value: Buffer, isFinal = false): void {
+  if (keyspace.strings.putPlain(name, value, isFinal)) return;
   const head = keyspace.findHead(name);
   if (head === undefined) keyspace.strings.insert(name, value, null);
   else keyspace.strings.replace(head, value, null);
@@ -427,6 +427,7 @@ export const stringValueCommands = [
     summary: 'Set a key to a string, whatever it was before.',
     complexity: 'O(1)',
     run: set,
+    runAlone: (keyspace, args) => set(keyspace, args, true),
     keyEvents: setEvents,
     replyAtCommit: setReplyAtCommit,
   },

@@ -22,9 +22,11 @@ import type { ByteStream } from '../rdb-transfer.js';
 import { invalidationOf, type TrackedKeys } from './client-tracking.js';
 import { DirectWrite } from './direct-write.js';
 import { type Claim, ExecReply } from './exec-reply.js';
+import { commandInPlace, endInPlace, mayDispatchInPlace } from './in-place-commands.js';
 import { InputBudget, unreservedBytes } from './input-budget.js';
 import { ParkedReads } from './parked-reads.js';
 import { PendingCommand, PendingRead, type ReplyTarget, WatchRead } from './pending-command.js';
+import { copyOfRead, type InPlaceReader, readInPlace } from './read-buffer.js';
 import type { Session } from './session.js';
 import type { SharedReply } from './shared-reply.js';
 import type { Unfinished } from './steps.js';
@@ -52,7 +54,10 @@ export interface ConnectionOwner {
    * goes on by itself: it may call `continueOver` or `refuse`. Omitted: they are commands.
    */
   takeFirst?(connection: Connection, socket: Socket, first: Buffer): boolean;
-  /** Runs the command or queues it. False when it must be held. */
+  /**
+   * Runs the command or queues it. False when it must be held. It must not keep the arguments of a
+   * simple write (`in-place-commands.ts`).
+   */
   dispatch(connection: Connection, args: Buffer[]): boolean;
   /** Runs a server command of a transaction, or a part of it. */
   runQueued(connection: Connection, args: readonly Buffer[]): Reply | Unfinished;
@@ -85,7 +90,7 @@ const noCommands: PendingCommand[] = [];
 /** Shared by all ports of the process. */
 const inputBudget = new InputBudget(memoryShares, nodeTimers);
 
-export class Connection implements ReplyTarget {
+export class Connection implements ReplyTarget, InPlaceReader {
   readonly takesBulks = true;
   readonly flow: ParkedReads;
   readonly session: Session;
@@ -104,7 +109,7 @@ export class Connection implements ReplyTarget {
   /** The EXEC whose server commands are running, or paused. */
   #exec: ExecReply | undefined;
   /** Messages that came while one of its commands was running. They follow the reply. */
-  #pushes: SharedReply[] = [];
+  #pushes: SharedReply[] | undefined;
   /** Bytes of messages behind commands that are under way. */
   #queuedPushBytes = 0;
   /** Undefined until a tracked read has had to wait for earlier replies. */
@@ -151,6 +156,7 @@ export class Connection implements ReplyTarget {
       if (owner.takeFirst?.(this, socket, first) === true) return;
       this.#direct = DirectWrite.of(socket);
       socket.on('data', (chunk) => this.#onData(chunk));
+      readInPlace(socket, this);
       this.#onData(first);
     });
   }
@@ -188,6 +194,10 @@ export class Connection implements ReplyTarget {
 
   get hasPending(): boolean {
     return this.#head < this.#queue.length;
+  }
+
+  get keepsNoReply(): boolean {
+    return !this.hasPending;
   }
 
   get hasPendingRead(): boolean {
@@ -283,8 +293,10 @@ export class Connection implements ReplyTarget {
   push(reply: SharedReply, invalidated?: readonly string[] | null): void {
     if (this.#isClosed || this.#isByteStream) return;
     const mustWait = this.#isProcessing || this.session.isInExec || this.#isReplyDue;
-    if (mustWait) this.#pushes.push(reply);
-    else if (invalidated === undefined) this.#addPush(reply);
+    if (mustWait) {
+      this.#pushes ??= [];
+      this.#pushes.push(reply);
+    } else if (invalidated === undefined) this.#addPush(reply);
     else this.#addInvalidation(reply, invalidated);
   }
 
@@ -333,9 +345,9 @@ export class Connection implements ReplyTarget {
   }
 
   #addPushes(): void {
-    if (this.#pushes.length === 0) return;
     const pushes = this.#pushes;
-    this.#pushes = [];
+    if (pushes === undefined) return;
+    this.#pushes = undefined;
     for (const each of pushes) this.#addPush(each);
   }
 
@@ -358,7 +370,7 @@ export class Connection implements ReplyTarget {
   toByteStream(): ByteStream {
     this.#write();
     this.#isByteStream = true;
-    this.#pushes = [];
+    this.#pushes = undefined;
     this.block(new PendingCommand(this));
     const socket = this.#socket;
     return {
@@ -502,14 +514,46 @@ export class Connection implements ReplyTarget {
 
   // ---------------------------------------------------------------------------- commands
 
+  onRead(length: number): void {
+    if (!this.#onInput(length)) return;
+    const end = this.#dispatchInPlace(length);
+    if (end < length) this.#parse(copyOfRead(end, length));
+    this.flush();
+  }
+
   #onData(chunk: Buffer): void {
-    this.#owner.onBytesIn(chunk.length);
+    if (!this.#onInput(chunk.length)) return;
+    this.#parse(chunk);
+    this.flush();
+  }
+
+  /** False when the input is to be ignored. */
+  #onInput(length: number): boolean {
+    this.#owner.onBytesIn(length);
     this.idleChecks = 0;
     this.hasNewInput = true;
-    if (this.session.isClosing) return;
+    return !this.session.isClosing;
+  }
+
+  #parse(chunk: Buffer): void {
     this.parser.feed(chunk);
     this.#process();
-    this.flush();
+  }
+
+  /** Returns how many bytes were used. A command that must be held is left to the parser. */
+  #dispatchInPlace(length: number): number {
+    const hasEarlierInput = this.#held !== undefined || this.parser.bufferedBytes > 0;
+    if (hasEarlierInput || !mayDispatchInPlace(this.session)) return 0;
+    let end = 0;
+    this.#isProcessing = true;
+    while (end < length && this.#mayDispatch) {
+      const args = commandInPlace(end, length);
+      if (args === undefined || !this.#owner.dispatch(this, args)) break;
+      end = endInPlace();
+      this.#addPushes();
+    }
+    this.#isProcessing = false;
+    return end;
   }
 
   get #mayDispatch(): boolean {

@@ -34,6 +34,8 @@ export interface ReplyTarget {
   readonly flow?: ReadFlow;
   /** It only sends replies on, so a `BulksReply` will do. */
   readonly takesBulks?: true;
+  /** All its commands are answered, and short bulk replies were copied when they were encoded. */
+  readonly keepsNoReply?: boolean;
   /** Commands run while it is answered. */
   readonly hasOpenTransaction?: boolean;
   /**

@@ -6,8 +6,8 @@ import net from 'node:net';
 import { viewOf } from '../../../resp/index.js';
 
 /** As long as what Node.js reads at once without it. */
-const buffer = Buffer.allocUnsafeSlow(64 * 1024);
-const memory = buffer.buffer;
+export const readBuffer = Buffer.allocUnsafeSlow(64 * 1024);
+const memory = readBuffer.buffer;
 
 /** Node's own pool serves only shorter chunks. */
 const sharedBytesMin = 4 * 1024;
@@ -27,6 +27,25 @@ function allocate(length: number): Buffer {
   return viewOf(slab, slabUsed - length, length);
 }
 
+/** A copy of a part of `readBuffer`. */
+export function copyOfRead(start: number, end: number): Buffer {
+  const chunk = allocate(end - start);
+  chunk.set(viewOf(memory, start, end - start));
+  return chunk;
+}
+
+export interface InPlaceReader {
+  /** The bytes are at the beginning of `readBuffer`, until this call returns. */
+  onRead(length: number): void;
+}
+
+const readerSetters = new WeakMap<net.Socket, (reader: InPlaceReader) => void>();
+
+/** If the socket is read into `readBuffer`, `reader` replaces its event `data` from now on. */
+export function readInPlace(socket: net.Socket, reader: InPlaceReader): void {
+  readerSetters.get(socket)?.(reader);
+}
+
 interface Handle {
   readonly useUserBuffer?: unknown;
 }
@@ -42,19 +61,22 @@ export function readThroughBuffer(accepted: net.Socket): net.Socket {
   if (typeof handle?.useUserBuffer !== 'function') return accepted.resume();
   owner._handle = null;
   accepted.destroy();
+  let reader: InPlaceReader | undefined;
   const options = {
     handle,
     allowHalfOpen: accepted.allowHalfOpen,
     onread: {
-      buffer,
+      buffer: readBuffer,
       callback(length: number): boolean {
-        const chunk = allocate(length);
-        chunk.set(viewOf(memory, 0, length));
-        socket.emit('data', chunk);
+        if (reader === undefined) socket.emit('data', copyOfRead(0, length));
+        else reader.onRead(length);
         return true;
       },
     },
   };
   const socket = new net.Socket(options as net.SocketConstructorOpts);
+  readerSetters.set(socket, (given) => {
+    reader = given;
+  });
   return socket;
 }

@@ -44,7 +44,7 @@ export type HandingOver = 'no' | 'briefly' | 'long';
 
 /** FLUSHALL, or FUNCTION LOAD, but no script. */
 export function concernsAllKeys({ flags, keySpecs, movesSlots }: Command): boolean {
-  return flags.includes('write') && keySpecs.length === 0 && movesSlots !== true;
+  return keySpecs.length === 0 && flags.includes('write') && movesSlots !== true;
 }
 
 /** It sees or changes keys which it does not name, as DBSIZE and FLUSHDB do. */
@@ -77,38 +77,55 @@ export interface RoomOptions {
 }
 
 export function roomOf(options: RoomOptions): Room {
-  const { disk, data, memory, voters, lengthOf, handingOver, holdsWrites = () => false } = options;
-  return {
-    holdsWrites,
-    get refusal() {
-      if (disk.isLow) return diskLowReply;
-      if (data.isFull) return maxmemoryReply(data.fullServer);
-      if (memory.isExhausted) return memoryFullReply;
-      const { fullServer } = voters;
-      return fullServer === undefined ? undefined : voterMemoryFullReply(fullServer);
-    },
-    get shortage() {
-      if (disk.isLow || memory.isExhausted || voters.fullServer !== undefined) {
-        return shortages.everything;
-      }
-      return data.isFull ? shortages.maxmemory : shortages.none;
-    },
-    refusalOf(command, db, args) {
-      const { refusal } = this;
-      if (refusal !== undefined && needsRoom(findSubcommand(command, args) ?? command)) {
-        return refusal;
-      }
-      // It would be answered when it is committed, and could not delete these keys.
-      if (concernsAllKeys(command) && handingOver?.() === 'long') return handingOverReply;
-      if (command.lengthAfter === undefined) return undefined;
-      // A longer string could not be sent to a client.
-      const length = command.lengthAfter(args, lengthOf(db, args[1] as Buffer));
-      return length > defaultRequestLimits.commandBytesMax ? stringTooLong : undefined;
-    },
-    get isHandingOver() {
-      return handingOver?.() === 'briefly';
-    },
-  };
+  return new ReplicaRoom(options);
+}
+
+/** A class, because V8 keeps an object literal with getters as a hash table. */
+class ReplicaRoom implements Room {
+  readonly #options: RoomOptions;
+
+  constructor(options: RoomOptions) {
+    this.#options = options;
+  }
+
+  holdsWrites(): boolean {
+    return this.#options.holdsWrites?.() === true;
+  }
+
+  get refusal(): ErrorReply | undefined {
+    const { disk, data, memory, voters } = this.#options;
+    if (disk.isLow) return diskLowReply;
+    if (data.isFull) return maxmemoryReply(data.fullServer);
+    if (memory.isExhausted) return memoryFullReply;
+    const { fullServer } = voters;
+    return fullServer === undefined ? undefined : voterMemoryFullReply(fullServer);
+  }
+
+  get shortage(): Shortage {
+    const { disk, data, memory, voters } = this.#options;
+    if (disk.isLow || memory.isExhausted || voters.fullServer !== undefined) {
+      return shortages.everything;
+    }
+    return data.isFull ? shortages.maxmemory : shortages.none;
+  }
+
+  refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined {
+    const { handingOver, lengthOf } = this.#options;
+    const { refusal } = this;
+    if (refusal !== undefined && needsRoom(findSubcommand(command, args) ?? command)) {
+      return refusal;
+    }
+    // It would be answered when it is committed, and could not delete these keys.
+    if (concernsAllKeys(command) && handingOver?.() === 'long') return handingOverReply;
+    if (command.lengthAfter === undefined) return undefined;
+    // A longer string could not be sent to a client.
+    const length = command.lengthAfter(args, lengthOf(db, args[1] as Buffer));
+    return length > defaultRequestLimits.commandBytesMax ? stringTooLong : undefined;
+  }
+
+  get isHandingOver(): boolean {
+    return this.#options.handingOver?.() === 'briefly';
+  }
 }
 
 /** For a proxy: the leader of the group decides. */

@@ -1,0 +1,55 @@
+// The commands that are dispatched straight from the buffer into which all sockets are read.
+//
+// The next read overwrites that buffer, so nothing may keep a view of it. The dispatcher copies a
+// simple write into the open entry and keeps none of its arguments, so a value is copied once on
+// its way from the socket to the log. A read waits for its confirmation, and gets copies.
+
+import { Buffer } from 'node:buffer';
+import { InPlaceParser } from '../../../resp/index.js';
+import { type Command, dataCommands, findCommand } from '../../../sqlite-sm/index.js';
+import { readBuffer } from './read-buffer.js';
+import type { Session } from './session.js';
+
+/** A longer read is copied as a whole, and not argument by argument. */
+const readBytesMax = 256;
+const groups = ['string', 'hash', 'list', 'set', 'sorted-set', 'stream'];
+
+/** It has one key, so it goes to one group, and it never blocks. */
+function isSimple({ group, keySpecs, firstKey, lastKey, awaits }: Command): boolean {
+  const hasOneKey = keySpecs.length === 1 && firstKey === 1 && lastKey === 1;
+  return groups.includes(group) && hasOneKey && awaits === undefined;
+}
+
+const simpleCommands = new Set(
+  dataCommands.map(({ name }) => findCommand(Buffer.from(name))!).filter(isSimple),
+);
+const parser = new InPlaceParser(readBuffer);
+
+/** A transaction keeps the arguments of its commands, and so may a check of permissions. */
+export function mayDispatchInPlace(session: Session): boolean {
+  const { isAuthenticated, transaction, permissions } = session;
+  return isAuthenticated && transaction === undefined && permissions === undefined;
+}
+
+/** The command at `start` of the `length` bytes that were read, if it is one of these. */
+export function commandInPlace(start: number, length: number): Buffer[] | undefined {
+  const name = parser.find(start, length);
+  const command = name && findCommand(name);
+  if (command === undefined || !simpleCommands.has(command)) return undefined;
+  if (command.isWrite) return parser.split();
+  if (parser.end < length || length - start > readBytesMax) return undefined;
+  const args = parser.split();
+  for (let at = 1; at < args.length; at++) args[at] = copyOf(args[at]!);
+  return args;
+}
+
+/** The end of the command that `commandInPlace` has returned. */
+export function endInPlace(): number {
+  return parser.end;
+}
+
+function copyOf(view: Buffer): Buffer {
+  const copy = Buffer.allocUnsafe(view.length);
+  for (let at = 0; at < view.length; at++) copy[at] = view[at]!;
+  return copy;
+}
