@@ -168,8 +168,8 @@ export interface DataCommand {
    */
   readonly run: (keyspace: Keyspace, args: readonly Buffer[]) => Reply;
   /**
-   * Replaces `run` when the command is its whole record and nobody watches its changes. It has the
-   * same result, but may skip the undo for its last change.
+   * Replaces `run` outside transactions and scripts, while keyspace events and tracking are off.
+   * It has the same result, but may skip the undo log for its last change.
    */
   readonly runAlone?: (keyspace: Keyspace, args: readonly Buffer[]) => Reply;
   /**

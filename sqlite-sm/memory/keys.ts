@@ -284,7 +284,7 @@ export class Keys {
 
   /**
    * As `setValue` for a string, but in its present block if that has the right size. That cannot be
-   * undone and `Undo.describe` does not list it, so it must be all that an unwatched record does.
+   * undone and `Undo.describe` does not list it, so only `runAlone` of a command may use it.
    */
   overwriteValue(entry: number, value: Uint8Array, version: number): void {
     const { entries, blocks } = this;
