@@ -23,6 +23,8 @@ export interface LoadRow {
   readonly wanted?: string;
   /** Every peer takes part, and not only those that most are compared with. */
   readonly isForAll?: boolean;
+  /** False leaves the floor out of a long row that has no goal relative to it. */
+  readonly hasFloor?: boolean;
 }
 
 export interface ThroughputRow extends Required<LoadRow> {

@@ -154,7 +154,7 @@ function contestants(): (row: Row) => readonly Peer[] {
     return [
       holt,
       redis,
-      floor,
+      ...(row.hasFloor ? [floor] : []),
       ...(row.isForAll ? [redisWithReplicas, holtWithGroups, holtProxy] : []),
     ];
   };

@@ -25,15 +25,16 @@ export const rows: readonly Row[] = [
   throughput({ mix: set, valueBytes: 64, clients: 200, pipeline: 16, wanted: '0.4 × Redis' }),
   throughput({
     ...{ mix: set, valueBytes: 4096, clients: 200, hasSnapshots: true, wanted: '0.55 × Redis' },
+    hasFloor: false,
   }),
   throughput({ mix: get, valueBytes: 64, clients: 200, wanted: '0.85 × Redis' }),
   throughput({ mix: get, valueBytes: 64, clients: 200, pipeline: 16, wanted: '0.45 × Redis' }),
   throughput({ mix: get, valueBytes: 4096, clients: 50, wanted: '0.65 × Redis' }),
   throughput({ mix: set, valueBytes: 64, clients: 1 }),
   // The picture shows these.
-  throughput({ mix: both, valueBytes: 4096, clients: 1 }),
-  throughput({ mix: both, valueBytes: 4096, clients: 50 }),
-  throughput({ mix: both, valueBytes: 4096, clients: 200, wanted: target }),
+  throughput({ mix: both, valueBytes: 4096, clients: 1, hasFloor: false }),
+  throughput({ mix: both, valueBytes: 4096, clients: 50, hasFloor: false }),
+  throughput({ mix: both, valueBytes: 4096, clients: 200, wanted: target, hasFloor: false }),
   throughput({ mix: both, valueBytes: 4096, clients: 1000, wanted: target }),
   throughput({ mix: set, valueBytes: 64, clients: 50, isForAll: true }),
   { kind: 'commands', name: 'redis-benchmark' },
@@ -60,6 +61,7 @@ function throughput(load: LoadRow): ThroughputRow {
   ].join('');
   return {
     ...{ kind: 'throughput', name, pipeline, hasSnapshots, wanted: '', isForAll: false },
+    hasFloor: true,
     ...load,
   };
 }
