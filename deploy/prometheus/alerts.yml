@@ -8,49 +8,56 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "Server {{ $labels.instance }} does not answer."
-          description: "Start it again; if it is lost for good, take it out with `holt cluster remove-server`."
+          summary: "Server {{ $labels.instance }} is down."
+          description: "Restart it, or replace it with `holt start --join HOST:PORT --replace N`."
       - alert: HoltServerNotReady
         expr: holt_ready == 0
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: "Server {{ $labels.instance }} has not caught up with its groups."
-          description: "Ask `holt health` and the log of that server why, and restart no other server meanwhile."
+          description: "Check `holt health` and its log, and restart no other server meanwhile."
       - alert: HoltGroupWithoutLeader
         expr: holt_raft_leader == 0 and holt_raft_voters > 0
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "Server {{ $labels.instance }} knows no leader of group {{ $labels.group }}."
-          description: "Bring back a majority of the servers of that group, or mend the network between them."
+          summary: "Server {{ $labels.instance }} sees no leader in group {{ $labels.group }}."
+          description: "Start a majority of the group's servers, or fix their network."
+      - alert: HoltRedundancyLost
+        expr: holt_cluster_degraded_groups > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "A group has fewer healthy voters than it should have."
+          description: "Start, replace or add a server, and turn repair on with `holt cluster set-replicas 3`."
       - alert: HoltMemberUnreachable
         expr: holt_raft_member_connected == 0
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: "The leader of group {{ $labels.group }} cannot reach server {{ $labels.member }}."
-          description: "Start that server or mend the way to its bus ports, before the group loses another one."
+          description: "Start that server or make its bus ports reachable."
       - alert: HoltMemberLagging
         expr: holt_raft_member_lag_entries > 1000 and holt_raft_member_connected == 1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Server {{ $labels.member }} stays behind the leader of group {{ $labels.group }}."
-          description: "Look at the disk, processor and network of that server, or move the replica with `holt cluster move-replica`."
+          summary: "Server {{ $labels.member }} lags behind the leader of group {{ $labels.group }}."
+          description: "Check its disk, CPU and network, or move the replica with `holt cluster move-replica`."
       - alert: HoltFrequentElections
         expr: increase(holt_raft_elections_total[15m]) > 5
         labels: { severity: warning }
         annotations:
-          summary: "The leader of group {{ $labels.group }} changes again and again."
-          description: "Look for stalls, slow disks and lost packets at its servers, and raise `election-timeout-ms` if they stay."
+          summary: "The leader of group {{ $labels.group }} changes frequently."
+          description: "Look for stalls, slow disks and packet loss, or raise `election-timeout-ms`."
       - alert: HoltReplicaStuck
         expr: holt_raft_held_index > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The replica of group {{ $labels.group }} at {{ $labels.instance }} waits at a command that ends it."
-          description: "Read in `holt cluster status` which command it is; if all replicas wait, have it left out with `holt cluster leave-out`."
+          summary: "The replica of group {{ $labels.group }} at {{ $labels.instance }} has paused at a command that crashes it."
+          description: "Find the command in `holt cluster status`; if all replicas have paused, skip it with `holt cluster leave-out`."
       - alert: HoltReplicasDiffer
         expr: holt_cluster_differing_groups > 0
         labels: { severity: critical }
@@ -61,7 +68,7 @@ groups:
         expr: holt_disk_low == 1
         labels: { severity: critical }
         annotations:
-          summary: "Server {{ $labels.instance }} has less free space than min-free-disk, and refuses writes where it leads."
+          summary: "Server {{ $labels.instance }} is below min-free-disk."
           description: "Free space on its disk, enlarge it, or delete keys."
       - alert: HoltDiskFillsUp
         expr: predict_linear(holt_disk_free_bytes[6h], 86400) < holt_disk_min_free_bytes and holt_disk_free_bytes < 0.3 * holt_disk_total_bytes
@@ -75,7 +82,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Names and short values nearly fill value-memory at {{ $labels.instance }}."
+          summary: "Keys and short values nearly fill value-memory at {{ $labels.instance }}."
           description: "Raise `value-memory`, delete keys, or add servers and groups."
       - alert: HoltMaxmemoryNear
         expr: redis_memory_used_dataset_bytes > 0.9 * (redis_memory_max_bytes > 0) and on (job, instance) redis_instance_info{maxmemory_policy="noeviction"} and on (job, instance) holt_ready
@@ -89,79 +96,79 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Server {{ $labels.instance }} has nearly as many connections as it takes."
-          description: "Find with `CLIENT LIST` who keeps them open, or raise `maxclients` and the limit of open files."
+          summary: "Server {{ $labels.instance }} is near its connection limit."
+          description: "Look for leaks with `CLIENT LIST`, or raise `maxclients` and the limit of open files."
       - alert: HoltSlowRequests
         expr: histogram_quantile(0.99, rate(holt_request_duration_seconds_bucket[5m])) > 0.5
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "One of a hundred requests at {{ $labels.instance }} takes more than half a second."
-          description: "Look on the page for slow commands, hot keys and members that lag."
+          summary: "The p99 latency of {{ $labels.instance }} is above 500 ms."
+          description: "Check the dashboard for slow commands, hot keys and replication lag."
       - alert: HoltSlowDisk
         expr: histogram_quantile(0.99, rate(holt_raft_log_write_duration_seconds_bucket[5m])) > 0.1
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: "Writes to the log at {{ $labels.instance }} take more than 100 ms."
-          description: "Give the server a faster disk, or one that nothing else uses."
+          description: "Use a faster or dedicated disk."
       - alert: HoltEventLoopStalls
         expr: rate(holt_event_loop_stalled_seconds_total[5m]) > 0.1
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "The event loop of {{ $labels.instance }} is blocked for a tenth of the time."
-          description: "Find the long commands with `SLOWLOG GET`; if there are none, the machine lacks processor time or swaps."
+          description: "Check `SLOWLOG GET`, CPU load and swapping."
       - alert: HoltUncertainReplies
         expr: increase(holt_uncertain_replies_total[10m]) > 0
         labels: { severity: warning }
         annotations:
           summary: "Clients of {{ $labels.instance }} were not told whether their writes took effect."
-          description: "Find in the log why a leader was lost, and have the application check those writes."
+          description: "Check the log for the cause of the failover, and verify those writes."
       - alert: HoltSnapshotsFail
         expr: redis_rdb_last_bgsave_status == 0 and on (job, instance) holt_ready
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: "Snapshots fail at {{ $labels.instance }}, so its log grows."
-          description: "Read the reason in its log: mostly the disk has no room for a copy of the data."
+          description: "Check its log and free disk space."
       - alert: HoltSlotMoveStalled
         expr: holt_slot_move_left_bytes > 0 and holt_slot_move_bytes_per_second == 0
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: "No keys move from group {{ $labels.group }} to group {{ $labels.target }}."
-          description: "See in `holt cluster status` whether the target has a leader and room."
+          description: "Check that the target has a leader, free memory and disk space."
       - alert: HoltSlotsStayHeld
         expr: holt_rounds_oldest_loan_seconds > 30
         labels: { severity: critical }
         annotations:
-          summary: "Slots of group {{ $labels.group }} stay held for a command over several groups, and their clients wait."
-          description: "See in `holt cluster status` whether this group and the lowest-numbered one with slots have leaders, and mend the network between those."
+          summary: "Slots of group {{ $labels.group }} stay locked by a two-phase commit."
+          description: "Check that this group and the coordinator have leaders that can reach each other."
       - alert: HoltCertificateEndsSoon
         expr: holt_tls_certificate_left_seconds < 7 * 86400 or holt_tls_authority_left_seconds < 30 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "A certificate of {{ $labels.instance }} ends soon."
-          description: "Replace its files: the server reads them again without a restart."
+          summary: "A certificate of {{ $labels.instance }} expires soon."
+          description: "Replace its files: the server reloads them."
       - alert: HoltBackupTooOld
         expr: holt_backup_age_seconds > 2 * holt_backup_every_seconds
         for: 10m
         labels: { severity: critical }
         annotations:
           summary: "The last good backup of {{ $labels.instance }} is older than two periods."
-          description: "Read the reason in its log, and take one with `holt backup` meanwhile."
+          description: "Check its log, and run `holt backup` meanwhile."
       - alert: HoltBackupsFail
         expr: holt_backup_last_status == 0
         for: 30m
         labels: { severity: warning }
         annotations:
           summary: "The backups of {{ $labels.instance }} fail, or old ones cannot be removed."
-          description: "Read the reason in its log, and look at the room and the rights in `backup-dir`."
+          description: "Check its log, and the free space and permissions of `backup-dir`."
       - alert: HoltBackupHookFails
         expr: holt_backup_hook_last_status == 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The hook that copies the backups of {{ $labels.instance }} elsewhere fails."
-          description: "Read its output in the log of the server, and run it by hand on the newest backup."
+          summary: "The backup hook of {{ $labels.instance }} fails."
+          description: "Check the server's log, and run the hook manually on the newest backup."

@@ -1,6 +1,7 @@
 // The text that `holt cluster` prints about the cluster, its moves, and the moves that a change
 // would make.
 
+import { toleranceText } from '../cluster/index.js';
 import type {
   ClusterStatus,
   GroupStatus,
@@ -29,6 +30,7 @@ export function statusText(status: ClusterStatus): string {
   if (moves.length > 0) lines.push('', ...slotMoveLines(moves));
   if (status.areMovesPaused) lines.push('', paused);
   const sentences = [
+    ...redundancySentences(status),
     ...differenceSentences(status),
     ...heldSentences(status),
     ...loanSentences(status),
@@ -45,6 +47,22 @@ export function troubles({ groups }: ClusterStatus): string[] {
       trouble === undefined ? [] : [`server ${server} cannot vote in group ${group}: ${trouble}`],
     ),
   );
+}
+
+function redundancySentences({ redundancy, desiredReplicas, servers }: ClusterStatus): string[] {
+  if (redundancy === undefined) return [];
+  const repair = desiredReplicas === undefined ? 'off' : `on (${desiredReplicas} replicas)`;
+  const lines = [`The cluster ${toleranceText(redundancy)}. Automatic repair is ${repair}.`];
+  if (redundancy.degradedGroups.length > 0) {
+    lines.push(
+      `WARNING: too few healthy voters in group ${redundancy.degradedGroups.join(', ')}. ` +
+        'See docs/cluster.md, "Redundancy and repair"',
+    );
+  }
+  for (const { server, isDiskLow } of servers) {
+    if (isDiskLow) lines.push(`WARNING: server ${server} is below min-free-disk`);
+  }
+  return lines;
 }
 
 function differenceSentences({ groups }: ClusterStatus): string[] {

@@ -34,6 +34,10 @@ export async function runHealth({ connect, live, wait }: HealthArguments): Promi
   if (outcome.why !== undefined) {
     process.stderr.write(`holt: no answer from ${addressText(address)}: ${outcome.why}\n`);
   }
+  // Scripts may compare all output with the word.
+  if (outcome.warning !== undefined && process.stderr.isTTY) {
+    process.stderr.write(`holt: warning: ${outcome.warning}. See \`holt cluster status\`\n`);
+  }
   process.exitCode = outcome.isGood ? 0 : 1;
 }
 
@@ -54,6 +58,7 @@ interface Outcome {
   readonly word: string;
   /** Why there is no answer. */
   readonly why?: string;
+  readonly warning?: string | undefined;
 }
 
 const otherPort = 'it has ended the connection, or speaks something else. Is this its http-port?';
@@ -72,7 +77,8 @@ function ask({ host, port }: Address, path: string): Promise<Outcome> {
       response.on('error', ({ message }) => fail(message));
       response.on('end', () => {
         if (!/^[a-z]+\n$/.test(body)) return fail(otherPort);
-        resolve({ isGood: response.statusCode === 200, word: body.trim() });
+        const warning = response.headers['holt-warning']?.toString();
+        resolve({ isGood: response.statusCode === 200, word: body.trim(), warning });
       });
     });
     request.on('error', ({ code = '', message }: NodeJS.ErrnoException) => {

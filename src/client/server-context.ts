@@ -95,6 +95,8 @@ export interface ServerContext {
   };
   /** At a proxy. */
   readonly clusterCounts?: () => ClusterCounts;
+  /** At a proxy. Returns undefined until the metadata group has reported it. */
+  readonly redundancy?: () => ClusterTroubles['redundancy'];
   /** At a proxy: its links to the leaders of groups. */
   readonly links?: { readonly openCount: number; readonly unansweredCount: number };
   /** At a proxy: commands with keys of several groups. See `CrossingCounts`. */

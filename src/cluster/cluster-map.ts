@@ -61,6 +61,11 @@ export interface ClusterMap {
    * release that does not encrypt. It never goes away again.
    */
   readonly isEncrypted?: true;
+  /**
+   * The number of voters that the controller maintains in each group. With 0 it adds none. Left out
+   * while the cluster may have servers of releases that do not know it.
+   */
+  readonly desiredReplicas?: number;
 }
 
 export interface ServerRecord extends ServerAddress {

@@ -23,6 +23,21 @@ export interface ClusterTroubles {
   readonly held?: readonly number[];
   /** Groups whose replicas do not have the same data. Left out when there are none. */
   readonly differing?: readonly StateDifference[];
+  /** Releases before 0.9.0 do not send it. */
+  readonly redundancy?: Redundancy;
+}
+
+export interface Redundancy {
+  /** How many more servers may fail, whichever they are, without any group losing its majority. */
+  readonly failuresTolerated: number;
+  /** Groups with fewer healthy voters than they should have. */
+  readonly degradedGroups: readonly number[];
+}
+
+/** As in "the cluster tolerates 1 server failure". */
+export function toleranceText({ failuresTolerated: count }: Redundancy): string {
+  if (count === 0) return 'cannot tolerate a server failure';
+  return `tolerates ${count} server failure${count === 1 ? '' : 's'}`;
 }
 
 /**

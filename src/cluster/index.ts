@@ -30,7 +30,13 @@ export {
   replicasPerServerMax,
   slotsOf,
 } from './first-layout.js';
-export { type ClusterTroubles, isOutvoted, type StateDifference } from './health.js';
+export {
+  type ClusterTroubles,
+  isOutvoted,
+  type Redundancy,
+  type StateDifference,
+  toleranceText,
+} from './health.js';
 export {
   askIntroduction,
   type Introduction,

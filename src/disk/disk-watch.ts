@@ -8,6 +8,10 @@
 //     free bytes   ─────── min ─────── min + 1/8 ───────▶
 //                   low    │  as before  │    not low
 //
+// Files that come and go, such as log segments, may be larger than that margin. So a disk that is
+// low again within a minute stays low until it has been above the margin for half a minute, or has
+// twice the limit.
+//
 // The reserved space is for deletes and for the snapshot that makes the log shorter. A snapshot
 // must leave an eighth of it free, or it would fill the disk while the log is written beside it.
 
@@ -35,10 +39,16 @@ export interface DiskWatchOptions {
 
 /** Short enough: at 200 MB/s of writes, the default of `min-free-disk` lasts five times as long. */
 const lookMs = 1000;
+const relapseLooks = 60;
+const steadyLooks = 30;
 
 export class DiskWatch {
   readonly #options: DiskWatchOptions;
   #isLow = false;
+  #minBytes = 0;
+  #looksSinceLow = Number.POSITIVE_INFINITY;
+  #looksAboveMargin = 0;
+  #hasRelapsed = false;
   #freeBytes: number | undefined;
   #totalBytes: number | undefined;
   #isLooking = false;
@@ -110,7 +120,16 @@ export class DiskWatch {
   #judge(bytes: number): void {
     this.#freeBytes = bytes;
     const min = this.#options.minFreeBytes();
-    const isLow = bytes < (this.#isLow ? min + min / 8 : min);
+    if (min !== this.#minBytes) {
+      this.#minBytes = min;
+      this.#looksSinceLow = Number.POSITIVE_INFINITY;
+      this.#hasRelapsed = false;
+    }
+    this.#looksAboveMargin = bytes < min + min / 8 ? 0 : this.#looksAboveMargin + 1;
+    const looksNeeded = this.#hasRelapsed && bytes < 2 * min ? steadyLooks : 1;
+    const isLow = this.#isLow ? this.#looksAboveMargin < looksNeeded : bytes < min;
+    if (!this.#isLow) this.#hasRelapsed = this.#looksSinceLow < relapseLooks;
+    this.#looksSinceLow = isLow ? 0 : this.#looksSinceLow + 1;
     if (isLow === this.#isLow) return;
     this.#isLow = isLow;
     this.#options.onChange(isLow, bytes);

@@ -34,6 +34,9 @@ export type MetadataStep =
   | { readonly kind: 'found'; readonly map: Omit<ClusterMap, 'revision'> }
   /** With `serverNumber` 0 the server gets the next number. */
   | { readonly kind: 'addServer'; readonly server: ServerRecord }
+  /** Retires a server and adds `server`, which may have the same address. */
+  | { readonly kind: 'replaceServer'; readonly serverNumber: number; readonly server: ServerRecord }
+  | { readonly kind: 'setReplicas'; readonly replicas: number }
   /** Nothing new is placed on the server from now on. */
   | { readonly kind: 'retireServer'; readonly serverNumber: number }
   /** Whether the server is to have no replicas, and stays in the cluster. */
@@ -151,6 +154,10 @@ function takeStep(state: MetadataState, step: MetadataStep): MetadataState {
   switch (step.kind) {
     case 'addServer':
       return addServer(state, step.server);
+    case 'replaceServer':
+      return replaceServer(state, step.serverNumber, step.server);
+    case 'setReplicas':
+      return setReplicas(state, step.replicas);
     case 'retireServer':
       return retireServer(state, step.serverNumber);
     case 'drainServer':
@@ -208,7 +215,19 @@ function found(state: MetadataState, map: Omit<ClusterMap, 'revision'>): Metadat
   };
 }
 
-function addServer(state: MetadataState, server: ServerRecord): MetadataState {
+function replaceServer(state: MetadataState, old: number, server: ServerRecord): MetadataState {
+  const retired = retireServer(state, old);
+  // With `desiredReplicas` in the map, releases that do not know this step cannot join.
+  const marked = setReplicas(retired, state.map.desiredReplicas ?? 0);
+  return addServer(marked, server, retired.leavingServers);
+}
+
+/** `vacating`: the numbers of servers whose addresses may be reused. */
+function addServer(
+  state: MetadataState,
+  server: ServerRecord,
+  vacating: readonly number[] = [],
+): MetadataState {
   const { servers } = state.map;
   const { serverId, directoryReplicaId, host, basePort } = server;
   if (state.removedServers.some((removed) => removed.serverId === serverId)) {
@@ -231,12 +250,15 @@ function addServer(state: MetadataState, server: ServerRecord): MetadataState {
         `${known.host}:${known.basePort}`,
     );
   }
-  const neighbour = servers.find((each) => each.host === host && each.basePort === basePort);
+  const neighbour = servers.find(
+    (each) =>
+      each.host === host && each.basePort === basePort && !vacating.includes(each.serverNumber),
+  );
   if (neighbour !== undefined) {
     throw new Refusal(
       'addressTaken',
       `${host}:${basePort} is the address of server ${neighbour.serverNumber}: ` +
-        'remove that one first, if it is gone',
+        `remove that one first, if it is gone, or start with --replace ${neighbour.serverNumber}`,
     );
   }
   const numbers = [...servers, ...state.removedServers].map((each) => each.serverNumber);
@@ -398,6 +420,11 @@ function pauseMoves(state: MetadataState, arePaused: boolean): MetadataState {
   if ((areMovesPaused === true) === arePaused) return state;
   const { slotPlans = [] } = state;
   return { ...others, slotPlans, ...(arePaused && { areMovesPaused: true }) };
+}
+
+function setReplicas(state: MetadataState, desiredReplicas: number): MetadataState {
+  if (state.map.desiredReplicas === desiredReplicas) return state;
+  return { ...state, map: { ...state.map, desiredReplicas } };
 }
 
 function findGroup({ map }: MetadataState, group: number): GroupRecord {

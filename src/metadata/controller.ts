@@ -16,7 +16,13 @@ import { planEncryption } from './encryption.js';
 import type { GroupStep, SlotStep } from './group-report.js';
 import { recordToLeaveOut } from './held-replicas.js';
 import type { MetadataHub, MetadataStanding } from './hub.js';
-import { leastVersionOf, slotMovesVersion, usersVersion, whatNeeds } from './least-version.js';
+import {
+  leastVersionOf,
+  repairVersion,
+  slotMovesVersion,
+  usersVersion,
+  whatNeeds,
+} from './least-version.js';
 import { planGroupDrops } from './leaving-groups.js';
 import { type MetadataState, publishedMap } from './metadata-state.js';
 import {
@@ -25,10 +31,13 @@ import {
   type Observed,
   planDrops,
   planGroupSteps,
+  planHandovers,
   planTransfers,
 } from './plan.js';
 import { previewOf } from './preview.js';
-import { planRepairs } from './repair.js';
+import { redundancyOf } from './redundancy.js';
+import { planMissingReplicas, planRepairs } from './repair.js';
+import { isAwaitingSuccessor, whyNotReplaceable } from './replace-server.js';
 import {
   type Answer,
   type ChangeRequest,
@@ -62,6 +71,7 @@ export interface ControllerOptions {
   readonly hub: Pick<
     MetadataHub,
     | 'isUp'
+    | 'isDiskLow'
     | 'awayMs'
     | 'reports'
     | 'held'
@@ -85,6 +95,8 @@ const roundMs = 200;
 const retryMs = 1000;
 /** Milliseconds within which the servers that are up connect to a new leader. */
 const arrivalMs = 2000;
+/** A server can be replaced when it has been away for this long, so that elections are over. */
+const replaceableMs = 4000;
 /** All servers and groups must be well for this long before leaderships move. */
 const calmMs = 3000;
 /** A voter of the metadata group that is away for this long is replaced. */
@@ -166,11 +178,10 @@ export class MetadataController {
   #nextSteps(): NextSteps {
     const { log, hub, clock } = this.#options;
     const { state } = log.standing;
-    const { map, leavingServers } = state;
-    const isUp = (serverNumber: number): boolean => hub.isUp(serverNumber);
-    const observed: Observed = { reports: hub.reports, isUp };
+    const { map } = state;
+    const observed = this.#observe();
     const drops = planDrops(state, (replicaId) => this.#isVoter(replicaId));
-    const groupSteps = planGroupSteps(state, observed);
+    const groupSteps = [...planHandovers(state, observed), ...planGroupSteps(state, observed)];
     const isCalm =
       drops.length + groupSteps.length + this.#busyGroups.size === 0 && isSound(state, observed);
     if (!isCalm) this.#calmSinceMs = undefined;
@@ -186,21 +197,42 @@ export class MetadataController {
       ],
       slotSteps: planSlotSteps(state, observed.reports),
       groupSteps: maySpread ? planTransfers(state, observed) : groupSteps,
-      voterStep: this.#isChangingVoters
-        ? undefined
-        : nextVoterStep({
-            servers: map.servers.filter(
-              ({ serverNumber }) => !leavingServers.includes(serverNumber),
-            ),
-            membership: log.membership,
-            isUp,
-            isGone: (serverNumber) => hub.awayMs(serverNumber) > goneMs,
-          }),
+      voterStep: this.#isChangingVoters ? undefined : this.#voterStep(observed),
       reports: observed.reports,
     };
   }
 
+  #observe(): Observed {
+    const { hub } = this.#options;
+    return {
+      reports: hub.reports,
+      isUp: (serverNumber) => hub.isUp(serverNumber),
+      isDiskLow: (serverNumber) => hub.isDiskLow(serverNumber),
+    };
+  }
+
+  #voterStep(observed: Observed): VoterStep | undefined {
+    const { log, hub } = this.#options;
+    const { state } = log.standing;
+    const { map, leavingServers } = state;
+    const step = nextVoterStep({
+      servers: map.servers.filter(({ serverNumber }) => !leavingServers.includes(serverNumber)),
+      membership: log.membership,
+      isUp: observed.isUp,
+      isGone: (serverNumber) => hub.awayMs(serverNumber) > goneMs,
+    });
+    return step?.kind === 'remove' && isAwaitingSuccessor(state, observed) ? undefined : step;
+  }
+
+  /** One kind at a time, because both choose servers and ports. */
   #repairs(observed: Observed): MetadataStep[] {
+    const { log, newReplicaId } = this.#options;
+    const rebuilds = this.#rebuilds(observed);
+    if (rebuilds.length > 0) return rebuilds;
+    return planMissingReplicas(log.standing.state, observed, newReplicaId);
+  }
+
+  #rebuilds(observed: Observed): MetadataStep[] {
     const { log, hub, clock, newReplicaId, replaceAfterMs } = this.#options;
     const limitMs = replaceAfterMs();
     if (limitMs === 0) return [];
@@ -296,6 +328,7 @@ export class MetadataController {
       if (Math.abs(errorMs) > clockErrorMsMax) return done(wrongClock(errorMs));
       const least = leastVersionOf(log.standing.state);
       if (applyVersion < least) return done(tooOldToJoin(least));
+      if (request.replaces !== undefined) return this.#replace(request, request.replaces, done);
     }
     const asked = request.kind === 'preview' ? request.request : request;
     if (asked.kind === 'status' || asked.kind === 'preview') return done(noPreview);
@@ -308,6 +341,24 @@ export class MetadataController {
     if (trouble !== undefined) return done({ kind: 'refused', code: 'impossible', text: trouble });
     if (request.kind !== 'preview') return this.#plan(asked, done, 0);
     log.confirm((isLeading) => done(isLeading ? this.#preview(asked) : noLeader));
+  }
+
+  #replace(
+    request: Extract<ClusterRequest, { kind: 'join' }>,
+    old: number,
+    done: (answer: Answer) => void,
+  ): void {
+    const { log, hub } = this.#options;
+    const { state } = log.standing;
+    const { replaces, ...plain } = request;
+    const isRepeated = state.map.servers.some((each) => each.serverId === request.server.serverId);
+    if (isRepeated) return this.#plan(plain, done, 0);
+    // The asking server repeats the request.
+    if (!hub.isUp(old) && hub.awayMs(old) < replaceableMs) return done(noLeader);
+    const text =
+      whyNotReplaceable(state, this.#observe(), old) ?? this.#whyTooOld(repairVersion, old);
+    if (text === undefined) this.#plan(request, done, 0);
+    else done({ kind: 'refused', code: 'impossible', text });
   }
 
   /**
@@ -371,7 +422,7 @@ export class MetadataController {
   #neededVersion(request: ChangeRequest): number {
     const version = versionOf(request);
     if (request.kind !== 'removeGroup') {
-      return version === slotMovesVersion || version === usersVersion ? version : 1;
+      return [slotMovesVersion, usersVersion, repairVersion].includes(version) ? version : 1;
     }
     const { groups } = this.#options.log.standing.state.map;
     const hasSlots = groups.some(({ group, slots }) => group === request.group && slots.length > 0);
@@ -392,11 +443,12 @@ export class MetadataController {
    * A server that does not know a change of the map could not apply it. After the first one of
    * these all servers know them: others are not admitted.
    */
-  #whyTooOld(needed: number): string | undefined {
+  #whyTooOld(needed: number, except?: number): string | undefined {
     const { log, hub } = this.#options;
     const { state } = log.standing;
     const isKnownToAll = needed <= leastVersionOf(state);
     for (const { serverNumber } of state.map.servers) {
+      if (serverNumber === except) continue;
       const known = hub.knownVersion(serverNumber);
       if (known === undefined && !isKnownToAll) {
         return (
@@ -446,8 +498,11 @@ export class MetadataController {
       isUp: (serverNumber) => hub.isUp(serverNumber),
       versionOf: (serverNumber) => hub.programVersion(serverNumber),
       leaderIdOf: () => undefined,
+      isDiskLow: (serverNumber) => hub.isDiskLow(serverNumber),
     });
-    return { kind: 'done', value };
+    const voters = log.membership.voters.map(({ replicaId }) => replicaId);
+    const redundancy = redundancyOf(state.map, this.#observe(), voters);
+    return { kind: 'done', value: { ...value, redundancy } };
   }
 }
 
@@ -468,7 +523,11 @@ const noPreview: Answer = {
 };
 
 function tooOldToJoin(least: number): Answer {
-  const reason = least === slotMovesVersion ? 'whose slots have moved' : 'that has users';
+  const reason = {
+    [slotMovesVersion]: 'whose slots have moved',
+    [usersVersion]: 'that has users',
+    [repairVersion]: 'that repairs its groups',
+  }[least];
   return {
     kind: 'refused',
     code: 'impossible',

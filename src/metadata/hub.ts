@@ -12,11 +12,11 @@ import {
   Silence,
   type Timers,
 } from '../../raft/index.js';
-import { applyVersionMax } from '../../sqlite-sm/index.js';
 import type { ClusterMap, GroupLeadership, StateDifference } from '../cluster/index.js';
 import { Channel, encodeMessage } from './channel.js';
 import type { GroupReport, GroupStep, GroupStepDone, SlotStep } from './group-report.js';
 import { type HeldReplica, heldGroups } from './held-replicas.js';
+import { metadataVersion } from './least-version.js';
 import { updateBetween } from './map-update.js';
 import {
   type MetadataMessage,
@@ -26,6 +26,7 @@ import {
   silenceMsMax,
 } from './messages.js';
 import { type MetadataState, publishedMap } from './metadata-state.js';
+import { redundancyOf } from './redundancy.js';
 import type { Answer, ClusterRequest } from './requests.js';
 import { StateComparison } from './state-comparison.js';
 import { TroubleWatch } from './trouble-watch.js';
@@ -86,6 +87,7 @@ interface Session {
   readonly reports: Map<number, GroupReport>;
   readonly steps: Map<number, GroupStepDone>;
   held: readonly HeldReplica[];
+  isDiskLow: boolean;
 }
 
 export class MetadataHub {
@@ -119,6 +121,10 @@ export class MetadataHub {
 
   isUp(serverNumber: number): boolean {
     return this.#byServer.has(serverNumber);
+  }
+
+  isDiskLow(serverNumber: number): boolean {
+    return this.#byServer.get(serverNumber)?.isDiskLow ?? false;
   }
 
   /** The newest apply version that the server knows; undefined while it is not connected. */
@@ -171,6 +177,7 @@ export class MetadataHub {
       reports: new Map(),
       steps: new Map(),
       held: [],
+      isDiskLow: false,
       channel: new Channel<MetadataMessage, ServerMessage>(connection),
     };
     this.#sessions.add(session);
@@ -205,6 +212,7 @@ export class MetadataHub {
         return this.#onHello(session, message);
       case 'report':
         session.held = message.held ?? session.held;
+        session.isDiskLow = message.isDiskLow === true;
         for (const sample of message.samples ?? []) this.#comparison.add(sample);
         for (const sample of message.idleSamples ?? []) this.#comparison.add(sample);
         return this.#onReport(session, message.reports, message.ended);
@@ -261,7 +269,7 @@ export class MetadataHub {
       channel.send({ kind: 'removed' });
       return this.#forget(session);
     }
-    const applyVersion = applyVersionMax;
+    const applyVersion = metadataVersion;
     channel.send({ kind: 'welcome', isLeading: isServing, voters, applyVersion });
   }
 
@@ -343,7 +351,7 @@ export class MetadataHub {
   }
 
   #tellTroubles(): void {
-    const { isServing, state } = this.#options.standing();
+    const { isServing, state, voters } = this.#options.standing();
     if (!isServing) {
       this.#troubles = undefined;
       this.#toldTroubles = undefined;
@@ -352,12 +360,16 @@ export class MetadataHub {
     }
     this.#troubles ??= new TroubleWatch(this.#options.clock);
     const isUp = (serverNumber: number): boolean => this.isUp(serverNumber);
-    const found = this.#troubles.look(state.map, { reports: this.reports, isUp });
+    const observed = { reports: this.reports, isUp };
+    const found = this.#troubles.look(state.map, observed);
     if (found === undefined) return;
     const held = heldGroups(state.map, this.held);
     const { differing } = this;
+    const unhealthy = new Set([...found.failed, ...found.behind]);
+    const voterIds = voters.map(({ replicaId }) => replicaId);
     const troubles = {
       ...found,
+      redundancy: redundancyOf(state.map, observed, voterIds, (id) => !unhealthy.has(id)),
       ...(held.length > 0 && { held }),
       ...(differing.length > 0 && { differing }),
     };

@@ -21,10 +21,12 @@ export interface JoinRequest {
   readonly busSecret: string;
   /** With number 0 the server gets the next number. */
   readonly newcomer: ServerRecord;
+  /** The number of a dead server whose replicas it takes over. */
+  readonly replaces?: number;
 }
 
 export function askToJoin(
-  { clusterId, directory, busSecret: secret, newcomer }: JoinRequest,
+  { clusterId, directory, busSecret: secret, newcomer, replaces }: JoinRequest,
   effects: RaftEffects,
 ): Promise<Answer> {
   const { clock, timers, chance } = effects;
@@ -45,7 +47,8 @@ export function askToJoin(
       takeStep: (_step, done) => done('it has not joined yet'),
       onRemoved: () => {},
     });
-    link.ask({ kind: 'join', server: newcomer, wallMs: clock.wallMs() }, (answer) => {
+    const request = { kind: 'join', server: newcomer, wallMs: clock.wallMs() } as const;
+    link.ask({ ...request, ...(replaces !== undefined && { replaces }) }, (answer) => {
       link.stop();
       resolve(answer);
     });

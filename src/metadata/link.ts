@@ -12,7 +12,6 @@ import {
   Silence,
   type Timers,
 } from '../../raft/index.js';
-import { applyVersionMax } from '../../sqlite-sm/index.js';
 import type { ClusterMap, ClusterTroubles, GroupLeadership } from '../cluster/index.js';
 import { Channel } from './channel.js';
 import {
@@ -24,6 +23,7 @@ import {
 } from './group-report.js';
 import type { HeldReplica } from './held-replicas.js';
 import type { MetadataStanding } from './hub.js';
+import { metadataVersion } from './least-version.js';
 import { updatedMap } from './map-update.js';
 import {
   type MetadataMessage,
@@ -56,6 +56,7 @@ export interface LinkOptions {
   readonly reports: () => readonly GroupReport[];
   /** The replicas of this server that do not apply their log. */
   readonly held?: () => readonly HeldReplica[];
+  readonly isDiskLow?: () => boolean;
   /** The last sample that each replica of this server took of its state. */
   readonly samples?: () => readonly ReplicaSample[];
   readonly onMap: (map: ClusterMap) => void;
@@ -98,6 +99,7 @@ export class MetadataLink {
   readonly #silence: Silence;
   #reported = new Map<number, GroupReport>();
   #reportedHeld = noneHeld;
+  #reportedDiskLow = false;
   #reportedSamples: readonly ReplicaSample[] = [];
   #voters: readonly PeerAddress[] = [];
   /** The replica to which this server is connected. */
@@ -240,7 +242,7 @@ export class MetadataLink {
       format: messageFormat,
       serverNumber,
       revision,
-      applyVersion: applyVersionMax,
+      applyVersion: metadataVersion,
       ...(version !== undefined && { version }),
     });
     this.#report();
@@ -252,6 +254,7 @@ export class MetadataLink {
     this.#isLeading = false;
     this.#reported = new Map();
     this.#reportedHeld = noneHeld;
+    this.#reportedDiskLow = false;
     this.#reportedSamples = [];
     this.#cancelLeaderless?.();
     for (const [id, { isSent, request }] of this.#pending) {
@@ -354,10 +357,14 @@ export class MetadataLink {
     const taken = this.#options.samples?.() ?? [];
     const samples = taken.filter((sample) => !this.#reportedSamples.includes(sample));
     this.#reportedSamples = taken;
-    if (changed.length + ended.length + samples.length === 0 && !isHeldNew) return;
+    const isDiskLow = this.#options.isDiskLow?.() ?? false;
+    const isDiskNew = isDiskLow !== this.#reportedDiskLow;
+    this.#reportedDiskLow = isDiskLow;
+    if (changed.length + ended.length + samples.length === 0 && !isHeldNew && !isDiskNew) return;
     channel.send({
       ...{ kind: 'report', reports: changed, ended },
       ...(isHeldNew && { held }),
+      ...(isDiskLow && { isDiskLow }),
       ...(samples.length > 0 && samplesInReport(samples)),
     });
   }

@@ -23,12 +23,14 @@ export interface MapUpdate {
   readonly goneUsers?: readonly string[];
   /** As in the map. */
   readonly isEncrypted?: true;
+  readonly desiredReplicas?: number;
   readonly removedGroups?: readonly number[];
 }
 
 /** Without `base` the update contains the whole map. */
 export function updateBetween(base: ClusterMap | undefined, map: ClusterMap): MapUpdate {
   const { clusterId, revision, servers, groups, users, isEncrypted, removedGroups } = map;
+  const { desiredReplicas } = map;
   const changed = {
     clusterId,
     base: base?.revision ?? 0,
@@ -36,6 +38,7 @@ export function updateBetween(base: ClusterMap | undefined, map: ClusterMap): Ma
     goneServers: [],
     goneGroups: [],
     ...(isEncrypted && { isEncrypted }),
+    ...(desiredReplicas !== undefined && { desiredReplicas }),
     ...(removedGroups && { removedGroups }),
   };
   if (base === undefined) return { ...changed, servers, groups, ...(users && { users }) };
@@ -67,11 +70,12 @@ function changesOfUsers(
 /** Undefined when the update applies to another map than this one. */
 export function updatedMap(map: ClusterMap, update: MapUpdate): ClusterMap | undefined {
   const { clusterId, base, revision, goneServers, goneGroups, isEncrypted } = update;
-  const { users, goneUsers = [], removedGroups } = update;
+  const { users, goneUsers = [], removedGroups, desiredReplicas } = update;
   const head = {
     clusterId,
     revision,
     ...(isEncrypted && { isEncrypted }),
+    ...(desiredReplicas !== undefined && { desiredReplicas }),
     ...(removedGroups && { removedGroups }),
   };
   if (base === 0) {

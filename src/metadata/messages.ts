@@ -40,6 +40,8 @@ export type ServerMessage =
       readonly kind: 'report';
       readonly reports: readonly GroupReport[];
       readonly ended: readonly number[];
+      /** In every report while the server is below `min-free-disk`. */
+      readonly isDiskLow?: true;
       /**
        * All held replicas of this server, when one of them has changed. Servers of earlier releases
        * send none.

@@ -89,6 +89,7 @@ export interface MetadataEvents {
   reports(): readonly GroupReport[];
   /** The replicas of this server that do not apply their log. */
   held?(): readonly HeldReplica[];
+  isDiskLow?(): boolean;
   /** The last sample that each replica of this server took of its state. */
   samples?(): readonly ReplicaSample[];
   /** Takes a step of a group that this server leads. `done` is called once. */
@@ -325,6 +326,7 @@ export class Metadata {
       map: () => this.#map,
       reports: () => this.#events.reports(),
       held: () => this.#events.held?.() ?? [],
+      isDiskLow: () => this.#events.isDiskLow?.() ?? false,
       samples: () => this.#events.samples?.() ?? [],
       onMap: (map) => this.#onMap(map),
       onLeaderships: (leaderships) => {
@@ -373,11 +375,10 @@ export class Metadata {
     const { isServing, state, leader } = this.#replicated.standing;
     const leading = isServing ? metadataMember(this.#config.self) : leader;
     if (leading !== undefined) this.#link?.follow(leading);
-    const { clusterId, servers, groups, isEncrypted } = this.#config.map;
-    if (!isServing || state.map.revision > 0 || servers.length === 0) return;
+    const { revision, ...first } = this.#config.map;
+    if (!isServing || state.map.revision > 0 || first.servers.length === 0) return;
     // A cluster that was restored begins with its users.
     const { users } = this.#map;
-    const first = { clusterId, servers, groups, ...(isEncrypted && { isEncrypted }) };
     const map = { ...first, ...(users && { users }) };
     // If this leader is lost, the next one does it.
     this.#replicated.replicate({ steps: [{ kind: 'found', map }] }, () => {});

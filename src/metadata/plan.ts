@@ -5,7 +5,7 @@
 //   placed, running ─▶ addLearner ─▶ promote
 //   leaving, successors vote ─▶ remove ─▶ confirmGone ─▶ unplace
 //
-// Leaderships move only when all is well, so that a transfer never adds to a failure.
+// Leaders are balanced only in a healthy cluster, so that a transfer never adds to a failure.
 
 import type { GroupRecord, PlacedReplica } from '../cluster/index.js';
 import type { MetadataStep } from './changes.js';
@@ -18,6 +18,8 @@ export interface Observed {
   readonly reports: ReadonlyMap<number, GroupReport>;
   /** Whether the server with this number is connected to the leader of the metadata group. */
   readonly isUp: (serverNumber: number) => boolean;
+  /** Whether the server is below `min-free-disk`, so that it refuses writes as a leader. */
+  readonly isDiskLow?: (serverNumber: number) => boolean;
 }
 
 /** The steps for the groups, at most one for each. */
@@ -63,6 +65,25 @@ function groupStep({ group, replicas }: GroupRecord, report: GroupReport): Group
   if (surplus !== undefined) return { group, kind: 'remove', replicaId: surplus, expectedIndex };
   const gone = replicas.find((replica) => replica.role === 'leaving' && !isIn(replica));
   return gone === undefined ? undefined : { group, kind: 'confirmGone', replicaId: gone.replicaId };
+}
+
+/** Moves leaderships from servers that are low on disk space to voters that can take writes. */
+export function planHandovers(
+  { map }: MetadataState,
+  { reports, isUp, isDiskLow }: Observed,
+): GroupStep[] {
+  if (!map.servers.some(({ serverNumber }) => isDiskLow?.(serverNumber))) return [];
+  return map.groups.flatMap(({ group, replicas }): GroupStep[] => {
+    const { leaderId, voters = [], current = [] } = reports.get(group) ?? {};
+    const leader = replicas.find(({ replicaId }) => replicaId === leaderId);
+    if (leader === undefined || !isDiskLow?.(leader.serverNumber)) return [];
+    const fit = replicas
+      .filter(({ serverNumber }) => isUp(serverNumber) && !isDiskLow(serverNumber))
+      .filter(({ role, replicaId }) => role === 'voter' && voters.includes(replicaId))
+      .filter(({ replicaId }) => current.includes(replicaId));
+    if (fit.length === 0) return [];
+    return [{ group, kind: 'transferLeadership', replicaId: fit[group % fit.length]!.replicaId }];
+  });
 }
 
 /** Servers that are being removed and have no replicas left. */
@@ -111,7 +132,7 @@ export function groupsAtOnce({ map }: MetadataState): number {
  * Transfers after which each server leads as many groups as any other, or one more, as far as the
  * places of replicas allow it.
  */
-export function planTransfers(state: MetadataState, { reports }: Observed): GroupStep[] {
+export function planTransfers(state: MetadataState, { reports, isDiskLow }: Observed): GroupStep[] {
   const { map } = state;
   const loads = new Map<number, GroupRecord[]>(
     map.servers.map(({ serverNumber }) => [serverNumber, []]),
@@ -122,7 +143,9 @@ export function planTransfers(state: MetadataState, { reports }: Observed): Grou
     if (leader !== undefined) loads.get(leader.serverNumber)?.push(record);
   }
   function* targetsOf({ replicas }: GroupRecord): Iterable<number> {
-    for (const { role, serverNumber } of replicas) if (role === 'voter') yield serverNumber;
+    for (const { role, serverNumber } of replicas) {
+      if (role === 'voter' && !isDiskLow?.(serverNumber)) yield serverNumber;
+    }
   }
   const moves = levelOut(loads, targetsOf, undefined, groupsAtOnce(state));
   // A group may have been moved twice within the plan. Only its last target counts.

@@ -9,10 +9,11 @@ import type { GroupRecord, ServerRecord } from '../cluster/index.js';
 import { replicasPerServerMax, slotsOf } from '../cluster/index.js';
 import type { MetadataChange, MetadataStep, RefusalCode } from './changes.js';
 import { fitsMessage } from './channel.js';
-import { slotMovesVersion, usersVersion } from './least-version.js';
+import { repairVersion, slotMovesVersion, usersVersion } from './least-version.js';
 import { type MetadataState, publishedMap } from './metadata-state.js';
 import { Placement } from './placement.js';
 import { evenMoves } from './rebalance.js';
+import { planReplacement } from './replace-server.js';
 import type { GroupSlots } from './slot-plan.js';
 import { evenSlots, shareSlots, vacateGroups } from './slot-shares.js';
 import { hasRoomForUsers, tooManyUsers, type UsersStep } from './users-step.js';
@@ -42,6 +43,8 @@ export type ClusterRequest =
   | { readonly kind: 'removeServer'; readonly server: number }
   /** Moves its replicas to other servers. It gets none until that is taken back. */
   | { readonly kind: 'drainServer'; readonly server: number; readonly isDrained: boolean }
+  /** Sets `desiredReplicas`. */
+  | { readonly kind: 'setReplicas'; readonly replicas: number }
   /** Moves replicas to servers that have fewer. */
   | { readonly kind: 'rebalance' }
   /** Has slots move to a group, wherever they are. */
@@ -63,7 +66,13 @@ export type ClusterRequest =
   /** Tells what a change would move, and makes none. */
   | { readonly kind: 'preview'; readonly request: ClusterRequest }
   /** Sent by a new server. `wallMs` is its clock, in milliseconds since the epoch. */
-  | { readonly kind: 'join'; readonly server: ServerRecord; readonly wallMs: number }
+  | {
+      readonly kind: 'join';
+      readonly server: ServerRecord;
+      readonly wallMs: number;
+      /** The number of a dead server whose replicas it takes over. */
+      readonly replaces?: number;
+    }
   /** Sent by a server before a replica takes part for the first time: see the step `born`. */
   | {
       readonly kind: 'born';
@@ -96,11 +105,21 @@ const firstRequests: readonly ClusterRequest['kind'][] = [
 ];
 
 /** The first apply version whose servers know the request. */
-export function versionOf({ kind }: ClusterRequest): number {
+export function versionOf(request: ClusterRequest): number {
+  const { kind } = request;
+  if (kind === 'setReplicas' || replacedBy(request) !== undefined) return repairVersion;
   if (kind === 'changeUsers') return usersVersion;
   if (kind === 'leaveOut') return leaveOutVersion;
   return firstRequests.includes(kind) ? 1 : slotMovesVersion;
 }
+
+/** The number of the server that the request replaces, if it does. */
+export function replacedBy(request: ClusterRequest): number | undefined {
+  return request.kind === 'join' ? request.replaces : undefined;
+}
+
+/** More voters than this slow down writes without a useful gain in availability. */
+const desiredReplicasMax = 9;
 
 /** Others add a replica or so. */
 const growing: readonly ClusterRequest['kind'][] = ['create', 'addGroup', 'join'];
@@ -133,7 +152,8 @@ export function planRequest(
     return { refusal: 'the map of the cluster would be too large to be sent to its servers' };
   }
   // A request without choices fits any revision, and many servers may send one at once.
-  const isPlain = ['join', 'born', 'changeUsers'].includes(request.kind);
+  const isPlain =
+    ['join', 'born', 'changeUsers'].includes(request.kind) && replacedBy(request) === undefined;
   return { change: isPlain ? { steps } : { expectedRevision: state.map.revision, steps } };
 }
 
@@ -200,7 +220,11 @@ class RequestPlanner {
         return [{ kind: 'leaveOut', group, record: { index, position } }];
       }
       case 'join':
-        return [{ kind: 'addServer', server: request.server }];
+        if (request.replaces === undefined) return [{ kind: 'addServer', server: request.server }];
+        return planReplacement(this.#state, request.replaces, request.server, this.#newReplicaId);
+      case 'setReplicas':
+        if (request.replicas <= desiredReplicasMax) return [request];
+        return `give a number of replicas from 1 to ${desiredReplicasMax}, or 0 for no repair`;
       case 'born':
       case 'changeUsers':
         return [request];

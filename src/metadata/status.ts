@@ -1,7 +1,7 @@
 // The state of the cluster for operators: what should be, beside what is.
 
 import type { SlotRange } from '../../sqlite-sm/index.js';
-import type { GroupRecord, StateDifference } from '../cluster/index.js';
+import type { GroupRecord, Redundancy, StateDifference } from '../cluster/index.js';
 import type { GroupReport, LongLoan, SlotProgress } from './group-report.js';
 import type { HeldReplica } from './held-replicas.js';
 import type { MetadataState } from './metadata-state.js';
@@ -22,6 +22,10 @@ export interface ClusterStatus {
   readonly areMovesPaused?: true;
   /** Servers connect to each other with encryption only. */
   readonly isEncrypted?: true;
+  /** The number of voters that repair maintains in each group. Left out when repair is off. */
+  readonly desiredReplicas?: number;
+  /** Left out while the metadata group has no leader. */
+  readonly redundancy?: Redundancy;
 }
 
 export interface SlotMoveStatus extends SlotMove {
@@ -46,6 +50,8 @@ export interface ServerStatus {
   readonly version?: string;
   /** It has no replicas, and gets none. */
   readonly isDrained?: true;
+  /** It is below `min-free-disk`. */
+  readonly isDiskLow?: true;
 }
 
 export interface GroupStatus {
@@ -91,6 +97,7 @@ export interface StatusFacts {
   /** Left out: none are known. */
   readonly differing?: readonly StateDifference[];
   readonly isUp: (serverNumber: number) => boolean;
+  readonly isDiskLow?: (serverNumber: number) => boolean;
   /** The version of the program that the server runs, as far as it is known. */
   readonly versionOf: (serverNumber: number) => string | undefined;
   /** The leader of a group without a report; undefined when none is known. */
@@ -101,7 +108,7 @@ export function clusterStatus(facts: StatusFacts): ClusterStatus {
   const { state, isCurrent, directory } = facts;
   const { drainedServers = [], areMovesPaused } = state;
   const moves = slotMoves(state).map((move) => moveStatus(move, facts));
-  const { clusterId, revision, servers, isEncrypted } = state.map;
+  const { clusterId, revision, servers, isEncrypted, desiredReplicas = 0 } = state.map;
   const groups = state.map.groups.map((record) => groupStatus(record, facts));
   const counts = new Map(
     servers.map(({ serverNumber }) => [serverNumber, { replicas: 0, leads: 0 }]),
@@ -127,11 +134,13 @@ export function clusterStatus(facts: StatusFacts): ClusterStatus {
       ...counts.get(serverNumber)!,
       ...versionOf(serverNumber, facts),
       ...(drainedServers.includes(serverNumber) && { isDrained: true }),
+      ...(facts.isDiskLow?.(serverNumber) && { isDiskLow: true }),
     })),
     groups,
     ...(moves.length > 0 && { moves }),
     ...(areMovesPaused && { areMovesPaused }),
     ...(isEncrypted && { isEncrypted }),
+    ...(desiredReplicas > 0 && { desiredReplicas }),
   };
 }
 

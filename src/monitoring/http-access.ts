@@ -52,7 +52,7 @@ export function userOf(sender: Sender, rules: AccessRules): KnownUser | HttpAnsw
   // A browser asks for another name only after 401.
   return sender.authorization === undefined
     ? logIn
-    : textAnswer(403, 'this user may not run INFO, which metrics and the page need');
+    : textAnswer(403, 'this user may not run INFO, which metrics and the dashboard need');
 }
 
 function identify({ authorization, certificateName }: Sender, rules: AccessRules) {

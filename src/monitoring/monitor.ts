@@ -16,7 +16,7 @@ import { HttpPort } from './http-port.js';
 import { LoopWatch } from './loop-watch.js';
 import { ownVitals } from './own-vitals.js';
 import { paced } from './paced.js';
-import { Page, type PageSources } from './page/index.js';
+import { History, Page, type PageSources } from './page/index.js';
 import { type Readiness, readinessOf, type ServerState } from './readiness.js';
 import { answerRequest, type Routes } from './routes.js';
 import { rulesOf, senderOf } from './sender.js';
@@ -34,7 +34,11 @@ export interface MonitorOptions {
 /** The parts of a server that has started. */
 export interface Monitored extends Pick<PageSources, 'view' | 'messages'> {
   readonly proxy: MeasuredPort & { readonly context: ServerContext };
-  readonly replicas: { readonly ports: readonly MeasuredPort[]; standings(): readonly Standing[] };
+  readonly replicas: {
+    readonly ports: readonly MeasuredPort[];
+    readonly isDiskLow: boolean;
+    standings(): readonly Standing[];
+  };
   readonly metadata: { readonly leaderId: string | undefined };
 }
 
@@ -47,6 +51,7 @@ export class Monitor {
   readonly #loop = new LoopWatch(nodeTimers, monotonicMs);
   readonly #collector: Collector;
   readonly #metrics = paced(() => this.#makeMetrics(), { monotonicMs, sleep });
+  readonly #past = paced(() => this.#makeHistory(), { monotonicMs, sleep });
   /** For a server where no replica votes: its proxy is of use while it hears of the cluster. */
   readonly #ofMetadata = new StandingWatch();
   #cancelLooks: (() => void) | undefined;
@@ -54,6 +59,7 @@ export class Monitor {
   #wasReady = false;
   #monitored: Monitored | undefined;
   #page: Page | undefined;
+  #history: History | undefined;
   #port: HttpPort | undefined;
   #cancelRetry: (() => void) | undefined;
   #isClosed = false;
@@ -113,7 +119,7 @@ export class Monitor {
     this.#phase = 'running';
     const { topology, cluster } = monitored.proxy.context;
     // Also without an HTTP port: the pages of other servers ask this one.
-    this.#page = new Page({
+    const sources = {
       server: topology.self.serverNumber,
       view: monitored.view,
       cluster,
@@ -121,7 +127,9 @@ export class Monitor {
       vitals: () => this.vitals(),
       monotonicMs,
       timers: nodeTimers,
-    });
+    };
+    this.#page = new Page(sources);
+    this.#history = new History(sources);
     this.#cancelLooks = nodeTimers.every(lookMs, () => {
       const hasLeader = monitored.metadata.leaderId !== undefined;
       const sight = { hasLeader, lagEntries: 0, isLoading: false, isHeld: false };
@@ -133,6 +141,7 @@ export class Monitor {
   detach(): void {
     this.#phase = 'stopping';
     this.#page?.stop();
+    this.#history?.stop();
   }
 
   close(): void {
@@ -161,6 +170,24 @@ export class Monitor {
     return readiness;
   }
 
+  #healthHeaders(): Record<string, string> {
+    if (this.#phase !== 'running') return {};
+    const { proxy, replicas } = this.#monitored!;
+    const redundancy = proxy.context.redundancy?.();
+    const warnings: string[] = [];
+    if (redundancy?.degradedGroups.length) warnings.push('reduced redundancy');
+    if (replicas.isDiskLow) warnings.push('low disk space');
+    return {
+      ...(redundancy && { 'holt-failures-tolerated': `${redundancy.failuresTolerated}` }),
+      ...(warnings.length > 0 && { 'holt-warning': warnings.join(', ') }),
+    };
+  }
+
+  async #makeHistory(): Promise<HttpAnswer> {
+    const body = JSON.stringify(await this.#history!.gather());
+    return { status: 200, type: 'application/json', body };
+  }
+
   async #makeMetrics(): Promise<HttpAnswer> {
     const { totals } = await this.#collector.collect(false);
     await nextTurn();
@@ -172,13 +199,17 @@ export class Monitor {
       isLocal: this.#isLocal,
       ownNames: this.#options.ownNames.map((name) => name.toLowerCase()),
       readiness: () => this.#readiness(),
+      healthHeaders: () => this.#healthHeaders(),
       served: () =>
         this.#phase !== 'running'
           ? undefined
           : {
               rules: rulesOf(this.#monitored!.proxy.context, request),
               metrics: this.#metrics,
-              page: (path, mayReadKeys) => this.#page!.answer(path, mayReadKeys),
+              page: (path, mayReadKeys) =>
+                path === '/page/history.json'
+                  ? this.#past()
+                  : this.#page!.answer(path, mayReadKeys),
             },
     };
     try {
@@ -186,8 +217,8 @@ export class Monitor {
       return await answerRequest({ method, target, headers, sender: senderOf(request) }, routes);
     } catch (err) {
       // Looking at a server must not end it. Nothing was changed, so it can go on.
-      this.#options.log.error({ err }, 'cannot answer at the HTTP port: a mistake of ours');
-      return textAnswer(500, 'a mistake of ours: the log of the server has it');
+      this.#options.log.error({ err }, 'cannot answer at the HTTP port: internal error');
+      return textAnswer(500, 'internal error: see the server log');
     }
   }
 }

@@ -25,6 +25,8 @@ export interface Routes {
   /** The names of this server, in lower case. */
   readonly ownNames: readonly string[];
   readonly readiness: () => Readiness;
+  /** Headers for `/readyz`, with what deserves attention and leaves the server ready. */
+  readonly healthHeaders?: () => Readonly<Record<string, string>>;
   /** Undefined while the server starts or stops. */
   readonly served: () => Served | undefined;
 }
@@ -54,7 +56,7 @@ export async function answerRequest(request: HttpRequest, routes: Routes): Promi
     if (routes.isLocal && !isNameSafe) return otherHost;
     if (path === '/livez') return textAnswer(200, 'ok');
     const { isReady, word } = routes.readiness();
-    return textAnswer(isReady ? 200 : 503, word);
+    return textAnswer(isReady ? 200 : 503, word, routes.healthHeaders?.());
   }
   const served = routes.served();
   if (served === undefined) return textAnswer(503, routes.readiness().word, { 'retry-after': '1' });

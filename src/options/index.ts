@@ -8,8 +8,9 @@ export {
   networkOn,
   parseBind,
 } from './bind-addresses.js';
-export { canonicalHost, isLoopback } from './host.js';
+export { canonicalHost, isLoopback, isUnspecified } from './host.js';
 export { type MemoryShares, memoryShares, memorySharesOf } from './memory-shares.js';
+export { defaultText, topicOf } from './option-text.js';
 export {
   fieldOf,
   limits,
@@ -23,6 +24,6 @@ export {
   variableOf,
 } from './options.js';
 export { outputLimitsOf } from './output-limits.js';
-export { redisParameters } from './redis-parameters.js';
+export { olderNames, redisLogLevels, redisParameters } from './redis-parameters.js';
 export { checkFor, type PortParameters, Settings, type SettingsChange } from './settings.js';
 export { tlsObstacleOf } from './tls-options.js';

@@ -61,36 +61,39 @@ export const serverOptionTable = {
     default: '',
     isRequired: true,
     meaning: "The server's directory, created by `holt init`",
-    redisDiffers: 'there it can be changed while the server runs',
+    redisDiffers: 'Redis can change it at runtime',
   },
   join: {
     type: 'text',
     default: '',
-    meaning:
-      'host:port of any server of a running cluster. A new or empty directory becomes that of a' +
-      ' new server of this cluster, on which replicas can be placed (`holt cluster`)',
+    meaning: 'host:port of any server of the cluster that a new, empty directory joins',
   },
   'join-as': {
     type: 'text',
     default: '',
-    meaning:
-      'With `join`: the host and base port at which the other servers reach this one. A ' +
-      'directory called server-N makes it server N; otherwise it gets the next number',
+    meaning: 'With `join`: the host and base port at which other servers reach this one',
   },
   'join-wait': {
     type: 'choice',
     default: 'no',
     choices: ['no', 'yes'],
     meaning:
-      'With `join`: whether a new server that cannot join yet waits and tries again, instead of ' +
-      'ending. Meanwhile `holt cluster init` can make it the first server of a new cluster',
+      'Whether a new server retries a failed join instead of exiting. Meanwhile `holt cluster' +
+      ' init` can make it the first server',
+  },
+  replace: {
+    type: 'integer',
+    default: 0,
+    min: 0,
+    max: intMax,
+    meaning:
+      'With `join` and an empty directory: the number of a dead server. This server takes over ' +
+      'its replicas and may reuse its address; 0: none',
   },
   zone: {
     type: 'text',
     default: '',
-    meaning:
-      'With `join`: what may fail together with this server, such as a rack or a data centre. ' +
-      'Replicas of a group go to servers of different zones',
+    meaning: 'The failure domain of a new server, such as its rack. Replicas are spread over zones',
   },
   'replace-after': {
     type: 'integer',
@@ -100,34 +103,30 @@ export const serverOptionTable = {
     max: intMax,
     isMutable: true,
     meaning:
-      'When a server has been gone for this long, its replicas are built on others that have ' +
-      'room; 0: never. The server that leads the metadata group decides, so give all the same',
+      'Rebuilds the replicas of a server elsewhere when it has been down this long; 0: never.' +
+      ' Use the same value on all servers',
   },
   bind: {
     type: 'text',
     default: '127.0.0.1',
     isList: true,
     meaning:
-      'Addresses to listen on, for clients and other servers, separated by blanks. `*` stands ' +
-      'for all IPv4 and `::*` for all IPv6 addresses; an address after `-` may be missing. ' +
-      'Addresses other than loopback need a password (`requirepass`) and a bus secret',
-    redisDiffers: 'there it can be changed while the server runs',
+      'Listen addresses, separated by spaces. `*` means all IPv4 and `::*` all IPv6 ' +
+      'addresses; `-` marks an optional one. Beyond loopback, a password and a bus secret are' +
+      ' required',
+    redisDiffers: 'Redis can change it at runtime',
   },
   'announce-host': {
     type: 'host',
     default: '',
-    meaning:
-      'The host that clients are told for this server, in MOVED and CLUSTER replies; empty: the' +
-      ' one given to `holt init`',
+    meaning: "This server's host in MOVED and CLUSTER replies; empty: the one it was created with",
   },
   'announce-base-port': {
     type: 'integer',
     default: 0,
     min: 0,
     max: 55_000,
-    meaning:
-      'The base port that clients are told for this server. Its replicas follow at the same ' +
-      'distance as on the server itself; 0: the one given to `holt init`',
+    meaning: 'The same for its base port. Replica ports keep their offsets',
   },
   'sentinel-names': {
     type: 'text',
@@ -135,8 +134,8 @@ export const serverOptionTable = {
     isList: true,
     isMutable: true,
     meaning:
-      'The names under which clients of Redis Sentinel ask a base port for their master, ' +
-      'separated by blanks; empty: base ports do not answer them. Give all servers the same',
+      'Master names for Sentinel clients, separated by spaces; empty: no Sentinel support. ' +
+      'Use the same on all servers',
   },
   'sentinel-auth': {
     type: 'choice',
@@ -162,8 +161,8 @@ export const serverOptionTable = {
     isMutable: true,
     isSecret: true,
     meaning:
-      'Password for clients; empty: none. A change applies to new connections. When the cluster ' +
-      'has users, this is the password of `default` at all servers, and the option counts no more',
+      'Password for new client connections; empty: none. Once the cluster has users, it is ' +
+      'ignored at startup, and CONFIG SET changes the password of `default`',
   },
   'requirepass-file': {
     type: 'text',
@@ -173,9 +172,7 @@ export const serverOptionTable = {
   aclfile: {
     type: 'text',
     default: '',
-    meaning:
-      'File with users, a line for each as in ACL LIST, for ACL LOAD. A cluster that has no ' +
-      'users yet gets those of the file when the server starts',
+    meaning: 'File of users for ACL LOAD. A cluster without users loads it at startup',
     redisDiffers: 'ACL SAVE writes no file, because the servers keep the users',
   },
   'bus-secret': {
@@ -183,8 +180,7 @@ export const serverOptionTable = {
     default: '',
     isSecret: true,
     isHidden: true,
-    meaning:
-      'Secret by which the servers of a cluster recognize each other, the same on all of them',
+    meaning: 'Shared secret with which servers authenticate each other',
   },
   'bus-secret-file': {
     type: 'text',
@@ -198,63 +194,55 @@ export const serverOptionTable = {
     default: 'optional',
     choices: ['off', 'optional', 'required'],
     isMutable: true,
-    meaning:
-      'With a certificate (`tls-cert-file`), whether the connections of clients are encrypted: ' +
-      'none, those that begin with TLS, or all, so that others are refused',
+    meaning: 'Whether clients cannot, may or must use TLS. It needs `tls-cert-file`',
   },
   'tls-cert-file': {
     type: 'text',
     default: '',
     meaning:
-      'File with the certificate of this server, and behind it those between it and its ' +
-      'authority, in PEM. It is read again when it changes, as all files of certificates',
-    redisDiffers: 'there it can be changed while the server runs',
+      'PEM file with the server certificate, followed by the intermediate certificates. All ' +
+      'certificate files are reloaded when they change',
+    redisDiffers: 'Redis can change it at runtime',
   },
   'tls-key-file': {
     type: 'text',
     default: '',
     meaning: 'File with the private key of the certificate, in PEM',
-    redisDiffers: 'there it can be changed while the server runs',
+    redisDiffers: 'Redis can change it at runtime',
   },
   'tls-key-file-pass': {
     type: 'text',
     default: '',
     isSecret: true,
     isHidden: true,
-    meaning: 'Password of the file with the key',
+    meaning: 'Passphrase of the private key',
   },
   'tls-ca-cert-file': {
     type: 'text',
     default: '',
-    meaning:
-      'File with the certificates of the authorities that the certificates of clients and of ' +
-      'other servers come from, in PEM',
-    redisDiffers: 'there it can be changed while the server runs',
+    meaning: 'PEM file with the trusted CA certificates',
+    redisDiffers: 'Redis can change it at runtime',
   },
   'tls-auth-clients': {
     type: 'choice',
     default: 'yes',
     choices: ['yes', 'no', 'optional'],
     isMutable: true,
-    meaning:
-      'Whether a client with TLS needs a certificate from `tls-ca-cert-file`. `optional`: it ' +
-      'may come without one, but not with a wrong one',
+    meaning: 'Whether TLS clients need a certificate. `optional`: it is verified if they send one',
   },
   'tls-auth-clients-user': {
     type: 'choice',
     default: 'off',
     choices: ['off', 'CN'],
     isMutable: true,
-    meaning:
-      "`CN`: a client is the user whom its certificate names (the subject's common name), " +
-      'without a password',
+    meaning: '`CN`: a client certificate logs in as the user in its common name',
   },
   'tls-protocols': {
     type: 'text',
     default: 'TLSv1.2 TLSv1.3',
     isList: true,
     meaning: 'Versions of TLS that clients may use: `TLSv1.2`, `TLSv1.3` or both',
-    redisDiffers: 'older versions are not possible, and it can be changed while the server runs',
+    redisDiffers: 'Redis also allows older versions, and changes at runtime',
   },
   'tls-ciphers': {
     type: 'text',
@@ -262,28 +250,28 @@ export const serverOptionTable = {
     meaning:
       'Ciphers for TLS 1.2, as OpenSSL names them, separated by colons; empty: those that ' +
       'Node.js considers safe',
-    redisDiffers: 'there it can be changed while the server runs',
+    redisDiffers: 'Redis can change it at runtime',
   },
   'tls-ciphersuites': {
     type: 'text',
     default: '',
     meaning: 'The same for TLS 1.3',
-    redisDiffers: 'there it can be changed while the server runs',
+    redisDiffers: 'Redis can change it at runtime',
   },
   'http-port': {
     type: 'integer',
     default: 0,
     min: 0,
     max: 65_535,
-    meaning: 'Port for metrics, health checks and the page (docs/monitoring.md); 0: none',
+    meaning: 'Port for metrics, health checks and the dashboard; 0: none',
   },
   'http-bind': {
     type: 'text',
     default: '127.0.0.1',
     isList: true,
     meaning:
-      'Addresses on which that port listens, written as in `bind`. Beyond loopback all but ' +
-      'the health checks needs a user, and TLS if the server has a certificate',
+      'Listen addresses of the HTTP port, as in `bind`. Beyond loopback, only health checks ' +
+      'work without authentication',
   },
   maxclients: {
     type: 'integer',
@@ -291,10 +279,8 @@ export const serverOptionTable = {
     min: 1,
     max: 1_000_000,
     isMutable: true,
-    meaning:
-      'Client connections at all ports of the server together. Further ones get an error and ' +
-      'are closed. The limit is lower where a process may not open so many files (`ulimit -n`)',
-    whyDefault: 'ten thousand clients, and room for those that reconnect at the same time',
+    meaning: 'Maximum client connections on all ports together. The open file limit may lower it',
+    whyDefault: 'ten thousand clients, plus some that are reconnecting',
   },
   timeout: {
     type: 'integer',
@@ -303,7 +289,7 @@ export const serverOptionTable = {
     min: 0,
     max: intMax,
     isMutable: true,
-    meaning: 'A connection on which a client sends nothing for this long is closed; 0: never',
+    meaning: 'Closes connections that are idle this long; 0: never',
   },
   'tcp-keepalive': {
     type: 'integer',
@@ -312,9 +298,7 @@ export const serverOptionTable = {
     min: 0,
     max: intMax,
     isMutable: true,
-    meaning:
-      'Time without traffic after which the kernel checks whether the client still exists, for ' +
-      'new connections; 0: never',
+    meaning: 'Idle time before TCP keepalive probes, for new connections; 0: none',
   },
   'client-output-buffer-limit': {
     type: 'outputLimits',
@@ -322,19 +306,16 @@ export const serverOptionTable = {
     isList: true,
     isMutable: true,
     meaning:
-      'A subscriber is cut off when it leaves too many bytes of messages unread. ' +
-      'Behind `pubsub` stand the limit at which that happens at once, a lower one, ' +
-      'and the seconds for which it may be exceeded; 0: no limit',
-    redisDiffers: 'only the class `pubsub` has an effect; other clients may leave 256 MiB unread',
+      'Disconnects slow subscribers. `pubsub` is followed by a hard limit, a soft limit, and ' +
+      'the seconds allowed above the soft limit; 0: no limit',
+    redisDiffers: 'Only the class `pubsub` has an effect; other clients may leave 256 MiB unread',
   },
   'notify-keyspace-events': {
     type: 'eventClasses',
     default: '',
     isMutable: true,
-    meaning:
-      'Which changes of keys are published, by the letters of Redis, as in `KEA`: `K` to the ' +
-      'channels `__keyspace@…`, `E` to `__keyevent@…`, `A` all kinds of changes; empty: none',
-    redisDiffers: 'a base port tells of the keys of all groups',
+    meaning: 'The classes of keyspace events to publish, as in Redis; empty: none',
+    redisDiffers: 'A base port reports the keys of all groups',
   },
   'tracking-table-max-keys': {
     type: 'integer',
@@ -343,8 +324,8 @@ export const serverOptionTable = {
     max: Number.MAX_SAFE_INTEGER,
     isMutable: true,
     meaning:
-      'The number of keys that a port remembers for CLIENT TRACKING. ' +
-      'Beyond it, clients are told to forget the oldest ones; 0: no limit',
+      'Keys tracked per port for CLIENT TRACKING. Beyond this, the oldest are invalidated; 0:' +
+      ' no limit',
   },
   'slowlog-log-slower-than': {
     type: 'integer',
@@ -392,8 +373,7 @@ export const serverOptionTable = {
     unit: 'ms',
     min: 100,
     max: 60_000,
-    meaning:
-      'A follower that hears from no leader for one to two times this long starts an election',
+    meaning: 'A follower starts an election after one to two times this long without a leader',
     whyDefault: 'a pause of some hundred milliseconds must not cause an election',
   },
   'heartbeat-period-ms': {
@@ -422,24 +402,17 @@ export const serverOptionTable = {
     unit: 'ms',
     min: 10,
     max: 60_000,
-    meaning:
-      'How long a read after READONLY waits at a follower before the client is sent to the ' +
-      'leader',
-    whyDefault:
-      'a lost question to the leader is repeated within this time, and a leader that is silent ' +
-      'for longer is about to be replaced',
+    meaning: 'How long a follower read waits before it is redirected to the leader',
+    whyDefault: 'enough to resend a lost request to the leader',
   },
   'read-mode': {
     type: 'choice',
     default: 'readindex',
     choices: ['readindex', 'lease'],
     meaning:
-      'How a leader confirms before a read that it still leads. `readindex` asks a majority. ' +
-      '`lease` relies on a majority that answered a moment ago, and that elects no other leader' +
-      ' for an election timeout. Use `lease` on all servers or on none, and only where ' +
-      'monotonic clocks differ by less than a tenth and never stop, as they do in a virtual ' +
-      'machine that is paused or moved',
-    whyDefault: 'it does not depend on clocks, and many reads share one question',
+      '`readindex` confirms leadership with a majority for each batch of reads. `lease` ' +
+      'relies on clocks instead: read docs/reads.md first',
+    whyDefault: 'it does not depend on clocks',
   },
   'max-segment-file-size': {
     type: 'memory',
@@ -447,7 +420,7 @@ export const serverOptionTable = {
     unit: 'bytes',
     min: MiB,
     max: 1024 * MiB,
-    meaning: 'The size of a file of the Raft log at which the next one is started',
+    meaning: 'The size of a segment of the Raft log',
   },
   'snapshot-min-log-size': {
     type: 'memory',
@@ -485,9 +458,7 @@ export const serverOptionTable = {
   'backup-dir': {
     type: 'text',
     default: '',
-    meaning:
-      'Directory for the backups of the whole cluster that this server takes by itself ' +
-      '(docs/backup.md). Several servers may share one',
+    meaning: 'Directory for scheduled backups of the whole cluster. Servers may share one',
   },
   'backup-every': {
     type: 'integer',
@@ -518,7 +489,7 @@ export const serverOptionTable = {
     unit: 's',
     min: 1,
     max: 604_800,
-    meaning: 'After this long `backup-hook` is killed, and has failed',
+    meaning: '`backup-hook` is killed after this long',
   },
   'min-free-disk': {
     type: 'memory',
@@ -528,8 +499,8 @@ export const serverOptionTable = {
     max: 1024 * 1024 * MiB,
     isMutable: true,
     meaning:
-      'While less than this is free on its disk, a leader answers MISCONF to writes that need ' +
-      'space. It accepts them again when an eighth more is free; 0: never',
+      'Below this much free space, a server transfers its leaderships, or else refuses writes' +
+      ' with MISCONF; 0: never',
     whyDefault:
       'enough for some seconds of writes at full speed, and then for deletes and a snapshot',
   },
@@ -541,8 +512,8 @@ export const serverOptionTable = {
     max: 1024 * 1024 * MiB,
     isMutable: true,
     meaning:
-      'The most that a group sends in a second when its slots move to other groups; 0: no limit. ' +
-      'What clients change meanwhile is sent in addition',
+      'Maximum bytes per second that a group sends in slot moves, not counting concurrent ' +
+      'writes; 0: no limit',
     whyDefault: 'the move is over sooner, but busy clients keep only a third of their throughput',
   },
   'value-memory': {
@@ -566,20 +537,16 @@ export const serverOptionTable = {
     max: Number.MAX_SAFE_INTEGER,
     isMutable: true,
     meaning:
-      'The most that the keys and values of all replicas of a server may take together, with ' +
-      'those that are on its disk only. Beyond it, keys are evicted or writes are refused; ' +
-      '0: no limit. For a group, the lowest limit of its servers counts (docs/cache.md)',
-    redisDiffers: 'there it includes the memory for clients and the process',
+      "Limit on a server's keys and values, including those only on disk. Beyond it, keys are" +
+      ' evicted or writes refused; 0: no limit',
+    redisDiffers: 'Redis also counts the memory of clients and the process',
   },
   'maxmemory-policy': {
     type: 'choice',
     default: 'noeviction',
     choices: evictionPolicies,
     isMutable: true,
-    meaning:
-      'Which keys are evicted at `maxmemory`: any (`allkeys`) or those with an expiry ' +
-      '(`volatile`), first those that were not used for long (`lru`), are seldom used (`lfu`) ' +
-      'or expire soon (`ttl`). `noeviction`: none, and writes that need memory are refused',
+    meaning: 'Which keys are evicted at `maxmemory` (docs/cache.md)',
   },
   'maxmemory-samples': {
     type: 'integer',
@@ -595,9 +562,7 @@ export const serverOptionTable = {
     min: 0,
     max: intMax,
     isMutable: true,
-    meaning:
-      'With an `lfu` policy: ' +
-      'the higher this is, the slower the OBJECT FREQ of a key rises with its uses',
+    meaning: 'Higher values make the LFU counter grow more slowly',
   },
   'lfu-decay-time': {
     type: 'integer',
@@ -605,9 +570,7 @@ export const serverOptionTable = {
     min: 0,
     max: intMax,
     isMutable: true,
-    meaning:
-      'With an `lfu` policy: what OBJECT FREQ shows of a key falls by 1 after so many minutes ' +
-      'without a use; 0: it never falls',
+    meaning: 'Idle minutes after which the LFU counter drops by 1; 0: never',
   },
   'log-level': {
     type: 'choice',

@@ -250,6 +250,11 @@ export class ClusterProxy {
       groupSnapshots: snapshots,
       scripts: () => keyspaces.scripts,
       clusterCounts: () => clusterCounts(view),
+      redundancy: () => {
+        const { redundancy } = view.troubles;
+        const isStale = this.#config.leaders.metadataLeader() === undefined;
+        return redundancy && isStale ? { ...redundancy, failuresTolerated: 0 } : redundancy;
+      },
       links: this.#gate.links,
       crossing: this.#gate.links.crossing.counts,
       sentinel: this.#sentinel,

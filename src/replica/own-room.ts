@@ -73,7 +73,7 @@ export class OwnRoom {
   #onDiskChange(isLow: boolean, bytes: number): void {
     const { log, settings } = this.#options;
     const figures = { freeBytes: bytes, minFreeDisk: settings.minFreeDisk };
-    if (isLow) log.warn(figures, 'the disk is nearly full: writes that need room are refused');
-    else log.info(figures, 'there is room on the disk again: writes are taken');
+    if (isLow) log.warn(figures, 'the disk is nearly full: writes that need space are refused');
+    else log.info(figures, 'the disk has free space again: writes are accepted');
   }
 }

@@ -310,6 +310,10 @@ export class Replica {
     return report && { ...report, ...rounds.longLoans, applyVersion: machine.applyVersion };
   }
 
+  get isDiskLow(): boolean {
+    return this.#parts.ownRoom.disk.isLow;
+  }
+
   /** For the metadata group; undefined while the log is applied. */
   get held(): HeldReplica | undefined {
     const { config, log, node, guard } = this.#parts;

@@ -24,7 +24,7 @@ import { VoterMemory } from './voter-memory.js';
 export interface RoomWatchOptions {
   readonly own: OwnRoom;
   /** Read for each use, because CONFIG SET changes them. */
-  readonly settings: Readonly<Pick<ServerOptions, 'maxmemorySamples'>>;
+  readonly settings: Readonly<Pick<ServerOptions, 'maxmemorySamples' | 'maxSegmentFileSize'>>;
   readonly node: Pick<
     RaftNode,
     'isLeader' | 'lagEntries' | 'removeSpares' | 'snapshotStatus' | 'status' | 'takeSnapshot'
@@ -52,6 +52,10 @@ export class RoomWatch {
   readonly #eviction: Eviction;
   readonly #backpressure: Backpressure;
   #cancels: readonly (() => void)[] = [];
+  /** The log that the last forced snapshot has left. Another one would not free it either. */
+  #residueBytes = 0;
+  /** The index of the newest snapshot when one was forced, until that has replaced it. */
+  #forcedAfter: number | undefined;
 
   constructor(options: RoomWatchOptions) {
     this.#options = options;
@@ -120,15 +124,29 @@ export class RoomWatch {
 
   /** The new snapshot replaces the last one and the log behind it. */
   #makeRoom(): void {
-    const { own, node, machine, snapshots } = this.#options;
-    if (!own.disk.isLow) return;
+    const { own, node, machine, snapshots, settings } = this.#options;
+    if (!own.disk.isLow) {
+      this.#forcedAfter = undefined;
+      this.#residueBytes = 0;
+      return;
+    }
     node.removeSpares();
     const { newest } = snapshots;
     const isNew = newest?.manifest.index === machine.appliedIndex;
     if (isNew || node.snapshotStatus.isTaking) return;
     const newestBytes = newest === undefined ? 0 : snapshotBytes(newest.manifest);
-    const replacedBytes = newestBytes + node.status().logBytes;
-    if (2 * own.liveBytes < replacedBytes) node.takeSnapshot(() => {});
+    const index = newest?.manifest.index ?? 0;
+    const { logBytes } = node.status();
+    if (this.#forcedAfter !== undefined && index > this.#forcedAfter) {
+      this.#forcedAfter = undefined;
+      this.#residueBytes = logBytes;
+    }
+    // Only whole segments are freed.
+    const grownBytes = logBytes - this.#residueBytes;
+    const isTooSoon = this.#residueBytes > 0 && grownBytes < settings.maxSegmentFileSize;
+    if (2 * own.liveBytes >= newestBytes + (isTooSoon ? 0 : grownBytes)) return;
+    this.#forcedAfter = index;
+    node.takeSnapshot(() => {});
   }
 
   #onVoterMemory(server: number | undefined, memory: MemoryUse | undefined): void {

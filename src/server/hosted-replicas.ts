@@ -158,6 +158,10 @@ export class HostedReplicas {
     return [...this.#replicas.values()].flatMap((replica) => replica.held ?? []);
   }
 
+  get isDiskLow(): boolean {
+    return [...this.#replicas.values()].some((replica) => replica.isDiskLow);
+  }
+
   /** One of the replicas here knows a leader of its group. */
   get isAnyLed(): boolean {
     return [...this.#replicas.values()].some((replica) => replica.isLed);

@@ -59,6 +59,8 @@ export interface Identity {
   readonly groups: readonly FirstGroup[];
   /** As in the first map. The clusters of earlier releases began without it. */
   readonly isEncrypted?: true;
+  /** As in the first map. */
+  readonly desiredReplicas?: number;
 }
 
 /** The first state of a group. */
@@ -110,10 +112,12 @@ export function newIdentities(
 }
 
 /** The first map of the cluster, as far as this server knows it. */
-export function firstMap({ clusterId, servers, groups, isEncrypted }: Identity): ClusterMap {
+export function firstMap(identity: Identity): ClusterMap {
+  const { clusterId, servers, groups, isEncrypted, desiredReplicas } = identity;
   return {
     clusterId,
     ...(isEncrypted && { isEncrypted }),
+    ...(desiredReplicas !== undefined && { desiredReplicas }),
     revision: servers.length > 0 ? 1 : 0,
     servers,
     groups: groups.map(({ group, slots, members }) => ({

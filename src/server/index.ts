@@ -15,8 +15,9 @@ export {
   serverOf,
   writeIdentity,
 } from './identity.js';
-export { founderAddress } from './join.js';
+export { assertUnused, founderAddress, ownAddress } from './join.js';
 export { lentPortsWarning } from './lent-ports.js';
 export { holtVersion, Server } from './server.js';
 export { bootId, groupDirectory } from './server-directory.js';
 export { startMemoryRelease } from './server-limits.js';
+export { sizeThreadPool } from './thread-pool.js';

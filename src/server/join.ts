@@ -52,6 +52,7 @@ export type JoinOptions = Pick<
   | 'join'
   | 'joinAs'
   | 'joinWait'
+  | 'replace'
   | 'zone'
   | 'announceHost'
   | 'announceBasePort'
@@ -144,7 +145,13 @@ async function makeIdentity(
     serverNumber: wanted,
     ...ownIds(dir),
   };
-  const request = { clusterId, directory, busSecret: busSecrets[0]!, newcomer };
+  const request = {
+    clusterId,
+    directory,
+    busSecret: busSecrets[0]!,
+    newcomer,
+    ...(options.replace > 0 && { replaces: options.replace }),
+  };
   let answer = await ask(request);
   // A number is given out once, and a directory that replaces a lost server often has the same
   // name.
@@ -214,7 +221,7 @@ function certificateOf({ tlsCertFile, tlsKeyFile, tlsKeyFilePass: passphrase }: 
 }
 
 /** The address at which other servers reach this one, and clients by default; its zone. */
-function ownAddress(options: OwnOptions): ServerAddress {
+export function ownAddress(options: OwnOptions): ServerAddress {
   const { joinAs, zone, announceHost, announceBasePort } = options;
   if (joinAs === '') {
     throw new DirectoryError(
@@ -260,12 +267,13 @@ function numberOf(directory: string): number | undefined {
 }
 
 /** Files that say nothing of a cluster: of the tool that starts a server, or of a new volume. */
-const neutralName = /^(bus-secret|log|pid|lock.*|lost\+found)$/;
+const neutralName = /^(bus-secret|password|log|pid|lock.*|lost\+found)$/;
 /** Files of an attempt to join that did not come to its end. */
 const attemptName =
   /^(joining\.json|map\.json|directory|(identity|joining|map)\.json(\..*)?\.tmp)$/;
 
-function assertUnused(directory: string): void {
+/** Throws `DirectoryError` unless a server can join with the directory. */
+export function assertUnused(directory: string): void {
   const found = fs
     .readdirSync(directory)
     .filter((name) => !neutralName.test(name) && !attemptName.test(name));

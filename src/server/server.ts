@@ -16,7 +16,7 @@ import {
   nodeTimers,
 } from '../../raft/index.js';
 import type { ClusterAccess, ServerCertificates } from '../client/index.js';
-import type { ClusterMap } from '../cluster/index.js';
+import type { ClusterMap, Redundancy } from '../cluster/index.js';
 import {
   announcedMembers,
   ClusterView,
@@ -25,7 +25,7 @@ import {
 } from '../cluster/index.js';
 import { lockDirectory } from '../disk/index.js';
 import type { Exports } from '../export/index.js';
-import type { Answer } from '../metadata/index.js';
+import type { Answer, ClusterStatus } from '../metadata/index.js';
 import { askToJoin, Metadata, metadataMember, readMap } from '../metadata/index.js';
 import { Monitor } from '../monitoring/index.js';
 import type { ServerOptions, SettingsChange } from '../options/index.js';
@@ -273,6 +273,7 @@ export class Server {
         onMessages: (from, connection) => messages.accept(from, connection),
         reports: () => replicas.reports(),
         held: () => replicas.held(),
+        isDiskLow: () => replicas.isDiskLow,
         samples: () => replicas.samples(),
         takeStep: (step, done) => replicas.takeStep(step, done),
       },
@@ -316,6 +317,20 @@ export class Server {
 
   private constructor(parts: ServerParts) {
     this.#parts = parts;
+  }
+
+  /** As this server last heard from the metadata group. */
+  get redundancy(): Redundancy | undefined {
+    return this.#parts.proxy.context.redundancy?.();
+  }
+
+  /** What `holt cluster status` shows; undefined when the metadata group did not answer. */
+  status(): Promise<ClusterStatus | undefined> {
+    return new Promise((resolve) =>
+      this.#parts.cluster.ask({ kind: 'status' }, (answer) =>
+        resolve(answer.kind === 'done' ? (answer.value as ClusterStatus) : undefined),
+      ),
+    );
   }
 
   async stop(): Promise<void> {

@@ -111,6 +111,6 @@ describe('A disk that is nearly full', () => {
     await resizeDisk(mountPoint!, '1g');
     await hasRoom();
     assert.equal((await server.info('persistence')).get('disk_low'), '0');
-    assert.match(server.log, /"msg":"there is room on the disk again: writes are taken"/);
+    assert.match(server.log, /"msg":"the disk has free space again: writes are accepted"/);
   });
 });

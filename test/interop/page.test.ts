@@ -98,7 +98,7 @@ describe('The page', () => {
   }
 
   it('shows the whole cluster, in less than 100 KB', async () => {
-    await sees(verdict(), /^All is well$/);
+    await sees(verdict(), /^Healthy$/);
     await sees(page.getByRole('banner'), /3 servers · 2 groups · 0 keys/);
     for (const number of [1, 2, 3]) await sees(box(`Server ${number}`), /up.*Disk.*free.*Memory/s);
     await sees(region('Groups'), /1\s+0–8191\s+server \d\s+0\s+3 replicas/);

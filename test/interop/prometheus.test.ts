@@ -21,7 +21,7 @@ const leftOut = [
   /^redis_(allocator_|io_threads_active|config_io_threads|cpu_\w+_main_thread_)/,
   /^redis_cluster_(messages_|my_epoch)/,
   // What it makes of Holt's own fields in INFO cluster, which are `holt_cluster_…` here.
-  /^redis_cluster_(servers|(\w+_)?groups|\w+_replicas)$/,
+  /^redis_cluster_(servers|failures_tolerated|(\w+_)?groups|\w+_replicas)$/,
 ];
 
 /** For each alert, series under which it fires: a sample a minute, for an hour. */
@@ -29,6 +29,7 @@ const troubles: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   HoltServerDown: { up: '0' },
   HoltServerNotReady: { holt_ready: '0' },
   HoltGroupWithoutLeader: { holt_raft_leader: '0', holt_raft_voters: '3' },
+  HoltRedundancyLost: { holt_cluster_degraded_groups: '1' },
   HoltMemberUnreachable: { holt_raft_member_connected: '0' },
   HoltMemberLagging: { holt_raft_member_lag_entries: '5000', holt_raft_member_connected: '1' },
   HoltFrequentElections: { holt_raft_elections_total: '0+1' },

@@ -61,6 +61,11 @@ const verbs: Readonly<
     words: 1,
     read: ([server]) => ({ kind: 'drainServer', server: server!, isDrained: false }),
   },
+  'set-replicas': {
+    words: 1,
+    least: 0,
+    read: ([replicas]) => ({ kind: 'setReplicas', replicas: replicas! }),
+  },
   rebalance: { words: 0, read: () => ({ kind: 'rebalance' }) },
   'move-slots': {
     words: 3,
@@ -103,6 +108,8 @@ export const clusterHelp = [
   '    Move the replicas of a server to others. It gets none until it is undrained.',
   'CLUSTER UNDRAIN <server>',
   '    Let a drained server have replicas again.',
+  'CLUSTER SET-REPLICAS <replicas>',
+  '    Add replicas to any group with fewer voters than this, now and later. 0: add none.',
   'CLUSTER REBALANCE',
   '    Move replicas to servers that have fewer.',
   'CLUSTER MOVE-SLOTS <group> <first> <last>',

@@ -50,6 +50,20 @@ export const clusterSection: MetricSection = {
       read: ({ clusterCounts }) => clusterCounts?.().behindReplicas,
     },
     {
+      name: 'cluster_failures_tolerated',
+      kind: 'gauge',
+      meaning:
+        'At a proxy: how many more servers may fail without a group losing its majority. 0 while ' +
+        'that is unknown',
+      read: ({ redundancy }) => redundancy && (redundancy()?.failuresTolerated ?? 0),
+    },
+    {
+      name: 'cluster_degraded_groups',
+      kind: 'gauge',
+      meaning: 'At a proxy: groups with fewer healthy voters than they should have',
+      read: ({ redundancy }) => redundancy && (redundancy()?.degradedGroups.length ?? 0),
+    },
+    {
       name: 'cluster_differing_groups',
       kind: 'gauge',
       meaning:

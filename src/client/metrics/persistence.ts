@@ -104,7 +104,7 @@ export const persistenceSection: MetricSection = {
     {
       name: 'aof_last_write_status',
       kind: 'text',
-      meaning: 'Always `ok`: a write that fails ends the server',
+      meaning: 'Always `ok`: the server exits if a write fails',
       read: () => 'ok',
     },
     {

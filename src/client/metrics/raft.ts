@@ -207,7 +207,7 @@ export const raftSection: MetricSection = {
       kind: 'gauge',
       meaning:
         'The entry before which this replica has stopped applying the log, ' +
-        'because its process has ended there again and again; 0: none',
+        'because it has crashed there repeatedly; 0: none',
       read: ({ replica }) => replica.raft().heldIndex ?? 0,
     },
     {

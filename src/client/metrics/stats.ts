@@ -93,7 +93,7 @@ export const statsSection: MetricSection = {
     {
       name: 'evicted_scripts',
       kind: 'counter',
-      meaning: 'Scripts of EVAL that made room for later ones',
+      meaning: 'Scripts of EVAL that were evicted from the cache',
       read: ({ statistics }) => statistics.keyspace.evictedScripts,
     },
     {

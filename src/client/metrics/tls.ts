@@ -16,14 +16,14 @@ export const tlsSection: MetricSection = {
       name: 'tls_server_cert_expires_in_seconds',
       kind: 'gauge',
       unit: 's',
-      meaning: "Until the server's certificate ends; negative afterwards, 0 without one",
+      meaning: "Until the server's certificate expires; negative afterwards, 0 without one",
       read: (context) => secondsLeft(context, context.process.certificates?.present.validity),
     },
     {
       name: 'tls_ca_cert_expires_in_seconds',
       kind: 'gauge',
       unit: 's',
-      meaning: 'The same for the certificate in `tls-ca-cert-file` that ends first',
+      meaning: 'The same for the certificate in `tls-ca-cert-file` that expires first',
       read: (context) =>
         secondsLeft(context, context.process.certificates?.present.authorityValidity),
     },

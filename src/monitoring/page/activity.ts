@@ -1,15 +1,20 @@
 // What servers do, from the differences between their vitals. Only the monotonic clock of one run
 // counts, so a restart or a wall clock that jumps makes no peak.
 
+import { durationBoundsMs } from '../../client/index.js';
 import type { ReplicaVitals, Vitals } from '../vitals.js';
+import type { Figures } from './browser/overview.js';
 import type { Told } from './vitals-exchange.js';
 
-export interface Activity {
+export interface Rates {
   /** Since the vitals before. */
   readonly requestsPerSecond: number;
   readonly errorsPerSecond: number;
   /** Requests in a second, by the buckets of their durations. */
   readonly durations: readonly number[];
+}
+
+export interface Activity extends Rates {
   /** Of the last seconds, from 0 to 1. It is 0 while too few of them were seen. */
   readonly stalledShare: number;
   /** The snapshots that it sends, as far as they have been seen to advance. */
@@ -57,15 +62,37 @@ export class RecentVitals {
   }
 }
 
-function activityOf(earlier: readonly Vitals[], now: Vitals): Activity {
-  const [oldest, last] = [earlier[0]!, earlier.at(-1)!];
+export function ratesBetween(last: Vitals, now: Vitals): Rates {
   const seconds = (now.monotonicMs - last.monotonicMs) / 1000;
-  const seenMs = now.monotonicMs - oldest.monotonicMs;
   const { count, errorCount, durations } = last.requests;
   return {
     requestsPerSecond: (now.requests.count - count) / seconds,
     errorsPerSecond: (now.requests.errorCount - errorCount) / seconds,
     durations: now.requests.durations.map((each, at) => (each - (durations[at] ?? 0)) / seconds),
+  };
+}
+
+/** A point of the charts, from the rates of all servers and the lags of all groups. */
+export function figuresOf(all: readonly Rates[], lags: readonly number[]): Figures {
+  return {
+    requests: all.length === 0 ? null : sum(all, (each) => each.requestsPerSecond),
+    errors: all.length === 0 ? null : sum(all, (each) => each.errorsPerSecond),
+    p50: percentileMs(all, durationBoundsMs, 0.5),
+    p99: percentileMs(all, durationBoundsMs, 0.99),
+    lag: lags.length === 0 ? null : Math.max(...lags),
+  };
+}
+
+/** The lag of a server that is down grows without end, and would hide that of the others. */
+export function lagOf({ members }: ReplicaVitals): number {
+  return Math.max(0, ...members.map((each) => (each.isConnected ? each.lagEntries : 0)));
+}
+
+function activityOf(earlier: readonly Vitals[], now: Vitals): Activity {
+  const oldest = earlier[0]!;
+  const seenMs = now.monotonicMs - oldest.monotonicMs;
+  return {
+    ...ratesBetween(earlier.at(-1)!, now),
     stalledShare: seenMs < windowMs / 2 ? 0 : (now.stalledMs - oldest.stalledMs) / seenMs,
     transfers: now.replicas.flatMap((replica) => transferRates(replica, earlier, now.monotonicMs)),
   };

@@ -1,8 +1,8 @@
 // Everything that the page shows, from the facts. Lists are cut, so that it stays small with a
 // thousand groups.
 
-import { durationBoundsMs } from '../../client/index.js';
-import { percentileMs, sum } from './activity.js';
+import { toleranceText } from '../../cluster/index.js';
+import { figuresOf, lagOf, sum } from './activity.js';
 import type { Figures, GroupRow, HotKeyRow, Overview, SlowCommandRow } from './browser/overview.js';
 import type { Facts, GroupFacts } from './facts.js';
 import { movesOf } from './moves.js';
@@ -30,7 +30,7 @@ export function overviewOf(facts: Facts, mayReadKeys: boolean): Overview {
     self: facts.self,
     summary: summaryOf(facts),
     troubles,
-    figures: figuresOf(facts),
+    figures: presentFigures(facts),
     servers: serverCards(facts, troubles),
     groupCount: groups.length,
     groups: groups.length > groupRowsMax ? worstFirst(groups).slice(0, groupRowsMax) : groups,
@@ -42,29 +42,22 @@ export function overviewOf(facts: Facts, mayReadKeys: boolean): Overview {
   };
 }
 
-function summaryOf({ servers, groups }: Facts): string {
+function summaryOf({ servers, groups, status }: Facts): string {
   const parts = [counted(servers.length, 'server'), counted(groups.length, 'group')];
   // A sum without some groups would look like a loss of data.
-  if (groups.some(({ led }) => led === undefined)) return parts.join(' · ');
-  const keys = sum(groups, ({ led }) => led!.keys);
-  return [...parts, counted(keys, 'key')].join(' · ');
+  if (groups.every(({ led }) => led !== undefined)) {
+    const keys = sum(groups, ({ led }) => led!.keys);
+    parts.push(counted(keys, 'key'));
+  }
+  if (status.redundancy !== undefined) parts.push(toleranceText(status.redundancy));
+  return parts.join(' · ');
 }
 
-function figuresOf({ servers, groups }: Facts): Figures {
-  const all = servers.flatMap(({ activity }) => activity ?? []);
-  const lags = groups.flatMap(({ led }) => (led === undefined ? [] : [lagOf(led)]));
-  return {
-    requests: all.length === 0 ? null : sum(all, (each) => each.requestsPerSecond),
-    errors: all.length === 0 ? null : sum(all, (each) => each.errorsPerSecond),
-    p50: percentileMs(all, durationBoundsMs, 0.5),
-    p99: percentileMs(all, durationBoundsMs, 0.99),
-    lag: lags.length === 0 ? null : Math.max(...lags),
-  };
-}
-
-/** The lag of a server that is down grows without end, and would hide that of the others. */
-function lagOf({ members }: NonNullable<GroupFacts['led']>): number {
-  return Math.max(0, ...members.map((each) => (each.isConnected ? each.lagEntries : 0)));
+function presentFigures({ servers, groups }: Facts): Figures {
+  return figuresOf(
+    servers.flatMap(({ activity }) => activity ?? []),
+    groups.flatMap(({ led }) => (led === undefined ? [] : [lagOf(led)])),
+  );
 }
 
 function groupRow(facts: GroupFacts, lost: ReadonlySet<number>): GroupRow {

@@ -23,7 +23,7 @@ export function serverCards(facts: Facts, troubles: readonly Trouble[]): ServerC
       host: address.slice(0, address.lastIndexOf(':')),
       httpPort: vitals?.httpPort ?? 0,
       about: [address, zone, vitals?.version ?? server.version].filter(Boolean).join(' · '),
-      state: state === 'up' && trouble !== undefined ? 'up, in trouble' : state,
+      state: state === 'up' && trouble !== undefined ? 'up, unhealthy' : state,
       ...(level && { level }),
       replicas: replicas.get(server.server)!,
       gauges: vitals === undefined ? [] : gaugesOf(server, vitals),
@@ -98,7 +98,8 @@ function gaugesOf(server: ServerFacts, vitals: Vitals): Gauge[] {
   const usableBytes = disk.totalBytes - disk.minFreeBytes;
   const diskShare = disk.isLow ? 1 : (disk.totalBytes - disk.freeBytes) / Math.max(1, usableBytes);
   add('disk', 'Disk', `${bytesText(disk.freeBytes)} free`, diskShare);
-  addLimit('memory', 'Memory', memory.neededBytes, memory.limitBytes);
+  gauges.push({ name: 'Memory', text: bytesText(memory.processBytes) });
+  addLimit('memory', 'Keys', memory.neededBytes, memory.limitBytes);
   addLimit('data', 'Data', memory.dataBytes, memory.maxBytes);
   if (certificateSecondsLeft !== undefined) {
     const left = `${durationText(certificateSecondsLeft)} left`;

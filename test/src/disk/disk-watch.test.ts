@@ -62,6 +62,15 @@ class World {
 }
 
 describe('The disk watch', () => {
+  it('does not flap with a file that comes and goes', () => {
+    const world = new World();
+    world.answer(1000);
+    for (let cycle = 0; cycle < 50; cycle++) for (const bytes of [700, 1000]) world.find(bytes);
+    assert.deepEqual(world.said, ['low 700', 'room 1000', 'low 700']);
+    for (let look = 0; look < 30; look++) world.find(1000);
+    assert.equal(world.watch.isLow, false);
+  });
+
   it('lets a snapshot take of what is kept free, but for an eighth', () => {
     const world = new World();
     assert.equal(world.watch.whyNoRoomFor(1e9), undefined, 'nobody knows yet');

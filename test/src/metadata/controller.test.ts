@@ -35,6 +35,7 @@ describe('The controller of the metadata group', () => {
       },
       hub: {
         isUp: () => true,
+        isDiskLow: () => false,
         programVersion: () => undefined,
         awayMs: () => 0,
         reports,

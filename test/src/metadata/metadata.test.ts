@@ -36,7 +36,7 @@ function isDone({ state, groups }: SimMetadata): boolean {
 }
 
 /** The replicas on servers that are down, and the groups that only they could lead. */
-function knowsOf(troubles: ClusterTroubles, directory: SimMetadata): boolean {
+function knowsOf({ redundancy, ...troubles }: ClusterTroubles, directory: SimMetadata): boolean {
   const isDown = ({ serverNumber }: PlacedReplica): boolean => !directory.server(serverNumber).isUp;
   const { groups } = directory.state.map;
   const failed = groups.flatMap(({ replicas }) => replicas.filter(isDown));

@@ -103,6 +103,7 @@ describe('A server that joins', () => {
       joinAs: '127.0.0.1:7200',
       joinWait: 'no' as const,
       zone: '',
+      replace: 0,
       announceHost: '',
       announceBasePort: 0,
       busSecrets: ['secret'],

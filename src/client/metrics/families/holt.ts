@@ -51,7 +51,7 @@ function ofCertificate(field: string, name: string, which: 'validity' | 'authori
   const whose = which === 'validity' ? "the server's certificate" : 'the first authority';
   return {
     ...family,
-    meaning: `Until ${whose} ends`,
+    meaning: `Until ${whose} expires`,
     read: (context: ServerContext) =>
       context.process.certificates?.present[which] && family.read(context),
   };
@@ -78,7 +78,7 @@ const room: readonly Family[] = [
 
 const cluster: readonly Family[] = [
   ...['servers', 'groups', 'leaderless_groups', 'differing_groups'],
-  ...['failed_replicas', 'behind_replicas'],
+  ...['failed_replicas', 'behind_replicas', 'failures_tolerated', 'degraded_groups'],
 ].map((what) => ofField(`cluster_${what}`, `holt_cluster_${what}`, 'server'));
 
 const ofGroup = { type: 'gauge', from: 'group' } as const;

@@ -1,8 +1,8 @@
-// The figures of the last minutes. They are kept here, by the monotonic clock of the browser: the
-// server keeps no history, and no clock that is set can bend a line.
+// The charts of the last minutes. They use the browser's monotonic clock, so that setting a clock
+// cannot bend a line.
 
 import { byId, element, show } from './dom.js';
-import type { Figures } from './overview.js';
+import type { Figures, PastFigures } from './overview.js';
 
 interface Chart {
   readonly title: string;
@@ -70,6 +70,14 @@ const gapSeconds = 5;
 let points: { readonly seconds: number; readonly figures?: Figures }[] = [];
 const plots: uPlot[] = [];
 
+/** After the first `showFigures`. */
+export function addPast(past: readonly PastFigures[]): void {
+  const now = performance.now() / 1000;
+  const earlier = past.map(({ agoSeconds, figures }) => ({ seconds: now - agoSeconds, figures }));
+  points = [...earlier.filter(({ seconds }) => seconds < points[0]!.seconds), ...points];
+  draw(points.at(-1)!.seconds);
+}
+
 export function showFigures(figures: Figures): void {
   const seconds = performance.now() / 1000;
   if (seconds - (points.at(-1)?.seconds ?? seconds) > gapSeconds) {
@@ -79,6 +87,10 @@ export function showFigures(figures: Figures): void {
     ...points.filter((each) => seconds - each.seconds <= keptSeconds),
     { seconds, figures },
   ];
+  draw(seconds);
+}
+
+function draw(seconds: number): void {
   if (plots.length === 0) plots.push(...charts.map(plotOf));
   for (const [at, chart] of charts.entries()) {
     plots[at]!.setData([
@@ -125,9 +137,8 @@ function plotOf({ title, lines, scale, axis }: Chart, at: number): uPlot {
         ...labels,
         size: 20,
         grid: { show: false },
-        incrs: [30, 60, 120],
-        values: (_, all) =>
-          all.map((s) => (s ? `${s % 60 ? `${-s} s` : `${-s / 60} min`}` : 'now')),
+        incrs: [60, 120],
+        values: (_, all) => all.map((s) => (s ? `${-s / 60} min` : 'now')),
       },
       { ...labels, ...axis, size: 50, grid: { stroke: colour('line'), width: 1 } },
     ],

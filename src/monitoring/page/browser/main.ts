@@ -1,6 +1,6 @@
 // Asks the server for the overview each second, and shows it.
 
-import { showFigures } from './charts.js';
+import { addPast, showFigures } from './charts.js';
 import { byId, show } from './dom.js';
 import { showMap } from './map.js';
 import type { Overview } from './overview.js';
@@ -47,8 +47,12 @@ async function refresh(): Promise<void> {
     show('source', 'not live');
     return showSilence(answer, Math.round((performance.now() - lastMs) / 1000), last);
   }
+  const isFirst = last === undefined;
   [last, lastMs] = [answer, performance.now()];
   showOverview(answer);
+  if (!isFirst) return;
+  const past = fetch(new URL('history.json', address)).then((response) => response.json());
+  addPast(await past.catch(() => []));
 }
 
 byId('find').addEventListener('input', () => last && showMap(last));

@@ -50,6 +50,11 @@ export interface Figures {
   readonly lag: number | null;
 }
 
+export interface PastFigures {
+  readonly agoSeconds: number;
+  readonly figures: Figures;
+}
+
 export type ReplicaMark = 'leader' | 'follower' | 'moving' | 'behind' | 'failed';
 
 export interface ServerCard {

@@ -31,7 +31,7 @@ export function showTables(overview: Overview): void {
         keys,
         element('span', { class: level }, sign(level), state),
       ]),
-      moreGroups > 0 ? `And ${moreGroups} more. Those in trouble come first.` : '',
+      moreGroups > 0 ? `And ${moreGroups} more. Unhealthy ones come first.` : '',
     ),
     table(
       'Hot keys',

@@ -1,10 +1,10 @@
-// The top of the page: whether all is well, and if not, what to do.
+// The top of the page: whether the cluster is healthy, and if not, what to do.
 
 import { byId, element, show, sign } from './dom.js';
 import type { Overview, Trouble } from './overview.js';
 
 export function showVerdict({ troubles }: Overview): void {
-  const well = element('h2', { class: 'box all-well' }, sign('well'), 'All is well');
+  const well = element('h2', { class: 'box all-well' }, sign('well'), 'Healthy');
   show('verdict', ...(troubles.length > 0 ? troubles.map(troubleBox) : [well]));
   tell(troubles);
 }
@@ -23,7 +23,7 @@ export function showSilence(reason: string, seconds: number, last: Overview | un
     id: 'silence',
     level: 'failure',
     title: `${last ? `Server ${last.self}, which serves this page,` : 'The server'} ${reason}`,
-    detail: last ? `What you see below is ${age} old. The cluster may be well.` : '',
+    detail: last ? `What you see below is ${age} old. The cluster may be healthy.` : '',
     advice: 'This page keeps trying. The page of any other server shows the whole cluster too.',
   };
   const box = troubleBox(trouble);
@@ -62,12 +62,12 @@ function troubleBox({ id, level, title, detail, quote, advice, command }: Troubl
 function tell(troubles: readonly Trouble[]): void {
   const [first] = troubles;
   const mark = first?.level === 'failure' ? '✕' : '!';
-  document.title = first ? `${mark} ${first.title} · Holt` : 'All is well · Holt';
+  document.title = first ? `${mark} ${first.title} · Holt` : 'Healthy · Holt';
   const key = troubles.map(({ id, servers }) => `${id} ${servers}`).join();
   const spoken = byId('spoken');
   if (spoken.dataset.key === key) return;
   spoken.dataset.key = key;
-  spoken.textContent = troubles.map(({ title }) => title).join('. ') || 'All is well';
+  spoken.textContent = troubles.map(({ title }) => title).join('. ') || 'Healthy';
 }
 
 byId('verdict').addEventListener('click', async ({ target }) => {

@@ -1,6 +1,7 @@
 // What is wrong with the cluster as a whole, with its groups, and with what its clients do.
 
 import type { HotKey } from '../../../client/index.js';
+import { toleranceText } from '../../../cluster/index.js';
 import type { Trouble } from '../browser/overview.js';
 import type { Facts, GroupFacts } from '../facts.js';
 import { counted, countText, listed, percentText, subject, visibleText } from '../wording.js';
@@ -18,6 +19,7 @@ const finders: readonly Finder[] = [
   silentServers,
   unfitReplicas,
   replicasBehind,
+  missingVoters,
   noGroups,
   pausedMoves,
   hotKey,
@@ -92,7 +94,7 @@ function lostServers(facts: Facts): Trouble | undefined {
   const common = { id: 'lost', level: 'failure', servers } as const;
   if (!facts.status.isCurrent) {
     const title = subject('server', servers, 'does not answer', 'do not answer');
-    return { ...common, title, advice: `${start} The log of a server says why it has ended.` };
+    return { ...common, title, advice: `${start} The log of a server says why it exited.` };
   }
   const { length } = facts.groups.filter(({ replicas }) =>
     replicas.some(({ server }) => servers.includes(server)),
@@ -157,7 +159,7 @@ function heldReplicas(facts: Facts, mayReadKeys: boolean): Trouble | undefined {
     return {
       ...common,
       level: 'warning',
-      title: `${subject('server', servers, 'waits', 'wait')} at a command that ends a replica`,
+      title: `${subject('server', servers, 'waits', 'wait')} at a command that crashes a replica`,
       detail: `It is in entry ${index} of group ${group.group}. The other replicas go on.`,
       advice: 'The replica takes over their state by itself. See its log for a lack of memory.',
     };
@@ -165,7 +167,7 @@ function heldReplicas(facts: Facts, mayReadKeys: boolean): Trouble | undefined {
   return {
     ...common,
     level: 'failure',
-    title: `${subject('group', groups, 'waits', 'wait')} at a command that ends all replicas`,
+    title: `${subject('group', groups, 'waits', 'wait')} at a command that crashes all replicas`,
     detail: 'No client is served there. What was stored before is safe.',
     advice: 'Upgrade, or give the servers more memory. Otherwise see what leaving it out would do:',
     command: holt(facts, `leave-out ${group.group} ${index} --dry-run`),
@@ -204,6 +206,32 @@ function replicasBehind(facts: Facts): Trouble | undefined {
       'the disk of the server and its network to the leader.',
     servers,
   };
+}
+
+function missingVoters(facts: Facts): Trouble | undefined {
+  const { redundancy, desiredReplicas, servers } = facts.status;
+  // Elections, and replicas that are down or behind, have their own alerts.
+  const groups = facts.groups
+    .filter(({ group, leader }) => leader !== null && redundancy?.degradedGroups.includes(group))
+    .filter(({ replicas }) => replicas.every(({ state }) => state !== 'behind'))
+    .map(({ group }) => group);
+  if (redundancy === undefined || groups.length === 0) return undefined;
+  const common = {
+    id: 'redundancy',
+    level: 'warning',
+    title: `${subject('group', groups, 'has', 'have')} too few voters`,
+    detail: `The cluster ${toleranceText(redundancy)}.`,
+  } as const;
+  if (desiredReplicas === undefined) {
+    const advice = 'Run at least three servers, and turn automatic repair on:';
+    return { ...common, advice, command: holt(facts, 'set-replicas 3') };
+  }
+  const usable = servers.filter(({ state, isDrained }) => state === 'up' && !isDrained);
+  const advice =
+    usable.length < desiredReplicas
+      ? 'Add a server with holt start --join. It gets the missing replicas.'
+      : 'Wait for the new replicas to catch up.';
+  return { ...common, advice };
 }
 
 function noGroups(facts: Facts): Trouble | undefined {

@@ -35,7 +35,7 @@ const memoryDetail = ({ memory }: Vitals): string =>
 
 const memoryRule = {
   resource: 'memory',
-  advice: 'Delete keys, or raise value-memory if the machine has room. Until its next start:',
+  advice: 'Delete keys, or raise value-memory if memory is free. Until its next start:',
   command: ({ memory }: Vitals) => `CONFIG SET value-memory ${halfMore(memory.neededBytes)}`,
 } as const;
 
@@ -125,7 +125,7 @@ const rules: readonly Rule[] = [
     applies: ({ backup }) => backup?.hasFailed === true,
     title: (servers) => `The last backup has failed on ${servers}`,
     detail: backupDetail,
-    advice: 'The log of the server says why. See that backup-dir has room and may be written.',
+    advice: 'The log of the server says why. Check that backup-dir is writable and not full.',
   },
   {
     id: 'backup-late',
@@ -154,8 +154,7 @@ const rules: readonly Rule[] = [
       const groups = replicas.filter((each) => each.hasSnapshotFailed).map(({ group }) => group);
       return `The log of ${listed('group', groups)} grows until one succeeds.`;
     },
-    advice:
-      'See that the disk has room: it is tried again by itself. The log of the server says why.',
+    advice: 'Check the free disk space: the snapshot is retried. The log of the server says why.',
   },
   {
     id: 'stalls',

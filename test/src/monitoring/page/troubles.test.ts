@@ -124,10 +124,12 @@ describe('The troubles on the page', () => {
     const text = '"EVAL" "secret"';
     const held = { index: 51, record: { storedAt: '', text, keys: [], source: 'client' as const } };
     cluster.replica(2, 1).held = held;
-    assert.deepEqual(cluster.titles, ['warning: Server 1 waits at a command that ends a replica']);
+    assert.deepEqual(cluster.titles, [
+      'warning: Server 1 waits at a command that crashes a replica',
+    ]);
     for (const server of [2, 3]) cluster.replica(2, server).held = held;
     assert.deepEqual(cluster.titles, [
-      'failure: Group 2 waits at a command that ends all replicas',
+      'failure: Group 2 waits at a command that crashes all replicas',
     ]);
     assert.equal(first().command, 'holt cluster leave-out 2 51 --dry-run --connect 10.0.0.1:7000');
     assert.equal(first().quote, text);
