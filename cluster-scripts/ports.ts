@@ -29,6 +29,8 @@ export async function assertPortsFree(
 }
 
 const httpPortOffset = 20_000;
+/** Clients expect Redis Sentinel there. */
+const sentinelPort = 26_379;
 const portMax = 65_535;
 
 /**
@@ -38,6 +40,7 @@ const portMax = 65_535;
 export async function httpArguments({ basePort }: LocalServer): Promise<readonly string[]> {
   if (process.env.HOLT_HTTP_PORT !== undefined) return [];
   for (let port = basePort + httpPortOffset; port <= portMax; port++) {
+    if (port === sentinelPort) continue;
     if (await isFree('127.0.0.1', port)) return ['--http-port', String(port)];
   }
   return [];

@@ -5,6 +5,8 @@
 // are for a log: one sentence for each thing that rarely changes, so that printing only the facts
 // that changed gives a readable history.
 
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import type { ClusterStatus, GroupStatus, ReplicaStatus, ServerStatus } from './status.js';
 
 interface Column<Row> {
@@ -78,6 +80,9 @@ export function statusLines(
   return [...above, ...table, ...remark, ...notes];
 }
 
+/** An installed package has none. */
+const hasExamples = existsSync(join(import.meta.dirname, '../examples'));
+
 /** Commands to try the cluster with. */
 export function trialLines(status: ClusterStatus): string[] {
   const server = status.servers.find(({ state }) => state === 'running') ?? status.servers[0]!;
@@ -90,7 +95,7 @@ export function trialLines(status: ClusterStatus): string[] {
   );
   return [
     `Try it:   redis-cli ${at}-p ${server.basePort}`,
-    `          npm run client -- ${examplePort}set hello world`,
+    ...(hasExamples ? [`          npm run client -- ${examplePort}set hello world`] : []),
     ...(pages.length === 0 ? [] : [`See it:   ${pages.join(' ')}`]),
   ];
 }

@@ -7,8 +7,10 @@ import {
   accessOptions,
   clusterCommands,
   commandLineOptions,
+  defaultDirectory,
   endWithReader,
   exportOptions,
+  hasServer,
   membersCommands,
   runAdopt,
   runBackup,
@@ -20,22 +22,49 @@ import {
   runRestore,
   runServer,
   runSnapshot,
+  runStart,
   runStop,
+  runToken,
   runVerify,
+  startOptions,
   suggestion,
 } from './cli/index.js';
 import { fieldOf } from './options/index.js';
 import { holtVersion } from './server/index.js';
 
-// A server's output may be lost, and the server goes on.
-if (process.argv[2] !== 'server') endWithReader();
+const isServer = process.argv[2] === 'server' || process.argv[2] === 'start';
+// A server keeps running when its output is lost.
+if (!isServer) endWithReader();
+
+const directoryOption = {
+  type: 'string',
+  demandOption: true,
+  describe: "The server's directory",
+  ...(hasServer(defaultDirectory) && { default: defaultDirectory }),
+} as const;
 
 const program = yargs(hideBin(process.argv))
   .scriptName('holt')
   .usage('$0 <command>: a replicated, durable store for Redis clients')
   .command(
+    'start [file]',
+    'Start a server, and create or join a cluster if its directory is new',
+    (command) =>
+      command
+        .positional('file', { type: 'string', describe: 'A redis.conf' })
+        .options({ ...commandLineOptions({ hidden: true }), ...startOptions })
+        .epilog('All options of `holt server --help` work here too.'),
+    (args) => runStart(args),
+  )
+  .command(
+    'token',
+    'Print the secret token with which servers on other machines join',
+    (command) => command.option('dir', directoryOption),
+    (args) => runToken(args),
+  )
+  .command(
     'server',
-    'Run a server',
+    'Run a server without the defaults of `start`, as in a service or container',
     // yargs formats a help text at every start, which takes long when all options are in it.
     (command: Argv, isHelpWanted = false) =>
       command.options(commandLineOptions({ hidden: !isHelpWanted })),
@@ -43,18 +72,13 @@ const program = yargs(hideBin(process.argv))
   )
   .command(
     'stop',
-    'Stop the server that runs on a directory, and return when it has ended',
-    (command) =>
-      command.option('dir', {
-        type: 'string',
-        demandOption: true,
-        describe: "The server's directory",
-      }),
+    'Stop the server in a directory, and wait until it has exited',
+    (command) => command.option('dir', directoryOption),
     (args) => runStop(args),
   )
   .command(
     'health',
-    'Ask a server whether it is ready. Exit codes: 0 it is, 1 it is not or does not answer',
+    'Check whether a server is ready. Exit codes: 0 ready, 1 not ready or unreachable',
     (command) =>
       command
         .option('connect', {
@@ -69,13 +93,13 @@ const program = yargs(hideBin(process.argv))
         .option('wait', {
           type: 'number',
           default: 0,
-          describe: 'Seconds for which to ask again until it is',
+          describe: 'Seconds to wait until it is ready',
         }),
     (args) => runHealth(args),
   )
   .command(
     'init',
-    'Make the directories of a new cluster, one per server',
+    'Create the directories of a new cluster, one per server',
     (command) =>
       command
         .option('dir', {
@@ -123,7 +147,7 @@ const program = yargs(hideBin(process.argv))
   )
   .command(
     'verify [dir]',
-    'Check a backup, or the directory of a stopped server. Exit codes: 0 whole, 1 damaged, ' +
+    'Check a backup, or the directory of a stopped server. Exit codes: 0 intact, 1 damaged, ' +
       '2 not checked',
     (command) =>
       command.option('dir', {
@@ -181,7 +205,7 @@ const program = yargs(hideBin(process.argv))
   )
   .command(
     'restore',
-    'Make the directories of a new cluster that begins with the data of a backup',
+    'Create the directories of a new cluster from a backup',
     (command) =>
       command
         .option('from', {
@@ -225,7 +249,7 @@ const program = yargs(hideBin(process.argv))
   )
   .command(
     'import <file>',
-    'Bring the keys of an RDB file of Redis or Valkey into a running cluster',
+    'Import an RDB file of Redis or Valkey into a running cluster',
     (command) =>
       command
         .positional('file', {
@@ -258,7 +282,7 @@ const program = yargs(hideBin(process.argv))
   )
   .command(
     'recover',
-    'Make a new cluster of the only server that survived',
+    'Turn the only surviving server into a new cluster',
     (command) =>
       command
         .option('dir', {
@@ -269,7 +293,7 @@ const program = yargs(hideBin(process.argv))
         .option('yes', {
           type: 'boolean',
           default: false,
-          describe: 'Do not ask whether a majority is lost for good',
+          describe: 'Do not ask for confirmation',
         }),
     (args) => runRecover(args),
   )
@@ -306,7 +330,7 @@ function usageText(message: string): string {
     const isSameAs = (other: string): boolean => other !== name && fieldOf(other) === name;
     return !unknown.some(isSameAs);
   });
-  const known = process.argv[2] === 'server' ? Object.keys(commandLineOptions()) : [];
+  const known = isServer ? Object.keys(commandLineOptions()) : [];
   const hints = names.map((name) => `${name}${suggestion(name, known)}`);
   return `Unknown argument${names.length === 1 ? '' : 's'}: ${hints.join(', ')}`;
 }

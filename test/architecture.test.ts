@@ -35,6 +35,7 @@ const serverLayers = [
   'server',
   'admin',
   'cli',
+  'testing',
 ];
 /** Entered through their `index.ts`. */
 const guardedFolders = [
@@ -255,7 +256,7 @@ describe('Architecture', () => {
   it('every source file is used', () => {
     const imported = new Set(files.flatMap(({ imports }) => imports));
     const entries =
-      /^(src\/main|raft\/effects\/nodejs-(?:writer|watchdog)-worker|src\/disk\/(?:disk|check)-worker|src\/monitoring\/page\/browser\/main|src\/export\/export-worker|src\/cli\/backup-process|src\/server\/backups\/launcher-process|cluster-scripts\/main|bench\/(?:(?:floor|group|load)\/)?main|bench\/waits\/send|examples\/.*|bench\/.*\.bench|.*\/index)\.ts$/;
+      /^(src\/main|src\/testing\/server-main|raft\/effects\/nodejs-(?:writer|watchdog)-worker|src\/disk\/(?:disk|check)-worker|src\/monitoring\/page\/browser\/main|src\/export\/export-worker|src\/cli\/backup-process|src\/server\/backups\/launcher-process|cluster-scripts\/main|bench\/(?:(?:floor|group|load)\/)?main|bench\/waits\/send|examples\/.*|bench\/.*\.bench|.*\/index)\.ts$/;
     for (const { path } of sources) {
       assert(imported.has(path) || entries.test(path), `Nobody imports ${path}: delete it`);
     }

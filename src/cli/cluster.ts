@@ -12,6 +12,7 @@ import type { ClusterStatus, Preview } from '../metadata/index.js';
 import { parseAddress } from '../options/index.js';
 import { type AccessArguments, accessOf, accessOptions } from './access.js';
 import { movesText, previewText, statusText, troubles } from './cluster-text.js';
+import { defaultConnection } from './data-directory.js';
 import { freedText, freeSlots } from './free-slots.js';
 import { initFirstServer, initOwnServer } from './init.js';
 import { resolveOptions } from './resolve-options.js';
@@ -67,7 +68,10 @@ function initServer(
 
 export function clusterCommands(command: Argv): Argv {
   return command
-    .option('connect', { type: 'string', describe: 'host:port of any server' })
+    .option('connect', {
+      type: 'string',
+      describe: 'host:port of any server; by default the one in ./holt-data',
+    })
     .options(accessOptions)
     .option('json', { type: 'boolean', default: false, describe: 'Print JSON' })
     .option('wait', {
@@ -171,6 +175,12 @@ export function clusterCommands(command: Argv): Argv {
       (args) => change(args, ['UNDRAIN', args.server]),
     )
     .command(
+      'set-replicas <replicas>',
+      'Add replicas to any group with fewer voters than this, now and later. 0: add none',
+      (set) => set.positional('replicas', { ...number, describe: 'Voters in each group' }),
+      (args) => change(args, ['SET-REPLICAS', args.replicas]),
+    )
+    .command(
       'rebalance',
       'Move replicas to servers that have fewer',
       (rebalance) => rebalance.option('dry-run', dryRun),
@@ -198,7 +208,7 @@ export function clusterCommands(command: Argv): Argv {
     )
     .command(
       'moves',
-      'Show which slots and replicas are on the move, and how far they have come',
+      'Show the progress of slot and replica moves',
       (moves) =>
         moves.option('watch', {
           type: 'boolean',
@@ -221,7 +231,7 @@ export function clusterCommands(command: Argv): Argv {
     )
     .command(
       'leave-out <group> <entry>',
-      'Never execute the command at which all replicas of a group wait',
+      'Skip the command that crashes all replicas of a group',
       (leave) =>
         leave
           .positional('group', group)
@@ -237,7 +247,7 @@ export function clusterCommands(command: Argv): Argv {
     )
     .command(
       'free-slots <group>',
-      'Free the slots of other groups that a group holds which is lost for good',
+      'Release the slot locks of a coordinator that is permanently lost',
       (free) =>
         free
           .positional('group', { ...group, describe: 'Number of the lost group' })
@@ -258,7 +268,8 @@ function parseRange(text: string): readonly [first: string, last: string] {
 
 /** The options of `cluster` itself, as yargs returns them. */
 function connectArguments(args: object): ConnectArguments {
-  return args as ConnectArguments;
+  const given = args as ConnectArguments;
+  return given.connect === undefined ? { ...defaultConnection(), ...given } : given;
 }
 
 async function askCluster(

@@ -125,10 +125,10 @@ async function named<Value>(who: string, asking: Promise<Value>): Promise<Value>
 }
 
 const outcomeTexts = {
-  decided: 'The round was decided, and takes effect',
-  undecided: 'The round was not decided, and has no effect',
+  decided: 'The transaction was decided, and takes effect',
+  undecided: 'The transaction was not decided, and has no effect',
   uncertain:
-    'UNCERTAIN: no replica that answers has a decision, so the round has no effect here. It may ' +
+    'UNCERTAIN: no replica that answers has a decision, so it is aborted here. It may ' +
     'have been acknowledged, and may have taken effect in other groups',
 } as const;
 

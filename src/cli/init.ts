@@ -231,7 +231,7 @@ function newSecret(): string {
   return `${newBusSecret()}\n`;
 }
 
-function makeServer(
+export function makeServer(
   { directory, identity }: PlannedServer,
   secret: string | undefined,
   users?: readonly User[],

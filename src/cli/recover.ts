@@ -23,9 +23,9 @@ import {
   warningsOf,
   writeGroups,
 } from '../admin/index.js';
-import { allMembers, groupMemberOf } from '../cluster/index.js';
+import { allMembers, groupMemberOf, type ServerAddress } from '../cluster/index.js';
 import { DirectoryError, makeScratch } from '../disk/index.js';
-import { setUpMetadata, writeMap } from '../metadata/index.js';
+import { readMap, setUpMetadata, writeMap } from '../metadata/index.js';
 import { addressText } from '../options/index.js';
 import {
   firstMap,
@@ -64,9 +64,11 @@ export async function runRecover(args: RecoverArguments): Promise<void> {
     if (!args.yes && !(await isConfirmed())) {
       throw new DirectoryError('Not recovered: not confirmed');
     }
+    const { host, basePort } = serverOf(identity);
     const { successor, indexes, kept } = await replaceReplicas(
       args.dir,
       identity,
+      { host, basePort },
       sources,
       progress,
     );
@@ -83,7 +85,7 @@ export async function runRecover(args: RecoverArguments): Promise<void> {
  * A recovery that was interrupted between its renames has moved the old files, but the identity is
  * still the old one.
  */
-function checkNotCutShort(directory: string, { clusterId }: Identity): void {
+export function checkNotCutShort(directory: string, { clusterId }: Identity): void {
   const kept = fs
     .readdirSync(directory)
     .filter((name) => name.startsWith(keptPrefix))
@@ -101,9 +103,10 @@ function checkNotCutShort(directory: string, { clusterId }: Identity): void {
 }
 
 /** Returns the index of each group's state, and where the old files are. */
-async function replaceReplicas(
+export async function replaceReplicas(
   directory: string,
   identity: Identity,
+  address: ServerAddress,
   sources: readonly OpenSource[],
   progress: Progress,
 ): Promise<{
@@ -119,7 +122,11 @@ async function replaceReplicas(
     const users = usersIn([directory]);
     const groups = await writeGroups(sources, { kind: 'all' }, next, progress);
     checkWhole(groups, { kind: 'all' });
-    const successor = successorOf(identity, groups);
+    const { desiredReplicas } = readMap(nodeFiles, directory, identity.clusterId) ?? identity;
+    const successor = {
+      ...successorOf(identity, address, groups),
+      ...(desiredReplicas !== undefined && { desiredReplicas }),
+    };
     for (const [at, { files, at: state }] of groups.entries()) {
       const group = at + 1;
       progress.begin(`group ${group}: copying`);
@@ -185,11 +192,13 @@ async function isConfirmed(): Promise<boolean> {
   }
 }
 
-/** The same server at the same addresses, as the only server and with new ids. */
-function successorOf(identity: Identity, groups: readonly PastGroup[]): Identity {
-  const { serverNumber } = identity;
-  const { host, basePort } = serverOf(identity);
-  const [fresh] = newIdentities([{ host, basePort }], {
+/** The same server as the only one, with new ids. */
+function successorOf(
+  { serverNumber }: Identity,
+  address: ServerAddress,
+  groups: readonly PastGroup[],
+): Identity {
+  const [fresh] = newIdentities([address], {
     groups: groups.length,
     replicas: 1,
     slots: groups.map(({ at }) => at.slots),

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { Options as YargsOption } from 'yargs';
 import { DirectoryError, firstLine, readFileIfExists } from '../disk/index.js';
 import {
+  defaultText,
   fieldOf,
   type OptionName,
   type OptionRow,
@@ -13,13 +14,15 @@ import {
   parseOption,
   rangeText,
   type ServerOptions,
+  topicOf,
   variableOf,
 } from '../options/index.js';
 import { readConfigFile } from './config-file.js';
+import { serverDirectory } from './data-directory.js';
 import { suggestion } from './nearest-name.js';
 
 /** Values by option, as they were written, and a name for the source. */
-interface Source {
+export interface Source {
   readonly name: (option: string) => string;
   readonly get: (option: string) => string | undefined;
 }
@@ -35,13 +38,17 @@ export function commandLineOptions({ hidden = false } = {}): Record<string, Yarg
   const common = { type: 'string', requiresArg: true, hidden } as const;
   return {
     config: { ...common, describe: 'File with a line `name value` for each option' },
-    ...Object.fromEntries(rows.map(([name, row]) => [name, { ...common, describe: help(row) }])),
+    ...Object.fromEntries(
+      rows.map(([name, row]) => [
+        name,
+        { ...common, describe: help(row), group: `${topicOf(name)}:` },
+      ]),
+    ),
   };
 }
 
 function help(row: OptionRow): string {
-  const unit = row.unit === undefined ? '' : ` ${row.unit}`;
-  const preset = row.default === '' ? '' : ` [${row.default}${unit}]`;
+  const preset = row.default === '' ? '' : ` [${defaultText(row)}]`;
   return `${row.meaning}${preset}`;
 }
 
@@ -53,6 +60,14 @@ export function resolveOptions(
   given: Readonly<Record<string, unknown>>,
   environment: Environment,
 ): ServerOptions {
+  return optionsFrom(optionSources(given, environment));
+}
+
+/** In the order of their precedence. Throws `DirectoryError`. */
+export function optionSources(
+  given: Readonly<Record<string, unknown>>,
+  environment: Environment,
+): Source[] {
   const sources: Source[] = [
     {
       name: (option) => `--${option}`,
@@ -65,13 +80,24 @@ export function resolveOptions(
     },
   ];
   const path = firstGiven(sources, ['config'])?.text;
-  if (path !== undefined) {
-    const file = readConfigFile(path);
-    sources.push({ name: (option) => `${option} in ${path}`, get: (option) => file.get(option) });
-  }
+  if (path !== undefined) sources.push(sourceOf(readConfigFile(path), path));
+  return sources;
+}
+
+export function sourceOf(values: ReadonlyMap<string, string>, origin: string): Source {
+  return { name: (option) => `${option} in ${origin}`, get: (option) => values.get(option) };
+}
+
+export function givenText(sources: readonly Source[], option: string): string | undefined {
+  return firstGiven(sources, [option])?.text;
+}
+
+/** Throws `DirectoryError`. */
+export function optionsFrom(sources: readonly Source[]): ServerOptions {
   const values: Record<string, OptionValue> = {};
   for (const [name, row] of optionRows) values[fieldOf(name)] = optionValue(name, row, sources);
-  const dir = values.dir as string;
+  const dir = serverDirectory(values.dir as string);
+  values.dir = dir;
   values.requirepass = secretOf(['requirepass', 'requirepass-file'], sources) ?? '';
   values.busSecret = secretOf(['bus-secret', 'bus-secret-file'], sources) ?? ownBusSecret(dir);
   const options = values as unknown as ServerOptions;
@@ -87,7 +113,7 @@ const serviceVariable = /^HOLT_(SERVICE_(HOST|PORT.*)|PORT_\d+_.*)$/;
 
 /** A sentence for each variable that looks like an option but is unknown, and may be misspelt. */
 export function unknownVariables(environment: Environment): Map<string, string> {
-  const known = [...optionRows.keys(), 'config'].map(variableOf);
+  const known = [...optionRows.keys(), 'config', 'token'].map(variableOf);
   const unknown = Object.entries(environment)
     .filter(([name]) => name.startsWith('HOLT_') && !known.includes(name))
     .filter(([name, value]) => !serviceVariable.test(name) && !value?.includes('://'));

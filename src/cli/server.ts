@@ -1,20 +1,41 @@
 // `holt server`: runs a server until it is told to stop.
 
+import { isIP } from 'node:net';
 import { isatty } from 'node:tty';
 import { type DestinationStream, pino } from 'pino';
 import { RaftError } from '../../raft/index.js';
 import { DirectoryError } from '../disk/index.js';
+import { isLoopback, type ServerOptions } from '../options/index.js';
 import { Server, startMemoryRelease } from '../server/index.js';
+import { serverIn } from './data-directory.js';
 import { watchNpmParent } from './npm-parent.js';
 import { hasColours, readableLine } from './readable-log.js';
-import { resolveOptions, unknownVariables } from './resolve-options.js';
+import { givenText, optionSources, optionsFrom, unknownVariables } from './resolve-options.js';
 import { ServiceManager } from './service-manager.js';
 import { tuneV8WhenBusy } from './v8-tuning.js';
 
 /** `args`: the command line as yargs returns it. */
 export async function runServer(args: Readonly<Record<string, unknown>>): Promise<void> {
+  const sources = optionSources(args, process.env);
+  const options = optionsFrom(sources);
+  const bind = givenText(sources, 'bind') ?? ownLoopback(options.dir) ?? options.bind;
+  await serve({ ...options, bind });
+}
+
+/** A server that was made for an address such as 127.0.0.2 listens there. */
+function ownLoopback(directory: string): string | undefined {
+  try {
+    const host = serverIn(directory)?.host ?? '';
+    return isIP(host) !== 0 && isLoopback(host) ? host : undefined;
+  } catch {
+    // The start logs what is wrong with the directory.
+    return undefined;
+  }
+}
+
+/** Resolves when the server listens. Exits the process when the server fails or has stopped. */
+export async function serve(options: ServerOptions): Promise<Server> {
   watchNpmParent(() => process.kill(process.pid, 'SIGTERM'));
-  const options = resolveOptions(args, process.env);
   const log = pino(
     { level: options.logLevel, base: null, timestamp: pino.stdTimeFunctions.isoTime },
     logDestination(),
@@ -28,15 +49,15 @@ export async function runServer(args: Readonly<Record<string, unknown>>): Promis
     log.fatal(isExplained ? { code: (error as Partial<RaftError>).code } : { err: error }, text);
     process.exit(1);
   }
-  process.on('uncaughtException', (error) => die(error, 'ending: a mistake of ours'));
-  process.on('unhandledRejection', (error) => die(error, 'ending: a mistake of ours'));
+  process.on('uncaughtException', (error) => die(error, 'exiting: internal error'));
+  process.on('unhandledRejection', (error) => die(error, 'exiting: internal error'));
 
   const manager = new ServiceManager((text) => log.warn(text));
   manager.starting();
   startMemoryRelease(log);
   let server: Server;
   try {
-    server = await Server.start(options, log, (error) => die(error, `ending: ${error.message}`));
+    server = await Server.start(options, log, (error) => die(error, `exiting: ${error.message}`));
   } catch (error) {
     die(error, `cannot start: ${(error as Error).message}`);
   }
@@ -55,6 +76,7 @@ export async function runServer(args: Readonly<Record<string, unknown>>): Promis
   process.on('SIGINT', stop);
   manager.ready();
   tuneV8WhenBusy();
+  return server;
 }
 
 /** Standard output: text for a person at a terminal, and JSON for everything else. */

@@ -1,4 +1,4 @@
-// docs/security.md, "Changing a password without a gap", step by step under load.
+// docs/security.md, "Rotating secrets without downtime", step by step under load.
 
 import assert from 'node:assert/strict';
 import { Cluster, Redis } from 'ioredis';

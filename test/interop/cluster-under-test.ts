@@ -23,6 +23,9 @@ import { freeBasePorts } from './free-ports.js';
 import { RespConnection } from './resp-connection.js';
 import { type ProgramResult, runProgram } from './run-program.js';
 
+// Tests bring their own CAs. Parsing those of the machine would slow down every start.
+const inherited = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
+
 /** `holt`, compiled beside this file. */
 export const mainPath = fileURLToPath(new URL('../../src/holt.cjs', import.meta.url));
 
@@ -317,7 +320,7 @@ export class ServerUnderTest {
       '/bin/sh',
       ['-c', `${limit}exec "$0" "$@"`, process.execPath, this.program, ...args],
       {
-        env: { ...process.env, ...environment },
+        env: { ...inherited, ...environment },
         stdio: ['ignore', log, log],
       },
     );
@@ -567,7 +570,7 @@ export function runHolt(
   program = mainPath,
 ): Promise<ProgramResult> {
   return runProgram(process.execPath, [program, ...args], {
-    environment: { ...process.env, ...environment },
+    environment: { ...inherited, ...environment },
     deadlineMs: holtDeadlineMs,
   });
 }

@@ -8,6 +8,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { findEnclosure } from '../chaos/enclosure.js';
 import { eventually } from './eventually.js';
 import { freeBasePorts } from './free-ports.js';
 import { npmEnvironment } from './npm-environment.js';
@@ -21,10 +22,14 @@ const npmDeadlineMs = 900_000;
 
 const program = `
 import { strict as assert } from 'node:assert';
+import { type Holt, start } from 'holt';
 import { foundCluster, openRaft, type Raft, type RaftError } from 'holt/raft';
 import { encodeReply, type Reply, RequestParser } from 'holt/resp';
 import { findCommand, keySlot, type MachineOptions, SqliteStateMachine } from 'holt/sqlite-sm';
 
+const holt: Holt = await start();
+assert.equal(await holt.leader(), 1);
+await holt.stop();
 const parser = new RequestParser();
 parser.feed(Buffer.from('PING\\r\\n'));
 const reply: Reply = String(parser.next()![0]);
@@ -91,6 +96,21 @@ describe('Holt installed in an empty directory', function () {
     await checkLibraries(project);
     await checkProgram(project);
   });
+
+  it('grows to three machines and replaces one, by the commands of the README', async () => {
+    const enclosure = findEnclosure();
+    const isEnclosed = 'prefix' in enclosure;
+    const [command, ...args] = [
+      ...(isEnclosed ? enclosure.prefix : []),
+      process.execPath,
+      join(import.meta.dirname, 'readme-machines.js'),
+      join(directory, 'from-pack'),
+      isEnclosed ? 'namespaces' : 'loopback',
+    ];
+    const { code, stdout, stderr } = await runProgram(command!, args, { deadlineMs: 300_000 });
+    assert.equal(code, 0, stdout + stderr);
+    assert.match(stdout, /^[1-9]\d+ acknowledged writes are there\n$/);
+  });
 });
 
 /** Everything that git has or would take, as one commit. */
@@ -131,7 +151,7 @@ function checkFiles(project: string): void {
   for (const program of ['src/holt.cjs', 'src/holt.d.cts', 'cluster-scripts/main.js']) {
     visit(`dist/${program}`);
   }
-  for (const library of ['raft', 'resp', 'sqlite-sm']) {
+  for (const library of ['raft', 'resp', 'sqlite-sm', 'src/testing']) {
     visit(`dist/${library}/index.js`);
     visit(`dist/${library}/index.d.ts`);
   }
@@ -140,7 +160,7 @@ function checkFiles(project: string): void {
     .readdirSync(holt, { recursive: true, encoding: 'utf8' })
     .filter((path) => !fs.statSync(join(holt, path)).isDirectory())
     .filter((path) => !reached.has(path) && !told.test(path));
-  assert.deepEqual(others, ['cluster-scripts/cluster', 'dist/cluster-scripts/main.d.ts']);
+  assert.deepEqual(others, []);
 }
 
 async function checkLibraries(project: string): Promise<void> {

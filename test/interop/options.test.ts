@@ -103,7 +103,11 @@ describe('Options', () => {
     const { code, stdout } = await runHolt(['server', '--help']);
     assert.equal(code, 0);
     const found = stdout.match(/^ +--\S+/gm)!.map((option) => option.trim());
-    const expected = ['version', 'help', ...Object.keys(commandLineOptions())];
+    const { config, ...options } = commandLineOptions();
+    const topics = new Set(Object.values(options).map(({ group }) => group));
+    const expected = [...topics]
+      .flatMap((topic) => Object.keys(options).filter((name) => options[name]!.group === topic))
+      .concat('version', 'help', 'config');
     assert.deepEqual(
       found,
       expected.map((name) => `--${name}`),

@@ -1,4 +1,4 @@
-// The sequences of docs/security.md, "Changing over without a gap", with clients under way.
+// The sequences of docs/security.md, "Rotating secrets without downtime", with clients under way.
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';

@@ -266,7 +266,10 @@ describe('Transactions over several groups', () => {
       });
 
       const planned = await holt(...admin('free-slots', '1', '--dry-run'));
-      assert.match(planned.stdout, /group 2: would free 1 slot. The round was decided.*\n.*"a"\n/);
+      assert.match(
+        planned.stdout,
+        /group 2: would free 1 slot. The transaction was decided.*\n.*"a"\n/,
+      );
       assert.match((await holt(...admin('free-slots', '1'))).stdout, /group 2: freed 1 slot/);
       const [balance] = await balancesAt(lender, ['a']);
       for (const each of [left, lender]) await each.stop();

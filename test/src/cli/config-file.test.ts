@@ -41,6 +41,13 @@ describe('Config file', () => {
     }
   });
 
+  it('may have a comment after a value', () => {
+    assert.deepEqual(parsed("timeout 300 # it's five minutes"), { timeout: '300' });
+    for (const password of ['#', '#a', 'a#']) {
+      assert.equal(parsed(`requirepass ${password} # why`).requirepass, password);
+    }
+  });
+
   it('may have CR line ends, also after a comment', () => {
     assert.deepEqual(parsed('# who\rrequirepass pw\r\rtimeout 5\r'), {
       requirepass: 'pw',
@@ -71,7 +78,7 @@ describe('Config file', () => {
       ],
       ['timeout', 'holt.conf:1: expected `timeout value`, quoted if it has blanks'],
       ['requirepass a b', 'holt.conf:1: expected `requirepass value`, quoted if it has blanks'],
-      ['timeout 1 # second', 'holt.conf:1: expected `timeout value`, quoted if it has blanks'],
+      ['timeout 1 second', 'holt.conf:1: expected `timeout value`, quoted if it has blanks'],
       ['requirepass "gr\\xf6\\xdfer"', 'holt.conf:1: the line is not UTF-8'],
       ['\nrequirepass "a b', 'holt.conf:2: unbalanced quotes'],
     ];

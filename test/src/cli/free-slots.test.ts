@@ -43,13 +43,13 @@ describe('Freeing the slots that a lost group holds', () => {
   const releases = (): string[] => lender.requests.filter((each) => each.includes('RELEASE'));
 
   it('says that a round was not decided when all replicas answer and none has a decision', async () => {
-    assert.match(await free(), /group 2: freed 1 slot. The round was not decided/);
+    assert.match(await free(), /group 2: freed 1 slot. The transaction was not decided/);
     assert.deepEqual(releases(), ['HOLT LOANS RELEASE 7']);
   });
 
   it('passes on a decision that only the last replica has', async () => {
     hasDecision(lost[1]!, bulk('parts'));
-    assert.match(await free(), /group 2: freed 1 slot. The round was decided/);
+    assert.match(await free(), /group 2: freed 1 slot. The transaction was decided/);
     assert.deepEqual(releases(), ['HOLT LOANS RELEASE 7 parts']);
   });
 

@@ -1,0 +1,39 @@
+// `holt start --servers N`: runs `cluster-scripts/cluster start`, with the options of `holt start`.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { fileURLToPath } from 'node:url';
+import { DirectoryError } from '../../disk/index.js';
+import { optionRows, variableOf } from '../../options/index.js';
+import { watchNpmParent } from '../npm-parent.js';
+import { givenText, type Source } from '../resolve-options.js';
+import { defaultPort } from './address.js';
+
+const script = fileURLToPath(new URL('../../../../cluster-scripts/cluster', import.meta.url));
+/** These describe one server. */
+const perServer = ['join', 'join-as', 'replace', 'http-port'];
+
+/** Throws `DirectoryError`. */
+export async function runLocalCluster(
+  size: { readonly servers: number; readonly groups?: number | undefined },
+  port: string | undefined,
+  sources: readonly Source[],
+): Promise<void> {
+  const env = { ...process.env };
+  for (const name of optionRows.keys()) {
+    const text = givenText(sources, name);
+    if (text === undefined) continue;
+    if (perServer.includes(name)) throw new DirectoryError(`--servers cannot be used with ${name}`);
+    env[variableOf(name)] = text;
+  }
+  const args = ['start', '--servers', size.servers, '--port', port ?? defaultPort];
+  args.push('--dir', givenText(sources, 'dir') ?? 'holt-cluster');
+  if (size.groups !== undefined) args.push('--groups', size.groups);
+  const child = spawn(process.execPath, [script, ...args.map(String)], { env, stdio: 'inherit' });
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+    process.on(signal, () => child.kill(signal));
+  }
+  watchNpmParent(() => child.kill());
+  const [code] = await once(child, 'exit');
+  process.exitCode = code ?? 1;
+}
