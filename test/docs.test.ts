@@ -9,7 +9,8 @@ import { dataCommands } from '../sqlite-sm/index.js';
 import { serverCommands } from '../src/client/commands/index.js';
 import { idleFamilies } from '../src/client/metrics/families/idle.js';
 import { metricFamilies, metricSections } from '../src/client/metrics/index.js';
-import { optionRows, rangeText } from '../src/options/options.js';
+import { defaultText, sizeText, topicOf } from '../src/options/option-text.js';
+import { type OptionRow, optionRows } from '../src/options/options.js';
 import { redisParameters } from '../src/options/redis-parameters.js';
 import { alerts } from './deploy/boards.js';
 
@@ -40,19 +41,31 @@ function commandRows(): string {
   return `| command | group | since Redis | | complexity |\n|---|---|---|---|---|\n${rows.join('')}`;
 }
 
+function valuesText({ type, min, max, choices }: OptionRow): string {
+  if (min === undefined || max === undefined) return choices?.join(', ') ?? '';
+  const text = type === 'memory' ? sizeText : String;
+  return max === Number.MAX_SAFE_INTEGER ? `≥ ${text(min)}` : `${text(min)} to ${text(max)}`;
+}
+
 function optionTable(): string {
-  const rows = [...optionRows].map(([name, row]) => {
-    const change = row.isMutable === true ? 'yes' : '';
-    const meaning = [row.meaning, row.whyDefault && `Default: ${row.whyDefault}`]
-      .concat(row.isSecret && 'Not on the command line')
-      .concat(row.redisDiffers && `Redis: ${row.redisDiffers}`)
+  const head = '| Option | Default | Values | CONFIG SET | Meaning |\n|---|---|---|---|---|\n';
+  const tables = new Map<string, string>();
+  for (const [name, row] of optionRows) {
+    const meaning = [row.meaning, row.whyDefault && `Why this default: ${row.whyDefault}`]
+      .concat(row.isSecret && 'Not a flag', row.redisDiffers)
       .filter(Boolean)
       .join('. ');
-    const unit = row.unit === undefined || row.unit === 'bytes' ? '' : ` ${row.unit}`;
-    const preset = row.default === '' ? '' : `${row.default}${unit}`;
-    return `| \`${name}\` | ${preset} | ${rangeText(row)} | ${change} | ${meaning} |\n`;
-  });
-  return `| option | default | value | CONFIG SET | |\n|---|---|---|---|---|\n${rows.join('')}`;
+    const cells = [
+      `\`${name}\``,
+      defaultText(row),
+      valuesText(row),
+      row.isMutable && 'yes',
+      meaning,
+    ];
+    const topic = topicOf(name);
+    tables.set(topic, `${tables.get(topic) ?? `## ${topic}\n\n${head}`}| ${cells.join(' | ')} |\n`);
+  }
+  return [...tables.values()].join('\n');
 }
 
 function factTable(): string {
@@ -186,7 +199,7 @@ describe('Documentation', () => {
       const when = summary.replace(/\{\{ \$labels\.(\w+) \}\}/g, '*$1*');
       return `| \`${name}\` | ${severity} | ${when} | ${description} |\n`;
     });
-    const head = '| alert | severity | says | what to do |\n|---|---|---|---|\n';
+    const head = '| Alert | Severity | Meaning | What to do |\n|---|---|---|---|\n';
     checkGenerated('docs/operations.md', 'alerts', head + rows.join(''));
   });
 

@@ -27,12 +27,10 @@ process.on('exit', () => {
 
 const bin = join(directory, 'bin');
 fs.mkdirSync(bin);
-// `npx holt` without npm, and without an installation on each machine.
-fs.writeFileSync(
-  join(bin, 'npx'),
-  `#!/bin/sh\nshift\nexec "${process.execPath}" "${holt}" "$@"\n`,
-  { mode: 0o755 },
-);
+// `holt` without an installation on each machine.
+fs.writeFileSync(join(bin, 'holt'), `#!/bin/sh\nexec "${process.execPath}" "${holt}" "$@"\n`, {
+  mode: 0o755,
+});
 const environment = { ...process.env, PATH: `${bin}:${process.env.PATH}` };
 
 const prefixes = new Map<number, readonly string[]>();
@@ -50,7 +48,7 @@ for (const machine of [2, 3]) {
 const created = await type(2, `export HOLT_REQUIREPASS_FILE=password\n${scripts[3]}`);
 assert.equal(created.code, 0, created.stderr);
 const address = /--connect (\S+)/.exec(scripts[3]!)![1];
-const status = `npx holt cluster status --json --password-file password --connect ${address}`;
+const status = `holt cluster status --json --password-file password --connect ${address}`;
 process.stdout.write((await type(3, status)).stdout);
 process.exit(0);
 

@@ -1,4 +1,4 @@
-// `docs/cluster.md`, "A new cluster", typed as it stands there, on three machines: namespaces of
+// `docs/cluster.md`, "Building a cluster step by step", typed as it stands there, on three machines: namespaces of
 // the kernel with addresses of their own, or addresses of loopback where there are none.
 
 import assert from 'node:assert/strict';
@@ -24,7 +24,10 @@ describe('A new cluster on several machines', function () {
   this.timeout(deadlineMs + 10_000);
 
   it('is made by the commands of docs/cluster.md', async () => {
-    const [first, other, last, ...more] = commandBlocks('docs/cluster.md', 'A new cluster');
+    const [first, other, last, ...more] = commandBlocks(
+      'docs/cluster.md',
+      'Building a cluster step by step',
+    );
     assert.deepEqual(more, []);
     const third = other!.replaceAll('server-2', 'server-3').replaceAll('10.0.0.2', '10.0.0.3');
     const directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-machines-'));
