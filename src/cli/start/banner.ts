@@ -67,7 +67,7 @@ export function reportRedundancy(server: Pick<Server, 'redundancy'>): void {
     const { redundancy } = server;
     if (redundancy === undefined || redundancy.failuresTolerated === said) return;
     said = redundancy.failuresTolerated;
-    const advice = said === 0 ? ' That takes three healthy servers.' : '';
+    const advice = said === 0 ? ' Failover needs three healthy servers.' : '';
     say(`The cluster ${toleranceText(redundancy)}.${advice}`);
   }, 1000).unref();
 }

@@ -74,6 +74,9 @@ const plots: uPlot[] = [];
 export function addPast(past: readonly PastFigures[]): void {
   const now = performance.now() / 1000;
   const earlier = past.map(({ agoSeconds, figures }) => ({ seconds: now - agoSeconds, figures }));
+  // The first live point has no rates yet, which would break the lines.
+  const [first, newest] = [points[0]!, earlier.at(-1)];
+  if (first.figures?.requests === null && newest) points[0] = { ...newest, seconds: first.seconds };
   points = [...earlier.filter(({ seconds }) => seconds < points[0]!.seconds), ...points];
   draw(points.at(-1)!.seconds);
 }
