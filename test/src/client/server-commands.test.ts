@@ -110,8 +110,16 @@ function proxyContext(): ServerContext {
   const { progress: _, rounds: __, ...replica } = context().replica;
   const crossing = { inRounds: 30, readAtOnce: 20, putOff: 10 };
   const counts = () => clusterCounts(view);
-  return { ...context(), isProxy: true, topology, replica, links, crossing, redundancy: () => undefined,
- clusterCounts: counts };
+  return {
+    ...context(),
+    isProxy: true,
+    topology,
+    replica,
+    links,
+    crossing,
+    redundancy: () => undefined,
+    clusterCounts: counts,
+  };
 }
 
 /** The replica `b`, which follows `a`. */
