@@ -36,7 +36,8 @@ export function planReplacement(
 ): MetadataStep[] | string {
   if (leavingServers.includes(old)) return `server ${old} is already being removed`;
   const numbers = [...map.servers, ...removedServers].map(({ serverNumber }) => serverNumber);
-  const server = { ...newcomer, serverNumber: 1 + Math.max(...numbers) };
+  const highest = numbers.reduce((a, b) => Math.max(a, b), 0);
+  const server = { ...newcomer, serverNumber: highest + 1 };
   const placement = new Placement([server], map.groups);
   const moves = map.groups.flatMap(({ group, replicas }) =>
     replicas

@@ -47,7 +47,7 @@ export function hasForeignSecret(directory: string): boolean {
   return storedSecrets(directory).busSecret !== '' && !fs.existsSync(join(directory, markerName));
 }
 
-/** A start that was interrupted before it wrote the identity has served nobody. */
+/** These files hold no data: a server accepts writes only after its identity is written. */
 function removeUnfinished(directory: string): void {
   const names = fs.readdirSync(directory);
   if (names.some((name) => name.startsWith('group-'))) return;

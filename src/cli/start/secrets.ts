@@ -84,7 +84,7 @@ export async function secretsOfNeighbour(address: Address, password: string): Pr
   try {
     const reply = await ask(address, { password }, ['CONFIG', 'GET', 'dir'], answerMs);
     const directory = Array.isArray(reply) ? String(reply[1]) : '';
-    // Whoever answers must not be able to name the directory of another cluster.
+    // The reply is untrusted, so check that the directory belongs to the server on this port.
     const isItsOwn = isAbsolute(directory) && serverIn(directory)?.basePort === address.port;
     return isItsOwn ? storedSecrets(directory) : noSecrets;
   } catch (cause) {

@@ -79,7 +79,7 @@ export function figuresOf(all: readonly Rates[], lags: readonly number[]): Figur
     errors: all.length === 0 ? null : sum(all, (each) => each.errorsPerSecond),
     p50: percentileMs(all, durationBoundsMs, 0.5),
     p99: percentileMs(all, durationBoundsMs, 0.99),
-    lag: lags.length === 0 ? null : Math.max(...lags),
+    lag: lags.length === 0 ? null : lags.reduce((a, b) => Math.max(a, b)),
   };
 }
 

@@ -39,9 +39,19 @@ describe('A redis.conf', () => {
 
   it('has all refused lines listed at once, without their secrets', () => {
     const lines = [
-      ...['user ada on >hush', 'rename-command CONFIG hush', 'masterauth hush', 'requirepas hush'],
-      ...['unixsocketperm 700', 'tls-ca-cert-dir /a', 'tls-dh-params-file a', 'slaveof a 1'],
-      ...['maxmemory much', 'databases 64', 'include missing', 'constructor 1', 'tls-port 6380'],
+      'user ada on >hush',
+      'rename-command CONFIG hush',
+      'masterauth hush',
+      'requirepas hush',
+      'unixsocketperm 700',
+      'tls-ca-cert-dir /a',
+      'tls-dh-params-file a',
+      'slaveof a 1',
+      'maxmemory much',
+      'databases 64',
+      'include missing',
+      'constructor 1',
+      'tls-port 6380',
     ];
     assert.throws(
       () => read(...lines),

@@ -77,8 +77,14 @@ const room: readonly Family[] = [
 ];
 
 const cluster: readonly Family[] = [
-  ...['servers', 'groups', 'leaderless_groups', 'differing_groups'],
-  ...['failed_replicas', 'behind_replicas', 'failures_tolerated', 'degraded_groups'],
+  'servers',
+  'groups',
+  'leaderless_groups',
+  'differing_groups',
+  'failed_replicas',
+  'behind_replicas',
+  'failures_tolerated',
+  'degraded_groups',
 ].map((what) => ofField(`cluster_${what}`, `holt_cluster_${what}`, 'server'));
 
 const ofGroup = { type: 'gauge', from: 'group' } as const;
