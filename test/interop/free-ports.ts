@@ -7,10 +7,10 @@ import { randomInt } from 'node:crypto';
 import net from 'node:net';
 
 /**
- * Bus ports, 10000 above, stay below 32768. HOLT_TEST_PORTS gives another range, so that several
- * checkouts can be tested on one machine.
+ * Bus ports, 10000 above, stay between this range and 32768. HOLT_TEST_PORTS gives another range,
+ * so that several checkouts can be tested on one machine.
  */
-const [portMin = 0, portEnd = 0] = (process.env.HOLT_TEST_PORTS ?? '10000-22600')
+const [portMin = 0, portEnd = 0] = (process.env.HOLT_TEST_PORTS ?? '12700-22600')
   .split('-')
   .map(Number);
 /**

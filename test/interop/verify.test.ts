@@ -38,10 +38,11 @@ describe('holt verify', () => {
   /** Runs it, which must not change the directory. */
   async function verify(directory = server.directory): Promise<{ code: number; text: string }> {
     const before = fingerprint(directory);
-    const { code, stdout, stderr } = await runHolt(['verify', '--dir', directory]);
+    const TMPDIR = fs.mkdtempSync(join(os.tmpdir(), 'holt-tmp-'));
+    const { code, stdout, stderr } = await runHolt(['verify', '--dir', directory], { TMPDIR });
     assert.deepEqual(fingerprint(directory), before, 'the directory was changed');
-    const copies = fs.readdirSync(os.tmpdir()).filter((name) => name.startsWith('holt-verify-'));
-    assert.deepEqual(copies, [], 'a copy was left behind');
+    assert.deepEqual(fs.readdirSync(TMPDIR), [], 'a copy was left behind');
+    fs.rmdirSync(TMPDIR);
     assert(code !== undefined);
     return { code, text: stdout + stderr };
   }
