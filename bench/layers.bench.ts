@@ -145,7 +145,8 @@ async function measure(
 
 const directory = makeDirectory(resolve(import.meta.dirname, '../..'));
 // V8 then writes the names of its functions where `perf` looks for them, and a log file.
-process.env.NODE_OPTIONS = '--perf-basic-prof-only-functions';
+// With source maps, servers load the single modules, whose paths name the layers.
+process.env.NODE_OPTIONS = '--enable-source-maps --perf-basic-prof-only-functions';
 process.chdir(directory);
 const columns: string[][] = [];
 for (const load of Object.values(loads)) columns.push(await measure(directory, load));

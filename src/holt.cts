@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The program `holt`: prepares the process, then runs `main.ts`.
+// The program `holt`: prepares the process, then runs `quick-start.ts` or `main.ts`.
 
 // Process 1, as in a container, is not ended by a signal for which it has no handler. A server
 // would miss a request to stop while it starts, and other commands always.
@@ -14,14 +14,17 @@ if (process.pid === 1) {
   }
 }
 
-// `require` reads the eight hundred modules without a turn of the loop for each, in four fifths of
-// the time. Early versions of Node 22 lack it, or warn of it.
+// The bundle starts faster. Source maps, for debuggers and profilers, describe the single modules.
+const folder = process.sourceMapsEnabled ? '.' : '../bundles';
+
+// Early versions of Node.js 22 cannot `require` a module, or warn about it.
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
 if (major === 20 || major > 23 || (major === 22 && minor >= 13)) {
-  require('./main.js');
+  const { startIfSimple } = require(`${folder}/quick-start.js`);
+  if (!startIfSimple(process.argv.slice(2))) require(`${folder}/main.js`);
 } else {
   // `import` starts Node's thread pool before a server can size it (`server/thread-pool.ts`), so it
   // gets the largest size. That is why this file is not a module.
   process.env.UV_THREADPOOL_SIZE ??= '104';
-  import('./main.js');
+  import(`${folder}/main.js`);
 }

@@ -3,12 +3,12 @@
 import yargs, { type Argv } from 'yargs';
 import { hideBin } from 'yargs/helpers';
 import {
-  accessHint,
   accessOptions,
   clusterCommands,
   commandLineOptions,
   defaultDirectory,
   endWithReader,
+  exitWith,
   exportOptions,
   hasServer,
   membersCommands,
@@ -303,22 +303,17 @@ const program = yargs(hideBin(process.argv))
   .help()
   .recommendCommands()
   .fail((message, error) => {
-    if (error !== undefined) end(error);
+    if (error !== undefined) exitWith(error);
     process.stderr.write(`holt: ${usageText(message)}\n`);
     process.exit(2);
   });
 
 // Without `await`, with which `holt.cts` could not `require` this module.
 try {
-  program.parseAsync().catch(end);
+  program.parseAsync().catch(exitWith);
 } catch (error) {
   // yargs passes on what a command throws before it returns a promise.
-  end(error as Error);
-}
-
-function end(error: Error): never {
-  process.stderr.write(`holt: ${error.message}${accessHint(error.message)}\n`);
-  process.exit(1);
+  exitWith(error as Error);
 }
 
 /** yargs names an unknown option twice, the second time as `electionTimeout`. */

@@ -18,6 +18,7 @@ const sourceFolders = [
   'cluster-scripts',
   'examples',
   'bench',
+  'scripts',
 ];
 /** The folders of `src/`. Each may import those before it. */
 const serverLayers = [
@@ -125,6 +126,7 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
   })),
   { folder: 'src', may: [/^yargs(\/helpers)?$/, /^node:/] },
   { folder: 'cluster-scripts', may: [/^resp\/index\.ts$/, /^(yargs.*|redis-parser)$/, /^node:/] },
+  { folder: 'scripts', may: [/^rolldown$/, /^node:/] },
   { folder: 'examples', may: [/^ioredis$/, /^holt\/raft$/, /^node:/] },
   {
     folder: 'bench',
@@ -256,7 +258,7 @@ describe('Architecture', () => {
   it('every source file is used', () => {
     const imported = new Set(files.flatMap(({ imports }) => imports));
     const entries =
-      /^(src\/main|src\/testing\/server-main|raft\/effects\/nodejs-(?:writer|watchdog)-worker|src\/disk\/(?:disk|check)-worker|src\/monitoring\/page\/browser\/main|src\/export\/export-worker|src\/cli\/backup-process|src\/server\/backups\/launcher-process|cluster-scripts\/main|bench\/(?:(?:floor|group|load)\/)?main|bench\/waits\/send|examples\/.*|bench\/.*\.bench|.*\/index)\.ts$/;
+      /^(src\/main|src\/testing\/server-main|raft\/effects\/nodejs-(?:writer|watchdog)-worker|src\/disk\/(?:disk|check)-worker|src\/monitoring\/page\/browser\/main|src\/export\/export-worker|src\/cli\/backup-process|src\/server\/backups\/launcher-process|cluster-scripts\/main|bench\/(?:(?:floor|group|load)\/)?main|bench\/waits\/send|(?:examples|scripts)\/.*|bench\/.*\.bench|.*\/index)\.ts$/;
     for (const { path } of sources) {
       assert(imported.has(path) || entries.test(path), `Nobody imports ${path}: delete it`);
     }

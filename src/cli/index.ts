@@ -1,11 +1,12 @@
 // The commands of the program `holt`.
 
-export { accessHint, accessOptions } from './access.js';
+export { accessOptions } from './access.js';
 export { runAdopt } from './adopt.js';
 export { runBackup } from './backup.js';
 export { endWithReader } from './closed-pipe.js';
 export { clusterCommands } from './cluster.js';
 export { defaultDirectory, hasServer } from './data-directory.js';
+export { exitWith } from './exit.js';
 export { exportOptions, runExport } from './export.js';
 export { runHealth } from './health.js';
 export { runImport } from './import.js';

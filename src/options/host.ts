@@ -37,7 +37,7 @@ export function canonicalHost(host: string): string {
  * at it.
  */
 export function isUnspecified(host: string): boolean {
-  return host === '0.0.0.0' || (net.isIPv6(host) && /^[0:]+$/.test(host));
+  return host === '0.0.0.0' || (/^[0:]+$/.test(host) && net.isIPv6(host));
 }
 
 /** Only this machine can connect to the address. */

@@ -123,7 +123,7 @@ export class Housekeeping {
 
   start(): void {
     const look = (): void => {
-      if (!this.#isTakingSlots) this.#takeSlots();
+      this.#takeSlots();
       if (!this.#isExpiring) this.#expire();
       if (!this.#isPurging) this.#purge();
       this.#looks += 1;
@@ -143,6 +143,11 @@ export class Housekeeping {
     this.#propose(expireDueArgs, done);
   }
 
+  /** The clients of a new group need not wait for the next periodic check. */
+  onServing(): void {
+    this.#afterPause(() => this.#takeSlots());
+  }
+
   /** Nothing more is proposed after this. */
   stop(): void {
     for (const cancel of this.#cancels) cancel();
@@ -150,6 +155,7 @@ export class Housekeeping {
   }
 
   #takeSlots(): void {
+    if (this.#isTakingSlots) return;
     const { ownedSlots, hasMovedSlots } = this.#machine;
     if (ownedSlots.length > 0 || hasMovedSlots || !this.#log.isServing) return;
     const slots = this.#firstSlots();

@@ -16,6 +16,7 @@ import type { SqliteStateMachine } from '../../sqlite-sm/index.js';
 import type { KeyWatch, Measurements } from '../client/index.js';
 import { settleConfirmations } from './confirmation.js';
 import type { GroupView } from './group-view.js';
+import type { Housekeeping } from './housekeeping.js';
 import type { KeyChanges } from './key-changes.js';
 import type { MovingSlots } from './moving-slots.js';
 import type { ReplicaEvents } from './replica-config.js';
@@ -44,6 +45,7 @@ export interface LogUsers {
   readonly roomWatch: RoomWatch;
   readonly slots: MovingSlots;
   readonly rounds: Pick<Rounds, 'onLeadershipChange'>;
+  readonly housekeeping: Pick<Housekeeping, 'onServing'>;
 }
 
 export class RaftObserver implements RaftNodeEvents {
@@ -63,10 +65,13 @@ export class RaftObserver implements RaftNodeEvents {
 
   onLeadershipChange(): void {
     const { log, events, group, machine, watch, keyChanges } = this.#options;
-    const { node, gate, slots, rounds } = this.#users!;
+    const { node, gate, slots, rounds, housekeeping } = this.#users!;
     const { term, leaderId, isServing } = node;
     log.info({ term, leaderId, isServing }, 'leadership changed');
-    if (isServing && !this.#wasServing) machine.forgetUses(node.nowMs());
+    if (isServing && !this.#wasServing) {
+      machine.forgetUses(node.nowMs());
+      housekeeping.onServing();
+    }
     if (isServing !== this.#wasServing) keyChanges.onServing(isServing);
     this.#wasServing = isServing;
     if (leaderId !== undefined) this.#options.measurements.raft.onLeader(term);

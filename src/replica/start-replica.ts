@@ -373,7 +373,7 @@ function assemble(
   // happens before the replica is started.
   keyChanges.attach({ watch, links: gate.links, scripts: gate.scripts });
   replicated.attach(node, gate.replies);
-  observer.attach({ node, gate, roomWatch, slots, rounds });
+  observer.attach({ node, gate, roomWatch, slots, rounds, housekeeping });
   return new Replica({ ...parts, context, dispatcher });
 }
 

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import type { Answer, Request } from './messages.js';
 
-const program = fileURLToPath(new URL('./server-main.js', import.meta.url));
+const program = fileURLToPath(new URL('../../bundles/server-main.js', import.meta.url));
 const outputMax = 4000;
 export const timeoutMs = 60_000;
 

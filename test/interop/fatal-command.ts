@@ -21,5 +21,7 @@ append.run = (keyspace, args) => {
   return run(keyspace, args);
 };
 
-/** For the environment of a server. */
-export const withFatalCommand = { NODE_OPTIONS: `--import=${import.meta.url}` };
+/** For the environment of a server. With source maps it loads these modules, not its bundle. */
+export const withFatalCommand = {
+  NODE_OPTIONS: `--enable-source-maps --import=${import.meta.url}`,
+};

@@ -151,6 +151,12 @@ function checkFiles(project: string): void {
   for (const program of ['src/holt.cjs', 'src/holt.d.cts', 'cluster-scripts/main.js']) {
     visit(`dist/${program}`);
   }
+  for (const program of ['src/main', 'src/quick-start', 'src/testing/server-main']) {
+    visit(`dist/${program}.js`);
+    visit(`dist/${program}.d.ts`);
+  }
+  for (const bundle of ['main', 'quick-start', 'shared', 'disk-worker'])
+    visit(`dist/bundles/${bundle}.js`);
   for (const library of ['raft', 'resp', 'sqlite-sm', 'src/testing']) {
     visit(`dist/${library}/index.js`);
     visit(`dist/${library}/index.d.ts`);

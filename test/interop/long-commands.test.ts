@@ -7,12 +7,14 @@ import { within } from './eventually.js';
 import { RespConnection } from './resp-connection.js';
 
 const slow = new URL('./programs/slow-command.js', import.meta.url);
+// With source maps a server loads the modules that `slow` changes, not its bundle.
+const NODE_OPTIONS = `--enable-source-maps --import=${slow.href}`;
 
 describe('A command that takes two seconds on every replica', () => {
   let cluster: ClusterUnderTest;
 
   before(async () => {
-    const environment = { NODE_OPTIONS: `--import=${slow.href}` };
+    const environment = { NODE_OPTIONS };
     cluster = await ClusterUnderTest.start({ groupCount: 3, environment });
     // Each server leads a group whose loop the others' commands block.
     await cluster.spreadLeaders();
@@ -86,7 +88,7 @@ describe('A leader whose event loop does not return', () => {
   ] as const) {
     it(`is replaced while it ${how}`, async () => {
       const environment = {
-        NODE_OPTIONS: `--import=${slow.href}`,
+        NODE_OPTIONS,
         HOLT_ELECTION_TIMEOUT_MS: String(electionTimeoutMs),
       };
       const cluster = await ClusterUnderTest.start({ environment });

@@ -7,7 +7,7 @@
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { DirectoryError, lockForReading } from '../../disk/index.js';
+import { DirectoryError, lockForReading, startDiskThread } from '../../disk/index.js';
 import {
   type Address,
   addressText,
@@ -122,6 +122,8 @@ async function prepare(args: StartArguments, port: string | undefined, given: re
   const isRestart = known?.host === address.host && known.basePort === address.port;
   // After a restart, a replica whose port is taken waits for it while the others serve.
   await checkPorts(bind ?? address.host, address.port, isRestart ? 0 : replicas);
+  // It loads on another core while this thread prepares the directory.
+  startDiskThread();
 
   const sources = await withDefaults(given, dir, address);
   const options = optionsOf(sources);

@@ -129,6 +129,16 @@ describe('Housekeeping', () => {
     assert.equal(world.proposed.length, 2);
   });
 
+  it('takes the slots of a new group once, as soon as the replica serves', () => {
+    const world = new World();
+    world.owned = [];
+    world.housekeeping.onServing();
+    world.afterPauses();
+    assert.equal(world.proposed.length, 1);
+    world.look();
+    assert.equal(world.proposed.length, 1);
+  });
+
   it('leaves the proposing to the leader', () => {
     const world = new World();
     world.due = [1];

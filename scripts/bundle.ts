@@ -1,0 +1,48 @@
+// The last step of `npm run build`: bundles the programs that a server's start waits for.
+//
+// Node.js takes about a millisecond to load each of a server's 800 modules (decision 71).
+// Dependencies stay in node_modules, and nothing is minified, so stack traces keep their names.
+
+import { join, relative } from 'node:path';
+import { build, type Plugin } from 'rolldown';
+
+const dist = join(import.meta.dirname, '..');
+const bundles = join(dist, 'bundles');
+
+/** Modules find their workers and assets relative to their own place in `dist/`. */
+const relocate: Plugin = {
+  name: 'relocate',
+  transform: {
+    filter: { code: 'import.meta' },
+    handler(code, path) {
+      if (/import\.meta(?!\.url)/.test(code)) this.error('A bundle supports only import.meta.url');
+      if (code.includes("new URL('./disk-worker.js'")) return code; // Bundled too.
+      const place = JSON.stringify(relative(bundles, path));
+      return code.replaceAll('import.meta.url', `new URL(${place}, import.meta.url).href`);
+    },
+  },
+};
+
+/** V8 keeps the source in memory, with two bytes per character if a single one needs them. */
+const escapeToAscii: Plugin = {
+  name: 'escape-to-ascii',
+  renderChunk: (code) =>
+    code.replace(/[\u0080-\uffff]/g, (character) => {
+      return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+    }),
+};
+
+// The worker is built apart, so that it gets only the parts of shared modules that it uses.
+for (const programs of [
+  ['main.js', 'quick-start.js', 'testing/server-main.js'],
+  ['disk/disk-worker.js'],
+]) {
+  await build({
+    cwd: dist,
+    input: programs.map((program) => join(dist, 'src', program)),
+    platform: 'node',
+    external: /^[^./]/,
+    plugins: [relocate, escapeToAscii],
+    output: { dir: bundles, chunkFileNames: 'shared.js', comments: false, minify: false },
+  });
+}
