@@ -21,7 +21,9 @@ const tuning = [
   /^(io-threads.*|.*[-_]cpulist|tcp-backlog|prefetch-batch-max-size|lookahead|tls-session-.*)$/,
   /^(always-show-logo|set-proc-title|proc-title-template|locale-collate|supervised|crash-.*)$/,
   /^(syslog-(ident|facility)|log-(timestamp-)?format|latency-tracking.*|commandlog-.*)$/,
-  /^(ignore-warnings|propagation-error-behavior|stream-idmp-.*)$/,
+  /^(ignore-warnings|propagation-error-behavior|stream-idmp-.*|max-new-.*-per-cycle)$/,
+  /^(extended-redis-compatibility|cluster-blacklist-ttl|key-memory-histograms)$/,
+  /^(backupdirname|backup-sealed-ttl|array-.*|vset-.*|hash-.*-template-entries)$/,
 ];
 
 const toStandardOutput = 'the log goes to standard output';
@@ -53,6 +55,7 @@ const rules: Readonly<Record<string, readonly [RegExp | null, 'noted' | 'refused
   unixsocketperm: [null, 'refused', onlyTcp],
   loadmodule: [null, 'refused', 'Holt has no modules'],
   user: [null, 'refused', 'move the `user` lines to a file, and name it with `aclfile`'],
+  'hide-user-data-from-log': [/^no$/, 'refused', 'Holt logs a command that crashes a replica'],
   'rename-command': [null, 'refused', 'deny the command with an ACL rule in `aclfile`'],
   'acl-pubsub-default': [/^resetchannels$/, 'refused', 'give each user `allchannels` instead'],
   'enable-module-command': [/^no$/, 'refused', 'Holt has no modules'],

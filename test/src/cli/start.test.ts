@@ -42,6 +42,7 @@ describe('A redis.conf', () => {
       'user ada on >hush',
       'rename-command CONFIG hush',
       'masterauth hush',
+      'hide-user-data-from-log yes',
       'requirepas hush',
       'unixsocketperm 700',
       'tls-ca-cert-dir /a',
