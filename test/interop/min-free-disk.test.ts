@@ -114,3 +114,33 @@ describe('A disk that is nearly full', () => {
     assert.match(server.log, /"msg":"the disk has free space again: writes are accepted"/);
   });
 });
+
+describe('A disk that stays low, with little data', () => {
+  it('does not cause a snapshot after every write', async () => {
+    let mountPoint = '';
+    const cluster = await ClusterUnderTest.start({
+      serverCount: 1,
+      serverArguments: ['--min-free-disk', '0', '--max-segment-file-size', '16mb'],
+      prepare: async ([only]) => {
+        mountPoint = await mountSmallDisk(only!, '128m');
+      },
+    });
+    try {
+      const server = await cluster.leader();
+      const taken = async () => Number((await server.info('raft')).get('raft_snapshots_taken'));
+      for (let at = 0; at < 4; at += 1) await server.call('SET', 'a', Buffer.alloc(2 ** 20));
+      assert.equal(await server.call('DEL', 'a'), 1);
+      assert.equal(await server.call('CONFIG', 'SET', 'min-free-disk', '256mb'), 'OK');
+      await eventually('a snapshot shortens the log', async () => (await taken()) > 0);
+      for (let at = 0; at < 50; at += 1) {
+        assert.equal(await server.call('DEL', 'a'), 0);
+        await pause(100);
+      }
+      assert.equal(await taken(), 1);
+    } finally {
+      cluster.server(1).killIfRunning();
+      await unmountDisk(mountPoint);
+      cluster.dispose();
+    }
+  });
+});

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import fs from 'node:fs';
+import http from 'node:http';
 import net from 'node:net';
 import os from 'node:os';
 import { join } from 'node:path';
@@ -43,6 +44,17 @@ describe('holt start', () => {
   }
   const status = async (port: number) =>
     JSON.parse(String(await call(port, 'HOLT CLUSTER STATUS')));
+
+  function reports({ output }: StartedProgram, tolerated: string, warning: string) {
+    return eventually(`/readyz reports ${warning}`, async () => {
+      const port = /Dashboard +\S+:(\d+)/.exec(output)![1];
+      const request = http.get(`http://127.0.0.1:${port}/readyz`, { agent: false });
+      const [response] = await once(request, 'response');
+      const { headers } = response.resume();
+      assert.equal(headers['holt-failures-tolerated'], tolerated);
+      return headers['holt-warning'] === warning;
+    });
+  }
 
   it('remembers its port, and keeps data and users when it gets another', async () => {
     const first = await running(`start --port ${ports[0]}`);
@@ -95,6 +107,21 @@ describe('holt start', () => {
     assert.equal(await call(ports[0]!, 'AUTH pw'), 'OK');
   });
 
+  for (const moment of ['lock-creating', 'identity.json', 'group-1']) {
+    it(`starts again after Ctrl-C at the creation of ${moment}`, async () => {
+      fs.mkdirSync(join(cwd, 'holt-data'));
+      const first = holt(`start --port ${ports[0]}`);
+      const watcher = fs.watch(join(cwd, 'holt-data'), (_event, name) => {
+        if (name !== moment) return;
+        watcher.close();
+        first.stop('SIGINT');
+      });
+      assert.notEqual(await first.exited.finally(() => watcher.close()), 1, first.output);
+      await running(`start --port ${ports[0]}`);
+      assert.equal(await call(ports[0]!, 'SET a 1'), 'OK');
+    });
+  }
+
   it('grows to three servers, avoids a low disk, and replaces a server', async () => {
     const [a, b, c] = ports as [number, number, number];
     const first = await running(`start --port ${a} --groups 2`);
@@ -106,6 +133,7 @@ describe('holt start', () => {
     });
     const { redundancy } = await status(a);
     assert.deepEqual(redundancy, { failuresTolerated: 0, degradedGroups: [1, 2] });
+    await reports(first, '0', 'reduced redundancy');
     await holt(`start --join 127.0.0.1:${a} --port ${c}`).prints(/tolerates 1 server failure/);
     assert.match(String(await call(c, 'INFO cluster')), /cluster_failures_tolerated:1\r/);
 
@@ -115,6 +143,7 @@ describe('holt start', () => {
       return servers[0].isDiskLow && groups.every(({ leader }: Group) => leader > 1);
     });
     assert.equal(await call(a, 'MSET a 3 b 4'), 'OK');
+    await reports(first, '1', 'low disk space');
 
     await first.stop();
     fs.rmSync(join(cwd, 'holt-data'), { recursive: true });

@@ -135,6 +135,12 @@ describe('Users in a cluster of release 0.2.0 that is upgraded', () => {
       );
     });
     assert.deepEqual(await at(second, 'ACL USERS'), ['default']);
+    await eventually('automatic repair is refused too', async () => {
+      const reply = String(await at(first, 'HOLT CLUSTER SET-REPLICAS 3'));
+      return /^-ERR (?:the release of server 3 cannot|the leader .* runs a release without)/.test(
+        reply,
+      );
+    });
     assert.equal(await at(first, 'CONFIG SET maxmemory 0'), 'OK');
     await upgrade(last);
     await eventually('all know them', async () => {
