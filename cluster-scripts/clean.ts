@@ -30,7 +30,8 @@ export async function clean(args: { readonly dir: string; readonly yes: boolean 
 }
 
 async function isConfirmed(directories: readonly string[]): Promise<boolean> {
-  if (!process.stdin.isTTY) throw new UsageError('nobody to ask: give --yes to remove the data');
+  if (!process.stdin.isTTY)
+    throw new UsageError('cannot ask for confirmation: give --yes to remove the data');
   const terminal = createInterface({ input: process.stdin, output: process.stdout });
   try {
     const answer = await terminal.question(`Remove all data in ${directories.join(', ')}? [y/N] `);

@@ -32,7 +32,7 @@ export const tlsOptions = {
   tls: { type: 'boolean', default: false, describe: 'Connect with TLS' },
   cacert: {
     type: 'string',
-    describe: "File with the authority of the server's certificate, if it is a private one",
+    describe: "File with the CA certificate, if the server's CA is private",
   },
   cert: { type: 'string', describe: 'File with a certificate for this client' },
   key: { type: 'string', describe: 'File with the private key of that certificate' },

@@ -72,7 +72,7 @@ export async function kill(args: OneServerArguments): Promise<void> {
   const pid = signalServer(server, 'SIGKILL');
   if (!(await hasEnded(server, pid))) {
     throw new Trouble(
-      `server ${server.number} (pid ${pid}) is still there: is it stuck in the kernel?`,
+      `server ${server.number} (pid ${pid}) is still running: is it stuck in the kernel?`,
     );
   }
   say(server, `killed (pid ${pid}); \`restart ${server.number}\` brings it back`);
@@ -86,7 +86,7 @@ export async function pause(args: OneServerArguments): Promise<void> {
   const server = oneServer(args);
   const pid = signalServer(server, 'SIGSTOP');
   await untilState(pid, 'paused');
-  say(server, `paused (pid ${pid}); \`resume ${server.number}\` lets it go on`);
+  say(server, `paused (pid ${pid}); \`resume ${server.number}\` resumes it`);
 }
 
 export async function resume(args: OneServerArguments): Promise<void> {

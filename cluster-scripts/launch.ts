@@ -150,9 +150,9 @@ export class Launch {
       const how = child.signalCode ?? `exit code ${child.exitCode}`;
       throw new Trouble(
         [
-          `server ${server.number} ended while it was starting (${how}); its last lines:`,
+          `server ${server.number} exited during startup (${how}); its last lines:`,
           ...lines.map((line) => `  ${readableLine(line)}`),
-          `all of it: \`cluster logs ${server.number}\``,
+          `full log: \`cluster logs ${server.number}\``,
         ].join('\n'),
       );
     }

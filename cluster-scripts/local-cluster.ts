@@ -193,7 +193,7 @@ export function nextServer(cluster: LocalCluster, numbers: readonly number[]): L
   const number = 1 + Math.max(...servers.map((server) => server.number), ...missing, ...numbers);
   const basePort = firstBasePort(cluster) + (number - 1) * basePortStep;
   if (number > serversMax || basePort > basePortMax) {
-    throw new Trouble(`no room for server ${number}: its base port would be ${basePort}`);
+    throw new Trouble(`no ports left for server ${number}: its base port would be ${basePort}`);
   }
   return {
     number,
@@ -320,7 +320,7 @@ function entriesOf(directory: string): string[] {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT') return [];
     if (code === 'ENOTDIR') {
-      throw new Trouble(`"${directory}" is no directory: give another with --dir`);
+      throw new Trouble(`"${directory}" is not a directory: give another with --dir`);
     }
     throw error;
   }

@@ -24,7 +24,7 @@ import { Trouble, UsageError } from './trouble.js';
 
 const exitCodes = Object.freeze({ trouble: 1, usage: 2 });
 
-const everyServer = { type: 'number', describe: 'Number of a server; all when left out' } as const;
+const everyServer = { type: 'number', describe: 'Number of a server; all by default' } as const;
 const oneServer = {
   type: 'number',
   demandOption: true,
@@ -51,7 +51,7 @@ try {
     })
     .command(
       'start',
-      'Make a cluster, or start the existing one, and show it until Ctrl-C',
+      'Create a cluster, or start the existing one, and show it until Ctrl-C',
       (command) =>
         command
           .option('servers', {
@@ -90,7 +90,7 @@ try {
     )
     .command(
       'kill <server>',
-      'End a server at once (SIGKILL)',
+      'Kill a server (SIGKILL)',
       (command) => command.positional('server', oneServer),
       (args) => kill(args),
     )
@@ -173,7 +173,7 @@ try {
       const sentence = /^Not enough non-option/.test(message)
         ? 'which server? Give its number'
         : message;
-      throw new UsageError(`${sentence}; --help shows what there is`);
+      throw new UsageError(`${sentence}; --help lists the commands and options`);
     })
     .parseAsync();
 } catch (error) {

@@ -114,7 +114,7 @@ export async function remove(args: RemoveArguments): Promise<void> {
     }
     await holtCluster(['remove-server', `${number}`], address);
     say(`server ${number} is removed from the cluster`);
-  } else say(`server ${number} is not of the cluster any more`);
+  } else say(`server ${number} has already been removed from the cluster`);
   await stopServers([server!]);
   if (args.clean) fs.rmSync(directory, { recursive: true });
   say(`server ${number} stopped; its directory ${args.clean ? 'is gone' : `stays: ${directory}`}`);

@@ -34,7 +34,7 @@ export function findProcess(server: LocalServer): ServerProcess {
   const program = runState(pid) === 'gone' ? '' : commandLine(pid);
   const stale =
     program === ''
-      ? `its pid file says ${pid}, which has ended`
+      ? `its pid file says ${pid}, which has exited`
       : `its pid file says ${pid}, which is another program (${program})`;
   return { state: 'stopped', stale };
 }
@@ -96,8 +96,8 @@ export async function stopServers(servers: readonly LocalServer[]): Promise<Loca
   for (const { server, pid } of running) {
     if (await hasEnded(server, pid)) continue;
     throw new Trouble(
-      `server ${server.number} (pid ${pid}) has not stopped within ${stopTimeoutMs / 1000} s: ` +
-        `see \`cluster logs ${server.number}\`; \`cluster kill ${server.number}\` ends it`,
+      `server ${server.number} (pid ${pid}) has not stopped within ${stopTimeoutMs / 1000} ` +
+        `s: see \`cluster logs ${server.number}\`; \`cluster kill ${server.number}\` kills it`,
     );
   }
   return running.map(({ server }) => server);

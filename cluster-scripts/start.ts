@@ -104,7 +104,7 @@ async function runInForeground(
   } finally {
     say(`stopping ${names(servers)} (Ctrl-C again kills)`);
     await launch.stop();
-    say('stopped; the data stays, and `start` goes on from there');
+    say('stopped; the data is kept for the next `start`');
   }
 }
 

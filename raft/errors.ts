@@ -32,9 +32,9 @@ export const rejoinAdvice =
 
 /** Advice for files that were put back from a copy. */
 export const putBackAdvice =
-  'It lacks what this replica promised since that copy was made. ' +
-  `${rejoinAdvice}. If nothing ran since then, ` +
-  'confirm that with `holt adopt` (a program that embeds the library: with `adoptDirectory`)';
+  'It lacks the votes and entries that this replica has acknowledged since the copy was ' +
+  `made. ${rejoinAdvice}. If nothing ran since then, confirm that with \`holt adopt\` (a ` +
+  'program that embeds the library: with `adoptDirectory`)';
 
 /**
  * Returns the error that `action` throws. In a callback, an exception would end the process without

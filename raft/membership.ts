@@ -82,7 +82,7 @@ function whatIsWrongWith(found: unknown): string | undefined {
   if (voters.length === 0) return 'it has no voter';
   const ids = new Set<unknown>();
   for (const member of [...voters, ...learners]) {
-    if (!isMember(member)) return `it has the impossible member ${memberName(member)}`;
+    if (!isMember(member)) return `it has the invalid member ${memberName(member)}`;
     if (ids.has(member.replicaId)) return `it has ${member.replicaId} twice`;
     ids.add(member.replicaId);
   }

@@ -57,9 +57,9 @@ export function createStorage(options: StorageOptions): FileIdentity {
   if (journal.lastFrameNumber > 0 || hasTakenPart(options)) {
     throw new RaftError(
       'FOREIGN',
-      `Cannot make the files of a new replica in "${directory}": ` +
-        'a replica has taken part with the files that are there. ' +
-        'The identity does not know it, so it is an old copy that was put back. ' +
+      `Cannot make the files of a new replica in "${directory}": it holds the files of a ` +
+        'replica that has run. The identity file does not list that replica, so it is ' +
+        'restored from an old copy. ' +
         putBackAdvice,
     );
   }

@@ -125,7 +125,7 @@ const program = yargs(hideBin(process.argv))
         .option('announce', {
           type: 'string',
           array: true,
-          describe: 'host:port that clients are told instead, once per server in the same order',
+          describe: 'host:port to announce to clients instead, once per server in the same order',
         })
         .option('zone', {
           type: 'string',
@@ -238,7 +238,7 @@ const program = yargs(hideBin(process.argv))
         .option('announce', {
           type: 'string',
           array: true,
-          describe: 'host:port that clients are told instead, once per server in the same order',
+          describe: 'host:port to announce to clients instead, once per server in the same order',
         })
         .option('zone', {
           type: 'string',

@@ -32,13 +32,17 @@ function checkGenerated(path: string, name: string, expected: string): void {
   assert.equal(page.slice(from, to), expected, `${path} is not current: HOLT_REWRITE=1 npm test`);
 }
 
+const code = (name: string): string => `\`${name}\``;
+
 function commandRows(): string {
-  const rows = [...dataCommands, ...serverCommands]
-    .toSorted((a, b) => a.name.localeCompare(b.name))
-    .map(({ name, group, since, summary, complexity }) => {
-      return `| \`${name.replace('|', ' ').toUpperCase()}\` | ${group} | ${since} | ${summary} | ${complexity} |\n`;
-    });
-  return `| command | group | since Redis | | complexity |\n|---|---|---|---|---|\n${rows.join('')}`;
+  const commands = [...dataCommands, ...serverCommands];
+  const rows = [...new Set(commands.map(({ group }) => group))].sort().map((group) => {
+    const names = commands
+      .filter((command) => command.group === group)
+      .map(({ name }) => name.replace('|', ' ').toUpperCase());
+    return `| ${group} | ${names.sort().map(code).join(', ')} |\n`;
+  });
+  return `| Family | Commands |\n|---|---|\n${rows.join('')}`;
 }
 
 function valuesText({ type, min, max, choices }: OptionRow): string {
@@ -87,29 +91,42 @@ function idleParameterTable(): string {
   return `| parameters | |\n|---|---|\n${rows.join('')}`;
 }
 
+const families = metricFamilies.filter((family) => !idleFamilies.includes(family));
+
+function familyText({ name, from, merge, labels = [] }: (typeof families)[number]): string {
+  const all = from === 'group' ? ['group', ...labels] : labels;
+  const over = from === 'ports' || from === 'replicas' ? ` (${merge ?? 'sum'} of ${from})` : '';
+  return code(all.length === 0 ? name : `${name}{${all.join(',')}}`) + over;
+}
+
 function metricTable(): string {
-  const rows = metricSections.flatMap(({ name: section, isExtra, metrics }) =>
-    metrics.map(({ name, kind, unit, meaning }) => {
-      const where = isExtra === true ? `${section} (extra)` : section;
-      return `| \`${name}\` | ${where} | ${kind} | ${unit ?? ''} | ${meaning} |\n`;
-    }),
-  );
-  return `| name | section | kind | unit | |\n|---|---|---|---|---|\n${rows.join('')}`;
+  const tables = metricSections.map(({ name: section, isExtra, metrics }) => {
+    const zeros = metrics.find(({ name }) => name === '<others>');
+    const rows = metrics
+      .filter((metric) => metric !== zeros && !metric.name.endsWith('_human'))
+      .map(({ name, kind, unit, meaning }) => {
+        const names = [name, `${name}_human`].filter((each) =>
+          metrics.some((m) => m.name === each),
+        );
+        const notes = [unit, kind === 'counter' && kind].filter(Boolean).join(', ');
+        const exported = families.filter(({ field }) => field === name).map(familyText);
+        const text = notes === '' ? meaning : `${meaning} (${notes})`;
+        return `| ${names.map(code).join(', ')} | ${text} | ${exported.join(', ')} |\n`;
+      });
+    if (rows.length === 0) return '';
+    const title = `### ${section}${isExtra === true ? ' (extra)' : ''}\n\n`;
+    const head = '| Field | Meaning | Prometheus |\n|---|---|---|\n';
+    return title + head + rows.join('') + (zeros ? `\n${zeros.meaning}.\n` : '');
+  });
+  return tables.filter(Boolean).join('\n');
 }
 
 function familyTable(): string {
-  const sources = { server: '', ports: 'ports', replicas: 'replicas', group: '' };
-  const rows = metricFamilies
-    .filter((family) => !idleFamilies.includes(family))
-    .map(({ name, type, from, merge = 'sum', labels = [], field, meaning }) => {
-      const all = [...(from === 'group' ? ['group'] : []), ...labels].map((each) => `\`${each}\``);
-      const over = sources[from] && `${merge} of ${sources[from]}`;
-      const text = field === undefined ? meaning : `\`${field}\` of INFO`;
-      return `| \`${name}\` | ${type} | ${all.join(', ')} | ${over} | ${text} |\n`;
-    });
-  const zeros = idleFamilies.map(({ name }) => `\`${name}\``).join(', ');
-  rows.push(`| others | | | | Always 0: ${zeros} |\n`);
-  return `| name | type | labels | made as | |\n|---|---|---|---|---|\n${rows.join('')}`;
+  const rows = families
+    .filter(({ field }) => field === undefined)
+    .map((family) => `| ${familyText(family)} | ${family.type} | ${family.meaning} |\n`);
+  const zeros = idleFamilies.map(({ name }) => code(name)).join(', ');
+  return `| Metric | Type | Meaning |\n|---|---|---|\n${rows.join('')}\nAlways 0: ${zeros}.\n`;
 }
 
 /** All pages that are written by hand, from the root. */
@@ -206,5 +223,7 @@ describe('Documentation', () => {
   it('docs/metrics.md lists the metrics of the table', () => {
     checkGenerated('docs/metrics.md', 'metrics', metricTable());
     checkGenerated('docs/metrics.md', 'families', familyTable());
+    const page = metricTable() + familyTable();
+    for (const { name } of metricFamilies) assert.match(page, new RegExp(`\`${name}[{\`]`));
   });
 });

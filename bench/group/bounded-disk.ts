@@ -1,4 +1,4 @@
-// How much disk space a server needs while the same keys are written over and over.
+// How much disk space a server needs while the same keys of writes replace a data set of and over.
 
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -36,7 +36,7 @@ export const boundedDisk: GroupRow = {
     return [
       {
         work:
-          `most on the disk of a server: log, snapshots and database together, while ` +
+          `peak disk use per server while ` +
           `${Math.round(written / mebibyte)} MiB are written over ${dataBytes / mebibyte} MiB`,
         measured: `${Math.round(mostBytes / mebibyte)} MiB`,
         wanted: `≤ ${bound / mebibyte} MiB`,

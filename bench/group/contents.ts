@@ -74,13 +74,13 @@ function rowOf(name: string, contentsOf: (settings: Settings) => Contents): Grou
         lost.push(await restartSeconds(group, follower, 'live.db.marker'));
       }
       const figures: [string, string][] = [
-        ['longest pause of a server while they are written, as fast as it goes', `${writingMs} ms`],
+        ['longest pause while loading them at full speed', `${writingMs} ms`],
         [
-          `the same while all copy them, beside ${grouped(ratePerSecond)} SETs/s`,
+          `longest pause while all servers take a snapshot, at ${grouped(ratePerSecond)} SETs/s`,
           `${copyingMs} ms`,
         ],
-        ['memory of a server above that of an idle one, a key', `${Math.round(perKey)} B`],
-        ['from the start to everything applied, after kill -9', `${median(killed).toFixed(1)} s`],
+        ['additional memory per key', `${Math.round(perKey)} B`],
+        ['restart time after kill -9', `${median(killed).toFixed(1)} s`],
         ['the same after a power loss', `${median(lost).toFixed(1)} s`],
       ];
       return figures.map(([work, measured], at): Figure => {

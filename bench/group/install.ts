@@ -23,12 +23,12 @@ export const install: GroupRow = {
     const { during, found: busy } = await loadDuring(group, { keys }, installOn(group));
     return [
       {
-        work: 'a database sent to an empty server, no load, until it has applied all of it',
+        work: 'catch-up rate of an empty server, without load',
         measured: `${speed(idle)} MiB/s (${(idle.bytes / mebibyte).toFixed(0)} MiB)`,
         wanted: '≥ 100 MB/s',
       },
       {
-        work: 'the same beside SET 4 KiB of 200 clients, until it has caught up',
+        work: 'catch-up rate while 200 clients write 4 KiB values',
         measured: `${speed(busy)} MiB/s`,
         wanted: '≥ 20 MB/s',
       },

@@ -93,7 +93,7 @@ const args = await yargs(hideBin(process.argv))
   .help()
   .fail((message, error) => {
     if (error !== undefined && error !== null) throw error;
-    process.stderr.write(`load: ${message}; --help shows what there is\n`);
+    process.stderr.write(`load: ${message}; --help lists the commands and options\n`);
     process.exit(2);
   })
   .parseAsync();

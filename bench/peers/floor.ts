@@ -33,7 +33,7 @@ export const floor: Peer = {
       port,
       // Processor time includes that of child processes.
       pids: [child.pid!],
-      version: 'the floor of this checkout',
+      version: 'the baseline (Floor) of the same commit',
       snapshotCount: () => 0,
       lastLogLines: () => output,
       async dispose() {

@@ -312,7 +312,7 @@ export class EncryptedNetwork implements Network {
   }
 }
 
-const hungUp = 'it closed the connection when that was to be encrypted';
+const hungUp = 'it closed the connection during the TLS handshake';
 const otherSecret = 'its bus secret is not ours';
 const hangUpCodes = ['ECONNRESET', 'EPIPE'];
 

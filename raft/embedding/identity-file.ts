@@ -46,9 +46,9 @@ export function readIdentityFile(files: Files, directory: string): IdentityFile 
   const text = readText(files, path);
   if (text === undefined) {
     throw new SetupError(
-      `Cannot open "${directory}": no replica was set up there, ` +
-        'with `foundCluster` or `joinCluster`. If one was, the directory is lost or not mounted: ' +
-        'then remove that member and join with a new one, whose id has promised nothing',
+      `Cannot open "${directory}": no replica was set up there, with \`foundCluster\` or ` +
+        '`joinCluster`. If one was, the directory is lost or not mounted: then remove that ' +
+        'member and join with a new one, which gets a new id',
     );
   }
   let parsed: Partial<IdentityFile>;

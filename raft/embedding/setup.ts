@@ -139,7 +139,7 @@ function checkNewReplicas(replicas: readonly NewReplica[], files: Files): void {
   }
   for (const { directory, port } of replicas) {
     if (!Number.isInteger(port) || port < 1 || port > 65_535) {
-      throw new SetupError(`Cannot set up "${directory}": ${port} is no port`);
+      throw new SetupError(`Cannot set up "${directory}": ${port} is not a valid port`);
     }
     if (files.stat(identityPath(directory)) !== undefined) {
       throw new SetupError(`Cannot set up "${directory}": it has a replica already`);

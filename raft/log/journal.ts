@@ -141,7 +141,7 @@ export class Journal {
     if (result.isTornFrameDropped) {
       options.onWarning(
         `Dropped frame ${result.nextFrameNumber}, which was being written when this replica ` +
-          'stopped; nobody was told that it was stored',
+          'stopped; it was never acknowledged',
       );
     }
     this.#nextOffset = result.nextOffset;

@@ -46,8 +46,8 @@ export function openLog(options: JournalOptions): ScannedSegment[] {
     if (options.mustExist) {
       throw new RaftError(
         'MISSING',
-        `Cannot open the log in "${directory}": it is empty, but this replica has ` +
-          `taken part before. ${rejoinAdvice}`,
+        `Cannot open the log in "${directory}": it is empty, but this replica has run ` +
+          `before. ${rejoinAdvice}`,
       );
     }
     createFirstSegment(options);
@@ -149,8 +149,8 @@ export function checkDurable(
   if (durableFrames === undefined || lastFrameNumber >= durableFrames) return;
   throw new RaftError(
     'DAMAGED',
-    `Cannot trust the log in "${directory}": ` +
-      `it ends with frame ${lastFrameNumber}, and frame ${durableFrames} was durable. ` +
-      `It is damaged, or an old copy that was put back. ${rejoinAdvice}`,
+    `Cannot trust the log in "${directory}": it ends with frame ${lastFrameNumber}, and ` +
+      `frame ${durableFrames} was durable. It is damaged, or restored from an old copy. ` +
+      `${rejoinAdvice}`,
   );
 }

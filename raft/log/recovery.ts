@@ -166,7 +166,7 @@ function checkSegmentFollows(
   if (segment.firstFrameNumber !== expected || segment.previousCrc !== previousCrc) {
     throw damaged(
       `frame ${expected} in "${previous.path}" was durable and is unreadable now ` +
-        `("${segment.path}" goes on with frame ${segment.firstFrameNumber})`,
+        `("${segment.path}" continues with frame ${segment.firstFrameNumber})`,
     );
   }
 }

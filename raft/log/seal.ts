@@ -165,13 +165,13 @@ function whyUntrusted(
   { record, votes }: SealOptions,
 ): string | undefined {
   if (record !== undefined) {
-    if (found.length === 0) return 'its seal is gone, as when an old copy is put back over it';
+    if (found.length === 0) return 'its seal is missing, as after a restore from an old copy';
     if (!found.every(({ mark }) => isSameFile(mark, record.seal))) {
-      return 'an old copy was put back over it';
+      return 'it was overwritten with an old copy';
     }
   }
   const isOlder = found.some((seal) => seal.votes > votes);
-  return isOlder ? 'its vote file is an old copy that was put back' : undefined;
+  return isOlder ? 'its vote file is restored from an old copy' : undefined;
 }
 
 /** Ascending. */

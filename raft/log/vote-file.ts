@@ -225,7 +225,7 @@ function assertExists({ files, path }: VoteFileOptions): void {
   if (files.stat(path) !== undefined) return;
   throw new RaftError(
     'MISSING',
-    `Cannot open the vote file "${path}": it is missing, but this replica has taken part before. ` +
+    `Cannot open the vote file "${path}": it is missing, but this replica has run before. ` +
       rejoinAdvice,
   );
 }

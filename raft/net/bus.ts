@@ -120,7 +120,8 @@ export interface BusLink {
 }
 
 const notEncrypted =
-  'it is not encrypted, and has to be. If the release of the peer is an earlier one, upgrade it';
+  'it is not encrypted, but encryption is required. If the peer runs an earlier release, ' +
+  'upgrade it';
 /**
  * Connections that may be in the handshake at a time. Another one takes the place of the oldest, so
  * that strangers who say nothing keep no peer away.
@@ -377,7 +378,11 @@ export class Bus implements Transport {
         if (onOwnerConnection !== undefined) {
           return onOwnerConnection(peer, connection, hello.topic);
         }
-        this.#event('warn', 'refused a connection: nobody here speaks to other owners', peer);
+        this.#event(
+          'warn',
+          'refused a connection: this replica accepts no application connections',
+          peer,
+        );
         return connection.destroy();
       }
     }

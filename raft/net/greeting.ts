@@ -40,7 +40,7 @@ export class GreetingConnection implements Connection {
     connection.onData((chunk) => {
       if (this.#onData !== undefined) return this.#onData(chunk);
       if (this.#bytes.length + chunk.length > greetingBytesMax) {
-        return this.fail('it says more than a greeting');
+        return this.fail('it sent unexpected data during the handshake');
       }
       this.#bytes = Buffer.concat([this.#bytes, chunk]);
       this.#deliver();
@@ -137,7 +137,7 @@ export function greetAcceptor(
       return connection.fail(`replica ${hello.identity.replicaId} answers there`);
     }
     if (hello.topic !== topic) {
-      return connection.fail('its release is older, and knows nothing of the topic');
+      return connection.fail('its release is older, and does not support this connection type');
     }
     const given = answer.subarray(helloBytes);
     if (!isSameProof(given, proof(secret, 'accept', own, acceptorHello))) {

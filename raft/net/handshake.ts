@@ -93,10 +93,11 @@ export function decodeHello(bytes: Buffer, self: ReplicaIdentity): Hello | strin
   if (identity.clusterId !== self.clusterId) {
     return `it belongs to cluster ${identity.clusterId}, not ${self.clusterId}`;
   }
-  if (identity.group !== self.group) return `it is of group ${identity.group}, not ${self.group}`;
+  if (identity.group !== self.group)
+    return `it belongs to group ${identity.group}, not ${self.group}`;
   if (to !== self.replicaId) return `it looks for replica ${to}, this is ${self.replicaId}`;
   const purpose = purposeOf(bytes.readUInt8(purposeOffset));
-  if (purpose === undefined) return 'it is for a purpose that is unknown here';
+  if (purpose === undefined) return 'its connection type is unknown';
   return {
     identity,
     to,

@@ -448,7 +448,7 @@ export class PacketReader {
       previousTerm = row.term;
       if (offset + row.byteLength > end) return 'a message shorter than its entries';
       const payload = body.subarray(offset, offset + row.byteLength);
-      if (crc32(payload) !== row.checksum) return `entry ${row.index} damaged on the way`;
+      if (crc32(payload) !== row.checksum) return `entry ${row.index} damaged in transit`;
       if (row.kind === 'configuration') {
         const configuration = readConfiguration(payload, row.index);
         if (typeof configuration === 'string') return configuration;
@@ -470,7 +470,7 @@ function readConfiguration(payload: Buffer, index: LogIndex): Configuration | st
     return configurationOf(decodeMembership(payload, index));
   } catch (error) {
     if (!(error instanceof RaftError)) throw error;
-    return `a membership that makes no sense here: ${error.message}`;
+    return `an invalid membership: ${error.message}`;
   }
 }
 

@@ -820,8 +820,8 @@ export class RaftNode {
   #warnAbout(ready: Ready): void {
     for (const peer of ready.refused) {
       this.#config.events.onWarning(
-        `replica ${peer} lost log entries that it had acknowledged; ` +
-          `it gets no more. ${rejoinAdvice}`,
+        `replica ${peer} lost log entries that it had acknowledged; replication to it has ` +
+          `stopped. ${rejoinAdvice}`,
       );
     }
   }

@@ -183,9 +183,9 @@ export class SnapshotExchange {
     // Removes the snapshots that this one replaces, to make room for the state that is about to be
     // copied from it.
     store.prune(options.snapshotsKept);
-    if (isLogKept) onEvent('info', `the log goes on behind the snapshot of index ${index}`);
+    if (isLogKept) onEvent('info', `the log continues after the snapshot of index ${index}`);
     else {
-      onEvent('info', `installing the snapshot of index ${index}, the log begins anew behind it`);
+      onEvent('info', `installing the snapshot of index ${index}, the log restarts after it`);
       // The entries are gone. Some may be in the snapshot, but this replica cannot find out which.
       commands.dropAll('unknown');
       reads.onInstalling();
@@ -196,7 +196,7 @@ export class SnapshotExchange {
   #onStateReplaced({ index }: SnapshotManifest): void {
     const { machine, onEvent, onStateLoaded } = this.#options;
     assert.equal(machine.appliedIndex, index, 'The state is not the snapshot');
-    onEvent('info', `the state is that of the snapshot of index ${index}`);
+    onEvent('info', `loaded the snapshot of index ${index}`);
     onStateLoaded();
   }
 }

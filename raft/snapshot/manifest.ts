@@ -74,7 +74,7 @@ export function encodeManifest(manifest: SnapshotManifest): Buffer {
 /** `path`: the snapshot, for error messages. Throws `RaftError`. */
 export function decodeManifest(bytes: Buffer, path: string): SnapshotManifest {
   if (bytes.length > manifestBytesMax) {
-    const what = `its manifest has ${bytes.length} bytes, and ${manifestBytesMax} are the most`;
+    const what = `its manifest has ${bytes.length} bytes, and the limit is ${manifestBytesMax}`;
     throw new RaftError('DAMAGED', `Cannot use the snapshot "${path}": ${what}`);
   }
   const head = bytes.subarray(0, Math.max(0, bytes.length - crcLineBytes));
@@ -106,10 +106,10 @@ const crcLineBytes = crcLine(Buffer.alloc(0)).length;
  * elsewhere.
  */
 function whatIsWrongWith(found: unknown): string | undefined {
-  if (!isRecord(found)) return 'its manifest is no object';
+  if (!isRecord(found)) return 'its manifest is not an object';
   if (found.format !== 1) return `its format is ${shown(found.format)}, expected 1`;
   if (!isId(found.snapshotId)) return 'it has no id';
-  if (!isId(found.clusterId)) return 'it is of no cluster';
+  if (!isId(found.clusterId)) return 'it has no cluster id';
   for (const name of ['group', 'index', 'term', 'stamp', 'createdMs'] as const) {
     const value = found[name];
     if (!isNatural(value)) return `its ${name} is ${shown(value)}`;
@@ -123,7 +123,7 @@ function whatIsWrongWith(found: unknown): string | undefined {
     const { name, byteLength, crc32: sum } = file;
     if (!isFileName(name)) return `it cannot have a file "${shown(name)}"`;
     if (!isNatural(byteLength)) return `its file "${name}" has ${shown(byteLength)} bytes`;
-    if (!isNatural(sum) || sum > 0xffff_ffff) return `its file "${name}" has no sum`;
+    if (!isNatural(sum) || sum > 0xffff_ffff) return `its file "${name}" has no checksum`;
   }
   return undefined;
 }

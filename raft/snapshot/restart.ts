@@ -63,7 +63,7 @@ export function checkStateJoinsLog(
     throw new RaftError(
       'MISSING',
       `Cannot rebuild the state: it ends at index ${appliedIndex}, the log begins after ` +
-        `${journal.baseIndex}, and no whole snapshot joins the two. ${rejoinAdvice}`,
+        `${journal.baseIndex}, and no intact snapshot covers the gap. ${rejoinAdvice}`,
     );
   }
 }

@@ -97,7 +97,7 @@ export async function verifyBackup(backup: string): Promise<Finding[]> {
   if (directories[0] === backup) return findings;
   if (groups.length === directories.length) {
     await check('hash slots', () => {
-      if (clusters.size > 1) throw new DirectoryError('The groups are of different clusters');
+      if (clusters.size > 1) throw new DirectoryError('The groups belong to different clusters');
       const [missing] = missingSlots(groups);
       if (missing !== undefined) throw new DirectoryError(noOwner(missing));
       return 'all are there';

@@ -214,8 +214,9 @@ function checkGap({ manifest }: Snapshot, log: Log, bound: Bound): void {
   const { index } = manifest;
   if (index >= log.baseIndex || (bound.kind === 'index' && bound.index === index)) return;
   throw new DirectoryError(
-    `Cannot go there: the entries between the snapshot at index ${index} and the log, ` +
-      `which begins behind ${log.baseIndex}, are gone. --until ${index} gives the snapshot`,
+    `Cannot restore to that point: the entries between the snapshot at index ${index} and ` +
+      `the log, which begins after ${log.baseIndex}, are gone. --until ${index} gives the ` +
+      'snapshot',
   );
 }
 

@@ -134,7 +134,7 @@ function voteFinding({ term, votedFor, soundCopies }: VoteFileContents): Finding
   const state = `term ${term}, ${vote}`;
   return soundCopies === 2
     ? whole('vote file', `${state}; both copies are sound`)
-    : damaged('vote file', `${state}; one of the two copies is damaged, and a start mends it`);
+    : damaged('vote file', `${state}; one of the two copies is damaged, and a start repairs it`);
 }
 
 function verifyLog(log: LogContents | RaftError): Finding[] {
@@ -143,7 +143,7 @@ function verifyLog(log: LogContents | RaftError): Finding[] {
   const { segmentCount, byteLength, frameCount, baseIndex, lastIndex, lastTerm } = log;
   const entries =
     lastIndex === baseIndex
-      ? `no entries behind index ${baseIndex}`
+      ? `no entries after index ${baseIndex}`
       : `entries ${baseIndex + 1} to ${lastIndex}, the last of term ${lastTerm}`;
   const findings = [
     whole(
@@ -156,8 +156,8 @@ function verifyLog(log: LogContents | RaftError): Finding[] {
     findings.push(
       note(
         about,
-        `frame ${log.tornFrame} was being written when the replica stopped, ` +
-          'and is dropped at the next start: nobody was told that it was stored',
+        `frame ${log.tornFrame} was being written when the replica stopped, and is dropped ` +
+          'at the next start: it was never acknowledged',
       ),
     );
   }
@@ -192,7 +192,7 @@ function verifyDatabase(directory: string, steps: StepListener): DatabaseFinding
     files: machineFiles,
   });
   if (!isTrusted) {
-    const text = `not trusted, ${reason}: the next start builds it anew`;
+    const text = `not trusted, ${reason}: the next start rebuilds it`;
     return { findings: [note(about, text)], index: 0 };
   }
   const contents = onCopyOf(join(directory, about), steps, checkDatabaseCopy);
@@ -203,8 +203,8 @@ function verifyDatabase(directory: string, steps: StepListener): DatabaseFinding
   const { problems, appliedIndex } = contents;
   if (appliedIndex === undefined) {
     const text =
-      `${problems.slice(0, problemsShown).join('; ')}. Without the file live.db.marker the next ` +
-      'start builds it anew';
+      `${problems.slice(0, problemsShown).join('; ')}. Without the file live.db.marker the ` +
+      'next start rebuilds it';
     return { findings: [damaged(about, text)], index: 0 };
   }
   const entries = `it has entries up to ${appliedIndex}`;
@@ -260,12 +260,12 @@ function verifyJoin(
     return damaged(about, `it has entries up to ${index}, and the log ends at ${lastIndex}`);
   }
   if (index < baseIndex) {
-    return damaged(about, `it has entries up to ${index}, and the log begins behind ${baseIndex}`);
+    return damaged(about, `it has entries up to ${index}, and the log begins after ${baseIndex}`);
   }
-  return whole(about, `it is that of entry ${index}, and the log has what follows`);
+  return whole(about, `it is at entry ${index}, and the log has all later entries`);
 }
 
-const neverInitialized = note('replica', 'it has never taken part');
+const neverInitialized = note('replica', 'it has never run');
 
 function plural(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;

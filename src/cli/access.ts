@@ -7,7 +7,7 @@ import { DirectoryError, firstLine } from '../disk/index.js';
 
 /** For yargs. The names are those of redis-cli where it has the option. */
 export const accessOptions = {
-  user: { type: 'string', describe: 'Name of the user; by default that of the password alone' },
+  user: { type: 'string', describe: 'User name. Default: `default`' },
   'password-file': {
     type: 'string',
     describe:
@@ -16,8 +16,7 @@ export const accessOptions = {
   tls: { type: 'boolean', describe: 'Connect with TLS. Default: if HOLT_TLS is `required`' },
   cacert: {
     type: 'string',
-    describe:
-      "File with the authority of the servers' certificates. Default: HOLT_TLS_CA_CERT_FILE",
+    describe: "File with the servers' CA certificate. Default: HOLT_TLS_CA_CERT_FILE",
   },
   cert: {
     type: 'string',
@@ -62,7 +61,7 @@ const hints: readonly (readonly [RegExp, string])[] = [
   [/^NOAUTH /, ' (use --password-file)'],
   [new RegExp(onlyTls), ' (use --tls)'],
   [/wants a client certificate/, ' (use --cert and --key)'],
-  [/^no answer .*(self-signed|unable to)/, ' (use --cacert with the file of its authority)'],
+  [/^no answer .*(self-signed|unable to)/, ' (use --cacert with its CA certificate)'],
   [/^no answer .*wrong version number/, ' (there is no TLS at this port)'],
 ];
 

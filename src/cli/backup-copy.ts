@@ -300,7 +300,7 @@ async function copySnapshot(
     const found = await copyFile({ ...file, name, byteLength });
     if (found !== wanted) {
       throw new DirectoryError(
-        `Cannot back up: "${name}" was changed on the way: its checksum is wrong`,
+        `Cannot back up: "${name}" was corrupted in transit: its checksum is wrong`,
       );
     }
   }

@@ -73,7 +73,7 @@ function differenceSentences({ groups }: ClusterStatus): string[] {
     const whose =
       others.length === replicas.length
         ? 'all its replicas have different data'
-        : `the replica on server ${servers} has other data than most`;
+        : `the replica on server ${servers} differs from the majority`;
     const place = `found at entry ${others[0]!.differsAt}`;
     return [`GROUP ${group} IS DAMAGED: ${whose} (${place}). See docs/operations.md`];
   });
@@ -83,8 +83,8 @@ function loanSentences({ groups }: ClusterStatus): string[] {
   return groups.flatMap(({ group, heldSlots = [] }) =>
     heldSlots.map(
       ({ byGroup, count }) =>
-        `group ${group} does not serve ${count} of its slots: group ${byGroup} holds them for a ` +
-        'command over several groups. See docs/operations.md',
+        `group ${group} does not serve ${count} of its slots: group ${byGroup} has locked ` +
+        'them for a two-phase commit. See docs/operations.md',
     ),
   );
 }
@@ -103,10 +103,10 @@ function heldSentences({ groups }: ClusterStatus): string[] {
       const isAll = servers.length === replicas.length;
       const advice = isAll
         ? 'the group serves no clients: see docs/operations.md'
-        : 'the other replicas go on';
+        : 'the other replicas keep serving';
       return (
-        `group ${group} waits at entry ${index} on server ${servers.join(', ')}, ` +
-        `where its process has ended again and again (${advice})${what}`
+        `group ${group} waits at entry ${index} on server ${servers.join(', ')}, where it ` +
+        `has crashed repeatedly (${advice})${what}`
       );
     });
   });
@@ -117,7 +117,7 @@ const paused = 'Moves of slots are paused: `holt cluster resume-moves` continues
 /** The moves that are under way, for `holt cluster moves`. */
 export function movesText(status: ClusterStatus): string {
   const { isCurrent, groups, moves = [], areMovesPaused } = status;
-  if (!isCurrent) return 'The metadata group has no leader, and only its leader knows what moves\n';
+  if (!isCurrent) return 'The metadata group has no leader, and only its leader tracks the moves\n';
   const replicas = groups.flatMap((group) =>
     group.replicas
       .filter(({ state }) => ['starting', 'joining', 'leaving'].includes(state))

@@ -81,15 +81,15 @@ export function clusterCommands(command: Argv): Argv {
     })
     .command(
       'init',
-      'Make the directory of the first server of a new cluster, which has no groups yet',
+      'Create the directory of the first server of a new cluster, which has no groups yet',
       (init) =>
         init
           .option('dir', {
             type: 'string',
             demandOption: !hasServerVariables(),
             describe:
-              'Where to make the directory server-1. Without any option: make that of HOLT_DIR, ' +
-              'for the server of HOLT_JOIN_AS',
+              'Where to create the directory server-1. Without options, HOLT_DIR and ' +
+              'HOLT_JOIN_AS are used',
           })
           .option('server', {
             type: 'string',
@@ -98,7 +98,7 @@ export function clusterCommands(command: Argv): Argv {
           })
           .option('announce', {
             type: 'string',
-            describe: 'host:port that clients are told instead',
+            describe: 'host:port to announce to clients instead',
           })
           .option('zone', { type: 'string', describe: 'Zone of the server, such as its rack' }),
       (args) => {
@@ -113,7 +113,7 @@ export function clusterCommands(command: Argv): Argv {
     )
     .command(
       'create',
-      'Make the first groups, which share all hash slots',
+      'Create the first groups, which share all hash slots',
       (create) =>
         create
           .option('groups', { ...number, describe: 'How many groups' })

@@ -88,7 +88,7 @@ export function addOption(
   // `1 GB` is a single value, too.
   const isOneWord = row.isList !== true && row.type !== 'memory';
   if (words.length < 2 || (words.length > 2 && isOneWord)) {
-    return `expected \`${name} value\`, quoted if it has blanks`;
+    return `expected \`${name} value\`, quoted if it has spaces`;
   }
   const value = words.slice(1).join(' ');
   // Each class of clients may have a line of its own.

@@ -51,7 +51,7 @@ export function checkRoom(directory: string, byteLength: number, reserveBytes = 
   const reserve =
     reserveBytes === 0
       ? ''
-      : `, of which ${inMebibytes(reserveBytes)} MiB must stay so for the data`;
+      : `, of which ${inMebibytes(reserveBytes)} MiB are reserved for the data`;
   throw new DiskError(
     directory,
     `${needed} MiB are to be written, and its disk has ${free} MiB free${reserve}`,

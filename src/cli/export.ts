@@ -51,7 +51,7 @@ export interface ExportArguments extends AccessArguments {
 
 /** For yargs, with `accessOptions`. */
 export const exportOptions = {
-  to: { type: 'string', demandOption: true, describe: 'The file to make, such as dump.rdb' },
+  to: { type: 'string', demandOption: true, describe: 'The file to create, such as dump.rdb' },
   connect: { type: 'string', describe: 'host:port of any server of a running cluster' },
   from: {
     type: 'string',
@@ -61,7 +61,7 @@ export const exportOptions = {
   for: {
     choices: rdbFormats,
     default: rdbFormats[0],
-    describe: 'What is to load the file. Only the later ones have fields of hashes that expire',
+    describe: 'The server that will load the file. Redis 7.2 cannot load hash field expiry',
   },
 } as const;
 
@@ -183,7 +183,7 @@ function checkOneCluster(sources: readonly OpenSource[]): void {
     snapshots.map(({ manifest }) => manifest.clusterId),
   );
   if (new Set(ids).size > 1) {
-    throw new DirectoryError('Cannot export: the sources are of different clusters');
+    throw new DirectoryError('Cannot export: the sources belong to different clusters');
   }
 }
 

@@ -54,7 +54,9 @@ export async function freeSlots(
   try {
     const survivors = asked.get(lostGroup)!;
     if (survivors.some(({ list }) => list.isLeading)) {
-      throw new AdminError(`Group ${lostGroup} has a leader, which ends its rounds by itself`);
+      throw new AdminError(
+        `Group ${lostGroup} has a leader, which will finish its two-phase commits`,
+      );
     }
     const answered = survivors.map(({ server }) => server);
     const silent = lost.replicas.map(({ server }) => server).filter((s) => !answered.includes(s));

@@ -61,7 +61,7 @@ interface Outcome {
   readonly warning?: string | undefined;
 }
 
-const otherPort = 'it has ended the connection, or speaks something else. Is this its http-port?';
+const otherPort = 'it closed the connection, or does not speak HTTP. Is this its http-port?';
 
 function ask({ host, port }: Address, path: string): Promise<Outcome> {
   return new Promise((resolve) => {
@@ -82,7 +82,7 @@ function ask({ host, port }: Address, path: string): Promise<Outcome> {
       });
     });
     request.on('error', ({ code = '', message }: NodeJS.ErrnoException) => {
-      if (signal.aborted) fail(`it has said nothing for ${answerMs / 1000} s`);
+      if (signal.aborted) fail(`it has not answered for ${answerMs / 1000} s`);
       else fail(/^(HPE_|ECONNRESET)/.test(code) ? otherPort : message || code);
     });
   });

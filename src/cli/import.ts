@@ -222,8 +222,8 @@ function reasonOf({ code, message }: AdminReplyError): string {
 
 function refusal({ name, db }: RdbKey, error: AdminReplyError): DirectoryError {
   return new DirectoryError(
-    `The import ended at the key "${name}" of database ${db}: ${reasonOf(error)}. ` +
-      'Run it again to go on: existing keys are left as they are',
+    `The import stopped at the key "${name}" of database ${db}: ${reasonOf(error)}. Run it ` +
+      'again to continue: existing keys are left as they are',
   );
 }
 

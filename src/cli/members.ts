@@ -50,7 +50,7 @@ export function membersCommands(command: Argv): Argv {
     )
     .command(
       'transfer-leader [member]',
-      'Make another voter the leader: by default the one that has most of the log',
+      'Make another voter the leader: by default the most up-to-date one',
       (transfer) => transfer.positional('member', { type: 'string', describe: oneMember.describe }),
       (args) =>
         changeMembers(connectArguments(args), [

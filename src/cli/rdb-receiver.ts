@@ -20,8 +20,8 @@ export async function receiveRdbFile(
     if (!(cause instanceof AdminReplyError) || cause.code !== 'ERR') throw cause;
     if (!/REPLCONF/.test(cause.message)) throw cause;
     throw new DirectoryError(
-      'Cannot export: the server is of an earlier release, or no Holt. ' +
-        'Take a backup with `holt backup`, and give that as --from',
+      'Cannot export: the server runs an earlier release, or is not Holt. Take a backup ' +
+        'with `holt backup`, and give that as --from',
       { cause },
     );
   }
@@ -45,7 +45,7 @@ export async function receiveRdbFile(
   checksum.add(last.subarray(0, -checksumBytes));
   if (!checksum.bytes.equals(last.subarray(-checksumBytes))) {
     throw new DirectoryError(
-      'Cannot export: the file was changed on the way: its checksum is wrong',
+      'Cannot export: the file was corrupted in transit: its checksum is wrong',
     );
   }
   await write(last);

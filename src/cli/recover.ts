@@ -96,9 +96,9 @@ export function checkNotCutShort(directory: string, { clusterId }: Identity): vo
   if (readIdentity(path).clusterId !== clusterId) return;
   const names = fs.readdirSync(path).filter((name) => name !== basename(identityPath(path)));
   throw new DirectoryError(
-    'Cannot recover: an earlier recovery was cut short. ' +
-      `Move what is in "${path}" (${names.join(', ')}) back to "${directory}", ` +
-      `in place of what has the same name there, remove "${path}", and try again`,
+    `Cannot recover: an earlier recovery was interrupted. Move what is in "${path}" ` +
+      `(${names.join(', ')}) back to "${directory}", replacing files of the same name, remove ` +
+      `"${path}", and try again`,
   );
 }
 
@@ -173,10 +173,13 @@ function warningText(
     '- Writes that the others acknowledged and that never reached it are lost.',
     '- Writes in its logs that were never acknowledged take effect.',
     ...(sources.length > 1
-      ? ['- A log counts only up to a transaction over several groups that another log lacks.']
+      ? [
+          '- A log is applied only up to a transaction over several groups that another log ' +
+            'lacks.',
+        ]
       : []),
     `- The other replicas (${others.join(', ') || 'none'}) must never be started again: ` +
-      'from now on their data is another history.',
+      'their data would diverge.',
     'If a majority of them can still be started, do that instead.',
     '',
   ].join('\n');
@@ -186,7 +189,7 @@ async function isConfirmed(): Promise<boolean> {
   if (!process.stdin.isTTY) return false;
   const terminal = createInterface({ input: process.stdin, output: process.stdout });
   try {
-    return (await terminal.question(`Type "${confirmation}" to go on: `)) === confirmation;
+    return (await terminal.question(`Type "${confirmation}" to continue: `)) === confirmation;
   } finally {
     terminal.close();
   }

@@ -68,8 +68,8 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
     const sources = furthestOfEach(await intactSources(opened, progress));
     if (bound.kind === 'index' && sources.length > 1) {
       throw new DirectoryError(
-        `Cannot go to index ${bound.index}: each of the ${sources.length} groups counts its own ` +
-          'entries. Give a time',
+        `Cannot go to index ${bound.index}: each of the ${sources.length} groups has its ` +
+          'own log indexes. Give a time',
       );
     }
     checkTime(sources, bound);

@@ -25,8 +25,8 @@ export async function runStop({ dir }: { readonly dir: string }): Promise<void> 
   while (hasDirectory(pid, dir)) {
     if (performance.now() > deadline) {
       throw new DirectoryError(
-        `The server on "${dir}" (process ${pid}) was told to stop, and has not ended within ` +
-          `${stopTimeoutMs / 1000} s: see its log`,
+        `The server on "${dir}" (process ${pid}) was told to stop, and has not exited ` +
+          `within ${stopTimeoutMs / 1000} s: see its log`,
       );
     }
     await sleep(pollMs);
@@ -56,8 +56,8 @@ function runningPid(dir: string): number | undefined {
     const pid = Number(readFileIfExists(join(dir, 'pid'))?.toString());
     if (Number.isSafeInteger(pid) && pid > 0 && hasDirectory(pid, dir)) return pid;
     throw new DirectoryError(
-      `${error.message}, but no process of this machine that its pid file names: ` +
-        'was it started in a container? Stop it there',
+      `${error.message}, but its pid file names no process on this machine: was it started ` +
+        'in a container? Stop it there',
       { cause: error },
     );
   }

@@ -100,7 +100,7 @@ export class ClientPort {
       listen: (host) => this.#listenOn(host, port),
       close: (server) => server.close(),
       onSkipped: (host, reason) =>
-        onEvent('warn', 'passing over an address for clients', { host, port, reason }),
+        onEvent('warn', 'skipping an unavailable address for clients', { host, port, reason }),
     });
   }
 

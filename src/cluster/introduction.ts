@@ -54,7 +54,7 @@ const portMax = 65_535;
  */
 const secretOfEncryptedCluster = 'encrypted-';
 const otherSecret =
-  'its bus secret is not that of this server (the file `bus-secret` in the directory, ' +
+  "its bus secret differs from this server's (the file `bus-secret` in the directory, " +
   'bus-secret-file or HOLT_BUS_SECRET)';
 
 export function isNonce(text: string): boolean {
@@ -81,7 +81,7 @@ export function readIntroduction(
   nonce: string,
 ): { readonly introduction: Introduction } | { readonly trouble: string } {
   const parsed = parseObject(text);
-  if (parsed === undefined) return { trouble: 'it does not say who it is' };
+  if (parsed === undefined) return { trouble: 'it does not identify itself' };
   const { proof, ...introduction } = parsed;
   if (introduction.format !== 1 && introduction.format !== 2) {
     return { trouble: `it introduces itself in format ${introduction.format}, expected 1 or 2` };
@@ -91,7 +91,7 @@ export function readIntroduction(
   );
   if (!isProved) {
     return {
-      trouble: `it says that it is of cluster ${introduction.clusterId}, and ${otherSecret}`,
+      trouble: `it says that it belongs to cluster ${introduction.clusterId}, and ${otherSecret}`,
     };
   }
   return { introduction: introduction as Introduction };

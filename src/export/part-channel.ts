@@ -96,7 +96,7 @@ export class PartChannel<Sent extends object, Received> {
   #onFrame(kind: number, body: Buffer): void {
     if (kind === kinds.signOfLife) return;
     const received = kind === kinds.chunk ? body : parseMessage(body);
-    if (received === undefined) this.close('it sent what is no message');
+    if (received === undefined) this.close('it sent a malformed message');
     else this.#events.onReceived(received as Received | Buffer);
   }
 }

@@ -64,7 +64,7 @@ export class Channel<Sent, Received> {
       if (length > messageBytesMax) return this.close(`it announced a message of ${length} bytes`);
       if (this.#byteLength < headerBytes + length) return;
       const message = parseMessage(this.#take(headerBytes + length).subarray(headerBytes));
-      if (message === undefined) return this.close('it sent what is no message');
+      if (message === undefined) return this.close('it sent a malformed message');
       this.#events!.onMessage(message as Received);
       if (this.#isClosed || this.#trouble !== undefined) return;
     }

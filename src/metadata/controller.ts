@@ -274,7 +274,7 @@ export class MetadataController {
     this.#busyGroups.add(group);
     const replicaId = kind === 'addLearner' ? step.member.replicaId : step.replicaId;
     const server = record!.replicas.find((each) => each.replicaId === replicaId)?.serverNumber;
-    onInfo({ group, step: kind, server }, 'taking a step of a group');
+    onInfo({ group, step: kind, server }, 'reconfiguring a group');
     hub.takeStep(leader.serverNumber, step, (trouble) => {
       if (trouble !== undefined) onInfo({ group, step: kind, server, trouble }, 'it was not taken');
       else if (kind === 'confirmGone') {

@@ -179,7 +179,7 @@ export class Metadata {
     this.#map = newestMap(config, effects.files);
     this.#machine = new MetadataMachine(effects.files, () => this.#hub.onMapChange());
     this.#mapFile = new MapFile(effects.files, config.directory, (error) =>
-      log.warn(`cannot keep the cluster's map: ${error.message}`),
+      log.warn(`cannot store the cluster's map: ${error.message}`),
     );
     this.#hub = new MetadataHub({
       standing: () => {
@@ -263,7 +263,7 @@ export class Metadata {
     const { directory, secret, raft, bind } = this.#config;
     const log = this.#log;
     const network = networkOn(parseBind(bind), this.#effects.network, (host, reason) =>
-      log.warn({ host, reason }, 'passing over an address for the metadata group'),
+      log.warn({ host, reason }, 'skipping an unavailable address for the metadata group'),
     );
     this.#raft = await openRaft({
       directory: metadataDirectory(directory),

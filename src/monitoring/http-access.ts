@@ -44,7 +44,7 @@ export function userOf(sender: Sender, rules: AccessRules): KnownUser | HttpAnsw
     return textAnswer(403, 'this server has a certificate: use https:// at the same port');
   }
   if (isEncrypted && rules.needsCertificate && certificateName === undefined) {
-    return textAnswer(403, 'this server wants a client certificate from its authority');
+    return textAnswer(403, 'this server requires a client certificate from its CA');
   }
   const user = identify(sender, rules);
   if (user === undefined) return logIn;

@@ -68,7 +68,7 @@ export class HttpPort {
       listen: (host) => port.#listenOn(host),
       close: (listener) => listener.close(),
       onSkipped: (host, reason) =>
-        options.onWarning('passing over an address of http-bind', { host, reason }),
+        options.onWarning('skipping an unavailable address of http-bind', { host, reason }),
     });
     return port;
   }

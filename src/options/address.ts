@@ -40,8 +40,8 @@ export function parseServerAddress(text: string): { host: string; basePort: numb
   }
   if (isUnspecified(host)) {
     throw new DirectoryError(
-      `Cannot use "${text}": ${host} is where a server may listen (\`--bind\`), ` +
-        'and no address at which others reach it',
+      `Cannot use "${text}": ${host} is a wildcard for \`--bind\`, not an address that ` +
+        'others can reach',
     );
   }
   return { host, basePort: port };

@@ -61,7 +61,7 @@ export const serverOptionTable = {
     default: '',
     isRequired: true,
     meaning: "The server's directory, created by `holt init`",
-    redisDiffers: 'Redis can change it at runtime',
+    redisDiffers: 'Unlike in Redis, a change needs a restart',
   },
   join: {
     type: 'text',
@@ -114,7 +114,7 @@ export const serverOptionTable = {
       'Listen addresses, separated by spaces. `*` means all IPv4 and `::*` all IPv6 ' +
       'addresses; `-` marks an optional one. Beyond loopback, a password and a bus secret are' +
       ' required',
-    redisDiffers: 'Redis can change it at runtime',
+    redisDiffers: 'Unlike in Redis, a change needs a restart',
   },
   'announce-host': {
     type: 'host',
@@ -202,13 +202,13 @@ export const serverOptionTable = {
     meaning:
       'PEM file with the server certificate, followed by the intermediate certificates. All ' +
       'certificate files are reloaded when they change',
-    redisDiffers: 'Redis can change it at runtime',
+    redisDiffers: 'Unlike in Redis, a change needs a restart',
   },
   'tls-key-file': {
     type: 'text',
     default: '',
     meaning: 'File with the private key of the certificate, in PEM',
-    redisDiffers: 'Redis can change it at runtime',
+    redisDiffers: 'Unlike in Redis, a change needs a restart',
   },
   'tls-key-file-pass': {
     type: 'text',
@@ -221,7 +221,7 @@ export const serverOptionTable = {
     type: 'text',
     default: '',
     meaning: 'PEM file with the trusted CA certificates',
-    redisDiffers: 'Redis can change it at runtime',
+    redisDiffers: 'Unlike in Redis, a change needs a restart',
   },
   'tls-auth-clients': {
     type: 'choice',
@@ -250,13 +250,13 @@ export const serverOptionTable = {
     meaning:
       'Ciphers for TLS 1.2, as OpenSSL names them, separated by colons; empty: those that ' +
       'Node.js considers safe',
-    redisDiffers: 'Redis can change it at runtime',
+    redisDiffers: 'Unlike in Redis, a change needs a restart',
   },
   'tls-ciphersuites': {
     type: 'text',
     default: '',
     meaning: 'The same for TLS 1.3',
-    redisDiffers: 'Redis can change it at runtime',
+    redisDiffers: 'Unlike in Redis, a change needs a restart',
   },
   'http-port': {
     type: 'integer',

@@ -312,7 +312,7 @@ function isNews(value: unknown): value is PackedNews {
 
 export function readNews({ body }: Frame): KeyNews {
   const news: unknown = unpackReply(body);
-  if (!isNews(news)) throw new FrameError('news of keys is none');
+  if (!isNews(news)) throw new FrameError('a key notification is malformed');
   const [names, events] = news;
   return {
     names: names === null ? 'all' : names.map((name) => name.toString('latin1')),
@@ -359,7 +359,7 @@ function areTexts(value: unknown): value is readonly Buffer[] {
 
 export function readScripts({ body }: Frame): ScriptActions {
   const actions: unknown = unpackReply(body);
-  if (!isActions(actions)) throw new FrameError('what scripts have done is nothing');
+  if (!isActions(actions)) throw new FrameError('a script report is malformed');
   const [reads, calls, refusals = []] = actions;
   return {
     reads: reads.map((name) => name.toString('latin1')),
@@ -395,13 +395,13 @@ export function openedFrame(
 }
 
 export function readOpened({ body }: Frame): OpenedBody {
-  if (body.length < 8) throw new FrameError('an answer to a greeting is cut short');
+  if (body.length < 8) throw new FrameError('a handshake reply is truncated');
   const replies = new Map<number, Reply>();
   for (let offset = 8; offset < body.length; ) {
-    if (offset + 12 > body.length) throw new FrameError('a kept reply is cut short');
+    if (offset + 12 > body.length) throw new FrameError('a kept reply is truncated');
     const start = offset + 12;
     const end = start + body.readUInt32LE(offset + 8);
-    if (end > body.length) throw new FrameError('a kept reply is cut short');
+    if (end > body.length) throw new FrameError('a kept reply is truncated');
     replies.set(readNumber(body, offset), readReply(body.subarray(start, end)));
     offset = end;
   }

@@ -400,7 +400,7 @@ export class ProxyLink implements ReplyTarget {
     const { keys, owns } = this.#owner;
     const record = decodeRecord(body, 0);
     if (record.kind !== writeKind && record.kind !== readKind)
-      throw new FrameError('what waits is no command');
+      throw new FrameError('a blocking request is malformed');
     const awaited = commandOf(record).awaits?.(record.args);
     if (awaited === undefined || 'kind' in awaited) throw new FrameError('it waits for nothing');
     const { names, type, stream } = awaited;
@@ -492,7 +492,8 @@ export class ProxyLink implements ReplyTarget {
   #takeForRounds(frame: Frame): true {
     const { rounds, log } = this.#owner;
     const { kind, number, body } = frame;
-    if (rounds === undefined) throw new FrameError('it asks for a round');
+    if (rounds === undefined)
+      throw new FrameError('it sent an unexpected two-phase commit request');
     this.#takeNumber(frame);
     if (kind === frameKind.moment) {
       const read = numbered(new MomentRead(this, body, readTransaction(body)), frame);

@@ -43,7 +43,7 @@ export function messageFrame(number: number, { channel, text, isSharded }: Messa
 export function readMessage({ kind, body }: Frame): Message {
   const length = body.length < lengthBytes ? body.length : body.readUInt32LE(0);
   const end = lengthBytes + length;
-  if (end > body.length) throw new FrameError('a channel is cut short');
+  if (end > body.length) throw new FrameError('a channel is truncated');
   return {
     channel: body.subarray(lengthBytes, end),
     text: body.subarray(end),

@@ -118,7 +118,7 @@ export class ServerLink {
     if (this.#isDropping) return;
     this.#isDropping = true;
     const fields = { unsentBytes: this.#unsentBytes + this.#heldBytes };
-    this.#options.onEvent('warn', 'dropping messages for a server that takes them slowly', fields);
+    this.#options.onEvent('warn', 'dropping messages for a server that reads too slowly', fields);
   }
 
   // ---------------------------------------------------------------------------- connecting

@@ -86,10 +86,7 @@ export class GroupView {
       'membership in effect',
     );
     if (!wasMember || isMember) return;
-    this.#log.warn(
-      { index },
-      'removed from the group: this server takes no part any more, and may be stopped',
-    );
+    this.#log.warn({ index }, 'removed from the group: this server can be stopped');
   }
 
   #show({ voters, learners }: Membership): void {

@@ -48,11 +48,7 @@ export class LeftOut {
     replaceText(files, pathIn(directory), JSON.stringify({ format, records: this.#known }));
     machine.leaveOut(this.#known);
     for (const record of fresh) {
-      onEvent(
-        'warn',
-        record,
-        'an operator has decided that this record of the log is not executed',
-      );
+      onEvent('warn', record, 'skipping this record of the log, as an operator requested');
       release(record.index);
     }
     for (const record of machine.missedRecords) {

@@ -32,7 +32,7 @@ export class OwnRoom {
       freeBytes,
       timers: nodeTimers,
       onChange: (isLow, bytes) => this.#onDiskChange(isLow, bytes),
-      onFailed: (error) => log.warn({ err: error }, 'cannot see how much of the disk is free'),
+      onFailed: (error) => log.warn({ err: error }, 'cannot read the free disk space'),
     });
   }
 

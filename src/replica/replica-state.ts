@@ -174,6 +174,9 @@ function snapshotToRestore(
     );
   }
   const { index } = snapshot.manifest;
-  log.info({ index, bytes: snapshotBytes(snapshot.manifest) }, 'the state begins with a snapshot');
+  log.info(
+    { index, bytes: snapshotBytes(snapshot.manifest) },
+    'restoring the state from a snapshot',
+  );
   return snapshot.path;
 }

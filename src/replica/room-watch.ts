@@ -158,8 +158,8 @@ export class RoomWatch {
     const { limitBytes, neededBytes } = memory;
     log.warn(
       { server, limitBytes, neededBytes },
-      'a voter has no memory left for names and short values (value-memory there): ' +
-        'writes that need more are refused',
+      'a voter has no memory left for keys and short values (value-memory there): writes ' +
+        'that need more are refused',
     );
   }
 }

@@ -313,7 +313,8 @@ export class SlotMover {
       throw new MoveFailed('keys change faster than they can be sent');
     }
     if (copy.isLost) throw new MoveFailed('keys were flushed');
-    if (!this.#isWanted({ target, slots })) throw new MoveFailed('they are not to move there now');
+    if (!this.#isWanted({ target, slots }))
+      throw new MoveFailed('the move was paused or cancelled');
     if (machine.packScripts().length > scriptBytesMax) {
       // Otherwise the target would only refuse them when clients wait.
       yield* this.#askForNothing(term, target, slotMoveArgs.takeParts(number, 0, noKeys));
@@ -452,7 +453,9 @@ export class SlotMover {
     this.#check(term);
     if (isApplied()) return;
     this.#options.onDecided();
-    throw new MoveFailed('the slots are lent to a round, or the group does not own them any more');
+    throw new MoveFailed(
+      'the slots are locked by a two-phase commit, or the group does not own them any more',
+    );
   }
 
   /** Or until clients have waited for too long. */

@@ -396,7 +396,7 @@ function listenOnBus(
         secret: Buffer.from(config.options.busSecret),
         heartbeatPeriodMs: config.options.heartbeatPeriodMs,
         network: networkOn(addresses, network, (host, reason) =>
-          log.warn({ host, port, reason }, 'passing over an address for peers'),
+          log.warn({ host, port, reason }, 'skipping an unavailable address for peers'),
         ),
         timers: nodeTimers,
         clock: nodeClock,

@@ -85,7 +85,10 @@ export class BusSecrets {
   #warn(reason: string): void {
     if (reason === this.#lastTrouble) return;
     this.#lastTrouble = reason;
-    this.#log.warn({ file: this.#path, reason }, 'cannot read the bus secret: the last one stays');
+    this.#log.warn(
+      { file: this.#path, reason },
+      'cannot read the bus secret: keeping the previous one',
+    );
   }
 }
 

@@ -90,7 +90,7 @@ export function bringFirstUsers(
       if (answer.kind === 'done') return;
       const isPassing = answer.code === 'noLeader' || answer.code === 'uncertain';
       if (!isPassing && answer.text !== told) {
-        log.warn(`the users of aclfile hold only at this server so far: ${answer.text}`);
+        log.warn(`the users of aclfile apply only at this server so far: ${answer.text}`);
         told = answer.text;
       }
       timers.after(retryMs, ask);

@@ -283,8 +283,8 @@ export class HostedReplicas {
     if (listed !== undefined && listed.isUnclaimed !== true) return true;
     if (listed === undefined && placed.isBorn) {
       const text =
-        'the replica took part before, and its files are gone: ' +
-        'move it to another server, or remove it';
+        'the replica has run before, and its files are gone: move it to another server, or ' +
+        'remove it';
       if (placed.role !== 'leaving') log.error({ group, replicaId }, text);
       return true;
     }
@@ -365,7 +365,7 @@ export class HostedReplicas {
   /** Returns false when the port is taken or there are no descriptors for the replica. */
   async #startReplica(group: number): Promise<boolean> {
     if (!nodeDescriptors.hasRoomFor('replica')) {
-      return this.#wait(group, 'until clients have gone: the limit of open files is too low');
+      return this.#wait(group, 'until clients disconnect: the limit of open files is too low');
     }
     const { configOf, log, onFatal, onSettings, settings, onLeadership, view } = this.#options;
     const { cluster, messages } = this.#options;
@@ -404,7 +404,7 @@ export class HostedReplicas {
   }
 
   #onFailed(group: number, err: Error): void {
-    this.#options.log.error({ group, err }, 'the replica cannot apply its log: it starts again');
+    this.#options.log.error({ group, err }, 'the replica cannot apply its log: restarting it');
     this.#failed.add(group);
     if (this.#isReady) this.#change();
   }

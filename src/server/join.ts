@@ -173,7 +173,7 @@ async function makeIdentity(
   const { serverNumber } = server;
   if (wanted !== 0 && wanted !== serverNumber) {
     log.warn(
-      `the name of the directory says server ${wanted}, a number that was given before: ` +
+      `the name of the directory says server ${wanted}, a number that has been used before: ` +
         `this one is server ${serverNumber}`,
     );
   }

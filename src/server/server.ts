@@ -189,9 +189,7 @@ export class Server {
     const tellOfUsers = ({ users }: ClusterMap): void => {
       if (users === undefined || areUsersTold) return;
       areUsersTold = true;
-      log.info(
-        'the cluster has users: they have passwords, and the option requirepass does not count',
-      );
+      log.info('the cluster has users: the option requirepass is ignored');
     };
     const view = new ClusterView(map);
     const watchdog = new NodeWatchdog(options.electionTimeoutMs);
@@ -265,9 +263,7 @@ export class Server {
         },
         onRemoved: () => {
           backups.stop();
-          log.warn(
-            'the cluster has removed this server: it takes no part any more, and may be stopped',
-          );
+          log.warn('the cluster has removed this server: it can be stopped');
         },
         onBackup: (connection) => backups.accept(connection),
         onMessages: (from, connection) => messages.accept(from, connection),

@@ -132,7 +132,7 @@ describe('local cluster [slow]', () => {
     assert.deepEqual(grown.missing, []);
     assert.equal(nextServer(grown, []).number, 6);
     assert.equal(nextServer(grown, [7]).basePort, 7700);
-    assert.throws(() => nextServer(grown, [98, 99]), /no room for server 100/);
+    assert.throws(() => nextServer(grown, [98, 99]), /no ports left for server 100/);
   });
 
   it('finds no cluster in an empty directory, or in none', () => {

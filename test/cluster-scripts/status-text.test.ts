@@ -37,7 +37,7 @@ describe('status text', () => {
           ledBy(3, 2, 3),
         ],
       }),
-      stoppedServer(3, [1, 2, 3], 'its pid file says 103, which has ended'),
+      stoppedServer(3, [1, 2, 3], 'its pid file says 103, which has exited'),
     ]);
     assert.deepEqual(statusLines(status, { columns: 100, withPid: false }), [
       'Holt, 3 servers, 3 groups (1 without a leader) in data: 957 ops/s',
@@ -51,7 +51,7 @@ describe('status text', () => {
       '    1       1     2      12       12    950  1.0 MiB  1, 2, 3 (stopped)',
       '    2       2     2    6000     6000      7  1.0 MiB  1 (5000 behind), 2, 3 (stopped)',
       '    3       -     -       -        -      0        -  1, 2, 3 (stopped)',
-      'server 3: its pid file says 103, which has ended',
+      'server 3: its pid file says 103, which has exited',
     ]);
   });
 

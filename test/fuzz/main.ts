@@ -50,7 +50,7 @@ const args = await yargs(hideBin(process.argv))
   })
   .fail((message, error) => {
     if (error !== undefined && error !== null && message === null) throw error;
-    process.stderr.write(`fuzz: ${message}; --help shows what there is\n`);
+    process.stderr.write(`fuzz: ${message}; --help lists the commands and options\n`);
     process.exit(2);
   })
   .parseAsync();

@@ -247,7 +247,7 @@ describe('Backup and restore', () => {
     assert.equal(cutShort.code, 1);
     assert.match(
       cutShort.stderr,
-      /cut short\. Move what is in ".*before-recovery-2026.*" \(group-1\)/,
+      /interrupted\. Move what is in ".*before-recovery-2026.*" \(group-1\)/,
     );
     fs.renameSync(join(kept, group), join(survivor.directory, group));
     fs.rmSync(kept, { recursive: true });

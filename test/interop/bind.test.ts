@@ -39,7 +39,9 @@ describe('A server on several addresses', () => {
       await assert.rejects(connect(port, '127.0.0.3'), { code: 'ECONNREFUSED' });
     }
     for (const whom of ['clients', 'peers']) {
-      const line = new RegExp(`"host":"${foreignHost}".*passing over an address for ${whom}`);
+      const line = new RegExp(
+        `"host":"${foreignHost}".*skipping an unavailable address for ${whom}`,
+      );
       assert.match(server.log, line);
     }
   });

@@ -254,7 +254,7 @@ describe('cluster script', function () {
     await clusterOk('kill', `${killed}`);
     const dead = await serverOf(killed);
     assert.equal(dead.state, 'stopped');
-    assert.match(dead.note!, /its pid file says \d+, which has ended/);
+    assert.match(dead.note!, /its pid file says \d+, which has exited/);
     await assertTrouble(['kill', `${killed}`], 1, /is not running/);
     await eventually('others lead', async () => {
       const { groups } = await status();
@@ -305,7 +305,7 @@ describe('cluster script', function () {
     child.kill('SIGINT');
     await once(child, 'close');
     assert.equal(child.exitCode, 0, output());
-    assert.match(output(), /stopped; the data stays/);
+    assert.match(output(), /stopped; the data is kept/);
     assert.ok(![...pids].some(isOurs));
     assert.deepEqual(pidFiles(), []);
   });
@@ -352,7 +352,7 @@ describe('cluster script', function () {
     await assertTrouble(
       ['start', '--detach'],
       1,
-      /server 1 ended while it was starting \(exit code 1\); its last lines:\n.* fatal cannot start: /s,
+      /server 1 exited during startup \(exit code 1\); its last lines:\n.* fatal cannot start: /s,
     );
   });
 
@@ -421,7 +421,7 @@ describe('cluster script', function () {
     );
     assert.match(
       await clusterOk('remove', '3', '--clean'),
-      /^server 3 is not of the cluster any more\nserver 3 stopped; its directory is gone\n$/,
+      /^server 3 has already been removed from the cluster\nserver 3 stopped; its directory is gone\n$/,
     );
     assert.ok(!fs.existsSync(join(directory, 'server-3')));
 

@@ -177,11 +177,11 @@ describe('Faults of a data directory', () => {
     assert.equal((await runProgram('cp', ['-a', server.directory, newest])).code, 0);
     assert.equal((await runProgram('cp', ['-a', `${copy}/.`, server.directory])).code, 0);
     const sentence = await server.refusal();
-    assert.match(sentence, /an old copy was put back over it/);
+    assert.match(sentence, /it was overwritten with an old copy/);
     assert.match(sentence, advice);
     const found = await runHolt(['verify', '--dir', server.directory]);
     assert.equal(found.code, 1);
-    assert.match(found.stdout, /damaged\s+vote file: .*an old copy was put back over it/);
+    assert.match(found.stdout, /damaged\s+vote file: .*it was overwritten with an old copy/);
     fs.rmSync(server.directory, { recursive: true });
     fs.renameSync(newest, server.directory);
     assert.match(await server.refusal(), /`holt adopt`/);

@@ -34,7 +34,7 @@ describe('The thread that has live.db', () => {
   });
 
   for (const [fault, reason] of [
-    ['ended', /its thread has ended: it ended with code 3/],
+    ['ended', /its thread has ended: it exited with code 3/],
     ['out of memory', /its thread has ended: .*memory limit/],
   ] as const) {
     it(`is ${fault}: the leader says so and ends, and nothing is lost`, async () => {

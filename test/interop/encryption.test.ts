@@ -55,7 +55,7 @@ describe('Between the servers of a new cluster', () => {
   });
 
   function installationCount(server: ServerUnderTest): number {
-    return server.log.match(/"msg":"the state is that of the snapshot/g)?.length ?? 0;
+    return server.log.match(/"msg":"(?:loaded|the state is that of) the snapshot/g)?.length ?? 0;
   }
 
   it('nobody reads commands, replies, messages and snapshots', async () => {

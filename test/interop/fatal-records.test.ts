@@ -79,7 +79,7 @@ describe('A record that ends every replica', function () {
     });
     await cluster.converged();
     assert(!areAnyHeld(await statusOf(cluster), 1));
-    assert.match(cluster.server(1).log, /the state is that of the snapshot/);
+    assert.match(cluster.server(1).log, /loaded the snapshot/);
   });
 
   it('by ending the process: whoever starts it again finds the other group served', async () => {

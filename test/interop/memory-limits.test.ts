@@ -68,7 +68,7 @@ describe('A voter with less memory than its leader', () => {
     assert.equal(await client.call('DEL', 'key:1'), 1);
     await cluster.converged();
     const log = leader.log;
-    assert.match(log, /"server":3,.*"a voter has no memory left for names and short values/);
+    assert.match(log, /"server":3,.*"a voter has no memory left for keys and short values/);
   });
 
   it('does not, while it is not there', async () => {

@@ -232,7 +232,7 @@ describe('Scheduled backups', function () {
     const killed = await caughtInTheMiddle(server);
     process.kill(killed.pid, 'SIGKILL');
     await infoWith(server, (info) => info.get('backup_failures') === '2');
-    assert.match(server.log, /its process has ended by SIGKILL/);
+    assert.match(server.log, /its process has exited by SIGKILL/);
     await eventually('what it left is removed', () => !fs.existsSync(killed.path));
 
     const deserted = await caughtInTheMiddle(server);
@@ -311,7 +311,7 @@ esac`);
     await server.start(options(3600, 600));
     const full = await infoWith(server, (info) => info.get('backup_last_status') === 'err');
     assert.equal(full.get('backup_last_success_time'), '0');
-    assert.match(server.log, /of which 1\.1 MiB must stay so for the data/);
+    assert.match(server.log, /of which 1\.1 MiB are reserved for the data/);
     assert.deepEqual(backups(), []);
 
     await resizeDisk(mountPoint, '16m');

@@ -48,7 +48,7 @@ describe('Snapshot installation', () => {
 
   async function installedAt(server: ServerUnderTest): Promise<void> {
     await eventually(`server ${server.number} has installed a snapshot`, () =>
-      /"msg":"the state is that of the snapshot of index \d+"/.test(server.log),
+      /"msg":"loaded the snapshot of index \d+"/.test(server.log),
     );
   }
 

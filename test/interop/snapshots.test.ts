@@ -169,7 +169,7 @@ describe('Snapshots', () => {
     fs.renameSync(snapshotsPath, aside);
     distrustDatabase();
     const sentence = await server.refusal();
-    assert.match(sentence, /no whole snapshot joins the two.*replace the replica/);
+    assert.match(sentence, /no intact snapshot covers the gap.*replace the replica/);
     fs.rmSync(snapshotsPath, { recursive: true });
     fs.renameSync(aside, snapshotsPath);
     // What was made from nothing, before it was clear that it is of no use.

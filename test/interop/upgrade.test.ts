@@ -144,5 +144,7 @@ class RealClient {
 }
 
 function installationCount({ log }: ServerUnderTest): number {
-  return log.match(/"msg":"the state is that of the snapshot of index \d+"/g)?.length ?? 0;
+  return (
+    log.match(/"msg":"(?:loaded|the state is that of) the snapshot of index \d+"/g)?.length ?? 0
+  );
 }

@@ -81,7 +81,7 @@ describe('holt verify', () => {
       text,
       / whole +live\.db: trusted, the marker fits; quick_check found nothing; it has entries up to /,
     );
-    assert.match(text, / whole +state: it is that of entry \d+, and the log has what follows\n/);
+    assert.match(text, / whole +state: it is at entry \d+, and the log has all later entries\n/);
     assert.match(text, /\nwhole\n$/);
   });
 
@@ -159,7 +159,7 @@ describe('holt verify', () => {
     await server.kill9();
     await withBytes(databasePath, 3 * 4096, Buffer.alloc(4096, 0xa5), () =>
       assertDamaged(
-        /damaged +live\.db: .*Without the file live\.db\.marker the next start builds it/,
+        /damaged +live\.db: .*Without the file live\.db\.marker the next start rebuilds it/,
       ),
     );
   });
@@ -181,7 +181,7 @@ describe('holt verify', () => {
       text,
       / note +live\.db: not trusted, there is no marker: the next start builds it/,
     );
-    assert.match(text, / whole +state: it is that of entry 0, /);
+    assert.match(text, / whole +state: it is at entry 0, /);
   });
 
   it('finds each snapshot whole, or what is wrong with it', async () => {
@@ -201,10 +201,7 @@ describe('holt verify', () => {
     );
     const markerPath = `${databasePath}.marker`;
     fs.renameSync(markerPath, `${markerPath}.away`);
-    assert.match(
-      (await verify()).text,
-      new RegExp(` whole +state: it is that of entry ${index}, `),
-    );
+    assert.match((await verify()).text, new RegExp(` whole +state: it is at entry ${index}, `));
     fs.renameSync(`${markerPath}.away`, markerPath);
     await withBytes(join(snapshotsPath, name, 'data.db'), 5000, Buffer.alloc(8, 0xa5), () =>
       assertDamaged(/damaged +snapshots: .* its file "data\.db" has changed on the disk\n/),

@@ -57,14 +57,14 @@ describe('Membership', () => {
     ['no lists', payloadOf({ voters: 3 }), /it has no lists of members/],
     ['no voter', payloadOf({ voters: [] }), /it has no voter/],
     ['one twice', payloadOf({ learners: [member('a')] }), /it has a{40} twice/],
-    ['an id', payloadOf({ voters: [member('x')] }), /the impossible member/],
-    ['a host', payloadOf({ voters: [member('a', { host: '' })] }), /the impossible member/],
-    ['a port', payloadOf({ voters: [member('a', { port: 65_536 })] }), /the impossible member/],
-    ['no port', payloadOf({ voters: [member('a', { port: 0.5 })] }), /the impossible member/],
-    ['no attributes', payloadOf({ voters: [{ ...member('a'), attributes: 1 }] }), /impossible/],
-    ['no member', payloadOf({ learners: [null] }), /the impossible member null/],
+    ['an id', payloadOf({ voters: [member('x')] }), /the invalid member/],
+    ['a host', payloadOf({ voters: [member('a', { host: '' })] }), /the invalid member/],
+    ['a port', payloadOf({ voters: [member('a', { port: 65_536 })] }), /the invalid member/],
+    ['no port', payloadOf({ voters: [member('a', { port: 0.5 })] }), /the invalid member/],
+    ['no attributes', payloadOf({ voters: [{ ...member('a'), attributes: 1 }] }), /invalid member/],
+    ['no member', payloadOf({ learners: [null] }), /the invalid member null/],
     // As text these would be endless, or throw.
-    ['a nest', nestOf(50_000), /the impossible member a list/],
+    ['a nest', nestOf(50_000), /the invalid member a list/],
     ['an endless id', payloadOf({ voters: [member('x'.repeat(900))] }), /member x{100}…$/],
   ];
   for (const [what, payload, message] of nonsense) {

@@ -235,10 +235,10 @@ export class FrameReader {
     this.#headerFilled = 0;
     this.#body = noBytes;
     if (crc32(body) !== this.#header.readUInt32LE(28)) {
-      return `a frame "${this.#kind}" that was damaged on the way`;
+      return `a frame "${this.#kind}" that was damaged in transit`;
     }
     const frame = this.#decode(body);
-    if (frame === undefined) return `a frame "${this.#kind}" that makes no sense`;
+    if (frame === undefined) return `a frame "${this.#kind}" that is malformed`;
     this.#onFrame(frame);
     return undefined;
   }

@@ -16,16 +16,16 @@ export function decodeOfferedManifest(
   try {
     manifest = JSON.parse(bytes.toString()) as Partial<SnapshotManifest>;
   } catch {
-    return 'its manifest is no JSON';
+    return 'its manifest is not JSON';
   }
-  if (manifest === null || typeof manifest !== 'object') return 'its manifest is no object';
+  if (manifest === null || typeof manifest !== 'object') return 'its manifest is not an object';
   if (manifest.format !== 1)
     return `its format is ${shown(manifest.format)}, which is unknown here`;
   if (manifest.clusterId !== self.clusterId) {
-    return `it is of cluster ${shown(manifest.clusterId)}, not ${self.clusterId}`;
+    return `it belongs to cluster ${shown(manifest.clusterId)}, not ${self.clusterId}`;
   }
   if (manifest.group !== self.group) {
-    return `it is of group ${shown(manifest.group)}, not ${self.group}`;
+    return `it belongs to group ${shown(manifest.group)}, not ${self.group}`;
   }
   const wrong = wrongField(manifest);
   if (wrong !== undefined) return `its manifest has a wrong ${wrong}`;

@@ -175,7 +175,7 @@ export class SnapshotReceiver {
       case 'chunk':
         return this.#onChunk(frame);
       case 'end':
-        if (this.#phase !== 'receiving') return this.#fail('the sender came to an end too early');
+        if (this.#phase !== 'receiving') return this.#fail('the sender finished too early');
         this.#isEndSeen = true;
         return this.#writeNext();
       case 'alive':
@@ -193,13 +193,13 @@ export class SnapshotReceiver {
   #onOffer(bytes: Buffer, term: Term): void {
     const { identity, refusal, store, files, onProgress } = this.#options;
     const manifest = decodeOfferedManifest(bytes, identity);
-    if (typeof manifest === 'string') return this.#refuse(`the snapshot is not taken: ${manifest}`);
+    if (typeof manifest === 'string') return this.#refuse(`the snapshot is refused: ${manifest}`);
     const reason = refusal(manifest, term);
     if (reason !== undefined) return this.#refuse(reason);
     try {
       this.#directory = store.receivingDirectory(manifest);
     } catch (error) {
-      return this.#refuse(`there is no room for the snapshot: ${(error as Error).message}`);
+      return this.#refuse(`there is no disk space for the snapshot: ${(error as Error).message}`);
     }
     this.#phase = 'looking';
     this.#manifest = manifest;
@@ -231,13 +231,13 @@ export class SnapshotReceiver {
 
   #troubleWith({ file, chunk, bytes }: Chunk): string | undefined {
     if (this.#phase !== 'receiving' || this.#isEndSeen)
-      return 'the sender sent a chunk out of turn';
+      return 'the sender sent a chunk out of order';
     const byteLength = this.#manifest!.files[file]?.byteLength ?? 0;
     const expected = Math.min(chunkBytes, byteLength - chunk * chunkBytes);
     if (bytes.length === 0 || bytes.length !== expected) {
-      return 'the sender sent a chunk of something else';
+      return 'the sender sent a chunk that does not match the manifest';
     }
-    if (this.#queuedBytes + bytes.length > windowBytes) return 'the sender does not wait';
+    if (this.#queuedBytes + bytes.length > windowBytes) return 'the sender ignores flow control';
     return undefined;
   }
 

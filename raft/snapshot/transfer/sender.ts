@@ -128,7 +128,7 @@ export class SnapshotSender {
       case 'stored':
         return this.#onStored(frame.byteLength);
       case 'installed':
-        return this.#end(this.#isAllSent ? undefined : 'the receiver spoke out of turn');
+        return this.#end(this.#isAllSent ? undefined : 'the receiver sent an unexpected frame');
       case 'refused':
         return this.#end(frame.reason);
       case 'alive':
@@ -145,7 +145,7 @@ export class SnapshotSender {
   #onPresent(checksums: readonly (readonly number[])[]): void {
     const { files } = this.#options.snapshot.manifest;
     if (this.#present !== undefined || checksums.length !== files.length) {
-      return this.#end('the receiver speaks of another snapshot');
+      return this.#end('the receiver refers to another snapshot');
     }
     this.#present = checksums;
     this.#next();

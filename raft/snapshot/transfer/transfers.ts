@@ -158,7 +158,7 @@ export class SnapshotTransfers {
     this.#catchUps.stop();
     for (const sending of all) {
       sending.cancelRetry?.();
-      sending.sender?.stop('this replica leads no more');
+      sending.sender?.stop('this replica lost its leadership');
       sending.release();
     }
   }
@@ -213,7 +213,8 @@ export class SnapshotTransfers {
     const ms = Math.min(retryMsMin * 2 ** failures, retryMsMax);
     onEvent(
       'warn',
-      `sending a snapshot to replica ${sending.to} failed: ${trouble}; again in ${ms / 1000} s`,
+      `sending a snapshot to replica ${sending.to} failed: ${trouble}; retrying in ` +
+        `${ms / 1000} s`,
     );
     sending.cancelRetry = timers.after(ms, () => {
       this.#sending.delete(sending.to);

@@ -18,14 +18,14 @@ export const backupMetrics: readonly Metric[] = [
     name: 'backup_every_seconds',
     kind: 'gauge',
     unit: 's',
-    meaning: 'The option `backup-every`; 0: this server takes no backups by itself',
+    meaning: 'The option `backup-every`; 0: no scheduled backups',
     read: ofBackups((facts) => facts?.everySeconds ?? 0),
   },
   {
     name: 'backup_last_success_time',
     kind: 'gauge',
     unit: 's',
-    meaning: 'When the newest good backup began, since 1970; 0 while there is none',
+    meaning: 'Unix time at which the last successful backup began, or 0',
     read: ofBackups((facts) => Math.floor((facts?.last?.begunMs ?? 0) / 1000)),
   },
   {
@@ -33,7 +33,7 @@ export const backupMetrics: readonly Metric[] = [
     kind: 'gauge',
     unit: 's',
     meaning:
-      "The time since then; while there is none, since the server's start. Omitted without a " +
+      'Time since the last successful backup, or else since startup. Omitted without a ' +
       'schedule',
     read: ofBackups((facts) => facts && Math.floor(facts.ageMs / 1000)),
   },
@@ -53,20 +53,20 @@ export const backupMetrics: readonly Metric[] = [
     name: 'backup_last_bytes',
     kind: 'gauge',
     unit: 'bytes',
-    meaning: 'Size of the newest good backup; 0 while there is none',
+    meaning: 'Size of the last successful backup, or 0',
     read: ofBackups((facts) => facts?.last?.bytes ?? 0),
   },
   {
     name: 'backup_last_duration_seconds',
     kind: 'gauge',
     unit: 's',
-    meaning: 'How long it took to copy and verify that backup; 0 while there is none',
+    meaning: 'Time to copy and verify the last successful backup, or 0',
     read: ofBackups((facts) => (facts?.last?.durationMs ?? 0) / 1000),
   },
   {
     name: 'backup_failures',
     kind: 'counter',
-    meaning: "Attempts at a backup that failed since the server's start, without those of the hook",
+    meaning: 'Failed backups, excluding failed hooks',
     read: ofBackups((facts) => facts?.failures ?? 0),
   },
   {

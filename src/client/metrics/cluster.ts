@@ -16,7 +16,7 @@ export const clusterSection: MetricSection = {
     {
       name: 'cluster_silent_groups',
       kind: 'gauge',
-      meaning: 'At a proxy: groups that do not answer. Their keys are counted as they last said',
+      meaning: 'At a proxy: groups that do not answer. Their last reported key counts are used',
       read: ({ keyspaces }) => keyspaces?.silentCount ?? 0,
     },
     {
@@ -34,19 +34,19 @@ export const clusterSection: MetricSection = {
     {
       name: 'cluster_leaderless_groups',
       kind: 'gauge',
-      meaning: 'At a proxy: groups without a leader, as the metadata group tells',
+      meaning: 'At a proxy: groups without a leader, according to the metadata group',
       read: ({ clusterCounts }) => clusterCounts?.().leaderless,
     },
     {
       name: 'cluster_failed_replicas',
       kind: 'gauge',
-      meaning: 'At a proxy: replicas on servers that cannot be reached',
+      meaning: 'At a proxy: replicas on unreachable servers',
       read: ({ clusterCounts }) => clusterCounts?.().failedReplicas,
     },
     {
       name: 'cluster_behind_replicas',
       kind: 'gauge',
-      meaning: 'At a proxy: replicas that lack much of their log, or take no part yet',
+      meaning: 'At a proxy: replicas that lag far behind or have not started',
       read: ({ clusterCounts }) => clusterCounts?.().behindReplicas,
     },
     {
@@ -66,9 +66,7 @@ export const clusterSection: MetricSection = {
     {
       name: 'cluster_differing_groups',
       kind: 'gauge',
-      meaning:
-        'Groups whose replicas do not have the same data, which is never right: ' +
-        'docs/operations.md says what to do',
+      meaning: 'Groups whose replicas have diverged; see docs/operations.md',
       read: ({ troubles }) => troubles().differing?.length ?? 0,
     },
   ],
@@ -81,7 +79,7 @@ export const keyspaceSection: MetricSection = {
     {
       name: 'dbN',
       kind: 'gauge',
-      meaning: 'Keys and keys with an expiry of a database that is not empty',
+      meaning: 'Keys and expiring keys of each non-empty database',
       lines: ({ keyspace }) =>
         Array.from({ length: databaseCount }, (_, database) => ({
           database,

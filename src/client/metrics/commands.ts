@@ -11,9 +11,8 @@ export const commandstatsSection: MetricSection = {
       name: 'cmdstat_<command>',
       kind: 'counter',
       meaning:
-        '`calls` taken here, `usec` to execute them without waiting ' +
-        '(that of a transaction counts for EXEC), ' +
-        '`rejected_calls` refused or redirected, `failed_calls` that ended in an error',
+        'Calls, execution time without waits, rejected or redirected calls, and failed ' +
+        'calls. The time of a transaction counts for EXEC',
       lines: ({ statistics }) =>
         [...statistics.commands].map(([name, counts]) => {
           const { calls, microseconds, rejectedCalls, failedCalls } = counts;
@@ -38,8 +37,8 @@ export const latencystatsSection: MetricSection = {
       kind: 'gauge',
       unit: 'µs',
       meaning:
-        'Within which time 50, 99 and 99.9 percent of the calls were executed: ' +
-        'the upper bound of a bucket of LATENCY HISTOGRAM, so up to twice as long as it took',
+        'p50, p99 and p99.9 of the execution time, rounded up to a bucket of LATENCY ' +
+        'HISTOGRAM (at most double)',
       lines: ({ statistics }) =>
         [...statistics.commands]
           .map(([name, { histogram }]) => [name, histogram.cumulative(), histogram] as const)

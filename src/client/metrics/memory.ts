@@ -43,7 +43,7 @@ export const memorySection: MetricSection = {
       name: 'used_memory_rss',
       kind: 'gauge',
       unit: 'bytes',
-      meaning: 'With the mapped files, whose pages the system takes back when it needs them',
+      meaning: 'Resident memory, including reclaimable mapped files',
       read: ({ process }) => process.residentBytes(),
     },
     {
@@ -91,7 +91,7 @@ export const memorySection: MetricSection = {
       name: 'used_memory_startup',
       kind: 'gauge',
       unit: 'bytes',
-      meaning: '`used_memory` when the server had started and not loaded anything',
+      meaning: '`used_memory` before any data was loaded',
       read: ({ process }) => process.startupMemoryBytes,
     },
     {
@@ -106,8 +106,8 @@ export const memorySection: MetricSection = {
       kind: 'gauge',
       unit: 'bytes',
       meaning:
-        'What the keys and values of all replicas of the server take, with those that are on its ' +
-        'disk only. `maxmemory` limits it',
+        'Size of all keys and values on the server, including those only on disk. ' +
+        '`maxmemory` limits it',
       read: ({ process }) => process.data().bytes,
     },
     {
@@ -140,14 +140,14 @@ export const memorySection: MetricSection = {
       name: 'value_memory_needed',
       kind: 'gauge',
       unit: 'bytes',
-      meaning: 'What the replicas of the server must keep in memory: names and short values',
+      meaning: 'Memory for keys and values that cannot be paged out',
       read: ({ process }) => process.valueMemory?.().neededBytes,
     },
     {
       name: 'value_memory_limit',
       kind: 'gauge',
       unit: 'bytes',
-      meaning: 'The limit for that, by `value-memory`. Beyond it, writes are refused',
+      meaning: 'The effective `value-memory`. Writes are refused when needed memory exceeds it',
       read: ({ process }) => process.valueMemory?.().limitBytes,
     },
     {
@@ -167,7 +167,7 @@ export const memorySection: MetricSection = {
       name: 'mem_clients_normal',
       kind: 'gauge',
       unit: 'bytes',
-      meaning: 'Requests and replies that wait at connections',
+      meaning: 'Client input and output buffers',
       read: clientBytes,
     },
     {
@@ -180,7 +180,7 @@ export const memorySection: MetricSection = {
       name: 'used_memory_scripts',
       kind: 'gauge',
       unit: 'bytes',
-      meaning: 'Texts of scripts and libraries. Nothing else is kept from one call to the next',
+      meaning: 'Source of scripts and libraries. Calls keep no other memory',
       read: ({ scripts }) => scripts().bytes + scripts().libraryBytes,
     },
     {
@@ -205,7 +205,7 @@ export const memorySection: MetricSection = {
     {
       name: 'number_of_libraries',
       kind: 'gauge',
-      meaning: 'Libraries that have them',
+      meaning: 'Function libraries',
       read: ({ scripts }) => scripts().libraryCount,
     },
     {

@@ -35,8 +35,8 @@ export const persistenceSection: MetricSection = {
       name: 'rdb_changes_since_last_save',
       kind: 'gauge',
       meaning:
-        'Writes and deletions of keys since the newest snapshot or the start; none is lost in a ' +
-        'crash. A command counts once for each key. At a proxy: the sum over all groups',
+        'Key changes since the last snapshot or startup; all are durable. A proxy sums over ' +
+        'all groups',
       read: ({ replica }) => replica.snapshots.changes(),
     },
     {
@@ -50,8 +50,8 @@ export const persistenceSection: MetricSection = {
       kind: 'gauge',
       unit: 's',
       meaning:
-        'When the newest snapshot was taken, since 1970; without one, when the server started. ' +
-        'At a proxy: the oldest of these times of all groups',
+        'Unix time of the last snapshot, or else of startup. A proxy reports the oldest ' +
+        'among the groups',
       read: lastSaveSeconds,
     },
     {
@@ -64,14 +64,14 @@ export const persistenceSection: MetricSection = {
       name: 'rdb_last_bgsave_time_sec',
       kind: 'gauge',
       unit: 's',
-      meaning: 'Duration of the last snapshot; -1 before the first one since the start',
+      meaning: 'Duration of the last snapshot; -1 if there was none since startup',
       read: ({ replica }) => wholeSeconds(replica.snapshots.status().lastMs),
     },
     {
       name: 'rdb_current_bgsave_time_sec',
       kind: 'gauge',
       unit: 's',
-      meaning: 'Duration so far of the present snapshot; -1 without one',
+      meaning: 'Duration of the running snapshot, or -1',
       read: ({ replica }) => wholeSeconds(replica.snapshots.status().takingMs),
     },
     {
@@ -85,7 +85,7 @@ export const persistenceSection: MetricSection = {
       name: 'aof_last_rewrite_time_sec',
       kind: 'gauge',
       unit: 's',
-      meaning: 'Always -1: the log is shortened, never rewritten',
+      meaning: 'Always -1: the log is truncated, never rewritten',
       read: () => -1,
     },
     {

@@ -86,13 +86,13 @@ export const raftSection: MetricSection = {
     {
       name: 'raft_term',
       kind: 'gauge',
-      meaning: 'The term, which rises with each election',
+      meaning: 'The current term',
       read: ({ replica }) => replica.raft().term,
     },
     {
       name: 'raft_elections',
       kind: 'counter',
-      meaning: 'Changes of the leader that this replica has seen since its start',
+      meaning: 'Leader changes seen since startup',
       read: ({ replica }) => replica.progress?.statistics.elections,
     },
     {
@@ -117,19 +117,19 @@ export const raftSection: MetricSection = {
     {
       name: 'raft_commit_index',
       kind: 'gauge',
-      meaning: 'Index of the last entry known to be on the disks of a majority',
+      meaning: 'Index of the last committed entry',
       read: ({ replica }) => replica.raft().commitIndex,
     },
     {
       name: 'raft_applied_index',
       kind: 'gauge',
-      meaning: 'Index of the last entry executed here',
+      meaning: 'Index of the last applied entry',
       read: ({ replica }) => replica.raft().appliedIndex,
     },
     {
       name: 'raft_lag_entries',
       kind: 'gauge',
-      meaning: 'Committed entries that are not executed here, as far as this replica has heard',
+      meaning: 'Known committed entries that are not yet applied',
       read: ({ replica }) => replica.progress?.lagEntries(),
     },
     {
@@ -142,7 +142,7 @@ export const raftSection: MetricSection = {
     {
       name: 'raft_base_index',
       kind: 'gauge',
-      meaning: 'Entries up to this index are in a snapshot and no longer in the log',
+      meaning: 'Index of the last entry truncated from the log',
       read: ({ replica }) => replica.raft().baseIndex,
     },
     {
@@ -171,21 +171,19 @@ export const raftSection: MetricSection = {
     {
       name: 'raft_snapshots_taken',
       kind: 'counter',
-      meaning: 'Snapshots that were taken since the start',
+      meaning: 'Snapshots taken since startup',
       read: ({ replica }) => replica.progress?.statistics.snapshotsTaken,
     },
     {
       name: 'raft_snapshots_failed',
       kind: 'counter',
-      meaning: 'Snapshots that have failed since the start',
+      meaning: 'Failed snapshots since startup',
       read: ({ replica }) => replica.progress?.statistics.snapshotsFailed,
     },
     {
       name: 'raft_peerN',
       kind: 'text',
-      meaning:
-        'Another member: whether it is connected, ' +
-        'what the leader knows about its log, and its role',
+      meaning: 'Connection state, replication progress and role of another member',
       lines: (context) =>
         context.replica
           .raft()
@@ -205,17 +203,13 @@ export const raftSection: MetricSection = {
     {
       name: 'raft_held_index',
       kind: 'gauge',
-      meaning:
-        'The entry before which this replica has stopped applying the log, ' +
-        'because it has crashed there repeatedly; 0: none',
+      meaning: 'The entry at which this replica has paused after repeated crashes, or 0',
       read: ({ replica }) => replica.raft().heldIndex ?? 0,
     },
     {
       name: 'raft_snapshot_transferN',
       kind: 'text',
-      meaning:
-        'A snapshot that is sent or received: ' +
-        'the other replica, and how many bytes the receiver has',
+      meaning: 'Peer and progress of a snapshot transfer',
       lines: ({ replica }) =>
         replica
           .raft()

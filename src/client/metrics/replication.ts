@@ -98,7 +98,7 @@ export const replicationSection: MetricSection = {
     {
       name: 'slave_priority',
       kind: 'gauge',
-      meaning: 'Always 100, at a follower: the one with most of the log is elected',
+      meaning: 'Always 100, at a follower: Raft elects the leader',
       read: ofSlave(() => 100),
     },
     {

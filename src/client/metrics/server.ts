@@ -20,7 +20,7 @@ export const serverSection: MetricSection = {
     {
       name: 'redis_version',
       kind: 'text',
-      meaning: 'Version of Redis whose commands and replies these are',
+      meaning: 'The Redis version that Holt is compatible with',
       read: () => redisVersion,
     },
     {
@@ -57,7 +57,7 @@ export const serverSection: MetricSection = {
     {
       name: 'process_id',
       kind: 'text',
-      meaning: 'The process, as in the file `pid` of its directory',
+      meaning: 'The process id',
       read: ({ process }) => process.pid,
     },
     {
@@ -94,7 +94,7 @@ export const serverSection: MetricSection = {
       name: 'server_time_usec',
       kind: 'gauge',
       unit: 'µs',
-      meaning: "The server's wall clock since 1970",
+      meaning: 'Unix time',
       read: ({ nowMs }) => Math.floor(nowMs()) * 1000,
     },
     {
@@ -142,14 +142,14 @@ export const cpuSection: MetricSection = {
       name: 'used_cpu_sys',
       kind: 'counter',
       unit: 's',
-      meaning: 'Processor time in the kernel; CONFIG RESETSTAT does not reset it',
+      meaning: 'System CPU time; CONFIG RESETSTAT does not reset it',
       read: ({ process }) => seconds(process.usage().systemMicroseconds),
     },
     {
       name: 'used_cpu_user',
       kind: 'counter',
       unit: 's',
-      meaning: 'Processor time outside the kernel; CONFIG RESETSTAT does not reset it',
+      meaning: 'User CPU time; CONFIG RESETSTAT does not reset it',
       read: ({ process }) => seconds(process.usage().userMicroseconds),
     },
     {
@@ -162,7 +162,7 @@ export const cpuSection: MetricSection = {
       name: 'event_loop_stalled_ms',
       kind: 'counter',
       unit: 'ms',
-      meaning: 'For how long in all; CONFIG RESETSTAT resets neither',
+      meaning: 'Total duration of event loop stalls. Both stall counters survive CONFIG RESETSTAT',
       read: ({ process: { health } }) => health && Math.round(health.stalls().totalMs),
     },
     idleMetrics('cpu'),

@@ -23,7 +23,7 @@ export const statsSection: MetricSection = {
       name: 'instantaneous_ops_per_sec',
       kind: 'gauge',
       unit: '1/s',
-      meaning: 'Commands a second over the last second',
+      meaning: 'Commands in the last second',
       read: ({ statistics }) => statistics.opsPerSecond,
     },
     {
@@ -57,13 +57,13 @@ export const statsSection: MetricSection = {
     {
       name: 'total_reads_processed',
       kind: 'counter',
-      meaning: 'How often bytes came from a client, however many commands they had',
+      meaning: 'Reads from client sockets',
       read: ({ statistics }) => statistics.socketReads,
     },
     {
       name: 'total_writes_processed',
       kind: 'counter',
-      meaning: 'How often bytes were written to a client, however many replies they had',
+      meaning: 'Writes to client sockets',
       read: ({ statistics }) => statistics.socketWrites,
     },
     {
@@ -75,19 +75,19 @@ export const statsSection: MetricSection = {
     {
       name: 'expired_keys',
       kind: 'counter',
-      meaning: 'Expired keys that were deleted while this replica led',
+      meaning: 'Keys expired while this replica was the leader',
       read: ({ statistics }) => statistics.keyspace.expired,
     },
     {
       name: 'expired_subkeys',
       kind: 'counter',
-      meaning: 'Expired fields of hashes that were deleted while this replica led',
+      meaning: 'Hash fields expired while this replica was the leader',
       read: ({ statistics }) => statistics.keyspace.expiredElements,
     },
     {
       name: 'evicted_keys',
       kind: 'counter',
-      meaning: 'Keys that were deleted at `maxmemory` while this replica led',
+      meaning: 'Keys evicted while this replica was the leader',
       read: ({ statistics }) => statistics.keyspace.evicted,
     },
     {
@@ -100,16 +100,14 @@ export const statsSection: MetricSection = {
       name: 'total_eviction_exceeded_time',
       kind: 'counter',
       unit: 'ms',
-      meaning:
-        'Time for which the data of the server was larger than `maxmemory`; ' +
-        'CONFIG RESETSTAT does not reset it',
+      meaning: 'Total time above `maxmemory`; CONFIG RESETSTAT does not reset it',
       read: ({ process }) => Math.floor(process.data().excessMs.total),
     },
     {
       name: 'current_eviction_exceeded_time',
       kind: 'gauge',
       unit: 'ms',
-      meaning: 'For how long it has been larger; 0 while it is not',
+      meaning: 'Time since the data exceeded `maxmemory`, or 0',
       read: ({ process }) => Math.floor(process.data().excessMs.present),
     },
     {
@@ -151,7 +149,7 @@ export const statsSection: MetricSection = {
     {
       name: 'client_output_buffer_limit_disconnections',
       kind: 'counter',
-      meaning: 'Subscribers cut off because they read too slowly (`client-output-buffer-limit`)',
+      meaning: 'Subscribers disconnected by `client-output-buffer-limit`',
       read: ({ statistics }) => statistics.slowSubscribersClosed,
     },
     {
@@ -175,13 +173,13 @@ export const statsSection: MetricSection = {
     {
       name: 'tracking_total_keys',
       kind: 'gauge',
-      meaning: 'Keys that are remembered for CLIENT TRACKING, at most `tracking-table-max-keys`',
+      meaning: 'Keys tracked for CLIENT TRACKING',
       read: ({ tracking }) => tracking.counts.keys,
     },
     {
       name: 'tracking_total_items',
       kind: 'gauge',
-      meaning: 'The same, each counted once for every client that has read it',
+      meaning: 'Pairs of a tracked key and a client',
       read: ({ tracking }) => tracking.counts.items,
     },
     {
@@ -199,14 +197,13 @@ export const statsSection: MetricSection = {
     {
       name: 'total_follower_reads',
       kind: 'counter',
-      meaning:
-        'Reads that this replica answered as a follower, after the leader had confirmed them',
+      meaning: 'Reads served as a follower',
       read: ({ statistics }) => statistics.followerReads,
     },
     {
       name: 'total_follower_reads_redirected',
       kind: 'counter',
-      meaning: 'Reads after READONLY that could not be answered here and were sent to the leader',
+      meaning: 'READONLY reads redirected to the leader',
       read: ({ statistics }) => statistics.followerReadsRedirected,
     },
     {
@@ -218,7 +215,7 @@ export const statsSection: MetricSection = {
     {
       name: 'proxy_unanswered_commands',
       kind: 'gauge',
-      meaning: 'At a proxy: commands that groups have got and not answered yet',
+      meaning: 'At a proxy: forwarded commands that await a reply',
       read: ({ links }) => links?.unansweredCount,
     },
     {
@@ -230,19 +227,19 @@ export const statsSection: MetricSection = {
     {
       name: 'acl_access_denied_cmd',
       kind: 'counter',
-      meaning: 'Commands that their users may not run',
+      meaning: 'ACL denials of commands',
       read: ({ accessLog }) => accessLog.counts.command,
     },
     {
       name: 'acl_access_denied_key',
       kind: 'counter',
-      meaning: 'Commands with keys that their users may not use so',
+      meaning: 'ACL denials of keys',
       read: ({ accessLog }) => accessLog.counts.key,
     },
     {
       name: 'acl_access_denied_channel',
       kind: 'counter',
-      meaning: 'Commands with channels that their users may not use',
+      meaning: 'ACL denials of channels',
       read: ({ accessLog }) => accessLog.counts.channel,
     },
     idleMetrics('stats'),

@@ -53,7 +53,7 @@ export function makeCertificates(
   const privateKey = keyIn(key, passphrase, `tls-key-file "${tlsKeyFile}"`);
   if (!own!.checkPrivateKey(privateKey)) {
     throw new DirectoryError(
-      `The key in tls-key-file "${tlsKeyFile}" does not fit the certificate in ` +
+      `The key in tls-key-file "${tlsKeyFile}" does not match the certificate in ` +
         `tls-cert-file "${tlsCertFile}"`,
     );
   }

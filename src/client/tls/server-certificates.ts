@@ -125,7 +125,9 @@ export class ServerCertificates {
     } catch (error) {
       if (!(error instanceof DirectoryError)) throw error;
       const { message: reason } = error;
-      this.#onEvent('warn', 'cannot use the changed certificates: the old ones go on', { reason });
+      this.#onEvent('warn', 'cannot use the changed certificates: keeping the old ones', {
+        reason,
+      });
     }
   }
 

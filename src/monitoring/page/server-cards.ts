@@ -74,11 +74,11 @@ function noteOf({ isLost, isEarlier, vitals, activity, failure }: ServerFacts): 
     const requests = activity && `${counted(Math.round(activity.requestsPerSecond), 'request')}/s`;
     return [requests, counted(vitals.clients.count, 'client')].filter(Boolean).join(' · ');
   }
-  if (isLost) return 'No figures: it cannot be reached.';
-  if (failure !== undefined) return `No figures: ${failure}`;
+  if (isLost) return 'No statistics: it cannot be reached.';
+  if (failure !== undefined) return `No statistics: ${failure}`;
   return isEarlier
-    ? 'No figures: servers tell them from release 0.4.0 on.'
-    : 'No figures: it has not answered.';
+    ? 'No statistics: servers report them from release 0.4.0 on.'
+    : 'No statistics: it has not answered.';
 }
 
 function gaugesOf(server: ServerFacts, vitals: Vitals): Gauge[] {

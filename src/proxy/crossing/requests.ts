@@ -79,7 +79,7 @@ export function recordWithUser(transaction: CrossingTransaction): Buffer {
 
 /** Throws as `readTransaction`. */
 export function readRequest(body: Buffer): CrossingRequest {
-  if (body.length < 4) throw new FrameError('a request for a round is cut short');
+  if (body.length < 4) throw new FrameError('a two-phase commit request is truncated');
   const flags = body.readUInt8(2);
   const history = { conflicts: body.readUInt8(3), copiesKeys: (flags & copiesKeysFlag) !== 0 };
   return {

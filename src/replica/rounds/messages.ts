@@ -170,7 +170,7 @@ export function readMessage(body: Buffer): RoundMessage {
     case 'leave':
       return { kind: 'leave', cut: bytesOf(rest[0]).toString(), group: numberOf(rest[1]) };
     default:
-      throw new FrameError('a message of a round is of an unknown kind');
+      throw new FrameError('a two-phase commit message is of an unknown kind');
   }
 }
 
@@ -257,21 +257,21 @@ function unpack(body: Buffer): Reply {
 
 function listOf(value: Reply | undefined): readonly Reply[] {
   if (Array.isArray(value)) return value;
-  throw new FrameError('a message of a round lacks a list');
+  throw new FrameError('a two-phase commit message lacks a list');
 }
 
 function rangeOf(value: Reply): SlotRange {
   const [first, last] = [numberOf(listOf(value)[0]), numberOf(listOf(value)[1])];
   if (Number.isInteger(first) && first <= last && last < slotCount) return [first, last];
-  throw new FrameError('a message of a round has an invalid range of slots');
+  throw new FrameError('a two-phase commit message has an invalid range of slots');
 }
 
 function bytesOf(value: Reply | undefined): Buffer {
   if (Buffer.isBuffer(value)) return value;
-  throw new FrameError('a message of a round lacks bytes');
+  throw new FrameError('a two-phase commit message lacks bytes');
 }
 
 function numberOf(value: Reply | undefined): number {
   if (typeof value === 'number' && value >= 0) return value;
-  throw new FrameError('a message of a round lacks a number');
+  throw new FrameError('a two-phase commit message lacks a number');
 }

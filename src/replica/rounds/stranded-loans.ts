@@ -81,7 +81,7 @@ export class StrandedLoans implements LoanAdministration {
     const reply = await new Promise((resolve) => log.propose(args, resolve));
     if (reply !== 1) throw new Error('the loan may not have ended as asked: look again');
     const fields = { loan: number, crossingGroup, isDecided: decided !== undefined };
-    onEvent('warn', 'an operator has freed slots that a lost group held', fields);
+    onEvent('warn', 'an operator has released the slot locks of a lost coordinator', fields);
   }
 
   #commandsAt(index: number): Promise<Buffer> {

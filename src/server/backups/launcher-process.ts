@@ -32,7 +32,7 @@ function end(trouble: string | undefined): void {
 function expectNews(bytes: number): void {
   const ms = Math.min(silenceMs + bytes / slowestBytesPerMs, timerMsMax);
   clearTimeout(timer);
-  timer = setTimeout(() => end(`nothing has happened for ${Math.round(ms / 1000)} s`), ms);
+  timer = setTimeout(() => end(`no progress for ${Math.round(ms / 1000)} s`), ms);
 }
 
 function onMessage(message: JobMessage): void {

@@ -45,7 +45,7 @@ export class ProcessGroup<Sent extends object, Received> {
     });
     leader.on('close', (code, signal) => {
       const how = signal === null ? `with code ${code}` : `by ${signal}`;
-      this.#end(`its process has ended ${how}${errorText === '' ? '' : `: ${errorText.trim()}`}`);
+      this.#end(`its process has exited ${how}${errorText === '' ? '' : `: ${errorText.trim()}`}`);
     });
   }
 

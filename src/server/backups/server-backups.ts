@@ -59,7 +59,7 @@ export class ServerBackups {
       throw new DirectoryError('Option backup-every needs a directory: give one by --backup-dir');
     }
     if (backupEvery === 0 && (backupDir !== '' || backupHook !== '')) {
-      log.warn('no backups are taken: say how often, by the option backup-every');
+      log.warn('no backups are taken: set the option backup-every');
     }
     const backups = new ServerBackups(options, clusterId, log);
     const trouble = await backups.#look();

@@ -69,7 +69,7 @@ export class SnapshotLink {
     this.#silentMs += waitingMs;
     this.#unansweredMs += waitingMs;
     if (this.#silentMs > silenceMsMax) this.close('it does not answer');
-    else if (this.#unansweredMs > answerMsMax) this.close('its snapshot does not come to an end');
+    else if (this.#unansweredMs > answerMsMax) this.close('its snapshot has timed out');
   }
 
   #onData(chunk: Buffer): void {

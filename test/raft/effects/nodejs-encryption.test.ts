@@ -396,7 +396,7 @@ describe('EncryptedNetwork', () => {
       newer.say('goes on');
       await until(() => accepted.some(({ heard }) => heard.toString() === 'goes on'));
       const { port: olderPort } = await listenAsBefore();
-      await assert.rejects(dial(network, olderPort), /when that was to be encrypted/);
+      await assert.rejects(dial(network, olderPort), /during the TLS handshake/);
     });
   });
 

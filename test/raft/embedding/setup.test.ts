@@ -73,9 +73,9 @@ describe('foundCluster', () => {
       [[], /without members/],
       [[one, { ...two, directory: '/holt/1/' }], /share a directory/],
       [[one, { ...two, port: one.port }], /share a directory or an address/],
-      [[{ ...one, port: 0 }], /0 is no port/],
-      [[{ ...one, port: 65_536 }], /65536 is no port/],
-      [[{ ...one, port: Number.NaN }], /NaN is no port/],
+      [[{ ...one, port: 0 }], /0 is not a valid port/],
+      [[{ ...one, port: 65_536 }], /65536 is not a valid port/],
+      [[{ ...one, port: Number.NaN }], /NaN is not a valid port/],
     ];
     for (const [given, text] of wrong) {
       const disk = new Disk();

@@ -97,7 +97,7 @@ describe('Journal recovery', () => {
     const disk = diskWith(7, 16 * KiB);
     // Three frames fit beside the header.
     disk.files.flip(segmentFile(1), frameAt(3));
-    assertRefused(disk, /frame 3 .* was durable .*goes on with frame 4/);
+    assertRefused(disk, /frame 3 .* was durable .*continues with frame 4/);
   });
 
   it('goes on in a segment that expects the frame which the one before does not have', () => {
@@ -202,7 +202,7 @@ describe('Journal recovery', () => {
   it('refuses to begin a new log where one must exist', () => {
     assert.throws(
       () => openJournal(new Disk(), { mustExist: true }),
-      raftError('MISSING', /it is empty, but this replica has taken part/),
+      raftError('MISSING', /it is empty, but this replica has run before/),
     );
   });
 

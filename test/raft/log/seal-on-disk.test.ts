@@ -62,7 +62,10 @@ describe('The seal of a replica on real files', () => {
       const { ino: inode } = fs.statSync(join(directory, 'vote'));
       putBack();
       assert.equal(fs.statSync(join(directory, 'vote')).ino, inode, 'it is another file');
-      assert.throws(() => run(created), raftError('FOREIGN', /an old copy was put back over it/));
+      assert.throws(
+        () => run(created),
+        raftError('FOREIGN', /it was overwritten with an old copy/),
+      );
     });
   }
 

@@ -322,7 +322,7 @@ describe('An honest start', () => {
     const server = usedServer();
     assert.throws(
       () => createStorage(server.options),
-      raftError('FOREIGN', /a replica has taken part/),
+      raftError('FOREIGN', /a replica that has run/),
     );
     server.start();
   });

@@ -868,6 +868,6 @@ describe('Bus', () => {
     const b = end(idB);
     await b.listen({});
     const call = await callOwner(idA, b);
-    await until(() => call.isClosed && b.heard(/nobody here speaks to other owners/));
+    await until(() => call.isClosed && b.heard(/this replica accepts no application connections/));
   });
 });

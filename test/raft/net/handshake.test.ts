@@ -60,9 +60,9 @@ describe('handshake', () => {
       [Buffer.alloc(helloBytes, 'PING\r\n'), /does not speak the bus protocol/],
       [damaged, /greeting is damaged/],
       [otherVersion, /speaks version 9/],
-      [otherPurpose, /for a purpose that is unknown here/],
+      [otherPurpose, /connection type is unknown/],
       [hello({ ...peer, clusterId: '2'.repeat(32) }), /belongs to cluster 2222/],
-      [hello({ ...peer, group: 7 }), /is of group 7, not 2/],
+      [hello({ ...peer, group: 7 }), /belongs to group 7, not 2/],
       [hello(peer, 'c'.repeat(40)), /looks for replica cccc/],
     ];
     for (const [bytes, sentence] of cases) {

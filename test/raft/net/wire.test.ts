@@ -324,7 +324,7 @@ describe('wire', () => {
 
   it('closes on an impossible membership', () => {
     const nonsense = entry(8, 4, '{"format":1,"voters":[],"learners":[]}', 'configuration');
-    const sentence = /a membership that makes no sense here: .*entry 8: it has no voter/;
+    const sentence = /an invalid membership: .*entry 8: it has no voter/;
     assertWrong(encode({ ...append, entries: [nonsense] }), sentence, { allocates: true });
   });
 

@@ -42,8 +42,8 @@ describe('RaftNode: an entry that the machine does not take', () => {
     load(cluster, 10);
     assert(cluster.world.run(30_000, () => held!.machine.heldIndex === undefined));
     const infos = held!.infos.join('\n');
-    assert.match(infos, /the state is that of the snapshot/);
-    assert.doesNotMatch(infos, /the log begins anew/);
+    assert.match(infos, /loaded the snapshot/);
+    assert.doesNotMatch(infos, /the log restarts/);
     other!.boot();
     cluster.settle();
     cluster.assertNothingLost();

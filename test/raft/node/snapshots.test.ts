@@ -307,7 +307,7 @@ describe('RaftNode: a start with snapshots', () => {
     cluster.world.run(100);
     replica.powerCut('none');
     replica.files.flip(`${path}/list.json`, 10);
-    assert.throws(() => replica.boot(), /no whole snapshot joins the two.*must not vote again/s);
+    assert.throws(() => replica.boot(), /no intact snapshot covers the gap.*must not vote again/s);
   });
 });
 

@@ -100,7 +100,7 @@ describe('Frames of a snapshot transfer', () => {
       [tooLong, /"alive" beyond its limit/],
       [newer, /version 2/],
       [unknown, /unknown kind 99/],
-      [uneven, /"present" that makes no sense/],
+      [uneven, /"present" that is malformed/],
     ];
     for (const [bytes, sentence] of cases) assert.match(String(read([bytes])), sentence);
   });

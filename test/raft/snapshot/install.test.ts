@@ -81,7 +81,7 @@ function leaveOneBehind(options: SimClusterOptions = {}, seed = 1): LeftBehind {
 }
 
 function hasInstalled(replica: SimReplica): boolean {
-  return replica.infos.some((text) => text.startsWith('the state is that of the snapshot'));
+  return replica.infos.some((text) => text.startsWith('loaded the snapshot'));
 }
 
 /** Delays the reading of snapshots until the returned function is called. */

@@ -80,7 +80,7 @@ describe('checkStateJoinsLog', () => {
     );
     assert.throws(
       () => checkStateJoinsLog({ appliedIndex: 9 }, logOf(10, 20)),
-      raftError('MISSING', /it ends at index 9, the log begins after 10, and no whole snapshot/),
+      raftError('MISSING', /it ends at index 9, the log begins after 10, and no intact snapshot/),
     );
   });
 });

@@ -246,10 +246,10 @@ describe('SnapshotStore', () => {
         [{ snapshotId: '../x' }, 'DAMAGED', /it has no id/],
         [{ snapshotId: [manifest.snapshotId] }, 'DAMAGED', /it has no id/],
         [{ format: { toString: 1 } }, 'VERSION', /its format is an object, expected 1/],
-        [{ clusterId: { toString: 1 } }, 'DAMAGED', /it is of no cluster/],
+        [{ clusterId: { toString: 1 } }, 'DAMAGED', /it has no cluster id/],
         [{ files: [null] }, 'DAMAGED', /it cannot have the file null/],
         [{ files: [{ ...file, byteLength: '3' }] }, 'DAMAGED', /its file "data.db" has 3 bytes/],
-        [{ files: [{ ...file, crc32: -1 }] }, 'DAMAGED', /its file "data.db" has no sum/],
+        [{ files: [{ ...file, crc32: -1 }] }, 'DAMAGED', /its file "data.db" has no checksum/],
       ] as const) {
         const bytes = encodeManifest({ ...manifest, ...changed } as unknown as SnapshotManifest);
         assert.throws(() => decodeManifest(bytes, 'x'), raftError(code, message));
@@ -258,8 +258,8 @@ describe('SnapshotStore', () => {
 
     it('whose sum fits and that is nothing to go by is refused', () => {
       for (const [text, message] of [
-        ['{ no JSON', /its manifest is no object/],
-        ['[', /its manifest is no object/],
+        ['{ no JSON', /its manifest is not an object/],
+        ['[', /its manifest is not an object/],
         [bodyWith({ membership: undefined }), /it has no membership/],
         [bodyWith({ membership: [] }), /it has no membership/],
         [bodyWith({ membership: { index: '1' } }), /the index of its membership is 1/],

@@ -347,7 +347,7 @@ describe('Snapshot transfer', () => {
     story.run(first);
     assert.match(
       troubles(first)[1]!,
-      /the sender sent a frame "chunk" that was damaged on the way/,
+      /the sender sent a frame "chunk" that was damaged in transit/,
     );
     assert.deepEqual(story.installed, []);
     assert(story.finish().count('chunk') >= 2);
@@ -445,14 +445,14 @@ describe('Snapshot transfer', () => {
   it('is refused with a sentence when the manifest is wrong', () => {
     const [file] = manifestOf().files;
     const cases: readonly (readonly [unknown, RegExp])[] = [
-      ['{"format":', /its manifest is no JSON/],
-      ['null', /its manifest is no object/],
+      ['{"format":', /its manifest is not JSON/],
+      ['null', /its manifest is not an object/],
       [{ format: 2 }, /its format is 2, which is unknown here/],
       [{ format: { toString: 1 } }, /its format is an object, which is unknown here/],
-      [{ clusterId: '6'.repeat(32) }, /it is of cluster 6666/],
-      [{ clusterId: { toString: 1 } }, /it is of cluster an object, not/],
-      [{ group: 2 }, /it is of group 2, not 1/],
-      [{ group: [[]] }, /it is of group a list, not 1/],
+      [{ clusterId: '6'.repeat(32) }, /it belongs to cluster 6666/],
+      [{ clusterId: { toString: 1 } }, /it belongs to cluster an object, not/],
+      [{ group: 2 }, /it belongs to group 2, not 1/],
+      [{ group: [[]] }, /it belongs to group a list, not 1/],
       [{ snapshotId: '../../etc' }, /a wrong snapshotId/],
       [{ index: 0 }, /a wrong index/],
       [{ index: 1.5 }, /a wrong index/],
@@ -520,16 +520,22 @@ describe('Snapshot transfer', () => {
     const chunks = chunksOf(0, contents.get('data.db')!);
     const [chunk] = chunks;
     const cases: readonly (readonly [readonly TransferFrame[], RegExp])[] = [
-      [[chunk!], /a chunk out of turn/],
-      [[{ kind: 'end' }], /came to an end too early/],
+      [[chunk!], /a chunk out of order/],
+      [[{ kind: 'end' }], /finished too early/],
       [[offer, offer], /offered another snapshot/],
       [[{ kind: 'installed' }], /sent a frame "installed"/],
-      [[offer, chunksOf(1, Buffer.alloc(1))[0]!], /a chunk of something else/],
-      [[offer, chunksOf(9, Buffer.alloc(1))[0]!], /a chunk of something else/],
-      [[offer, { ...chunk!, chunk: 3 } as TransferFrame], /a chunk of something else/],
-      [[offer, { ...chunk!, chunk: 99 } as TransferFrame], /a chunk of something else/],
-      [[offer, ...chunks, ...chunks, ...chunks, ...chunks], /the sender does not wait/],
-      [[offer, { kind: 'end' }, chunk!], /a chunk out of turn/],
+      [[offer, chunksOf(1, Buffer.alloc(1))[0]!], /a chunk that does not match the manifest/],
+      [[offer, chunksOf(9, Buffer.alloc(1))[0]!], /a chunk that does not match the manifest/],
+      [
+        [offer, { ...chunk!, chunk: 3 } as TransferFrame],
+        /a chunk that does not match the manifest/,
+      ],
+      [
+        [offer, { ...chunk!, chunk: 99 } as TransferFrame],
+        /a chunk that does not match the manifest/,
+      ],
+      [[offer, ...chunks, ...chunks, ...chunks, ...chunks], /the sender ignores flow control/],
+      [[offer, { kind: 'end' }, chunk!], /a chunk out of order/],
     ];
     for (const [frames, sentence] of cases) {
       assert.match(troubleOf(playSender(story, frames).ending), sentence);
@@ -539,9 +545,9 @@ describe('Snapshot transfer', () => {
 
   it('ends at the sender when the receiver says what makes no sense', () => {
     const cases: readonly (readonly [readonly TransferFrame[], RegExp])[] = [
-      [[{ kind: 'present', checksums: [[]] }], /speaks of another snapshot/],
+      [[{ kind: 'present', checksums: [[]] }], /refers to another snapshot/],
       [[{ kind: 'stored', byteLength: 1 }], /stored what was not sent/],
-      [[{ kind: 'installed' }], /spoke out of turn/],
+      [[{ kind: 'installed' }], /sent an unexpected frame/],
       [[{ kind: 'end' }], /sent a frame "end"/],
     ];
     for (const [frames, sentence] of cases) {

@@ -222,7 +222,7 @@ describe('SnapshotTransfers', () => {
     assert.deepEqual(pauses, [2, 4, 8, 10, 10]);
     assert.match(
       leader.events[0]!,
-      /^warn: sending a snapshot .* failed: nobody is there; again in 1 s/,
+      /^warn: sending a snapshot .* failed: nobody is there; retrying in 1 s/,
     );
     story.isUnreachable = false;
     leader.transfers.send(followerId, 3);
@@ -294,7 +294,7 @@ describe('SnapshotTransfers', () => {
     story.follower.refusal = 'it is term 9 here';
     story.leader.transfers.send(followerId, 3);
     story.until(() => story.leader.sent.length === 1, 'a failure');
-    assert.match(story.leader.events.at(-1)!, /failed: it is term 9 here; again/);
+    assert.match(story.leader.events.at(-1)!, /failed: it is term 9 here; retrying/);
     // Not its trouble.
     assert.deepEqual(story.follower.events, []);
   });

@@ -139,7 +139,7 @@ describe('A state of the past', () => {
     assert.equal(await lastAt(source, { kind: 'index', index: 2 }), '2 of 1');
     await assert.rejects(
       lastAt(source, { kind: 'index', index: 4 }),
-      /between the snapshot at index 2 and the log, which begins behind 5, are gone/,
+      /between the snapshot at index 2 and the log, which begins after 5, are gone/,
     );
     assert.equal(await lastAt(source, { kind: 'index', index: 8 }), '8 of 1');
   });

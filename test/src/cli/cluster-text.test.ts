@@ -104,7 +104,7 @@ describe('holt cluster', () => {
     assert.doesNotMatch(textOf(0), /waits/);
     assert.match(
       textOf(1),
-      /^group 3 waits at entry 7 on server 1, .*other replicas go on.*: APPEND "k" "x", of 2026-.*Z$/m,
+      /^group 3 waits at entry 7 on server 1, .*other replicas keep serving.*: APPEND "k" "x", of 2026-.*Z$/m,
     );
     assert.match(textOf(2), /^group 3 waits at entry 7 on server 1, 2, .*serves no clients/m);
   });
@@ -118,7 +118,7 @@ describe('holt cluster', () => {
       return statusText(statusWith({ groups: [{ group: 3, slots: [], leader: 1, replicas }] }));
     };
     assert.doesNotMatch(textOf(), /DAMAGED/);
-    const one = /^GROUP 3 IS DAMAGED: the replica on server 2 has other data .* at entry 7/m;
+    const one = /^GROUP 3 IS DAMAGED: the replica on server 2 differs from .* at entry 7/m;
     assert.match(textOf(2), one);
     assert.match(textOf(1, 2, 3), /^GROUP 3 IS DAMAGED: all its replicas have different data/m);
   });

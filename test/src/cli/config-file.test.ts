@@ -76,9 +76,9 @@ describe('Config file', () => {
           'Every port takes clients with TLS, next to others or instead of them: ' +
           'see `tls`, where `required` stands for `port 0`',
       ],
-      ['timeout', 'holt.conf:1: expected `timeout value`, quoted if it has blanks'],
-      ['requirepass a b', 'holt.conf:1: expected `requirepass value`, quoted if it has blanks'],
-      ['timeout 1 second', 'holt.conf:1: expected `timeout value`, quoted if it has blanks'],
+      ['timeout', 'holt.conf:1: expected `timeout value`, quoted if it has spaces'],
+      ['requirepass a b', 'holt.conf:1: expected `requirepass value`, quoted if it has spaces'],
+      ['timeout 1 second', 'holt.conf:1: expected `timeout value`, quoted if it has spaces'],
       ['requirepass "gr\\xf6\\xdfer"', 'holt.conf:1: the line is not UTF-8'],
       ['\nrequirepass "a b', 'holt.conf:2: unbalanced quotes'],
     ];

@@ -243,7 +243,7 @@ describe('A job of scheduled backups', () => {
 
   it('asks for no snapshot while the data needs the room', async () => {
     const source = sourceOf(database, () => assert.fail('it has read'));
-    await assertFails(/must stay so for the data/, { source }, { minFreeBytes: 2 ** 52 });
+    await assertFails(/are reserved for the data/, { source }, { minFreeBytes: 2 ** 52 });
   });
 
   it('only looks while another job has the directory, and then removes what that left', async () => {

@@ -91,7 +91,7 @@ describe('Asking for an introduction', () => {
   it('sends no password to a server with another secret, and does not trust it', async () => {
     await Promise.all([clientPort('another'), busPort('another')]);
     await assert.rejects(ask('secret'), {
-      message: /^cannot trust the server at \S+: its bus secret is not that of this server/,
+      message: /^cannot trust the server at \S+: its bus secret differs from this server's/,
       isUnreachable: false,
     });
     assert.deepEqual(heard, ['HOLT', 'HOLT']);

@@ -37,7 +37,7 @@ describe('An introduction', () => {
       const { trouble } = readIntroduction(given, [secret], asked) as { trouble: string };
       assert.match(
         trouble,
-        /^it says that it is of cluster \w+, and its bus secret is not that of/,
+        /^it says that it belongs to cluster \w+, and its bus secret differs from/,
       );
     }
   });
@@ -54,7 +54,7 @@ describe('An introduction', () => {
 
   it('that makes no sense is none', () => {
     assert.deepEqual(readIntroduction('PONG', ['secret'], nonce), {
-      trouble: 'it does not say who it is',
+      trouble: 'it does not identify itself',
     });
     assert.deepEqual(readIntroduction('{"format":3}', ['secret'], nonce), {
       trouble: 'it introduces itself in format 3, expected 1 or 2',

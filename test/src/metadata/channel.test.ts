@@ -49,8 +49,8 @@ describe('Messages between a server and the directory', () => {
   });
 
   for (const [what, bytes, reason] of [
-    ['no JSON', Buffer.from('\x02\0\0\0{]'), /^it sent what is no message/],
-    ['no object', Buffer.from('\x01\0\0\x007'), /^it sent what is no message/],
+    ['no JSON', Buffer.from('\x02\0\0\0{]'), /^it sent a malformed message/],
+    ['no object', Buffer.from('\x01\0\0\x007'), /^it sent a malformed message/],
     [
       'too much',
       Buffer.from('\xff\xff\xff\xff', 'latin1'),

@@ -50,7 +50,7 @@ describe('Addresses', () => {
   it('of servers are such that others reach', () => {
     for (const host of ['0.0.0.0', '[::]', '::', '0:0:0:0:0:0:0:0']) {
       assert.throws(() => parseServerAddress(`${host}:7000`), {
-        message: /^Cannot use .* no address at which others reach it$/,
+        message: /^Cannot use .* not an address that others can reach$/,
       });
     }
   });

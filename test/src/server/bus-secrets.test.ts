@@ -73,7 +73,7 @@ describe('The bus secrets of a server', () => {
     await nextChange();
     assert.deepEqual(changes, [['one', 'two'], ['two', 'one'], ['two']]);
     assert.deepEqual(secrets.values, ['two']);
-    const unreadable = 'cannot read the bus secret: the last one stays';
+    const unreadable = 'cannot read the bus secret: keeping the previous one';
     assert.deepEqual(lines, [
       'other bus secrets are accepted',
       unreadable,

@@ -142,7 +142,7 @@ describe('A replica that waits for its port', () => {
     replicas.onMap({ ...map, groups: [...map.groups, ...groups] });
     await tried();
     assert.equal(errors.length, 1, errors.join('; '));
-    assert.match(errors[0]!, /^the replica took part before, and its files are gone/);
+    assert.match(errors[0]!, /^the replica has run before, and its files are gone/);
   });
 
   it('is tried again by one timer, however many maps come', async () => {

@@ -307,12 +307,12 @@ describe('A server that joins', () => {
   it('is refused when its bus secret is not that of the cluster', async () => {
     assert.match(
       await refusalOf({ busSecrets: ['wrong'] }),
-      /^Cannot join: cannot trust the server at \S+: .* and its bus secret is not that of this server/,
+      /^Cannot join: cannot trust the server at \S+: .* and its bus secret differs from this server's/,
     );
     await joinIt();
     assert.match(
       await refusalOf({ busSecrets: ['wrong', 'and another'] }),
-      /its bus secret is not that of/,
+      /its bus secret differs from/,
     );
   });
 
@@ -324,7 +324,7 @@ describe('A server that joins', () => {
     );
     for (const code of ['NOAUTH', 'WRONGPASS']) {
       always = `-${code} no\r\n`;
-      assert.match(await refusalOf(), /its bus secret is not that of this server/);
+      assert.match(await refusalOf(), /its bus secret differs from this server's/);
     }
   });
 

@@ -56,17 +56,17 @@ const ofEvents = { type: 'gauge', from: 'ports', merge: 'max', labels: ['event_n
 export const commandFamilies: readonly Family[] = [
   {
     ...{ ...ofCommands, name: 'redis_commands_total' },
-    meaning: 'Commands that were executed at this server, whichever server their clients asked',
+    meaning: 'Commands executed on this server, including forwarded ones',
     read: byCommand(({ calls, passedCalls }, isProxy) => calls - (isProxy ? passedCalls : 0)),
   },
   {
     ...{ ...ofCommands, name: 'redis_commands_duration_seconds_total' },
-    meaning: 'Time to execute them, without waiting for disks and other servers',
+    meaning: 'Execution time, without waits for disks and other servers',
     read: byCommand(({ ownMicroseconds }) => ownMicroseconds / 1e6),
   },
   {
     ...{ ...ofCommands, name: 'redis_commands_failed_calls_total' },
-    meaning: 'Those that ended in an error',
+    meaning: 'Commands that failed',
     read: byCommand(({ failedCalls, passedFailedCalls }) => failedCalls - passedFailedCalls),
   },
   {
@@ -81,7 +81,7 @@ export const commandFamilies: readonly Family[] = [
   },
   {
     ...{ ...ofTimes, name: 'redis_latency_percentiles_usec', type: 'summary' },
-    meaning: 'The same as percentiles since the start, as in INFO latencystats',
+    meaning: 'Percentiles of the execution time since startup',
     read: executionTimes,
   },
   {
@@ -91,12 +91,12 @@ export const commandFamilies: readonly Family[] = [
   },
   {
     ...{ name: 'redis_total_error_replies', type: 'counter', from: 'ports' },
-    meaning: 'All of them, including MOVED',
+    meaning: 'Error replies, including MOVED',
     read: ({ statistics }) => statistics.errorReplies - statistics.errorRepliesToProxies,
   },
   {
     ...{ name: 'redis_slowlog_length', type: 'gauge', from: 'ports' },
-    meaning: 'Slow commands that were executed at this server, and that SLOWLOG still has',
+    meaning: 'Entries in SLOWLOG',
     read: ({ slowLog }) => slowLog.latestOwn(-1).length,
   },
   {
@@ -107,18 +107,18 @@ export const commandFamilies: readonly Family[] = [
   {
     name: 'redis_last_slow_execution_duration_seconds',
     ...{ type: 'gauge', from: 'ports', merge: 'max' },
-    meaning: 'Time of the last slow command, at the port where that is longest',
+    meaning: 'Duration of the last slow command',
     read: ({ slowLog }) => (slowLog.latestOwn(1)[0]?.microseconds ?? 0) / 1e6,
   },
   {
     ...{ ...ofEvents, name: 'redis_latency_spike_last' },
-    meaning: 'When LATENCY last recorded an event, since 1970',
+    meaning: 'Unix time of the last LATENCY event',
     read: ({ latency }) =>
       latency.events.map(({ name, samples }) => [label('event_name', name), samples.at(-1)!.at]),
   },
   {
     ...{ ...ofEvents, name: 'redis_latency_spike_duration_seconds' },
-    meaning: 'How long that took',
+    meaning: 'Duration of the last LATENCY event',
     read: ({ latency }) =>
       latency.events.map(({ name, samples }) => [
         label('event_name', name),

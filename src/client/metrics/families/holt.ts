@@ -8,7 +8,7 @@ const server: readonly Family[] = [
   {
     ...{ name: 'holt_server_info', type: 'gauge', from: 'server' },
     labels: ['cluster_id', 'server', 'version'],
-    meaning: 'Always 1, with the number of the server and the version of Holt',
+    meaning: 'Always 1',
     read: ({ clusterId, topology, process }) => {
       const labels = [
         label('cluster_id', clusterId),
@@ -23,8 +23,7 @@ const server: readonly Family[] = [
   ofDurations(
     'holt_request_duration_seconds',
     'ports',
-    'From a command to its reply, for commands that groups execute and that do not block. ' +
-      'Estimated from a sample',
+    'Sampled time from request to reply, for non-blocking data commands',
     ({ statistics }) => statistics.requestTimes.durations,
   ),
   ofField('total_uncertain_replies', 'holt_uncertain_replies_total', 'ports'),
@@ -124,13 +123,13 @@ const raft: readonly Family[] = [
   ofDurations(
     'holt_raft_commit_duration_seconds',
     'replicas',
-    'At leaders: from proposing an entry until it is on the disks of a majority',
+    'Time from proposing an entry to its commit',
     ({ replica }) => replica.progress?.statistics.commits,
   ),
   ofDurations(
     'holt_raft_log_write_duration_seconds',
     'replicas',
-    'Until a write to the log is on the disk of this server',
+    'Duration of log writes',
     ({ replica }) => replica.progress?.statistics.logWrites,
   ),
 ];
@@ -156,7 +155,7 @@ const data: readonly Family[] = [
   }),
   {
     ...{ name: 'holt_snapshot_transfer_left_bytes', type: 'gauge', from: 'replicas' },
-    meaning: 'What is still to be sent of the snapshots that other replicas get from this server',
+    meaning: 'Bytes left in outgoing snapshot transfers',
     read: ({ replica }) =>
       replica
         .raft()
@@ -165,10 +164,10 @@ const data: readonly Family[] = [
   },
   ofMoves(
     'holt_slot_move_left_bytes',
-    'At the leader, while slots move: an estimate of what is still to go to the group `target`',
+    'At the leader: estimated bytes left to move to the group `target`',
     'leftBytes',
   ),
-  ofMoves('holt_slot_move_bytes_per_second', 'How fast it goes', 'bytesPerSecond'),
+  ofMoves('holt_slot_move_bytes_per_second', 'Transfer rate of a slot move', 'bytesPerSecond'),
 ];
 
 const rounds: readonly Family[] = [

@@ -35,7 +35,7 @@ const process: readonly Family[] = [
     name: 'redis_start_time_seconds',
     type: 'gauge',
     from: 'server',
-    meaning: 'When the process started, since 1970',
+    meaning: 'Unix time of startup',
     read: ({ process: { startedAtMs } }) => Math.floor(startedAtMs / 1000),
   },
   ofField('used_cpu_sys', 'redis_cpu_sys_seconds_total', 'server'),
@@ -127,12 +127,12 @@ const keys: readonly Family[] = [
   },
   {
     ...{ ...ofDatabases, name: 'redis_db_keys_expiring' },
-    meaning: 'Those of them that have an expiry',
+    meaning: 'Expiring keys of the groups that this server leads',
     read: byDatabase(({ expires }) => expires),
   },
   {
     ...{ ...ofDatabases, ...max, name: 'redis_db_avg_ttl_seconds' },
-    meaning: 'How long these have left on average, in the group where that is longest',
+    meaning: 'The highest average TTL among those groups',
     read: byDatabase(({ averageTtlMs }) => averageTtlMs / 1000),
   },
   ...[
@@ -163,8 +163,12 @@ const cluster: readonly Family[] = [
         : Number(clusterCounts().servedSlots === slotCount),
   },
   ofCluster('slots_assigned', 'Hash slots that belong to a group', ({ slots }) => slots),
-  ofCluster('slots_ok', 'Those whose group has a leader', ({ servedSlots }) => servedSlots),
-  ofCluster('slots_fail', 'The others', ({ slots, servedSlots }) => slots - servedSlots),
+  ofCluster('slots_ok', 'Hash slots whose group has a leader', ({ servedSlots }) => servedSlots),
+  ofCluster(
+    'slots_fail',
+    'Hash slots whose group has no leader',
+    ({ slots, servedSlots }) => slots - servedSlots,
+  ),
   ofCluster('slots_pfail', 'Always 0', () => 0),
   ofCluster('known_nodes', 'Replicas of all groups', ({ replicas }) => replicas),
   ofCluster('size', 'Groups that have hash slots', ({ owners }) => owners),

@@ -22,7 +22,7 @@ async function ask(): Promise<Overview | string> {
     const answer = await fetch(address, { cache: 'no-store', signal });
     if (answer.ok) return await answer.json();
     const isRefused = answer.status === 401 || answer.status === 403;
-    return isRefused ? 'no longer lets you in' : `answers with error ${answer.status}`;
+    return isRefused ? 'rejects your credentials' : `answers with error ${answer.status}`;
   } catch {
     return 'does not answer';
   }

@@ -118,7 +118,7 @@ function silentServers(facts: Facts): Trouble | undefined {
     level: 'warning',
     title: `${subject('server', servers, 'does', 'do')} not answer server ${facts.self}`,
     advice:
-      'During a start this passes by itself. Otherwise see whether the process hangs, and check ' +
+      'This is normal during startup. Otherwise check whether the process hangs, and check ' +
       'the network between the servers.',
     servers,
   };
@@ -160,8 +160,8 @@ function heldReplicas(facts: Facts, mayReadKeys: boolean): Trouble | undefined {
       ...common,
       level: 'warning',
       title: `${subject('server', servers, 'waits', 'wait')} at a command that crashes a replica`,
-      detail: `It is in entry ${index} of group ${group.group}. The other replicas go on.`,
-      advice: 'The replica takes over their state by itself. See its log for a lack of memory.',
+      detail: `It is in entry ${index} of group ${group.group}. The other replicas keep serving.`,
+      advice: 'The replica copies their state automatically. Check its log for memory errors.',
     };
   }
   return {
@@ -169,7 +169,7 @@ function heldReplicas(facts: Facts, mayReadKeys: boolean): Trouble | undefined {
     level: 'failure',
     title: `${subject('group', groups, 'waits', 'wait')} at a command that crashes all replicas`,
     detail: 'No client is served there. What was stored before is safe.',
-    advice: 'Upgrade, or give the servers more memory. Otherwise see what leaving it out would do:',
+    advice: 'Upgrade, or give the servers more memory. Otherwise see what skipping it would do:',
     command: holt(facts, `leave-out ${group.group} ${index} --dry-run`),
   };
 }
@@ -183,7 +183,7 @@ function unfitReplicas(facts: Facts): Trouble | undefined {
     level: 'warning',
     title: `${subject('server', servers, 'cannot', 'cannot')} vote in ${listed('group', groups)}`,
     detail: `Server ${replica.server}: ${replica.trouble}.`,
-    advice: 'Remove that cause, or take the replica away and add it on another server:',
+    advice: 'Fix the cause, or remove the replica and add it on another server:',
     command: holt(facts, `remove-replica ${group.group} ${replica.server}`),
     servers,
   };
@@ -202,7 +202,7 @@ function replicasBehind(facts: Facts): Trouble | undefined {
     level: 'warning',
     title: `${subject('server', servers, 'is', 'are')} behind in ${listed('group', groups)}`,
     advice:
-      'After a start or a burst of writes this passes by itself. If the lag does not fall, check ' +
+      'This is normal after a restart or a burst of writes. If the lag does not fall, check ' +
       'the disk of the server and its network to the leader.',
     servers,
   };
@@ -251,7 +251,7 @@ function pausedMoves(facts: Facts): Trouble | undefined {
     id: 'paused',
     level: 'warning',
     title: 'Moves of slots are paused',
-    advice: 'The slots stay where they are until you let them go on:',
+    advice: 'The slots stay where they are until you resume the moves:',
     command: holt(facts, 'resume-moves'),
   };
 }

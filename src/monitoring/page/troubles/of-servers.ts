@@ -57,8 +57,8 @@ const rules: readonly Rule[] = [
     title: (servers) => `The disk is full on ${servers}`,
     detail: (vitals) => `${diskDetail(vitals)} Writes are refused where it leads.`,
     advice:
-      'Free space on the disk, enlarge it, or delete keys. Writes go on by themselves when an ' +
-      'eighth more than min-free-disk is free.',
+      'Free space on the disk, enlarge it, or delete keys. Writes resume when an eighth ' +
+      'more than min-free-disk is free.',
   },
   {
     id: 'disk',
@@ -103,7 +103,7 @@ const rules: readonly Rule[] = [
     id: 'clients',
     level: 'warning',
     applies: ({ clients }) => isFilled(clients.count, clients.max, nearlyFull),
-    title: (servers) => `Connections run out on ${servers}`,
+    title: (servers) => `The connection limit is near on ${servers}`,
     detail: ({ clients }) => `${countText(clients.count)} of ${countText(clients.max)} are in use.`,
     advice: 'Raise maxclients, or find the application that leaves connections open:',
     command: () => 'CLIENT LIST',
@@ -111,10 +111,12 @@ const rules: readonly Rule[] = [
   ...expiryRules('certificate', 7, {
     name: 'The certificate',
     secondsOf: (vitals) => vitals.certificateSecondsLeft,
-    advice: 'Replace the files of tls-cert-file and tls-key-file. The server reads them by itself.',
+    advice:
+      'Replace the files of tls-cert-file and tls-key-file. The server reloads them ' +
+      'automatically.',
   }),
   ...expiryRules('authority', 30, {
-    name: 'The certificate of the authority',
+    name: 'The CA certificate',
     secondsOf: (vitals) => vitals.authoritySecondsLeft,
     advice: 'Replace the file of tls-ca-cert-file, and give clients certificates of the new one.',
   }),
@@ -134,7 +136,7 @@ const rules: readonly Rule[] = [
     applies: ({ backup }) => backup !== undefined && backup.ageSeconds > 2 * backup.everySeconds,
     title: (servers) => `Backups are overdue on ${servers}`,
     detail: backupDetail,
-    advice: 'See in the log of the server whether one is under way, or takes too long.',
+    advice: 'Check the log of the server for a slow backup.',
   },
   {
     id: 'backup-hook',
@@ -160,7 +162,7 @@ const rules: readonly Rule[] = [
     id: 'stalls',
     level: 'warning',
     applies: (_, { activity }) => (activity?.stalledShare ?? 0) >= 0.25,
-    title: (servers) => `Clients are kept waiting on ${servers}`,
+    title: (servers) => `The event loop stalls on ${servers}`,
     detail: (_, { activity }) =>
       `The process was blocked for ${percentText(activity!.stalledShare)} of the last seconds.`,
     advice: 'Look at the slow commands below. If there are none, the machine is overloaded.',
@@ -223,9 +225,11 @@ function wrongClocks(all: readonly ServerFacts[]): Trouble[] {
     {
       id: 'clock',
       level: 'warning',
-      title: `${subject('server', servers, 'has', 'have')} another time than the rest`,
-      detail: `The clock of server ${servers[0]} is ${error}. Keys expire by that of their leader.`,
-      advice: 'See that the machines take their time from NTP:',
+      title: `${subject('server', servers, 'has', 'have')} a wrong clock`,
+      detail:
+        `The clock of server ${servers[0]} is ${error}. Keys expire by the median clock of ` +
+        'their group.',
+      advice: 'Check that the machines use NTP:',
       command: 'timedatectl status',
       servers,
     },

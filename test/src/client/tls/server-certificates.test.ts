@@ -90,7 +90,7 @@ describe('The certificates of a server', () => {
       [{ tlsCertFile: file('torn', torn) }, /^Cannot read a certificate in tls-cert-file ".*torn"/],
       [{ tlsCertFile: file('odd', odd) }, /^A certificate in tls-cert-file ".*odd" has no dates/],
       [{ tlsKeyFile: file('empty', '') }, /^Cannot read the key in tls-key-file ".*empty"/],
-      [{ tlsKeyFile: other.key }, /other\.key" does not fit the certificate in .*server\.crt"$/],
+      [{ tlsKeyFile: other.key }, /other\.key" does not match the certificate in .*server\.crt"$/],
       [{ tlsKeyFile: locked }, /locked\.key": it is encrypted. Give its password by HOLT_TLS_KEY/],
       [{ tlsKeyFile: locked, tlsKeyFilePass: 'wrong' }, /^Cannot read the key in .*locked\.key"/],
       [{ tlsCaCertFile: server.key }, /^There is no certificate \(PEM\) in tls-ca-cert-file/],
@@ -174,7 +174,7 @@ describe('The certificates of a server', () => {
     const certificates = open({ tlsCertFile: cert, tlsKeyFile: key });
     const { present } = certificates;
     const steps: [() => void, RegExp][] = [
-      [() => fs.copyFileSync(other.cert, cert), /does not fit/],
+      [() => fs.copyFileSync(other.cert, cert), /does not match/],
       [() => fs.writeFileSync(cert, 'rubbish'), /There is no certificate/],
       [() => fs.rmSync(cert), /ENOENT/],
       [

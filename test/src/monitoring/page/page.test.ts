@@ -111,7 +111,7 @@ describe('The page of a server', () => {
     await world.runWithPromises(60_000, () => false);
     const [own, other, without] = await notes();
     assert.deepEqual([own, other], ['1 client', '1 client']);
-    assert.match(without!, /^No figures/);
+    assert.match(without!, /^No statistics/);
   });
 
   it('gathers once for many viewers, and gives each only what it may see', async () => {
@@ -147,7 +147,7 @@ describe('The page of a server', () => {
 
   it('says why a server cannot take its vitals', async () => {
     failing = 2;
-    assert.equal((await notes())[1], 'No figures: it is broken');
+    assert.equal((await notes())[1], 'No statistics: it is broken');
   });
 
   it('adds nothing to the answers to other questions', async () => {

@@ -18,6 +18,16 @@ describe('The troubles on the page', () => {
     assert.deepEqual(cluster.titles, []);
   });
 
+  it('warn of too few voters, with advice that depends on the repair setting', () => {
+    Object.assign(cluster.status, { redundancy: { failuresTolerated: 0, degradedGroups: [2] } });
+    assert.deepEqual(cluster.titles, ['warning: Group 2 has too few voters']);
+    assert.match(first().command!, /set-replicas 3/);
+    Object.assign(cluster.status, { desiredReplicas: 3 });
+    assert.match(first().advice, /^Wait/);
+    Object.assign(cluster.status, { desiredReplicas: 5 });
+    assert.match(first().advice, /holt start --join/);
+  });
+
   it('name a server that is down once, and not each of its replicas', () => {
     cluster.kill(2);
     assert.deepEqual(cluster.titles, ['failure: Server 2 is down']);
@@ -81,11 +91,11 @@ describe('The troubles on the page', () => {
     [{ memory: { ...memory, maxBytes: 2 * GiB } }, 'failure: The data has reached maxmemory'],
     [{ memory: { ...memory, maxBytes: 2.1 * GiB } }, 'warning: The data is near maxmemory'],
     [{ memory: { ...memory, maxBytes: 2 * GiB, policy: 'allkeys-lru' } }, undefined],
-    [{ clients: { count: 950, max: 1000 } }, 'warning: Connections run out'],
+    [{ clients: { count: 950, max: 1000 } }, 'warning: The connection limit is near'],
     [{ certificateSecondsLeft: 8 * day, authoritySecondsLeft: 31 * day }, undefined],
     [{ certificateSecondsLeft: 6 * day }, 'warning: The certificate expires soon'],
     [{ certificateSecondsLeft: -1 }, 'failure: The certificate has expired'],
-    [{ authoritySecondsLeft: 29 * day }, 'warning: The certificate of the authority expires soon'],
+    [{ authoritySecondsLeft: 29 * day }, 'warning: The CA certificate expires soon'],
     [{ backup }, undefined],
     [{ backup: { ...backup, hasFailed: true } }, 'failure: The last backup has failed'],
     [{ backup: { ...backup, ageSeconds: 7300 } }, 'warning: Backups are overdue'],
@@ -106,7 +116,7 @@ describe('The troubles on the page', () => {
     cluster.heard.get(3)!.activity = { ...idle, stalledShare: 0.4 };
     assert.deepEqual(cluster.titles, [
       'warning: A snapshot has failed on server 1',
-      'warning: Clients are kept waiting on server 3',
+      'warning: The event loop stalls on server 3',
     ]);
   });
 
@@ -116,7 +126,7 @@ describe('The troubles on the page', () => {
     cluster.vitals(3).wallMs += 4000;
     assert.deepEqual(cluster.titles, []);
     cluster.vitals(1).wallMs -= 7_200_000;
-    assert.deepEqual(cluster.titles, ['warning: Server 1 has another time than the rest']);
+    assert.deepEqual(cluster.titles, ['warning: Server 1 has a wrong clock']);
     assert.match(first().detail!, /^The clock of server 1 is 2 h behind/);
   });
 
