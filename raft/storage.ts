@@ -58,7 +58,7 @@ export function createStorage(options: StorageOptions): FileIdentity {
     throw new RaftError(
       'FOREIGN',
       `Cannot make the files of a new replica in "${directory}": it holds the files of a ` +
-        'replica that has run. The identity file does not list that replica, so it is ' +
+        'replica that has run. The identity file does not record that, so it was ' +
         'restored from an old copy. ' +
         putBackAdvice,
     );

@@ -1,4 +1,4 @@
-// How much disk space a server needs while the same keys of writes replace a data set of and over.
+// How much disk space a server needs while the same keys are written over and over.
 
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -36,8 +36,8 @@ export const boundedDisk: GroupRow = {
     return [
       {
         work:
-          `peak disk use per server while ` +
-          `${Math.round(written / mebibyte)} MiB are written over ${dataBytes / mebibyte} MiB`,
+          `peak disk use per server while ${Math.round(written / mebibyte)} MiB ` +
+          `of writes replace a data set of ${dataBytes / mebibyte} MiB`,
         measured: `${Math.round(mostBytes / mebibyte)} MiB`,
         wanted: `≤ ${bound / mebibyte} MiB`,
       },

@@ -63,7 +63,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The replicas of a group do not have the same data."
-          description: "Hold a snapshot of each replica, then replace the one that `holt cluster status` names."
+          description: "Run `holt snapshot --hold` on each replica, then replace the replica that `holt cluster status` names."
       - alert: HoltDiskLow
         expr: holt_disk_low == 1
         labels: { severity: critical }

@@ -19,7 +19,7 @@ export function statusText(status: ClusterStatus): string {
     `cluster ${clusterId}, revision ${revision}`,
     isCurrent
       ? `metadata group: server ${directory[0]} leads, ` +
-        `of ${directory.toSorted((a, b) => a - b).join(', ')}`
+        `voters: ${directory.toSorted((a, b) => a - b).join(', ')}`
       : 'metadata group: no leader. This is what one server knows, and changes are refused',
     '',
     ...serverLines(servers, groups),

@@ -109,16 +109,16 @@ export async function writeRdbFile(
 
 function handedOverText(group: number, target: number): string {
   return (
-    `group ${group} has handed hash slots over to group ${target}, which is not in the ` +
-    'file: later writes to those slots are missing'
+    `group ${group} has handed hash slots over to group ${target}, which the file has nothing ` +
+    'of: what was written to them there is missing'
   );
 }
 
 function untimedText(fields: number, hashes: number): string {
   return (
-    `${counted(fields, 'field')} in ${counted(hashes, 'hash', 'hashes')} will not expire ` +
-    'individually, because Redis 7.2 has no hash field expiry. `holt export --for ' +
-    'redis-7.4` and `--for valkey-9` keep the times'
+    `${counted(fields, 'field')} in ${counted(hashes, 'hash', 'hashes')} will not expire one by ` +
+    'one, because Redis 7.2 has no times for fields. `holt export --for redis-7.4` and ' +
+    '`--for valkey-9` keep the times'
   );
 }
 

@@ -126,7 +126,8 @@ export type GroupLog = Pick<
 const lagMax = 1000;
 
 /** An old program ends its server at the first command that it does not know. */
-const tooOldText = 'its release cannot apply the commands of the group: upgrade it';
+const tooOldText =
+  'its release does not know the commands of the group, and ends there: upgrade it';
 
 /**
  * `slots`: what the group owns, and what is to move. `isTooOld`: whether a member does not know the

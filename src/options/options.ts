@@ -61,7 +61,7 @@ export const serverOptionTable = {
     default: '',
     isRequired: true,
     meaning: "The server's directory, created by `holt init`",
-    redisDiffers: 'Unlike in Redis, a change needs a restart',
+    redisDiffers: 'Unlike in Redis, CONFIG SET cannot change it',
   },
   join: {
     type: 'text',
@@ -114,7 +114,7 @@ export const serverOptionTable = {
       'Listen addresses, separated by spaces. `*` means all IPv4 and `::*` all IPv6 ' +
       'addresses; `-` marks an optional one. Beyond loopback, a password and a bus secret are' +
       ' required',
-    redisDiffers: 'Unlike in Redis, a change needs a restart',
+    redisDiffers: 'Unlike in Redis, CONFIG SET cannot change it',
   },
   'announce-host': {
     type: 'host',
@@ -202,13 +202,13 @@ export const serverOptionTable = {
     meaning:
       'PEM file with the server certificate, followed by the intermediate certificates. All ' +
       'certificate files are reloaded when they change',
-    redisDiffers: 'Unlike in Redis, a change needs a restart',
+    redisDiffers: 'Unlike in Redis, CONFIG SET cannot change it',
   },
   'tls-key-file': {
     type: 'text',
     default: '',
     meaning: 'File with the private key of the certificate, in PEM',
-    redisDiffers: 'Unlike in Redis, a change needs a restart',
+    redisDiffers: 'Unlike in Redis, CONFIG SET cannot change it',
   },
   'tls-key-file-pass': {
     type: 'text',
@@ -221,7 +221,7 @@ export const serverOptionTable = {
     type: 'text',
     default: '',
     meaning: 'PEM file with the trusted CA certificates',
-    redisDiffers: 'Unlike in Redis, a change needs a restart',
+    redisDiffers: 'Unlike in Redis, CONFIG SET cannot change it',
   },
   'tls-auth-clients': {
     type: 'choice',
@@ -250,13 +250,13 @@ export const serverOptionTable = {
     meaning:
       'Ciphers for TLS 1.2, as OpenSSL names them, separated by colons; empty: those that ' +
       'Node.js considers safe',
-    redisDiffers: 'Unlike in Redis, a change needs a restart',
+    redisDiffers: 'Unlike in Redis, CONFIG SET cannot change it',
   },
   'tls-ciphersuites': {
     type: 'text',
     default: '',
     meaning: 'The same for TLS 1.3',
-    redisDiffers: 'Unlike in Redis, a change needs a restart',
+    redisDiffers: 'Unlike in Redis, CONFIG SET cannot change it',
   },
   'http-port': {
     type: 'integer',

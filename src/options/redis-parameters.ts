@@ -137,7 +137,9 @@ const fixed: Readonly<Record<string, RedisParameter>> = {
     takes: 'same',
     ...count,
     default: 0,
-    meaning: 'TLS uses the normal ports. `tls required` corresponds to `port 0` in Redis',
+    meaning:
+      'Every port takes clients with TLS, next to others or instead of them: see `tls`, where ' +
+      '`required` stands for `port 0`',
   },
   'tls-replication': {
     takes: 'same',

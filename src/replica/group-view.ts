@@ -86,7 +86,7 @@ export class GroupView {
       'membership in effect',
     );
     if (!wasMember || isMember) return;
-    this.#log.warn({ index }, 'removed from the group: this server can be stopped');
+    this.#log.warn({ index }, 'removed from the group: this replica is inactive');
   }
 
   #show({ voters, learners }: Membership): void {

@@ -279,7 +279,7 @@ describe('Exports', () => {
         ['HSET', 'timed', 'stays', 1, 'goes', 2],
         ['HEXPIRE', 'timed', 1000, 'FIELDS', 1, 'goes'],
       ]);
-      const told = /1 field in 1 hash will not expire individually/;
+      const told = /1 field in 1 hash will not expire one by one/;
       assert.match((await holtExport('--connect', server.address)).stderr, told);
       await withRedis(await redisCli(server.basePort, '--rdb'), async (redis, log) => {
         assert.deepEqual(await redis.call('HMGET', 'timed', 'stays', 'goes'), ['1', '2']);

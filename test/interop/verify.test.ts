@@ -179,7 +179,7 @@ describe('holt verify', () => {
     assert.equal(code, 0, text);
     assert.match(
       text,
-      / note +live\.db: not trusted, there is no marker: the next start builds it/,
+      / note +live\.db: not trusted, there is no marker: the next start rebuilds it/,
     );
     assert.match(text, / whole +state: it is at entry 0, /);
   });
@@ -236,7 +236,7 @@ describe('holt verify', () => {
     try {
       const { code, text } = await verify(fresh.server(1).directory);
       assert.equal(code, 0, text);
-      assert.match(text, / note +replica: it has never taken part\nwhole\n$/);
+      assert.match(text, / note +replica: it has never run\nwhole\n$/);
     } finally {
       fresh.dispose();
     }

@@ -199,7 +199,7 @@ export class SnapshotReceiver {
     try {
       this.#directory = store.receivingDirectory(manifest);
     } catch (error) {
-      return this.#refuse(`there is no disk space for the snapshot: ${(error as Error).message}`);
+      return this.#refuse(`the snapshot cannot be stored: ${(error as Error).message}`);
     }
     this.#phase = 'looking';
     this.#manifest = manifest;

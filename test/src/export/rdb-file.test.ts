@@ -19,7 +19,7 @@ describe('An RDB file', () => {
   it('says that it may lack writes when slots went to a group that it has nothing of', async () => {
     const { warnings } = await writeRdbFile([source], async () => {});
     assert.equal(warnings.length, 1);
-    assert.match(warnings[0]!, /^group 1 has handed hash slots over to group 2, .* are missing/);
+    assert.match(warnings[0]!, /^group 1 has handed hash slots over to group 2, .* is missing/);
   });
 
   it('lacks none when it has that group, even from before the slots came', async () => {
