@@ -84,7 +84,8 @@ export class SortedEntries {
     } else if (last !== undefined && last.length < entriesMax) {
       insertAt(last, last.length, entry, key);
     } else {
-      // The other runs stay as they are, so `#starts` remains true.
+      // A start may still be cached for an earlier run at this position.
+      this.#forgetStartsBehind(this.#runs.length - 1);
       insertAt(this.#addRun(1), 0, entry, key);
     }
   }

@@ -114,7 +114,8 @@ describe('A voter with less memory than its leader', () => {
     await fourth.start();
     await eventually('it votes', async () => {
       const { stdout } = await runHolt(['cluster', 'status', ...connect]);
-      return !stdout.includes('(') && !stdout.includes('cannot vote');
+      assert.doesNotMatch(stdout, /\(|cannot vote/, `${stdout}\n${fourth.log}`);
+      return true;
     });
   });
 });

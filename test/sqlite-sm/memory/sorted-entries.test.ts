@@ -71,6 +71,33 @@ describe('SortedEntries', () => {
     });
   }
 
+  it('keep their ranks while they shrink and grow, however seldom a rank is read', () => {
+    const random = new SeededRandom(11);
+    const sorted = new SortedEntries((a, b) => a - b);
+    const expected: number[] = [];
+    let next = 0;
+    for (let step = 0; step < 300; step++) {
+      const count = random.below(expected.length + 1);
+      const rest = expected.length - count;
+      const removed = expected.splice(random.pick([0, rest, random.below(rest + 1)]), count);
+      for (const entry of random.pick([removed, removed.toReversed()])) {
+        if (random.below(100) === 0) assert.equal(sorted.at(sorted.length - 1), sorted.last);
+        sorted.remove(entry);
+      }
+      for (let left = random.below(3000); left > 0; left--) {
+        expected.push(next);
+        sorted.add(next++);
+      }
+      if (expected.length === 0 || random.below(3) === 0) continue;
+      const rank = random.below(expected.length);
+      assert.equal(sorted.at(rank), expected[rank]);
+      assert.equal(
+        sorted.countBefore((entry) => entry < expected[rank]!),
+        rank,
+      );
+    }
+  });
+
   it('find equal sort keys, also at the border of two arrays', () => {
     const keyOf = (entry: number) => (entry === 1024 ? 1023 : entry);
     const sorted = new SortedEntries((a, b) => a - b, keyOf);
