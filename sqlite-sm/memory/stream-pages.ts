@@ -182,9 +182,11 @@ export class StreamPages {
   /** The last page that begins at this name or before it; otherwise the first one. */
   #pageOfName(name: Uint8Array): number {
     return this.#lastPage((node) => {
-      const { bytes, start } = this.#nodes.locate(node);
+      const { bytes, start: pageStart } = this.#nodes.locate(node);
+      // After XSETID, the id of a deleted entry can be above those that follow it.
+      const start = skipGone(bytes, pageStart);
       const nameStart = start + headBytes;
-      const length = (bytes[start + nameLengthAt] as number) & ~goneFlag;
+      const length = bytes[start + nameLengthAt] as number;
       return compareBytes(bytes, nameStart, nameStart + length, name) <= 0;
     });
   }
@@ -354,6 +356,15 @@ const noBytes = Buffer.alloc(0);
 function readWord(bytes: Buffer, at: number): number {
   const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
   return (low | ((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 24)) >>> 0;
+}
+
+/** Where the first entry of a page begins. Every page has one. */
+function skipGone(bytes: Buffer, pageStart: number): number {
+  for (let start = pageStart; ; ) {
+    const nameLength = bytes[start + nameLengthAt] as number;
+    if (!(nameLength & goneFlag)) return start;
+    start += headBytes + (nameLength & ~goneFlag) + readWord(bytes, start + valueLengthAt);
+  }
 }
 
 function writeRecord(

@@ -31,6 +31,20 @@ describe('Streams', () => {
     assert.match(shown('XINFO', 'STREAM', 's'), /"max-deleted-entry-id","3-0","entries-added",4/);
   });
 
+  it('delete an entry that was added below the id of a deleted one', () => {
+    // With so many ids, XDEL works page by page.
+    const absent = Array.from({ length: 16 }, (_, at) => `${200 + at}`);
+    run('XADD', 's', '1', 'f', 'v'.repeat(17_000));
+    add('10', '11', '100');
+    run('XDEL', 's', '100');
+    run('XSETID', 's', '100', 'MAXDELETEDID', '1');
+    run('XSETID', 's', '11');
+    add('12');
+    assert.equal(run('XDEL', 's', '10', '11', ...absent), 2);
+    assert.equal(run('XLEN', 's'), 2);
+    assert.equal(run('XDEL', 's', '12', ...absent), 1);
+  });
+
   it('are cut by XTRIM, and go on behind the id of XSETID', () => {
     add('1-0', '2-0', '3-0');
     assert.equal(run('XTRIM', 's', 'MAXLEN', '1'), 2);
