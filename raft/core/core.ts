@@ -856,6 +856,8 @@ export class RaftCore {
       round: message.round,
       ...(this.isBehind && { isBehind: true }),
     });
+    // The leader takes more for verified than we do, so it has missed our restart.
+    if (this.#log.commitIndex < message.commit) this.#log.repeatAcknowledgement();
     // Entries that became durable while no leader was known were not acknowledged yet.
     this.#maybeAcknowledge();
   }

@@ -223,6 +223,10 @@ export class LocalLog {
     this.#isAckDue = false;
   }
 
+  repeatAcknowledgement(): void {
+    this.#isAckDue = true;
+  }
+
   /**
    * The index to acknowledge now: all that is verified, when that is durable, or else more than
    * before. Undefined when there is nothing to acknowledge.

@@ -175,6 +175,8 @@ export class Progress {
         this.state.inFlightBytes -= inFlight.shift()!.byteLength;
         this.state.silentTicks = 0;
       }
+      // After a restart it commits nothing until an append has verified its log again.
+      if (incarnation > this.incarnation && index < this.match) this.becomeProbe();
     }
     return moved;
   }

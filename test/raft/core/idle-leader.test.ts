@@ -36,6 +36,19 @@ function heartbeatsIn(cluster: CoreCluster, ticks: number): number {
 }
 
 describe('An idle leader', () => {
+  it('brings a restarted follower up to date whose last reply came after the link broke', () => {
+    const cluster = idleCluster();
+    const index = cluster.propose('1');
+    cluster.deliverFrom('1', '2');
+    cluster.crash('2');
+    cluster.linkLost('1', '2');
+    cluster.settle();
+    assert.equal(cluster.core('1').progressOf('2')?.state.kind, 'replicate');
+    cluster.restart('2');
+    pass(cluster, electionTicks);
+    assert.equal(cluster.core('2').commitIndex, index);
+  });
+
   it('sends three heartbeats in the shortest election timeout, and stays the leader', () => {
     const cluster = idleCluster();
     assert.equal(
