@@ -48,6 +48,15 @@ def total(numbers):
     return sum(numbers)
 
 
+def await_acknowledgements():
+    """A result can arrive before its task is acknowledged. A worker stopped then requeues it."""
+    end = time.monotonic() + 30
+    with app.connection_for_read() as connection:
+        while connection.default_channel.client.hlen("unacked") > 0:
+            assert time.monotonic() < end, "tasks stay unacknowledged"
+            time.sleep(0.05)
+
+
 def work(seconds, ports, directory):
     notes = os.path.join(directory, "notes")
     log = open(os.path.join(directory, "log"), "w+")
@@ -76,6 +85,7 @@ def work(seconds, ports, directory):
             grouped = chord([double.s(n + 4), double.s(n + 5), double.s(n + 6)])(total.s())
             results = [result.get(timeout=30) for result in (plain, later, again, chained, grouped)]
             assert results == [2 * n, 2 * n + 2, 2 * n + 4, 2 * n + 7, 6 * n + 30], results
+        await_acknowledgements()
     except BaseException:
         log.seek(0)
         print(log.read(), file=sys.stderr)
