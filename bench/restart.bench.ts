@@ -79,12 +79,14 @@ async function writeUntilWorstMoment(): Promise<string> {
   const load = faultlessLoad(target, { ...writes, seconds: timeoutMs / 1000 }, ended.signal);
   const client = connect();
   // The size that the WAL reaches in a write-back is known after the first one.
-  let walBytesMax = 0;
-  for (let hasEmptied = false; ; await sleep(pollMs)) {
-    const walBytes = fs.statSync(`${database}-wal`).size;
-    hasEmptied ||= walBytes < walBytesMax / 2;
-    walBytesMax = Math.max(walBytesMax, walBytes);
-    if (!hasEmptied || walBytes < 0.6 * walBytesMax) continue;
+  let lastPeakBytes = Number.POSITIVE_INFINITY;
+  for (let walBytes = 0; ; await sleep(pollMs)) {
+    const bytesBefore = walBytes;
+    walBytes = fs.statSync(`${database}-wal`).size;
+    if (walBytes < bytesBefore / 2) lastPeakBytes = bytesBefore;
+    // Only while the WAL grows past this size. Later the write-back may have committed.
+    const lateBytes = 0.6 * lastPeakBytes;
+    if (bytesBefore >= lateBytes || walBytes < lateBytes) continue;
     const info = parseInfo(String(await client.command('INFO', 'persistence')));
     if (info.get('rdb_bgsave_in_progress') === '1') break;
   }
