@@ -67,11 +67,16 @@ export const fullCostApplyVersion = 8;
 /** From here on the changes of a record cost more after the first two million. */
 export const lateChangesApplyVersion = 9;
 /**
+ * From here on a replica's memory layout does not affect lexicographical ranges over different
+ * scores, scans of large collections in scripts, or what is left of a record's budget.
+ */
+export const layoutFixesApplyVersion = 10;
+/**
  * The newest version that this program can apply. A file with a higher one was written by a newer
  * program. Each release that has new commands, or changes what applying one does, has the next
  * number.
  */
-export const applyVersionMax = 9;
+export const applyVersionMax = 10;
 /** From here on there are values with elements, and tables for them: see disk/element-tables.ts. */
 export const elementsApplyVersion = 2;
 

@@ -6,9 +6,10 @@
 import type { Buffer } from 'node:buffer';
 import type { KeyFinder } from './key-finder.js';
 import { entryColumn, type KeyHead, type KeyLength, type KeyRow, typeColumn } from './key-head.js';
+import { nameLengthBytes } from './memory/blocks.js';
 import { type Expiry, writtenIntoFlag } from './memory/entries.js';
 import { slabBlockBytesMax } from './memory/slabs.js';
-import { stringType } from './schema.js';
+import { layoutFixesApplyVersion, stringType } from './schema.js';
 
 export class Strings {
   readonly #finder: KeyFinder;
@@ -149,13 +150,17 @@ export class Strings {
    * string is not copied.
    */
   patch(head: KeyHead, position: number, piece: Buffer): void {
-    const { keys, numbers, budget } = this.#finder;
-    const byteLength = keys.entries.valueLength(head[entryColumn]);
+    const { keys, numbers, budget, applyVersion } = this.#finder;
+    const entry = head[entryColumn];
+    const byteLength = keys.entries.valueLength(entry);
     budget.write(Math.max(piece.length, position + piece.length - byteLength));
-    if (byteLength <= slabBlockBytesMax) {
-      if (keys.ownsBlock(head[entryColumn])) budget.read(byteLength);
+    // Whether a large block is copied depends on local reads, so the cost must not depend on it.
+    const countsName = applyVersion >= layoutFixesApplyVersion;
+    const nameBytes = countsName ? nameLengthBytes + keys.blocks.view(entry).nameLength : 0;
+    if (nameBytes + byteLength <= slabBlockBytesMax) {
+      if (keys.ownsBlock(entry)) budget.read(byteLength);
       else budget.replace(byteLength);
     }
-    keys.patchValue(head[entryColumn], position, piece, numbers.draw());
+    keys.patchValue(entry, position, piece, numbers.draw());
   }
 }

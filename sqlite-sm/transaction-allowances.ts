@@ -6,7 +6,11 @@
 import type { Allowance } from './budget.js';
 import { type DecodedCommand, readKind } from './command-codec.js';
 import type { Keyspace } from './keyspace.js';
-import { fullCostApplyVersion, recordBudgetApplyVersion } from './schema.js';
+import {
+  fullCostApplyVersion,
+  layoutFixesApplyVersion,
+  recordBudgetApplyVersion,
+} from './schema.js';
 
 /** The share of a record's steps for reads that a write follows. */
 const earlyReadShare = 1 / 4;
@@ -18,10 +22,12 @@ export class TransactionAllowances {
   /** Position of the read that takes over the remaining steps of the writes; -1 for none. */
   readonly #takeOverAt: number = -1;
   readonly #earlyReadSteps: number = 0;
+  readonly #applyVersion: number;
 
   /** The budget of the record has begun. */
   constructor({ budget, applyVersion, declared }: Keyspace, commands: readonly DecodedCommand[]) {
     this.#commands = commands;
+    this.#applyVersion = applyVersion;
     this.#ofWrites = budget.left;
     // Only the leader runs a transaction on copied keys, so nothing is skipped there.
     this.#ofReads = declared === undefined ? { ...budget.left } : budget.left;
@@ -35,7 +41,9 @@ export class TransactionAllowances {
   /** To be called once for each command that runs, in their order. */
   of(position: number): Allowance {
     if (this.#commands[position]?.kind !== readKind) return this.#ofWrites;
-    if (position === this.#takeOverAt) {
+    // The steps that a write had used when it ran out of bytes depend on the memory layout.
+    const isRestUnknown = this.#ofWrites.bytes < 0 && this.#applyVersion >= layoutFixesApplyVersion;
+    if (position === this.#takeOverAt && !isRestUnknown) {
       this.#ofReads.steps += Math.max(0, this.#ofWrites.steps - this.#earlyReadSteps);
     }
     return this.#ofReads;

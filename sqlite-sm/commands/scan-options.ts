@@ -5,6 +5,7 @@ import { type ErrorReply, errorReply, errors, type Reply } from '../../resp/inde
 import type { Keyspace } from '../keyspace.js';
 import type { Element } from '../kinds/element.js';
 import type { Collection } from '../kinds/kind.js';
+import { layoutFixesApplyVersion } from '../schema.js';
 import { isMatchAll, matchesGlob } from '../values/glob.js';
 import { parseInteger } from '../values/integers.js';
 import { isWord } from './arguments.js';
@@ -94,20 +95,28 @@ export function parseCursor(text: Buffer): number | ErrorReply {
  * SCAN. `replyOf` makes what is answered for an element.
  */
 export function scanElements(
+  { budget, isInScript, applyVersion }: Keyspace,
   collection: Collection,
   cursor: number,
   { count, isWanted }: ScanOptions,
   replyOf: (element: Element) => readonly Reply[],
 ): Reply {
+  // A script cannot continue from a cursor, because cursors differ between replicas.
+  const isWhole = isInScript && applyVersion >= layoutFixesApplyVersion;
+  const limit = isWhole ? Number.POSITIVE_INFINITY : count;
   const found: Reply[] = [];
   let examined = 0;
   let last = 0;
   collection.walk(cursor + 1, (element) => {
-    if (examined === count) return false;
+    if (examined === limit) return false;
     examined++;
     last = element.number;
-    if (isWanted(element.name)) found.push(...replyOf(element));
+    if (!isWanted(element.name)) return true;
+    for (const part of replyOf(element)) {
+      if (isWhole) budget.copy(part instanceof Uint8Array ? part.length : 0);
+      found.push(part);
+    }
     return true;
   });
-  return [String(examined < count ? 0 : last), found];
+  return [String(examined < limit ? 0 : last), found];
 }

@@ -294,6 +294,11 @@ export class IndexedElements implements Large {
     );
   }
 
+  /** A view, valid until the next change. */
+  nameAtRank(rank: number): Buffer {
+    return this.#elementAt(this.#ranks!.at(rank)).name as Buffer;
+  }
+
   namesBefore(isBefore: (detail: number) => boolean, limit: number): Buffer[] {
     const names: Buffer[] = [];
     this.walkRanks(0, ({ name, detail }) => {

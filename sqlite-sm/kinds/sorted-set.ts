@@ -5,6 +5,7 @@
 // were added.
 
 import { Buffer } from 'node:buffer';
+import { layoutFixesApplyVersion } from '../schema.js';
 import type { Body } from './body.js';
 import type { Element, OnStored } from './element.js';
 import type { Collection, Kind } from './kind.js';
@@ -122,6 +123,29 @@ export class SortedSet implements Collection {
     const members = this.#inOrder();
     const end = members.findIndex(({ score, member }) => !bound.isAfter(score, () => member));
     return end < 0 ? members.length : end;
+  }
+
+  /**
+   * As `countBefore`, for a bound that ignores scores. If these differ, the members are not sorted
+   * for it, and the result depends on which ones the search compares. That must not depend on the
+   * memory layout, which differs between replicas.
+   */
+  countBeforeByLex(bound: Bound): number {
+    const { indexed } = this.#members;
+    const isSorted = indexed !== undefined && indexed.firstDetail === indexed.lastDetail;
+    if (isSorted || this.body.owner.applyVersion() < layoutFixesApplyVersion) {
+      return this.countBefore(bound);
+    }
+    // Redis searches small sets from the front, too.
+    const isLinear = this.count <= listpackMembersMax;
+    let low = 0;
+    for (let high = this.count; low < high; ) {
+      const rank = isLinear ? low : (low + high) >>> 1;
+      const member = indexed?.nameAtRank(rank) ?? this.#inOrder()[rank]!.member;
+      if (bound.isAfter(0, () => member)) low = rank + 1;
+      else high = rank;
+    }
+    return low;
   }
 
   /** Copies of the members from one rank up to another, which is excluded. */

@@ -1,10 +1,11 @@
 // Scripts and functions are state: which of them are known, and what they do, must not depend on
 // what has become of a replica.
 
+import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { applyVersionMax, type MachineEntry, raiseVersionArgs } from '../../sqlite-sm/index.js';
 import { undone } from './kinds/kind-under-test.js';
-import { encodeBatch, removeDirectories, SeededRandom } from './machine-fixture.js';
+import { encodeBatch, removeDirectories, SeededRandom, useMachine } from './machine-fixture.js';
 import { compareWithRestless } from './restless-machine.js';
 
 const entryCount = 400;
@@ -81,6 +82,33 @@ describe('Scripts and functions [slow]', () => {
     it(`are the same whatever becomes of a replica (seed ${seed})`, async () => {
       const random = new SeededRandom(seed);
       await compareWithRestless(makeEntries(random), random, { commands: [undone] });
+    });
+  }
+});
+
+describe('A script', () => {
+  const harness = useMachine();
+  beforeEach(() => harness().raiseVersion());
+  const evaluate = (script: string) => harness().run('EVAL', script, '2', '{a}k', '{a}other');
+
+  for (const wasRead of [false, true]) {
+    it(`patches a 64 KiB string often ${wasRead ? 'after' : 'without'} a local read`, () => {
+      harness().run('SETRANGE', '{a}k', '65535', 'x');
+      if (wasRead) harness().read('GET', '{a}k');
+      const patches = "for i = 1, 5000 do redis.call('SETRANGE', KEYS[1], i, 'y') end";
+      assert.equal(evaluate(`redis.call('SET', KEYS[2], 1) ${patches} return 1`), 1);
+    });
+  }
+
+  for (const [scan, add, length] of [
+    ['SSCAN', "'SADD', KEYS[1], 'm' .. i", 6000],
+    ['HSCAN', "'HSET', KEYS[1], 'm' .. i, i", 12_000],
+    ['ZSCAN', "'ZADD', KEYS[1], i, 'm' .. i", 12_000],
+  ] as const) {
+    it(`gets all elements of a large collection from ${scan}`, () => {
+      evaluate(`for i = 1, 6000 do redis.call(${add}) end`);
+      const script = `local page = redis.call('${scan}', KEYS[1], 0) return {page[1], #page[2]}`;
+      assert.deepEqual(evaluate(script), ['0', length]);
     });
   }
 });

@@ -68,8 +68,8 @@ function hscan(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     if (!hash.isLive(element)) return [];
     return options.hasNoValues ? [Buffer.from(element.name)] : pairOf(element);
   };
-  if (!hash.isScannedAtOnce) return scanElements(hash, cursor, options, replyOf);
-  return scanElements(hash, 0, { ...options, count: Number.POSITIVE_INFINITY }, replyOf);
+  if (!hash.isScannedAtOnce) return scanElements(keyspace, hash, cursor, options, replyOf);
+  return scanElements(keyspace, hash, 0, { ...options, count: Number.POSITIVE_INFINITY }, replyOf);
 }
 
 export const hashWalkCommands = [

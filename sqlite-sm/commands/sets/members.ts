@@ -108,7 +108,7 @@ const sscan: DataCommand['run'] = (keyspace, args) => {
   const options = parseScanOptions(keyspace, args, 3);
   if ('kind' in options) return options;
   if (set.isScannedAtOnce) return ['0', set.members.filter(options.isWanted)];
-  return scanElements(set, cursor, options, ({ name }) => [Buffer.from(name)]);
+  return scanElements(keyspace, set, cursor, options, ({ name }) => [Buffer.from(name)]);
 };
 
 const facts = { tips: [], group: 'set', applyVersion: 2 } as const;

@@ -47,7 +47,7 @@ export function parseMemberRange(min: Buffer, max: Buffer): Range | ErrorReply {
   const from = parseMemberBound(min, true);
   const to = parseMemberBound(max, false);
   if (from === undefined || to === undefined) return notStrings;
-  return (set) => ({ first: set.countBefore(from), end: set.countBefore(to) });
+  return (set) => ({ first: set.countBeforeByLex(from), end: set.countBeforeByLex(to) });
 }
 
 function parseMemberBound(text: Buffer, isMin: boolean): Bound | undefined {

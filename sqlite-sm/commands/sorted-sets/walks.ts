@@ -28,7 +28,9 @@ const zscan: DataCommand['run'] = (keyspace, args) => {
     const members = set.slice(0, set.count).filter(({ member }) => options.isWanted(member));
     return ['0', members.flatMap(({ member, score }) => replyOf(member, score))];
   }
-  return scanElements(set, cursor, options, ({ name, detail }) => replyOf(name, detail as number));
+  return scanElements(keyspace, set, cursor, options, ({ name, detail }) =>
+    replyOf(name, detail as number),
+  );
 };
 
 const facts = {

@@ -43,6 +43,35 @@ describe('Commands of sorted sets', () => {
     assert.equal(run('EXISTS', 'z'), 0);
   });
 
+  it('ranks are right after the highest members were removed and others added', () => {
+    const add = (from: number, end: number) => {
+      for (let n = from; n < end; n++) run('ZADD', 'z', `${n}`, `m${n}`);
+    };
+    add(0, 1025);
+    run('ZREM', 'z', 'm0');
+    // Only the replica that serves this read caches ranks.
+    assert.equal(run('ZRANK', 'z', 'm1024'), 1023);
+    run('ZREM', 'z', 'm1024');
+    add(1024, 1030);
+    assert.equal(run('ZRANK', 'z', 'm1029'), 1028);
+    assert.deepEqual(run('ZPOPMAX', 'z'), ['m1029', ',1029']);
+  });
+
+  for (const count of [5, 200, 3000]) {
+    it(`a lexicographical range over ${count} different scores survives a restart`, () => {
+      const random = new SeededRandom(3);
+      // Members that come and go leave a memory layout that loading would not produce.
+      const numbers = Array.from({ length: 600 + count }, (_, n) => n);
+      const members = numbers.map((n) => `${random.below(10)}:${n}`);
+      run('ZADD', 'z', ...numbers.flatMap((n) => [`${n}`, members[n]!]));
+      for (const member of members.slice(0, 600)) run('ZREM', 'z', member);
+      const counts = () => [...'123456789'].map((max) => run('ZLEXCOUNT', 'z', '-', `[${max}`));
+      const before = counts();
+      harness().reopen();
+      assert.deepEqual(counts(), before);
+    });
+  }
+
   it('ranks and scores of single members', () => {
     run('ZADD', 'z', '1', 'b', '1', 'a', '3', 'c');
     assert.equal(run('ZCARD', 'z'), 3);
