@@ -7,6 +7,7 @@ import {
   type SqliteStateMachine,
   unsavedBytesMax,
 } from '../../sqlite-sm/index.js';
+import { applyVersionMax } from '../../sqlite-sm/schema.js';
 import {
   copyAsAfterKill,
   encodeBatch,
@@ -251,7 +252,10 @@ describe('open', () => {
     ],
     [
       'apply_version',
-      /^Cannot apply to live\.db: its apply version is 1000000, this program knows \d$/,
+      new RegExp(
+        '^Cannot apply to live\\.db: ' +
+          `its apply version is 1000000, this program knows ${applyVersionMax}$`,
+      ),
     ],
   ] as const) {
     it(`stops at a ${column} from the future, and keeps the file`, () => {

@@ -6,6 +6,7 @@ import { markerPath } from '../../../sqlite-sm/disk/marker.js';
 import type { DiskOptions, OpenedDisk, SqliteDisk } from '../../../sqlite-sm/disk/sqlite-disk.js';
 import { Sqlite } from '../../../sqlite-sm/driver.js';
 import { FatalMachineError } from '../../../sqlite-sm/index.js';
+import { applyVersionMax } from '../../../sqlite-sm/schema.js';
 import { GatedFiles } from '../gated-files.js';
 import { KilledFiles, type Moment } from '../killed-files.js';
 import {
@@ -200,7 +201,10 @@ describe('A snapshot in the place of live.db', () => {
       [
         'with commands of a newer program',
         () => change('apply_version = 1000000'),
-        /: Cannot apply to the snapshot: its apply version is 1000000, this program knows \d$/,
+        new RegExp(
+          ': Cannot apply to the snapshot: ' +
+            `its apply version is 1000000, this program knows ${applyVersionMax}$`,
+        ),
       ],
       [
         'that is no database',
