@@ -144,7 +144,7 @@ export interface DataCommand {
   readonly keyFlags?: (args: readonly Buffer[]) => readonly KeySpecFlag[];
   /**
    * Also how a proxy divides the command among groups, and merges their replies
-   * (`src/proxy/spread.ts`). https://redis.io/docs/latest/develop/reference/command-tips/
+   * (`src/transactions/spread.ts`). https://redis.io/docs/latest/develop/reference/command-tips/
    */
   readonly tips: readonly string[];
   readonly group: CommandGroup;

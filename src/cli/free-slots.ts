@@ -4,10 +4,10 @@
 // It talks to replicas, not to the metadata group, which may be lost as well. A decision that any
 // replica of the lost group has stored may have been acknowledged, so it takes effect.
 
-import type { LoanList } from '../client/index.js';
 import { type Access, AdminClient, AdminError } from '../cluster/index.js';
 import type { ClusterStatus, GroupStatus } from '../metadata/index.js';
 import { parseAddress } from '../options/index.js';
+import type { LoanList } from '../transactions/index.js';
 
 export interface FreedLoan {
   readonly group: number;

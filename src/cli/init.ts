@@ -11,18 +11,14 @@ import {
   busPortOffset,
   type LayoutSize,
   newBusSecret,
+  parseServerAddress,
   replicasPerServerMax,
   type ServerAddress,
   type ServerRecord,
 } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { fitsMessage, setUpMetadata, writeMap } from '../metadata/index.js';
-import {
-  addressText,
-  canonicalHost,
-  parseServerAddress,
-  type ServerOptions,
-} from '../options/index.js';
+import { addressText, canonicalHost, type ServerOptions } from '../options/index.js';
 import {
   firstMap,
   founderAddress,

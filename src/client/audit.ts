@@ -2,11 +2,11 @@
 // is a line in the server's log, whatever `log-level` is. Refused ones are there, too.
 
 import { isErrorReply, type Reply } from '../../resp/index.js';
+import { shownWords } from '../statistics/index.js';
 import { textOf } from './access.js';
 import { lowerCase } from './commands/table.js';
 import type { Session } from './connection/session.js';
 import type { ServerContext } from './server-context.js';
-import { shownWords } from './statistics/slow-log.js';
 
 /**
  * Returns a function that writes the line. It is to be called when the outcome is known, also if

@@ -3,18 +3,22 @@
 
 import net from 'node:net';
 import { nodeClock, nodeDescriptors, nodeTimers, WarningLimit } from '../../raft/index.js';
-import type { ServerOptions } from '../options/index.js';
-import { addressText, type BindAddress, listenOnEach, outputLimitsOf } from '../options/index.js';
+import type { PendingRead } from '../link/index.js';
+import {
+  addressText,
+  type BindAddress,
+  listenOnEach,
+  outputLimitsOf,
+  type ServerOptions,
+} from '../options/index.js';
+import type { AccessLog, Statistics } from '../statistics/index.js';
 import type { Users } from '../users/index.js';
 import type { BlockedClients } from './blocked/blocked-clients.js';
 import type { ConnectedClients } from './connected-clients.js';
 import { Connection, type ConnectionOwner } from './connection/connection.js';
-import type { PendingRead } from './connection/pending-command.js';
 import { readThroughBuffer } from './connection/read-buffer.js';
 import { Session } from './connection/session.js';
 import type { Dispatcher } from './dispatcher.js';
-import type { AccessLog } from './statistics/access-log.js';
-import type { Statistics } from './statistics/statistics.js';
 import type { KeyTracking } from './subscriptions/key-tracking.js';
 import type { Subscriptions } from './subscriptions/subscriptions.js';
 import { type PresentCertificates, type TlsSettings, takeFirstBytes } from './tls/first-bytes.js';

@@ -2,7 +2,7 @@
 
 import type { ErrorReply } from '../../resp/index.js';
 import type { Command, DecodedCommand } from '../../sqlite-sm/index.js';
-import type { PendingCommand, PendingRead, ReplyTarget } from './connection/pending-command.js';
+import type { PendingCommand, PendingRead, ReplyTarget } from '../link/index.js';
 import type { Session } from './connection/session.js';
 
 /** A command that several groups carry out, each a part of it. */

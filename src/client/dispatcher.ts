@@ -26,7 +26,6 @@ import {
   findCommand,
   findSubcommand,
   keyInOtherDatabase,
-  type Refusal,
   readFormOf,
   readKind,
   setShortage,
@@ -37,11 +36,30 @@ import {
   writeKind,
 } from '../../sqlite-sm/index.js';
 import type { Route, Router } from '../cluster/index.js';
+import {
+  clusterDownReply,
+  concernsAllKeys,
+  crossSlotReply,
+  movedReply,
+  noArguments,
+  PendingCommand,
+  PendingRead,
+  type ReplyTarget,
+  type ScriptListener,
+  unknownElsewhereReply,
+} from '../link/index.js';
 import { limits } from '../options/index.js';
+import type {
+  CommandStatistics,
+  Executed,
+  ExecutionTimes,
+  Statistics,
+} from '../statistics/index.js';
 import { checkedRow } from './access.js';
 import { AccessChecks } from './access-checks.js';
 import type { BlockedClients } from './blocked/blocked-clients.js';
 import { type BlockedPops, mayFollowWrites } from './blocked/blocked-pops.js';
+import { keyTooLong, notAuthenticated, notMemberReply, unknownCommand } from './client-errors.js';
 import { type ClientPause, isPausedAsWrite } from './client-pause.js';
 import {
   allVersions,
@@ -57,31 +75,13 @@ import { arityAllows, type Blocking, lowerCase, type ServerCommand } from './com
 import { mayBeKept, readNamesOf } from './connection/client-tracking.js';
 import type { Connection, HoldReason } from './connection/connection.js';
 import { SharedStateLocks } from './connection/exec-reply.js';
-import {
-  noArguments,
-  PendingCommand,
-  PendingRead,
-  type ReplyTarget,
-} from './connection/pending-command.js';
-import { concernsAllKeys, type Room } from './connection/room.js';
-import type { Session } from './connection/session.js';
+import type { Room } from './connection/room.js';
+import { type Session, sessionOf } from './connection/session.js';
 import { type Unfinished, unfinished } from './connection/steps.js';
 import { isQueuedInMulti } from './connection/transaction.js';
-import {
-  clusterDownReply,
-  crossSlotReply,
-  keyTooLong,
-  movedReply,
-  notAuthenticated,
-  notMemberReply,
-  unknownCommand,
-  unknownElsewhereReply,
-} from './error-replies.js';
-import type { ExecutionTimes } from './execution-times.js';
 import { refusalOfScripts, ScriptPermissions } from './script-permissions.js';
 import { ServerCalls } from './server-calls.js';
 import type { ServerContext } from './server-context.js';
-import type { CommandStatistics, Executed, Statistics } from './statistics/statistics.js';
 import { Monitors } from './subscriptions/monitors.js';
 import { type SharedScripts, Transactions } from './transactions.js';
 
@@ -91,11 +91,8 @@ export interface Holds {
 }
 
 /** The dispatcher's view of scripts. A proxy does not know their texts. */
-export interface DispatchedScripts extends SharedScripts {
+export interface DispatchedScripts extends SharedScripts, ScriptListener {
   readFormOf(args: readonly Buffer[]): string | undefined;
-  onScriptCall?: ((database: number, args: readonly Buffer[]) => void) | undefined;
-  /** The scripts of a client were refused something, because its user may not do it. */
-  onRefusals?: ((session: Session, refusals: readonly Refusal[]) => void) | undefined;
 }
 
 export class Dispatcher {
@@ -166,7 +163,8 @@ export class Dispatcher {
           }
         : undefined;
     });
-    this.#scripts.onRefusals = (session, refusals) => this.#access.logRefusals(session, refusals);
+    this.#scripts.onRefusals = (caller, refusals) =>
+      this.#access.logRefusals(sessionOf(caller), refusals);
     this.#transactions = new Transactions({
       ...options,
       scripts: this.#scripts,
@@ -663,11 +661,11 @@ export class Dispatcher {
     args: readonly Buffer[],
     isLogged: boolean,
   ): PendingCommand {
-    const { database } = target.session;
+    const { database, tracking } = sessionOf(target.session);
     const pending = isLogged
       ? new PendingCommand(target, database, slot)
       : new PendingRead(target, database, slot, args);
-    if (target.session.tracking?.keepsNext === true && mayBeKept(command)) {
+    if (tracking?.keepsNext === true && mayBeKept(command)) {
       pending.tracked = { names: readNamesOf(command, args), isUntold: false };
     }
     if (!isLogged) {
@@ -683,7 +681,7 @@ export class Dispatcher {
 
   /** Copies the command's bytes, once, from where they were parsed to the open entry. */
   #take(pending: PendingCommand, command: Command, args: readonly Buffer[]): void {
-    const { scriptPermissions } = pending.connection.session;
+    const { scriptPermissions } = sessionOf(pending.connection.session);
     const permissions = command.runsScripts === true ? scriptPermissions : undefined;
     if (pending instanceof PendingRead) {
       pending.permissions = permissions;
@@ -760,7 +758,7 @@ export class Dispatcher {
   }
 
   #count(connection: Pick<ReplyTarget, 'session'>, name: string): CommandStatistics {
-    const { session } = connection;
+    const session = sessionOf(connection.session);
     session.commandCount += 1;
     session.lastCommand = name;
     this.#statistics.commandsProcessed += 1;

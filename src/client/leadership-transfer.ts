@@ -5,9 +5,8 @@
 
 import type { RaftNode } from '../../raft/index.js';
 import { errorReply, mapReply, type Reply } from '../../resp/index.js';
-import type { GroupMember, Topology } from '../cluster/index.js';
-import { allMembers, groupMemberOf } from '../cluster/index.js';
-import { clusterDownReply, movedReply } from './error-replies.js';
+import { allMembers, type GroupMember, groupMemberOf, type Topology } from '../cluster/index.js';
+import { clusterDownReply, movedReply } from '../link/index.js';
 
 /** The part of the Raft node that a transfer needs. */
 export type MemberLog = Pick<RaftNode, 'isLeader' | 'membership' | 'transferLeadership' | 'status'>;

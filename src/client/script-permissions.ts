@@ -14,9 +14,9 @@ import {
   sharePermissions,
   usersApplyVersion,
 } from '../../sqlite-sm/index.js';
+import { limitedUserReply, type PendingCommand } from '../link/index.js';
+import { tooManyRulesReply } from './client-errors.js';
 import type { CommandLog, CommandVersions } from './command-log.js';
-import type { PendingCommand } from './connection/pending-command.js';
-import { limitedUserReply, tooManyRulesReply } from './error-replies.js';
 
 /** The answer where the group cannot run scripts of such a user. */
 export function refusalOfScripts(

@@ -3,12 +3,16 @@
 
 import { errorReply, isErrorReply, packedReplyLength, type Reply } from '../../resp/index.js';
 import { limits } from '../options/index.js';
+import type {
+  CommandStatistics,
+  Executed,
+  ExecutionTimes,
+  Statistics,
+} from '../statistics/index.js';
 import type { ServerCommand } from './commands/table.js';
 import type { Connection } from './connection/connection.js';
 import { advance, type Steps, type Unfinished, unfinished } from './connection/steps.js';
-import type { ExecutionTimes } from './execution-times.js';
 import type { ServerContext } from './server-context.js';
-import type { CommandStatistics, Executed, Statistics } from './statistics/statistics.js';
 
 export interface ServerCallsOptions {
   readonly context: ServerContext;

@@ -10,7 +10,7 @@ import type {
 } from '../../raft/index.js';
 import type { ErrorReply } from '../../resp/index.js';
 import type { ScriptCounts } from '../../sqlite-sm/index.js';
-import type { ClusterTroubles, Shard, Topology } from '../cluster/index.js';
+import type { ClusterTroubles, Shard, Standing, Topology } from '../cluster/index.js';
 import type { DiskWatch } from '../disk/index.js';
 import type { Exports } from '../export/index.js';
 import type {
@@ -21,20 +21,22 @@ import type {
   SlotProgress,
 } from '../metadata/index.js';
 import type { Settings } from '../options/index.js';
+import type {
+  AccessLog,
+  LatencyMonitor,
+  RaftStatistics,
+  SlowLog,
+  Statistics,
+} from '../statistics/index.js';
+import type { LoanAdministration } from '../transactions/index.js';
 import type { User, Users } from '../users/index.js';
 import type { BackupFacts } from './backup-facts.js';
 import type { ClientPause } from './client-pause.js';
 import type { CommandFacts } from './command-facts.js';
 import type { Session } from './connection/session.js';
-import type { LoanAdministration } from './loan-administration.js';
 import type { MemberAdministration } from './member-administration.js';
 import type { SentinelView } from './sentinel-view.js';
 import type { SnapshotLeases } from './snapshot-leases.js';
-import type { AccessLog } from './statistics/access-log.js';
-import type { LatencyMonitor } from './statistics/latency-monitor.js';
-import type { RaftStatistics } from './statistics/raft-statistics.js';
-import type { SlowLog } from './statistics/slow-log.js';
-import type { Statistics } from './statistics/statistics.js';
 import type { KeyTracking } from './subscriptions/key-tracking.js';
 import type { Subscriptions } from './subscriptions/subscriptions.js';
 import type { PresentCertificates } from './tls/first-bytes.js';
@@ -168,9 +170,6 @@ export interface RoundFacts {
   /** 0 without a loan. */
   readonly oldestLoanMs: () => number;
 }
-
-/** Whether a replica has caught up with its group: see `src/replica/standing.ts`. */
-export type Standing = 'starting' | 'ready' | 'electing' | 'behind' | 'leaderless' | 'stuck';
 
 export interface ClusterCounts {
   readonly servers: number;

@@ -22,8 +22,25 @@ import {
   watchedByteLength,
 } from '../../sqlite-sm/index.js';
 import type { Route, Router } from '../cluster/index.js';
+import {
+  crossSlotReply,
+  isKeyless,
+  movedReply,
+  noArguments,
+  PendingCommand,
+  TransactionRead,
+  unknownElsewhereReply,
+  WatchRead,
+} from '../link/index.js';
 import { limits } from '../options/index.js';
+import type {
+  CommandStatistics,
+  Executed,
+  ExecutionTimes,
+  Statistics,
+} from '../statistics/index.js';
 import type { Verdict } from './access-checks.js';
+import { keyTooLong, notInMultiReply, notMemberReply } from './client-errors.js';
 import { type ClientPause, isPausedAsWrite } from './client-pause.js';
 import { allVersions, type CommandLog, type CommandVersions } from './command-log.js';
 import { parseDatabase } from './commands/connection.js';
@@ -32,29 +49,13 @@ import { findServerCommand } from './commands/index.js';
 import { lowerCase, type ServerCommand } from './commands/table.js';
 import { readNamesOf } from './connection/client-tracking.js';
 import type { Connection, HoldReason } from './connection/connection.js';
-import {
-  noArguments,
-  PendingCommand,
-  TransactionRead,
-  WatchRead,
-} from './connection/pending-command.js';
-import { isKeyless, type Room } from './connection/room.js';
+import type { Room } from './connection/room.js';
 import { unfinished } from './connection/steps.js';
 import type { Transaction } from './connection/transaction.js';
 import type { WatchedKeys } from './connection/watched-keys.js';
-import {
-  crossSlotReply,
-  keyTooLong,
-  movedReply,
-  notInMultiReply,
-  notMemberReply,
-  unknownElsewhereReply,
-} from './error-replies.js';
-import type { ExecutionTimes } from './execution-times.js';
 import { refusalOfScripts, type ScriptPermissions } from './script-permissions.js';
 import type { ServerContext } from './server-context.js';
 import { toShare } from './shared-scripts.js';
-import type { CommandStatistics, Executed, Statistics } from './statistics/statistics.js';
 
 /** The outcomes of a step. Each returns the result of `Dispatcher.dispatch`. */
 export interface Gate {

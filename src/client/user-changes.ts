@@ -4,15 +4,14 @@
 // goes on without new commands: subscriptions, MONITOR, and commands that wait.
 
 import { findCommand, mayUseChannel, refusalOf } from '../../sqlite-sm/index.js';
+import type { AccessLog, Statistics } from '../statistics/index.js';
 import type { Users } from '../users/index.js';
 import { refusalReply } from './access.js';
 import type { BlockedClients } from './blocked/blocked-clients.js';
+import { userIsGoneReply } from './client-errors.js';
 import { clientLine } from './client-line.js';
 import type { Connection } from './connection/connection.js';
 import type { Session } from './connection/session.js';
-import { userIsGoneReply } from './error-replies.js';
-import type { AccessLog } from './statistics/access-log.js';
-import type { Statistics } from './statistics/statistics.js';
 import type { KeyTracking } from './subscriptions/key-tracking.js';
 import type { Subscriptions } from './subscriptions/subscriptions.js';
 

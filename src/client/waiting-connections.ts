@@ -5,12 +5,11 @@
 
 import type { Timers } from '../../raft/index.js';
 import type { Topology } from '../cluster/index.js';
+import { clusterDownReply, heldReply, type ReplyTarget } from '../link/index.js';
 import type { ServerOptions } from '../options/index.js';
 import { ClientPause } from './client-pause.js';
 import type { Connection, HoldReason } from './connection/connection.js';
-import type { ReplyTarget } from './connection/pending-command.js';
 import type { Holds } from './dispatcher.js';
-import { clusterDownReply, heldReply } from './error-replies.js';
 
 export interface WaitingConnectionsOptions {
   /** Read for each use, because CONFIG SET changes them. */

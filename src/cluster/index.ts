@@ -48,6 +48,7 @@ export {
 } from './introduction.js';
 export { allMembers, groupMemberOf, memberOf } from './members.js';
 export { type HeldSlotSet, ReplicaRouter, type Route, type Router } from './route.js';
+export { parseServerAddress } from './server-address.js';
 export {
   type Announce,
   lossSeenBy,
@@ -57,5 +58,6 @@ export {
   shardsSeenBy,
   slotOwners,
 } from './shards.js';
+export { type Standing, StandingWatch } from './standing.js';
 export { Topology } from './topology.js';
 export { countInZone, nextServer, spreadOverZones } from './zones.js';

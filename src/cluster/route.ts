@@ -27,7 +27,7 @@ export type Route =
   | { readonly kind: 'busy' }
   /**
    * The command concerns several groups or all of them, and each gets its part
-   * (`src/proxy/spread.ts`).
+   * (`src/transactions/spread.ts`).
    */
   | { readonly kind: 'spread' };
 

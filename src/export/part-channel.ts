@@ -7,6 +7,7 @@
 // its turn, and meanwhile keeps a snapshot on the disk.
 
 import type { Connection, Timers } from '../../raft/index.js';
+import { FrameError, type FrameLayout, FrameReader, readJson } from '../link/index.js';
 
 const headBytes = 8;
 const kinds = { message: 1, chunk: 2, signOfLife: 3 } as const;
@@ -15,6 +16,22 @@ const bodyBytesMax = 64 * 1024 * 1024;
 const signOfLifeMs = 1000;
 /** The other side is taken for lost when it is silent for so many of these periods. */
 export const silentPeriodsMax = 30;
+
+/** A frame is a message, a chunk, or undefined for a heartbeat. */
+export const partFrames: FrameLayout<object | undefined> = {
+  headBytes,
+  lengthOf(bytes, offset) {
+    const length = bytes.readUInt32LE(offset + 4);
+    if (length > bodyBytesMax) throw new FrameError(`it announced ${length} bytes`);
+    return headBytes + length;
+  },
+  frameAt(bytes, offset, length) {
+    const kind = bytes.readUInt32LE(offset);
+    if (kind === kinds.signOfLife) return undefined;
+    const body = bytes.subarray(offset + headBytes, offset + length);
+    return kind === kinds.chunk ? body : readJson(body);
+  },
+};
 
 export interface PartChannelEvents<Received> {
   onReceived(received: Received | Buffer): void;
@@ -26,8 +43,7 @@ export class PartChannel<Sent extends object, Received> {
   readonly #connection: Connection;
   readonly #events: PartChannelEvents<Received>;
   readonly #cancelSigns: () => void;
-  #pieces: Buffer[] = [];
-  #byteLength = 0;
+  readonly #reader = new FrameReader(partFrames);
   #silentPeriods = 0;
   #isClosed = false;
 
@@ -55,7 +71,6 @@ export class PartChannel<Sent extends object, Received> {
   close(reason: string): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#pieces = [];
     this.#cancelSigns();
     this.#connection.destroy();
     this.#events.onClose(reason);
@@ -78,35 +93,14 @@ export class PartChannel<Sent extends object, Received> {
   #onData(piece: Buffer): void {
     if (this.#isClosed) return;
     this.#silentPeriods = 0;
-    this.#pieces.push(piece);
-    this.#byteLength += piece.length;
-    while (!this.#isClosed && this.#byteLength >= headBytes) {
-      if (this.#pieces[0]!.length < headBytes) this.#pieces = [Buffer.concat(this.#pieces)];
-      const length = this.#pieces[0]!.readUInt32LE(4);
-      if (length > bodyBytesMax) return this.close(`it announced ${length} bytes`);
-      const end = headBytes + length;
-      if (this.#byteLength < end) return;
-      const bytes = this.#pieces.length === 1 ? this.#pieces[0]! : Buffer.concat(this.#pieces);
-      this.#pieces = bytes.length === end ? [] : [bytes.subarray(end)];
-      this.#byteLength -= end;
-      this.#onFrame(bytes.readUInt32LE(0), bytes.subarray(headBytes, end));
+    try {
+      this.#reader.feed(piece, (received) => {
+        if (this.#isClosed || received === undefined) return;
+        this.#events.onReceived(received as Received | Buffer);
+      });
+    } catch (error) {
+      if (!(error instanceof FrameError)) throw error;
+      this.close(error.message);
     }
-  }
-
-  #onFrame(kind: number, body: Buffer): void {
-    if (kind === kinds.signOfLife) return;
-    const received = kind === kinds.chunk ? body : parseMessage(body);
-    if (received === undefined) this.close('it sent a malformed message');
-    else this.#events.onReceived(received as Received | Buffer);
-  }
-}
-
-function parseMessage(body: Buffer): object | undefined {
-  try {
-    const message: unknown = JSON.parse(body.toString());
-    return typeof message === 'object' && message !== null ? message : undefined;
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-    return undefined;
   }
 }

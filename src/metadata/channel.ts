@@ -3,10 +3,22 @@
 //   │ length u32 │ JSON … │ length u32 │ JSON … │     little endian, UTF-8
 
 import type { Connection } from '../../raft/index.js';
+import { FrameError, type FrameLayout, FrameReader, readJson } from '../link/index.js';
 
 const headerBytes = 4;
 /** The map of 1,000 servers with 5,000 groups has about 5 MB. */
 export const messageBytesMax = 64 * 1024 * 1024;
+
+export const jsonFrames: FrameLayout<object> = {
+  headBytes: headerBytes,
+  lengthOf(bytes, offset) {
+    const length = bytes.readUInt32LE(offset);
+    if (length > messageBytesMax) throw new FrameError(`it announced a message of ${length} bytes`);
+    return headerBytes + length;
+  },
+  frameAt: (bytes, offset, length) =>
+    readJson(bytes.subarray(offset + headerBytes, offset + length)),
+};
 
 export interface ChannelEvents<Received> {
   onMessage(message: Received): void;
@@ -17,8 +29,7 @@ export interface ChannelEvents<Received> {
 export class Channel<Sent, Received> {
   readonly #connection: Connection;
   #events: ChannelEvents<Received> | undefined;
-  #chunks: Buffer[] = [];
-  #byteLength = 0;
+  readonly #reader = new FrameReader(jsonFrames);
   #isClosed = false;
   #trouble: string | undefined;
 
@@ -50,37 +61,24 @@ export class Channel<Sent, Received> {
   #onClose(reason: string): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#chunks = [];
     this.#events!.onClose(this.#trouble ?? reason);
   }
 
+  /** Data that arrives after this side has closed the channel is ignored. */
+  get #isListening(): boolean {
+    return !this.#isClosed && this.#trouble === undefined;
+  }
+
   #onData(chunk: Buffer): void {
-    // Data that arrives after this side has closed the channel is ignored.
-    if (this.#isClosed || this.#trouble !== undefined) return;
-    this.#chunks.push(chunk);
-    this.#byteLength += chunk.length;
-    while (this.#byteLength >= headerBytes) {
-      const length = this.#peekLength();
-      if (length > messageBytesMax) return this.close(`it announced a message of ${length} bytes`);
-      if (this.#byteLength < headerBytes + length) return;
-      const message = parseMessage(this.#take(headerBytes + length).subarray(headerBytes));
-      if (message === undefined) return this.close('it sent a malformed message');
-      this.#events!.onMessage(message as Received);
-      if (this.#isClosed || this.#trouble !== undefined) return;
+    if (!this.#isListening) return;
+    try {
+      this.#reader.feed(chunk, (message) => {
+        if (this.#isListening) this.#events!.onMessage(message as Received);
+      });
+    } catch (error) {
+      if (!(error instanceof FrameError)) throw error;
+      this.close(error.message);
     }
-  }
-
-  #peekLength(): number {
-    if (this.#chunks[0]!.length < headerBytes) this.#chunks = [Buffer.concat(this.#chunks)];
-    return this.#chunks[0]!.readUInt32LE(0);
-  }
-
-  /** A large message is put together once, when all of it has arrived. */
-  #take(byteLength: number): Buffer {
-    const bytes = this.#chunks.length === 1 ? this.#chunks[0]! : Buffer.concat(this.#chunks);
-    this.#chunks = bytes.length === byteLength ? [] : [bytes.subarray(byteLength)];
-    this.#byteLength -= byteLength;
-    return bytes.subarray(0, byteLength);
   }
 }
 
@@ -96,15 +94,4 @@ export function encodeMessage(message: unknown): Buffer {
  */
 export function fitsMessage(content: unknown): boolean {
   return encodeMessage(content).length <= messageBytesMax - 1024;
-}
-
-/** Undefined when the bytes are not a message. */
-function parseMessage(bytes: Buffer): object | undefined {
-  try {
-    const message: unknown = JSON.parse(bytes.toString('utf8'));
-    return typeof message === 'object' && message !== null ? message : undefined;
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-    return undefined;
-  }
 }

@@ -6,9 +6,9 @@
 import type { IncomingMessage } from 'node:http';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { nodeClock, nodeTimers } from '../../raft/index.js';
-import type { MeasuredPort, ProcessFacts, ServerContext, Standing } from '../client/index.js';
+import type { MeasuredPort, ProcessFacts, ServerContext } from '../client/index.js';
+import { type Standing, StandingWatch } from '../cluster/index.js';
 import { exposedHost, parseBind, type ServerOptions } from '../options/index.js';
-import { StandingWatch } from '../replica/index.js';
 import { Collector } from './collector.js';
 import { expositionOf, expositionType } from './exposition.js';
 import { type HttpAnswer, textAnswer } from './http-answer.js';

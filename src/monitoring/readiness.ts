@@ -3,7 +3,7 @@
 // Only the replicas that vote here count. A group that lives elsewhere does not: if it did, the
 // loss of one group would take every server out of service.
 
-import type { Standing } from '../client/index.js';
+import type { Standing } from '../cluster/index.js';
 
 export interface Readiness {
   readonly word: 'ready' | 'starting' | 'stopping' | 'behind' | 'stuck' | 'leaderless';

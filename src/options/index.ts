@@ -1,6 +1,6 @@
 // The options that an operator sets, and the addresses in them.
 
-export { type Address, addressText, parseAddress, parseServerAddress } from './address.js';
+export { type Address, addressText, parseAddress } from './address.js';
 export {
   type BindAddress,
   exposedHost,
@@ -8,12 +8,12 @@ export {
   networkOn,
   parseBind,
 } from './bind-addresses.js';
-export { canonicalHost, isLoopback, isUnspecified } from './host.js';
+export { canonicalHost, isLoopback, isUnspecified, parseHost } from './host.js';
+export { limits } from './limits.js';
 export { type MemoryShares, memoryShares, memorySharesOf } from './memory-shares.js';
 export { defaultText, topicOf } from './option-text.js';
 export {
   fieldOf,
-  limits,
   type OptionName,
   type OptionRow,
   type OptionValue,

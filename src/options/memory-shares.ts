@@ -1,6 +1,6 @@
 // How the memory that the process may use is divided. docs/sizing.md explains it for operators.
 
-import { limits } from './options.js';
+import { limits } from './limits.js';
 
 const MiB = 1024 * 1024;
 

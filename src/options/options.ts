@@ -709,39 +709,3 @@ function parseMemory(text: string): number | undefined {
   const bytes = Number(count) * base ** ' kmgt'.indexOf(unit.toLowerCase() || ' ');
   return Math.round(bytes);
 }
-
-/** Limits that cannot be changed by an option. Each error names the limit that was exceeded. */
-export const limits = Object.freeze({
-  /** Bytes of a key. */
-  keyBytesMax: 64 * 1024,
-  /** Bytes of a transaction with its watched keys, which must fit into one entry. */
-  transactionBytesMax: 64 * MiB,
-  /** Commands of a transaction. They run without a pause, in some tenths of a second. */
-  transactionCommandsMax: 20_000,
-  /** Each takes one to three microseconds. Enough for a hundred keys in each command. */
-  transactionKeysMax: 2 * 1024 * 1024,
-  /** Keys that a client watches. Their versions are read and compared without a pause. */
-  watchedKeysMax: 10_000,
-  /** Bytes of commands that are accepted and not applied yet. Beyond this, sockets pause. */
-  pendingBytesMax: 64 * MiB,
-  /**
-   * Commands of one client that are not answered. Beyond this, its commands wait. The objects of a
-   * longer pipeline would outlive V8's young generation, and pile up as garbage in the old one.
-   */
-  pendingCommandsMax: 2048,
-  /** Bytes of replies that a client has not read. Beyond this, its commands wait. */
-  outputPauseBytes: MiB,
-  /** Bytes of replies that a client has not read. Beyond this, its connection is closed. */
-  outputBytesMax: 256 * MiB,
-  /**
-   * Reads of one client that are in entries at the same time. Each is answered when its entry is
-   * applied, even if the client reads no replies. With values of 1 MiB this is a quarter of the
-   * limit at which the connection is closed.
-   */
-  loggedReadsMax: 64,
-  /**
-   * Bytes of requests that have arrived while the client's commands wait. Beyond this, its socket
-   * pauses.
-   */
-  inputPauseBytes: MiB,
-});

@@ -2,31 +2,33 @@
 // single Redis.
 
 import { nodeChance, nodeClock, nodeTimers } from '../../raft/index.js';
-import type {
-  ClusterAccess,
-  MessageExchange,
-  PortReadings,
-  ProcessFacts,
-  ServerContext,
-} from '../client/index.js';
 import {
   answerStranger,
   ClientPort,
+  type ClusterAccess,
   ConnectedClients,
   commandRights,
   KeyWatch,
-  Measurements,
+  type PortReadings,
+  type ProcessFacts,
   readPort,
+  type ServerContext,
   Subscriptions,
   serverCommands,
 } from '../client/index.js';
-import type { ClusterView, ServerRecord } from '../cluster/index.js';
-import { type Announce, shardsOf } from '../cluster/index.js';
-import type { ServerOptions } from '../options/index.js';
-import { checkFor, parseBind, Settings, type SettingsChange } from '../options/index.js';
+import { type Announce, type ClusterView, type ServerRecord, shardsOf } from '../cluster/index.js';
+import type { Connect } from '../link/index.js';
+import {
+  checkFor,
+  parseBind,
+  type ServerOptions,
+  Settings,
+  type SettingsChange,
+} from '../options/index.js';
+import type { MessageExchange } from '../pubsub/index.js';
+import { Measurements } from '../statistics/index.js';
 import { Users } from '../users/index.js';
 import { clusterCounts } from './cluster-counts.js';
-import type { Connect } from './group-link.js';
 import { topologyOf, withoutReplica } from './proxy-context.js';
 import { ProxyGate } from './proxy-gate.js';
 import type { Leaders, Sentinel } from './sentinel.js';

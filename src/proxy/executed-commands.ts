@@ -8,7 +8,7 @@
 
 import type { Reply } from '../../resp/index.js';
 import type { KeyspaceCounts } from '../../sqlite-sm/index.js';
-import { CommandStatistics, SlowLog } from '../client/index.js';
+import { CommandStatistics, SlowLog } from '../statistics/index.js';
 
 /**
  * Follows the numbers of keys. All are arrays: name, microseconds and histogram of each command;

@@ -16,9 +16,9 @@ import {
   type SlotRange,
   slotsIn,
 } from '../../sqlite-sm/index.js';
-import type { KeyCounts, Session } from '../client/index.js';
-import { PendingCommand, type ReplyTarget } from '../client/index.js';
+import type { KeyCounts } from '../client/index.js';
 import type { ClusterView } from '../cluster/index.js';
+import { type Caller, PendingCommand, type ReplyTarget } from '../link/index.js';
 import type { Told } from './executed-commands.js';
 import { type SnapshotRequest, type SnapshotsTold, unpackSnapshots } from './group-snapshots.js';
 
@@ -138,7 +138,7 @@ export class GroupKeyspaces {
   /**
    * Asks all groups that may have keys. Returns a function that says whether they have answered.
    */
-  ask(session: Session, snapshots?: SnapshotRequest): () => boolean {
+  ask(session: Caller, snapshots?: SnapshotRequest): () => boolean {
     let isDone = false;
     let asks = 0;
     const ask = (): void => {
@@ -167,7 +167,7 @@ export class GroupKeyspaces {
 
   /** `areMoving`: slots may be at groups that have none by the map. */
   #askAll(
-    session: Session,
+    session: Caller,
     areMoving: boolean,
     snapshots: SnapshotRequest | undefined,
     onAnswered: () => void,
@@ -241,12 +241,12 @@ class KeyspaceRequest implements ReplyTarget {
   readonly isClosed = false;
   /** There is nothing to flush. */
   isDirty = true;
-  readonly session: Session;
+  readonly session: Caller;
   readonly #open = new Map<PendingCommand, (reply: Reply) => void>();
   readonly #onAnswered: () => void;
   #hasEnded = false;
 
-  constructor(session: Session, onAnswered: () => void) {
+  constructor(session: Caller, onAnswered: () => void) {
     this.session = session;
     this.#onAnswered = onAnswered;
   }

@@ -3,18 +3,18 @@
 
 import type { Reply } from '../../resp/index.js';
 import { commandByteLength, encodeCommand, keySlot, readKind } from '../../sqlite-sm/index.js';
-import type {
-  CommandLog,
-  CommandVersions,
-  PendingCommand,
-  PendingRead,
-  Session,
-  SpreadOf,
-} from '../client/index.js';
-import type { Route, Router } from '../cluster/index.js';
+import type { CommandLog, CommandVersions, Session, SpreadOf } from '../client/index.js';
+import type { ClusterView, Route, Router } from '../cluster/index.js';
+import {
+  type Caller,
+  frameKind,
+  GroupLink,
+  type GroupLinkOptions,
+  type PendingCommand,
+  type PendingRead,
+  savingDetail,
+} from '../link/index.js';
 import { Crossing, type CrossingOptions, crossingSlot } from './crossing/crossing.js';
-import { frameKind, savingDetail } from './frames.js';
-import { GroupLink, type GroupLinkOptions } from './group-link.js';
 import { KeyWaits } from './key-waits.js';
 import { NewsBarrier, type NewsBarrierOptions } from './news-barrier.js';
 import { Redirects } from './redirects.js';
@@ -33,6 +33,7 @@ export interface GroupLinksOptions
     GroupLinkOptions,
     'group' | 'nextLinkNumber' | 'onCall' | 'onNotOwner' | 'isBehindRedirected'
   > {
+  readonly view: ClusterView;
   readonly timers: CrossingOptions['timers'];
   /** Splits commands whose keys belong to several groups. */
   readonly spreadOf: SpreadOf;
@@ -47,7 +48,7 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
   readonly appliedIndex = 0;
   /** Each link has its own limit; see `busy`. */
   readonly pendingBytes = 0;
-  readonly #options: Omit<GroupLinkOptions, 'group'>;
+  readonly #options: Omit<GroupLinkOptions, 'group' | 'view'> & { readonly view: ClusterView };
   readonly #links = new Map<number, GroupLink>();
   readonly #redirects: Redirects;
   /** Commands whose keys are in several groups. */
@@ -197,7 +198,7 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
    * The session of a command's client, by the command's number in the group; undefined when it was
    * long ago.
    */
-  sessionOf(group: number, number: number): Session | undefined {
+  sessionOf(group: number, number: number): Caller | undefined {
     return this.#links.get(group)?.sessionOf(number);
   }
 

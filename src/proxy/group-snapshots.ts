@@ -6,8 +6,9 @@
 
 import type { SnapshotStatus } from '../../raft/index.js';
 import { type ErrorReply, errorReply, type Reply } from '../../resp/index.js';
-import { type ReplicaContext, type Session, saveInProgressReply } from '../client/index.js';
+import { type ReplicaContext, saveInProgressReply } from '../client/index.js';
 import type { ClusterView } from '../cluster/index.js';
+import type { Caller } from '../link/index.js';
 
 /** The snapshots of a replica. */
 export interface Snapshots extends Pick<ReplicaContext['snapshots'], 'take' | 'changes'> {
@@ -64,11 +65,11 @@ export interface SnapshotRequest {
 /** `GroupKeyspaces`. */
 interface Keyspaces {
   readonly told: readonly (SnapshotsTold | undefined)[];
-  ask(session: Session, snapshots: SnapshotRequest): () => boolean;
+  ask(session: Caller, snapshots: SnapshotRequest): () => boolean;
 }
 
 interface Save {
-  readonly session: Session;
+  readonly session: Caller;
   /** Undefined when the client has its answer. */
   done: ((refusal: ErrorReply | undefined) => void) | undefined;
   readonly isInBackground: boolean;
@@ -115,7 +116,7 @@ export class GroupSnapshots {
 
   /** `done` is called once: when all groups have saved or, in the background, have begun to. */
   take(
-    session: Session,
+    session: Caller,
     isInBackground: boolean,
     done: (refusal: ErrorReply | undefined) => void,
   ): void {

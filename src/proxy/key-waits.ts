@@ -5,9 +5,9 @@
 // a slot has become another group's, the next `waitOn` goes there.
 
 import { commandByteLength, decodeCommand, encodeCommand, slotOf } from '../../sqlite-sm/index.js';
-import { type KeyQueue, type KeyWaiter, type PopWait, withFewerKeys } from '../client/index.js';
-import type { GroupLink } from './group-link.js';
-import { commandOf } from './records.js';
+import type { KeyQueue, PopWait } from '../client/index.js';
+import { commandOf, type GroupLink, type KeyWaiter } from '../link/index.js';
+import { withFewerKeys } from '../transactions/index.js';
 
 /** To the group that owns the slot; undefined while no group does. */
 type LinkTo = (slot: number) => GroupLink | undefined;

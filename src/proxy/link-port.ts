@@ -1,4 +1,4 @@
-// The side of a group's leader in the links from proxies (`group-link.ts`).
+// The side of a group's leader in the links from proxies (`../link/group-link.ts`).
 //
 // A proxy has one link to a group at a time. It is opened by an entry. When that entry is applied,
 // so is everything that earlier links have brought into the log, at this leader or at earlier ones,
@@ -22,10 +22,13 @@ import {
   type ProxySession,
   writeKind,
 } from '../../sqlite-sm/index.js';
-import type { KeyNews } from '../client/index.js';
-import { PendingCommand } from '../client/index.js';
-import { notLeaderFrame, type OpenBody } from './frames.js';
-import type { LinkConnection } from './in-process.js';
+import {
+  type KeyNews,
+  type LinkConnection,
+  notLeaderFrame,
+  type OpenBody,
+  PendingCommand,
+} from '../link/index.js';
 import { type LinkGroup, ProxyLink } from './proxy-link.js';
 
 export interface LinkPortOptions extends LinkGroup {

@@ -2,7 +2,7 @@
 // its wake-ups with the other timers of the process.
 
 import type { Timers } from '../../raft/index.js';
-import { linkTickMs } from './group-link.js';
+import { linkTickMs } from '../link/index.js';
 
 const idleTickMs = 2 * linkTickMs;
 /** Quiet ticks in a row after which the proxy is idle: a second. */

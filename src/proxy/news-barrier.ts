@@ -7,31 +7,37 @@
 
 import { isErrorReply, type Reply } from '../../resp/index.js';
 import { type NamedKey, slotOf, usedKeys, writeKind } from '../../sqlite-sm/index.js';
-import { mayBeKept, PendingCommand, type Session } from '../client/index.js';
-import { type Call, recordOf } from './crossing/division.js';
+import { mayBeKept } from '../client/index.js';
+import {
+  type Caller,
+  commandOf,
+  decodeOwn,
+  frameKind,
+  type GroupLink,
+  type GroupLinkOptions,
+  PendingCommand,
+} from '../link/index.js';
+import { type Call, recordOf } from '../transactions/index.js';
 import { askedBy, type Job } from './crossing/jobs.js';
 import { StandIn } from './crossing/stand-in.js';
-import { frameKind } from './frames.js';
-import type { GroupLink, GroupLinkOptions } from './group-link.js';
-import { commandOf, decodeOwn } from './records.js';
 
 export interface NewsBarrierOptions extends Pick<GroupLinkOptions, 'settle'> {
   /** Undefined when no group owns the slot. */
   readonly linkTo: (slot: number) => GroupLink | undefined;
   /** The news of the client's write may be lost, so these keys count as changed by it. */
-  readonly onUntold: (session: Session, names: readonly string[]) => void;
+  readonly onUntold: (session: Caller, names: readonly string[]) => void;
 }
 
 export class NewsBarrier {
   readonly #options: NewsBarrierOptions;
   /** The number of replies that are held back, by client. */
-  readonly #held = new Map<Session, number>();
+  readonly #held = new Map<Caller, number>();
 
   constructor(options: NewsBarrierOptions) {
     this.#options = options;
   }
 
-  isHolding(session: Session): boolean {
+  isHolding(session: Caller): boolean {
     return this.#held.has(session);
   }
 
@@ -77,7 +83,7 @@ export class NewsBarrier {
     return byLink;
   }
 
-  #count(session: Session, change: number): void {
+  #count(session: Caller, change: number): void {
     const count = (this.#held.get(session) ?? 0) + change;
     if (count === 0) this.#held.delete(session);
     else this.#held.set(session, count);

@@ -9,32 +9,29 @@
 
 import type { Timers } from '../../raft/index.js';
 import { isErrorReply, type Reply } from '../../resp/index.js';
-import type {
-  ExecutionTimes,
-  KeyWatch,
-  PendingCommand,
-  ServerContext,
-  SpreadOf,
-  Statistics,
-} from '../client/index.js';
 import {
   anyRoom,
   BlockedClients,
   BlockedPops,
   Dispatcher,
+  type KeyWatch,
+  type ServerContext,
+  type SpreadOf,
+  sessionOf,
   WaitingConnections,
 } from '../client/index.js';
 import type { ClusterView } from '../cluster/index.js';
+import type { Connect, GroupLinkOptions, PendingCommand } from '../link/index.js';
 import type { ServerOptions } from '../options/index.js';
+import type { ExecutionTimes, Statistics } from '../statistics/index.js';
 import type { Told } from './executed-commands.js';
 import { GroupKeyspaces, type Removed } from './group-keyspaces.js';
-import type { Connect, GroupLinkOptions } from './group-link.js';
 import { GroupLinks } from './group-links.js';
 import { GroupSnapshots } from './group-snapshots.js';
 import { startLinkTicks } from './link-ticks.js';
+import { spreading } from './part-replies.js';
 import { ScriptSharing } from './script-sharing.js';
 import { ScriptsElsewhere } from './scripts-elsewhere.js';
-import { spreading } from './spread.js';
 
 export interface ProxyGateOptions {
   readonly view: ClusterView;
@@ -113,7 +110,7 @@ export class ProxyGate {
       wantsMisses: () => this.#watch?.wantsMisses === true,
       scripts: this.#scripts,
       onNews: (news, source, isBeforeReply) => this.#watch?.onNews(news, source, isBeforeReply),
-      onUntold: (session, names) => this.#watch?.tracking.addOwnChanges(session, names),
+      onUntold: (session, names) => this.#watch?.tracking.addOwnChanges(sessionOf(session), names),
       onNewsLost: () => this.#watch?.tracking.forgetAll(),
       settle,
       onAnswers: () => {
@@ -209,7 +206,8 @@ export class ProxyGate {
     }
     pending.connection.settle(pending, reply);
     if (pending.tracked !== undefined) this.#watch?.tracking.onRead(pending, reply);
-    const { session, takesParts } = pending.connection;
+    const { takesParts } = pending.connection;
+    const session = sessionOf(pending.connection.session);
     if (session.tracking !== undefined && takesParts !== true)
       this.#watch?.tracking.onAnswered(session);
     this.waiting.markDirty(pending.connection);

@@ -26,70 +26,67 @@ import {
   transactionKind,
   writeKind,
 } from '../../sqlite-sm/index.js';
-import type {
-  Executed,
-  KeyNews,
-  KeyWaiter,
-  KeyWaiters,
-  Room,
-  ScriptActions,
-  Statistics,
-} from '../client/index.js';
 import {
   allVersions,
   type CommandLog,
   type CommandVersions,
-  ParkedReads,
-  PendingCommand,
-  PendingRead,
-  type ReplyTarget,
+  type KeyWaiters,
+  type Room,
   ScriptPermissions,
-  Session,
-  slotsHeldReply,
-  WatchedKey,
-  WatchRead,
 } from '../client/index.js';
-import { limits } from '../options/index.js';
-import { type LinkRounds, MomentRead } from './crossing/link-rounds.js';
-import { readTransaction } from './crossing/requests.js';
-import { ExecutedCommands } from './executed-commands.js';
 import {
+  type Caller,
   callFrame,
+  commandOf,
   crossingDetail,
   type Frame,
   FrameError,
   FrameReader,
   frameBytesMax,
   frameKind,
+  hasScripts,
+  internalCaller,
+  isAboutAllKeys,
+  isGrowing,
+  type KeyNews,
+  type KeyWaiter,
+  type LinkConnection,
+  LinkOutput,
+  looksAtAllKeys,
   newsFrame,
   noTouchDetail,
   notLeaderFrame,
   notOwnerFrame,
+  numberedFrames,
   type OpenBody,
   openedFrame,
+  otherIdOf,
   otherVersionFrame,
+  ParkedReads,
+  PendingCommand,
+  PendingRead,
   pongFrame,
+  type ReplyTarget,
   readOpen,
   readPing,
   replyFrameLength,
+  type ScriptActions,
   savingDetail,
   scriptsFrame,
-  trackingDetail,
-} from './frames.js';
-import { otherIdOf } from './group-commands.js';
-import { packSnapshots, type Snapshots } from './group-snapshots.js';
-import type { LinkConnection } from './in-process.js';
-import { LinkOutput } from './link-output.js';
-import {
-  commandOf,
-  hasScripts,
-  isAboutAllKeys,
-  isGrowing,
-  looksAtAllKeys,
+  slotsHeldReply,
   slotsOf,
+  trackingDetail,
   unknownReply,
   versionOf,
-} from './records.js';
+  WatchedKey,
+  WatchRead,
+} from '../link/index.js';
+import { limits } from '../options/index.js';
+import type { Executed, Statistics } from '../statistics/index.js';
+import { readTransaction } from '../transactions/index.js';
+import { type LinkRounds, MomentRead } from './crossing/link-rounds.js';
+import { ExecutedCommands } from './executed-commands.js';
+import { packSnapshots, type Snapshots } from './group-snapshots.js';
 
 /** The parts of a replica that a link needs. */
 export interface LinkGroup {
@@ -180,7 +177,7 @@ const executedTransaction: Executed = { name: 'exec', flags: ['skip_slowlog'] };
 export class ProxyLink implements ReplyTarget {
   readonly asksAgain = true;
   readonly flow: ParkedReads;
-  readonly session: Session;
+  readonly session: Caller;
   isDirty = false;
   /** The clients of the proxy are paused. */
   isPaused = false;
@@ -194,7 +191,7 @@ export class ProxyLink implements ReplyTarget {
   server: Buffer | undefined;
   readonly #connection: LinkConnection;
   readonly #owner: ProxyLinkOwner;
-  readonly #reader = new FrameReader();
+  readonly #reader = new FrameReader(numberedFrames);
   readonly #output: LinkOutput;
   readonly #permissions: ScriptPermissions;
   readonly #executed: ExecutedCommands;
@@ -228,13 +225,7 @@ export class ProxyLink implements ReplyTarget {
     this.#executed = new ExecutedCommands(owner.statistics.keyspace);
     this.#output = new LinkOutput(connection, () => this.#onSent());
     this.flow = new ParkedReads(() => this.#output.unsentBytes, owner.runReads);
-    this.session = new Session({
-      id: 0,
-      address: `door:${from}`,
-      localAddress: '',
-      nowMs: 0,
-      isAuthenticated: true,
-    });
+    this.session = internalCaller(`door:${from}`);
     connection.onClose(() => this.#close());
     connection.onData((chunk) => this.#onData(chunk));
   }

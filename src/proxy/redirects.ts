@@ -13,21 +13,24 @@
 
 import type { Reply } from '../../resp/index.js';
 import { commandByteLength, encodeCommand, transactionKind } from '../../sqlite-sm/index.js';
-import type { SpreadOf } from '../client/index.js';
+import { dividedReply, PopOfKeys, type SpreadOf } from '../client/index.js';
+import type { ClusterMap, ClusterView, Route } from '../cluster/index.js';
 import {
+  commandOf,
   crossSlotReply,
-  dividedReply,
+  decodeOwn,
+  frameHeadBytes,
+  frameKind,
+  type GroupLink,
   PendingCommand,
   PendingRead,
-  PopOfKeys,
+  type SentCommand,
+  type SlotOwners,
   slotNotServedReply,
-} from '../client/index.js';
-import type { ClusterMap, ClusterView, Route } from '../cluster/index.js';
+  slotsOf,
+  unansweredBytesMax,
+} from '../link/index.js';
 import { type Crossing, crossingSlot } from './crossing/crossing.js';
-import { frameHeadBytes, frameKind, type SlotOwners } from './frames.js';
-import { type GroupLink, unansweredBytesMax } from './group-link.js';
-import { commandOf, decodeOwn, slotsOf } from './records.js';
-import type { SentCommand } from './sent-commands.js';
 
 export interface RedirectsOptions {
   readonly view: ClusterView;

@@ -12,8 +12,9 @@ import {
   keepScriptArgs,
   writeKind,
 } from '../../sqlite-sm/index.js';
-import { type Connection, PendingCommand } from '../client/index.js';
+import type { Connection } from '../client/index.js';
 import type { ClusterView } from '../cluster/index.js';
+import { PendingCommand } from '../link/index.js';
 import { StandIn } from './crossing/stand-in.js';
 
 export interface ScriptSharingOptions {

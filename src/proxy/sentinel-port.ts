@@ -1,7 +1,12 @@
 // Connects the Sentinel of a server with the clients of its base port.
 
-import type { BlockedClients, ConnectedClients, Subscriptions } from '../client/index.js';
-import { clusterDownReply, switchMasterChannel } from '../client/index.js';
+import {
+  type BlockedClients,
+  type ConnectedClients,
+  type Subscriptions,
+  switchMasterChannel,
+} from '../client/index.js';
+import { clusterDownReply } from '../link/index.js';
 import { Sentinel, type SentinelOptions } from './sentinel.js';
 
 interface PortOfClients {

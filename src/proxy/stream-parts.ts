@@ -3,8 +3,8 @@
 
 import { isErrorReply, nullArrayReply, pairMapReply, type Reply } from '../../resp/index.js';
 import { commandByteLength, commandKeys, type DecodedCommand } from '../../sqlite-sm/index.js';
-import { withFewerKeys } from '../client/index.js';
-import { commandOf } from './records.js';
+import { commandOf } from '../link/index.js';
+import { withFewerKeys } from '../transactions/index.js';
 
 type Call = Pick<DecodedCommand, 'kind' | 'db' | 'args'>;
 type Streams = readonly (readonly [name: Reply, entries: Reply])[];

@@ -1,5 +1,5 @@
 // The frames between two servers that pass on messages. Their heads are those of
-// `../proxy/frames.ts`.
+// `../link/frames.ts`.
 //
 //   sender ─▶ receiver
 //   message, shardMessage  number: of the question how many clients get it, or 0; body: length of
@@ -12,8 +12,14 @@
 //   pong
 
 import { packedReplyLength, packReply, type Reply, unpackReply } from '../../resp/index.js';
-import type { Message } from '../client/index.js';
-import { type Frame, FrameError, frameHeadBytes, writeFrameHead } from '../proxy/index.js';
+import {
+  encodeFrame,
+  type Frame,
+  FrameError,
+  frameHeadBytes,
+  writeFrameHead,
+} from '../link/index.js';
+import type { Message } from './message-exchange.js';
 
 export const messageKind = Object.freeze({
   message: 1,
@@ -74,15 +80,9 @@ function replyFrame(kind: number, number: number, reply: Reply): Buffer {
 }
 
 export function pingFrame(): Buffer {
-  return emptyFrame(messageKind.ping);
+  return encodeFrame(messageKind.ping, 0);
 }
 
 export function pongFrame(): Buffer {
-  return emptyFrame(messageKind.pong);
-}
-
-function emptyFrame(kind: number): Buffer {
-  const frame = Buffer.allocUnsafe(frameHeadBytes);
-  writeFrameHead(frame, 0, kind, 0, 0);
-  return frame;
+  return encodeFrame(messageKind.pong, 0);
 }

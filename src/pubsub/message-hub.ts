@@ -9,9 +9,8 @@
 
 import type { Connection, ReplicaId, Timers } from '../../raft/index.js';
 import { MalformedReplyError, type Reply } from '../../resp/index.js';
-import type { ExchangeMember, ExchangePort, Message, MessageExchange } from '../client/index.js';
 import type { ClusterView, ServerRecord } from '../cluster/index.js';
-import { type Frame, FrameError, FrameReader } from '../proxy/index.js';
+import { type Frame, FrameError, FrameReader, numberedFrames } from '../link/index.js';
 import {
   answerFrame,
   messageFrame,
@@ -22,6 +21,7 @@ import {
   readQuestion,
 } from './frames.js';
 import { Gathered, OrderedAnswers } from './late-answers.js';
+import type { ExchangeMember, ExchangePort, Message, MessageExchange } from './message-exchange.js';
 import { OpenQuestions } from './open-questions.js';
 import { ServerLink, type ServerLinkOptions, serverTickMs } from './server-link.js';
 
@@ -191,7 +191,7 @@ export class MessageHub implements MessageExchange {
     this.#accepted.get(from)?.destroy();
     this.#accepted.set(from, connection);
     this.#links.get(from)?.hurry();
-    const reader = new FrameReader();
+    const reader = new FrameReader(numberedFrames);
     const answers = new OrderedAnswers((bytes) => {
       if (this.#accepted.get(from) === connection) connection.write([bytes], ignore);
     });

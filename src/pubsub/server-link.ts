@@ -6,7 +6,7 @@
 
 import { type Connection, Silence, type Timers } from '../../raft/index.js';
 import { MalformedReplyError, type Reply, unpackReply } from '../../resp/index.js';
-import { FrameError, FrameReader } from '../proxy/index.js';
+import { FrameError, FrameReader, numberedFrames } from '../link/index.js';
 import { messageKind, pingFrame } from './frames.js';
 
 export interface ServerLinkOptions {
@@ -133,7 +133,7 @@ export class ServerLink {
   }
 
   #open(connection: Connection): void {
-    const reader = new FrameReader();
+    const reader = new FrameReader(numberedFrames);
     this.#connection = connection;
     this.#isDoubtful = false;
     this.#redialMs = redialMsMin;

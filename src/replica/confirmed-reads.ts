@@ -22,8 +22,9 @@ import {
   SlicedRead,
   type SqliteStateMachine,
 } from '../../sqlite-sm/index.js';
-import type { ExecutionTimes, PendingRead, Statistics } from '../client/index.js';
-import { TransactionRead, WatchRead } from '../client/index.js';
+import { type PendingRead, TransactionRead, WatchRead } from '../link/index.js';
+import type { ExecutionTimes, Statistics } from '../statistics/index.js';
+import { reportSlow, reportTime } from './command-times.js';
 
 export interface ConfirmedReadsOptions {
   readonly machine: Pick<
@@ -147,9 +148,8 @@ export class ConfirmedReads {
   }
 
   #time(pending: PendingRead, microseconds: number): void {
-    if (pending.command === undefined || pending.statistics === undefined) return;
-    if (!this.#options.times.addOf(pending, microseconds)) return;
-    this.#options.times.addSlowOf(pending, microseconds, pending.args);
+    if (!reportTime(this.#options.times, pending, microseconds)) return;
+    reportSlow(this.#options.times, pending, microseconds, pending.args);
   }
 
   /** Undefined when the read continues in another turn. */

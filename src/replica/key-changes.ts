@@ -13,14 +13,14 @@ import {
   type SqliteStateMachine,
   slotOf,
 } from '../../sqlite-sm/index.js';
+import type { KeyWatch } from '../client/index.js';
 import {
   type Author,
   type KeyNews,
-  type KeyWatch,
   newsOf,
   newsOfMiss,
   type PendingCommand,
-} from '../client/index.js';
+} from '../link/index.js';
 import type { LinkPort } from '../proxy/index.js';
 import { type Authors, RoundCommand } from './rounds/authors.js';
 import type { ScriptWatch } from './script-watch.js';

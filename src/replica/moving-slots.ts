@@ -4,9 +4,9 @@
 import type { Chance, Clock, Timers } from '../../raft/index.js';
 import type { SqliteStateMachine } from '../../sqlite-sm/index.js';
 import type { ClusterView } from '../cluster/index.js';
+import { type Connect, GroupCommands } from '../link/index.js';
 import type { SlotProgress, SlotReport, SlotTask } from '../metadata/index.js';
 import type { ServerOptions } from '../options/index.js';
-import { type Connect, GroupCommands } from '../proxy/index.js';
 import type { ServedSlots } from './served-slots.js';
 import { SlotMover, type SlotMoverOptions } from './slot-mover.js';
 import { SlotProgressMeter } from './slot-progress.js';

@@ -13,7 +13,8 @@ import type {
   SnapshotEvent,
 } from '../../raft/index.js';
 import type { SqliteStateMachine } from '../../sqlite-sm/index.js';
-import type { KeyWatch, Measurements } from '../client/index.js';
+import type { KeyWatch } from '../client/index.js';
+import type { Measurements } from '../statistics/index.js';
 import { settleConfirmations } from './confirmation.js';
 import type { GroupView } from './group-view.js';
 import type { Housekeeping } from './housekeeping.js';

@@ -12,8 +12,8 @@ import {
   peekRecord,
   transactionKind,
 } from '../../sqlite-sm/index.js';
-import { quoted } from '../client/index.js';
 import type { RecordSummary } from '../metadata/index.js';
+import { quoted } from '../statistics/index.js';
 
 /** Names and values may be long, and there may be many. */
 const shownBytes = 64;

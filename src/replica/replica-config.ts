@@ -9,10 +9,11 @@ import type {
   ReplicaIdentity,
   Watchdog,
 } from '../../raft/index.js';
-import type { ClusterAccess, MessageExchange, ProcessFacts } from '../client/index.js';
+import type { ClusterAccess, ProcessFacts } from '../client/index.js';
 import type { ClusterMap, GroupLeadership, GroupMember } from '../cluster/index.js';
+import type { Connect } from '../link/index.js';
 import type { ServerOptions, SettingsChange } from '../options/index.js';
-import type { Connect } from '../proxy/index.js';
+import type { MessageExchange } from '../pubsub/index.js';
 
 export interface ReplicaConfig {
   readonly directory: string;

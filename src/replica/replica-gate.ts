@@ -13,17 +13,14 @@ import {
   BlockedPops,
   Dispatcher,
   type KeyCounts,
-  type KeyNews,
   KeyWaiters,
-  type Measurements,
-  type PendingCommand,
-  type PendingRead,
   patienceOf,
   type Room,
   type ServerContext,
   WaitingConnections,
 } from '../client/index.js';
 import { ReplicaRouter, type Topology } from '../cluster/index.js';
+import type { KeyNews, PendingCommand, PendingRead } from '../link/index.js';
 import type { ServerOptions } from '../options/index.js';
 import {
   LinkPort,
@@ -32,6 +29,7 @@ import {
   packTtls,
   packUndivided,
 } from '../proxy/index.js';
+import type { Measurements } from '../statistics/index.js';
 import { ConfirmedReads } from './confirmed-reads.js';
 import type { GroupVersion } from './group-version.js';
 import { Replies } from './replies.js';

@@ -14,15 +14,19 @@ import {
   type ConnectedClients,
   type Dispatcher,
   type KeyWatch,
-  type Measurements,
   type PortReadings,
   readPort,
   type ServerContext,
   type SnapshotLeases,
-  type Standing,
   type Subscriptions,
 } from '../client/index.js';
-import type { ClusterMap, ClusterTroubles, GroupLeadership } from '../cluster/index.js';
+import type {
+  ClusterMap,
+  ClusterTroubles,
+  GroupLeadership,
+  Standing,
+  StandingWatch,
+} from '../cluster/index.js';
 import { servePart } from '../export/index.js';
 import {
   type GroupReport,
@@ -37,6 +41,7 @@ import {
   usersVersion,
 } from '../metadata/index.js';
 import type { Settings, SettingsChange } from '../options/index.js';
+import type { Measurements } from '../statistics/index.js';
 import type { Users } from '../users/index.js';
 import { snapshotsForExports } from './export-snapshots.js';
 import type { GroupVersion } from './group-version.js';
@@ -55,7 +60,6 @@ import type { Logger } from './replica-state.js';
 import type { RoomWatch } from './room-watch.js';
 import type { Rounds } from './rounds/rounds.js';
 import { type SnapshotOffer, snapshotOffer } from './snapshot-offer.js';
-import type { StandingWatch } from './standing.js';
 import { StateChecks, stateCheckMs } from './state-checks.js';
 
 export interface ReplicaParts {

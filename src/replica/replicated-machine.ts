@@ -25,7 +25,9 @@ import {
   type ReplySink,
   type SqliteStateMachine,
 } from '../../sqlite-sm/index.js';
-import { type ExecutionTimes, PendingCommand } from '../client/index.js';
+import { PendingCommand } from '../link/index.js';
+import type { ExecutionTimes } from '../statistics/index.js';
+import { reportSlow, reportTime } from './command-times.js';
 import { InternalCommand } from './housekeeping.js';
 import type { RecordGuard } from './record-guard.js';
 
@@ -298,9 +300,8 @@ export class ReplicatedMachine implements StateMachine {
   }
 
   #time(pending: PendingCommand, microseconds: number, position: number): void {
-    if (pending.command === undefined || pending.statistics === undefined) return;
-    if (!this.#times.addOf(pending, microseconds)) return;
-    this.#times.addSlowOf(pending, microseconds, this.#argumentsAt(position));
+    if (!reportTime(this.#times, pending, microseconds)) return;
+    reportSlow(this.#times, pending, microseconds, this.#argumentsAt(position));
   }
 
   /**

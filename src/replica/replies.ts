@@ -8,15 +8,16 @@
 
 import { entryPayloadBytesMax, type Fate, type RaftNode, type Timers } from '../../raft/index.js';
 import { errorReply, isErrorReply, okReply, type Reply } from '../../resp/index.js';
-import type {
-  BlockedClients,
-  PendingCommand,
-  Statistics,
-  WaitingConnections,
-} from '../client/index.js';
-import { clusterDownReply, movedReply, uncertainReply } from '../client/index.js';
+import type { BlockedClients, WaitingConnections } from '../client/index.js';
 import type { Topology } from '../cluster/index.js';
+import {
+  clusterDownReply,
+  movedReply,
+  type PendingCommand,
+  uncertainReply,
+} from '../link/index.js';
 import { limits, type ServerOptions } from '../options/index.js';
+import type { Statistics } from '../statistics/index.js';
 import { InternalCommand } from './housekeeping.js';
 import type { CommandContext } from './replicated-machine.js';
 

@@ -12,7 +12,7 @@ import {
   findCommand,
   type SqliteStateMachine,
 } from '../../sqlite-sm/index.js';
-import { recordOf } from '../proxy/index.js';
+import { recordOf } from '../transactions/index.js';
 
 /** So many scripts take some seconds at most, each within its own limit. */
 const harmlessCountMax = 4;

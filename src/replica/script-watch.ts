@@ -12,7 +12,7 @@ import {
   type Refusal,
   type SqliteStateMachine,
 } from '../../sqlite-sm/index.js';
-import type { DispatchedScripts, PendingCommand, ScriptActions } from '../client/index.js';
+import type { PendingCommand, ScriptActions, ScriptListener } from '../link/index.js';
 
 /** A script may call a million commands. The first of them are shown. */
 const callsMax = 10_000;
@@ -28,15 +28,15 @@ export interface ScriptWatchOptions {
   readonly wantsCalls: () => boolean;
 }
 
-export class ScriptWatch implements DispatchedScripts {
+export class ScriptWatch implements ScriptListener {
   readonly #options: ScriptWatchOptions;
   /** For MONITOR at this port. */
-  #show: DispatchedScripts['onScriptCall'];
+  #show: ScriptListener['onScriptCall'];
   #reads = new Set<string>();
   #calls: ScriptActions['calls'][number][] = [];
   #callsBytes = 0;
   #refusals: Refusal[] = [];
-  onRefusals: DispatchedScripts['onRefusals'];
+  onRefusals: ScriptListener['onRefusals'];
 
   constructor(options: ScriptWatchOptions) {
     this.#options = options;
@@ -49,11 +49,11 @@ export class ScriptWatch implements DispatchedScripts {
     return this.#options.machine.readFormOf(args);
   }
 
-  get onScriptCall(): DispatchedScripts['onScriptCall'] {
+  get onScriptCall(): ScriptListener['onScriptCall'] {
     return this.#show;
   }
 
-  set onScriptCall(show: DispatchedScripts['onScriptCall']) {
+  set onScriptCall(show: ScriptListener['onScriptCall']) {
     this.#show = show;
     this.onUse();
   }

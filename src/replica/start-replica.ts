@@ -28,13 +28,13 @@ import {
   checkPort,
   commandRights,
   KeyWatch,
-  Measurements,
   SnapshotLeases,
   Subscriptions,
 } from '../client/index.js';
-import { ClusterView } from '../cluster/index.js';
+import { ClusterView, StandingWatch } from '../cluster/index.js';
 import { exportTopic } from '../export/index.js';
 import { checkFor, networkOn, parseBind, Settings } from '../options/index.js';
+import { Measurements } from '../statistics/index.js';
 import { Users } from '../users/index.js';
 import { ApplyingNote } from './applying-note.js';
 import { GroupVersion } from './group-version.js';
@@ -59,7 +59,6 @@ import { passesDryRun } from './script-screen.js';
 import { ServedSlots } from './served-slots.js';
 import { SlowEntries } from './slow-entries.js';
 import { postponesSnapshot } from './snapshot-postponement.js';
-import { StandingWatch } from './standing.js';
 import { StateRepair } from './state-repair.js';
 import { bufferPool } from './thread-memory.js';
 

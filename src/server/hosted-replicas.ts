@@ -19,14 +19,18 @@ import {
   nodeFiles,
   type Watchdog,
 } from '../../raft/index.js';
-import type { ClusterAccess, MeasuredPort, MessageExchange, Standing } from '../client/index.js';
-import type { ClusterTroubles, ClusterView, GroupMember } from '../cluster/index.js';
+import type { ClusterAccess, MeasuredPort } from '../client/index.js';
 import {
   type ClusterMap,
+  type ClusterTroubles,
+  type ClusterView,
   type GroupLeadership,
+  type GroupMember,
   isToTakePart,
   type PlacedReplica,
+  type Standing,
 } from '../cluster/index.js';
+import type { Connect } from '../link/index.js';
 import type {
   Answer,
   GroupReport,
@@ -37,7 +41,7 @@ import type {
   SlotStep,
 } from '../metadata/index.js';
 import type { ServerOptions, SettingsChange } from '../options/index.js';
-import type { Connect } from '../proxy/index.js';
+import type { MessageExchange } from '../pubsub/index.js';
 import { type Logger, type Replica, type ReplicaConfig, startReplica } from '../replica/index.js';
 import { FirstPort } from './first-port.js';
 import {

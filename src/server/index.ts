@@ -1,6 +1,23 @@
 // The process: its identity, its replicas, and joining a cluster.
 
 export * from './backups/index.js';
+
+export type { BackupJob, BackupLayout, JobMessage, ParentMessage, Report } from './backups/job.js';
+export {
+  type BackupRecord,
+  backupName,
+  filesOf,
+  isWhole,
+  listBackups,
+  missingFiles,
+  newestWhole,
+  readHookOutcome,
+  workDirectory,
+  writeHookOutcome,
+  writeRecord,
+} from './backups/kept-backups.js';
+export { isHookOwed, isWanted, outdated, reserveBytes } from './backups/rules.js';
+export { SnapshotLink } from './backups/snapshot-link.js';
 export {
   firstMap,
   type HostedReplica,

@@ -13,8 +13,14 @@ import fs from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type EncryptedNetwork, nodeFiles } from '../../raft/index.js';
-import type { ServerAddress, ServerRecord } from '../cluster/index.js';
-import { askIntroduction, type Introduction, IntroductionError } from '../cluster/index.js';
+import {
+  askIntroduction,
+  type Introduction,
+  IntroductionError,
+  parseServerAddress,
+  type ServerAddress,
+  type ServerRecord,
+} from '../cluster/index.js';
 import { DirectoryError, readFileIfExists, writeFileDurably } from '../disk/index.js';
 import {
   type Answer,
@@ -24,8 +30,7 @@ import {
   setUpMetadata,
   writeMap,
 } from '../metadata/index.js';
-import type { ServerOptions } from '../options/index.js';
-import { parseAddress, parseServerAddress } from '../options/index.js';
+import { parseAddress, type ServerOptions } from '../options/index.js';
 import {
   type Identity,
   identityPath,

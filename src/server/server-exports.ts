@@ -3,7 +3,7 @@
 import { dialOwner, type Network, nodeChance, nodeClock, nodeTimers } from '../../raft/index.js';
 import type { ClusterView, ServerRecord } from '../cluster/index.js';
 import { Exports, exportTopic } from '../export/index.js';
-import { connectInProcess } from '../proxy/index.js';
+import { connectInProcess } from '../link/index.js';
 import type { Replica } from '../replica/index.js';
 
 export function serverExports(server: {

@@ -2,10 +2,9 @@
 
 import { dialOwner, type Network, nodeChance, nodeClock, nodeTimers } from '../../raft/index.js';
 import type { ClusterView, ServerRecord } from '../cluster/index.js';
+import { type Connect, connectInProcess } from '../link/index.js';
 import { dialMetadata, messagesTopic, metadataMember } from '../metadata/index.js';
 import type { ServerOptions } from '../options/index.js';
-import type { Connect } from '../proxy/index.js';
-import { connectInProcess } from '../proxy/index.js';
 import { MessageHub } from '../pubsub/index.js';
 import type { Logger } from '../replica/index.js';
 import type { HostedReplicas } from './hosted-replicas.js';
@@ -26,7 +25,9 @@ export function connectTo(
       own.acceptProxy(directoryReplicaId, groupEnd);
       return done(undefined, proxyEnd);
     }
-    const found = view.map.groups.find(({ replicas: placed }) => placed.includes(to));
+    const found = view.map.groups.find(({ replicas: placed }) =>
+      placed.some((each) => each === to),
+    );
     if (found === undefined) return done(new Error('the group is gone'), undefined);
     dialOwner(
       {

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { limits } from '../../src/options/index.js';
+import { limits } from '../../src/options/limits.js';
 import { ClusterUnderTest, mainPath } from './cluster-under-test.js';
 import { freeBasePorts } from './free-ports.js';
 import { encodeRequest, plain, RespConnection } from './resp-connection.js';

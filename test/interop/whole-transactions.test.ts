@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
 import { readSnapshotRounds } from '../../sqlite-sm/index.js';
-import type { LoanList } from '../../src/client/index.js';
+import type { LoanList } from '../../src/transactions/loan-administration.js';
 import { ClusterUnderTest, runHolt, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually, within } from './eventually.js';
 import { withRedis } from './export-data.js';

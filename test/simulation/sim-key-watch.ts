@@ -2,8 +2,8 @@
 
 import type { Timers } from '../../raft/index.js';
 import { KeyWatch } from '../../src/client/subscriptions/key-watch.js';
-import { noOtherPorts } from '../../src/client/subscriptions/message-exchange.js';
 import { Subscriptions } from '../../src/client/subscriptions/subscriptions.js';
+import { noOtherPorts } from '../../src/pubsub/message-exchange.js';
 import { defaultOptions } from '../src/options/default-options.js';
 
 export function simulatedKeyWatch(timers: Timers, onUse: () => void): KeyWatch {

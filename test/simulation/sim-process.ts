@@ -28,12 +28,11 @@ import {
   writeKind,
 } from '../../sqlite-sm/index.js';
 import type { CommandVersions } from '../../src/client/command-log.js';
-import { Measurements } from '../../src/client/measurements.js';
 import { groupMemberOf } from '../../src/cluster/members.js';
 import { slotOwners } from '../../src/cluster/shards.js';
 import { Topology } from '../../src/cluster/topology.js';
+import { connectInProcess } from '../../src/link/in-process.js';
 import type { SlotTask } from '../../src/metadata/group-report.js';
-import { connectInProcess } from '../../src/proxy/in-process.js';
 import { ApplyingNote, type FatalRecord } from '../../src/replica/applying-note.js';
 import { Eviction } from '../../src/replica/eviction.js';
 import { groupLimitOf } from '../../src/replica/group-limit.js';
@@ -47,6 +46,7 @@ import { ReplicatedMachine } from '../../src/replica/replicated-machine.js';
 import { readMessage } from '../../src/replica/rounds/messages.js';
 import { Rounds } from '../../src/replica/rounds/rounds.js';
 import { ServedSlots } from '../../src/replica/served-slots.js';
+import { Measurements } from '../../src/statistics/measurements.js';
 import { GarblingPool } from '../faults/garbling-pool.js';
 import { randomBytes, seededRandom } from '../faults/seeded-random.js';
 import type { SimTransport } from '../faults/sim-network.js';

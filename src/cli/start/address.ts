@@ -5,7 +5,7 @@ import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import type { ServerAddress } from '../../cluster/index.js';
+import { parseServerAddress, type ServerAddress } from '../../cluster/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import {
   type Address,
@@ -13,7 +13,6 @@ import {
   isLoopback,
   isUnspecified,
   parseBind,
-  parseServerAddress,
 } from '../../options/index.js';
 
 export interface AddressHints {

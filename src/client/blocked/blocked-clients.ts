@@ -4,9 +4,9 @@
 import type { Timers } from '../../../raft/index.js';
 import { type ErrorReply, errorReply, type Reply } from '../../../resp/index.js';
 import { type DecodedCommand, decodeCommand } from '../../../sqlite-sm/index.js';
+import type { PendingCommand } from '../../link/index.js';
 import type { Blocking, Wait } from '../commands/table.js';
 import type { Connection } from '../connection/connection.js';
-import type { PendingCommand } from '../connection/pending-command.js';
 
 interface BlockedClient {
   readonly pending: PendingCommand;

@@ -36,15 +36,19 @@ import {
   slotOf,
   writeKind,
 } from '../../../sqlite-sm/index.js';
+import {
+  type KeyWaiter,
+  PendingCommand,
+  PendingRead,
+  type ReplyTarget,
+  unknownElsewhereReply,
+} from '../../link/index.js';
+import { withFewerKeys } from '../../transactions/index.js';
 import type { Connection } from '../connection/connection.js';
-import { PendingCommand, PendingRead, type ReplyTarget } from '../connection/pending-command.js';
 import type { Session } from '../connection/session.js';
-import { unknownElsewhereReply } from '../error-replies.js';
 import { BlockedRead } from './blocked-reads.js';
-import { withFewerKeys } from './fewer-keys.js';
 import type { BlockedPopsOptions } from './key-queue.js';
 import { type Found, KeySearch } from './key-search.js';
-import type { KeyWaiter } from './key-wait.js';
 import { againMs, LeaderWait } from './leader-wait.js';
 
 const existsName = Buffer.from('exists');

@@ -9,15 +9,15 @@
 import { Buffer } from 'node:buffer';
 import { errors, isErrorReply, nullArrayReply, type Reply } from '../../../resp/index.js';
 import { type Awaited, type Command, decodeRecord } from '../../../sqlite-sm/index.js';
-import type { Connection } from '../connection/connection.js';
 import {
+  type KeyWaiter,
   type PendingCommand,
   PendingRead,
   type ReplyTarget,
-} from '../connection/pending-command.js';
+} from '../../link/index.js';
+import type { Connection } from '../connection/connection.js';
 import type { Session } from '../connection/session.js';
 import type { BlockedPopsOptions } from './key-queue.js';
-import type { KeyWaiter } from './key-wait.js';
 import { LeaderWait } from './leader-wait.js';
 
 const infoArgs = ['xinfo', 'stream'].map((word) => Buffer.from(word));

@@ -2,9 +2,9 @@
 
 import type { Timers } from '../../../raft/index.js';
 import type { Router } from '../../cluster/index.js';
+import type { KeyWait, KeyWaiter } from '../../link/index.js';
 import type { CommandLog, CommandVersions } from '../command-log.js';
 import type { BlockedClients } from './blocked-clients.js';
-import type { KeyWait, KeyWaiter } from './key-wait.js';
 
 export interface PopWait extends KeyWait {
   /** The command, as an entry would hold it. */

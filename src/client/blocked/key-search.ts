@@ -4,12 +4,8 @@
 import { Buffer } from 'node:buffer';
 import { type ErrorReply, isErrorReply, type Reply } from '../../../resp/index.js';
 import { slotOf } from '../../../sqlite-sm/index.js';
-import {
-  type PendingCommand,
-  PendingRead,
-  type ReplyTarget,
-} from '../connection/pending-command.js';
-import type { Session } from '../connection/session.js';
+import { type PendingCommand, PendingRead, type ReplyTarget } from '../../link/index.js';
+import { type Session, sessionOf } from '../connection/session.js';
 import type { BlockedPopsOptions } from './key-queue.js';
 
 /** The place of the key. `notServed`: the group of the next key cannot be asked now. */
@@ -40,7 +36,7 @@ export class KeySearch implements ReplyTarget {
   }
 
   get session(): Session {
-    return this.#whole.connection.session;
+    return sessionOf(this.#whole.connection.session);
   }
 
   get isClosed(): boolean {

@@ -11,7 +11,7 @@
 
 import type { Buffer } from 'node:buffer';
 import { type KeyContents, slotOf } from '../../../sqlite-sm/index.js';
-import type { KeyWait, KeyWaiter } from './key-wait.js';
+import type { KeyWait, KeyWaiter } from '../../link/index.js';
 import { StreamWaiters } from './stream-waiters.js';
 
 interface Waiter {

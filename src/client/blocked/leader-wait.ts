@@ -4,9 +4,8 @@
 // gets an error at last, and one whose keys have moved is sent to their group.
 
 import type { Route } from '../../cluster/index.js';
+import { clusterDownReply, movedReply, type PendingCommand } from '../../link/index.js';
 import type { Connection } from '../connection/connection.js';
-import type { PendingCommand } from '../connection/pending-command.js';
-import { clusterDownReply, movedReply } from '../error-replies.js';
 import type { BlockedPopsOptions } from './key-queue.js';
 
 /** After this time it is checked again whether there is a leader. */

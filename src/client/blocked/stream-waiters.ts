@@ -11,7 +11,7 @@
 // wait on: it may be a stream again.
 
 import { Buffer } from 'node:buffer';
-import type { KeyWaiter } from './key-wait.js';
+import type { KeyWaiter } from '../../link/index.js';
 
 interface Waiter {
   readonly keys: readonly string[];

@@ -16,11 +16,10 @@ import {
   verbatim,
 } from '../../../resp/index.js';
 import { arg, keySlot, slotCount } from '../../../sqlite-sm/index.js';
-import type { GroupMember } from '../../cluster/index.js';
-import { busPortOffset, type Shard, shardId } from '../../cluster/index.js';
+import { busPortOffset, type GroupMember, type Shard, shardId } from '../../cluster/index.js';
 import { auditOf } from '../audit.js';
+import { notMemberReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
-import { notMemberReply } from '../error-replies.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow } from './containers.js';
 import { setSlot } from './setslot.js';

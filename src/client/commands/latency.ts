@@ -2,9 +2,9 @@
 
 import { errorReply, mapReply, type Reply, verbatim } from '../../../resp/index.js';
 import { arg } from '../../../sqlite-sm/index.js';
+import type { LatencyEvent } from '../../statistics/index.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
-import type { LatencyEvent } from '../statistics/latency-monitor.js';
 import { container, helpRow } from './containers.js';
 import { lowerCase, type ServerCommand, type Subcommands } from './table.js';
 

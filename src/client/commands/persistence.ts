@@ -10,8 +10,8 @@ import {
   simpleString,
 } from '../../../resp/index.js';
 import { arg } from '../../../sqlite-sm/index.js';
+import { saveInProgressReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
-import { saveInProgressReply } from '../error-replies.js';
 import { lastSaveSeconds } from '../metrics/index.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow } from './containers.js';

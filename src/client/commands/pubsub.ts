@@ -5,12 +5,12 @@
 
 import { errorReply, type Reply, severalReplies } from '../../../resp/index.js';
 import { arg, type CommandKeys, keySlot } from '../../../sqlite-sm/index.js';
+import { crossSlotReply, movedReply, slotNotServedReply } from '../../link/index.js';
+import type { Message } from '../../pubsub/index.js';
 import type { SubscriptionKind } from '../connection/client-subscriptions.js';
 import type { Session } from '../connection/session.js';
 import { finish, type Steps } from '../connection/steps.js';
-import { crossSlotReply, movedReply, slotNotServedReply } from '../error-replies.js';
 import type { ServerContext } from '../server-context.js';
-import type { Message } from '../subscriptions/message-exchange.js';
 import { container, helpRow } from './containers.js';
 import { refusalOfPattern } from './patterns.js';
 import { isOpenSubscription } from './sentinel-access.js';

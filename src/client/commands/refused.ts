@@ -2,7 +2,7 @@
 // the command tables, so COMMAND does not show them.
 
 import { type ErrorReply, errorReply } from '../../../resp/index.js';
-import { notInMultiReply } from '../error-replies.js';
+import { notInMultiReply } from '../client-errors.js';
 import { lowerCase } from './table.js';
 
 export const replication = 'replicas agree by Raft and are not attached by clients';

@@ -9,8 +9,8 @@ import {
   simpleString,
 } from '../../../resp/index.js';
 import { arg } from '../../../sqlite-sm/index.js';
+import { unknownCommand } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
-import { unknownCommand } from '../error-replies.js';
 import type { SentinelServer, SentinelView } from '../sentinel-view.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow, runSubcommand } from './containers.js';

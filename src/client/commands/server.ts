@@ -11,9 +11,9 @@ import {
 import { arg, redisVersion } from '../../../sqlite-sm/index.js';
 import type { PortParameters, SettingsChange } from '../../options/index.js';
 import { auditOf } from '../audit.js';
+import { notMemberReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
 import { finish, type Steps } from '../connection/steps.js';
-import { notMemberReply } from '../error-replies.js';
 import type { ServerContext } from '../server-context.js';
 import { setDefaultPassword } from './acl-changes.js';
 import { container, helpRow } from './containers.js';

@@ -11,8 +11,8 @@
 
 import { errorReply, okReply, type Reply } from '../../../resp/index.js';
 import { slotCount } from '../../../sqlite-sm/index.js';
+import { notMemberReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
-import { notMemberReply } from '../error-replies.js';
 import type { ServerContext } from '../server-context.js';
 import { waitForAnswer } from './holt-cluster.js';
 import { type Blocking, lowerCase } from './table.js';

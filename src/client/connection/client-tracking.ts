@@ -42,11 +42,3 @@ export function readNamesOf(command: Command, args: readonly Buffer[]): string[]
 export function invalidationOf(names: readonly string[] | null): Reply {
   return pushReply(['invalidate', names?.map((name) => Buffer.from(name, 'latin1')) ?? null]);
 }
-
-/** The keys of a read of such a client. The parts of a command share this object. */
-export interface TrackedKeys {
-  /** As latin1. */
-  names: readonly string[];
-  /** Changes of these keys are not told here, so the client must not keep them at all. */
-  isUntold: boolean;
-}

@@ -17,15 +17,21 @@ import {
   ReplyBuffer,
   RequestParser,
 } from '../../../resp/index.js';
+import {
+  ParkedReads,
+  PendingCommand,
+  PendingRead,
+  type ReplyTarget,
+  type TrackedKeys,
+  WatchRead,
+} from '../../link/index.js';
 import { limits, memoryShares } from '../../options/index.js';
 import type { ByteStream } from '../rdb-transfer.js';
-import { invalidationOf, type TrackedKeys } from './client-tracking.js';
+import { invalidationOf } from './client-tracking.js';
 import { DirectWrite } from './direct-write.js';
 import { type Claim, ExecReply } from './exec-reply.js';
 import { commandInPlace, endInPlace, mayDispatchInPlace } from './in-place-commands.js';
 import { InputBudget, unreservedBytes } from './input-budget.js';
-import { ParkedReads } from './parked-reads.js';
-import { PendingCommand, PendingRead, type ReplyTarget, WatchRead } from './pending-command.js';
 import { copyOfRead, type InPlaceReader, readInPlace } from './read-buffer.js';
 import type { Session } from './session.js';
 import type { SharedReply } from './shared-reply.js';
@@ -424,7 +430,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
       }
       if (next instanceof QueuedPush) this.#queuedPushBytes -= next.byteLength;
       if (next.transaction !== undefined) {
-        if (!this.#answerTransaction(next, next.transaction)) return;
+        if (!this.#answerTransaction(next, next.transaction as Transaction)) return;
       } else if (!next.isSilent) this.#output.append(next.reply, this.session.protocol);
       if (this.#unsentReads !== undefined) this.#appendInvalidation(this.#unsentReads.remove(next));
       this.#head += 1;
@@ -437,7 +443,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
   /** The client has left before its transaction was answered, and others still get its messages. */
   #runUnheard({ transaction, reply }: PendingCommand): void {
     if (transaction === undefined || !Array.isArray(reply)) return;
-    this.#exec = this.#execReplyOf(transaction, reply, true);
+    this.#exec = this.#execReplyOf(transaction as Transaction, reply, true);
     this.#resumeExec(this.#exec);
   }
 

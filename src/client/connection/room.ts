@@ -6,7 +6,6 @@
 import { defaultRequestLimits, type ErrorReply } from '../../../resp/index.js';
 import {
   type Command,
-  commandKeys,
   findSubcommand,
   type MemoryBudget,
   needsRoom,
@@ -16,12 +15,13 @@ import {
 } from '../../../sqlite-sm/index.js';
 import type { DiskWatch } from '../../disk/index.js';
 import {
+  concernsAllKeys,
   diskLowReply,
   handingOverReply,
   maxmemoryReply,
   memoryFullReply,
   voterMemoryFullReply,
-} from '../error-replies.js';
+} from '../../link/index.js';
 
 export interface Room {
   /** The refusal for commands that need more space; undefined when they are accepted. */
@@ -41,21 +41,6 @@ export interface Room {
 
 /** Whether some slots are served by no group, and whether that has taken long. */
 export type HandingOver = 'no' | 'briefly' | 'long';
-
-/** FLUSHALL, or FUNCTION LOAD, but no script. */
-export function concernsAllKeys({ flags, keySpecs, movesSlots }: Command): boolean {
-  return keySpecs.length === 0 && flags.includes('write') && movesSlots !== true;
-}
-
-/** It sees or changes keys which it does not name, as DBSIZE and FLUSHDB do. */
-export function isOfKeyspace({ keySpecs, subcommands, categories }: Command): boolean {
-  return keySpecs.length === 0 && subcommands === undefined && categories.includes('@keyspace');
-}
-
-/** It names no keys, and is no script, which may use keys all the same. */
-export function isKeyless(command: Command, args: readonly Buffer[]): boolean {
-  return !command.hasCountedKeys && commandKeys(command, args).length === 0;
-}
 
 export interface RoomOptions {
   readonly disk: Pick<DiskWatch, 'isLow'>;

@@ -2,10 +2,11 @@
 
 import type { ProtocolVersion } from '../../../resp/index.js';
 import type { Permissions, RdbFormat } from '../../../sqlite-sm/index.js';
+import type { Caller, TrackedKeys } from '../../link/index.js';
 import type { KnownUser } from '../../users/index.js';
 import type { ByteStream } from '../rdb-transfer.js';
 import type { ClientSubscriptions } from './client-subscriptions.js';
-import type { ClientTracking, TrackedKeys } from './client-tracking.js';
+import type { ClientTracking } from './client-tracking.js';
 import type { SharedReply } from './shared-reply.js';
 import type { Transaction } from './transaction.js';
 import { WatchedKeys } from './watched-keys.js';
@@ -37,7 +38,7 @@ export interface SyncWishes {
   exportFormat?: RdbFormat | undefined;
 }
 
-export class Session {
+export class Session implements Caller {
   /**
    * Never used again by another connection of this port. At proxies, no two clients of the cluster
    * have the same.
@@ -47,12 +48,10 @@ export class Session {
   readonly address: string;
   readonly localAddress: string;
   readonly connectedAtMs: number;
-  /** Left out for the link of a proxy. */
   client: PushTarget | undefined;
 
   protocol: ProtocolVersion = 2;
   isAuthenticated: boolean;
-  /** Left out for the link of a proxy. */
   #user: KnownUser | undefined;
   /** What the user may do; undefined: everything. Every command asks, so it is kept here. */
   permissions: Permissions | undefined;
@@ -152,4 +151,9 @@ export class Session {
     this.transaction = undefined;
     this.watched.forget();
   }
+}
+
+/** The client of a request that this frontend has made. */
+export function sessionOf(caller: Caller): Session {
+  return caller as Session;
 }

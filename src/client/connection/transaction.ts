@@ -24,7 +24,7 @@ import {
   versionOfCommand,
   writeKind,
 } from '../../../sqlite-sm/index.js';
-import { concernsAllKeys, isOfKeyspace } from './room.js';
+import { concernsAllKeys, isOfKeyspace } from '../../link/index.js';
 
 /** Commands that run inside MULTI instead of being queued. */
 const immediate: ReadonlySet<string> = new Set([

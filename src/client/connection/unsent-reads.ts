@@ -1,7 +1,7 @@
 // Tracked reads that were executed, but whose replies still wait behind earlier commands of their
 // connection. An invalidation must follow these replies, or the client would cache the old value.
 
-import type { PendingCommand } from './pending-command.js';
+import type { PendingCommand } from '../../link/index.js';
 
 interface UnsentRead {
   /** As latin1. */

@@ -4,20 +4,8 @@
 // later: an UNWATCH in between must take effect. Versions are compared where the transaction is
 // applied (`sqlite-sm/state-machine.ts`); changes of the keys are not tracked here.
 
-import { slotOf, type WatchedVersion, watchedByteLength } from '../../../sqlite-sm/index.js';
-
-export class WatchedKey implements WatchedVersion {
-  readonly db: number;
-  /** A copy, so that the received chunk can be freed. */
-  readonly name: Buffer;
-  /** -1 until it has been read. */
-  version = -1;
-
-  constructor(db: number, name: Uint8Array) {
-    this.db = db;
-    this.name = Buffer.from(name);
-  }
-}
+import { slotOf, watchedByteLength } from '../../../sqlite-sm/index.js';
+import { WatchedKey } from '../../link/index.js';
 
 export class WatchedKeys {
   /** By database and name. */

@@ -1,8 +1,9 @@
 // What a port sends to its server for `/metrics` and the page. It is plain data, so that it can
 // cross from one thread to another.
 
-import type { ServerContext, Standing } from '../server-context.js';
-import type { KeyUses } from '../statistics/hot-keys.js';
+import type { Standing } from '../../cluster/index.js';
+import type { KeyUses } from '../../statistics/index.js';
+import type { ServerContext } from '../server-context.js';
 import type { Reading } from './families/family.js';
 import { metricFamilies } from './families/index.js';
 import { type MemberLag, membersOf } from './raft.js';

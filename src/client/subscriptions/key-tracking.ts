@@ -17,9 +17,9 @@
 
 import { isErrorReply, pushReply, type Reply } from '../../../resp/index.js';
 import { mayKnowKey, type Permissions } from '../../../sqlite-sm/index.js';
+import type { PendingCommand } from '../../link/index.js';
 import { type ClientTracking, invalidationOf } from '../connection/client-tracking.js';
-import type { PendingCommand } from '../connection/pending-command.js';
-import type { Session } from '../connection/session.js';
+import { type Session, sessionOf } from '../connection/session.js';
 import { SharedReply } from '../connection/shared-reply.js';
 import { KeyPrefixes } from './key-prefixes.js';
 import type { TurnEndFlush } from './turn-end-flush.js';
@@ -120,7 +120,7 @@ export class KeyTracking {
   /** A read of such a client was answered, just now, from the present state. */
   onRead({ tracked, connection }: PendingCommand, reply: Reply): void {
     if (tracked === undefined || tracked.names.length === 0 || isErrorReply(reply)) return;
-    const { session } = connection;
+    const session = sessionOf(connection.session);
     if (session.tracking === undefined) return;
     this.#emptied.delete(session);
     if (connection.takesParts === true) session.client?.onPartRead?.(tracked);

@@ -8,8 +8,8 @@
 // Commands of scripts follow the one that runs the script, and have `lua` for an address.
 
 import { simpleString } from '../../../resp/index.js';
+import { quoted, shownArguments } from '../../statistics/index.js';
 import type { Connection } from '../connection/connection.js';
-import { shownArguments } from '../statistics/slow-log.js';
 
 export class Monitors {
   readonly #connections = new Set<Connection>();
@@ -58,26 +58,4 @@ export class Monitors {
 /** Seconds with six decimals. */
 function timeText(milliseconds: number): string {
   return (milliseconds / 1000).toFixed(6);
-}
-
-const escapes: Readonly<Record<string, string>> = {
-  '\\': '\\\\',
-  '"': '\\"',
-  '\n': '\\n',
-  '\r': '\\r',
-  '\t': '\\t',
-  '\x07': '\\a',
-  '\b': '\\b',
-};
-
-/** Quotes bytes as Redis does. */
-export function quoted(arg: Buffer): string {
-  const text = arg
-    .toString('latin1')
-    .replace(/["\\]|[^ -~]/g, (character) => escapes[character] ?? hexadecimal(character));
-  return `"${text}"`;
-}
-
-function hexadecimal(character: string): string {
-  return `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
 }

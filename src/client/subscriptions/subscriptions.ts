@@ -11,10 +11,10 @@
 import type { Timers } from '../../../raft/index.js';
 import { pushReply, type Reply } from '../../../resp/index.js';
 import { keySlot, matchesGlob, matchGlobInSlices } from '../../../sqlite-sm/index.js';
+import type { ExchangeMember, ExchangePort, Message, MessageExchange } from '../../pubsub/index.js';
 import { ClientSubscriptions, type SubscriptionKind } from '../connection/client-subscriptions.js';
 import type { Session } from '../connection/session.js';
 import { SharedReply } from '../connection/shared-reply.js';
-import type { ExchangeMember, ExchangePort, Message, MessageExchange } from './message-exchange.js';
 import { type Job, PacedQueue } from './paced-queue.js';
 import { TurnEndFlush } from './turn-end-flush.js';
 

@@ -1,7 +1,7 @@
 // What servers do, from the differences between their vitals. Only the monotonic clock of one run
 // counts, so a restart or a wall clock that jumps makes no peak.
 
-import { durationBoundsMs } from '../../client/index.js';
+import { durationBoundsMs } from '../../statistics/index.js';
 import type { ReplicaVitals, Vitals } from '../vitals.js';
 import type { Figures } from './browser/overview.js';
 import type { Told } from './vitals-exchange.js';

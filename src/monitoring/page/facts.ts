@@ -1,8 +1,8 @@
 // One picture of the cluster from its two sources: the status, which the metadata group has only
 // while it has a majority, and what the servers tell of themselves.
 
-import type { HotKey } from '../../client/index.js';
 import type { ClusterStatus, GroupStatus, ServerStatus } from '../../metadata/index.js';
+import type { HotKey } from '../../statistics/index.js';
 import type { ReplicaVitals } from '../vitals.js';
 import { type Heard, sum } from './activity.js';
 

@@ -5,7 +5,7 @@
 
 import type { Timers } from '../../../raft/index.js';
 import type { Reply } from '../../../resp/index.js';
-import type { ExchangeMember } from '../../client/index.js';
+import type { ExchangeMember } from '../../pubsub/index.js';
 import type { Vitals } from '../vitals.js';
 import { figuresOf, lagOf, type Rates, ratesBetween } from './activity.js';
 import type { PastFigures } from './browser/overview.js';

@@ -6,7 +6,7 @@
 
 import type { Timers } from '../../../raft/index.js';
 import type { Reply } from '../../../resp/index.js';
-import type { ExchangeMember, MessageExchange } from '../../client/index.js';
+import type { ExchangeMember, MessageExchange } from '../../pubsub/index.js';
 import type { Vitals } from '../vitals.js';
 
 export interface VitalsSources {

@@ -22,27 +22,43 @@ import {
   roundsApplyVersion,
   transactionKind,
 } from '../../../sqlite-sm/index.js';
-import type { PendingRead, Session, SpreadOf } from '../../client/index.js';
+import type { SpreadOf } from '../../client/index.js';
+import { type ClusterView, crossingGroupOf } from '../../cluster/index.js';
 import {
+  type Caller,
   clusterDownReply,
   crossSlotReply,
+  decodeOwn,
+  frameKind,
+  GroupCommands,
+  type GroupLink,
+  type GroupLinkOptions,
+  otherIdOf,
   type PendingCommand,
+  type PendingRead,
   refusedUnheardReply,
+  slotsOf,
+  unansweredBytesMax,
   unknownElsewhereReply,
   WatchRead,
-} from '../../client/index.js';
-import { crossingGroupOf } from '../../cluster/index.js';
-import { frameKind } from '../frames.js';
-import { GroupCommands, otherIdOf } from '../group-commands.js';
-import { type GroupLink, type GroupLinkOptions, unansweredBytesMax } from '../group-link.js';
-import { decodeOwn, slotsOf } from '../records.js';
-import { type Division, divide, hasWrites } from './division.js';
-import { Placeholders } from './element-moves.js';
+} from '../../link/index.js';
+import {
+  type Division,
+  divide,
+  hasWrites,
+  isKeylessCall,
+  keylessNeedsUpgrade,
+  mustCopy,
+  notKnown,
+  notReached,
+  Placeholders,
+  packRequest,
+  putOff,
+  readAnswer,
+} from '../../transactions/index.js';
 import { type Asked, argumentCountOf, askedBy, type Job, keyCountOf } from './jobs.js';
-import { isKeylessCall, keylessNeedsUpgrade } from './keyless-commands.js';
 import { MomentReads } from './moment-reads.js';
 import { ReadOrder } from './read-order.js';
-import { mustCopy, notKnown, notReached, packRequest, putOff, readAnswer } from './requests.js';
 import { sendParts, watchInGroups } from './separate-parts.js';
 
 /** Stands for the slots of a command when they are in several groups. */
@@ -63,6 +79,7 @@ export interface CrossingOptions
     | 'onRoom'
     | 'onEvent'
   > {
+  readonly view: ClusterView;
   readonly timers: Pick<Timers, 'atTurnEnd' | 'every'>;
   /** The link of all other commands. */
   readonly linkOf: (group: number) => GroupLink;
@@ -81,7 +98,7 @@ export class CrossingCounts {
 
 /** The commands of a client, in their order. */
 interface Lane {
-  readonly session: Session | undefined;
+  readonly session: Caller | undefined;
   jobs: Job[];
 }
 
@@ -122,7 +139,7 @@ export class Crossing {
   readonly #reads: MomentReads;
   /** To the groups that have been the crossing group. */
   readonly #links = new Map<number, GroupCommands>();
-  readonly #lanes = new Map<Session, Lane>();
+  readonly #lanes = new Map<Caller, Lane>();
   /** Lanes that go on at the end of the turn, and at the next tick. */
   #ready: Lane[] = [];
   #resting: Lane[] = [];
@@ -150,12 +167,12 @@ export class Crossing {
   }
 
   /** Whether writes or transactions of the client are not answered. */
-  isBusyWith(session: Session): boolean {
+  isBusyWith(session: Caller): boolean {
     return this.#lanes.size > 0 && this.#lanes.has(session);
   }
 
   /** The client of a recent request. Undefined also when two links have used its number. */
-  sessionOf(number: number): Session | undefined {
+  sessionOf(number: number): Caller | undefined {
     const sessions = [...this.#links.values()].flatMap((link) => link.sessionOf(number) ?? []);
     return sessions.length === 1 ? sessions[0] : undefined;
   }

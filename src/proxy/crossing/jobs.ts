@@ -8,10 +8,9 @@ import {
   type DecodedTransaction,
   transactionKind,
 } from '../../../sqlite-sm/index.js';
-import type { PendingCommand } from '../../client/index.js';
-import { commandOf } from '../records.js';
+import { commandOf, type PendingCommand } from '../../link/index.js';
+import type { CrossingTransaction } from '../../transactions/index.js';
 import { streamPartsOf } from '../stream-parts.js';
-import type { CrossingTransaction } from './division.js';
 
 export interface Job {
   readonly pending: PendingCommand;

@@ -9,10 +9,14 @@ import {
   usedKeys,
   writeKind,
 } from '../../../sqlite-sm/index.js';
-import { type Author, type ReplyTarget, TransactionRead } from '../../client/index.js';
 import type { HeldSlotSet } from '../../cluster/index.js';
-import { FrameError } from '../frames.js';
-import { commandOf } from '../records.js';
+import {
+  type Author,
+  commandOf,
+  FrameError,
+  type ReplyTarget,
+  TransactionRead,
+} from '../../link/index.js';
 
 /** A frame that the rounds answer. */
 export interface RoundCall {

@@ -5,10 +5,13 @@
 // read. When that holds for all groups, all values were there at the moment of asking.
 
 import { isErrorReply, type Reply } from '../../../resp/index.js';
-import { PendingCommand, unknownElsewhereReply } from '../../client/index.js';
-import { frameKind } from '../frames.js';
-import type { GroupLink } from '../group-link.js';
-import { type Division, recordOf } from './division.js';
+import {
+  frameKind,
+  type GroupLink,
+  PendingCommand,
+  unknownElsewhereReply,
+} from '../../link/index.js';
+import { type Division, recordOf } from '../../transactions/index.js';
 import { StandIn } from './stand-in.js';
 
 type MomentAnswer = readonly [appliedIndex: number, lastChange: number, replies: Reply];

@@ -3,6 +3,7 @@
 
 import { slotOf } from '../../../sqlite-sm/index.js';
 import type { Session } from '../../client/index.js';
+import type { Caller } from '../../link/index.js';
 
 /** The unanswered reads over several groups of one client. */
 interface Reading {
@@ -14,16 +15,16 @@ interface Reading {
 }
 
 export class ReadOrder {
-  readonly #readings = new Map<Session, Reading>();
+  readonly #readings = new Map<Caller, Reading>();
 
-  onBegun(session: Session, slots: readonly number[]): void {
+  onBegun(session: Caller, slots: readonly number[]): void {
     const reading = this.#readings.get(session) ?? { count: 0, slots: new Set(), isMixed: false };
     this.#readings.set(session, reading);
     reading.count += 1;
     for (const slot of slots) reading.slots.add(slot);
   }
 
-  onAnswered(session: Session): void {
+  onAnswered(session: Caller): void {
     const reading = this.#readings.get(session)!;
     reading.count -= 1;
     if (reading.count === 0) this.#readings.delete(session);

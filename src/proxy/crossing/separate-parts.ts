@@ -8,11 +8,16 @@ import {
   readKind,
   slotOf,
 } from '../../../sqlite-sm/index.js';
-import type { SpreadOf, WatchedKey } from '../../client/index.js';
-import { PendingCommand, slotNotServedReply, WatchRead } from '../../client/index.js';
-import { frameKind } from '../frames.js';
-import type { GroupLink } from '../group-link.js';
-import { commandOf } from '../records.js';
+import type { SpreadOf } from '../../client/index.js';
+import {
+  commandOf,
+  frameKind,
+  type GroupLink,
+  PendingCommand,
+  slotNotServedReply,
+  type WatchedKey,
+  WatchRead,
+} from '../../link/index.js';
 import { StandIn } from './stand-in.js';
 
 /** The link is open, or opens now. Undefined when no group owns the slot. */

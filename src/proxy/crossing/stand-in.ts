@@ -1,7 +1,7 @@
 // Takes the place of a client for the commands that a proxy makes of one of the client's.
 
 import type { Reply } from '../../../resp/index.js';
-import type { PendingCommand, ReplyTarget, Session } from '../../client/index.js';
+import type { Caller, PendingCommand, ReplyTarget } from '../../link/index.js';
 
 export class StandIn implements ReplyTarget {
   /** The client is flushed, not this object. */
@@ -15,7 +15,7 @@ export class StandIn implements ReplyTarget {
     this.#onReply = onReply;
   }
 
-  get session(): Session {
+  get session(): Caller {
     return this.#client.session;
   }
 

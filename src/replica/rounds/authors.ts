@@ -2,13 +2,9 @@
 // crossing group sends this with each release, and it is never stored: without it, a change counts
 // as another client's, which costs at most an invalidation that NOLOOP would have suppressed.
 
-import { type Author, PendingCommand } from '../../client/index.js';
-import {
-  type CrossingRequest,
-  type Division,
-  hasWrites,
-  type RoundCall,
-} from '../../proxy/index.js';
+import { type Author, PendingCommand } from '../../link/index.js';
+import type { RoundCall } from '../../proxy/index.js';
+import { type CrossingRequest, type Division, hasWrites } from '../../transactions/index.js';
 
 /** By slot. */
 export type Authors = ReadonlyMap<number, Author>;

@@ -6,7 +6,7 @@
 
 import type { Reply } from '../../../resp/index.js';
 import { type PartOutcome, recordBudgetApplyVersion } from '../../../sqlite-sm/index.js';
-import { type Division, type Placeholders, recordOf } from '../../proxy/index.js';
+import { type Division, type Placeholders, recordOf } from '../../transactions/index.js';
 import type { Held, RetryMessage } from './messages.js';
 
 export interface Guessing {

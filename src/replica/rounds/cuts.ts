@@ -9,7 +9,8 @@
 // only `stood` says that a snapshot is part of it.
 
 import { sizeOfCut } from '../../cluster/index.js';
-import { FrameError, type RoundCall } from '../../proxy/index.js';
+import { FrameError } from '../../link/index.js';
+import type { RoundCall } from '../../proxy/index.js';
 import type { CutMessage } from './messages.js';
 import type { RoundLeader } from './round-leader.js';
 import type { RoundLog } from './round-log.js';

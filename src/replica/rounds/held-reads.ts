@@ -9,7 +9,7 @@ import {
   type PendingRead,
   slotsHeldReply,
   TransactionRead,
-} from '../../client/index.js';
+} from '../../link/index.js';
 
 export interface HeldReadsOptions {
   readonly rounds: Pick<RoundWork, 'loans' | 'isHeld'>;

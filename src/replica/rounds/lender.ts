@@ -17,18 +17,16 @@ import {
   roundsApplyVersion,
   type SqliteStateMachine,
 } from '../../../sqlite-sm/index.js';
-import { type CommandVersions, type Room, uncertainReply } from '../../client/index.js';
+import type { CommandVersions, Room } from '../../client/index.js';
 import type { ClusterView } from '../../cluster/index.js';
+import { FrameError, slotsOf, uncertainReply, versionOf } from '../../link/index.js';
+import type { RoundCall } from '../../proxy/index.js';
 import {
-  FrameError,
   isKeylessCall,
   keylessNeedsUpgrade,
-  type RoundCall,
   readTransaction,
   slotsInRanges,
-  slotsOf,
-  versionOf,
-} from '../../proxy/index.js';
+} from '../../transactions/index.js';
 import { type HeldSlots, longMs } from './held-slots.js';
 import {
   type AskedPart,

@@ -23,8 +23,7 @@ import {
   slotCount,
   type Trial,
 } from '../../../sqlite-sm/index.js';
-import type { Author } from '../../client/index.js';
-import { FrameError } from '../../proxy/index.js';
+import { type Author, FrameError } from '../../link/index.js';
 import type { Authors } from './authors.js';
 
 export interface AskedPart {

@@ -14,8 +14,10 @@ import {
   roundsApplyVersion,
   type SqliteStateMachine,
 } from '../../../sqlite-sm/index.js';
-import { type CommandVersions, uncertainReply, unknownElsewhereReply } from '../../client/index.js';
+import type { CommandVersions } from '../../client/index.js';
 import type { ClusterView } from '../../cluster/index.js';
+import { uncertainReply, unknownElsewhereReply } from '../../link/index.js';
+import type { RoundCall } from '../../proxy/index.js';
 import {
   answerFor,
   type CrossingRequest,
@@ -24,9 +26,8 @@ import {
   notReached,
   Placeholders,
   putOff,
-  type RoundCall,
   readRequest,
-} from '../../proxy/index.js';
+} from '../../transactions/index.js';
 import { type Procedure, runProcedure, wait } from '../procedure.js';
 import { type Authors, authorsIn, noAuthors } from './authors.js';
 import { decisionTooLong, fitsLog } from './decision-size.js';

@@ -8,8 +8,12 @@ import {
   type SqliteStateMachine,
   writeKind,
 } from '../../../sqlite-sm/index.js';
-import { type ReplyTarget, Session } from '../../client/index.js';
-import { frameKind, type GroupCommands } from '../../proxy/index.js';
+import {
+  frameKind,
+  type GroupCommands,
+  internalCaller,
+  type ReplyTarget,
+} from '../../link/index.js';
 import { noAuthors, RoundCommand } from './authors.js';
 import { packMessage, type RoundMessage } from './messages.js';
 
@@ -24,10 +28,6 @@ export interface RoundLogOptions {
   /** Sends the answers that are ready. */
   readonly flush: () => void;
 }
-
-const noSession = new Session({
-  ...{ id: 0, address: '', localAddress: '', nowMs: 0, isAuthenticated: true },
-});
 
 export class RoundLog {
   readonly #options: RoundLogOptions;
@@ -70,7 +70,7 @@ export class RoundLog {
   ): void {
     const { log } = this.#options;
     const target: ReplyTarget = {
-      ...{ session: noSession, isClosed: false, isDirty: true, asksAgain: true },
+      ...{ session: internalCaller(), isClosed: false, isDirty: true, asksAgain: true },
       settle: (_pending, reply) => this.atTurnEnd(() => done(reply)),
       destroy: () => this.atTurnEnd(() => done(undefined)),
       flush: () => {},

@@ -21,12 +21,13 @@ import {
   tooMuchContent,
   type Workbench,
 } from '../../../sqlite-sm/index.js';
+import { isGrowing } from '../../link/index.js';
+import type { RoundCall } from '../../proxy/index.js';
 import {
   answerFor,
   type CrossingRequest,
   type Division,
   hasWrites,
-  isGrowing,
   mustCopy,
   notKnown,
   notReached,
@@ -34,10 +35,9 @@ import {
   type Placeholders,
   packAnswer,
   putOff,
-  type RoundCall,
   recordOf,
   recordWithUser,
-} from '../../proxy/index.js';
+} from '../../transactions/index.js';
 import { Corrections } from './corrections.js';
 import type { AskedPart, Held } from './messages.js';
 import { judge } from './verdicts.js';

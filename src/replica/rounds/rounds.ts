@@ -3,9 +3,10 @@
 import type { Chance, Clock, RaftNode, Snapshot, Timers } from '../../../raft/index.js';
 import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
 import type { ClusterView } from '../../cluster/index.js';
+import { type Connect, GroupCommands, otherIdOf } from '../../link/index.js';
 import type { GroupReport, SlotReport } from '../../metadata/index.js';
 import type { ServerOptions } from '../../options/index.js';
-import { type Connect, GroupCommands, otherIdOf, type RoundCall } from '../../proxy/index.js';
+import type { RoundCall } from '../../proxy/index.js';
 import { confirmState } from '../confirmation.js';
 import type { ReplicaGate } from '../replica-gate.js';
 import { CutMember, type CutSnapshots } from './cut-member.js';

@@ -15,7 +15,7 @@ import {
   stepsOfRounds,
   writeKind,
 } from '../../../sqlite-sm/index.js';
-import type { LoanAdministration, LoanList } from '../../client/index.js';
+import type { LoanAdministration, LoanList } from '../../transactions/index.js';
 import type { RoundLog } from './round-log.js';
 
 export interface StrandedLoansOptions {

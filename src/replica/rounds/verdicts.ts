@@ -6,7 +6,7 @@
 
 import type { ErrorReply } from '../../../resp/index.js';
 import { type PartOutcome, slotOf } from '../../../sqlite-sm/index.js';
-import { type Division, hasWrites } from '../../proxy/index.js';
+import { type Division, hasWrites } from '../../transactions/index.js';
 
 export interface Tried {
   readonly parts: Division['parts'];

@@ -1,5 +1,5 @@
 // The frames by which a backup reads a snapshot at another server. Their heads are those of
-// `../../proxy/frames.ts`. A connection is for one snapshot, which is kept until it closes.
+// `../../link/frames.ts`. A connection is for one snapshot, which is kept until it closes.
 //
 //   backup ─▶ server
 //   begin     body: the id of a replica of that server
@@ -12,7 +12,7 @@
 //
 //   waiting   in between, to show that the server is still there
 
-import { frameHeadBytes, writeFrameHead } from '../../proxy/index.js';
+import { frameHeadBytes, writeFrameHead } from '../../link/index.js';
 
 export const snapshotKind = Object.freeze({
   begin: 1,

@@ -1,7 +1,7 @@
 // The side of a backup that reads a snapshot at a server (`snapshot-frames.ts`).
 
 import type { Connection, SnapshotManifest, Timers } from '../../../raft/index.js';
-import { type Frame, FrameError, FrameReader } from '../../proxy/index.js';
+import { type Frame, FrameError, FrameReader, numberedFrames } from '../../link/index.js';
 import { snapshotFrame, snapshotKind, waitingMs } from './snapshot-frames.js';
 
 /** A server that says nothing for this long is gone. */
@@ -17,7 +17,7 @@ interface Asked {
 /** Its errors have the end of a sentence as their message. */
 export class SnapshotLink {
   readonly #connection: Connection;
-  readonly #reader = new FrameReader();
+  readonly #reader = new FrameReader(numberedFrames);
   /** Oldest first. */
   readonly #asked: Asked[] = [];
   #closeReason: string | undefined;

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import type { Connection, Snapshot, Timers } from '../../../raft/index.js';
 import { sizeOfCut } from '../../cluster/index.js';
-import { type Frame, FrameError, FrameReader } from '../../proxy/index.js';
+import { type Frame, FrameError, FrameReader, numberedFrames } from '../../link/index.js';
 import type { SnapshotOffer } from '../../replica/index.js';
 import { pieceBytes, snapshotFrame, snapshotKind, waitingMs } from './snapshot-frames.js';
 
@@ -27,7 +27,7 @@ const manifestName = 'manifest.json';
 export class SnapshotPort {
   readonly #options: SnapshotPortOptions;
   readonly #connection: Connection;
-  readonly #reader = new FrameReader();
+  readonly #reader = new FrameReader(numberedFrames);
   /** Made at the same time, and sent in their order. */
   readonly #answers: Promise<Buffer[]>[] = [];
   #leased: { readonly offer: SnapshotOffer; readonly snapshot: Snapshot } | undefined;

@@ -17,16 +17,10 @@ import {
   writeKind,
 } from '../../../sqlite-sm/index.js';
 import { anyRoom } from '../../../src/client/connection/room.js';
-import { Statistics } from '../../../src/client/statistics/statistics.js';
-import {
-  confirmFrame,
-  frameHeadBytes,
-  frameKind,
-  openFrame,
-  pingFrame,
-  writeFrameHead,
-} from '../../../src/proxy/frames.js';
+import { frameHeadBytes, writeFrameHead } from '../../../src/link/frames.js';
+import { confirmFrame, frameKind, openFrame, pingFrame } from '../../../src/link/messages.js';
 import { ProxyLink } from '../../../src/proxy/proxy-link.js';
+import { Statistics } from '../../../src/statistics/statistics.js';
 import { randomInteger } from '../../faults/seeded-random.js';
 import { mutated, pick, type Random } from '../mutate.js';
 import { waysToCut } from '../pieces.js';

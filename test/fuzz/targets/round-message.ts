@@ -4,7 +4,7 @@
 // that can be sent again and then says the same.
 
 import assert from 'node:assert/strict';
-import { FrameError } from '../../../src/proxy/frames.js';
+import { FrameError } from '../../../src/link/frame-reader.js';
 import {
   packMessage,
   type RoundMessage,

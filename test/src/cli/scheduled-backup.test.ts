@@ -9,7 +9,8 @@ import { encodeManifest } from '../../../raft/snapshot/manifest.js';
 import { takeSlotsArgs } from '../../../sqlite-sm/index.js';
 import { type JobEffects, runBackupJob } from '../../../src/cli/scheduled-backup.js';
 import { lockDirectory } from '../../../src/disk/index.js';
-import { type BackupJob, type Report, workDirectory } from '../../../src/server/index.js';
+import type { BackupJob, Report } from '../../../src/server/backups/job.js';
+import { workDirectory } from '../../../src/server/backups/kept-backups.js';
 import {
   MachineHarness,
   makeDirectory,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { limits, memoryShares } from '../../../src/options/index.js';
+import { memoryShares } from '../../../src/options/index.js';
+import { limits } from '../../../src/options/limits.js';
 import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { Gate } from './scripted-gate.js';
 

@@ -6,11 +6,8 @@ import { answerStranger } from '../../../src/client/commands/client.js';
 import { findServerCommand } from '../../../src/client/commands/index.js';
 import { Session } from '../../../src/client/connection/session.js';
 import type { ClientView, ServerContext } from '../../../src/client/server-context.js';
-import type {
-  ExchangePort,
-  MessageExchange,
-} from '../../../src/client/subscriptions/message-exchange.js';
 import { Subscriptions } from '../../../src/client/subscriptions/subscriptions.js';
+import type { ExchangePort, MessageExchange } from '../../../src/pubsub/message-exchange.js';
 
 /** Brings questions to all other ports at once. */
 class Exchange implements MessageExchange {

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { Session } from '../../../src/client/connection/session.js';
-import { ExecutionTimes } from '../../../src/client/execution-times.js';
-import { LatencyMonitor } from '../../../src/client/statistics/latency-monitor.js';
-import { SlowLog } from '../../../src/client/statistics/slow-log.js';
-import { Statistics } from '../../../src/client/statistics/statistics.js';
+import { ExecutionTimes } from '../../../src/statistics/execution-times.js';
+import { LatencyMonitor } from '../../../src/statistics/latency-monitor.js';
+import { SlowLog } from '../../../src/statistics/slow-log.js';
+import { Statistics } from '../../../src/statistics/statistics.js';
 
 const session = new Session({
   id: 1,

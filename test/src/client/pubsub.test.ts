@@ -6,9 +6,9 @@ import type { Reply } from '../../../resp/index.js';
 import { serverCommands } from '../../../src/client/commands/index.js';
 import type { Session } from '../../../src/client/connection/session.js';
 import { SharedReply } from '../../../src/client/connection/shared-reply.js';
-import { noOtherPorts } from '../../../src/client/subscriptions/message-exchange.js';
 import { Subscriptions } from '../../../src/client/subscriptions/subscriptions.js';
-import { limits } from '../../../src/options/index.js';
+import { limits } from '../../../src/options/limits.js';
+import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
 import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { type Client, Gate } from './scripted-gate.js';
 

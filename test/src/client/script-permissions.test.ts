@@ -10,7 +10,9 @@ import {
   numberedKind,
   writeKind,
 } from '../../../sqlite-sm/index.js';
-import { PendingCommand, ScriptPermissions, Session } from '../../../src/client/index.js';
+import { Session } from '../../../src/client/connection/session.js';
+import { ScriptPermissions } from '../../../src/client/script-permissions.js';
+import { PendingCommand } from '../../../src/link/pending-command.js';
 import { SeededRandom } from '../../sqlite-sm/machine-fixture.js';
 
 const entryBytes = 2000;

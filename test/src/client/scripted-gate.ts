@@ -13,27 +13,27 @@ import { ClientPause } from '../../../src/client/client-pause.js';
 import { commandRights } from '../../../src/client/command-rights.js';
 import { serverCommands } from '../../../src/client/commands/index.js';
 import { Connection, type HoldReason } from '../../../src/client/connection/connection.js';
+import { roomOf } from '../../../src/client/connection/room.js';
+import { Session } from '../../../src/client/connection/session.js';
+import { Dispatcher } from '../../../src/client/dispatcher.js';
+import type { ServerContext } from '../../../src/client/server-context.js';
+import { KeyTracking } from '../../../src/client/subscriptions/key-tracking.js';
+import { Subscriptions } from '../../../src/client/subscriptions/subscriptions.js';
+import { ReplicaRouter } from '../../../src/cluster/route.js';
+import { Topology } from '../../../src/cluster/topology.js';
 import {
   type PendingCommand,
   type PendingRead,
   TransactionRead,
   WatchRead,
-} from '../../../src/client/connection/pending-command.js';
-import { roomOf } from '../../../src/client/connection/room.js';
-import { Session } from '../../../src/client/connection/session.js';
-import { Dispatcher } from '../../../src/client/dispatcher.js';
-import { ExecutionTimes } from '../../../src/client/execution-times.js';
-import type { ServerContext } from '../../../src/client/server-context.js';
-import { AccessLog } from '../../../src/client/statistics/access-log.js';
-import { LatencyMonitor } from '../../../src/client/statistics/latency-monitor.js';
-import { SlowLog } from '../../../src/client/statistics/slow-log.js';
-import { Statistics } from '../../../src/client/statistics/statistics.js';
-import { KeyTracking } from '../../../src/client/subscriptions/key-tracking.js';
-import { noOtherPorts } from '../../../src/client/subscriptions/message-exchange.js';
-import { Subscriptions } from '../../../src/client/subscriptions/subscriptions.js';
-import { ReplicaRouter } from '../../../src/cluster/route.js';
-import { Topology } from '../../../src/cluster/topology.js';
+} from '../../../src/link/pending-command.js';
 import { Settings } from '../../../src/options/settings.js';
+import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
+import { AccessLog } from '../../../src/statistics/access-log.js';
+import { ExecutionTimes } from '../../../src/statistics/execution-times.js';
+import { LatencyMonitor } from '../../../src/statistics/latency-monitor.js';
+import { SlowLog } from '../../../src/statistics/slow-log.js';
+import { Statistics } from '../../../src/statistics/statistics.js';
 import { Users } from '../../../src/users/index.js';
 import { encodeRequest } from '../../interop/resp-connection.js';
 import { MachineHarness } from '../../sqlite-sm/machine-fixture.js';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { commandRights } from '../../../src/client/command-rights.js';
-import type { Session } from '../../../src/client/index.js';
+import type { Session } from '../../../src/client/connection/session.js';
 import { changeUser, KnownUser, newUser } from '../../../src/users/index.js';
 import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { ScriptedProxy } from '../proxy/scripted-groups.js';

@@ -22,13 +22,7 @@ import { MemberAdministration } from '../../../src/client/member-administration.
 import { metricFamilies, metricSections, readPort } from '../../../src/client/metrics/index.js';
 import type { AuditRecord, ServerContext } from '../../../src/client/server-context.js';
 import { SnapshotLeases } from '../../../src/client/snapshot-leases.js';
-import { AccessLog } from '../../../src/client/statistics/access-log.js';
-import { LatencyMonitor } from '../../../src/client/statistics/latency-monitor.js';
-import { RaftStatistics } from '../../../src/client/statistics/raft-statistics.js';
-import { SlowLog } from '../../../src/client/statistics/slow-log.js';
-import { Statistics } from '../../../src/client/statistics/statistics.js';
 import { KeyTracking } from '../../../src/client/subscriptions/key-tracking.js';
-import { noOtherPorts } from '../../../src/client/subscriptions/message-exchange.js';
 import { Subscriptions } from '../../../src/client/subscriptions/subscriptions.js';
 import { ClusterView } from '../../../src/cluster/cluster-view.js';
 import { noTroubles } from '../../../src/cluster/health.js';
@@ -38,6 +32,12 @@ import { Topology } from '../../../src/cluster/topology.js';
 import type { Answer, ClusterRequest } from '../../../src/metadata/requests.js';
 import { Settings } from '../../../src/options/settings.js';
 import { clusterCounts } from '../../../src/proxy/cluster-counts.js';
+import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
+import { AccessLog } from '../../../src/statistics/access-log.js';
+import { LatencyMonitor } from '../../../src/statistics/latency-monitor.js';
+import { RaftStatistics } from '../../../src/statistics/raft-statistics.js';
+import { SlowLog } from '../../../src/statistics/slow-log.js';
+import { Statistics } from '../../../src/statistics/statistics.js';
 import { allSlots } from '../cluster/all-slots.js';
 import { defaultOptions } from '../options/default-options.js';
 

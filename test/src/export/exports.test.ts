@@ -6,7 +6,7 @@ import type { ClusterView, GroupRecord } from '../../../src/cluster/index.js';
 import { Exports } from '../../../src/export/index.js';
 import type { Answer, Question } from '../../../src/export/messages.js';
 import { PartChannel, silentPeriodsMax } from '../../../src/export/part-channel.js';
-import { connectInProcess } from '../../../src/proxy/index.js';
+import { connectInProcess } from '../../../src/link/in-process.js';
 import { SimWorld } from '../../faults/sim-world.js';
 
 /** What a replica does when it is opened: it may refuse, or never say anything. */

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { label, type Reading } from '../../../src/client/metrics/families/family.js';
 import { type MeasuredPort, metricFamilies } from '../../../src/client/metrics/index.js';
-import { durationBoundsMs } from '../../../src/client/statistics/durations.js';
-import { timeBoundsMicroseconds } from '../../../src/client/statistics/time-histogram.js';
 import { Collector } from '../../../src/monitoring/collector.js';
 import { expositionOf } from '../../../src/monitoring/exposition.js';
+import { durationBoundsMs } from '../../../src/statistics/durations.js';
+import { timeBoundsMicroseconds } from '../../../src/statistics/time-histogram.js';
 
 class Port implements MeasuredPort {
   readonly group: number;

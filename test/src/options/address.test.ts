@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { addressText, parseAddress, parseServerAddress } from '../../../src/options/address.js';
+import { parseServerAddress } from '../../../src/cluster/server-address.js';
+import { addressText, parseAddress } from '../../../src/options/address.js';
 
 describe('Addresses', () => {
   it('are host:port', () => {

@@ -4,8 +4,9 @@
 import assert from 'node:assert/strict';
 import type { Connection as PeerConnection } from '../../../raft/effects/effects.js';
 import { commandByteLength, encodeCommand, writeKind } from '../../../sqlite-sm/index.js';
-import { frameHeadBytes, frameKind, openFrame, writeFrameHead } from '../../../src/proxy/frames.js';
-import { connectInProcess } from '../../../src/proxy/in-process.js';
+import { frameHeadBytes, writeFrameHead } from '../../../src/link/frames.js';
+import { connectInProcess } from '../../../src/link/in-process.js';
+import { frameKind, openFrame } from '../../../src/link/messages.js';
 import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { ScriptedProxy } from './scripted-groups.js';
 

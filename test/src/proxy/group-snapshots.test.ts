@@ -2,13 +2,8 @@
 
 import assert from 'node:assert/strict';
 import type { Reply } from '../../../resp/index.js';
-import {
-  frameHeadBytes,
-  frameKind,
-  readReply,
-  replyFrameLength,
-  writeReply,
-} from '../../../src/proxy/frames.js';
+import { frameHeadBytes } from '../../../src/link/frames.js';
+import { frameKind, readReply, replyFrameLength, writeReply } from '../../../src/link/messages.js';
 import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { type PlainClient, ScriptedProxy, type ScriptedSnapshots } from './scripted-groups.js';
 

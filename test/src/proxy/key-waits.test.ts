@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { commandByteLength, encodeCommand, readKind } from '../../../sqlite-sm/index.js';
-import type { GroupLink } from '../../../src/proxy/group-link.js';
+import type { GroupLink } from '../../../src/link/group-link.js';
 import { KeyWaits } from '../../../src/proxy/key-waits.js';
 
 describe('A wait for streams of two groups', () => {

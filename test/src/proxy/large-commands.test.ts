@@ -1,9 +1,9 @@
 // Commands of any size below the limit, and what comes behind them.
 
 import assert from 'node:assert/strict';
-import type { PendingCommand } from '../../../src/client/connection/pending-command.js';
-import { frameKind } from '../../../src/proxy/frames.js';
-import { SentCommands } from '../../../src/proxy/sent-commands.js';
+import { frameKind } from '../../../src/link/messages.js';
+import type { PendingCommand } from '../../../src/link/pending-command.js';
+import { SentCommands } from '../../../src/link/sent-commands.js';
 import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { ScriptedProxy } from './scripted-groups.js';
 

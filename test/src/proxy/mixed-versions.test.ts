@@ -1,7 +1,8 @@
 // During an upgrade a proxy and the leader of a group may speak different versions of their frames.
 
 import assert from 'node:assert/strict';
-import { frameHeadBytes, frameKind, linkVersion } from '../../../src/proxy/frames.js';
+import { frameHeadBytes } from '../../../src/link/frames.js';
+import { frameKind, linkVersion } from '../../../src/link/messages.js';
 import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { ScriptedProxy } from './scripted-groups.js';
 

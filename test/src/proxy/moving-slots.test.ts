@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict';
 import { firstUndividedDatabase, keySlot, type SlotRange } from '../../../sqlite-sm/index.js';
-import type { PendingCommand } from '../../../src/client/connection/pending-command.js';
-import { GroupCommands } from '../../../src/proxy/group-commands.js';
+import { GroupCommands } from '../../../src/link/group-commands.js';
+import type { PendingCommand } from '../../../src/link/pending-command.js';
 import type { InternalCommand } from '../../../src/replica/housekeeping.js';
 import { SlotGate } from '../../../src/replica/slot-gate.js';
 import { SlotMover } from '../../../src/replica/slot-mover.js';

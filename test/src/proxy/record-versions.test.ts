@@ -5,7 +5,7 @@ import {
   undividedApplyVersion,
   writeKind,
 } from '../../../sqlite-sm/index.js';
-import { decodeOwn, versionOf } from '../../../src/proxy/records.js';
+import { decodeOwn, versionOf } from '../../../src/link/records.js';
 
 function versionOfWrite(text: string): number {
   const args = text.split(' ').map((word) => Buffer.from(word));

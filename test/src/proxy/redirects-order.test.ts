@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { commandByteLength, encodeCommand, keySlot, writeKind } from '../../../sqlite-sm/index.js';
+import { frameHeadBytes } from '../../../src/link/frames.js';
+import type { GroupLink } from '../../../src/link/group-link.js';
+import { frameKind } from '../../../src/link/messages.js';
+import type { SentCommand } from '../../../src/link/sent-commands.js';
 import { crossingSlot } from '../../../src/proxy/crossing/crossing.js';
-import { frameHeadBytes, frameKind } from '../../../src/proxy/frames.js';
-import type { GroupLink } from '../../../src/proxy/group-link.js';
 import { Redirects, type RedirectsOptions } from '../../../src/proxy/redirects.js';
-import type { SentCommand } from '../../../src/proxy/sent-commands.js';
 
 function sentCommand(...words: readonly string[]): SentCommand {
   const args = words.map((word) => Buffer.from(word));

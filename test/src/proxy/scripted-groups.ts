@@ -18,34 +18,33 @@ import {
 import { KeyWaiters } from '../../../src/client/blocked/key-waiters.js';
 import type { CommandVersions } from '../../../src/client/command-log.js';
 import { Connection } from '../../../src/client/connection/connection.js';
-import type {
-  PendingCommand,
-  PendingRead,
-} from '../../../src/client/connection/pending-command.js';
 import { type HandingOver, type Room, roomOf } from '../../../src/client/connection/room.js';
 import { Session } from '../../../src/client/connection/session.js';
 import type { Dispatcher } from '../../../src/client/dispatcher.js';
-import { ExecutionTimes } from '../../../src/client/execution-times.js';
 import type { ServerContext } from '../../../src/client/server-context.js';
-import { AccessLog } from '../../../src/client/statistics/access-log.js';
-import { LatencyMonitor } from '../../../src/client/statistics/latency-monitor.js';
-import { SlowLog } from '../../../src/client/statistics/slow-log.js';
-import { Statistics } from '../../../src/client/statistics/statistics.js';
-import type { KeyNews, KeyWatch } from '../../../src/client/subscriptions/key-watch.js';
-import { noOtherPorts } from '../../../src/client/subscriptions/message-exchange.js';
+import type { KeyWatch } from '../../../src/client/subscriptions/key-watch.js';
 import { Subscriptions } from '../../../src/client/subscriptions/subscriptions.js';
 import { ClusterView } from '../../../src/cluster/cluster-view.js';
+import type { KeyNews } from '../../../src/link/key-news.js';
+import type { Connect } from '../../../src/link/leader-view.js';
+import type { PendingCommand, PendingRead } from '../../../src/link/pending-command.js';
 import { Settings } from '../../../src/options/settings.js';
 import { packKeyCounts, packTtls, packUndivided } from '../../../src/proxy/group-keyspaces.js';
-import type { Connect } from '../../../src/proxy/group-link.js';
 import { LinkPort } from '../../../src/proxy/link-port.js';
 import { withoutReplica } from '../../../src/proxy/proxy-context.js';
 import { ProxyGate } from '../../../src/proxy/proxy-gate.js';
 import { ProxyLink } from '../../../src/proxy/proxy-link.js';
+import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
+import { reportSlow, reportTime } from '../../../src/replica/command-times.js';
 import { ConfirmedReads } from '../../../src/replica/confirmed-reads.js';
 import { HeldReads } from '../../../src/replica/rounds/held-reads.js';
 import { HeldSlots } from '../../../src/replica/rounds/held-slots.js';
 import { Rounds } from '../../../src/replica/rounds/rounds.js';
+import { AccessLog } from '../../../src/statistics/access-log.js';
+import { ExecutionTimes } from '../../../src/statistics/execution-times.js';
+import { LatencyMonitor } from '../../../src/statistics/latency-monitor.js';
+import { SlowLog } from '../../../src/statistics/slow-log.js';
+import { Statistics } from '../../../src/statistics/statistics.js';
 import { type Meddle, SimConnection } from '../../faults/sim-connection.js';
 import { SimWorld } from '../../faults/sim-world.js';
 import { encodeRequest } from '../../interop/resp-connection.js';
@@ -306,9 +305,9 @@ class ScriptedReplica {
     const records = taken.map(({ record }) => record);
     this.#group.apply(records, (at, reply) => {
       const { pending } = taken[at]!;
-      if (pending.statistics !== undefined && this.#times.addOf(pending, writeTime)) {
+      if (pending.statistics !== undefined && reportTime(this.#times, pending, writeTime)) {
         const { name } = pending.command!;
-        this.#times.addSlowOf(pending, writeTime, name === 'exec' ? [] : [Buffer.from(name)]);
+        reportSlow(this.#times, pending, writeTime, name === 'exec' ? [] : [Buffer.from(name)]);
       }
       this.#settle(pending, reply);
     });

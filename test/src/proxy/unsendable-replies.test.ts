@@ -4,14 +4,10 @@ import assert from 'node:assert/strict';
 import type { Connection } from '../../../raft/index.js';
 import { type Reply, unpackReply } from '../../../resp/index.js';
 import { commandByteLength, encodeCommand, readKind } from '../../../sqlite-sm/index.js';
-import {
-  FrameReader,
-  frameHeadBytes,
-  frameKind,
-  openFrame,
-  writeFrameHead,
-} from '../../../src/proxy/frames.js';
-import { connectInProcess } from '../../../src/proxy/in-process.js';
+import { FrameReader } from '../../../src/link/frame-reader.js';
+import { frameHeadBytes, numberedFrames, writeFrameHead } from '../../../src/link/frames.js';
+import { connectInProcess } from '../../../src/link/in-process.js';
+import { frameKind, openFrame } from '../../../src/link/messages.js';
 import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { type PlainClient, ScriptedProxy } from './scripted-groups.js';
 
@@ -105,7 +101,7 @@ describe('A proxy that cannot be sent a reply', () => {
       [9, 9],
     );
     assert.equal(long[0]!.buffer, long[1]!.buffer, 'There is a copy');
-    const reader = new FrameReader();
+    const reader = new FrameReader(numberedFrames);
     const replies: string[] = [];
     for (const piece of pieces) {
       reader.feed(piece, ({ body }) => replies.push(String(unpackReply(body))));

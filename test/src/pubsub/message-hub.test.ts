@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict';
 import type { Connection } from '../../../raft/effects/effects.js';
 import type { Reply } from '../../../resp/index.js';
+import type { ServerRecord } from '../../../src/cluster/cluster-map.js';
+import { ClusterView } from '../../../src/cluster/cluster-view.js';
 import type {
   ExchangeMember,
   ExchangePort,
   Message,
-} from '../../../src/client/subscriptions/message-exchange.js';
-import type { ServerRecord } from '../../../src/cluster/cluster-map.js';
-import { ClusterView } from '../../../src/cluster/cluster-view.js';
+} from '../../../src/pubsub/message-exchange.js';
 import { MessageHub } from '../../../src/pubsub/message-hub.js';
 import { SimConnection } from '../../faults/sim-connection.js';
 import { SimWorld } from '../../faults/sim-world.js';

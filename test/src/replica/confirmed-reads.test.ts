@@ -4,12 +4,12 @@ import { keySlot, slotMoveArgs, takeSlotsArgs } from '../../../sqlite-sm/index.j
 import {
   PendingRead,
   type ReplyTarget,
+  WatchedKey,
   WatchRead,
-} from '../../../src/client/connection/pending-command.js';
-import { WatchedKey } from '../../../src/client/connection/watched-keys.js';
-import type { ExecutionTimes } from '../../../src/client/execution-times.js';
-import { Statistics } from '../../../src/client/statistics/statistics.js';
+} from '../../../src/link/pending-command.js';
 import { ConfirmedReads } from '../../../src/replica/confirmed-reads.js';
+import type { ExecutionTimes } from '../../../src/statistics/execution-times.js';
+import { Statistics } from '../../../src/statistics/statistics.js';
 import { encodeBatch, useMachine } from '../../sqlite-sm/machine-fixture.js';
 
 const slotOfA = keySlot(Buffer.from('a'));

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { cutName } from '../../../src/cluster/index.js';
-import type { RoundCall } from '../../../src/proxy/index.js';
+import type { RoundCall } from '../../../src/proxy/crossing/link-rounds.js';
 import { Cuts, cutAnswers, gatheringMsMax, pauseMsMax } from '../../../src/replica/rounds/cuts.js';
 
 const { failed, wait, go, stood } = cutAnswers;

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { RaftNode, Snapshot, SnapshotTaken } from '../../../raft/index.js';
-import { SnapshotLeases } from '../../../src/client/index.js';
+import { SnapshotLeases } from '../../../src/client/snapshot-leases.js';
 import type { KeptSnapshot } from '../../../src/export/index.js';
 import { settleConfirmations } from '../../../src/replica/confirmation.js';
 import { snapshotsForExports } from '../../../src/replica/export-snapshots.js';

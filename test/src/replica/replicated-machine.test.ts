@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict';
-import {
-  PendingCommand,
-  type ReplyTarget,
-} from '../../../src/client/connection/pending-command.js';
-import { ExecutionTimes } from '../../../src/client/execution-times.js';
-import { LatencyMonitor } from '../../../src/client/statistics/latency-monitor.js';
-import { SlowLog } from '../../../src/client/statistics/slow-log.js';
-import { CommandStatistics } from '../../../src/client/statistics/statistics.js';
+import { PendingCommand, type ReplyTarget } from '../../../src/link/pending-command.js';
 import { InternalCommand } from '../../../src/replica/housekeeping.js';
 import { ReplicatedMachine } from '../../../src/replica/replicated-machine.js';
+import { ExecutionTimes } from '../../../src/statistics/execution-times.js';
+import { LatencyMonitor } from '../../../src/statistics/latency-monitor.js';
+import { SlowLog } from '../../../src/statistics/slow-log.js';
+import { CommandStatistics } from '../../../src/statistics/statistics.js';
 import {
   encodeBatch,
   encodeTransactionRecord,

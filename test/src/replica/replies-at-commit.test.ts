@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { okReply, type Reply } from '../../../resp/index.js';
-import type { PendingCommand } from '../../../src/client/connection/pending-command.js';
-import { ExecutionTimes } from '../../../src/client/execution-times.js';
-import { LatencyMonitor } from '../../../src/client/statistics/latency-monitor.js';
+import type { PendingCommand } from '../../../src/link/pending-command.js';
 import { ReplicatedMachine } from '../../../src/replica/replicated-machine.js';
+import { ExecutionTimes } from '../../../src/statistics/execution-times.js';
+import { LatencyMonitor } from '../../../src/statistics/latency-monitor.js';
 import { encodeBatch, removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { type Client, Gate } from '../client/scripted-gate.js';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ErrorReply } from '../../../resp/index.js';
-import { PendingCommand, type ReplyTarget } from '../../../src/client/index.js';
+import { PendingCommand, type ReplyTarget } from '../../../src/link/pending-command.js';
 import { Replies, type RepliesOptions } from '../../../src/replica/replies.js';
 import { defaultOptions } from '../options/default-options.js';
 

@@ -8,10 +8,11 @@ import os from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { nodeNetwork } from '../../../raft/effects/nodejs-network.js';
-import { noOtherPorts } from '../../../src/client/subscriptions/message-exchange.js';
 import type { ClusterMap, GroupMember } from '../../../src/cluster/cluster-map.js';
 import { noTroubles } from '../../../src/cluster/health.js';
-import type { Logger, ReplicaConfig } from '../../../src/replica/index.js';
+import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
+import type { ReplicaConfig } from '../../../src/replica/replica-config.js';
+import type { Logger } from '../../../src/replica/replica-state.js';
 import { HostedReplicas } from '../../../src/server/hosted-replicas.js';
 import {
   type Identity,

@@ -4,9 +4,8 @@
 // executed, because its time is known there, and boards divide the one by the other. An error
 // counts where the client gets it.
 
+import { type CommandStatistics, timeBoundsMicroseconds } from '../../../statistics/index.js';
 import type { ServerContext } from '../../server-context.js';
-import type { CommandStatistics } from '../../statistics/statistics.js';
-import { timeBoundsMicroseconds } from '../../statistics/time-histogram.js';
 import { type Buckets, type Family, label, type Sample } from './family.js';
 
 /** The names come from the tables of commands, so their number is limited. */

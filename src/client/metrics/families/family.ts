@@ -3,8 +3,8 @@
 // A server has a proxy and up to 99 replicas, and `/metrics` shows it as one instance. `from` says
 // which of them are read. It is chosen so that the sum over all servers counts nothing twice.
 
+import { type Durations, durationBoundsMs } from '../../../statistics/index.js';
 import type { ServerContext } from '../../server-context.js';
-import { type Durations, durationBoundsMs } from '../../statistics/durations.js';
 import type { Metric } from '../metric.js';
 import { metricSections } from '../sections.js';
 

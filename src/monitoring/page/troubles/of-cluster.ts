@@ -1,7 +1,7 @@
 // What is wrong with the cluster as a whole, with its groups, and with what its clients do.
 
-import type { HotKey } from '../../../client/index.js';
 import { toleranceText } from '../../../cluster/index.js';
+import type { HotKey } from '../../../statistics/index.js';
 import type { Trouble } from '../browser/overview.js';
 import type { Facts, GroupFacts } from '../facts.js';
 import { counted, countText, listed, percentText, subject, visibleText } from '../wording.js';

@@ -9,8 +9,8 @@ import { BlockedPops } from '../../../../src/client/blocked/blocked-pops.js';
 import type { BlockedPopsOptions } from '../../../../src/client/blocked/key-queue.js';
 import { allVersions } from '../../../../src/client/command-log.js';
 import { Connection, type ConnectionOwner } from '../../../../src/client/connection/connection.js';
-import { PendingCommand } from '../../../../src/client/connection/pending-command.js';
 import { Session } from '../../../../src/client/connection/session.js';
+import { PendingCommand } from '../../../../src/link/pending-command.js';
 import { SimWorld } from '../../../faults/sim-world.js';
 import { FakeSocket } from '../scripted-gate.js';
 

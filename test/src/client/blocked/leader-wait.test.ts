@@ -3,7 +3,7 @@ import { BlockedClients } from '../../../../src/client/blocked/blocked-clients.j
 import type { BlockedPopsOptions } from '../../../../src/client/blocked/key-queue.js';
 import { againMs, LeaderWait } from '../../../../src/client/blocked/leader-wait.js';
 import type { Connection } from '../../../../src/client/connection/connection.js';
-import type { PendingCommand } from '../../../../src/client/connection/pending-command.js';
+import type { PendingCommand } from '../../../../src/link/pending-command.js';
 import { SimWorld } from '../../../faults/sim-world.js';
 
 describe('A blocked client whose slot is not served', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { KeyWaiter } from '../../../../src/client/blocked/key-wait.js';
 import { StreamWaiters } from '../../../../src/client/blocked/stream-waiters.js';
+import type { KeyWaiter } from '../../../../src/link/key-wait.js';
 
 class Fixture {
   readonly called: string[] = [];

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { okReply, type Reply } from '../../../../resp/index.js';
-import { PendingCommand } from '../../../../src/client/connection/pending-command.js';
+import { PendingCommand } from '../../../../src/link/pending-command.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 import { type Client, Gate } from '../scripted-gate.js';
 

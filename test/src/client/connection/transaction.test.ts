@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { errorReply } from '../../../../resp/index.js';
-import { clusterDownReply, uncertainReply } from '../../../../src/client/error-replies.js';
-import { limits } from '../../../../src/options/options.js';
+import { clusterDownReply, uncertainReply } from '../../../../src/link/error-replies.js';
+import { limits } from '../../../../src/options/limits.js';
 import { encodeRequest } from '../../../interop/resp-connection.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 import { type Client, Gate, ids } from '../scripted-gate.js';

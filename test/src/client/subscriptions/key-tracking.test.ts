@@ -5,13 +5,10 @@ import { BasicClientSideCache } from 'redis';
 import { encodeReply, type Reply } from '../../../../resp/index.js';
 import { ClientSubscriptions } from '../../../../src/client/connection/client-subscriptions.js';
 import { ClientTracking } from '../../../../src/client/connection/client-tracking.js';
-import type {
-  PendingCommand,
-  ReplyTarget,
-} from '../../../../src/client/connection/pending-command.js';
 import { Session } from '../../../../src/client/connection/session.js';
 import { KeyTracking } from '../../../../src/client/subscriptions/key-tracking.js';
 import { TurnEndFlush } from '../../../../src/client/subscriptions/turn-end-flush.js';
+import type { PendingCommand, ReplyTarget } from '../../../../src/link/pending-command.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 import { Gate } from '../scripted-gate.js';
 
@@ -71,7 +68,7 @@ describe('Clients that keep what they read', () => {
   }
 
   function read(session: Session, names: string[], isUntold = false, reply: Reply = null): void {
-    const connection = { session } as ReplyTarget;
+    const connection = { session } as unknown as ReplyTarget;
     tracking.onRead(
       { connection, tracked: { names, isUntold } } as Partial<PendingCommand> as PendingCommand,
       reply,

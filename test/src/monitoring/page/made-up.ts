@@ -1,6 +1,5 @@
 // Statuses and vitals of clusters in which all is well, for tests to spoil.
 
-import { durationBoundsMs } from '../../../../src/client/index.js';
 import { slotsOf } from '../../../../src/cluster/index.js';
 import type { ClusterStatus, GroupStatus } from '../../../../src/metadata/index.js';
 import type { Heard } from '../../../../src/monitoring/page/activity.js';
@@ -8,6 +7,7 @@ import type { Overview } from '../../../../src/monitoring/page/browser/overview.
 import { factsOf } from '../../../../src/monitoring/page/facts.js';
 import { overviewOf } from '../../../../src/monitoring/page/overview.js';
 import type { ReplicaVitals, Vitals } from '../../../../src/monitoring/vitals.js';
+import { durationBoundsMs } from '../../../../src/statistics/durations.js';
 
 export const GiB = 1024 ** 3;
 

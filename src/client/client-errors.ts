@@ -1,0 +1,34 @@
+// Errors that only a frontend gives. Those that groups give too are in `src/link/error-replies.ts`.
+
+import { errorReply, type Reply } from '../../resp/index.js';
+import { limits } from '../options/index.js';
+
+export const notAuthenticated = errorReply('NOAUTH Authentication required.');
+export const userIsGoneReply = errorReply('NOPERM The user of this connection was removed');
+export const notInMultiReply = errorReply('ERR Command not allowed inside a transaction');
+/** From a replica that waits to be added, or was removed. */
+export const notMemberReply = errorReply(
+  'CLUSTERDOWN This server is not a member of its cluster: ' +
+    'ask another one. `holt cluster status` shows who takes part',
+);
+export const saveInProgressReply = errorReply('ERR Background save already in progress');
+export const keyTooLong = errorReply(
+  `ERR key is longer than the limit of ${limits.keyBytesMax} bytes`,
+);
+
+/** What the user may do would be longer than the rest of the log. */
+export const tooManyRulesReply = errorReply(
+  'ERR this user has too many rules to run scripts: use fewer selectors, or fewer patterns',
+);
+
+/** Redis' text, with up to 128 bytes of the name and of all arguments together. */
+export function unknownCommand(args: readonly Buffer[]): Reply {
+  const textMax = 128;
+  const name = args[0]!.toString('utf8', 0, textMax);
+  let preview = '';
+  for (const arg of args.slice(1)) {
+    if (preview.length >= textMax) break;
+    preview += `'${arg.toString('utf8', 0, textMax - preview.length)}' `;
+  }
+  return errorReply(`ERR unknown command '${name}', with args beginning with: ${preview}`);
+}

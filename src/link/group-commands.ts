@@ -1,0 +1,121 @@
+// A link to a group for what no client has sent as it is: the steps by which slots move there, and
+// rounds. They go the way of a proxy's commands, so the leader is found, and each command takes
+// effect at most once.
+
+import type { Timers } from '../../raft/index.js';
+import type { Reply } from '../../resp/index.js';
+import { commandByteLength, encodeCommand, writeKind } from '../../sqlite-sm/index.js';
+import { uncertainReply } from './error-replies.js';
+import { GroupLink, type GroupLinkOptions, linkTickMs } from './group-link.js';
+import { frameKind } from './messages.js';
+import {
+  type Caller,
+  internalCaller,
+  PendingCommand,
+  type ReplyTarget,
+} from './pending-command.js';
+
+/** `incarnation` is another one for each object. */
+export interface GroupCommandsOptions
+  extends Pick<
+    GroupLinkOptions,
+    'group' | 'view' | 'connect' | 'incarnation' | 'server' | 'monotonicMs' | 'settings' | 'onEvent'
+  > {
+  readonly timers: Pick<Timers, 'atTurnEnd' | 'every'>;
+  readonly onAnswers?: () => void;
+  readonly onOpen?: () => void;
+}
+
+/** A group keeps one link for each id. This one is for the second link of a server or replica. */
+export function otherIdOf(id: Buffer): Buffer {
+  return Buffer.from(id.map((byte, at) => (at === 0 ? ~byte : byte)));
+}
+
+export class GroupCommands {
+  readonly #link: GroupLink;
+  readonly #callbacks = new Map<PendingCommand, (reply: Reply) => void>();
+  readonly #cancelTicks: () => void;
+
+  constructor(options: GroupCommandsOptions) {
+    let linkNumber = 0;
+    this.#link = new GroupLink({
+      ...options,
+      nextLinkNumber: () => {
+        linkNumber += 1;
+        return linkNumber;
+      },
+      isPaused: () => false,
+      wantsNews: () => false,
+      wantsMisses: () => false,
+      onNews: ignore,
+      onNewsLost: ignore,
+      settle: (pending, reply) => this.#answer(pending, reply),
+      onAnswers: options.onAnswers ?? ignore,
+      onOpen: options.onOpen ?? ignore,
+      onRoom: ignore,
+      onCall: ignore,
+      onNotOwner: (_link, { pending }) => this.#answer(pending, null),
+      isBehindRedirected: () => false,
+    });
+    this.#cancelTicks = options.timers.every(linkTickMs, () => this.#link.tick());
+  }
+
+  /** `done` is called once. UNCERTAIN: the command may have taken effect. */
+  send(args: readonly Buffer[], done: (reply: Reply) => void): void {
+    const record = Buffer.allocUnsafe(commandByteLength(args));
+    encodeCommand(record, 0, writeKind, 0, args);
+    this.call(frameKind.command, record, done);
+  }
+
+  get isOpen(): boolean {
+    return this.#link.isOpen;
+  }
+
+  /** As in `GroupLink`. */
+  knows(version: number): boolean {
+    return this.#link.knows(version);
+  }
+
+  wake(): void {
+    this.#link.wake();
+  }
+
+  /** The client of a recent `call`. */
+  sessionOf(number: number): Caller | undefined {
+    return this.#link.sessionOf(number);
+  }
+
+  /** As `send`, for a frame of any kind that is answered. `session`: the client that it is for. */
+  call(kind: number, body: Buffer, done: (reply: Reply) => void, session?: Caller): void {
+    const refusal = this.#link.isOpen ? this.#link.refusalOf(body, kind) : undefined;
+    if (refusal !== undefined) return done(refusal);
+    const pending = new PendingCommand(session?.tracking ? { ...noClient, session } : noClient);
+    this.#callbacks.set(pending, done);
+    this.#link.wake();
+    this.#link.send(kind, body, pending);
+  }
+
+  stop(): void {
+    this.#cancelTicks();
+    this.#link.stop();
+    for (const pending of [...this.#callbacks.keys()]) this.#answer(pending, uncertainReply);
+  }
+
+  #answer(pending: PendingCommand, reply: Reply): void {
+    const done = this.#callbacks.get(pending);
+    this.#callbacks.delete(pending);
+    done?.(reply);
+  }
+}
+
+function ignore(): void {}
+
+/** Stands for the client of a command that has none. */
+const noClient: ReplyTarget = {
+  session: internalCaller(),
+  isClosed: false,
+  isDirty: false,
+  settle: ignore,
+  flush: ignore,
+  destroy: ignore,
+};

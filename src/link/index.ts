@@ -1,0 +1,85 @@
+// Links between frontends and groups: framing, messages and transports. See README.md.
+
+export {
+  clusterDownReply,
+  crossSlotReply,
+  diskLowReply,
+  handingOverReply,
+  heldReply,
+  limitedUserReply,
+  maxmemoryReply,
+  memoryFullReply,
+  movedReply,
+  refusedUnheardReply,
+  slotNotServedReply,
+  slotsHeldReply,
+  uncertainReply,
+  unknownElsewhereReply,
+  voterMemoryFullReply,
+} from './error-replies.js';
+export { FrameError, type FrameLayout, FrameReader, readJson } from './frame-reader.js';
+export {
+  encodeFrame,
+  type Frame,
+  frameBytesMax,
+  frameHeadBytes,
+  numberedFrames,
+  writeFrameHead,
+} from './frames.js';
+export { GroupCommands, otherIdOf } from './group-commands.js';
+export { GroupLink, type GroupLinkOptions, linkTickMs, unansweredBytesMax } from './group-link.js';
+export { connectInProcess, type LinkConnection } from './in-process.js';
+export { type Author, type KeyNews, newsOf, newsOfMiss } from './key-news.js';
+export type { KeyWait, KeyWaiter } from './key-wait.js';
+export type { Connect } from './leader-view.js';
+export { LinkOutput } from './link-output.js';
+export {
+  callFrame,
+  crossingDetail,
+  frameKind,
+  newsFrame,
+  noTouchDetail,
+  notLeaderFrame,
+  notOwnerFrame,
+  type OpenBody,
+  openedFrame,
+  otherVersionFrame,
+  pongFrame,
+  readOpen,
+  readPing,
+  replyFrameLength,
+  type SlotOwners,
+  savingDetail,
+  scriptsFrame,
+  trackingDetail,
+} from './messages.js';
+export { ParkedReads } from './parked-reads.js';
+export {
+  type Caller,
+  internalCaller,
+  noArguments,
+  PendingCommand,
+  PendingRead,
+  type ReplyTarget,
+  type ScriptActions,
+  type ScriptListener,
+  type TrackedKeys,
+  TransactionRead,
+  WatchedKey,
+  WatchRead,
+} from './pending-command.js';
+export {
+  commandOf,
+  concernsAllKeys,
+  decodeOwn,
+  hasScripts,
+  isAboutAllKeys,
+  isGrowing,
+  isKeyless,
+  isOfKeyspace,
+  looksAtAllKeys,
+  slotsOf,
+  unknownReply,
+  versionOf,
+} from './records.js';
+export type { SentCommand } from './sent-commands.js';

@@ -1,0 +1,32 @@
+// Key changes, as a group reports them to frontends.
+
+import { type ExecutedCommand, type KeyEvent, keyEventsOf } from '../../sqlite-sm/index.js';
+
+/** A request to the crossing group: the server whose proxy sent it, and its number there. */
+export interface Author {
+  readonly server: Buffer;
+  readonly number: number;
+}
+
+/** The changes of keys by an applied command or transaction. */
+export interface KeyNews {
+  /** The keys that it changed, as latin1. */
+  readonly names: readonly string[] | 'all';
+  readonly events: readonly KeyEvent[];
+  /** For changes of a round, when their client tracks keys. */
+  readonly author?: Author;
+  /** At a proxy, with `all`: the group that was flushed. */
+  readonly group?: number;
+}
+
+export function newsOf(executed: ExecutedCommand): KeyNews {
+  const { changes } = executed;
+  const names = changes === 'all' ? changes : changes.map(({ name }) => name.toString('latin1'));
+  return { names, events: keyEventsOf(executed) };
+}
+
+/** A command has looked for a value that is not there. */
+export function newsOfMiss(database: number, name: Buffer): KeyNews {
+  const event = { eventClass: 'm', event: 'keymiss', database, name: Buffer.from(name) } as const;
+  return { names: [], events: [event] };
+}

@@ -1,0 +1,124 @@
+// What the leader of a group sends on the link of a proxy. It gathers during a turn, and leaves in
+// this order: other frames, then replies and news in the order in which they came about.
+
+import type { Reply } from '../../resp/index.js';
+import type { LinkConnection } from './in-process.js';
+import { longReplyFrame, writeReply } from './messages.js';
+
+/** Replies are written into buffers of about this size. */
+const replyBufferBytes = 1024 * 1024;
+/** A reply with so long a frame is not copied into one, and passed without one within a process. */
+const longReplyBytesMin = 64 * 1024;
+
+interface NumberedReply {
+  readonly number: number;
+  readonly reply: Reply;
+  /** The length of the reply's frame. */
+  readonly byteLength: number;
+}
+
+/** News is a finished frame. */
+type ReplyOrNews = NumberedReply | Buffer;
+
+export class LinkOutput {
+  /** Bytes that are written, and that the connection has not sent yet. */
+  unsentBytes = 0;
+  readonly #connection: LinkConnection;
+  readonly #onSent: () => void;
+  #frames: Buffer[] = [];
+  #replies: ReplyOrNews[] = [];
+
+  constructor(connection: LinkConnection, onSent: () => void) {
+    this.#connection = connection;
+    this.#onSent = onSent;
+  }
+
+  addFrame(frame: Buffer): void {
+    this.#frames.push(frame);
+  }
+
+  /** `byteLength`: of `replyFrameLength`. */
+  addReply(number: number, reply: Reply, byteLength: number): void {
+    this.#replies.push({ number, reply, byteLength });
+  }
+
+  /**
+   * Changes of keys. They follow the replies of reads that have not seen them. `before`: the number
+   * of the command that has made them, if its reply has to follow them.
+   */
+  addNews(frame: Buffer, before?: number): void {
+    const last = this.#replies.at(-1);
+    const isAhead = last !== undefined && 'reply' in last && last.number === before;
+    if (isAhead) this.#replies.splice(-1, 0, frame);
+    else this.#replies.push(frame);
+  }
+
+  /** The link has ended. */
+  drop(): void {
+    this.#replies = [];
+  }
+
+  flush(): void {
+    const frames = this.#frames;
+    this.#frames = [];
+    if (this.#replies.length > 0) this.#takeReplies(frames);
+    this.#send(frames);
+  }
+
+  #send(frames: readonly Buffer[]): void {
+    if (frames.length === 0) return;
+    let byteLength = 0;
+    for (const frame of frames) byteLength += frame.length;
+    this.unsentBytes += byteLength;
+    this.#connection.write(frames, () => {
+      this.unsentBytes -= byteLength;
+      this.#onSent();
+    });
+  }
+
+  #takeReplies(frames: Buffer[]): void {
+    const replies = this.#replies;
+    this.#replies = [];
+    let short: ReplyOrNews[] = [];
+    let shortBytes = 0;
+    const writeShort = (): void => {
+      if (shortBytes > 0) frames.push(written(short, shortBytes));
+      short = [];
+      shortBytes = 0;
+    };
+    for (const each of replies) {
+      const { byteLength } = each;
+      if (byteLength < longReplyBytesMin) {
+        short.push(each);
+        shortBytes += byteLength;
+        if (shortBytes >= replyBufferBytes) writeShort();
+        continue;
+      }
+      writeShort();
+      if (!('reply' in each)) {
+        frames.push(each);
+        continue;
+      }
+      const { number, reply } = each;
+      if (this.#connection.passReply === undefined) {
+        for (const piece of longReplyFrame(number, reply, byteLength)) frames.push(piece);
+      } else {
+        // Whatever comes before it arrives before it.
+        this.#send(frames.splice(0));
+        this.#connection.passReply(number, reply);
+      }
+    }
+    writeShort();
+  }
+}
+
+/** The memory is not used again, because within a process the bytes are not copied. */
+function written(replies: readonly ReplyOrNews[], byteLength: number): Buffer {
+  const bytes = Buffer.allocUnsafeSlow(byteLength);
+  let offset = 0;
+  for (const each of replies) {
+    if ('reply' in each) offset = writeReply(bytes, offset, each.number, each.reply);
+    else offset += each.copy(bytes, offset);
+  }
+  return bytes;
+}

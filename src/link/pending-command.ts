@@ -1,0 +1,220 @@
+// Commands whose replies are not known yet, and who receives the replies.
+//
+//   PendingCommand        in an entry, or waiting for a condition
+//   └ PendingRead         answered from the state, when the leader has confirmed it
+//     ├ WatchRead         WATCH: reads the versions of keys
+//     └ TransactionRead   EXEC at a follower: reads several keys without interruption
+//
+// One is created per command, so they are kept small.
+
+import type { Reply } from '../../resp/index.js';
+import {
+  commandSlots,
+  findCommand,
+  type Refusal,
+  slotOf,
+  type WatchedVersion,
+} from '../../sqlite-sm/index.js';
+import type { CommandStatistics, Executed } from '../statistics/index.js';
+
+/** The actions of a command's scripts, as far as somebody wants to know them. */
+export interface ScriptActions {
+  /** The keys that they have read, as latin1. */
+  readonly reads: readonly string[];
+  /** The commands that they have called, for MONITOR. */
+  readonly calls: readonly { readonly database: number; readonly args: readonly Buffer[] }[];
+  /** What they may not do, because their user may not: the first of it, for ACL LOG. */
+  readonly refusals: readonly Refusal[];
+}
+
+/** Hears what scripts do. Groups collect it only while a callback is set. */
+export interface ScriptListener {
+  onScriptCall?: ((database: number, args: readonly Buffer[]) => void) | undefined;
+  /** The scripts of a client lacked a permission. */
+  onRefusals?: ((caller: Caller, refusals: readonly Refusal[]) => void) | undefined;
+}
+
+/** All that links and groups know about the sender of a request. */
+export interface Caller {
+  /** For the slow log. */
+  readonly address: string;
+  readonly name: string;
+  /** CLIENT NO-TOUCH. */
+  readonly isNoTouch: boolean;
+  /** Defined while CLIENT TRACKING is on. */
+  readonly tracking: object | undefined;
+  /** The group sets it to the log index of the last write that it has answered. */
+  lastWriteIndex: number;
+}
+
+/** For requests that a server sends itself. */
+export function internalCaller(address = ''): Caller {
+  return { address, name: '', isNoTouch: false, tracking: undefined, lastWriteIndex: 0 };
+}
+
+/** The keys of a read of a tracking client. The parts of a command share this object. */
+export interface TrackedKeys {
+  /** As latin1. */
+  names: readonly string[];
+  /** Changes of these keys are not told here, so the client must not keep them at all. */
+  isUntold: boolean;
+}
+
+export class WatchedKey implements WatchedVersion {
+  readonly db: number;
+  /** A copy, so that the received chunk can be freed. */
+  readonly name: Buffer;
+  /** -1 until it has been read. */
+  version = -1;
+
+  constructor(db: number, name: Uint8Array) {
+    this.db = db;
+    this.name = Buffer.from(name);
+  }
+}
+
+/** Receives replies: a client, or a proxy that asks for many clients. */
+export interface ReplyTarget {
+  readonly session: Caller;
+  /** Replies are not received any more. */
+  readonly isClosed: boolean;
+  /** Omitted: it always has room for replies. */
+  readonly flow?: ReadFlow;
+  /** It only sends replies on, so a `BulksReply` will do. */
+  readonly takesBulks?: true;
+  /** All its commands are answered, and short bulk replies were copied when they were encoded. */
+  readonly keepsNoReply?: boolean;
+  /** Commands run while it is answered. */
+  readonly hasOpenTransaction?: boolean;
+  /**
+   * It finds the next leader by itself, and repeats there what was not answered when its connection
+   * ended.
+   */
+  readonly asksAgain?: true;
+  /** It gets the replies to parts of a client's command, which is answered separately. */
+  readonly takesParts?: true;
+  isDirty: boolean;
+  /** The caller makes sure that `flush` follows. */
+  settle(pending: PendingCommand, reply: Reply): void;
+  /** Sends all replies in one write. */
+  flush(): void;
+  /** Closes the connection at once, with replies outstanding. */
+  destroy(): void;
+  /**
+   * Asked before a read is answered, once slots of the group have moved. Returns true when it is
+   * not to be answered here, because it was sent back.
+   */
+  takeBack?(read: PendingRead, isOwned: boolean): boolean;
+  /** The command was executed. Returns whether `onSlow` should follow. */
+  onExecuted?(pending: PendingCommand, microseconds: number): boolean;
+  /** The command, about to be answered, has run scripts. Omitted: only `tracked` wants to know. */
+  onScripts?(pending: PendingCommand, done: ScriptActions): void;
+  /** `at`: seconds since the epoch. */
+  onSlow?(pending: PendingCommand, microseconds: number, args: readonly Buffer[], at: number): void;
+}
+
+/** Holds reads back while their replies would only pile up: see `ParkedReads`. */
+export interface ReadFlow {
+  /** False when earlier replies were not taken yet; a read is then to be parked. */
+  readonly hasRoom: boolean;
+  park(read: PendingRead): void;
+}
+
+export class PendingCommand {
+  readonly connection: ReplyTarget;
+  readonly database: number;
+  /** The slot of its keys, in case it has to be redirected. */
+  readonly slot: number;
+  /**
+   * Reads that are in an entry, because they follow a write of their connection or are in a
+   * transaction.
+   */
+  loggedReads = 0;
+  /** The statistics that get its execution time; undefined when it is not measured. */
+  command: Executed | undefined = undefined;
+  statistics: CommandStatistics | undefined = undefined;
+  /** Called when it is answered, if it is in the sample of `RequestTimes`. */
+  onAnswered: (() => void) | undefined = undefined;
+  /** It may change data. */
+  isWrite = false;
+  /** The client requested no reply. */
+  isSilent = false;
+  /** Its reply is OK as soon as its entry is committed. */
+  repliesAtCommit = false;
+  /** It does not count as a use of its keys: CLIENT NO-TOUCH. */
+  isNoTouch: boolean;
+  /** It reads these keys, and its client wants to be told when they change. */
+  tracked: TrackedKeys | undefined = undefined;
+  /** For an EXEC with server commands, which the frontend runs when it gets the reply. */
+  transaction: object | undefined = undefined;
+  isSettled = false;
+  reply: Reply = null;
+
+  constructor(connection: ReplyTarget, database = 0, slot = 0) {
+    this.connection = connection;
+    this.database = database;
+    this.slot = slot;
+    this.isNoTouch = connection.session.isNoTouch;
+  }
+}
+
+export class PendingRead extends PendingCommand {
+  /** Views of the received bytes. */
+  readonly args: readonly Buffer[];
+  /** Whether this group owns the slot is only known when the read can run. */
+  isSlotOpen = false;
+  /** The leader's clock when the read was confirmed, in milliseconds since the epoch. */
+  clockMs = 0;
+  /** Microseconds that were already spent on it, when it is executed in several steps. */
+  microseconds = 0;
+  /** What its script may do (`encodePermissions`). Undefined: everything, or it runs none. */
+  permissions: Buffer | undefined = undefined;
+
+  constructor(connection: ReplyTarget, database: number, slot: number, args: readonly Buffer[]) {
+    super(connection, database, slot);
+    this.args = args;
+  }
+
+  /** The group has to own these when it answers. */
+  get neededSlots(): readonly number[] {
+    return commandSlots(findCommand(this.args[0]!)!, this.database, this.args);
+  }
+}
+
+export class WatchRead extends PendingRead {
+  /** They get their versions from the read. */
+  readonly watched: readonly WatchedKey[];
+
+  constructor(
+    connection: ReplyTarget,
+    database: number,
+    slot: number,
+    args: readonly Buffer[],
+    watched: readonly WatchedKey[],
+  ) {
+    super(connection, database, slot, args);
+    this.watched = watched;
+  }
+
+  override get neededSlots(): readonly number[] {
+    return this.watched.map(({ db, name }) => slotOf(db, name));
+  }
+}
+
+export class TransactionRead extends PendingRead {
+  /** The transaction, as in an entry. */
+  readonly record: Buffer;
+  /** As in `Transaction`. */
+  looksAtAllKeys = false;
+
+  constructor(connection: ReplyTarget, database: number, slot: number, record: Buffer) {
+    super(connection, database, slot, noArguments);
+    this.record = record;
+  }
+
+  override get neededSlots(): readonly number[] {
+    return [this.slot];
+  }
+}
+
+export const noArguments: readonly Buffer[] = [];

@@ -1,0 +1,116 @@
+// Records of commands, as frames carry them and entries hold them.
+
+import { releasedPayloadBytesMax } from '../../raft/index.js';
+import type { ErrorReply } from '../../resp/index.js';
+import {
+  type Command,
+  commandKeys,
+  commandSlots,
+  correctedApplyVersion,
+  type DecodedCommand,
+  type DecodedTransaction,
+  decodeRecord,
+  findCommand,
+  findSlotMoveCommand,
+  findSubcommand,
+  keyInOtherDatabase,
+  needsRoom,
+  numberedByteLength,
+  numberedKind,
+  readKind,
+  slotOf,
+  transactionKind,
+  usersApplyVersion,
+  versionOfCommand,
+} from '../../sqlite-sm/index.js';
+import { limitedUserReply, unknownElsewhereReply } from './error-replies.js';
+import { FrameError } from './frame-reader.js';
+
+/** Throws unless a client may send the command, or a group whose slots move here. */
+export function commandOf({ args, kind }: Pick<DecodedCommand, 'args' | 'kind'>): Command {
+  const command = findCommand(args[0]!) ?? findSlotMoveCommand(args[0]!);
+  if (command === undefined) throw new FrameError('it sends an unknown command');
+  if (command.isWrite === (kind === readKind)) throw new FrameError('a record is of another kind');
+  return command;
+}
+
+/** Followers of release 0.1.0 take no longer ones. */
+const releasedRecordBytesMax = releasedPayloadBytesMax - numberedByteLength(0);
+
+/**
+ * The lowest `applyVersion` at which a group has the command, or all commands of the transaction,
+ * and takes a record of `byteLength`.
+ */
+export function versionOf(record: DecodedCommand | DecodedTransaction, byteLength: number): number {
+  const commands = record.kind === transactionKind ? record.commands : [record];
+  let version = byteLength > releasedRecordBytesMax ? correctedApplyVersion : 1;
+  for (const command of commands) {
+    const found = commandOf(command);
+    // MOVE and COPY may name an undivided database.
+    const db = Math.max(command.db, keyInOtherDatabase(found, command.args)?.db ?? 0);
+    version = Math.max(version, versionOfCommand(found, db, command.args));
+  }
+  return record.permissions === undefined ? version : Math.max(version, usersApplyVersion);
+}
+
+/** The answer where the group has not that version. */
+export function unknownReply({ permissions }: DecodedCommand | DecodedTransaction): ErrorReply {
+  return permissions === undefined ? unknownElsewhereReply : limitedUserReply;
+}
+
+/** Whether the command is refused when there is no room. */
+export function isGrowing(record: Pick<DecodedCommand, 'args' | 'kind'>): boolean {
+  const command = commandOf(record);
+  return needsRoom(findSubcommand(command, record.args) ?? command);
+}
+
+export function isAboutAllKeys(record: DecodedCommand | DecodedTransaction): boolean {
+  if (record.kind === transactionKind) return record.commands.some(isAboutAllKeys);
+  return concernsAllKeys(commandOf(record));
+}
+
+/** Scripts are told what there is no room for. */
+export function hasScripts(record: DecodedCommand | DecodedTransaction): boolean {
+  if (record.kind === transactionKind) return record.commands.some(hasScripts);
+  return commandOf(record).isLogged === true;
+}
+
+/** For a transaction, those of the watched keys and of its commands. */
+export function slotsOf(record: DecodedCommand | DecodedTransaction): readonly number[] {
+  if (record.kind !== transactionKind) {
+    const command = commandOf(record);
+    const slots = commandSlots(command, record.db, record.args);
+    const other = keyInOtherDatabase(command, record.args);
+    return other === undefined ? slots : [...slots, slotOf(other.db, other.name)];
+  }
+  const watched = record.watched.map(({ db, name }) => slotOf(db, name));
+  return [...watched, ...record.commands.flatMap(slotsOf)];
+}
+
+/** The proxy wrote this record itself, so it is valid. */
+export function decodeOwn(record: Buffer): DecodedCommand | DecodedTransaction {
+  const decoded = decodeRecord(record, 0);
+  if (decoded.kind === numberedKind) throw new Error('A proxy has sent a numbered record');
+  return decoded;
+}
+
+/** Whether it has a command for which `isOfKeyspace` holds. */
+export function looksAtAllKeys(record: DecodedCommand | DecodedTransaction): boolean {
+  if (record.kind === transactionKind) return record.commands.some(looksAtAllKeys);
+  return isOfKeyspace(commandOf(record));
+}
+
+/** FLUSHALL, or FUNCTION LOAD, but no script. */
+export function concernsAllKeys({ flags, keySpecs, movesSlots }: Command): boolean {
+  return keySpecs.length === 0 && flags.includes('write') && movesSlots !== true;
+}
+
+/** It sees or changes keys which it does not name, as DBSIZE and FLUSHDB do. */
+export function isOfKeyspace({ keySpecs, subcommands, categories }: Command): boolean {
+  return keySpecs.length === 0 && subcommands === undefined && categories.includes('@keyspace');
+}
+
+/** It names no keys, and is no script, which may use keys all the same. */
+export function isKeyless(command: Command, args: readonly Buffer[]): boolean {
+  return !command.hasCountedKeys && commandKeys(command, args).length === 0;
+}

@@ -1,0 +1,31 @@
+// Splits commands and transactions among groups, and merges the replies. Base ports and the
+// coordinator of two-phase commit share this code.
+
+export {
+  type Call,
+  type CrossingTransaction,
+  type Division,
+  divide,
+  hasWrites,
+  type Part,
+  recordOf,
+} from './division.js';
+export { Placeholders } from './element-moves.js';
+export { withFewerKeys } from './fewer-keys.js';
+export { isKeylessCall, keylessNeedsUpgrade, slotsInRanges } from './keyless-commands.js';
+export type { LoanAdministration, LoanList } from './loan-administration.js';
+export {
+  answerFor,
+  type CrossingRequest,
+  mustCopy,
+  notKnown,
+  notReached,
+  packAnswer,
+  packRequest,
+  putOff,
+  readAnswer,
+  readRequest,
+  readTransaction,
+  recordWithUser,
+} from './requests.js';
+export { type Spread, spreadOf } from './spread.js';

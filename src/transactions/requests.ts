@@ -1,0 +1,115 @@
+// What a proxy asks of the crossing group, and what it is answered.
+//
+//   request   tries u16, flags u8, conflicts u8, then the record of a transaction
+//   answer    a number (`putOff`, …), an error, or [replies, what scripts may not do]
+//
+// Release 0.5.0 reads the first four bytes as one number of tries, and runs a transaction that
+// copies keys alone when that is high. So only a newer coordinator is sent a `History`.
+
+import { isErrorReply, type Reply } from '../../resp/index.js';
+import {
+  addPermissions,
+  type DecodedTransaction,
+  decodeRecord,
+  type Refusal,
+  transactionKind,
+} from '../../sqlite-sm/index.js';
+import { FrameError } from '../link/index.js';
+import { type CrossingTransaction, recordOf } from './division.js';
+
+/** It had no effect because of other transactions of its batch, and may come again. */
+export const putOff = 0;
+/** It had no effect, because a member of a group may be of a release without rounds. */
+export const notKnown = 1;
+/**
+ * It had no effect, and may come again: a group had no leader or could not lock its slots, or the
+ * batch was full. Running it alone would not help.
+ */
+export const notReached = 2;
+/** It had no effect, because its element moves cannot be split. It comes again as `copiesKeys`. */
+export const mustCopy = 3;
+
+/** What has happened to a request so far. */
+export interface History {
+  /** How often the answer was `putOff`. */
+  readonly conflicts: number;
+  /** The answer was `mustCopy`. */
+  readonly copiesKeys: boolean;
+}
+
+export interface CrossingRequest {
+  /** How often it was deferred, for any reason. The highest number comes first in a batch. */
+  readonly tries: number;
+  /** Undefined from a proxy of release 0.5.0, which knows only `putOff` and `notKnown`. */
+  readonly history: History | undefined;
+  readonly transaction: DecodedTransaction;
+  /** As in `CrossingTransaction`. */
+  readonly abortsOnError: boolean;
+}
+
+const abortsOnErrorFlag = 1;
+const historyFlag = 2;
+const copiesKeysFlag = 4;
+
+export function packRequest(
+  transaction: CrossingTransaction,
+  tries: number,
+  history: History | undefined,
+): Buffer {
+  let flags = transaction.abortsOnError === true ? abortsOnErrorFlag : 0;
+  if (history !== undefined) flags |= historyFlag;
+  if (history?.copiesKeys === true) flags |= copiesKeysFlag;
+  const head = Buffer.from([0, 0, flags, Math.min(history?.conflicts ?? 0, 0xff)]);
+  head.writeUInt16LE(Math.min(tries, 0xffff));
+  return Buffer.concat([head, recordWithUser(transaction)]);
+}
+
+/** The answer in the form that the proxy of the request understands. */
+export function answerFor({ history }: CrossingRequest, answer: Reply): Reply {
+  return answer === notReached && history === undefined ? putOff : answer;
+}
+
+/** As `recordOf`, with what its scripts may do. */
+export function recordWithUser(transaction: CrossingTransaction): Buffer {
+  const { permissions } = transaction;
+  const record = recordOf(transaction, permissions?.length);
+  if (permissions !== undefined) addPermissions(record, 0, permissions);
+  return record;
+}
+
+/** Throws as `readTransaction`. */
+export function readRequest(body: Buffer): CrossingRequest {
+  if (body.length < 4) throw new FrameError('a two-phase commit request is truncated');
+  const flags = body.readUInt8(2);
+  const history = { conflicts: body.readUInt8(3), copiesKeys: (flags & copiesKeysFlag) !== 0 };
+  return {
+    tries: body.readUInt16LE(0),
+    history: (flags & historyFlag) === 0 ? undefined : history,
+    abortsOnError: (flags & abortsOnErrorFlag) !== 0,
+    transaction: readTransaction(body.subarray(4)),
+  };
+}
+
+/** Throws `FrameError`, or `FatalMachineError` with the code `corruptEntry`. */
+export function readTransaction(record: Buffer): DecodedTransaction {
+  const decoded = decodeRecord(record, 0);
+  if (decoded.kind === transactionKind && decoded.end === record.length) return decoded;
+  throw new FrameError('a transaction is none');
+}
+
+export function packAnswer(replies: Reply, refusals: readonly Refusal[] = []): Reply {
+  return [replies, refusals.map(({ lacks, name }) => [lacks, Buffer.from(name, 'latin1')])];
+}
+
+/** Of an answer that is no number. */
+export function readAnswer(answer: Reply): { replies: Reply; refusals: Refusal[] } {
+  if (isErrorReply(answer)) return { replies: answer, refusals: [] };
+  const [replies, refusals] = answer as [Reply, [Buffer, Buffer][]];
+  return {
+    replies,
+    refusals: refusals.map(([lacks, name]) => ({
+      lacks: lacks.toString() as Refusal['lacks'],
+      name: name.toString('latin1'),
+    })),
+  };
+}
