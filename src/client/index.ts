@@ -38,7 +38,6 @@ export { type SentinelServer, type SentinelView, switchMasterChannel } from './s
 export type {
   ClusterAccess,
   ClusterCounts,
-  KeyCounts,
   ProcessFacts,
   ReplicaContext,
   ServerContext,

@@ -13,6 +13,7 @@ import type { ScriptCounts } from '../../sqlite-sm/index.js';
 import type { ClusterTroubles, Shard, Standing, Topology } from '../cluster/index.js';
 import type { DiskWatch } from '../disk/index.js';
 import type { Exports } from '../export/index.js';
+import type { KeyCounts } from '../link/index.js';
 import type {
   Answer,
   ClusterRequest,
@@ -257,14 +258,6 @@ export interface AuditRecord {
   readonly address: string;
   /** `OK`, or the error with which it was refused. */
   readonly outcome: string;
-}
-
-/** The keys of a database. */
-export interface KeyCounts {
-  readonly keys: number;
-  readonly expires: number;
-  /** How long keys with an expiry have left, on average: an estimate. */
-  readonly averageTtlMs: number;
 }
 
 /** A connection, as CLIENT LIST shows it. */

@@ -4,7 +4,7 @@
 
 import type { Timers } from '../../raft/index.js';
 import type { Reply } from '../../resp/index.js';
-import { commandByteLength, encodeCommand, writeKind } from '../../sqlite-sm/index.js';
+import { writeKind } from '../../sqlite-sm/index.js';
 import { uncertainReply } from './error-replies.js';
 import { GroupLink, type GroupLinkOptions, linkTickMs } from './group-link.js';
 import { frameKind } from './messages.js';
@@ -14,6 +14,7 @@ import {
   PendingCommand,
   type ReplyTarget,
 } from './pending-command.js';
+import { encodedCommand } from './records.js';
 
 /** `incarnation` is another one for each object. */
 export interface GroupCommandsOptions
@@ -62,9 +63,7 @@ export class GroupCommands {
 
   /** `done` is called once. UNCERTAIN: the command may have taken effect. */
   send(args: readonly Buffer[], done: (reply: Reply) => void): void {
-    const record = Buffer.allocUnsafe(commandByteLength(args));
-    encodeCommand(record, 0, writeKind, 0, args);
-    this.call(frameKind.command, record, done);
+    this.call(frameKind.command, encodedCommand(writeKind, 0, args), done);
   }
 
   get isOpen(): boolean {

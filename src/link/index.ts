@@ -1,5 +1,6 @@
 // Links between frontends and groups: framing, messages and transports. See README.md.
 
+export { packStatistics, statisticsRequest, unpackStatistics } from './compat/statistics-array.js';
 export {
   clusterDownReply,
   crossSlotReply,
@@ -28,6 +29,14 @@ export {
 } from './frames.js';
 export { GroupCommands, otherIdOf } from './group-commands.js';
 export { GroupLink, type GroupLinkOptions, linkTickMs, unansweredBytesMax } from './group-link.js';
+export {
+  type Activity,
+  type GroupStatistics,
+  type KeyCounts,
+  type KeyspaceActivity,
+  keyspaceCounters,
+  type SnapshotReport,
+} from './group-statistics.js';
 export { connectInProcess, type LinkConnection } from './in-process.js';
 export { type Author, type KeyNews, newsOf, newsOfMiss } from './key-news.js';
 export type { KeyWait, KeyWaiter } from './key-wait.js';

@@ -7,7 +7,7 @@
 //   command,       plus 4 if the client has CLIENT TRACKING: the news of a command is sent before
 //   crossing       its reply, and that of a request names it. Older groups ignore it
 //   news           1 if the number is that of this server's request to the crossing group
-//   keyspace       2 if the leader is to take a snapshot; older groups ignore it
+//   statistics     2 if the leader is to take a snapshot; older groups ignore it
 //
 // `rest` is 0, except in `opened`: there it is the end of the leader's term, which
 // earlier releases neither send nor read.
@@ -17,7 +17,7 @@
 //   command    number: of the command; body: its record
 //   read       the same, outside the log
 //   versions   the same, for the versions of keys that a client watches
-//   keyspace   the same, for the number of keys
+//   statistics the same; the reply is `GroupStatistics`
 //   confirm    number: replies up to it have arrived
 //   ping       number and body: what the proxy wants (`PingBody`)
 //   wait       number: of the wait; body: the record of a command that waits for its keys
@@ -85,8 +85,7 @@ export const frameKind = Object.freeze({
   versions: 4,
   confirm: 5,
   ping: 6,
-  /** The record is a DBSIZE. */
-  keyspace: 7,
+  statistics: 7,
   /**
    * The same again: its command has found nothing, and waits on in its place. Numbers of waits are
    * their own.
@@ -111,7 +110,7 @@ export const frameKind = Object.freeze({
   scripts: 25,
 });
 
-/** The detail of a `keyspace` whose leader begins a snapshot. */
+/** The detail of a `statistics` request whose leader begins a snapshot. */
 export const savingDetail = 2;
 /** Bits of the detail of a command. */
 export const noTouchDetail = 1;

@@ -4,12 +4,14 @@ import { releasedPayloadBytesMax } from '../../raft/index.js';
 import type { ErrorReply } from '../../resp/index.js';
 import {
   type Command,
+  commandByteLength,
   commandKeys,
   commandSlots,
   correctedApplyVersion,
   type DecodedCommand,
   type DecodedTransaction,
   decodeRecord,
+  encodeCommand,
   findCommand,
   findSlotMoveCommand,
   findSubcommand,
@@ -22,6 +24,7 @@ import {
   transactionKind,
   usersApplyVersion,
   versionOfCommand,
+  type writeKind,
 } from '../../sqlite-sm/index.js';
 import { limitedUserReply, unknownElsewhereReply } from './error-replies.js';
 import { FrameError } from './frame-reader.js';
@@ -113,4 +116,14 @@ export function isOfKeyspace({ keySpecs, subcommands, categories }: Command): bo
 /** It names no keys, and is no script, which may use keys all the same. */
 export function isKeyless(command: Command, args: readonly Buffer[]): boolean {
   return !command.hasCountedKeys && commandKeys(command, args).length === 0;
+}
+
+export function encodedCommand(
+  kind: typeof readKind | typeof writeKind,
+  database: number,
+  args: readonly Buffer[],
+): Buffer {
+  const record = Buffer.allocUnsafe(commandByteLength(args));
+  encodeCommand(record, 0, kind, database, args);
+  return record;
 }

@@ -8,74 +8,31 @@
 
 import type { Timers } from '../../raft/index.js';
 import { isErrorReply, type Reply } from '../../resp/index.js';
-import {
-  databaseCount,
-  firstUndividedDatabase,
-  noScripts,
-  type ScriptCounts,
-  type SlotRange,
-  slotsIn,
-} from '../../sqlite-sm/index.js';
-import type { KeyCounts } from '../client/index.js';
+import { noScripts, type ScriptCounts, type SlotRange, slotsIn } from '../../sqlite-sm/index.js';
 import type { ClusterView } from '../cluster/index.js';
-import { type Caller, PendingCommand, type ReplyTarget } from '../link/index.js';
-import type { Told } from './executed-commands.js';
-import { type SnapshotRequest, type SnapshotsTold, unpackSnapshots } from './group-snapshots.js';
+import {
+  type Activity,
+  type Caller,
+  type KeyCounts,
+  PendingCommand,
+  type ReplyTarget,
+  type SnapshotReport,
+  unpackStatistics,
+} from '../link/index.js';
+import type { SnapshotRequest } from './group-snapshots.js';
 
-type CountsOf = (database: number) => KeyCounts;
-
-/**
- * As a group answers: keys and keys with an expiry of each divided database, one after the other.
- */
-export function packKeyCounts(counts: CountsOf): readonly number[] {
-  return divided.map(counts).flatMap(({ keys, expires }) => [keys, expires]);
-}
-
-/**
- * Behind what `Told` has: by database. The numbers of `Removed` and `ScriptCounts` follow.
- */
-export function packTtls(counts: CountsOf): readonly number[] {
-  return divided.map((database) => counts(database).averageTtlMs);
-}
-
-/**
- * All three numbers of each undivided database. At the end are what `packSnapshots` returns, and
- * the first and last slots of each range whose keys were counted.
- */
-export function packUndivided(counts: CountsOf): readonly number[] {
-  return undivided.map(counts).flatMap(({ keys, expires, averageTtlMs }) => {
-    return [keys, expires, averageTtlMs];
-  });
-}
-
-/** Since the group was asked before. */
-export interface Removed {
-  readonly evicted: number;
-  readonly evictedScripts: number;
-  readonly expiredElements: number;
-}
-
-const databases = Array.from({ length: databaseCount }, (_, database) => database);
-const divided = databases.slice(0, firstUndividedDatabase);
-const undivided = databases.slice(firstUndividedDatabase);
-const countsOfGroup = 2 * divided.length;
-const toldLength = 5 satisfies Told['length'];
-/** Numbers between the times to live and those of undivided databases. */
-const otherCounts = 8;
 /** How often groups are asked whose answers do not fit each other, and the pauses between. */
 const asksMax = 20;
 const askAgainMs = 20;
-const snapshotsAt = toldLength + divided.length + otherCounts + 3 * undivided.length;
-
 export class GroupKeyspaces {
   readonly #view: ClusterView;
   readonly #request: (group: number, pending: PendingCommand, isSaving: boolean) => void;
-  readonly #onTold: (group: number, told: Told, removed: Removed) => void;
+  readonly #onActivity: (group: number, activity: Activity) => void;
   readonly #timers: Pick<Timers, 'after'>;
   /** The last answer of each group, by database. */
   readonly #counts = new Map<number, readonly KeyCounts[]>();
   readonly #scripts = new Map<number, ScriptCounts>();
-  readonly #snapshots = new Map<number, SnapshotsTold | undefined>();
+  readonly #snapshots = new Map<number, SnapshotReport | undefined>();
   /**
    * The slots whose keys are in `#counts`; undefined for groups of earlier releases, which do not
    * tell.
@@ -87,12 +44,12 @@ export class GroupKeyspaces {
   constructor(
     view: ClusterView,
     request: (group: number, pending: PendingCommand, isSaving: boolean) => void,
-    onTold: (group: number, told: Told, removed: Removed) => void,
+    onActivity: (group: number, activity: Activity) => void,
     timers: Pick<Timers, 'after'>,
   ) {
     this.#view = view;
     this.#request = request;
-    this.#onTold = onTold;
+    this.#onActivity = onActivity;
     this.#timers = timers;
   }
 
@@ -130,7 +87,7 @@ export class GroupKeyspaces {
   }
 
   /** The last news about snapshots from each group that may have keys. */
-  get told(): readonly (SnapshotsTold | undefined)[] {
+  get told(): readonly (SnapshotReport | undefined)[] {
     const owners = this.#view.map.groups.filter(({ slots }) => slots.length > 0);
     return owners.map(({ group }) => this.#snapshots.get(group));
   }
@@ -184,30 +141,14 @@ export class GroupKeyspaces {
         (pending) => this.#request(group, pending, snapshots?.needs(group) === true),
         (reply) => {
           if (isErrorReply(reply)) return snapshots?.onTold(group, reply);
-          const counts = (reply as readonly number[]).slice(0, countsOfGroup);
-          const told = (reply as readonly Reply[]).slice(countsOfGroup);
-          // A group of release 0.1.0 sends only the numbers of keys.
-          const ttls = told.slice(toldLength, toldLength + divided.length).map(toNumber);
-          const others = told.slice(toldLength + divided.length, snapshotsAt).map(toNumber);
-          const [evicted = 0, evictedScripts = 0, count = 0, bytes = 0] = others;
-          const [libraryCount = 0, functionCount = 0, libraryBytes = 0] = others.slice(4);
-          const [expiredElements = 0, ...ofUndivided] = others.slice(7);
-          if (told.length > 0) {
-            const removed = { evicted, evictedScripts, expiredElements };
-            this.#onTold(group, told as unknown as Told, removed);
-          }
-          const scripts = { count, bytes, libraryCount, functionCount, libraryBytes };
-          this.#scripts.set(group, scripts);
-          this.#counts.set(group, [
-            ...divided.map((db) => keyCounts(counts[2 * db], counts[2 * db + 1], ttls[db])),
-            ...undivided.map((_, at) => keyCounts(...ofUndivided.slice(3 * at, 3 * at + 3))),
-          ]);
-          const owned = told[snapshotsAt + 1] as readonly number[] | undefined;
-          this.#slots.set(group, owned && rangesOfFlat(owned));
-          const ofSnapshots = unpackSnapshots(told[snapshotsAt]);
-          this.#snapshots.set(group, ofSnapshots);
+          const told = unpackStatistics(reply);
+          if (told.activity !== undefined) this.#onActivity(group, told.activity);
+          this.#scripts.set(group, told.scripts);
+          this.#counts.set(group, told.databases);
+          this.#slots.set(group, told.slots);
+          this.#snapshots.set(group, told.snapshots);
           this.#silent.delete(group);
-          snapshots?.onTold(group, ofSnapshots);
+          snapshots?.onTold(group, told.snapshots);
         },
       );
     }
@@ -219,22 +160,7 @@ function countOf(slots: readonly SlotRange[]): number {
   return slotsIn(slots).reduce((sum, isIn) => sum + isIn, 0);
 }
 
-function rangesOfFlat(ends: readonly number[]): SlotRange[] {
-  return Array.from({ length: ends.length / 2 }, (_, at) => [ends[2 * at]!, ends[2 * at + 1]!]);
-}
-
-/** Numbers that are no safe integers have travelled as doubles. */
-function toNumber(reply: Reply): number {
-  const isDouble = typeof reply === 'object' && reply !== null && 'kind' in reply;
-  return isDouble && reply.kind === 'double' ? reply.value : Number(reply);
-}
-
-/** Groups of older releases do not send all numbers. */
-function keyCounts(keys = 0, expires = 0, averageTtlMs = 0): KeyCounts {
-  return { keys, expires, averageTtlMs };
-}
-
-const noKeys = keyCounts();
+const noKeys: KeyCounts = { keys: 0, expires: 0, averageTtlMs: 0 };
 
 /** Receives the answer in place of a client. */
 class KeyspaceRequest implements ReplyTarget {

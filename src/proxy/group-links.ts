@@ -2,7 +2,7 @@
 // for every slot, with a router.
 
 import type { Reply } from '../../resp/index.js';
-import { commandByteLength, encodeCommand, keySlot, readKind } from '../../sqlite-sm/index.js';
+import { keySlot } from '../../sqlite-sm/index.js';
 import type { CommandLog, CommandVersions, Session, SpreadOf } from '../client/index.js';
 import type { ClusterView, Route, Router } from '../cluster/index.js';
 import {
@@ -13,6 +13,7 @@ import {
   type PendingCommand,
   type PendingRead,
   savingDetail,
+  statisticsRequest,
 } from '../link/index.js';
 import { Crossing, type CrossingOptions, crossingSlot } from './crossing/crossing.js';
 import { KeyWaits } from './key-waits.js';
@@ -23,10 +24,6 @@ const noLeader: Route = Object.freeze({ kind: 'noLeader' });
 const busy: Route = Object.freeze({ kind: 'busy' });
 const spread: Route = Object.freeze({ kind: 'spread' });
 const crosses: Route = Object.freeze({ kind: 'here', slot: crossingSlot });
-
-const dbsizeArgs = [Buffer.from('dbsize')];
-const dbsizeRecord = Buffer.alloc(commandByteLength(dbsizeArgs));
-encodeCommand(dbsizeRecord, 0, readKind, 0, dbsizeArgs);
 
 export interface GroupLinksOptions
   extends Omit<
@@ -336,9 +333,9 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
    * Asks for the number of keys of the group, which may be without a leader. `isSaving`: it takes a
    * snapshot as well.
    */
-  requestKeyspace(group: number, pending: PendingCommand, isSaving: boolean): void {
+  requestStatistics(group: number, pending: PendingCommand, isSaving: boolean): void {
     const link = this.#linkOf(group);
     link.wake();
-    link.send(frameKind.keyspace, dbsizeRecord, pending, isSaving ? savingDetail : 0);
+    link.send(frameKind.statistics, statisticsRequest, pending, isSaving ? savingDetail : 0);
   }
 }

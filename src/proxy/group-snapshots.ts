@@ -4,67 +4,21 @@
 // each has a snapshot with all that was applied then. A leader that was already taking one takes
 // another, and so does the next leader when one is lost.
 
-import type { SnapshotStatus } from '../../raft/index.js';
-import { type ErrorReply, errorReply, type Reply } from '../../resp/index.js';
-import { type ReplicaContext, saveInProgressReply } from '../client/index.js';
+import { type ErrorReply, errorReply } from '../../resp/index.js';
+import { saveInProgressReply } from '../client/index.js';
 import type { ClusterView } from '../cluster/index.js';
-import type { Caller } from '../link/index.js';
-
-/** The snapshots of a replica. */
-export interface Snapshots extends Pick<ReplicaContext['snapshots'], 'take' | 'changes'> {
-  readonly status: () => Pick<SnapshotStatus, 'isTaking' | 'newest' | 'lastError'>;
-}
-
-/** A leader's report about its snapshots. */
-export interface SnapshotsTold {
-  readonly isTaking: boolean;
-  /** The last entry in the newest one, and when it was taken; 0 when there is none. */
-  readonly index: number;
-  readonly savedMs: number;
-  readonly appliedIndex: number;
-  /** Why the last attempt failed; empty when it did not. */
-  readonly error: string;
-  /** Changed keys since the newest one. For releases before 0.7.0: log entries. */
-  readonly changes: number;
-}
-
-/** `isSaving`: begins a snapshot first. */
-export function packSnapshots(
-  { status, take, changes }: Snapshots,
-  appliedIndex: number,
-  isSaving: boolean,
-): Reply {
-  let refusal: string | undefined;
-  if (isSaving) {
-    take((error) => {
-      refusal = error?.message;
-    });
-  }
-  const { isTaking, newest, lastError } = status();
-  const { index = 0, createdMs = 0 } = newest?.manifest ?? {};
-  const error = Buffer.from(refusal ?? lastError ?? '');
-  return [isTaking ? 1 : 0, index, Math.floor(createdMs), appliedIndex, error, changes()];
-}
-
-/** Undefined when the leader is of an earlier release, and says nothing of them. */
-export function unpackSnapshots(told: Reply | undefined): SnapshotsTold | undefined {
-  if (!Array.isArray(told)) return undefined;
-  const [isTaking = 0, index = 0, savedMs = 0, appliedIndex = 0] = told.slice(0, 4).map(Number);
-  const error = String(told[4]);
-  const changes = Number(told[5] ?? Math.max(0, appliedIndex - index));
-  return { isTaking: isTaking === 1, index, savedMs, appliedIndex, error, changes };
-}
+import type { Caller, SnapshotReport } from '../link/index.js';
 
 /** A question to leaders about their snapshots, which goes with the one about their keys. */
 export interface SnapshotRequest {
   /** Whether the leader is to begin a snapshot. */
   needs(group: number): boolean;
-  onTold(group: number, told: SnapshotsTold | ErrorReply | undefined): void;
+  onTold(group: number, told: SnapshotReport | ErrorReply | undefined): void;
 }
 
 /** `GroupKeyspaces`. */
 interface Keyspaces {
-  readonly told: readonly (SnapshotsTold | undefined)[];
+  readonly told: readonly (SnapshotReport | undefined)[];
   ask(session: Caller, snapshots: SnapshotRequest): () => boolean;
 }
 
@@ -160,7 +114,7 @@ export class GroupSnapshots {
     });
   }
 
-  #onTold(save: Save, group: number, told: SnapshotsTold): void {
+  #onTold(save: Save, group: number, told: SnapshotReport): void {
     const { wanted, behind } = save;
     const index = wanted.get(group) ?? told.appliedIndex;
     wanted.set(group, index);

@@ -2,5 +2,4 @@
 
 export { ClusterProxy } from './cluster-proxy.js';
 export type { LinkRounds, RoundCall } from './crossing/link-rounds.js';
-export { packKeyCounts, packTtls, packUndivided } from './group-keyspaces.js';
 export { LinkPort } from './link-port.js';

@@ -21,11 +21,10 @@ import {
   WaitingConnections,
 } from '../client/index.js';
 import type { ClusterView } from '../cluster/index.js';
-import type { Connect, GroupLinkOptions, PendingCommand } from '../link/index.js';
+import type { Activity, Connect, GroupLinkOptions, PendingCommand } from '../link/index.js';
 import type { ServerOptions } from '../options/index.js';
 import type { ExecutionTimes, Statistics } from '../statistics/index.js';
-import type { Told } from './executed-commands.js';
-import { GroupKeyspaces, type Removed } from './group-keyspaces.js';
+import { GroupKeyspaces } from './group-keyspaces.js';
 import { GroupLinks } from './group-links.js';
 import { GroupSnapshots } from './group-snapshots.js';
 import { startLinkTicks } from './link-ticks.js';
@@ -122,8 +121,8 @@ export class ProxyGate {
     });
     this.keyspaces = new GroupKeyspaces(
       options.view,
-      (group, pending, isSaving) => this.links.requestKeyspace(group, pending, isSaving),
-      (group, told, evicted) => this.#onTold(group, told, evicted),
+      (group, pending, isSaving) => this.links.requestStatistics(group, pending, isSaving),
+      (group, activity) => this.#onActivity(group, activity),
       timers,
     );
     this.snapshots = new GroupSnapshots(options.view, this.keyspaces);
@@ -181,13 +180,13 @@ export class ProxyGate {
     this.links.stop();
   }
 
-  #onTold(group: number, [hits, misses, expired, commands, slow]: Told, removed: Removed): void {
+  #onActivity(group: number, { keyspace, commands, slow }: Activity): void {
     const { statistics, times } = this.#options;
-    statistics.keyspace.add({ hits, misses, expired, ...removed });
-    for (const [name, microseconds, counts] of commands) {
-      statistics.of(String(name)).addToldTimes(microseconds, counts);
+    statistics.keyspace.add(keyspace);
+    for (const { name, microseconds, histogram } of commands) {
+      statistics.of(name).addToldTimes(microseconds, histogram);
     }
-    for (const [number, at, microseconds, args] of slow) {
+    for (const { number, at, microseconds, args } of slow) {
       const session = this.links.sessionOf(group, number);
       const { address = '', name: clientName = '' } = session ?? {};
       times.addSlowElsewhere({ at, microseconds, address, clientName, args });

@@ -19,8 +19,6 @@ import {
   numberedKind,
   type ProxySession,
   readKind,
-  type ScriptCounts,
-  type SlotRange,
   setShortage,
   slotOf,
   transactionKind,
@@ -65,6 +63,7 @@ import {
   ParkedReads,
   PendingCommand,
   PendingRead,
+  packStatistics,
   pongFrame,
   type ReplyTarget,
   readOpen,
@@ -86,10 +85,10 @@ import type { Executed, Statistics } from '../statistics/index.js';
 import { readTransaction } from '../transactions/index.js';
 import { type LinkRounds, MomentRead } from './crossing/link-rounds.js';
 import { ExecutedCommands } from './executed-commands.js';
-import { packSnapshots, type Snapshots } from './group-snapshots.js';
+import { type StatisticsSource, stateStatistics } from './state-statistics.js';
 
 /** The parts of a replica that a link needs. */
-export interface LinkGroup {
+export interface LinkGroup extends StatisticsSource {
   readonly log: CommandLog & { readonly term: number };
   readonly owns: (slot: number) => boolean;
   /**
@@ -99,16 +98,6 @@ export interface LinkGroup {
   readonly ownerOf?: (slot: number) => number | undefined;
   /** By default all commands exist. */
   readonly versions?: CommandVersions;
-  /** Keys and keys with an expiry of each database in turn. */
-  readonly keyCounts: () => readonly number[];
-  /** The average time to live of keys with an expiry, by database. */
-  readonly ttls: () => readonly number[];
-  /** All three of each undivided database in turn. */
-  readonly undividedCounts: () => readonly number[];
-  /** The slots whose keys are counted. */
-  readonly ownedSlots: () => readonly SlotRange[];
-  readonly scripts: () => ScriptCounts;
-  readonly snapshots: Snapshots;
   readonly room: Room;
   readonly keys: Pick<KeyWaiters, 'join'>;
   readonly statistics: Pick<Statistics, 'of' | 'keyspace'>;
@@ -141,10 +130,15 @@ class LinkCommand extends PendingCommand {
 
 class LinkRead extends PendingRead {
   number = 0;
-  /** The reply is the number of keys at the time when the group may be read. */
-  isOfKeyspace = false;
-  /** And a snapshot begins then. */
-  isSaving = false;
+}
+
+/** It counts all keys, so it is confirmed and waits for locks as DBSIZE does. */
+class StatisticsRead extends LinkRead {
+  startsSnapshot = false;
+
+  constructor(link: ReplyTarget) {
+    super(link, 0, 0, [Buffer.from('dbsize')]);
+  }
 }
 
 class LinkWatch extends WatchRead {
@@ -337,7 +331,7 @@ export class ProxyLink implements ReplyTarget {
       case frameKind.command:
       case frameKind.read:
       case frameKind.versions:
-      case frameKind.keyspace:
+      case frameKind.statistics:
       case frameKind.moment:
       case frameKind.crossing:
       case frameKind.round:
@@ -440,6 +434,7 @@ export class ProxyLink implements ReplyTarget {
     if (log.pendingBytes > limits.pendingBytesMax) return false;
     const { kind, body } = frame;
     if (kind === frameKind.command && this.#owner.room.holdsWrites()) return false;
+    if (kind === frameKind.statistics) return this.#takeStatistics(frame);
     if (kind >= frameKind.moment) return this.#takeForRounds(frame);
     const record = decodeRecord(body, 0);
     if (record.end !== body.length || record.kind === numberedKind) {
@@ -478,6 +473,14 @@ export class ProxyLink implements ReplyTarget {
     for (const slot of slots) this.#sentBack.set(slot, number);
     this.#output.addFrame(notOwnerFrame(number, new Map(slots.map((slot) => [slot, 0]))));
     this.#owner.markDirty(this);
+  }
+
+  #takeStatistics(frame: Frame): true {
+    this.#takeNumber(frame);
+    const read = numbered(new StatisticsRead(this), frame);
+    read.startsSnapshot = frame.detail === savingDetail;
+    this.#owner.log.requestRead(read);
+    return true;
   }
 
   #takeForRounds(frame: Frame): true {
@@ -538,9 +541,7 @@ export class ProxyLink implements ReplyTarget {
     }
     const read = numbered(new LinkRead(this, db, 0, args), frame);
     read.permissions = record.permissions;
-    if (kind === frameKind.read) this.#timeLater(read, command);
-    else read.isOfKeyspace = true;
-    read.isSaving = kind === frameKind.keyspace && frame.detail === savingDetail;
+    this.#timeLater(read, command);
     this.#owner.log.requestRead(read);
   }
 
@@ -655,16 +656,9 @@ export class ProxyLink implements ReplyTarget {
       return;
     }
     const { number } = pending as Numbered;
-    if (pending instanceof LinkRead && pending.isOfKeyspace && !isErrorReply(reply)) {
-      const { keyCounts, ttls, scripts, undividedCounts, ownedSlots, snapshots, log } = this.#owner;
-      const evicted = this.#executed.takeEvicted();
-      const { count, bytes, libraryCount, functionCount, libraryBytes } = scripts();
-      const scriptCounts = [count, bytes, libraryCount, functionCount, libraryBytes];
-      const expired = this.#executed.takeExpiredElements();
-      const saved = packSnapshots(snapshots, log.appliedIndex, pending.isSaving);
-      const others = [...evicted, ...scriptCounts, expired, ...undividedCounts(), saved];
-      const slots = ownedSlots().flat();
-      reply = [...keyCounts(), ...this.#executed.take(), ...ttls(), ...others, slots];
+    if (pending instanceof StatisticsRead && !isErrorReply(reply)) {
+      const state = stateStatistics(this.#owner, pending.startsSnapshot);
+      reply = packStatistics({ ...state, activity: this.#executed.take() });
     }
     if (pending instanceof MomentRead && !isErrorReply(reply)) {
       const { log, rounds } = this.#owner;

@@ -12,7 +12,6 @@ import {
   BlockedClients,
   BlockedPops,
   Dispatcher,
-  type KeyCounts,
   KeyWaiters,
   patienceOf,
   type Room,
@@ -20,15 +19,9 @@ import {
   WaitingConnections,
 } from '../client/index.js';
 import { ReplicaRouter, type Topology } from '../cluster/index.js';
-import type { KeyNews, PendingCommand, PendingRead } from '../link/index.js';
+import type { KeyCounts, KeyNews, PendingCommand, PendingRead } from '../link/index.js';
 import type { ServerOptions } from '../options/index.js';
-import {
-  LinkPort,
-  type LinkRounds,
-  packKeyCounts,
-  packTtls,
-  packUndivided,
-} from '../proxy/index.js';
+import { LinkPort, type LinkRounds } from '../proxy/index.js';
 import type { Measurements } from '../statistics/index.js';
 import { ConfirmedReads } from './confirmed-reads.js';
 import type { GroupVersion } from './group-version.js';
@@ -159,11 +152,7 @@ export class ReplicaGate {
       keys: this.#keys,
       ownsAny: () => slots?.isReady ?? machine.ownedSlots.length > 0,
       sessionOf: (session) => machine.proxySession(session),
-      keyCounts: () => packKeyCounts((database) => this.keyspace(database)),
-      ttls: () => packTtls((database) => this.keyspace(database)),
-      undividedCounts: () => packUndivided((database) => this.keyspace(database)),
-      ownedSlots: () => machine.ownedSlots,
-      scripts: () => machine.scriptCounts,
+      keyspace: (database) => this.keyspace(database),
       snapshots: {
         status: () => node.snapshotStatus,
         changes: () => machine.changesSinceSnapshot,

@@ -92,11 +92,8 @@ function hear(pieces: readonly Buffer[]): Outcome {
     },
     owns: () => true,
     keys: { join: () => ({ waitOn: () => {}, leave: () => {} }) },
-    keyCounts: () => [],
-    ttls: () => [],
-    undividedCounts: () => [],
-    ownedSlots: () => [],
-    scripts: () => noScripts,
+    keyspace: () => ({ keys: 0, expires: 0, averageTtlMs: 0 }),
+    machine: { ownedSlots: [], scriptCounts: noScripts },
     snapshots: {
       status: () => ({ isTaking: false, newest: undefined, lastError: undefined }),
       changes: () => 0,

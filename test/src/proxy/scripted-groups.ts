@@ -29,7 +29,6 @@ import type { KeyNews } from '../../../src/link/key-news.js';
 import type { Connect } from '../../../src/link/leader-view.js';
 import type { PendingCommand, PendingRead } from '../../../src/link/pending-command.js';
 import { Settings } from '../../../src/options/settings.js';
-import { packKeyCounts, packTtls, packUndivided } from '../../../src/proxy/group-keyspaces.js';
 import { LinkPort } from '../../../src/proxy/link-port.js';
 import { withoutReplica } from '../../../src/proxy/proxy-context.js';
 import { ProxyGate } from '../../../src/proxy/proxy-gate.js';
@@ -203,11 +202,8 @@ class ScriptedReplica {
       keys: this.#keyWaiters,
       ownsAny: () => machine.ownedSlots.length > 0,
       sessionOf: (session) => machine.proxySession(session),
-      keyCounts: () => packKeyCounts(countsOf),
-      ttls: () => packTtls(countsOf),
-      undividedCounts: () => packUndivided(countsOf),
-      ownedSlots: () => machine.ownedSlots,
-      scripts: () => machine.scriptCounts,
+      keyspace: countsOf,
+      machine,
       snapshots: this.snapshots,
       room: this.#room,
       statistics,

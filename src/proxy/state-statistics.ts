@@ -1,0 +1,45 @@
+// The part of the statistics message that describes the state of the group.
+
+import type { SnapshotStatus, SnapshotTaken } from '../../raft/index.js';
+import { databaseCount, type SqliteStateMachine } from '../../sqlite-sm/index.js';
+import type { GroupStatistics, KeyCounts } from '../link/index.js';
+
+export interface StatisticsSource {
+  readonly keyspace: (database: number) => KeyCounts;
+  readonly machine: Pick<SqliteStateMachine, 'ownedSlots' | 'scriptCounts'>;
+  readonly log: { readonly appliedIndex: number };
+  readonly snapshots: {
+    readonly status: () => Pick<SnapshotStatus, 'isTaking' | 'newest' | 'lastError'>;
+    /** Keys that have changed since the newest one. */
+    readonly changes: () => number;
+    readonly take: (done: SnapshotTaken) => void;
+  };
+}
+
+/** `startsSnapshot`: for SAVE and BGSAVE at a base port. */
+export function stateStatistics(
+  { keyspace, machine, log, snapshots }: StatisticsSource,
+  startsSnapshot: boolean,
+): Required<Omit<GroupStatistics, 'activity'>> {
+  const { appliedIndex } = log;
+  let refusal: string | undefined;
+  if (startsSnapshot) {
+    snapshots.take((error) => {
+      refusal = error?.message;
+    });
+  }
+  const { isTaking, newest, lastError } = snapshots.status();
+  return {
+    databases: Array.from({ length: databaseCount }, (_, database) => keyspace(database)),
+    slots: machine.ownedSlots,
+    scripts: machine.scriptCounts,
+    snapshots: {
+      isTaking,
+      index: newest?.manifest.index ?? 0,
+      savedMs: Math.floor(newest?.manifest.createdMs ?? 0),
+      appliedIndex,
+      error: refusal ?? lastError ?? '',
+      changes: snapshots.changes(),
+    },
+  };
+}
