@@ -48,9 +48,8 @@ export class AccessChecks {
   }
 
   check(connection: Connection, command: CheckedCommand, args: readonly Buffer[]): Verdict {
-    const { permissions, transaction, database } = connection.session;
+    const { permissions, selectedDatabase: selected } = connection.session;
     if (permissions === undefined) return undefined;
-    const selected = transaction?.database ?? database;
     if (!isCheckCostly(permissions, args)) {
       return this.#verdictOf(connection, refusalOf(permissions, command, args, selected));
     }

@@ -32,3 +32,10 @@ export function unknownCommand(args: readonly Buffer[]): Reply {
   }
   return errorReply(`ERR unknown command '${name}', with args beginning with: ${preview}`);
 }
+
+export function notWhileListening(commandName: string): Reply {
+  return errorReply(
+    `ERR Can't execute '${commandName}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / ` +
+      'RESET are allowed in this context',
+  );
+}

@@ -2,27 +2,19 @@
 
 export type { BackupFacts } from './backup-facts.js';
 export { BlockedClients } from './blocked/blocked-clients.js';
-export { BlockedPops, dividedReply, PopOfKeys } from './blocked/blocked-pops.js';
+export { dividedReply, PopOfKeys } from './blocked/blocked-pops.js';
 export type { KeyQueue, PopWait } from './blocked/key-queue.js';
-export { KeyWaiters } from './blocked/key-waiters.js';
 export { saveInProgressReply } from './client-errors.js';
 export { ClientPort, checkPort } from './client-port.js';
-export {
-  allVersions,
-  type CommandLog,
-  type CommandVersions,
-  type Gathering,
-  type SpreadOf,
-} from './command-log.js';
 export { commandRights } from './command-rights.js';
 export { answerStranger } from './commands/client.js';
 export { serverCommands } from './commands/index.js';
 export { ConnectedClients } from './connected-clients.js';
 export { mayBeKept } from './connection/client-tracking.js';
 export { Connection } from './connection/connection.js';
-export { anyRoom, type HandingOver, type Room, roomOf } from './connection/room.js';
 export { Session, sessionOf } from './connection/session.js';
-export { type DispatchedScripts, Dispatcher } from './dispatcher.js';
+export type { DispatchedScripts } from './dispatch-parts.js';
+export { Dispatcher } from './dispatcher.js';
 export { MemberAdministration } from './member-administration.js';
 export {
   type Buckets,
@@ -33,7 +25,7 @@ export {
   readPort,
   type SlowCommand,
 } from './metrics/index.js';
-export { ScriptPermissions } from './script-permissions.js';
+export type { CrossGroupRouting, Gathering, SpreadOf } from './routing-policy.js';
 export { type SentinelServer, type SentinelView, switchMasterChannel } from './sentinel-view.js';
 export type {
   ClusterAccess,

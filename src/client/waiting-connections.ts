@@ -9,7 +9,7 @@ import { clusterDownReply, heldReply, type ReplyTarget } from '../link/index.js'
 import type { ServerOptions } from '../options/index.js';
 import { ClientPause } from './client-pause.js';
 import type { Connection, HoldReason } from './connection/connection.js';
-import type { Holds } from './dispatcher.js';
+import type { Holds } from './outcomes.js';
 
 export interface WaitingConnectionsOptions {
   /** Read for each use, because CONFIG SET changes them. */

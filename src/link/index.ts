@@ -1,5 +1,12 @@
 // Links between frontends and groups: framing, messages and transports. See README.md.
 
+export type {
+  CommandLog,
+  Delay,
+  LocalReplica,
+  OutgoingRecord,
+  TransactionFacts,
+} from './command-log.js';
 export { packStatistics, statisticsRequest, unpackStatistics } from './compat/statistics-array.js';
 export {
   clusterDownReply,
@@ -77,10 +84,12 @@ export {
   WatchedKey,
   WatchRead,
 } from './pending-command.js';
+export { type RecordBuffer, RecordWriter } from './record-writer.js';
 export {
   commandOf,
   concernsAllKeys,
   decodeOwn,
+  encodedCommand,
   hasScripts,
   isAboutAllKeys,
   isGrowing,

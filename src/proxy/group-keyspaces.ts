@@ -1,5 +1,5 @@
 // Facts about the groups that a proxy does not have itself: the number of keys, and statistics
-// about its commands (`executed-commands.ts`). It asks the groups when a client sends a command
+// about its commands (`../replica/sessions/executed-commands.ts`). It asks the groups when a client sends a command
 // that needs them. For a group that does not answer in time it uses the last answer.
 //
 // While slots move, one group may have answered before they left it, and the other one after they

@@ -1,17 +1,19 @@
-// The links of a proxy to all groups. For the dispatcher they look like a log that accepts commands
-// for every slot, with a router.
+// The routing policy of a base port: it picks the link to the group that owns a command's slot.
 
 import type { Reply } from '../../resp/index.js';
-import { keySlot } from '../../sqlite-sm/index.js';
-import type { CommandLog, CommandVersions, Session, SpreadOf } from '../client/index.js';
+import { type Command, keySlot, shortages } from '../../sqlite-sm/index.js';
+import type { CrossGroupRouting, Session, SpreadOf } from '../client/index.js';
 import type { ClusterView, Route, Router } from '../cluster/index.js';
 import {
   type Caller,
+  type CommandLog,
   frameKind,
   GroupLink,
   type GroupLinkOptions,
+  type OutgoingRecord,
   type PendingCommand,
   type PendingRead,
+  RecordWriter,
   savingDetail,
   statisticsRequest,
 } from '../link/index.js';
@@ -37,14 +39,9 @@ export interface GroupLinksOptions
   readonly onUntold: NewsBarrierOptions['onUntold'];
 }
 
-export class GroupLinks implements CommandLog, CommandVersions, Router {
-  // To clients the cluster is one server that leads and has applied everything it has answered.
-  readonly isServing = true;
-  readonly servesFollowerReads = false;
-  readonly cannotPark = true;
-  readonly appliedIndex = 0;
-  /** Each link has its own limit; see `busy`. */
-  readonly pendingBytes = 0;
+export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
+  readonly spreadOf: SpreadOf;
+  readonly #writer = new RecordWriter(this);
   readonly #options: Omit<GroupLinkOptions, 'group' | 'view'> & { readonly view: ClusterView };
   readonly #links = new Map<number, GroupLink>();
   readonly #redirects: Redirects;
@@ -60,6 +57,7 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
   #reserved: GroupLink | Crossing | undefined;
 
   constructor(options: GroupLinksOptions) {
+    this.spreadOf = options.spreadOf;
     let linkNumber = 0;
     const nextLinkNumber = (): number => {
       linkNumber += 1;
@@ -296,13 +294,25 @@ export class GroupLinks implements CommandLog, CommandVersions, Router {
   /**
    * Called only after a route `here`. The group may still refuse a command that its leader knows.
    */
-  has(version: number, slot: number): boolean {
+  hasVersion(version: number, slot: number): boolean {
     return slot === crossingSlot || this.#linkTo(slot)!.knows(version);
   }
 
-  use(): void {}
+  /** The leader fills in the shortage. */
+  appendCommand(
+    pending: PendingCommand,
+    command: Command,
+    args: readonly Buffer[],
+    permissions: Buffer | undefined,
+  ): void {
+    this.#writer.writeCommand(pending, command, args, permissions, shortages.none);
+  }
 
-  /** Called only after a route `here` to the slot of the command. */
+  appendRecord(pending: PendingCommand, record: OutgoingRecord): void {
+    this.#writer.writeRecord(pending, record, shortages.none);
+  }
+
+  /** For `#writer`: reserves space in the output of the slot's link. */
   reserve(byteLength: number, pending: PendingCommand): number {
     this.#reserved = this.#wayOf(pending);
     return this.#reserved.reserve(byteLength, pending);

@@ -1,5 +1,3 @@
 // Plain clients at any server, and the links to the leaders of groups. See README.md.
 
 export { ClusterProxy } from './cluster-proxy.js';
-export type { LinkRounds, RoundCall } from './crossing/link-rounds.js';
-export { LinkPort } from './link-port.js';

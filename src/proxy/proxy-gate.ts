@@ -10,13 +10,10 @@
 import type { Timers } from '../../raft/index.js';
 import { isErrorReply, type Reply } from '../../resp/index.js';
 import {
-  anyRoom,
   BlockedClients,
-  BlockedPops,
   Dispatcher,
   type KeyWatch,
   type ServerContext,
-  type SpreadOf,
   sessionOf,
   WaitingConnections,
 } from '../client/index.js';
@@ -67,7 +64,6 @@ export class ProxyGate {
   readonly snapshots: GroupSnapshots;
   readonly sharing: ScriptSharing;
   readonly #options: ProxyGateOptions;
-  readonly #spreadOf: SpreadOf;
   readonly #scripts: ScriptsElsewhere;
   readonly #cancelTicks: () => void;
   /** Tells clients about changes of keys. Undefined: no client wants to know. */
@@ -89,7 +85,6 @@ export class ProxyGate {
     const heldGroup = (): number | undefined => options.view.troubles.held?.[0];
     this.waiting = new WaitingConnections({ ...options, settings, heldGroup });
     const settle = (pending: PendingCommand, reply: Reply): void => this.#settle(pending, reply);
-    this.#spreadOf = spreading(options.view, options.random, settle);
     this.sharing = new ScriptSharing({
       ...options,
       send: (group, record, pending) => this.links.sendTo(group, record, pending),
@@ -103,7 +98,7 @@ export class ProxyGate {
     this.links = new GroupLinks({
       ...options,
       settings,
-      spreadOf: this.#spreadOf,
+      spreadOf: spreading(options.view, options.random, settle),
       isPaused: () => this.waiting.pause.mode !== 'none',
       wantsNews: () => this.#watch?.isInUse === true,
       wantsMisses: () => this.#watch?.wantsMisses === true,
@@ -148,23 +143,11 @@ export class ProxyGate {
   dispatcher(context: ServerContext): Dispatcher {
     const { statistics, times, nowMs, monotonicMs, timers } = this.#options;
     return new Dispatcher({
-      log: this.links,
-      router: this.links,
-      versions: this.links,
-      pops: new BlockedPops({
-        log: this.links,
-        router: this.links,
-        versions: this.links,
-        blocked: this.blocked,
-        keys: this.links.keys,
-        isPaused: () => this.waiting.pause.mode !== 'none',
-        timers,
-      }),
-      spreadOf: this.#spreadOf,
+      policy: { router: this.links, log: this.links, groups: this.links },
       scripts: this.#scripts,
+      keys: this.links.keys,
       holds: this.waiting,
-      // The leaders check their own disks.
-      room: anyRoom,
+      timers,
       context,
       statistics,
       times,

@@ -7,18 +7,15 @@
 // one, so evictions keep up with writers.
 
 import {
-  commandByteLength,
   type EvictionPolicy,
-  encodeCommand,
   evictArgs,
   evictCommand,
   type MemoryBudget,
   type SqliteStateMachine,
-  writeKind,
 } from '../../sqlite-sm/index.js';
-import type { CommandVersions } from '../client/index.js';
 import type { GroupLimit } from './group-limit.js';
-import { InternalCommand, type ProposalLog } from './housekeeping.js';
+import type { CommandVersions } from './group-version.js';
+import { InternalCommand, type ProposalLog, propose } from './proposals.js';
 
 export interface EvictionOptions {
   readonly machine: Pick<SqliteStateMachine, 'chooseVictims' | 'dataBytes'>;
@@ -129,7 +126,7 @@ export class Eviction {
   /** Other groups on this server may have keys to evict when this one has none. */
   #canEvict(policy: EvictionPolicy): boolean {
     const { versions, budget } = this.#options;
-    if (policy === 'noeviction' || !versions.has(applyVersion, 0)) return false;
+    if (policy === 'noeviction' || !versions.has(applyVersion)) return false;
     return policy.startsWith('allkeys') || budget.volatileCount > 0;
   }
 
@@ -140,7 +137,6 @@ export class Eviction {
     const done = new InternalCommand(() => {
       this.#proposedCount -= 1;
     });
-    const offset = log.reserve(commandByteLength(args), done);
-    encodeCommand(log.batchBuffer, offset, writeKind, db, args);
+    propose(log, args, done, db);
   }
 }

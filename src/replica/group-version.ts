@@ -14,16 +14,12 @@ import type { Membership, ReplicaId } from '../../raft/index.js';
 import { type ErrorReply, errorReply } from '../../resp/index.js';
 import {
   applyVersionMax,
-  commandByteLength,
   type DecodedCommand,
-  encodeCommand,
   raiseVersionArgs,
   recordBudgetApplyVersion,
-  writeKind,
 } from '../../sqlite-sm/index.js';
-import type { CommandVersions } from '../client/index.js';
 import { allMembers } from '../cluster/index.js';
-import { InternalCommand, type ProposalLog } from './housekeeping.js';
+import { InternalCommand, type ProposalLog, propose } from './proposals.js';
 import { hasManyScripts } from './script-screen.js';
 
 /** Minutes for which all members have to know a version that no command has needed yet. */
@@ -45,7 +41,9 @@ export interface GroupVersionOptions {
   readonly passesDryRun?: (commands: readonly DecodedCommand[]) => boolean;
 }
 
-export class GroupVersion implements CommandVersions {
+export type CommandVersions = Pick<GroupVersion, 'has' | 'use'>;
+
+export class GroupVersion {
   readonly #options: GroupVersionOptions;
   /** The last proposed version, and the term in which it was proposed. */
   #proposed = 0;
@@ -60,6 +58,7 @@ export class GroupVersion implements CommandVersions {
     this.#options = options;
   }
 
+  /** Whether all members know commands of this version. */
   has(version: number): boolean {
     return version <= this.#options.applied() || version <= (this.#knownToAll ?? 0);
   }
@@ -68,6 +67,7 @@ export class GroupVersion implements CommandVersions {
     return version <= this.#options.applied();
   }
 
+  /** Call it before a command of this version is appended. */
   use(version: number): void {
     const { log, applied } = this.#options;
     if (version <= applied()) return;
@@ -77,8 +77,7 @@ export class GroupVersion implements CommandVersions {
     this.#proposed = version;
     this.#proposedTerm = log.term;
     const args = raiseVersionArgs(version);
-    const offset = log.reserve(commandByteLength(args), new InternalCommand(() => {}));
-    encodeCommand(log.batchBuffer, offset, writeKind, 0, args);
+    propose(log, args, new InternalCommand(() => {}));
   }
 
   /** Returns false, and does nothing, when a member may not know the version. */

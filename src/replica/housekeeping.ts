@@ -12,16 +12,14 @@
 import type { Timers } from '../../raft/index.js';
 import {
   closeSessionArgs,
-  commandByteLength,
-  encodeCommand,
   expireDueCommand,
   type IncomingMove,
   type ProxySession,
   type SlotRange,
   slotMoveArgs,
   takeSlotsArgs,
-  writeKind,
 } from '../../sqlite-sm/index.js';
+import { InternalCommand, type ProposalLog, propose } from './proposals.js';
 
 /** The part of the state machine that housekeeping needs. */
 export interface KeptMachine {
@@ -32,25 +30,6 @@ export interface KeptMachine {
   readonly hasMovedSlots: boolean;
   readonly hasKeysToPurge: boolean;
   readonly incomingMoves: readonly IncomingMove[];
-}
-
-/** The part of the Raft side of a replica that proposals need. */
-export interface ProposalLog {
-  readonly isServing: boolean;
-  /** The leader's clock, in milliseconds since the epoch. */
-  nowMs(): number;
-  reserve(byteLength: number, context: InternalCommand): number;
-  readonly batchBuffer: Buffer;
-}
-
-/** Takes the place of a client's command when no client waits. */
-export class InternalCommand {
-  /** Called when the command was applied, or when it is certain that it never will be here. */
-  readonly done: () => void;
-
-  constructor(done: () => void) {
-    this.done = done;
-  }
 }
 
 /** How often the leader looks for expired keys, and so how long one may stay when there are few. */
@@ -214,8 +193,7 @@ export class Housekeeping {
 
   #propose(args: readonly Buffer[], done: () => void): void {
     const log = this.#log;
-    const offset = log.reserve(commandByteLength(args), new InternalCommand(done));
-    encodeCommand(log.batchBuffer, offset, writeKind, 0, args);
+    propose(log, args, new InternalCommand(done));
   }
 
   #afterPause(callback: () => void): void {

@@ -21,9 +21,9 @@ import {
   newsOfMiss,
   type PendingCommand,
 } from '../link/index.js';
-import type { LinkPort } from '../proxy/index.js';
 import { type Authors, RoundCommand } from './rounds/authors.js';
 import type { ScriptWatch } from './script-watch.js';
+import type { LinkPort } from './sessions/link-port.js';
 
 export interface KeyChangesOptions {
   readonly machine: Pick<

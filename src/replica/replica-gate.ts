@@ -10,26 +10,27 @@ import type { Reply } from '../../resp/index.js';
 import type { SlotRange, SqliteStateMachine } from '../../sqlite-sm/index.js';
 import {
   BlockedClients,
-  BlockedPops,
   Dispatcher,
-  KeyWaiters,
   patienceOf,
-  type Room,
   type ServerContext,
   WaitingConnections,
 } from '../client/index.js';
 import { ReplicaRouter, type Topology } from '../cluster/index.js';
 import type { KeyCounts, KeyNews, PendingCommand, PendingRead } from '../link/index.js';
 import type { ServerOptions } from '../options/index.js';
-import { LinkPort, type LinkRounds } from '../proxy/index.js';
 import type { Measurements } from '../statistics/index.js';
+import { Admission } from './admission.js';
+import { KeyWaiters } from './blocking/key-waiters.js';
 import { ConfirmedReads } from './confirmed-reads.js';
 import type { GroupVersion } from './group-version.js';
 import { Replies } from './replies.js';
+import type { Room } from './room.js';
 import { HeldReads } from './rounds/held-reads.js';
 import { HeldSlots } from './rounds/held-slots.js';
 import { ScriptWatch } from './script-watch.js';
 import type { ServedSlots } from './served-slots.js';
+import { LinkPort } from './sessions/link-port.js';
+import type { LinkRounds } from './sessions/link-rounds.js';
 
 export interface ReplicaGateOptions {
   readonly node: RaftNode;
@@ -60,6 +61,7 @@ export interface ReplicaGateOptions {
 export class ReplicaGate {
   readonly blocked: BlockedClients;
   readonly waiting: WaitingConnections;
+  readonly admission: Admission;
   readonly replies: Replies;
   /** Proxies connect here. */
   readonly links: LinkPort;
@@ -82,6 +84,7 @@ export class ReplicaGate {
     const monotonicMs = (): number => clock.monotonicMs();
     const owns = (slot: number): boolean => slots?.owns(slot) ?? machine.ownsSlot(slot);
     const settings = patienceOf(topology, options.settings);
+    this.admission = new Admission({ ...options, log: node });
     this.blocked = new BlockedClients(timers);
     this.waiting = new WaitingConnections({
       settings,
@@ -147,6 +150,7 @@ export class ReplicaGate {
     this.links = new LinkPort({
       ...options,
       log: node,
+      admission: this.admission,
       owns,
       ownerOf: (slot) => slots?.ownerOf(slot),
       keys: this.#keys,
@@ -173,30 +177,20 @@ export class ReplicaGate {
 
   /** For the connections of clients. */
   dispatcher(context: ServerContext): Dispatcher {
-    const { node: log, topology, versions, room, clock, timers, measurements } = this.#options;
+    const { node, topology, clock, timers, measurements } = this.#options;
     const { statistics, times, nowMicroseconds } = measurements;
-    const router = new ReplicaRouter(topology, log, this.held);
+    const router = new ReplicaRouter(topology, node, this.held);
     return new Dispatcher({
-      log,
-      router,
+      policy: { router, log: this.admission, replica: this.admission },
       scripts: this.scripts,
-      pops: new BlockedPops({
-        log,
-        router,
-        versions,
-        blocked: this.blocked,
-        keys: this.#keys,
-        isPaused: () => this.waiting.pause.mode !== 'none',
-        timers,
-      }),
-      versions,
+      keys: this.#keys,
       holds: this.waiting,
-      room,
+      blocked: this.blocked,
       context,
       statistics,
-      blocked: this.blocked,
-      nowMs: () => clock.wallMs(),
       times,
+      timers,
+      nowMs: () => clock.wallMs(),
       nowMicroseconds,
     });
   }

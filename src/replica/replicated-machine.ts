@@ -28,7 +28,7 @@ import {
 import { PendingCommand } from '../link/index.js';
 import type { ExecutionTimes } from '../statistics/index.js';
 import { reportSlow, reportTime } from './command-times.js';
-import { InternalCommand } from './housekeeping.js';
+import { InternalCommand } from './proposals.js';
 import type { RecordGuard } from './record-guard.js';
 
 /** The receiver of a command's reply. */

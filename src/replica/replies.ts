@@ -18,7 +18,7 @@ import {
 } from '../link/index.js';
 import { limits, type ServerOptions } from '../options/index.js';
 import type { Statistics } from '../statistics/index.js';
-import { InternalCommand } from './housekeeping.js';
+import { InternalCommand } from './proposals.js';
 import type { CommandContext } from './replicated-machine.js';
 
 export interface RepliesOptions {

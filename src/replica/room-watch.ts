@@ -10,7 +10,6 @@ import {
   snapshotBytes,
 } from '../../raft/index.js';
 import type { SqliteStateMachine } from '../../sqlite-sm/index.js';
-import { type HandingOver, type Room, roomOf } from '../client/index.js';
 import type { Topology } from '../cluster/index.js';
 import { memoryShares, type ServerOptions } from '../options/index.js';
 import { Backpressure } from './backpressure.js';
@@ -18,6 +17,7 @@ import { Eviction, type EvictionOptions, type WaitingClients } from './eviction.
 import type { GroupLimit } from './group-limit.js';
 import type { OwnRoom } from './own-room.js';
 import type { Logger } from './replica-state.js';
+import { type HandingOver, type Room, roomOf } from './room.js';
 import { memoryBudget } from './thread-memory.js';
 import { VoterMemory } from './voter-memory.js';
 

@@ -3,8 +3,8 @@
 
 import type { Clock } from '../../raft/index.js';
 import type { SqliteStateMachine } from '../../sqlite-sm/index.js';
-import type { HandingOver } from '../client/index.js';
 import type { ClusterView } from '../cluster/index.js';
+import type { HandingOver } from './room.js';
 import { SlotGate } from './slot-gate.js';
 
 export interface ServedSlotsOptions {

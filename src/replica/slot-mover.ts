@@ -10,8 +10,6 @@
 import type { Timers } from '../../raft/index.js';
 import { isErrorReply, type Reply } from '../../resp/index.js';
 import {
-  commandByteLength,
-  encodeCommand,
   type Loan,
   type OutgoingMove,
   type SlotCopy,
@@ -19,11 +17,10 @@ import {
   type SqliteStateMachine,
   slotMoveArgs,
   slotsIn,
-  writeKind,
 } from '../../sqlite-sm/index.js';
 import type { SlotTask } from '../metadata/index.js';
-import { InternalCommand, type ProposalLog } from './housekeeping.js';
 import { type Procedure, runProcedure, wait } from './procedure.js';
+import { InternalCommand, type ProposalLog, propose } from './proposals.js';
 import type { SlotGate } from './slot-gate.js';
 
 /** Sends commands to another group. */
@@ -502,8 +499,7 @@ export class SlotMover {
   /** `done`: it is applied, or certain never to be here. Only while this replica serves. */
   #propose(args: readonly Buffer[], done: () => void): void {
     const { log } = this.#options;
-    const offset = log.reserve(commandByteLength(args), new InternalCommand(done));
-    encodeCommand(log.batchBuffer, offset, writeKind, 0, args);
+    propose(log, args, new InternalCommand(done));
   }
 
   *#ask(term: number, group: number, args: readonly Buffer[]): Procedure<Reply> {

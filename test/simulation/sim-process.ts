@@ -27,7 +27,6 @@ import {
   transactionByteLength,
   writeKind,
 } from '../../sqlite-sm/index.js';
-import type { CommandVersions } from '../../src/client/command-log.js';
 import { groupMemberOf } from '../../src/cluster/members.js';
 import { slotOwners } from '../../src/cluster/shards.js';
 import { Topology } from '../../src/cluster/topology.js';
@@ -36,11 +35,12 @@ import type { SlotTask } from '../../src/metadata/group-report.js';
 import { ApplyingNote, type FatalRecord } from '../../src/replica/applying-note.js';
 import { Eviction } from '../../src/replica/eviction.js';
 import { groupLimitOf } from '../../src/replica/group-limit.js';
-import { GroupVersion } from '../../src/replica/group-version.js';
+import { type CommandVersions, GroupVersion } from '../../src/replica/group-version.js';
 import { guardedTimers } from '../../src/replica/guarded-timers.js';
-import { Housekeeping, InternalCommand } from '../../src/replica/housekeeping.js';
+import { Housekeeping } from '../../src/replica/housekeeping.js';
 import { LeftOut } from '../../src/replica/left-out.js';
 import { MovingSlots } from '../../src/replica/moving-slots.js';
+import { InternalCommand } from '../../src/replica/proposals.js';
 import { RecordGuard } from '../../src/replica/record-guard.js';
 import { ReplicatedMachine } from '../../src/replica/replicated-machine.js';
 import { readMessage } from '../../src/replica/rounds/messages.js';

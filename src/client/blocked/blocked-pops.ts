@@ -37,6 +37,7 @@ import {
   writeKind,
 } from '../../../sqlite-sm/index.js';
 import {
+  encodedCommand,
   type KeyWaiter,
   PendingCommand,
   PendingRead,
@@ -90,7 +91,7 @@ export class BlockedPops {
       return read.start();
     }
     // Members that do not know the command cannot be added while it waits.
-    this.#options.versions.use(command.applyVersion ?? 1);
+    this.#options.replica?.useVersion(command.applyVersion ?? 1);
     // Views of what arrived would keep all that came with them.
     const copies = names.map((name) => Buffer.from(name));
     const choices = stream === undefined && copies.length > 1 ? copies : undefined;
@@ -186,14 +187,15 @@ class BlockedPop implements ReplyTarget {
   }
 
   #append(attempt: PendingCommand, record: Buffer): void {
-    const { log, versions } = this.#options;
     attempt.isWrite = true;
     attempt.command = this.#command;
     attempt.statistics = this.#pending.statistics;
     this.isInLog = true;
-    versions.use(this.#command.applyVersion ?? 1);
-    const offset = log.reserve(record.length, attempt);
-    log.batchBuffer.set(record, offset);
+    this.#options.log.appendRecord(attempt, {
+      byteLength: record.length,
+      applyVersion: this.#command.applyVersion ?? 1,
+      write: (target, offset) => target.set(record, offset),
+    });
   }
 
   /** Whether it is a pop whose keys cannot all go to the group of its slot. */
@@ -207,10 +209,10 @@ class BlockedPop implements ReplyTarget {
   }
 
   #search(from: number): void {
-    const { log } = this.#options;
+    const { groups } = this.#options;
     const { database } = this.#pending;
     const names = this.#choices!;
-    if (log.wouldOvertake?.(this.session, slotOf(database, names[0]!), false) === true) {
+    if (groups?.wouldOvertake(this.session, slotOf(database, names[0]!), false) === true) {
       return this.#takeLater();
     }
     this.isInLog = true;
@@ -218,7 +220,7 @@ class BlockedPop implements ReplyTarget {
   }
 
   #onKey(found: Found): void {
-    const { router, versions, isPaused } = this.#options;
+    const { router, log, isPaused } = this.#options;
     this.isInLog = false;
     if (this.#hasLeft || found === 'none') return this.#onReply(nullArrayReply);
     if (found === 'notServed') return this.#takeLater();
@@ -227,11 +229,10 @@ class BlockedPop implements ReplyTarget {
     const { database } = this.#pending;
     const slot = slotOf(database, this.#choices![found]!);
     if (router.routeOfSlot(slot, false, this.session).kind !== 'here') return this.#takeLater();
-    const isKnown = versions.has(this.#command.applyVersion ?? 1, slot);
+    const isKnown = log.hasVersion(this.#command.applyVersion ?? 1, slot);
     if (!isKnown) return this.#onReply(unknownElsewhereReply);
     const args = withFewerKeys(this.#command, decodeCommand(this.#record, 0).args)([found]);
-    const record = Buffer.allocUnsafe(commandByteLength(args));
-    encodeCommand(record, 0, writeKind, database, args);
+    const record = encodedCommand(writeKind, database, args);
     this.#place = found;
     this.#append(new PendingCommand(this, database, slot), record);
   }

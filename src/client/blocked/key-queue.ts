@@ -1,9 +1,8 @@
 // The interface of a replica or proxy for clients that wait for elements.
 
 import type { Timers } from '../../../raft/index.js';
-import type { Router } from '../../cluster/index.js';
 import type { KeyWait, KeyWaiter } from '../../link/index.js';
-import type { CommandLog, CommandVersions } from '../command-log.js';
+import type { RoutingPolicy } from '../routing-policy.js';
 import type { BlockedClients } from './blocked-clients.js';
 
 export interface PopWait extends KeyWait {
@@ -16,10 +15,7 @@ export interface KeyQueue {
   join(wait: PopWait, onCall: () => void): KeyWaiter;
 }
 
-export interface BlockedPopsOptions {
-  readonly log: CommandLog;
-  readonly router: Router;
-  readonly versions: CommandVersions;
+export interface BlockedPopsOptions extends RoutingPolicy {
   readonly blocked: BlockedClients;
   readonly keys: KeyQueue;
   /** CLIENT PAUSE: nothing is taken while writes wait. */

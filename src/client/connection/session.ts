@@ -121,6 +121,11 @@ export class Session implements Caller {
     this.permissions = user?.permissions;
   }
 
+  /** The database of the next command. A SELECT inside MULTI counts. */
+  get selectedDatabase(): number {
+    return this.transaction?.database ?? this.database;
+  }
+
   /** What its scripts may do, for their records; undefined: everything. */
   get scriptPermissions(): Buffer | undefined {
     return this.permissions === undefined ? undefined : this.#user?.scriptPermissions;

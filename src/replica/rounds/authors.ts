@@ -3,8 +3,8 @@
 // as another client's, which costs at most an invalidation that NOLOOP would have suppressed.
 
 import { type Author, PendingCommand } from '../../link/index.js';
-import type { RoundCall } from '../../proxy/index.js';
 import { type CrossingRequest, type Division, hasWrites } from '../../transactions/index.js';
+import type { RoundCall } from '../sessions/link-rounds.js';
 
 /** By slot. */
 export type Authors = ReadonlyMap<number, Author>;

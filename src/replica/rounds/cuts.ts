@@ -10,7 +10,7 @@
 
 import { sizeOfCut } from '../../cluster/index.js';
 import { FrameError } from '../../link/index.js';
-import type { RoundCall } from '../../proxy/index.js';
+import type { RoundCall } from '../sessions/link-rounds.js';
 import type { CutMessage } from './messages.js';
 import type { RoundLeader } from './round-leader.js';
 import type { RoundLog } from './round-log.js';

@@ -17,16 +17,17 @@ import {
   roundsApplyVersion,
   type SqliteStateMachine,
 } from '../../../sqlite-sm/index.js';
-import type { CommandVersions, Room } from '../../client/index.js';
 import type { ClusterView } from '../../cluster/index.js';
 import { FrameError, slotsOf, uncertainReply, versionOf } from '../../link/index.js';
-import type { RoundCall } from '../../proxy/index.js';
 import {
   isKeylessCall,
   keylessNeedsUpgrade,
   readTransaction,
   slotsInRanges,
 } from '../../transactions/index.js';
+import type { CommandVersions } from '../group-version.js';
+import type { Room } from '../room.js';
+import type { RoundCall } from '../sessions/link-rounds.js';
 import { type HeldSlots, longMs } from './held-slots.js';
 import {
   type AskedPart,
@@ -75,7 +76,7 @@ export class Lender {
     const { log, held, versions } = this.#options;
     const checked = message.parts.map((part) => this.#check(part));
     const version = checked.reduce((max, part) => Math.max(max, part.version), roundsApplyVersion);
-    if (!versions.has(version, 0)) return call.answer(noRounds);
+    if (!versions.has(version)) return call.answer(noRounds);
     const places: number[] = [];
     const parts: Buffer[] = [];
     const slots = new Set<number>();
@@ -110,7 +111,7 @@ export class Lender {
     if (parts.length === 0) return answer(undefined);
     const { round, crossingGroup, stampMs } = message;
     const list = [...slots];
-    const allowsCorrections = message.hasGuesses && versions.has(recordBudgetApplyVersion, 0);
+    const allowsCorrections = message.hasGuesses && versions.has(recordBudgetApplyVersion);
     versions.use(Math.max(version, allowsCorrections ? recordBudgetApplyVersion : 0));
     log.hear(stampMs);
     held.close(list);
@@ -151,7 +152,7 @@ export class Lender {
     const part = readTransaction(record);
     const hasKeyless = part.commands.some(isKeylessCall);
     if (hasKeyless && locked.length === 0) throw new FrameError('a part names no keys');
-    if (hasKeyless && !versions.has(recordBudgetApplyVersion, 0)) {
+    if (hasKeyless && !versions.has(recordBudgetApplyVersion)) {
       const refusal: PartOutcome = { kind: 'refused', reply: keylessNeedsUpgrade };
       return { slots: [], refusal, version: roundsApplyVersion };
     }
@@ -166,7 +167,7 @@ export class Lender {
   /** Also for a loan that is not known here: only an entry shows that no newer leader has it. */
   release(call: RoundCall, { stampMs, release, authors }: ReleaseMessage): void {
     const { log, machine, versions } = this.#options;
-    if (!versions.has(roundsApplyVersion, 0)) return call.answer(uncertainReply);
+    if (!versions.has(roundsApplyVersion)) return call.answer(uncertainReply);
     // The coordinator has one batch at a time, so this ends the trials.
     for (const report of this.#reports.values()) report();
     this.#reports.clear();

@@ -14,10 +14,8 @@ import {
   roundsApplyVersion,
   type SqliteStateMachine,
 } from '../../../sqlite-sm/index.js';
-import type { CommandVersions } from '../../client/index.js';
 import type { ClusterView } from '../../cluster/index.js';
 import { uncertainReply, unknownElsewhereReply } from '../../link/index.js';
-import type { RoundCall } from '../../proxy/index.js';
 import {
   answerFor,
   type CrossingRequest,
@@ -28,7 +26,9 @@ import {
   putOff,
   readRequest,
 } from '../../transactions/index.js';
+import type { CommandVersions } from '../group-version.js';
 import { type Procedure, runProcedure, wait } from '../procedure.js';
+import type { RoundCall } from '../sessions/link-rounds.js';
 import { type Authors, authorsIn, noAuthors } from './authors.js';
 import { decisionTooLong, fitsLog } from './decision-size.js';
 import { type AskMessage, never, noRounds, readHeld, readRetried, underWay } from './messages.js';
@@ -102,7 +102,7 @@ export class RoundLeader {
    */
   onAsk(call: RoundCall, { round, group, loan }: AskMessage): void {
     const { log, machine, versions } = this.#options;
-    if (!versions.has(roundsApplyVersion, 0)) return call.answer(uncertainReply);
+    if (!versions.has(roundsApplyVersion)) return call.answer(uncertainReply);
     versions.use(roundsApplyVersion);
     const wasUndecided = this.#undecided === round;
     log.propose(roundArgs.decide(noDecision), (reply) => {
@@ -137,7 +137,7 @@ export class RoundLeader {
   *#work(): Procedure {
     const { log, machine, versions } = this.#options;
     while (this.#waiting.length > 0 && log.isServing) {
-      if (!versions.has(roundsApplyVersion, 0)) {
+      if (!versions.has(roundsApplyVersion)) {
         for (const { call } of this.#waiting.splice(0)) call.answer(notKnown);
       } else if (machine.applyVersion < roundsApplyVersion) {
         // The workbench runs commands in the version of the state.

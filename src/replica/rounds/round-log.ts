@@ -2,18 +2,14 @@
 
 import type { RaftNode, Timers } from '../../../raft/index.js';
 import type { Reply } from '../../../resp/index.js';
-import {
-  commandByteLength,
-  encodeCommand,
-  type SqliteStateMachine,
-  writeKind,
-} from '../../../sqlite-sm/index.js';
+import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
 import {
   frameKind,
   type GroupCommands,
   internalCaller,
   type ReplyTarget,
 } from '../../link/index.js';
+import { propose } from '../proposals.js';
 import { noAuthors, RoundCommand } from './authors.js';
 import { packMessage, type RoundMessage } from './messages.js';
 
@@ -77,8 +73,7 @@ export class RoundLog {
     };
     const pending = new RoundCommand(target);
     pending.authors = authors;
-    const offset = log.reserve(commandByteLength(args), pending);
-    encodeCommand(log.batchBuffer, offset, writeKind, 0, args);
+    propose(log, args, pending);
   }
 
   /** At the end of a turn in which no entry is half applied. */

@@ -22,7 +22,6 @@ import {
   type Workbench,
 } from '../../../sqlite-sm/index.js';
 import { isGrowing } from '../../link/index.js';
-import type { RoundCall } from '../../proxy/index.js';
 import {
   answerFor,
   type CrossingRequest,
@@ -38,6 +37,7 @@ import {
   recordOf,
   recordWithUser,
 } from '../../transactions/index.js';
+import type { RoundCall } from '../sessions/link-rounds.js';
 import { Corrections } from './corrections.js';
 import type { AskedPart, Held } from './messages.js';
 import { judge } from './verdicts.js';

@@ -16,12 +16,12 @@ import {
   transactionKind,
   writeKind,
 } from '../../../sqlite-sm/index.js';
-import { anyRoom } from '../../../src/client/connection/room.js';
 import { frameHeadBytes, writeFrameHead } from '../../../src/link/frames.js';
 import { confirmFrame, frameKind, openFrame, pingFrame } from '../../../src/link/messages.js';
-import { ProxyLink } from '../../../src/proxy/proxy-link.js';
+import { ProxyLink } from '../../../src/replica/sessions/proxy-link.js';
 import { Statistics } from '../../../src/statistics/statistics.js';
 import { randomInteger } from '../../faults/seeded-random.js';
+import { admissionTo } from '../../src/replica/open-admission.js';
 import { mutated, pick, type Random } from '../mutate.js';
 import { waysToCut } from '../pieces.js';
 import type { FuzzTarget, Verdict } from '../target.js';
@@ -76,12 +76,11 @@ function hear(pieces: readonly Buffer[]): Outcome {
   const taken: Buffer[] = [];
   let reads = 0;
   const link = new ProxyLink('proxy', connection, {
-    log: {
+    log: { isServing: true, term: 1, appliedIndex: 0 },
+    admission: admissionTo({
       isServing: true,
-      servesFollowerReads: false,
       appliedIndex: 0,
       pendingBytes: 0,
-      term: 1,
       reserve: (byteLength) => taken.push(Buffer.alloc(byteLength)) * 0,
       get batchBuffer() {
         return taken.at(-1)!;
@@ -89,7 +88,7 @@ function hear(pieces: readonly Buffer[]): Outcome {
       requestRead: () => {
         reads += 1;
       },
-    },
+    }),
     owns: () => true,
     keys: { join: () => ({ waitOn: () => {}, leave: () => {} }) },
     keyspace: () => ({ keys: 0, expires: 0, averageTtlMs: 0 }),
@@ -99,7 +98,6 @@ function hear(pieces: readonly Buffer[]): Outcome {
       changes: () => 0,
       take: () => {},
     },
-    room: anyRoom,
     statistics: new Statistics(0),
     runReads: () => {},
     markDirty: () => {},

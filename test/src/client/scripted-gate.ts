@@ -13,7 +13,6 @@ import { ClientPause } from '../../../src/client/client-pause.js';
 import { commandRights } from '../../../src/client/command-rights.js';
 import { serverCommands } from '../../../src/client/commands/index.js';
 import { Connection, type HoldReason } from '../../../src/client/connection/connection.js';
-import { roomOf } from '../../../src/client/connection/room.js';
 import { Session } from '../../../src/client/connection/session.js';
 import { Dispatcher } from '../../../src/client/dispatcher.js';
 import type { ServerContext } from '../../../src/client/server-context.js';
@@ -39,6 +38,7 @@ import { encodeRequest } from '../../interop/resp-connection.js';
 import { MachineHarness } from '../../sqlite-sm/machine-fixture.js';
 import { allSlots } from '../cluster/all-slots.js';
 import { defaultOptions } from '../options/default-options.js';
+import { admissionTo } from '../replica/open-admission.js';
 
 export const ids = ['a', 'b'].map((letter) => letter.repeat(40));
 const members = ids.map((replicaId, at) => ({
@@ -172,24 +172,17 @@ export class Gate {
     const { settings } = this;
     this.users = new Users(commandRights, password);
     this.lead(ids[0]);
+    const replica = admissionTo(this, { disk: this.disk, holdsWrites: () => this.holdsWrites });
     this.dispatcher = new Dispatcher({
-      log: this,
       scripts: this.harness.machine,
-      router: new ReplicaRouter(this.topology, this),
+      policy: { router: new ReplicaRouter(this.topology, this), log: replica, replica },
       holds: {
         pause: this.pause,
         hold: (connection, reason) => {
           connection.holdReason = reason;
         },
       },
-      room: roomOf({
-        disk: this.disk,
-        data: { isFull: false },
-        memory: { isExhausted: false },
-        voters: { fullServer: undefined },
-        lengthOf: () => 0,
-        holdsWrites: () => this.holdsWrites,
-      }),
+      timers: { after: () => () => {} },
       context: {
         topology: this.topology,
         settings,

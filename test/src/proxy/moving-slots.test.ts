@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { firstUndividedDatabase, keySlot, type SlotRange } from '../../../sqlite-sm/index.js';
 import { GroupCommands } from '../../../src/link/group-commands.js';
 import type { PendingCommand } from '../../../src/link/pending-command.js';
-import type { InternalCommand } from '../../../src/replica/housekeeping.js';
+import type { InternalCommand } from '../../../src/replica/proposals.js';
 import { SlotGate } from '../../../src/replica/slot-gate.js';
 import { SlotMover } from '../../../src/replica/slot-mover.js';
 import { removeDirectories, SeededRandom } from '../../sqlite-sm/machine-fixture.js';

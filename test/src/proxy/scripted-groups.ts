@@ -15,10 +15,7 @@ import {
   type SlotRange,
   takeSlotsArgs,
 } from '../../../sqlite-sm/index.js';
-import { KeyWaiters } from '../../../src/client/blocked/key-waiters.js';
-import type { CommandVersions } from '../../../src/client/command-log.js';
 import { Connection } from '../../../src/client/connection/connection.js';
-import { type HandingOver, type Room, roomOf } from '../../../src/client/connection/room.js';
 import { Session } from '../../../src/client/connection/session.js';
 import type { Dispatcher } from '../../../src/client/dispatcher.js';
 import type { ServerContext } from '../../../src/client/server-context.js';
@@ -29,16 +26,19 @@ import type { KeyNews } from '../../../src/link/key-news.js';
 import type { Connect } from '../../../src/link/leader-view.js';
 import type { PendingCommand, PendingRead } from '../../../src/link/pending-command.js';
 import { Settings } from '../../../src/options/settings.js';
-import { LinkPort } from '../../../src/proxy/link-port.js';
 import { withoutReplica } from '../../../src/proxy/proxy-context.js';
 import { ProxyGate } from '../../../src/proxy/proxy-gate.js';
-import { ProxyLink } from '../../../src/proxy/proxy-link.js';
 import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
+import { Admission, type AdmissionOptions } from '../../../src/replica/admission.js';
+import { KeyWaiters } from '../../../src/replica/blocking/key-waiters.js';
 import { reportSlow, reportTime } from '../../../src/replica/command-times.js';
 import { ConfirmedReads } from '../../../src/replica/confirmed-reads.js';
+import { type HandingOver, type Room, roomOf } from '../../../src/replica/room.js';
 import { HeldReads } from '../../../src/replica/rounds/held-reads.js';
 import { HeldSlots } from '../../../src/replica/rounds/held-slots.js';
 import { Rounds } from '../../../src/replica/rounds/rounds.js';
+import { LinkPort } from '../../../src/replica/sessions/link-port.js';
+import { ProxyLink } from '../../../src/replica/sessions/proxy-link.js';
 import { AccessLog } from '../../../src/statistics/access-log.js';
 import { ExecutionTimes } from '../../../src/statistics/execution-times.js';
 import { LatencyMonitor } from '../../../src/statistics/latency-monitor.js';
@@ -129,7 +129,7 @@ class ScriptedReplica {
   readonly #held: HeldSlots;
   readonly #heldReads: HeldReads;
   readonly #room: Room;
-  readonly #versions: CommandVersions;
+  readonly #versions: AdmissionOptions['versions'];
   rounds: Rounds | undefined;
 
   constructor(group: ScriptedGroup, replicaId: string, world: SimWorld) {
@@ -160,6 +160,7 @@ class ScriptedReplica {
     this.#versions = {
       has: (version) => version <= group.knownVersion,
       use: () => {},
+      refusalOfScripts: () => undefined,
       isInUse: (version) => version <= machine.applyVersion,
     };
     this.#room = roomOf({
@@ -192,7 +193,7 @@ class ScriptedReplica {
       log: this,
       owns: (slot) => group.owns(slot),
       ownerOf: (slot) => group.ownerOf(slot),
-      versions: this.#versions,
+      admission: new Admission({ log: this, versions: this.#versions, room: this.#room }),
       rounds: {
         held: this.#held,
         lastChangeOf: (keys, nowMs) => machine.rounds.lastChangeOf(keys, nowMs),
@@ -205,7 +206,6 @@ class ScriptedReplica {
       keyspace: countsOf,
       machine,
       snapshots: this.snapshots,
-      room: this.#room,
       statistics,
       onWantsNews: () => {},
       keptNews: () => group.keptNews,

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { cutName } from '../../../src/cluster/index.js';
-import type { RoundCall } from '../../../src/proxy/crossing/link-rounds.js';
 import { Cuts, cutAnswers, gatheringMsMax, pauseMsMax } from '../../../src/replica/rounds/cuts.js';
+import type { RoundCall } from '../../../src/replica/sessions/link-rounds.js';
 
 const { failed, wait, go, stood } = cutAnswers;
 const cut = cutName('0'.repeat(32), 2);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { decodeCommand, type Victim, type VictimSearch } from '../../../sqlite-sm/index.js';
 import { Eviction } from '../../../src/replica/eviction.js';
 import type { GroupLimit } from '../../../src/replica/group-limit.js';
-import type { InternalCommand } from '../../../src/replica/housekeeping.js';
+import type { InternalCommand } from '../../../src/replica/proposals.js';
 
 /** A leader whose machine is a number of bytes. */
 class World {

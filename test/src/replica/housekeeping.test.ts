@@ -6,7 +6,8 @@ import {
   type ProxySession,
   type SlotRange,
 } from '../../../sqlite-sm/index.js';
-import { Housekeeping, type InternalCommand } from '../../../src/replica/housekeeping.js';
+import { Housekeeping } from '../../../src/replica/housekeeping.js';
+import type { InternalCommand } from '../../../src/replica/proposals.js';
 
 /** Timers that fire when the test says so, a machine of numbers. */
 class World {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { PendingCommand, type ReplyTarget } from '../../../src/link/pending-command.js';
-import { InternalCommand } from '../../../src/replica/housekeeping.js';
+import { InternalCommand } from '../../../src/replica/proposals.js';
 import { ReplicatedMachine } from '../../../src/replica/replicated-machine.js';
 import { ExecutionTimes } from '../../../src/statistics/execution-times.js';
 import { LatencyMonitor } from '../../../src/statistics/latency-monitor.js';

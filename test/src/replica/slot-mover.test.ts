@@ -11,7 +11,7 @@ import {
   takeSlotsArgs,
   writeKind,
 } from '../../../sqlite-sm/index.js';
-import type { InternalCommand, ProposalLog } from '../../../src/replica/housekeeping.js';
+import type { InternalCommand, ProposalLog } from '../../../src/replica/proposals.js';
 import { SlotGate } from '../../../src/replica/slot-gate.js';
 import { SlotMover, type TargetGroup } from '../../../src/replica/slot-mover.js';
 import {

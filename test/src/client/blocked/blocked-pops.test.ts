@@ -7,7 +7,6 @@ import { type Awaited, findCommand } from '../../../../sqlite-sm/index.js';
 import { BlockedClients } from '../../../../src/client/blocked/blocked-clients.js';
 import { BlockedPops } from '../../../../src/client/blocked/blocked-pops.js';
 import type { BlockedPopsOptions } from '../../../../src/client/blocked/key-queue.js';
-import { allVersions } from '../../../../src/client/command-log.js';
 import { Connection, type ConnectionOwner } from '../../../../src/client/connection/connection.js';
 import { Session } from '../../../../src/client/connection/session.js';
 import { PendingCommand } from '../../../../src/link/pending-command.js';
@@ -26,8 +25,7 @@ class Pop {
     const timers = this.#world.timersFor(() => true);
     const pops = new BlockedPops({
       log: {
-        batchBuffer: Buffer.alloc(1024),
-        reserve: (_byteLength: number, attempt: PendingCommand) => this.attempts.push(attempt) * 0,
+        appendRecord: (attempt: PendingCommand) => this.attempts.push(attempt),
         requestRead: (read: PendingCommand) => this.reads.push(read),
       },
       router: { routeOfSlot: (slot: number) => ({ kind: 'here', slot }) },
@@ -37,7 +35,6 @@ class Pop {
           return { waitOn: () => {}, leave: () => {} };
         },
       },
-      versions: allVersions,
       blocked: new BlockedClients(timers),
       isPaused: () => false,
       timers,

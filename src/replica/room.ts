@@ -3,7 +3,7 @@
 // room is refused before anything is appended, because what is committed is applied in any case.
 // Reads and deletes go on.
 
-import { defaultRequestLimits, type ErrorReply } from '../../../resp/index.js';
+import { defaultRequestLimits, type ErrorReply } from '../../resp/index.js';
 import {
   type Command,
   findSubcommand,
@@ -12,8 +12,8 @@ import {
   type Shortage,
   shortages,
   stringTooLong,
-} from '../../../sqlite-sm/index.js';
-import type { DiskWatch } from '../../disk/index.js';
+} from '../../sqlite-sm/index.js';
+import type { DiskWatch } from '../disk/index.js';
 import {
   concernsAllKeys,
   diskLowReply,
@@ -21,7 +21,7 @@ import {
   maxmemoryReply,
   memoryFullReply,
   voterMemoryFullReply,
-} from '../../link/index.js';
+} from '../link/index.js';
 
 export interface Room {
   /** The refusal for commands that need more space; undefined when they are accepted. */
@@ -112,12 +112,3 @@ class ReplicaRoom implements Room {
     return this.#options.handingOver?.() === 'briefly';
   }
 }
-
-/** For a proxy: the leader of the group decides. */
-export const anyRoom: Room = {
-  refusal: undefined,
-  shortage: shortages.none,
-  refusalOf: () => undefined,
-  isHandingOver: false,
-  holdsWrites: () => false,
-};

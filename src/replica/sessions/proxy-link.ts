@@ -1,13 +1,11 @@
-// A link from a proxy, at the leader of a group: frames in, commands into the log or to the reads,
-// and replies out. For the rest of the replica it is a source of commands like a client's
-// connection.
+// The leader's end of a link: it checks the numbers of requests, passes them to admission, and
+// sends the replies.
 //
-// Everything that could refuse a command is checked here before the command is appended, as the
-// dispatcher does for the replica's own clients. This repeats checks of the proxy: an entry with an
-// invalid command would end every replica that applies it.
+// It validates each record again, because an invalid one would crash every replica that applies it.
 
-import type { ReplicaId } from '../../raft/index.js';
-import { errorReply, isErrorReply, okReply, type Reply } from '../../resp/index.js';
+import assert from 'node:assert/strict';
+import type { RaftNode, ReplicaId } from '../../../raft/index.js';
+import { errorReply, isErrorReply, okReply, type Reply } from '../../../resp/index.js';
 import {
   applyVersionMax,
   type DecodedCommand,
@@ -23,15 +21,7 @@ import {
   slotOf,
   transactionKind,
   writeKind,
-} from '../../sqlite-sm/index.js';
-import {
-  allVersions,
-  type CommandLog,
-  type CommandVersions,
-  type KeyWaiters,
-  type Room,
-  ScriptPermissions,
-} from '../client/index.js';
+} from '../../../sqlite-sm/index.js';
 import {
   type Caller,
   callFrame,
@@ -79,26 +69,26 @@ import {
   versionOf,
   WatchedKey,
   WatchRead,
-} from '../link/index.js';
-import { limits } from '../options/index.js';
-import type { Executed, Statistics } from '../statistics/index.js';
-import { readTransaction } from '../transactions/index.js';
-import { type LinkRounds, MomentRead } from './crossing/link-rounds.js';
+} from '../../link/index.js';
+import { limits } from '../../options/index.js';
+import type { Executed, Statistics } from '../../statistics/index.js';
+import { readTransaction } from '../../transactions/index.js';
+import type { Admission } from '../admission.js';
+import type { KeyWaiters } from '../blocking/key-waiters.js';
 import { ExecutedCommands } from './executed-commands.js';
+import { type LinkRounds, MomentRead } from './link-rounds.js';
 import { type StatisticsSource, stateStatistics } from './state-statistics.js';
 
 /** The parts of a replica that a link needs. */
 export interface LinkGroup extends StatisticsSource {
-  readonly log: CommandLog & { readonly term: number };
+  readonly log: Pick<RaftNode, 'isServing' | 'term' | 'appliedIndex'>;
+  readonly admission: Admission;
   readonly owns: (slot: number) => boolean;
   /**
    * The group that a slot has moved to; 0 while that is being decided. Undefined when it is not
    * known.
    */
   readonly ownerOf?: (slot: number) => number | undefined;
-  /** By default all commands exist. */
-  readonly versions?: CommandVersions;
-  readonly room: Room;
   readonly keys: Pick<KeyWaiters, 'join'>;
   readonly statistics: Pick<Statistics, 'of' | 'keyspace'>;
   /** Runs reads that had waited until the proxy took earlier replies. */
@@ -187,7 +177,6 @@ export class ProxyLink implements ReplyTarget {
   readonly #owner: ProxyLinkOwner;
   readonly #reader = new FrameReader(numberedFrames);
   readonly #output: LinkOutput;
-  readonly #permissions: ScriptPermissions;
   readonly #executed: ExecutedCommands;
   /** Clients of the proxy that wait for keys, by the number of the wait. */
   readonly #waiters = new Map<number, KeyWaiter>();
@@ -215,22 +204,12 @@ export class ProxyLink implements ReplyTarget {
   constructor(from: ReplicaId, connection: LinkConnection, owner: ProxyLinkOwner) {
     this.#connection = connection;
     this.#owner = owner;
-    this.#permissions = new ScriptPermissions(owner.log);
     this.#executed = new ExecutedCommands(owner.statistics.keyspace);
     this.#output = new LinkOutput(connection, () => this.#onSent());
     this.flow = new ParkedReads(() => this.#output.unsentBytes, owner.runReads);
     this.session = internalCaller(`door:${from}`);
     connection.onClose(() => this.#close());
     connection.onData((chunk) => this.#onData(chunk));
-  }
-
-  get #versions(): CommandVersions {
-    return this.#owner.versions ?? allVersions;
-  }
-
-  /** Whether the group has commands of this version, whatever slots they use. */
-  #has(version: number): boolean {
-    return version === 1 || this.#versions.has(version, 0);
   }
 
   get isClosed(): boolean {
@@ -247,6 +226,7 @@ export class ProxyLink implements ReplyTarget {
 
   /** All commands that were taken from this proxy are applied. */
   opened({ session, lastTaken, replies }: ProxySession): void {
+    assert(this.#sessionId === 0, 'A link is opened twice');
     this.#sessionId = session;
     this.#lastTaken = lastTaken;
     this.#output.addFrame(
@@ -419,7 +399,7 @@ export class ProxyLink implements ReplyTarget {
 
   /** Returns false when the command has to wait, and all others behind it. */
   #take(frame: Frame): boolean {
-    const { log } = this.#owner;
+    const { log, admission } = this.#owner;
     if (frame.kind === frameKind.confirm) {
       this.#confirmed = frame.number;
       return true;
@@ -431,23 +411,22 @@ export class ProxyLink implements ReplyTarget {
       this.end(notLeaderFrame(log.term, undefined));
       return true;
     }
-    if (log.pendingBytes > limits.pendingBytesMax) return false;
     const { kind, body } = frame;
-    if (kind === frameKind.command && this.#owner.room.holdsWrites()) return false;
+    // Before decoding, which would be repeated each time a large record is retried.
+    if (admission.delayOf(kind === frameKind.command, false) !== undefined) return false;
     if (kind === frameKind.statistics) return this.#takeStatistics(frame);
     if (kind >= frameKind.moment) return this.#takeForRounds(frame);
     const record = decodeRecord(body, 0);
     if (record.end !== body.length || record.kind === numberedKind) {
       throw new FrameError('a record is none');
     }
-    if (this.#owner.room.isHandingOver && isAboutAllKeys(record)) return false;
+    if (isAboutAllKeys(record) && admission.delayOf(true, true) !== undefined) return false;
     // Reads wait when they run.
     const held = kind === frameKind.command ? this.#heldSlotsOf(record) : undefined;
     if (held !== undefined && !this.#owner.rounds!.held.isLong) return false;
     this.#takeNumber(frame);
     if (held !== undefined) this.#sendBackHeld(frame.number, held);
-    else if (record.kind === transactionKind) this.#takeTransaction(frame, record);
-    else this.#takeCommand(frame, record);
+    else this.#takeRecord(frame, record);
     return true;
   }
 
@@ -479,12 +458,12 @@ export class ProxyLink implements ReplyTarget {
     this.#takeNumber(frame);
     const read = numbered(new StatisticsRead(this), frame);
     read.startsSnapshot = frame.detail === savingDetail;
-    this.#owner.log.requestRead(read);
+    this.#owner.admission.requestRead(read);
     return true;
   }
 
   #takeForRounds(frame: Frame): true {
-    const { rounds, log } = this.#owner;
+    const { rounds, admission } = this.#owner;
     const { kind, number, body } = frame;
     if (rounds === undefined)
       throw new FrameError('it sent an unexpected two-phase commit request');
@@ -492,7 +471,7 @@ export class ProxyLink implements ReplyTarget {
     if (kind === frameKind.moment) {
       const read = numbered(new MomentRead(this, body, readTransaction(body)), frame);
       const slots = read.neededSlots;
-      if (this.#ownsAll(slots, number)) log.requestRead(read);
+      if (this.#ownsAll(slots, number)) admission.requestRead(read);
       else this.#sendBack(number, slots);
       return true;
     }
@@ -511,57 +490,83 @@ export class ProxyLink implements ReplyTarget {
     return true;
   }
 
-  #takeCommand(frame: Frame, record: DecodedCommand): void {
+  #takeRecord(frame: Frame, record: DecodedCommand | DecodedTransaction): void {
     const { kind, number, body } = frame;
-    const { args, db } = record;
-    const command = commandOf(record);
     const slots = slotsOf(record);
     if (!this.#ownsAll(slots, number)) return this.#sendBack(number, slots);
     const version = versionOf(record, body.length);
-    if (!this.#has(version)) return this.#answer(number, unknownReply(record));
-    // No client has asked for it, so it must not end the time in which an upgrade can be undone.
-    if (command.name === 'holt|keep-script' && this.#versions.isInUse?.(version) === false) {
+    if (!this.#owner.admission.hasVersion(version))
       return this.#answer(number, unknownReply(record));
-    }
-    const refusal = command.isWrite ? this.#owner.room.refusalOf(command, db, args) : undefined;
-    if (refusal !== undefined) return this.#answer(number, refusal);
-    if (kind === frameKind.command) {
-      const pending = numbered(new LinkCommand(this, db), frame);
-      pending.isTracking = isOfTrackingClient(frame);
-      pending.repliesAtCommit = !pending.isTracking && command.replyAtCommit?.(args) === true;
-      if (!command.name.startsWith('holt|')) this.#timeLater(pending, command);
-      return this.#append(pending, record, body, version);
-    }
-    if (command.isWrite) throw new FrameError('a write is sent as a read');
-    if (kind === frameKind.versions) {
+    if (kind !== frameKind.command) this.#takeRead(frame, record);
+    else if (record.kind === transactionKind) this.#takeTransaction(frame, record, version);
+    else this.#takeCommand(frame, record, version);
+  }
+
+  #takeRead(frame: Frame, record: DecodedCommand | DecodedTransaction): void {
+    if (record.kind !== readKind) throw new FrameError('a write is sent as a read');
+    const { args, db } = record;
+    if (frame.kind === frameKind.versions) {
       const watched = args.slice(1).map((name) => new WatchedKey(db, name));
       const watch = new LinkWatch(this, db, 0, args, watched);
       this.#timeLater(watch, { name: 'watch', flags: ['fast'] });
-      return this.#owner.log.requestRead(numbered(watch, frame));
+      return this.#owner.admission.requestRead(numbered(watch, frame));
     }
     const read = numbered(new LinkRead(this, db, 0, args), frame);
     read.permissions = record.permissions;
-    this.#timeLater(read, command);
-    this.#owner.log.requestRead(read);
+    this.#timeLater(read, commandOf(record));
+    this.#owner.admission.requestRead(read);
   }
 
-  #takeTransaction(frame: Frame, record: DecodedTransaction): void {
-    const { kind, number, body } = frame;
-    if (kind !== frameKind.command) throw new FrameError('a transaction is sent as a read');
-    const slots = slotsOf(record);
-    if (!this.#ownsAll(slots, number)) return this.#sendBack(number, slots);
-    const version = versionOf(record, body.length);
-    if (!this.#has(version)) return this.#answer(number, unknownReply(record));
-    const { refusal } = this.#owner.room;
-    if (refusal !== undefined && record.commands.some(isGrowing)) {
-      return this.#answer(number, refusal);
-    }
-    const tooSlow = this.#versions.refusalOfScripts?.({ dataCommands: record.commands });
-    if (tooSlow !== undefined) return this.#answer(number, tooSlow);
+  #takeCommand(frame: Frame, record: DecodedCommand, version: number): void {
+    const { admission } = this.#owner;
+    const { args, db } = record;
+    const command = commandOf(record);
+    // No client has asked for it, so it must not end the time in which an upgrade can be undone.
+    const isEarly = command.name === 'holt|keep-script' && !admission.isVersionInUse(version);
+    const refusal = isEarly ? unknownReply(record) : admission.refusalOf(command, db, args);
+    if (refusal !== undefined) return this.#answer(frame.number, refusal);
+    const pending = numbered(new LinkCommand(this, db), frame);
+    pending.isTracking = isOfTrackingClient(frame);
+    pending.repliesAtCommit = !pending.isTracking && command.replyAtCommit?.(args) === true;
+    if (!command.name.startsWith('holt|')) this.#timeLater(pending, command);
+    this.#append(pending, record, frame.body, version);
+  }
+
+  #takeTransaction(frame: Frame, record: DecodedTransaction, version: number): void {
+    const { commands } = record;
+    const refusal = this.#owner.admission.refusalOfTransaction({
+      isGrowing: commands.some(isGrowing),
+      runsScripts: commands.some((each) => commandOf(each).runsScripts === true),
+      dataCommands: commands,
+    });
+    if (refusal !== undefined) return this.#answer(frame.number, refusal);
     const pending = numbered(new LinkCommand(this), frame);
     pending.isTracking = isOfTrackingClient(frame);
     this.#timeLater(pending, executedTransaction);
-    this.#append(pending, record, body, version);
+    this.#append(pending, record, frame.body, version);
+  }
+
+  /** Appends the record with its session numbers in front. */
+  #append(
+    pending: LinkCommand,
+    decoded: DecodedCommand | DecodedTransaction,
+    record: Buffer,
+    applyVersion: number,
+  ): void {
+    const { number } = pending;
+    assert(this.#sessionId > 0, 'A command is appended without a session');
+    assert(number > this.#lastTaken, 'A command would enter the log twice');
+    const { permissions } = decoded;
+    const numbers = { session: this.#sessionId, number, confirmed: this.#confirmed };
+    this.#owner.admission.appendRecord(pending, {
+      byteLength: numberedByteLength(record.length - (permissions?.length ?? 0)),
+      applyVersion,
+      permissions,
+      write: (target, offset, shortage) => {
+        encodeNumbered(target, offset, numbers, record, permissions?.length);
+        if (hasScripts(decoded)) setShortage(target, offset + numberedByteLength(0), shortage);
+      },
+    });
   }
 
   /**
@@ -605,38 +610,6 @@ export class ProxyLink implements ReplyTarget {
   #answer(number: number, reply: Reply): void {
     this.#addReply(number, reply, tooLongReply);
     this.#owner.markDirty(this);
-  }
-
-  #append(
-    pending: LinkCommand,
-    decoded: DecodedCommand | DecodedTransaction,
-    record: Buffer,
-    version: number,
-  ): void {
-    if (version > 1) this.#versions.use(version);
-    const { permissions } = decoded;
-    if (permissions === undefined) {
-      const offset = this.#owner.log.reserve(numberedByteLength(record.length), pending);
-      return this.#write(offset, pending, decoded, record);
-    }
-    const byteLength = numberedByteLength(record.length - permissions.length);
-    this.#permissions.append(byteLength, permissions, pending, (offset) =>
-      this.#write(offset, pending, decoded, record),
-    );
-  }
-
-  /** Without permissions, which are added. */
-  #write(
-    offset: number,
-    { number }: LinkCommand,
-    decoded: DecodedCommand | DecodedTransaction,
-    record: Buffer,
-  ): void {
-    const { log, room } = this.#owner;
-    const numbers = { session: this.#sessionId, number, confirmed: this.#confirmed };
-    encodeNumbered(log.batchBuffer, offset, numbers, record, decoded.permissions?.length);
-    if (!hasScripts(decoded)) return;
-    setShortage(log.batchBuffer, offset + numberedByteLength(0), room.shortage);
   }
 
   #timeLater(pending: PendingCommand, command: Executed): void {

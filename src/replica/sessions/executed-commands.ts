@@ -4,9 +4,9 @@
 //
 // They do not travel with the replies, because most writes are answered before they are executed.
 
-import type { KeyspaceCounts } from '../../sqlite-sm/index.js';
-import { type Activity, type KeyspaceActivity, keyspaceCounters } from '../link/index.js';
-import { CommandStatistics, SlowLog } from '../statistics/index.js';
+import type { KeyspaceCounts } from '../../../sqlite-sm/index.js';
+import { type Activity, type KeyspaceActivity, keyspaceCounters } from '../../link/index.js';
+import { CommandStatistics, SlowLog } from '../../statistics/index.js';
 
 /** The most slow commands that are kept until the proxy asks for them. */
 const slowMax = 128;

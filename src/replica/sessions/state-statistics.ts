@@ -1,8 +1,8 @@
 // The part of the statistics message that describes the state of the group.
 
-import type { SnapshotStatus, SnapshotTaken } from '../../raft/index.js';
-import { databaseCount, type SqliteStateMachine } from '../../sqlite-sm/index.js';
-import type { GroupStatistics, KeyCounts } from '../link/index.js';
+import type { SnapshotStatus, SnapshotTaken } from '../../../raft/index.js';
+import { databaseCount, type SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import type { GroupStatistics, KeyCounts } from '../../link/index.js';
 
 export interface StatisticsSource {
   readonly keyspace: (database: number) => KeyCounts;

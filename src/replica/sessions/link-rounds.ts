@@ -41,7 +41,7 @@ export interface LinkRounds {
   onMessage(call: RoundCall): void;
 }
 
-/** The part of one group in a read over several (moment-reads.ts). */
+/** The part of one group in a read over several (../../proxy/crossing/moment-reads.ts). */
 export class MomentRead extends TransactionRead {
   number = 0;
   readonly keys: readonly NamedKey[];

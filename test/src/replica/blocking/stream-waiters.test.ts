@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { StreamWaiters } from '../../../../src/client/blocked/stream-waiters.js';
 import type { KeyWaiter } from '../../../../src/link/key-wait.js';
+import { StreamWaiters } from '../../../../src/replica/blocking/stream-waiters.js';
 
 class Fixture {
   readonly called: string[] = [];

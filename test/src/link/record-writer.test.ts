@@ -11,8 +11,8 @@ import {
   writeKind,
 } from '../../../sqlite-sm/index.js';
 import { Session } from '../../../src/client/connection/session.js';
-import { ScriptPermissions } from '../../../src/client/script-permissions.js';
 import { PendingCommand } from '../../../src/link/pending-command.js';
+import { RecordWriter } from '../../../src/link/record-writer.js';
 import { SeededRandom } from '../../sqlite-sm/machine-fixture.js';
 
 const entryBytes = 2000;
@@ -64,7 +64,7 @@ function permissionsOf(name: string, channelCount = 10): Buffer {
 describe('The permissions of scripts in an entry', () => {
   it('are there once for each user, and every record has its own', () => {
     const log = new EntryLog();
-    const writers = [new ScriptPermissions(log), new ScriptPermissions(log)];
+    const writers = [new RecordWriter(log), new RecordWriter(log)];
     const random = new SeededRandom(5);
     const users = ['ada', 'bob', 'eve'].map((name) => permissionsOf(name));
     const expected: string[] = [];
@@ -84,11 +84,14 @@ describe('The permissions of scripts in an entry', () => {
         record[7] = 1;
         record.writeUInt32LE(record.length, 0);
         const numbers = { session: 1, number, confirmed: 0 };
-        writer.append(numberedByteLength(byteLength), permissions, pending, (offset) =>
-          encodeNumbered(log.batchBuffer, offset, numbers, record, permissions.length),
+        writer.writeWithPermissions(
+          numberedByteLength(byteLength),
+          permissions,
+          pending,
+          (offset) => encodeNumbered(log.batchBuffer, offset, numbers, record, permissions.length),
         );
       } else {
-        writer.append(byteLength, permissions, pending, (offset) =>
+        writer.writeWithPermissions(byteLength, permissions, pending, (offset) =>
           encodeCommand(log.batchBuffer, offset, writeKind, 0, args),
         );
       }
@@ -119,11 +122,14 @@ describe('The permissions of scripts in an entry', () => {
   it('are in every record where records do not stay together', () => {
     const log = new EntryLog();
     const alone = { batchBuffer: log.batchBuffer, reserve: () => log.reserve(500) };
-    const writer = new ScriptPermissions(alone);
+    const writer = new RecordWriter(alone);
     const ada = permissionsOf('ada');
     for (let at = 0; at < 3; at++) {
-      writer.append(commandByteLength([ada]), ada, new PendingCommand(target), (offset) =>
-        encodeCommand(log.batchBuffer, offset, writeKind, 0, [ada]),
+      writer.writeWithPermissions(
+        commandByteLength([ada]),
+        ada,
+        new PendingCommand(target),
+        (offset) => encodeCommand(log.batchBuffer, offset, writeKind, 0, [ada]),
       );
     }
     log.seal();

@@ -1,4 +1,4 @@
-// The side of a group's leader in the links from proxies (`../link/group-link.ts`).
+// The side of a group's leader in the links from proxies (`src/link/group-link.ts`).
 //
 // A proxy has one link to a group at a time. It is opened by an entry. When that entry is applied,
 // so is everything that earlier links have brought into the log, at this leader or at earlier ones,
@@ -14,25 +14,21 @@
 // Links end with the leadership, even if replies are owed: the proxy asks the next leader, which
 // knows as much.
 
-import type { ReplicaId } from '../../raft/index.js';
-import {
-  commandByteLength,
-  encodeCommand,
-  openSessionArgs,
-  type ProxySession,
-  writeKind,
-} from '../../sqlite-sm/index.js';
+import type { ReplicaId } from '../../../raft/index.js';
+import { openSessionArgs, type ProxySession } from '../../../sqlite-sm/index.js';
 import {
   type KeyNews,
   type LinkConnection,
   notLeaderFrame,
   type OpenBody,
   PendingCommand,
-} from '../link/index.js';
+  type RecordBuffer,
+} from '../../link/index.js';
+import { propose } from '../proposals.js';
 import { type LinkGroup, ProxyLink } from './proxy-link.js';
 
 export interface LinkPortOptions extends LinkGroup {
-  readonly log: LinkGroup['log'] & { readonly leaderId: ReplicaId | undefined };
+  readonly log: LinkGroup['log'] & RecordBuffer & { readonly leaderId: ReplicaId | undefined };
   /** Whether the group owns any slots yet. */
   readonly ownsAny: () => boolean;
   /** The proxy's session after the entry that is being applied. */
@@ -138,7 +134,6 @@ export class LinkPort {
     const args = openSessionArgs(incarnation, server);
     const opening = new PendingCommand(link);
     link.openBy(opening, (session) => link.opened(sessionOf(session)!));
-    const offset = log.reserve(commandByteLength(args), opening);
-    encodeCommand(log.batchBuffer, offset, writeKind, 0, args);
+    propose(log, args, opening);
   }
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { KeyWaiters } from '../../../../src/client/blocked/key-waiters.js';
 import type { KeyWaiter } from '../../../../src/link/key-wait.js';
+import { KeyWaiters } from '../../../../src/replica/blocking/key-waiters.js';
 import { SeededRandom } from '../../../sqlite-sm/machine-fixture.js';
 
 /**

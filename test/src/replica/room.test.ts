@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { findCommand, shortages } from '../../../../sqlite-sm/index.js';
-import { type HandingOver, roomOf } from '../../../../src/client/connection/room.js';
+import { findCommand, shortages } from '../../../sqlite-sm/index.js';
+import { type HandingOver, roomOf } from '../../../src/replica/room.js';
 
 const MiB = 1024 * 1024;
 

@@ -1,0 +1,132 @@
+// What distinguishes the two kinds of port for data commands.
+//
+//                 base port                        replica port
+//   keys          any                              one slot, otherwise CROSSSLOT
+//   target        the leader of the owning group   the local replica, otherwise MOVED
+//   leader lost   asks the next leader             MOVED or UNCERTAIN
+//   admission     when the leader gets the frame   at once
+
+import type { ErrorReply, Reply } from '../../resp/index.js';
+import {
+  type Command,
+  concernsDatabase,
+  keyInOtherDatabase,
+  permissionsBytesMax,
+  slotOf,
+  undividedSlot,
+  usersApplyVersion,
+  versionOfCommand,
+} from '../../sqlite-sm/index.js';
+import type { Route, Router } from '../cluster/index.js';
+import {
+  type CommandLog,
+  type LocalReplica,
+  limitedUserReply,
+  type PendingCommand,
+  type ReplyTarget,
+  unknownElsewhereReply,
+} from '../link/index.js';
+import { tooManyRulesReply, unknownCommand } from './client-errors.js';
+import type { Session } from './connection/session.js';
+
+/** A command that several groups carry out, each a part of it. */
+export interface SpreadCommand {
+  readonly parts: readonly { readonly slot: number; readonly args: Buffer[] }[];
+  /** Returns what receives the replies of the parts. It answers `whole` when it has all. */
+  readonly gather: (whole: PendingCommand) => Gathering;
+}
+
+export interface Gathering extends ReplyTarget {
+  /** In the order of the parts. */
+  add(part: PendingCommand): void;
+}
+
+/** An error when the command cannot be split, or is wrong as a whole. */
+export type SpreadOf = (command: Command, args: readonly Buffer[]) => SpreadCommand | ErrorReply;
+
+/** The routing of commands that concern several groups. */
+export interface CrossGroupRouting {
+  readonly spreadOf: SpreadOf;
+  /**
+   * Whether a command for the slot could overtake the unanswered writes of its client, because they
+   * use different links. EXEC counts as a write.
+   */
+  wouldOvertake(session: Session, slot: number, isWrite: boolean): boolean;
+  /** Whether a read stays behind the unanswered reads of its client. */
+  admitsRead(session: Session, slot: number, keys: readonly Buffer[]): boolean;
+}
+
+export interface RoutingPolicy {
+  readonly router: Router;
+  readonly log: CommandLog;
+  /** At a replica port. */
+  readonly replica?: LocalReplica;
+  /** At a base port. */
+  readonly groups?: CrossGroupRouting;
+}
+
+export function routeOfCommand(
+  { router, groups }: RoutingPolicy,
+  session: Session,
+  command: Command,
+  keys: readonly Buffer[],
+  args: readonly Buffer[],
+): Route {
+  const isRead = !command.isWrite;
+  // At a base port, the target of MOVE or COPY may be in the group of another database.
+  const other = groups === undefined ? undefined : keyInOtherDatabase(command, args);
+  if (other !== undefined) {
+    let slot: number | undefined = slotOf(other.db, other.name);
+    for (const key of keys) {
+      if (slot !== undefined) slot = router.join(slot, slotOf(session.selectedDatabase, key));
+    }
+    if (slot !== undefined) return router.routeOfSlot(slot, isRead, session);
+  }
+  const undivided = undividedSlot(session.selectedDatabase);
+  if (undivided !== undefined && (keys.length > 0 || concernsDatabase(command))) {
+    return router.routeOfSlot(undivided, isRead, session);
+  }
+  const isCounted = keys.length === 0 && command.hasCountedKeys;
+  // With a wrong number of keys, any group refuses it.
+  if (isCounted && !command.flags.includes('no_mandatory_keys')) {
+    return router.routeOfSlot(0, isRead, session);
+  }
+  const route = router.route(keys, isRead, session);
+  // A script without keys runs once, wherever that is.
+  return isCounted && route.kind === 'spread' ? router.routeOfSlot(0, isRead, session) : route;
+}
+
+/** The members of the group may not all know the command, or the database. */
+export function versionRefusal(
+  log: CommandLog,
+  session: Session,
+  command: Command,
+  slot: number,
+  args: readonly Buffer[],
+): Reply | undefined {
+  const { applyVersion = 1 } = command;
+  if (applyVersion > 1 && !log.hasVersion(applyVersion, slot)) return unknownCommand(args);
+  if (command.runsScripts === true) {
+    const refusal = refusalOfScripts(session.scriptPermissions, log, slot);
+    if (refusal !== undefined) return refusal;
+  }
+  const version = versionOfCommand(command, session.selectedDatabase, args);
+  const isKnown = version === applyVersion || log.hasVersion(version, slot);
+  return isKnown ? undefined : unknownElsewhereReply;
+}
+
+/** The answer where the group cannot run scripts of such a user. */
+export function refusalOfScripts(
+  permissions: Buffer | undefined,
+  log: CommandLog,
+  slot: number,
+): ErrorReply | undefined {
+  if (permissions === undefined) return undefined;
+  if (permissions.length > permissionsBytesMax) return tooManyRulesReply;
+  return log.hasVersion(usersApplyVersion, slot) ? undefined : limitedUserReply;
+}
+
+/** A write may be answered before it is applied, but INFO and its like have to show it. */
+export function lacksOwnWrites({ replica }: RoutingPolicy, session: Session): boolean {
+  return replica !== undefined && replica.appliedIndex < session.lastWriteIndex;
+}
