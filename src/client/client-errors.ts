@@ -39,3 +39,8 @@ export function notWhileListening(commandName: string): Reply {
       'RESET are allowed in this context',
   );
 }
+
+export const noStateReply = errorReply('ERR a proxy has no state of its own: ask a replica');
+export const noGroupReply = errorReply(
+  'ERR a base port belongs to no group: ask at the port of a replica',
+);

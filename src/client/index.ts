@@ -9,6 +9,8 @@ export { ClientPort, checkPort } from './client-port.js';
 export { commandRights } from './command-rights.js';
 export { answerStranger } from './commands/client.js';
 export { serverCommands } from './commands/index.js';
+export { clientBytes, overheadBytes } from './commands/memory.js';
+export { lastSaveSeconds } from './commands/persistence.js';
 export { ConnectedClients } from './connected-clients.js';
 export { mayBeKept } from './connection/client-tracking.js';
 export { Connection } from './connection/connection.js';
@@ -16,15 +18,6 @@ export { Session, sessionOf } from './connection/session.js';
 export type { DispatchedScripts } from './dispatch-parts.js';
 export { Dispatcher } from './dispatcher.js';
 export { MemberAdministration } from './member-administration.js';
-export {
-  type Buckets,
-  type Family,
-  type MeasuredPort,
-  metricFamilies,
-  type PortReadings,
-  readPort,
-  type SlowCommand,
-} from './metrics/index.js';
 export type { CrossGroupRouting, Gathering, SpreadOf } from './routing-policy.js';
 export { type SentinelServer, type SentinelView, switchMasterChannel } from './sentinel-view.js';
 export type {
@@ -37,6 +30,7 @@ export type {
 export { SnapshotLeases } from './snapshot-leases.js';
 export { KeyWatch } from './subscriptions/key-watch.js';
 export { Subscriptions } from './subscriptions/subscriptions.js';
+export type { Validity } from './tls/certificates.js';
 export { handshakeByte } from './tls/client-hello.js';
 export { certificateTrouble, shakeHands } from './tls/handshakes.js';
 export { ServerCertificates } from './tls/server-certificates.js';

@@ -43,8 +43,6 @@ import type { Subscriptions } from './subscriptions/subscriptions.js';
 import type { PresentCertificates } from './tls/first-bytes.js';
 
 export interface ServerContext {
-  /** Not a replica, but the proxy of a server: to clients a Redis that stands alone. */
-  readonly isProxy?: true;
   readonly process: ProcessFacts;
   /** Shown and changed by CONFIG. `settings.values` are the present options. */
   readonly settings: Settings;
@@ -90,12 +88,16 @@ export interface ServerContext {
   /** At a proxy: those of the leaders of all groups. See `GroupSnapshots`. */
   readonly groupSnapshots?: {
     readonly savedMs: number | undefined;
+    readonly isTaking: boolean;
+    readonly changes: number;
     readonly take: (
       session: Session,
       isInBackground: boolean,
       done: (refusal: ErrorReply | undefined) => void,
     ) => void;
   };
+  /** At a proxy, for WAIT: how many disks besides the leader's have each answered write. */
+  readonly guaranteedCopies?: () => number;
   /** At a proxy. */
   readonly clusterCounts?: () => ClusterCounts;
   /** At a proxy. Returns undefined until the metadata group has reported it. */
@@ -114,20 +116,20 @@ export interface ServerContext {
   readonly sleep: (milliseconds: number) => void;
   /** All server commands, for COMMAND. */
   readonly serverCommands: readonly CommandFacts[];
-  readonly replica: ReplicaContext;
+  /** Formats sections of INFO. The fields are defined in `src/monitoring/metrics/`. */
+  readonly infoText: (context: ServerContext, sections: readonly string[]) => string;
+  /** Omitted at a base port, which clients see as a standalone Redis. */
+  readonly replica?: ReplicaContext;
 }
 
-/**
- * The replica behind the port. A proxy has none, and shows what a Redis that stands alone would.
- */
+/** The replica behind a replica port. */
 export interface ReplicaContext {
   readonly raft: () => RaftStatus & { readonly isServing: boolean };
   /** Connections with the other replicas of the group. */
   readonly links: () => readonly BusLink[];
-  /** Undefined at a proxy. */
-  readonly members: MemberAdministration | undefined;
-  /** See `RaftNode.replicateNow`. Omitted at a proxy. */
-  readonly replicateNow?: () => void;
+  readonly members: MemberAdministration;
+  /** See `RaftNode.replicateNow`. */
+  readonly replicateNow: () => void;
   /** Asks the leader to hand over to this replica. */
   readonly takeOver: () => void;
   readonly keysInSlot: (slot: number) => number;
@@ -143,15 +145,13 @@ export interface ReplicaContext {
     readonly take: (done: SnapshotTaken) => void;
     /** See `SnapshotStore.hold`. */
     readonly hold: (snapshot: Snapshot, done: (error: Error | undefined) => void) => void;
-    /** As `SnapshotOffer.leaseSnapshot`. Omitted at a proxy. */
-    readonly leaseAtCut?: (cut: string) => Promise<Snapshot>;
+    /** As `SnapshotOffer.leaseSnapshot`. */
+    readonly leaseAtCut: (cut: string) => Promise<Snapshot>;
   };
   /** Snapshots that are being read over a connection. */
   readonly leases: SnapshotLeases;
-  /** Omitted at a proxy. */
-  readonly loans?: LoanAdministration | undefined;
-  /** Omitted at a proxy. */
-  readonly progress?: {
+  readonly loans: LoanAdministration | undefined;
+  readonly progress: {
     readonly statistics: RaftStatistics;
     readonly standing: { readonly standing: Standing; readonly leaderlessMs: number };
     /** See `RaftNode.lagEntries`. */
@@ -159,8 +159,7 @@ export interface ReplicaContext {
     readonly keyCount: () => number;
     readonly slotMoves: () => readonly SlotProgress[];
   };
-  /** Omitted at a proxy. */
-  readonly rounds?: RoundFacts;
+  readonly rounds: RoundFacts;
 }
 
 /** What a replica has seen of rounds since its start. */

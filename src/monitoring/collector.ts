@@ -5,7 +5,7 @@
 // port. Prometheus takes any fall for a restart from 0, and would show the whole rest as a burst.
 // So what such a port had counted is kept, and counters never fall while the process runs.
 
-import type { Family, MeasuredPort, PortReadings } from '../client/index.js';
+import type { Family, MeasuredPort, PortReadings } from './metrics/index.js';
 import { Totals } from './totals.js';
 
 export interface Collected {

@@ -1,6 +1,6 @@
 // The text that Prometheus reads: https://prometheus.io/docs/instrumenting/exposition_formats/
 
-import { type Buckets, type Family, metricFamilies } from '../client/index.js';
+import { type Buckets, type Family, metricFamilies } from './metrics/index.js';
 import type { Totals } from './totals.js';
 
 export const expositionType = 'text/plain; version=0.0.4; charset=utf-8';

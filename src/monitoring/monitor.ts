@@ -6,7 +6,7 @@
 import type { IncomingMessage } from 'node:http';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { nodeClock, nodeTimers } from '../../raft/index.js';
-import type { MeasuredPort, ProcessFacts, ServerContext } from '../client/index.js';
+import type { ProcessFacts, ServerContext } from '../client/index.js';
 import { type Standing, StandingWatch } from '../cluster/index.js';
 import { exposedHost, parseBind, type ServerOptions } from '../options/index.js';
 import { Collector } from './collector.js';
@@ -14,6 +14,7 @@ import { expositionOf, expositionType } from './exposition.js';
 import { type HttpAnswer, textAnswer } from './http-answer.js';
 import { HttpPort } from './http-port.js';
 import { LoopWatch } from './loop-watch.js';
+import type { MeasuredPort } from './metrics/index.js';
 import { ownVitals } from './own-vitals.js';
 import { paced } from './paced.js';
 import { History, Page, type PageSources } from './page/index.js';

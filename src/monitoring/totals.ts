@@ -1,6 +1,6 @@
 // The readings of all ports of a server as one: added up, or labelled with their groups.
 
-import { type Buckets, type Family, metricFamilies, type PortReadings } from '../client/index.js';
+import { type Buckets, type Family, metricFamilies, type PortReadings } from './metrics/index.js';
 
 /** By labels. */
 export type Series = Map<string, number | number[]>;

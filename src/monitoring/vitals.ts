@@ -1,8 +1,8 @@
 // How a server is, as plain data: what the page shows of it. Servers ask each other for it, so a
 // later release may add fields, and changes none.
 
-import type { SlowCommand } from '../client/index.js';
 import type { HotKey } from '../statistics/index.js';
+import type { SlowCommand } from './metrics/index.js';
 import type { Readiness } from './readiness.js';
 
 export interface Vitals {

@@ -9,9 +9,7 @@ import {
   ConnectedClients,
   commandRights,
   KeyWatch,
-  type PortReadings,
   type ProcessFacts,
-  readPort,
   type ServerContext,
   Subscriptions,
   serverCommands,
@@ -29,10 +27,10 @@ import type { MessageExchange } from '../pubsub/index.js';
 import { Measurements } from '../statistics/index.js';
 import { Users } from '../users/index.js';
 import { clusterCounts } from './cluster-counts.js';
-import { topologyOf, withoutReplica } from './proxy-context.js';
 import { ProxyGate } from './proxy-gate.js';
 import type { Leaders, Sentinel } from './sentinel.js';
 import { attachSentinel } from './sentinel-port.js';
+import { guaranteedCopies, topologyOf } from './standalone-role.js';
 
 export interface ClusterProxyConfig {
   /** The server to which the proxy belongs. It listens on that server's base port. */
@@ -47,6 +45,7 @@ export interface ClusterProxyConfig {
   readonly announce: Announce;
   readonly options: ServerOptions;
   readonly process: ProcessFacts;
+  readonly infoText: ServerContext['infoText'];
   /**
    * Publishes options that were set here to all ports of the server, which take them with
    * `changeSettings`.
@@ -168,11 +167,6 @@ export class ClusterProxy {
     this.context = this.#serverContext();
   }
 
-  /** See `MeasuredPort`. */
-  read(wantsDetails: boolean, send: (readings: PortReadings) => void): void {
-    send(readPort(this.context, wantsDetails, nodeClock.monotonicMs()));
-  }
-
   #onMap(): void {
     const { users } = this.#config.view.map;
     if (users !== undefined) this.#users.replace(users);
@@ -227,7 +221,6 @@ export class ClusterProxy {
     const { waiting, blocked, keyspaces, snapshots } = this.#gate;
     const { statistics, slowLog, latency, accessLog } = this.#measurements;
     return {
-      isProxy: true,
       process,
       settings: this.#settings,
       clientPort: server.basePort,
@@ -262,7 +255,8 @@ export class ClusterProxy {
       sentinel: this.#sentinel,
       sleep: () => {},
       serverCommands,
-      replica: withoutReplica(view, snapshots),
+      guaranteedCopies: () => guaranteedCopies(view),
+      infoText: this.#config.infoText,
     };
   }
 }

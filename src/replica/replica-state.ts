@@ -33,7 +33,7 @@ import {
   startDiskThread,
 } from '../disk/index.js';
 import { memoryShares } from '../options/index.js';
-import { guardedTimers } from './guarded-timers.js';
+import { guardedTimers } from '../server/index.js';
 import { restoreProgress } from './restore-progress.js';
 import { memoryBudget } from './thread-memory.js';
 import { UsableSnapshots } from './usable-snapshots.js';

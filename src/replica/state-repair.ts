@@ -12,11 +12,18 @@ import {
   type SqliteStateMachine,
 } from '../../sqlite-sm/index.js';
 import { checkInThread, machineFiles } from '../disk/index.js';
-import type { ReplicaEvents } from './replica-config.js';
 import type { Logger } from './replica-state.js';
 import type { UsableSnapshots } from './usable-snapshots.js';
 
-type FailureEvents = Pick<ReplicaEvents, 'onFailed' | 'onFatal'>;
+export interface FailureEvents {
+  /** The process must end, because what this replica would say next could be wrong. */
+  onFatal(error: Error): void;
+  /**
+   * The replica could not apply an entry of its log, or its database is damaged. It has to be
+   * stopped and started again, and the others of the process go on.
+   */
+  onFailed(error: Error): void;
+}
 
 interface RepairedParts {
   readonly node: Pick<RaftNode, 'fail' | 'isLeader' | 'transferLeadership'>;

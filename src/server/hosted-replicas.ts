@@ -19,7 +19,7 @@ import {
   nodeFiles,
   type Watchdog,
 } from '../../raft/index.js';
-import type { ClusterAccess, MeasuredPort } from '../client/index.js';
+import type { ClusterAccess } from '../client/index.js';
 import {
   type ClusterMap,
   type ClusterTroubles,
@@ -40,9 +40,10 @@ import type {
   ReplicaSample,
   SlotStep,
 } from '../metadata/index.js';
+import type { MeasuredPort } from '../monitoring/index.js';
 import type { ServerOptions, SettingsChange } from '../options/index.js';
 import type { MessageExchange } from '../pubsub/index.js';
-import { type Logger, type Replica, type ReplicaConfig, startReplica } from '../replica/index.js';
+import type { Logger } from '../replica/index.js';
 import { FirstPort } from './first-port.js';
 import {
   type HostedReplica,
@@ -53,6 +54,9 @@ import {
   serverOf,
   writeIdentity,
 } from './identity.js';
+import type { Replica } from './replica/replica.js';
+import type { ReplicaConfig } from './replica/replica-config.js';
+import { startReplica } from './replica/start-replica.js';
 
 export interface HostedReplicasOptions {
   readonly options: ServerOptions;

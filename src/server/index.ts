@@ -34,6 +34,7 @@ export {
 } from './identity.js';
 export { assertUnused, founderAddress, ownAddress } from './join.js';
 export { lentPortsWarning } from './lent-ports.js';
+export { guardedTimers } from './replica/guarded-timers.js';
 export { holtVersion, Server } from './server.js';
 export { bootId, groupDirectory } from './server-directory.js';
 export { startMemoryRelease } from './server-limits.js';

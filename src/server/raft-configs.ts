@@ -5,7 +5,6 @@ import { type RaftOptions, resolveRaftOptions } from '../../raft/index.js';
 import type { ProcessFacts } from '../client/index.js';
 import type { ClusterMap } from '../cluster/index.js';
 import type { ServerOptions } from '../options/index.js';
-import type { ReplicaConfig } from '../replica/index.js';
 import {
   type HostedReplica,
   type Identity,
@@ -14,6 +13,7 @@ import {
   serverOf,
 } from './identity.js';
 import { availableMemoryBytes } from './process-facts.js';
+import type { ReplicaConfig } from './replica/replica-config.js';
 import { bootId, groupDirectory } from './server-directory.js';
 
 /** The metadata is small and seldom written, so its log can be shorter than that of a group. */

@@ -4,7 +4,7 @@ import { dialOwner, type Network, nodeChance, nodeClock, nodeTimers } from '../.
 import type { ClusterView, ServerRecord } from '../cluster/index.js';
 import { Exports, exportTopic } from '../export/index.js';
 import { connectInProcess } from '../link/index.js';
-import type { Replica } from '../replica/index.js';
+import type { Replica } from './replica/replica.js';
 
 export function serverExports(server: {
   readonly self: ServerRecord;

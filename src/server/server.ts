@@ -16,20 +16,26 @@ import {
   nodeTimers,
 } from '../../raft/index.js';
 import type { ClusterAccess, ServerCertificates } from '../client/index.js';
-import type { ClusterMap, Redundancy } from '../cluster/index.js';
 import {
   announcedMembers,
+  type ClusterMap,
   ClusterView,
   introductionText,
   isProofOfAsking,
+  type Redundancy,
 } from '../cluster/index.js';
 import { lockDirectory } from '../disk/index.js';
 import type { Exports } from '../export/index.js';
-import type { Answer, ClusterStatus } from '../metadata/index.js';
-import { askToJoin, Metadata, metadataMember, readMap } from '../metadata/index.js';
-import { Monitor } from '../monitoring/index.js';
-import type { ServerOptions, SettingsChange } from '../options/index.js';
-import { parseBind } from '../options/index.js';
+import {
+  type Answer,
+  askToJoin,
+  type ClusterStatus,
+  Metadata,
+  metadataMember,
+  readMap,
+} from '../metadata/index.js';
+import { infoText, Monitor, measuredPort } from '../monitoring/index.js';
+import { parseBind, type ServerOptions, type SettingsChange } from '../options/index.js';
 import { ClusterProxy } from '../proxy/index.js';
 import type { MessageHub } from '../pubsub/index.js';
 import { memoryBudget } from '../replica/index.js';
@@ -298,6 +304,7 @@ export class Server {
       options: settings,
       onSettings,
       process,
+      infoText,
       onEvent: (level, text, fields) => log[level](fields, text),
     });
     // The changes since the start of the proxy began.
@@ -306,7 +313,13 @@ export class Server {
       ...{ self, view, secrets, replicas, minFreeDisk: () => settings.minFreeDisk },
       localUsers: () => firstUsers?.users ?? [defaultUser(settings.requirepass)],
     });
-    monitor.attach({ proxy, replicas, metadata: cluster, view, messages });
+    monitor.attach({
+      proxy: measuredPort(proxy.context),
+      replicas,
+      metadata: cluster,
+      view,
+      messages,
+    });
     const parts = { cluster, replicas, proxy, messages, secrets, monitor, backups };
     return new Server({ log, directory: options.dir, unlock, ...parts });
   }

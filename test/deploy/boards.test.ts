@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { metricFamilies } from '../../src/client/metrics/index.js';
+import { metricFamilies } from '../../src/monitoring/metrics/index.js';
 import { alerts, dashboard, panelQueries, root } from './boards.js';
 
 /** Checks that the metrics of a query exist, and have the labels that `text` or it speaks of. */

@@ -6,7 +6,7 @@ import { serverCommands } from '../../src/client/commands/index.js';
 import { Connection } from '../../src/client/connection/connection.js';
 import { Session } from '../../src/client/connection/session.js';
 import type { Dispatcher } from '../../src/client/dispatcher.js';
-import type { ServerContext } from '../../src/client/server-context.js';
+import type { ReplicaContext, ServerContext } from '../../src/client/server-context.js';
 import type { KeyWatch } from '../../src/client/subscriptions/key-watch.js';
 import { Settings } from '../../src/options/settings.js';
 import { GroupVersion } from '../../src/replica/group-version.js';
@@ -73,6 +73,7 @@ export class Gate extends ReplicaGate {
       topology,
       settings: new Settings(defaultOptions),
       serverCommands,
+      replica: {} as ReplicaContext,
       slowLog: measurements.slowLog,
       pause: this.waiting.pause,
       statistics: measurements.statistics,

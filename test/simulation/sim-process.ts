@@ -36,7 +36,6 @@ import { ApplyingNote, type FatalRecord } from '../../src/replica/applying-note.
 import { Eviction } from '../../src/replica/eviction.js';
 import { groupLimitOf } from '../../src/replica/group-limit.js';
 import { type CommandVersions, GroupVersion } from '../../src/replica/group-version.js';
-import { guardedTimers } from '../../src/replica/guarded-timers.js';
 import { Housekeeping } from '../../src/replica/housekeeping.js';
 import { LeftOut } from '../../src/replica/left-out.js';
 import { MovingSlots } from '../../src/replica/moving-slots.js';
@@ -46,6 +45,7 @@ import { ReplicatedMachine } from '../../src/replica/replicated-machine.js';
 import { readMessage } from '../../src/replica/rounds/messages.js';
 import { Rounds } from '../../src/replica/rounds/rounds.js';
 import { ServedSlots } from '../../src/replica/served-slots.js';
+import { guardedTimers } from '../../src/server/replica/guarded-timers.js';
 import { Measurements } from '../../src/statistics/measurements.js';
 import { GarblingPool } from '../faults/garbling-pool.js';
 import { randomBytes, seededRandom } from '../faults/seeded-random.js';

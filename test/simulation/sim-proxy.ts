@@ -67,7 +67,6 @@ export class SimProxy {
     this.#watch = simulatedKeyWatch(timers, () => this.#gate!.links.ping());
     this.#gate.attach(this.#watch);
     const context: Partial<ServerContext> = {
-      isProxy: true,
       // HELLO asks for a role.
       topology: {} as ServerContext['topology'],
       tracking: this.#watch.tracking,

@@ -11,6 +11,7 @@ import type { Snapshot } from '../../../raft/index.js';
 import { errorReply, errors, okReply, type Reply } from '../../../resp/index.js';
 import { isOutvoted, sizeOfCut } from '../../cluster/index.js';
 import { usersForBackup } from '../../users/index.js';
+import { noStateReply } from '../client-errors.js';
 import type { ServerContext } from '../server-context.js';
 import { parseCount } from './numbers.js';
 import { type Blocking, lowerCase } from './table.js';
@@ -52,7 +53,7 @@ export function runBackup(context: ServerContext, words: readonly Buffer[]): Rep
     return users === undefined ? null : Buffer.from(users);
   }
   if (action === 'end' && words.length === 3) {
-    return context.replica.leases.end(words[2]!.toString('latin1')) ? okReply : noLease;
+    return context.replica?.leases.end(words[2]!.toString('latin1')) ? okReply : noLease;
   }
   return errors.syntax;
 }
@@ -61,7 +62,9 @@ function differs({ troubles, topology }: ServerContext): boolean {
   return isOutvoted(troubles(), topology.selfId, topology.members.length);
 }
 
-function begin({ replica: { snapshots, leases } }: ServerContext): Reply | Blocking {
+function begin({ replica }: ServerContext): Reply | Blocking {
+  if (replica === undefined) return noStateReply;
+  const { snapshots, leases } = replica;
   let outcome: Reply | undefined;
   const take = (): void =>
     snapshots.take((error, snapshot) => {
@@ -86,15 +89,15 @@ function begin({ replica: { snapshots, leases } }: ServerContext): Reply | Block
 }
 
 function beginAtCut(context: ServerContext, cut: string): Reply | Blocking {
-  const { leaseAtCut } = context.replica.snapshots;
+  const leaseAtCut = context.replica?.snapshots.leaseAtCut;
   if (leaseAtCut === undefined || sizeOfCut(cut) === undefined) return errors.syntax;
   return whenSettled(context, leaseAtCut(cut), ({ manifest }) =>
     Buffer.from(JSON.stringify(manifest)),
   );
 }
 
-function read({ replica: { leases } }: ServerContext, words: readonly Buffer[]): Reply {
-  const snapshot = leases.use(words[2]!.toString('latin1'));
+function read({ replica }: ServerContext, words: readonly Buffer[]): Reply {
+  const snapshot = replica?.leases.use(words[2]!.toString('latin1'));
   if (snapshot === undefined) return noLease;
   const name = words[3]!.toString('latin1');
   const offset = parseCount(words[4]!);

@@ -50,7 +50,7 @@ function clusterSlots(_context: ServerContext, shards: readonly Shard[]): Reply 
 
 /** Only links within the group. Replicas of different groups are not connected. */
 function clusterLinks({ replica }: ServerContext): Reply {
-  return replica.links().map(({ direction, peer, sinceMs, unsentBytes }) =>
+  return (replica?.links() ?? []).map(({ direction, peer, sinceMs, unsentBytes }) =>
     mapReply([
       ['direction', direction],
       ['node', peer],
@@ -64,7 +64,7 @@ function clusterLinks({ replica }: ServerContext): Reply {
 
 function clusterShards({ replica }: ServerContext, shards: readonly Shard[]): Reply {
   // Never 0, because clients consider a replica at 0 to be empty.
-  const offset = Math.max(1, replica.raft().appliedIndex);
+  const offset = Math.max(1, replica?.raft().appliedIndex ?? 0);
   return shards.map(({ slots, master, slaves, healthOf }) => {
     const node = (member: GroupMember): Reply =>
       mapReply([
@@ -120,7 +120,7 @@ function nodeText(
 }
 
 /** Clients split each line at its one colon. */
-function clusterInfo({ isProxy, topology, shards }: ServerContext): Reply {
+function clusterInfo({ replica, topology, shards }: ServerContext): Reply {
   const all = shards();
   const slotsOf = (some: readonly Shard[]): number =>
     some.flatMap(({ slots }) => slots).reduce((sum, [first, last]) => sum + last - first + 1, 0);
@@ -128,7 +128,7 @@ function clusterInfo({ isProxy, topology, shards }: ServerContext): Reply {
   const ok = slotsOf(all.filter(({ isLed }) => isLed));
   const isUp = topology.isMember && topology.leader !== undefined && assigned === slotCount;
   const fields: [string, string | number][] = [
-    ['cluster_enabled', isProxy === true ? 0 : 1],
+    ['cluster_enabled', replica === undefined ? 0 : 1],
     ['cluster_state', isUp ? 'ok' : 'fail'],
     ['cluster_slots_assigned', assigned],
     ['cluster_slots_ok', ok],
@@ -180,7 +180,7 @@ function clusterCountKeysInSlot(
   if (!isInteger(text)) return errors.notInteger;
   const slot = Number(text);
   if (slot < 0 || slot >= slotCount) return errorReply('ERR Invalid slot');
-  return context.replica.keysInSlot(slot);
+  return context.replica?.keysInSlot(slot) ?? 0;
 }
 
 function clusterGetKeysInSlot(
@@ -195,6 +195,7 @@ function clusterGetKeysInSlot(
   }
   // The groups move the keys of this slot, and not the client.
   if (session.givenSlot === Number(slot)) return [];
+  if (context.replica === undefined) return [];
   const count = Math.min(Number(limit), context.replica.keysInSlot(Number(slot)));
   return context.replica.namesInSlot(Number(slot), count);
 }
@@ -219,7 +220,7 @@ function clusterFailover(context: ServerContext, session: Session, args: readonl
   const isOption =
     args[2] === undefined || /^(?:force|takeover)$/i.test(args[2].toString('latin1'));
   if (args.length > 3 || !isOption) return errors.syntax;
-  if (topology.master === topology.self) {
+  if (replica === undefined || topology.master === topology.self) {
     return errorReply('ERR You should send CLUSTER FAILOVER to a replica');
   }
   if (topology.leader === undefined)

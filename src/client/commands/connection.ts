@@ -68,7 +68,7 @@ const onlyAtBasePorts = errorReply(
 );
 
 /** The number of a database, or SELECT's error. */
-export function parseDatabase({ isProxy }: ServerContext, arg: Buffer): number | ErrorReply {
+export function parseDatabase({ replica }: ServerContext, arg: Buffer): number | ErrorReply {
   const text = arg.toString('latin1');
   if (!/^-?\d{1,9}$/.test(text)) return errors.notInteger;
   const database = Number(text);
@@ -76,7 +76,7 @@ export function parseDatabase({ isProxy }: ServerContext, arg: Buffer): number |
     return errorReply('ERR DB index is out of range');
   }
   // Cluster clients would look for a key where it were in a divided database.
-  if (database >= firstUndividedDatabase && isProxy !== true) return onlyAtBasePorts;
+  if (database >= firstUndividedDatabase && replica !== undefined) return onlyAtBasePorts;
   return database;
 }
 
@@ -167,7 +167,7 @@ function hello(context: ServerContext, session: Session, args: readonly Buffer[]
     ['version', redisVersion],
     ['proto', protocol],
     ['id', session.id],
-    ['mode', context.isProxy === true ? 'standalone' : 'cluster'],
+    ['mode', context.replica === undefined ? 'standalone' : 'cluster'],
     ['role', roleOf(context)],
     ['modules', []],
   ]);

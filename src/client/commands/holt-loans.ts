@@ -1,7 +1,8 @@
 // HOLT LOANS: for `holt cluster free-slots`, at the ports of replicas.
 
-import { errorReply, errors, okReply, type Reply } from '../../../resp/index.js';
+import { errors, okReply, type Reply } from '../../../resp/index.js';
 import { auditOf } from '../audit.js';
+import { noGroupReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import { parseCount } from './numbers.js';
@@ -22,10 +23,8 @@ export function runLoans(
   session: Session,
   args: readonly Buffer[],
 ): Reply | Blocking {
-  const { loans } = context.replica;
-  if (loans === undefined) {
-    return errorReply('ERR a base port belongs to no group: ask at the port of a replica');
-  }
+  const loans = context.replica?.loans;
+  if (loans === undefined) return noGroupReply;
   const action = lowerCase(args[2]!);
   if (action === 'list' && args.length === 3) return Buffer.from(JSON.stringify(loans.list()));
   if (action === 'decision' && args.length === 5) {

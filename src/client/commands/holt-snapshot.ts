@@ -1,8 +1,8 @@
 // HOLT SNAPSHOT: has this replica take a snapshot now, and returns its directory.
 
-import type { Snapshot } from '../../../raft/index.js';
-import { snapshotBytes } from '../../../raft/index.js';
+import { type Snapshot, snapshotBytes } from '../../../raft/index.js';
 import { errorReply, errors, mapReply, type Reply } from '../../../resp/index.js';
+import { noStateReply } from '../client-errors.js';
 import type { ServerContext } from '../server-context.js';
 import { type Blocking, lowerCase } from './table.js';
 
@@ -29,6 +29,7 @@ export function blockOnSnapshot(context: ServerContext, args: readonly Buffer[])
   if (args.length > 3 || (option !== undefined && lowerCase(option) !== 'hold')) {
     return errors.syntax;
   }
+  if (context.replica === undefined) return noStateReply;
   const { snapshots } = context.replica;
   let outcome: Reply | undefined;
   const finish = (error: Error | undefined, snapshot: Snapshot | undefined): void => {

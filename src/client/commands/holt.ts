@@ -6,6 +6,7 @@
 import { errorReply, mapReply, okReply, type Reply, wrongArity } from '../../../resp/index.js';
 import { isNonce } from '../../cluster/index.js';
 import { auditOf } from '../audit.js';
+import { noGroupReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
 import type { MemberRow } from '../member-administration.js';
 import type { ServerContext } from '../server-context.js';
@@ -51,7 +52,7 @@ function members(context: ServerContext, _session: Session, args: readonly Buffe
     return errorReply(`ERR unknown subcommand '${verb}'. Try HOLT HELP.`);
   }
   if (args.length !== 3) return wrongArity('holt|members|list');
-  return context.replica.members?.list().map(row) ?? atProxy;
+  return context.replica?.members.list().map(row) ?? noGroupReply;
 }
 
 function transferLeader(
@@ -62,7 +63,7 @@ function transferLeader(
   const { replica } = context;
   if (lowerCase(args[2]!) !== 'transfer-leader') return undefined;
   if (args.length > 4) return wrongArity('holt|members|transfer-leader');
-  if (replica.members === undefined) return atProxy;
+  if (replica === undefined) return noGroupReply;
   auditOf(context, session, args)(okReply);
   const underWay = replica.members.transferLeader(args[3]?.toString('latin1'));
   return {
@@ -87,8 +88,6 @@ function isOfServer({ cluster }: ServerContext, args: readonly Buffer[]): boolea
   if (args.length !== 4 || lowerCase(args[1]!) !== 'identity') return false;
   return cluster.isServer(args[2]!.toString('latin1'), args[3]!.toString('latin1'));
 }
-
-const atProxy = errorReply('ERR a base port belongs to no group: ask at the port of a replica');
 
 const helpLines = [
   'IDENTITY <nonce> [<proof>]',

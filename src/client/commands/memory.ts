@@ -5,7 +5,6 @@
 
 import { double, mapReply, okReply, type Reply, verbatim } from '../../../resp/index.js';
 import { databaseCount } from '../../../sqlite-sm/index.js';
-import { clientBytes, overheadBytes } from '../metrics/index.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow } from './containers.js';
 import type { ServerCommand, Subcommands } from './table.js';
@@ -114,3 +113,13 @@ export const memoryCommands = [
     subcommands,
   }),
 ] as const satisfies readonly ServerCommand[];
+
+/** Bytes that clients have sent and been sent, and that wait here. */
+export function clientBytes({ clients }: ServerContext): number {
+  return clients().reduce((sum, { inputBytes, outputBytes }) => sum + inputBytes + outputBytes, 0);
+}
+
+/** The memory of the process besides keys and values, some of which may be on the disk only. */
+export function overheadBytes({ process }: ServerContext): number {
+  return Math.max(0, process.memoryBytes() - process.data().bytes);
+}

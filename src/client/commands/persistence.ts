@@ -10,9 +10,8 @@ import {
   simpleString,
 } from '../../../resp/index.js';
 import { arg } from '../../../sqlite-sm/index.js';
-import { saveInProgressReply } from '../client-errors.js';
+import { noStateReply, saveInProgressReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
-import { lastSaveSeconds } from '../metrics/index.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow } from './containers.js';
 import { type Blocking, lowerCase, type ServerCommand, type Subcommands } from './table.js';
@@ -21,6 +20,7 @@ const goesOn = errorReply('ERR the save is still under way, in the background');
 
 /** Begins a snapshot. Returns the error when it cannot begin. */
 function save({ replica }: ServerContext, done: (reply: Reply) => void): ErrorReply | undefined {
+  if (replica === undefined) return noStateReply;
   const { snapshots } = replica;
   if (snapshots.status().isTaking) return saveInProgressReply;
   let refusal: ErrorReply | undefined;
@@ -35,6 +35,16 @@ function save({ replica }: ServerContext, done: (reply: Reply) => void): ErrorRe
   return refusal;
 }
 
+/**
+ * When the newest snapshot was taken; at a proxy, the oldest of these times of all groups. Before
+ * the first, when the server started, as in Redis. Since 1970.
+ */
+export function lastSaveSeconds({ replica, process, groupSnapshots }: ServerContext): number {
+  const newest = replica?.snapshots.status().newest;
+  const savedMs = groupSnapshots?.savedMs ?? newest?.manifest.createdMs ?? process.startedAtMs;
+  return Math.floor(savedMs / 1000);
+}
+
 const savingStarted = simpleString('Background saving started');
 const savingScheduled = simpleString('Background saving scheduled');
 const rewritingStarted = simpleString('Background append only file rewriting started');
@@ -46,7 +56,7 @@ function isBgsave(args: readonly Buffer[]): boolean {
 
 function bgsave(context: ServerContext, session: Session, args: readonly Buffer[]): Reply {
   if (!isBgsave(args)) return errors.syntax;
-  if (context.isProxy) return schedule(context, session) ?? savingScheduled;
+  if (context.replica === undefined) return schedule(context, session) ?? savingScheduled;
   return save(context, () => {}) ?? savingStarted;
 }
 
@@ -80,9 +90,10 @@ function saveEverywhere(
  * cut.
  */
 function bgrewriteaof(context: ServerContext, session: Session): Reply {
-  const refusal = context.isProxy ? schedule(context, session) : save(context, () => {});
+  const { replica } = context;
+  const refusal = replica === undefined ? schedule(context, session) : save(context, () => {});
   if (refusal === saveInProgressReply) return rewritingScheduled;
-  return refusal ?? (context.isProxy ? rewritingScheduled : rewritingStarted);
+  return refusal ?? (replica === undefined ? rewritingScheduled : rewritingStarted);
 }
 
 function blockOnSave(context: ServerContext): Blocking | Reply {

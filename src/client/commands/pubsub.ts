@@ -64,10 +64,10 @@ function ssubscribe(context: ServerContext, session: Session, args: readonly Buf
 
 /** As in Redis, every replica of the group that owns the slot accepts subscribers. */
 function refusalOfSlots(
-  { isProxy, topology }: ServerContext,
+  { replica, topology }: ServerContext,
   channels: readonly Buffer[],
 ): Reply | undefined {
-  if (isProxy === true) return undefined;
+  if (replica === undefined) return undefined;
   const slot = keySlot(channels[0]!);
   if (channels.some((channel) => keySlot(channel) !== slot)) return crossSlotReply;
   if (topology.slots.owns(slot)) return undefined;

@@ -17,7 +17,6 @@ import { finish, type Steps } from '../connection/steps.js';
 import type { ServerContext } from '../server-context.js';
 import { setDefaultPassword } from './acl-changes.js';
 import { container, helpRow } from './containers.js';
-import { infoText } from './info.js';
 import { refusalOfPattern } from './patterns.js';
 import { type Blocking, lowerCase, type ServerCommand, type Subcommands } from './table.js';
 
@@ -43,11 +42,11 @@ function shownPassword({ users }: ServerContext, password: string): string {
   return users.areOfOption || isCurrent ? password : '';
 }
 
-function portParameters({ topology, clientPort, isProxy }: ServerContext): PortParameters {
+function portParameters({ topology, clientPort, replica }: ServerContext): PortParameters {
   const { master, self } = topology;
   const isFollowing = master !== undefined && master !== self;
   return {
-    'cluster-enabled': isProxy === true ? 'no' : 'yes',
+    'cluster-enabled': replica === undefined ? 'no' : 'yes',
     port: String(clientPort),
     replicaof: isFollowing ? `${master.host} ${master.clientPort}` : '',
   };
@@ -165,11 +164,12 @@ const subcommands: Subcommands = {
 };
 
 function info(context: ServerContext, _session: Session, args: readonly Buffer[]): Reply {
-  return verbatim(infoText(context, args.slice(1).map(lowerCase)));
+  return verbatim(context.infoText(context, args.slice(1).map(lowerCase)));
 }
 
 /** As in Redis, a master lists its replicas with their offsets, and a replica names its master. */
 function role({ topology, replica }: ServerContext): Reply {
+  if (replica === undefined) return ['master', 0, []];
   const status = replica.raft();
   const { master } = topology;
   if (master === undefined) return notMemberReply;

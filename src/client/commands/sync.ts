@@ -68,7 +68,7 @@ function shown(word: Buffer): string {
   return word.toString('utf8', 0, wordBytesMax);
 }
 
-function sync({ cluster, isProxy, topology }: ServerContext, session: Session): Reply {
+function sync({ cluster, replica, topology }: ServerContext, session: Session): Reply {
   const { isOnlyFile, takesMark, isOnlyLibraries = false, exportFormat } = session.syncWishes ?? {};
   const { exports } = cluster;
   if (isOnlyFile !== true || exports === undefined) return noReplica;
@@ -78,7 +78,7 @@ function sync({ cluster, isProxy, topology }: ServerContext, session: Session): 
   void transferRdb({
     exports,
     request: {
-      group: isProxy || isOfHolt ? undefined : topology.group,
+      group: replica === undefined || isOfHolt ? undefined : topology.group,
       format: exportFormat ?? rdbFormats[0],
       isOnlyLibraries,
       user: session.userName,

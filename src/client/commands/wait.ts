@@ -20,6 +20,7 @@ interface Disks {
 }
 
 function disksAt(context: ServerContext, index: number): Disks {
+  if (context.replica === undefined) return { local: 1, replicas: context.guaranteedCopies!() };
   const { peers, durableIndex } = context.replica.raft();
   return {
     local: durableIndex >= index ? 1 : 0,
@@ -45,7 +46,7 @@ function blockOn(context: ServerContext, session: Session, wanted: Wanted): Bloc
     return local >= wanted.local && replicas >= wanted.replicas;
   };
   if (isDone()) return reply();
-  context.replica.replicateNow?.();
+  context.replica?.replicateNow();
   return { isDone, reply, timeoutMs: wanted.timeoutMs };
 }
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Connection, Snapshot, Timers } from '../../../raft/index.js';
 import { sizeOfCut } from '../../cluster/index.js';
 import { type Frame, FrameError, FrameReader, numberedFrames } from '../../link/index.js';
-import type { SnapshotOffer } from '../../replica/index.js';
+import type { SnapshotOffer } from '../replica/snapshot-offer.js';
 import { pieceBytes, snapshotFrame, snapshotKind, waitingMs } from './snapshot-frames.js';
 
 export interface SnapshotPortOptions {

@@ -26,6 +26,7 @@ import {
   TransactionRead,
   WatchRead,
 } from '../../../src/link/pending-command.js';
+import { infoText } from '../../../src/monitoring/metrics/info.js';
 import { Settings } from '../../../src/options/settings.js';
 import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
 import { AccessLog } from '../../../src/statistics/access-log.js';
@@ -187,6 +188,7 @@ export class Gate {
         topology: this.topology,
         settings,
         serverCommands,
+        infoText,
         pause: this.pause,
         statistics: this.statistics,
         subscriptions: this.subscriptions,

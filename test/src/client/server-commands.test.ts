@@ -14,12 +14,10 @@ import { dataCommands, noScripts } from '../../../sqlite-sm/index.js';
 import { ClientPause } from '../../../src/client/client-pause.js';
 import { commandRights } from '../../../src/client/command-rights.js';
 import { findServerCommand, serverCommands } from '../../../src/client/commands/index.js';
-import { infoText } from '../../../src/client/commands/info.js';
 import type { Blocking } from '../../../src/client/commands/table.js';
 import { Session } from '../../../src/client/connection/session.js';
 import type { MemberLog } from '../../../src/client/leadership-transfer.js';
 import { MemberAdministration } from '../../../src/client/member-administration.js';
-import { metricFamilies, metricSections, readPort } from '../../../src/client/metrics/index.js';
 import type { AuditRecord, ServerContext } from '../../../src/client/server-context.js';
 import { SnapshotLeases } from '../../../src/client/snapshot-leases.js';
 import { KeyTracking } from '../../../src/client/subscriptions/key-tracking.js';
@@ -30,6 +28,8 @@ import { memberOf } from '../../../src/cluster/members.js';
 import { type Shard, shardsSeenBy } from '../../../src/cluster/shards.js';
 import { Topology } from '../../../src/cluster/topology.js';
 import type { Answer, ClusterRequest } from '../../../src/metadata/requests.js';
+import { metricFamilies, metricSections, readPort } from '../../../src/monitoring/metrics/index.js';
+import { infoText } from '../../../src/monitoring/metrics/info.js';
 import { Settings } from '../../../src/options/settings.js';
 import { clusterCounts } from '../../../src/proxy/cluster-counts.js';
 import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
@@ -107,14 +107,12 @@ function proxyContext(): ServerContext {
   const view = new ClusterView({ clusterId, revision: 1, servers: [], groups: [] });
   const links = { openCount: 1, unansweredCount: 2 };
   const topology = new Topology(0, members, ids[0]!, allSlots);
-  const { progress: _, rounds: __, ...replica } = context().replica;
+  const { replica: _, ...common } = context();
   const crossing = { inRounds: 30, readAtOnce: 20, putOff: 10 };
   const counts = () => clusterCounts(view);
   return {
-    ...context(),
-    isProxy: true,
+    ...common,
     topology,
-    replica,
     links,
     crossing,
     redundancy: () => undefined,
@@ -132,6 +130,7 @@ function context(statistics = new Statistics(0)): ServerContext {
     clusterId: 'c'.repeat(32),
     shards: () => shownBy(topology),
     troubles: () => noTroubles,
+    infoText,
     statistics,
     subscriptions,
     tracking: new KeyTracking({
@@ -232,7 +231,10 @@ function context(statistics = new Statistics(0)): ServerContext {
         ['a', 'b', 'c', 'd'].slice(0, limit).map((name) => Buffer.from(name)),
       savedIndex: () => 7,
       members: administration(topology),
+      replicateNow: () => {},
+      loans: undefined,
       snapshots: {
+        leaseAtCut: () => assert.fail('No backup is taken'),
         status: () => ({
           isTaking: false,
           takingMs: undefined,
@@ -502,7 +504,9 @@ describe('Server commands', () => {
     for (const line of lines.trimEnd().split('\r\n')) assert.equal(line.split(':').length, 2);
     assert.match(lines, /^cluster_state:ok\r$/m);
     assert.match(lines, /^cluster_enabled:1\r$/m);
-    const { text: ofProxy } = run('cluster info', session(), { isProxy: true }) as { text: string };
+    const { text: ofProxy } = run('cluster info', session(), { replica: undefined as never }) as {
+      text: string;
+    };
     assert.match(ofProxy, /^cluster_enabled:0\r$/m);
   });
 
@@ -664,7 +668,7 @@ describe('Server commands', () => {
         matchIndex: 8 + at,
         state: 'replicate',
       }));
-      const shown = context().replica;
+      const shown = context().replica!;
       const replica = { ...shown, raft: () => ({ ...shown.raft(), durableIndex, peers }) };
       assert.deepEqual(run('waitaof 1 1 0', own, { topology, replica }), [local, 2]);
       assert.deepEqual(run('wait 1 0', own, { topology, replica }), 2);

@@ -5,10 +5,10 @@ import type { Snapshot, SnapshotStatus, SnapshotTaken } from '../../../raft/inde
 import { encodeReply, type Reply } from '../../../resp/index.js';
 import { snapshotLine } from '../../../src/cli/snapshot.js';
 import { findServerCommand } from '../../../src/client/commands/index.js';
-import { infoText } from '../../../src/client/commands/info.js';
 import type { Blocking } from '../../../src/client/commands/table.js';
 import type { Session } from '../../../src/client/connection/session.js';
 import type { ServerContext } from '../../../src/client/server-context.js';
+import { infoText } from '../../../src/monitoring/metrics/info.js';
 
 const snapshot = {
   path: '/data/group-1/snapshots/snapshot-7',

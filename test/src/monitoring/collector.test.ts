@@ -1,10 +1,10 @@
 // From the readings of ports to the text of /metrics.
 
 import assert from 'node:assert/strict';
-import { label, type Reading } from '../../../src/client/metrics/families/family.js';
-import { type MeasuredPort, metricFamilies } from '../../../src/client/metrics/index.js';
 import { Collector } from '../../../src/monitoring/collector.js';
 import { expositionOf } from '../../../src/monitoring/exposition.js';
+import { label, type Reading } from '../../../src/monitoring/metrics/families/family.js';
+import { type MeasuredPort, metricFamilies } from '../../../src/monitoring/metrics/index.js';
 import { durationBoundsMs } from '../../../src/statistics/durations.js';
 import { timeBoundsMicroseconds } from '../../../src/statistics/time-histogram.js';
 

@@ -25,9 +25,10 @@ import { ClusterView } from '../../../src/cluster/cluster-view.js';
 import type { KeyNews } from '../../../src/link/key-news.js';
 import type { Connect } from '../../../src/link/leader-view.js';
 import type { PendingCommand, PendingRead } from '../../../src/link/pending-command.js';
+import { infoText } from '../../../src/monitoring/metrics/info.js';
 import { Settings } from '../../../src/options/settings.js';
-import { withoutReplica } from '../../../src/proxy/proxy-context.js';
 import { ProxyGate } from '../../../src/proxy/proxy-gate.js';
+import { guaranteedCopies } from '../../../src/proxy/standalone-role.js';
 import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
 import { Admission, type AdmissionOptions } from '../../../src/replica/admission.js';
 import { KeyWaiters } from '../../../src/replica/blocking/key-waiters.js';
@@ -507,7 +508,6 @@ export class ScriptedProxy {
     });
     const { keyspaces, snapshots } = this.#gate;
     this.dispatcher = this.#gate.dispatcher({
-      isProxy: true,
       pause: this.#gate.waiting.pause,
       keyspaces,
       keyspace: (database: number) => keyspaces.of(database),
@@ -517,7 +517,8 @@ export class ScriptedProxy {
       }),
       process: { startedAtMs: 7000 },
       troubles: () => this.view.troubles,
-      replica: withoutReplica(this.view, snapshots),
+      guaranteedCopies: () => guaranteedCopies(this.view),
+      infoText,
       statistics: this.statistics,
       slowLog: this.slowLog,
       accessLog: new AccessLog(

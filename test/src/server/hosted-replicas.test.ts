@@ -11,7 +11,6 @@ import { nodeNetwork } from '../../../raft/effects/nodejs-network.js';
 import type { ClusterMap, GroupMember } from '../../../src/cluster/cluster-map.js';
 import { noTroubles } from '../../../src/cluster/health.js';
 import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
-import type { ReplicaConfig } from '../../../src/replica/replica-config.js';
 import type { Logger } from '../../../src/replica/replica-state.js';
 import { HostedReplicas } from '../../../src/server/hosted-replicas.js';
 import {
@@ -20,6 +19,7 @@ import {
   readIdentity,
   writeIdentity,
 } from '../../../src/server/identity.js';
+import type { ReplicaConfig } from '../../../src/server/replica/replica-config.js';
 import { defaultOptions } from '../options/default-options.js';
 
 const group = 7;

@@ -6,10 +6,10 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import type { Snapshot } from '../../../../raft/index.js';
 import { connectInProcess } from '../../../../src/link/in-process.js';
-import type { SnapshotOffer } from '../../../../src/replica/snapshot-offer.js';
 import { pieceBytes } from '../../../../src/server/backups/snapshot-frames.js';
 import { SnapshotLink } from '../../../../src/server/backups/snapshot-link.js';
 import { SnapshotPort } from '../../../../src/server/backups/snapshot-port.js';
+import type { SnapshotOffer } from '../../../../src/server/replica/snapshot-offer.js';
 import { makeDirectory, removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));

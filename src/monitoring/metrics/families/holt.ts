@@ -1,0 +1,210 @@
+// The families for what Redis does not have: Raft, snapshots, room, slot moves, proxies, the loop.
+
+import type { ServerContext } from '../../../client/index.js';
+import { membersOf } from '../raft.js';
+import { type Family, label, ofDurations, ofField } from './family.js';
+
+const server: readonly Family[] = [
+  {
+    ...{ name: 'holt_server_info', type: 'gauge', from: 'server' },
+    labels: ['cluster_id', 'server', 'version'],
+    meaning: 'Always 1',
+    read: ({ clusterId, topology, process }) => {
+      const labels = [
+        label('cluster_id', clusterId),
+        label('server', topology.self.serverNumber),
+        label('version', process.version),
+      ];
+      return [[labels.join(), 1]];
+    },
+  },
+  ofField('server_ready', 'holt_ready', 'server'),
+  ofField('server_time_usec', 'holt_time_seconds', 'server', { scale: 1e-6 }),
+  ofDurations(
+    'holt_request_duration_seconds',
+    'ports',
+    'Sampled time from request to reply, for non-blocking data commands',
+    ({ statistics }) => statistics.requestTimes.durations,
+  ),
+  ofField('total_uncertain_replies', 'holt_uncertain_replies_total', 'ports'),
+  ofField('total_follower_reads', 'holt_follower_reads_total', 'replicas'),
+  ofField('event_loop_stalls', 'holt_event_loop_stalls_total', 'server'),
+  ofField('event_loop_stalled_ms', 'holt_event_loop_stalled_seconds_total', 'server', {
+    scale: 1e-3,
+  }),
+  ofField('proxy_open_links', 'holt_proxy_open_links', 'server'),
+  ofField('proxy_unanswered_commands', 'holt_proxy_unanswered_commands', 'server'),
+  {
+    ...{ name: 'holt_proxy_commands_total', type: 'counter', from: 'ports' },
+    meaning: 'Commands that the base port has passed to groups',
+    read: ({ statistics: { commands }, replica }) =>
+      replica === undefined
+        ? [...commands.values()].reduce((sum, { passedCalls }) => sum + passedCalls, 0)
+        : undefined,
+  },
+];
+
+/** INFO has 0 where there is no certificate, which an alert would take for one that has ended. */
+function ofCertificate(field: string, name: string, which: 'validity' | 'authorityValidity') {
+  const family = ofField(field, name, 'server');
+  const whose = which === 'validity' ? "the server's certificate" : 'the first authority';
+  return {
+    ...family,
+    meaning: `Until ${whose} expires`,
+    read: (context: ServerContext) =>
+      context.process.certificates?.present[which] && family.read(context),
+  };
+}
+
+const room: readonly Family[] = [
+  ofField('disk_free_bytes', 'holt_disk_free_bytes', 'replicas', { merge: 'min' }),
+  ofField('disk_total_bytes', 'holt_disk_total_bytes', 'replicas', { merge: 'min' }),
+  ofField('disk_min_free_bytes', 'holt_disk_min_free_bytes', 'server'),
+  ofField('disk_low', 'holt_disk_low', 'replicas', { merge: 'max' }),
+  ofField('value_memory_needed', 'holt_value_memory_needed_bytes', 'server'),
+  ofField('value_memory_limit', 'holt_value_memory_limit_bytes', 'server'),
+  ofCertificate(
+    'tls_server_cert_expires_in_seconds',
+    'holt_tls_certificate_left_seconds',
+    'validity',
+  ),
+  ofCertificate(
+    'tls_ca_cert_expires_in_seconds',
+    'holt_tls_authority_left_seconds',
+    'authorityValidity',
+  ),
+];
+
+const cluster: readonly Family[] = [
+  'servers',
+  'groups',
+  'leaderless_groups',
+  'differing_groups',
+  'failed_replicas',
+  'behind_replicas',
+  'failures_tolerated',
+  'degraded_groups',
+].map((what) => ofField(`cluster_${what}`, `holt_cluster_${what}`, 'server'));
+
+const ofGroup = { type: 'gauge', from: 'group' } as const;
+
+const raft: readonly Family[] = [
+  ofField('raft_term', 'holt_raft_term', 'group'),
+  ofField('raft_serving', 'holt_raft_is_leader', 'group'),
+  {
+    ...{ ...ofGroup, name: 'holt_raft_leader' },
+    meaning: 'The number of the server that leads, as far as this replica knows; 0: none',
+    read: ({ topology }) => topology.leader?.serverNumber ?? 0,
+  },
+  ofField('raft_elections', 'holt_raft_elections_total', 'group'),
+  ofField('raft_voters', 'holt_raft_voters', 'group'),
+  ofField('raft_commit_index', 'holt_raft_commit_index', 'group'),
+  ofField('raft_lag_entries', 'holt_raft_lag_entries', 'group'),
+  ofField('raft_held_index', 'holt_raft_held_index', 'group'),
+  ofField('raft_log_bytes', 'holt_raft_log_bytes', 'group'),
+  {
+    ...{ ...ofGroup, name: 'holt_raft_member_lag_entries', labels: ['member'] },
+    meaning: 'At the leader: committed entries that the server `member` lacks on its disk',
+    read: (context) =>
+      membersOf(context).map(({ server: member, lagEntries }) => [
+        `member="${member}"`,
+        lagEntries,
+      ]),
+  },
+  {
+    ...{ ...ofGroup, name: 'holt_raft_member_connected', labels: ['member'] },
+    meaning: 'At the leader: 1 while that server is connected',
+    read: (context) =>
+      membersOf(context).map(({ server: member, isConnected }) => [
+        `member="${member}"`,
+        Number(isConnected),
+      ]),
+  },
+  ofDurations(
+    'holt_raft_commit_duration_seconds',
+    'replicas',
+    'Time from proposing an entry to its commit',
+    ({ replica }) => replica?.progress.statistics.commits,
+  ),
+  ofDurations(
+    'holt_raft_log_write_duration_seconds',
+    'replicas',
+    'Duration of log writes',
+    ({ replica }) => replica?.progress.statistics.logWrites,
+  ),
+];
+
+function ofMoves(name: string, meaning: string, field: 'leftBytes' | 'bytesPerSecond'): Family {
+  return {
+    ...{ ...ofGroup, name, meaning, labels: ['target'] },
+    read: ({ replica }) =>
+      replica?.progress.slotMoves().map((move) => [`target="${move.target}"`, move[field]]),
+  };
+}
+
+const data: readonly Family[] = [
+  {
+    ...{ ...ofGroup, name: 'holt_group_keys' },
+    meaning: 'Keys of the group, at each of its replicas',
+    read: ({ replica }) => replica?.progress.keyCount(),
+  },
+  ofField('raft_snapshot_bytes', 'holt_snapshot_bytes', 'group'),
+  ofField('raft_snapshots_taken', 'holt_snapshots_total', 'replicas', { survivesReset: true }),
+  ofField('raft_snapshots_failed', 'holt_snapshot_failures_total', 'replicas', {
+    survivesReset: true,
+  }),
+  {
+    ...{ name: 'holt_snapshot_transfer_left_bytes', type: 'gauge', from: 'replicas' },
+    meaning: 'Bytes left in outgoing snapshot transfers',
+    read: ({ replica }) =>
+      replica
+        ?.raft()
+        .snapshotTransfers.filter(({ direction }) => direction === 'sending')
+        .reduce((sum, { doneBytes, totalBytes }) => sum + totalBytes - doneBytes, 0),
+  },
+  ofMoves(
+    'holt_slot_move_left_bytes',
+    'At the leader: estimated bytes left to move to the group `target`',
+    'leftBytes',
+  ),
+  ofMoves('holt_slot_move_bytes_per_second', 'Transfer rate of a slot move', 'bytesPerSecond'),
+];
+
+const rounds: readonly Family[] = [
+  ofField('crossing_commands', 'holt_crossing_commands_total', 'server'),
+  ofField('crossing_reads', 'holt_crossing_reads_total', 'server'),
+  ofField('crossing_put_off', 'holt_crossing_put_off_total', 'server'),
+  ofField('rounds_decided', 'holt_rounds_decided_total', 'replicas', { survivesReset: true }),
+  ofField('rounds_loans', 'holt_rounds_loans_total', 'group'),
+  ofField('rounds_held_ms', 'holt_rounds_held_seconds_total', 'group', { scale: 1e-3 }),
+  ofField('rounds_held_slots', 'holt_rounds_held_slots', 'group'),
+  ofField('rounds_oldest_loan_ms', 'holt_rounds_oldest_loan_seconds', 'group', { scale: 1e-3 }),
+];
+
+/** A server without a schedule has none of these, so that no alert speaks of it. */
+function ofBackups(field: string, name = `holt_${field}`): Family {
+  const family = ofField(field, name, 'server');
+  return { ...family, read: (context) => context.process.backups?.() && family.read(context) };
+}
+
+const backups: readonly Family[] = [
+  ofBackups('backup_every_seconds'),
+  ofBackups('backup_age_seconds'),
+  ofBackups('backup_last_success_time', 'holt_backup_last_success_timestamp_seconds'),
+  ofBackups('backup_last_status'),
+  ofBackups('backup_last_bytes'),
+  ofBackups('backup_last_duration_seconds'),
+  ofBackups('backup_in_progress'),
+  ofBackups('backup_failures', 'holt_backup_failures_total'),
+  ofBackups('backup_hook_last_status'),
+];
+
+export const holtFamilies: readonly Family[] = [
+  server,
+  room,
+  cluster,
+  raft,
+  data,
+  rounds,
+  backups,
+].flat();

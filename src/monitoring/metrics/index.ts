@@ -1,0 +1,13 @@
+// The one source of all figures: INFO, `/metrics`, the page and `docs/metrics.md` are made from it.
+
+export type { Buckets, Family, Reading, Sample } from './families/family.js';
+export { metricFamilies } from './families/index.js';
+export type { Metric, MetricSection } from './metric.js';
+export {
+  type MeasuredPort,
+  type PortDetails,
+  type PortReadings,
+  readPort,
+  type SlowCommand,
+} from './readings.js';
+export { metricSections } from './sections.js';

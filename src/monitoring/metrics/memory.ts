@@ -1,0 +1,216 @@
+// INFO memory: what the process uses, and the limits for its data.
+
+import { clientBytes, overheadBytes } from '../../client/index.js';
+import { idleMetrics } from './idle.js';
+import type { MetricSection } from './metric.js';
+
+/** As Redis shortens sizes: `512B`, `90.56M`. */
+function shortSize(bytes: number): string {
+  const power = Math.min(Math.floor(Math.log2(Math.max(1, bytes)) / 10), sizeLetters.length - 1);
+  return power === 0 ? `${bytes}B` : `${(bytes / 1024 ** power).toFixed(2)}${sizeLetters[power]}`;
+}
+
+const sizeLetters = 'BKMGTP';
+
+export const memorySection: MetricSection = {
+  name: 'memory',
+  title: 'Memory',
+  metrics: [
+    {
+      name: 'used_memory',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'Memory of the process, without mapped files',
+      read: ({ process }) => process.memoryBytes(),
+    },
+    {
+      name: 'used_memory_human',
+      kind: 'text',
+      meaning: 'The same, shortened',
+      read: ({ process }) => shortSize(process.memoryBytes()),
+    },
+    {
+      name: 'used_memory_rss',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'Resident memory, including reclaimable mapped files',
+      read: ({ process }) => process.residentBytes(),
+    },
+    {
+      name: 'used_memory_rss_human',
+      kind: 'text',
+      meaning: 'The same, shortened',
+      read: ({ process }) => shortSize(process.residentBytes()),
+    },
+    {
+      name: 'used_memory_peak',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'The highest resident memory so far, with mapped files',
+      read: ({ process }) => process.usage().memoryPeakBytes,
+    },
+    {
+      name: 'used_memory_peak_human',
+      kind: 'text',
+      meaning: 'The same, shortened',
+      read: ({ process }) => shortSize(process.usage().memoryPeakBytes),
+    },
+    {
+      name: 'used_memory_peak_perc',
+      kind: 'text',
+      meaning: '`used_memory` as a share of the peak',
+      read: ({ process }) => {
+        const { memoryPeakBytes } = process.usage();
+        return `${((process.memoryBytes() / memoryPeakBytes) * 100).toFixed(2)}%`;
+      },
+    },
+    {
+      name: 'total_system_memory',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'Memory of the machine',
+      read: ({ process }) => process.systemMemoryBytes,
+    },
+    {
+      name: 'total_system_memory_human',
+      kind: 'text',
+      meaning: 'The same, shortened',
+      read: ({ process }) => shortSize(process.systemMemoryBytes),
+    },
+    {
+      name: 'used_memory_startup',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: '`used_memory` before any data was loaded',
+      read: ({ process }) => process.startupMemoryBytes,
+    },
+    {
+      name: 'used_memory_overhead',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: '`used_memory` minus `used_memory_dataset`; 0 if that is larger',
+      read: overheadBytes,
+    },
+    {
+      name: 'used_memory_dataset',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning:
+        'Size of all keys and values on the server, including those only on disk. ' +
+        '`maxmemory` limits it',
+      read: ({ process }) => process.data().bytes,
+    },
+    {
+      name: 'used_memory_dataset_perc',
+      kind: 'text',
+      meaning: 'The same as a share of `used_memory`',
+      read: ({ process }) =>
+        `${((process.data().bytes / process.memoryBytes()) * 100).toFixed(2)}%`,
+    },
+    {
+      name: 'maxmemory',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'The option of that name; 0: no limit',
+      read: ({ settings }) => settings.values.maxmemory,
+    },
+    {
+      name: 'maxmemory_human',
+      kind: 'text',
+      meaning: 'The same, shortened',
+      read: ({ settings }) => shortSize(settings.values.maxmemory),
+    },
+    {
+      name: 'maxmemory_policy',
+      kind: 'text',
+      meaning: 'The option `maxmemory-policy`',
+      read: ({ settings }) => settings.values.maxmemoryPolicy,
+    },
+    {
+      name: 'value_memory_needed',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'Memory for keys and values that cannot be paged out',
+      read: ({ process }) => process.valueMemory?.().neededBytes,
+    },
+    {
+      name: 'value_memory_limit',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'The effective `value-memory`. Writes are refused when needed memory exceeds it',
+      read: ({ process }) => process.valueMemory?.().limitBytes,
+    },
+    {
+      name: 'mem_fragmentation_ratio',
+      kind: 'gauge',
+      meaning: '`used_memory_rss` divided by `used_memory`. The difference is mapped files',
+      read: ({ process }) => (process.residentBytes() / process.memoryBytes()).toFixed(2),
+    },
+    {
+      name: 'mem_fragmentation_bytes',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: '`used_memory_rss` minus `used_memory`',
+      read: ({ process }) => process.residentBytes() - process.memoryBytes(),
+    },
+    {
+      name: 'mem_clients_normal',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'Client input and output buffers',
+      read: clientBytes,
+    },
+    {
+      name: 'number_of_cached_scripts',
+      kind: 'gauge',
+      meaning: 'Scripts that EVALSHA can run',
+      read: ({ scripts }) => scripts().count,
+    },
+    {
+      name: 'used_memory_scripts',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'Source of scripts and libraries. Calls keep no other memory',
+      read: ({ scripts }) => scripts().bytes + scripts().libraryBytes,
+    },
+    {
+      name: 'used_memory_scripts_human',
+      kind: 'text',
+      meaning: 'The same, shortened',
+      read: ({ scripts }) => shortSize(scripts().bytes + scripts().libraryBytes),
+    },
+    {
+      name: 'used_memory_scripts_eval',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'Texts of scripts',
+      read: ({ scripts }) => scripts().bytes,
+    },
+    {
+      name: 'number_of_functions',
+      kind: 'gauge',
+      meaning: 'Functions that FCALL can call',
+      read: ({ scripts }) => scripts().functionCount,
+    },
+    {
+      name: 'number_of_libraries',
+      kind: 'gauge',
+      meaning: 'Function libraries',
+      read: ({ scripts }) => scripts().libraryCount,
+    },
+    {
+      name: 'used_memory_functions',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'Texts of libraries',
+      read: ({ scripts }) => scripts().libraryBytes,
+    },
+    {
+      name: 'mem_allocator',
+      kind: 'text',
+      meaning: 'Always `libc`',
+      read: () => 'libc',
+    },
+    idleMetrics('memory'),
+  ],
+};

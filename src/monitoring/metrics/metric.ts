@@ -1,0 +1,35 @@
+// A row of the tables that INFO and `docs/metrics.md` are made from.
+
+import type { ServerContext } from '../../client/index.js';
+
+export type Value = string | number;
+
+interface MetricColumns {
+  readonly name: string;
+  /** A counter only rises, until a restart or CONFIG RESETSTAT. A gauge may rise and fall. */
+  readonly kind: 'counter' | 'gauge' | 'text';
+  readonly unit?: 'bytes' | 's' | 'µs' | 'ms' | '1/s';
+  /** One sentence, without a full stop. */
+  readonly meaning: string;
+}
+
+export type Metric = MetricColumns &
+  (
+    | {
+        /** Undefined when it does not apply; it is omitted then. */
+        readonly read: (context: ServerContext) => Value | undefined;
+      }
+    | { readonly lines: (context: ServerContext) => readonly (readonly [string, Value])[] }
+  );
+
+export interface MetricSection {
+  /** Lower case, as in an INFO command. */
+  readonly name: string;
+  /** The heading of the section. */
+  readonly title: string;
+  /** Shown only when it is asked for by name, or by `all` or `everything`. */
+  readonly isExtra?: true;
+  /** Omitted at a proxy. */
+  readonly isOfReplica?: true;
+  readonly metrics: readonly Metric[];
+}

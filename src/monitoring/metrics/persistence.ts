@@ -1,0 +1,146 @@
+// INFO persistence: snapshots and the Raft log, under the names of RDB and AOF.
+
+import { lastSaveSeconds } from '../../client/index.js';
+import { backupMetrics } from './backups.js';
+import { idleMetrics } from './idle.js';
+import type { MetricSection } from './metric.js';
+
+/** -1 when there is no such time. */
+function wholeSeconds(milliseconds: number | undefined): number {
+  return milliseconds === undefined ? -1 : Math.floor(milliseconds / 1000);
+}
+
+export const persistenceSection: MetricSection = {
+  name: 'persistence',
+  title: 'Persistence',
+  metrics: [
+    {
+      name: 'loading',
+      kind: 'gauge',
+      meaning: 'Always 0: a server accepts clients when its state is loaded',
+      read: () => 0,
+    },
+    { name: 'async_loading', kind: 'gauge', meaning: 'Always 0', read: () => 0 },
+    {
+      name: 'rdb_changes_since_last_save',
+      kind: 'gauge',
+      meaning:
+        'Key changes since the last snapshot or startup; all are durable. A proxy sums over ' +
+        'all groups',
+      read: ({ replica, groupSnapshots }) =>
+        replica?.snapshots.changes() ?? groupSnapshots?.changes,
+    },
+    {
+      name: 'rdb_bgsave_in_progress',
+      kind: 'gauge',
+      meaning: '1 while a snapshot is being taken',
+      read: ({ replica, groupSnapshots }) =>
+        (replica?.snapshots.status() ?? groupSnapshots)?.isTaking ? 1 : 0,
+    },
+    {
+      name: 'rdb_last_save_time',
+      kind: 'gauge',
+      unit: 's',
+      meaning:
+        'Unix time of the last snapshot, or else of startup. A proxy reports the oldest ' +
+        'among the groups',
+      read: lastSaveSeconds,
+    },
+    {
+      name: 'rdb_last_bgsave_status',
+      kind: 'text',
+      meaning: '`err` if the last snapshot failed, else `ok`',
+      read: ({ replica }) => (replica?.snapshots.status().lastError === undefined ? 'ok' : 'err'),
+    },
+    {
+      name: 'rdb_last_bgsave_time_sec',
+      kind: 'gauge',
+      unit: 's',
+      meaning: 'Duration of the last snapshot; -1 if there was none since startup',
+      read: ({ replica }) => wholeSeconds(replica?.snapshots.status().lastMs),
+    },
+    {
+      name: 'rdb_current_bgsave_time_sec',
+      kind: 'gauge',
+      unit: 's',
+      meaning: 'Duration of the running snapshot, or -1',
+      read: ({ replica }) => wholeSeconds(replica?.snapshots.status().takingMs),
+    },
+    {
+      name: 'aof_enabled',
+      kind: 'gauge',
+      meaning: 'Always 1: the Raft log holds every write',
+      read: () => 1,
+    },
+    { name: 'aof_rewrite_in_progress', kind: 'gauge', meaning: 'Always 0', read: () => 0 },
+    {
+      name: 'aof_last_rewrite_time_sec',
+      kind: 'gauge',
+      unit: 's',
+      meaning: 'Always -1: the log is truncated, never rewritten',
+      read: () => -1,
+    },
+    {
+      name: 'aof_current_rewrite_time_sec',
+      kind: 'gauge',
+      unit: 's',
+      meaning: 'Always -1',
+      read: () => -1,
+    },
+    {
+      name: 'aof_last_bgrewrite_status',
+      kind: 'text',
+      meaning: 'Always `ok`',
+      read: () => 'ok',
+    },
+    {
+      name: 'aof_last_write_status',
+      kind: 'text',
+      meaning: 'Always `ok`: the server exits if a write fails',
+      read: () => 'ok',
+    },
+    {
+      name: 'aof_current_size',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'Size of the Raft log',
+      read: ({ replica }) => replica?.raft().logBytes ?? 0,
+    },
+    {
+      name: 'aof_base_size',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'Always 0: no part of the log is permanent',
+      read: () => 0,
+    },
+    idleMetrics('persistence'),
+    {
+      name: 'disk_free_bytes',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'Free space on the disk of this replica, read once a second',
+      read: ({ replica }) => replica?.disk.freeBytes ?? 0,
+    },
+    {
+      name: 'disk_total_bytes',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'Size of that disk',
+      read: ({ replica }) => replica?.disk.totalBytes,
+    },
+    {
+      name: 'disk_min_free_bytes',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'The option `min-free-disk`',
+      read: ({ settings }) => settings.values.minFreeDisk,
+    },
+    {
+      name: 'disk_low',
+      kind: 'gauge',
+      meaning: '1 while writes that need space are refused because of `min-free-disk`',
+      read: ({ replica }) => (replica?.disk.isLow ? 1 : 0),
+    },
+    ...backupMetrics,
+  ],
+};

@@ -1,0 +1,166 @@
+import type { ReplicaContext, ServerContext } from '../../client/index.js';
+import { type GroupMember, shardId } from '../../cluster/index.js';
+import { idleMetrics } from './idle.js';
+import type { MetricSection, Value } from './metric.js';
+
+function isMaster({ topology }: ServerContext): boolean {
+  return topology.master === topology.self;
+}
+
+/** Only at a follower. `master`: the leader that it follows. */
+function ofSlave(
+  read: (context: ServerContext, master: GroupMember, replica: ReplicaContext) => Value,
+) {
+  return (context: ServerContext) => {
+    const { master } = context.topology;
+    const { replica } = context;
+    return replica && master && !isMaster(context) ? read(context, master, replica) : undefined;
+  };
+}
+
+function roleOf(context: ServerContext): string {
+  if (context.topology.master === undefined) return 'none';
+  return isMaster(context) ? 'master' : 'slave';
+}
+
+/** The replicas that the leader has a link to, as lines of the section `replication`. */
+function linkedSlaves(context: ServerContext): (readonly [string, string])[] {
+  if (context.replica === undefined || !isMaster(context)) return [];
+  const { peers } = context.replica.raft();
+  return context.topology.slaves
+    .flatMap((slave) => {
+      const peer = peers.find(({ replicaId }) => replicaId === slave.replicaId);
+      return peer?.isLinked === true ? [{ slave, offset: peer.matchIndex ?? 0 }] : [];
+    })
+    .map(({ slave, offset }, at) => [
+      `slave${at}`,
+      `ip=${slave.host},port=${slave.clientPort},state=online,offset=${offset},lag=0`,
+    ]);
+}
+
+export const replicationSection: MetricSection = {
+  name: 'replication',
+  title: 'Replication',
+  metrics: [
+    {
+      name: 'role',
+      kind: 'text',
+      meaning:
+        '`master` at the leader, `slave` elsewhere, ' +
+        '`none` if this replica is not a member of its group',
+      read: roleOf,
+    },
+    {
+      name: 'master_host',
+      kind: 'text',
+      meaning: "The leader's host, at a follower",
+      read: ofSlave((_context, master) => master.host),
+    },
+    {
+      name: 'master_port',
+      kind: 'text',
+      meaning: "The leader's client port, at a follower",
+      read: ofSlave((_context, master) => master.clientPort),
+    },
+    {
+      name: 'master_link_status',
+      kind: 'text',
+      meaning: '`up` while a leader is known, at a follower',
+      read: ofSlave(({ topology }) => (topology.leader === undefined ? 'down' : 'up')),
+    },
+    {
+      name: 'master_last_io_seconds_ago',
+      kind: 'gauge',
+      unit: 's',
+      meaning: '0 while a leader is known, else -1, at a follower',
+      read: ofSlave(({ topology }) => (topology.leader === undefined ? -1 : 0)),
+    },
+    {
+      name: 'master_sync_in_progress',
+      kind: 'gauge',
+      meaning: '1 while a snapshot of the leader is received or read, at a follower',
+      read: ofSlave((_context, _master, replica) => {
+        const { isInstalling, snapshotTransfers } = replica.raft();
+        const isReceiving = snapshotTransfers.some(({ direction }) => direction === 'receiving');
+        return isInstalling || isReceiving ? 1 : 0;
+      }),
+    },
+    {
+      name: 'slave_repl_offset',
+      kind: 'gauge',
+      meaning: 'Index of the last entry applied, at a follower',
+      read: ofSlave((_context, _master, replica) => replica.raft().appliedIndex),
+    },
+    {
+      name: 'slave_read_repl_offset',
+      kind: 'gauge',
+      meaning: 'The same, at a follower',
+      read: ofSlave((_context, _master, replica) => replica.raft().appliedIndex),
+    },
+    {
+      name: 'slave_priority',
+      kind: 'gauge',
+      meaning: 'Always 100, at a follower: Raft elects the leader',
+      read: ofSlave(() => 100),
+    },
+    {
+      name: 'slave_read_only',
+      kind: 'gauge',
+      meaning: 'Always 1, at a follower',
+      read: ofSlave(() => 1),
+    },
+    {
+      name: 'replica_announced',
+      kind: 'gauge',
+      meaning: 'Always 1, at a follower',
+      read: ofSlave(() => 1),
+    },
+    {
+      name: 'connected_slaves',
+      kind: 'gauge',
+      meaning: 'Followers that are connected to the leader',
+      read: (context) => linkedSlaves(context).length,
+    },
+    {
+      name: 'slaveN',
+      kind: 'text',
+      meaning: 'A connected follower; `offset` is the index up to which its log is durable',
+      lines: linkedSlaves,
+    },
+    {
+      name: 'master_failover_state',
+      kind: 'text',
+      meaning: 'Always `no-failover`',
+      read: () => 'no-failover',
+    },
+    {
+      name: 'master_replid',
+      kind: 'text',
+      meaning: 'The same at all replicas of a group; it never changes',
+      read: ({ clusterId, topology }) => shardId(clusterId, topology.group),
+    },
+    {
+      name: 'master_replid2',
+      kind: 'text',
+      meaning: 'Always zeros',
+      read: () => '0'.repeat(40),
+    },
+    {
+      name: 'master_repl_offset',
+      kind: 'gauge',
+      meaning: 'Index of the last entry committed; at a follower, applied',
+      read: (context) => {
+        if (context.replica === undefined) return 0;
+        const { commitIndex, appliedIndex } = context.replica.raft();
+        return isMaster(context) ? commitIndex : appliedIndex;
+      },
+    },
+    {
+      name: 'second_repl_offset',
+      kind: 'gauge',
+      meaning: 'Always -1',
+      read: () => -1,
+    },
+    idleMetrics('replication'),
+  ],
+};

@@ -1,0 +1,62 @@
+// INFO rounds: commands with keys of several groups. See `src/replica/rounds/README.md`.
+
+import type { MetricSection } from './metric.js';
+
+export const roundsSection: MetricSection = {
+  name: 'rounds',
+  title: 'Rounds',
+  metrics: [
+    {
+      name: 'crossing_commands',
+      kind: 'counter',
+      meaning:
+        'At a proxy: commands and transactions with keys of several groups ' +
+        'that used two-phase commit, since the start',
+      read: ({ crossing }) => crossing?.inRounds,
+    },
+    {
+      name: 'crossing_reads',
+      kind: 'counter',
+      meaning: 'At a proxy: reads of several groups that needed no locks, since the start',
+      read: ({ crossing }) => crossing?.readAtOnce,
+    },
+    {
+      name: 'crossing_put_off',
+      kind: 'counter',
+      meaning: 'At a proxy: how often a command was deferred to a later batch, since the start',
+      read: ({ crossing }) => crossing?.putOff,
+    },
+    {
+      name: 'rounds_decided',
+      kind: 'counter',
+      meaning: 'Batches of two-phase commits that this replica has decided as the coordinator',
+      read: ({ replica }) => replica?.rounds.decidedCount(),
+    },
+    {
+      name: 'rounds_loans',
+      kind: 'counter',
+      meaning: 'How often the group has locked and unlocked slots, since the start',
+      read: ({ replica }) => replica?.rounds.endedLoans().count,
+    },
+    {
+      name: 'rounds_held_ms',
+      kind: 'counter',
+      unit: 'ms',
+      meaning: 'The total duration of those locks',
+      read: ({ replica }) => replica && Math.round(replica.rounds.endedLoans().totalMs),
+    },
+    {
+      name: 'rounds_held_slots',
+      kind: 'gauge',
+      meaning: 'Slots that are locked now: commands for them wait',
+      read: ({ replica }) => replica?.rounds.heldSlotCount(),
+    },
+    {
+      name: 'rounds_oldest_loan_ms',
+      kind: 'gauge',
+      unit: 'ms',
+      meaning: 'The age of the oldest lock; 0: none',
+      read: ({ replica }) => replica && Math.round(replica.rounds.oldestLoanMs()),
+    },
+  ],
+};

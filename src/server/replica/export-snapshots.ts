@@ -1,0 +1,42 @@
+// The snapshots that a replica takes for exports. Each follows a confirmed read, so it has every
+// write that was acknowledged before. A replica that is cut off takes none.
+
+import type { RaftNode, Snapshot } from '../../../raft/index.js';
+import type { DiskWatch } from '../../disk/index.js';
+import type { KeptSnapshot, TakeSnapshot } from '../../export/index.js';
+import type { SnapshotOffer } from './snapshot-offer.js';
+
+export interface ExportingReplica {
+  readonly node: Pick<RaftNode, 'snapshotStatus'>;
+  readonly offer: SnapshotOffer;
+  readonly disk: Pick<DiskWatch, 'isLow'>;
+}
+
+export function snapshotsForExports(replica: ExportingReplica): TakeSnapshot {
+  return (done, cut) => {
+    take(replica, cut).then(done, ({ message }: Error) => done(message));
+  };
+}
+
+async function take(
+  replica: ExportingReplica,
+  cut: string | undefined,
+): Promise<KeptSnapshot | string> {
+  const { offer } = replica;
+  if (!(await offer.confirmState())) return 'no leader confirms that it has all writes';
+  return keep(replica, await offer.leaseSnapshot(cut));
+}
+
+function keep({ node, offer, disk }: ExportingReplica, snapshot: Snapshot): KeptSnapshot {
+  const { snapshotId } = snapshot.manifest;
+  return {
+    directory: snapshot.path,
+    renew() {
+      if (offer.leases.use(snapshotId) === undefined) return 'the replica has stopped';
+      // The newest one is kept anyway. An older one also keeps the log from being cut.
+      const isInTheWay = node.snapshotStatus.newest?.manifest.snapshotId !== snapshotId;
+      return disk.isLow && isInTheWay ? 'its disk is nearly full' : undefined;
+    },
+    release: () => void offer.leases.end(snapshotId),
+  };
+}

@@ -1,0 +1,164 @@
+// Hears what Raft tells, and passes it to the parts of the replica. Where one event concerns
+// several of them, the order in which they hear of it is here.
+//
+// Most of these parts put commands into the log. So they are made from the Raft node, which is made
+// from this object, and they are attached when all of them are there. Raft tells nothing that
+// concerns them before it is started.
+
+import type {
+  Fate,
+  Membership,
+  RaftNode,
+  RaftNodeEvents,
+  SnapshotEvent,
+} from '../../../raft/index.js';
+import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import type { KeyWatch } from '../../client/index.js';
+import {
+  type CommandContext,
+  type Housekeeping,
+  type KeyChanges,
+  type Logger,
+  type MovingSlots,
+  type ReplicaGate,
+  type ReplicatedMachine,
+  type RoomWatch,
+  type Rounds,
+  settleConfirmations,
+} from '../../replica/index.js';
+import type { Measurements } from '../../statistics/index.js';
+import type { GroupView } from './group-view.js';
+import type { ReplicaEvents } from './replica-config.js';
+import { logSnapshot } from './snapshot-log.js';
+
+export interface RaftObserverOptions {
+  readonly machine: SqliteStateMachine;
+  readonly replicated: Pick<ReplicatedMachine, 'hasFailed'>;
+  readonly group: GroupView;
+  readonly watch: KeyWatch;
+  readonly keyChanges: Pick<KeyChanges, 'onServing'>;
+  readonly measurements: Measurements;
+  readonly events: ReplicaEvents;
+  readonly log: Logger;
+}
+
+/** The parts that are made from the Raft node, and the node. */
+export interface LogUsers {
+  readonly node: RaftNode;
+  readonly gate: ReplicaGate;
+  readonly roomWatch: RoomWatch;
+  readonly slots: MovingSlots;
+  readonly rounds: Pick<Rounds, 'onLeadershipChange'>;
+  readonly housekeeping: Pick<Housekeeping, 'onServing'>;
+}
+
+export class RaftObserver implements RaftNodeEvents {
+  readonly #options: RaftObserverOptions;
+  #users: LogUsers | undefined;
+  #wasServing = false;
+
+  constructor(options: RaftObserverOptions) {
+    this.#options = options;
+  }
+
+  attach(users: LogUsers): void {
+    this.#users = users;
+  }
+
+  // ---------------------------------------------------------------------------- the group
+
+  onLeadershipChange(): void {
+    const { log, events, group, machine, watch, keyChanges } = this.#options;
+    const { node, gate, slots, rounds, housekeeping } = this.#users!;
+    const { term, leaderId, isServing } = node;
+    log.info({ term, leaderId, isServing }, 'leadership changed');
+    if (isServing && !this.#wasServing) {
+      machine.forgetUses(node.nowMs());
+      housekeeping.onServing();
+    }
+    if (isServing !== this.#wasServing) keyChanges.onServing(isServing);
+    this.#wasServing = isServing;
+    if (leaderId !== undefined) this.#options.measurements.raft.onLeader(term);
+    // Without a leader this replica does not hear of changes, and clients must not rely on it.
+    if (leaderId === undefined) watch.tracking.forgetAll();
+    else events.onLeadership({ group: group.topology.group, term, leaderId });
+    gate.onLeadershipChange();
+    slots.onLeadershipChange(node.isLeader);
+    rounds.onLeadershipChange();
+  }
+
+  onMembershipChange(membership: Membership): void {
+    this.#options.group.onMembership(membership);
+  }
+
+  // ---------------------------------------------------------------------------- commands and reads
+
+  onCommandsDropped(contexts: readonly unknown[], fate: Fate): void {
+    this.#users!.gate.replies.onCommandsDropped(contexts, fate);
+  }
+
+  onCommandTooLong(context: unknown): void {
+    this.#users!.gate.replies.onTooLong(context as CommandContext);
+  }
+
+  onCommitted(index: number, contexts: readonly unknown[]): void {
+    this.#users!.gate.replies.onCommitted(index, contexts);
+  }
+
+  onReadable(contexts: readonly unknown[], clockMs: number): void {
+    this.#users!.gate.onReadable(settleConfirmations(contexts, true), clockMs);
+  }
+
+  onReadsDropped(contexts: readonly unknown[]): void {
+    this.#users!.gate.replies.onReadsDropped(settleConfirmations(contexts, false));
+  }
+
+  onReadsRedirected(contexts: readonly unknown[]): void {
+    this.#users!.gate.replies.onReadsRedirected(settleConfirmations(contexts, false));
+  }
+
+  /** The gate lets waiting commands go on, so room is made first. */
+  onApplied(): void {
+    const { gate, roomWatch } = this.#users!;
+    roomWatch.evict(gate);
+    gate.onApplied();
+  }
+
+  onTurn(): void {
+    this.#users!.gate.replies.onTurn();
+  }
+
+  // ---------------------------------------------------------------------------- the disk, the log
+
+  onSnapshot(event: SnapshotEvent): void {
+    const { log, measurements } = this.#options;
+    logSnapshot(log, event);
+    if (event.kind === 'taken') measurements.raft.snapshotsTaken += 1;
+    if (event.kind === 'failed') measurements.raft.snapshotsFailed += 1;
+  }
+
+  onLogWritten(milliseconds: number): void {
+    const { measurements } = this.#options;
+    measurements.addLatency('aof-fsync-always', milliseconds);
+    measurements.raft.logWrites.add(milliseconds);
+  }
+
+  onCommitTimed(milliseconds: number): void {
+    this.#options.measurements.raft.commits.add(milliseconds);
+  }
+
+  /** An entry that cannot be applied concerns this replica alone, anything else the process. */
+  onFatal(error: Error): void {
+    const { replicated, events } = this.#options;
+    if (replicated.hasFailed) events.onFailed(error);
+    else events.onFatal(error);
+  }
+
+  onWarning(text: string): void {
+    this.#options.log.warn(text);
+  }
+
+  onInfo(text: string): void {
+    this.#options.log.info(text);
+  }
+}

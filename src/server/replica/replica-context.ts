@@ -1,0 +1,144 @@
+// The facts that server commands use, at a replica.
+
+import { type Bus, nodeClock, nodeTimers, type SnapshotStore } from '../../../raft/index.js';
+import { MemberAdministration, type ServerContext, serverCommands } from '../../client/index.js';
+import { allMembers, ask, groupMemberOf } from '../../cluster/index.js';
+import { infoText } from '../../monitoring/index.js';
+import type { ReplicaParts } from './replica.js';
+import { snapshotOffer } from './snapshot-offer.js';
+
+export interface ContextParts
+  extends Pick<
+    ReplicaParts,
+    | 'connected'
+    | 'config'
+    | 'events'
+    | 'gate'
+    | 'group'
+    | 'leases'
+    | 'log'
+    | 'machine'
+    | 'measurements'
+    | 'node'
+    | 'ownRoom'
+    | 'rounds'
+    | 'settings'
+    | 'slots'
+    | 'standing'
+    | 'subscriptions'
+    | 'users'
+    | 'versions'
+    | 'watch'
+  > {
+  readonly bus: Bus;
+  readonly snapshots: SnapshotStore;
+}
+
+export function replicaContext(parts: ContextParts): ServerContext {
+  const { config, events, node, machine, group, gate, connected, bus, snapshots } = parts;
+  const { statistics, slowLog, latency, accessLog } = parts.measurements;
+  return {
+    process: config.process,
+    settings: parts.settings,
+    clientPort: config.self.clientPort,
+    nowMs: () => nodeClock.wallMs(),
+    topology: group.topology,
+    clusterId: config.clusterId,
+    cluster: events.cluster,
+    shards: () => group.shards,
+    troubles: () => group.cluster.troubles,
+    clients: () => connected.views,
+    subscriptions: parts.subscriptions,
+    tracking: parts.watch.tracking,
+    pause: gate.waiting.pause,
+    blocked: gate.blocked,
+    statistics,
+    slowLog,
+    latency,
+    users: parts.users,
+    accessLog,
+    keyspace: (database) => gate.keyspace(database),
+    scripts: () => machine.scriptCounts,
+    sleep: (milliseconds) => {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, milliseconds);
+    },
+    serverCommands,
+    infoText,
+    replica: {
+      raft: () => Object.assign(node.status(), { isServing: node.isServing }),
+      replicateNow: () => node.replicateNow(),
+      links: () => bus.links,
+      members: memberAdministration(parts),
+      takeOver: () => takeOver(parts),
+      keysInSlot: (slot) => machine.keysInSlot(0, slot),
+      namesInSlot: (slot, limit) => machine.namesInSlot(0, slot, limit),
+      savedIndex: () => machine.savedIndex,
+      disk: parts.ownRoom.disk,
+      snapshots: {
+        status: () => node.snapshotStatus,
+        changes: () => machine.changesSinceSnapshot,
+        take: (done) => node.takeSnapshot(done),
+        leaseAtCut: (cut) => snapshotOffer(node, parts.leases, parts.rounds).leaseSnapshot(cut),
+        hold: (snapshot, done) =>
+          snapshots.hold(snapshot, (error) => {
+            done(error);
+            gate.blocked.check();
+          }),
+      },
+      leases: parts.leases,
+      loans: parts.rounds.stranded,
+      progress: {
+        statistics: parts.measurements.raft,
+        standing: parts.standing,
+        lagEntries: () => node.lagEntries,
+        keyCount: () => machine.totalKeyCount,
+        slotMoves: () => parts.slots.progress,
+      },
+      rounds: {
+        decidedCount: () => parts.rounds.decidedCount,
+        endedLoans: () => ({ count: gate.held.endedCount, totalMs: gate.held.heldMs }),
+        heldSlotCount: () => machine.rounds.loans.reduce((sum, { slots }) => sum + slots.length, 0),
+        oldestLoanMs: () => {
+          const [oldest] = machine.rounds.loans;
+          return oldest === undefined ? 0 : gate.held.ageMs(oldest);
+        },
+      },
+    },
+  };
+}
+
+/** The first apply version whose servers hand over when they are asked on the bus. */
+const handOverVersion = 5;
+
+/** CLUSTER FAILOVER is answered before it is known whether it succeeds. */
+function takeOver({ config, events, log, node, settings, versions }: ContextParts): void {
+  const { leaderId, membership } = node;
+  const leader = allMembers(membership).find(({ replicaId }) => replicaId === leaderId);
+  if (leader === undefined) return;
+  const { serverNumber, host, clientPort: port } = groupMemberOf(leader);
+  const { replicaId } = config;
+  const warn = (trouble: string): void =>
+    log.warn(`could not take over the leadership: ${trouble}`);
+  if (versions.has(handOverVersion)) {
+    const request = { group: config.group, replicaId };
+    return events.cluster.handOver(serverNumber, request, (trouble) => {
+      if (trouble !== undefined) warn(trouble);
+    });
+  }
+  // A server of an earlier release takes this command only, with the password that all have.
+  const words = ['HOLT', 'MEMBERS', 'TRANSFER-LEADER', replicaId];
+  const { requirepass: password } = settings.values;
+  ask({ host, port }, { password }, words).catch(({ message }: Error) => warn(message));
+}
+
+function memberAdministration({ config, node, group }: ContextParts): MemberAdministration {
+  const { electionTimeoutMs, electionHoldMs } = config.options;
+  return new MemberAdministration({
+    log: node,
+    topology: group.topology,
+    monotonicMs: () => nodeClock.monotonicMs(),
+    sleep: (ms) => new Promise((resolve) => nodeTimers.after(ms, resolve)),
+    electionTimeoutMs,
+    electionHoldMs,
+  });
+}

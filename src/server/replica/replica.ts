@@ -1,0 +1,396 @@
+// A running replica: what its server asks of it, and what it does when something has changed.
+// `start-replica.ts` puts it together.
+
+import {
+  type Connection,
+  nodeClock,
+  nodeTimers,
+  type RaftNode,
+  type ReplicaId,
+} from '../../../raft/index.js';
+import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import type {
+  ClientPort,
+  ConnectedClients,
+  Dispatcher,
+  KeyWatch,
+  ServerContext,
+  SnapshotLeases,
+  Subscriptions,
+} from '../../client/index.js';
+import type {
+  ClusterMap,
+  ClusterTroubles,
+  GroupLeadership,
+  Standing,
+  StandingWatch,
+} from '../../cluster/index.js';
+import { servePart } from '../../export/index.js';
+import {
+  type GroupReport,
+  type GroupStep,
+  type GroupStepDone,
+  type HeldReplica,
+  type RecordSummary,
+  type ReplicaSample,
+  reportOf,
+  type SlotStep,
+  takeGroupStep,
+  usersVersion,
+} from '../../metadata/index.js';
+import { type PortReadings, readPort } from '../../monitoring/index.js';
+import type { Settings, SettingsChange } from '../../options/index.js';
+import {
+  type GroupVersion,
+  type Housekeeping,
+  type KeyChanges,
+  type LeftOut,
+  type Logger,
+  type MovingSlots,
+  type OwnRoom,
+  type RecordGuard,
+  type ReplicaGate,
+  type RoomWatch,
+  type Rounds,
+  StateChecks,
+  stateCheckMs,
+  summaryOf,
+} from '../../replica/index.js';
+import type { Measurements } from '../../statistics/index.js';
+import type { Users } from '../../users/index.js';
+import { snapshotsForExports } from './export-snapshots.js';
+import type { GroupView } from './group-view.js';
+import { guardedTimers } from './guarded-timers.js';
+import type { ReplicaConfig, ReplicaEvents } from './replica-config.js';
+import { type SnapshotOffer, snapshotOffer } from './snapshot-offer.js';
+
+export interface ReplicaParts {
+  readonly config: ReplicaConfig;
+  readonly log: Logger;
+  readonly events: ReplicaEvents;
+  readonly node: RaftNode;
+  readonly machine: SqliteStateMachine;
+  readonly guard: RecordGuard;
+  readonly leftOut: LeftOut;
+  readonly group: GroupView;
+  readonly versions: GroupVersion;
+  readonly gate: ReplicaGate;
+  readonly connected: ConnectedClients;
+  readonly users: Users;
+  readonly clients: ClientPort;
+  readonly dispatcher: Dispatcher;
+  readonly subscriptions: Subscriptions;
+  readonly watch: KeyWatch;
+  readonly keyChanges: KeyChanges;
+  readonly settings: Settings;
+  readonly measurements: Measurements;
+  readonly ownRoom: OwnRoom;
+  readonly roomWatch: RoomWatch;
+  readonly housekeeping: Housekeeping;
+  readonly leases: SnapshotLeases;
+  readonly slots: MovingSlots;
+  readonly rounds: Rounds;
+  readonly standing: StandingWatch;
+  readonly context: ServerContext;
+}
+
+/** The event loop is late when this timer is. */
+const loopCheckMs = 100;
+const handOverPollMs = 5;
+/** How soon clients are told that slots have moved. */
+const slotCheckMs = 1000;
+const versionCheckMs = 1000;
+
+const differenceSentence =
+  'THE REPLICAS OF THIS GROUP DO NOT HAVE THE SAME DATA: docs/operations.md says what to do. ' +
+  'The replicas named here differ from most';
+
+export class Replica {
+  readonly #parts: ReplicaParts;
+  #cancels: readonly (() => void)[] = [];
+  #loopCheckedMs = 0;
+  readonly #checks: StateChecks;
+  /** The last message to the log about replicas that differ. */
+  #toldDifference: string | undefined;
+  /** Describes the record at which this replica waits, as soon as the record was read. */
+  #heldSummary: { readonly index: number; readonly record: RecordSummary | undefined } | undefined;
+
+  constructor(parts: ReplicaParts) {
+    this.#parts = parts;
+    const { config, machine, log } = parts;
+    this.#checks = new StateChecks({
+      group: config.group,
+      replicaId: config.replicaId,
+      machine,
+      clock: nodeClock,
+      onFileDiffers: () =>
+        log.error('live.db differs from the data in memory: docs/operations.md says what to do'),
+    });
+  }
+
+  /** Takes part in the group, and accepts clients. */
+  async start(): Promise<void> {
+    const { config, log, node, machine, leftOut, group, gate, clients, dispatcher } = this.#parts;
+    const { measurements, housekeeping, roomWatch, slots } = this.#parts;
+    this.#measureUses();
+    await clients.listen(dispatcher);
+    leftOut.onMap(config.map);
+    node.start();
+    housekeeping.start();
+    slots.start();
+    this.#parts.rounds.start();
+    roomWatch.start(gate);
+    this.#loopCheckedMs = nodeClock.monotonicMs();
+    const guarded = guardedTimers(nodeTimers, (error) => this.#parts.events.onFatal(error));
+    this.#cancels = [
+      measurements.start(nodeTimers),
+      nodeTimers.every(loopCheckMs, () => this.#checkLoop()),
+      // A sample may read live.db, and find it damaged.
+      guarded.every(stateCheckMs, () => this.#checks.check()),
+      nodeTimers.every(slotCheckMs, () => this.#checkSlots()),
+      nodeTimers.every(versionCheckMs, () => this.#checkVersion()),
+    ];
+    const { clientPort, busPort, replicaId } = config.self;
+    const { lastIndex, term } = node.status();
+    const { appliedIndex } = machine;
+    log.info({ clientPort, busPort, replicaId, term, lastIndex, appliedIndex }, 'replica started');
+    if (!group.topology.isMember) log.info('not a member of the group yet: waiting to be added');
+  }
+
+  /** See `ClientPort.listenAlso`. It ends with the replica. */
+  listenAlso(port: number): Promise<() => void> {
+    return this.#parts.clients.listenAlso(port);
+  }
+
+  /** Hands over the leadership, answers the commands that were accepted, and closes. */
+  async stop(): Promise<void> {
+    const { log, node, machine, guard, gate, clients, subscriptions } = this.#parts;
+    const { leases, housekeeping, roomWatch, slots, keyChanges } = this.#parts;
+    clients.stopListening();
+    guard.onStopping();
+    await this.#handOver();
+    await new Promise<void>((resolve) => node.stop(resolve));
+    gate.waiting.flush();
+    clients.closeAll();
+    subscriptions.stop();
+    gate.stop();
+    for (const cancel of this.#cancels) cancel();
+    leases.stop();
+    housekeeping.stop();
+    slots.stop();
+    this.#parts.rounds.stop();
+    roomWatch.stop();
+    keyChanges.onServing(false);
+    await new Promise<void>((resolve) => machine.close(resolve));
+    guard.stop();
+    log.info('replica stopped');
+  }
+
+  /**
+   * Clients are told the new leader before their connections end. If a connection is closed while a
+   * command is on its way, its client never learns whether the command took effect.
+   */
+  async #handOver(): Promise<void> {
+    const { config, node, group } = this.#parts;
+    const { topology } = group;
+    if (!node.isLeader || !node.transferLeadership()) return;
+    const deadline = nodeClock.monotonicMs() + config.raft.electionTimeoutMilliseconds;
+    while (topology.leader === topology.self || topology.leader === undefined) {
+      if (nodeClock.monotonicMs() >= deadline) return;
+      await new Promise<void>((resolve) => nodeTimers.after(handOverPollMs, resolve));
+    }
+  }
+
+  #checkSlots(): void {
+    const { machine, group, subscriptions, keyChanges } = this.#parts;
+    const { slots } = group.topology;
+    // A client that is told so asks at once where the slot is.
+    subscriptions.dropShards(
+      (slot) => machine.ownsSlot(slot) || slots.ownerElsewhere(slot) === undefined,
+    );
+    keyChanges.checkSlots();
+  }
+
+  /**
+   * Servers of earlier releases would ignore the cluster's users. The apply version keeps them away
+   * as soon as all members of the group know it.
+   */
+  #checkVersion(): void {
+    const { node, group, versions } = this.#parts;
+    if (group.cluster.map.users !== undefined && node.isServing) versions.useIfKnown(usersVersion);
+  }
+
+  #checkLoop(): void {
+    const nowMs = nodeClock.monotonicMs();
+    const lateMs = nowMs - this.#loopCheckedMs - loopCheckMs;
+    this.#loopCheckedMs = nowMs;
+    this.#parts.measurements.addLatency('event-loop', lateMs);
+    this.#checkStanding(nowMs);
+  }
+
+  #checkStanding(nowMs: number): void {
+    const { node, machine, guard, standing } = this.#parts;
+    const sight = {
+      hasLeader: node.leaderId !== undefined,
+      isVoter: this.#isVoter,
+      appliedIndex: machine.appliedIndex,
+      lagEntries: node.lagEntries,
+      isLoading:
+        node.isInstalling || node.isReceivingSnapshot || (node.isLeader && !node.isServing),
+      isHeld: guard.held !== undefined,
+    };
+    standing.look(sight, nowMs);
+  }
+
+  // ---------------------------------------------------------------------------- the server
+
+  get replicaId(): ReplicaId {
+    return this.#parts.config.replicaId;
+  }
+
+  /** Undefined while it does not vote: the group does not depend on it then. */
+  get standing(): Standing | undefined {
+    return this.#isVoter ? this.#parts.standing.standing : undefined;
+  }
+
+  get #isVoter(): boolean {
+    const { voters, self } = this.#parts.group.topology;
+    return voters.includes(self);
+  }
+
+  /** See `MeasuredPort`. */
+  read(wantsDetails: boolean, send: (readings: PortReadings) => void): void {
+    send(readPort(this.#parts.context, wantsDetails, nodeClock.monotonicMs()));
+  }
+
+  /** It knows a leader of its group. */
+  get isLed(): boolean {
+    return this.#parts.node.status().leaderId !== undefined;
+  }
+
+  /** The cluster has changed, or more is known about it. */
+  onMap(map: ClusterMap): void {
+    this.#parts.group.cluster.replaceMap(map);
+    this.#parts.leftOut.onMap(map);
+    if (map.users !== undefined) this.#parts.users.replace(map.users);
+  }
+
+  /** The leader of another group has changed. */
+  onOtherLeadership(leadership: GroupLeadership): void {
+    this.#parts.group.cluster.hear(leadership);
+  }
+
+  onTroubles(troubles: ClusterTroubles): void {
+    const { config, log, group } = this.#parts;
+    group.cluster.onTroubles(troubles);
+    const found = troubles.differing?.find((each) => each.group === config.group);
+    const text = found && JSON.stringify(found);
+    if (found !== undefined && text !== this.#toldDifference) {
+      log.error({ index: found.index, replicaIds: found.replicaIds }, differenceSentence);
+    }
+    this.#toldDifference = text;
+  }
+
+  /** The last one that was taken of the state, for the metadata group. */
+  get sample(): ReplicaSample | undefined {
+    return this.#checks.sample;
+  }
+
+  /** Takes options that were set at a port of this server. */
+  changeSettings(change: SettingsChange): void {
+    const changed = this.#parts.settings.take(change);
+    if (changed !== undefined) this.#onSettings(changed);
+  }
+
+  /** For the metadata group; undefined while this replica does not lead. */
+  report(): GroupReport | undefined {
+    const { config, node, machine, slots, rounds, versions } = this.#parts;
+    const isTooOld = (replicaId: ReplicaId): boolean => versions.isBeyond(replicaId);
+    const report = reportOf(
+      config.group,
+      node,
+      config.replicaId,
+      rounds.addTo(slots.report),
+      isTooOld,
+    );
+    return report && { ...report, ...rounds.longLoans, applyVersion: machine.applyVersion };
+  }
+
+  get isDiskLow(): boolean {
+    return this.#parts.ownRoom.disk.isLow;
+  }
+
+  /** For the metadata group; undefined while the log is applied. */
+  get held(): HeldReplica | undefined {
+    const { config, log, node, guard } = this.#parts;
+    const { group, replicaId } = config;
+    if (guard.held === undefined) return undefined;
+    const { index, position } = guard.held;
+    if (this.#heldSummary?.index !== index) {
+      this.#heldSummary = { index, record: undefined };
+      node.readEntry(index, (entry) => {
+        if (position === undefined) return;
+        const record = summaryOf(entry, position);
+        this.#heldSummary = { index, record };
+        log.error({ index, position, ...record }, 'this command is not executed here');
+      });
+    }
+    const { record } = this.#heldSummary;
+    return {
+      ...{ group, replicaId, index },
+      ...(position !== undefined && { position }),
+      ...(record !== undefined && { record }),
+    };
+  }
+
+  /** Takes a step that the metadata group asks for. `done` is called once. */
+  takeStep(step: GroupStep | SlotStep, done: GroupStepDone): void {
+    const { node, housekeeping, slots } = this.#parts;
+    if (step.kind === 'moveSlots') {
+      if (!node.isServing) return done('it does not serve');
+      slots.setTasks(step.tasks);
+      return done(undefined);
+    }
+    takeGroupStep(node, step, (passed) => housekeeping.passEntry(passed), done);
+  }
+
+  /** For the scheduled backups of all servers. */
+  get snapshotOffer(): SnapshotOffer {
+    return snapshotOffer(this.#parts.node, this.#parts.leases, this.#parts.rounds);
+  }
+
+  /** The proxy of a server, which may be this one, connects to this replica. */
+  acceptProxy(from: ReplicaId, connection: Connection): void {
+    this.#parts.gate.links.accept(from, connection);
+  }
+
+  /** A server, which may be this one, wants the keys of this group for an RDB file. */
+  acceptExport(connection: Connection): void {
+    const { node, ownRoom } = this.#parts;
+    const take = snapshotsForExports({ node, offer: this.snapshotOffer, disk: ownRoom.disk });
+    servePart(connection, take, nodeTimers);
+  }
+
+  // ---------------------------------------------------------------------------- changes
+
+  #onSettings(change: SettingsChange): void {
+    const { log, users, ownRoom, keyChanges } = this.#parts;
+    const { requirepass, logLevel, minFreeDisk, notifyKeyspaceEvents } = change;
+    if (requirepass !== undefined) users.setDefaultPassword(requirepass);
+    if (logLevel !== undefined) log.level = logLevel;
+    if (minFreeDisk !== undefined) ownRoom.disk.look();
+    if (notifyKeyspaceEvents !== undefined) keyChanges.onUse();
+    if (change.trackingTableMaxKeys !== undefined) this.#parts.watch.tracking.onLimitChange();
+    this.#measureUses();
+  }
+
+  #measureUses(): void {
+    const { machine, settings } = this.#parts;
+    const { maxmemoryPolicy, lfuLogFactor, lfuDecayTime } = settings.values;
+    machine.measureUses({
+      measure: maxmemoryPolicy.endsWith('lfu') ? 'frequency' : 'recency',
+      logFactor: lfuLogFactor,
+      decayMinutes: lfuDecayTime,
+    });
+  }
+}

@@ -1,0 +1,45 @@
+// What a replica offers to backups and exports.
+
+import type { RaftNode, Snapshot } from '../../../raft/index.js';
+import type { SnapshotLeases } from '../../client/index.js';
+import { confirmState, type Rounds } from '../../replica/index.js';
+
+export interface SnapshotOffer {
+  readonly leases: Pick<SnapshotLeases, 'use' | 'end'>;
+  /** Whether the state has all writes that were acknowledged before the call. */
+  confirmState(): Promise<boolean>;
+  /** Takes a snapshot of the present state, or as part of a cut, and begins a lease of it. */
+  leaseSnapshot(cut?: string): Promise<Snapshot>;
+}
+
+export function snapshotOffer(
+  node: RaftNode,
+  leases: SnapshotLeases,
+  rounds: Pick<Rounds, 'takeAtCut'>,
+): SnapshotOffer {
+  const take = (): Promise<Snapshot> =>
+    new Promise((resolve, reject) =>
+      node.takeSnapshot((error, snapshot) => {
+        if (snapshot === undefined) return reject(error);
+        leases.begin(snapshot);
+        resolve(snapshot);
+      }),
+    );
+  return {
+    leases,
+    confirmState: () => confirmState(node),
+    async leaseSnapshot(cut) {
+      // A snapshot that is already under way may lack the last writes.
+      if (node.snapshotStatus.isTaking) await new Promise((done) => node.takeSnapshot(done));
+      if (cut === undefined) return take();
+      // Before it joins, while another replica can still stand in.
+      if (!(await confirmState(node))) {
+        throw new Error('the replica is behind, or its group has no leader');
+      }
+      return rounds.takeAtCut(cut, {
+        take: () => (node.snapshotStatus.isTaking ? undefined : take()),
+        discard: ({ manifest }) => leases.end(manifest.snapshotId),
+      });
+    },
+  };
+}
