@@ -12,14 +12,13 @@ export { canonicalHost, isLoopback, isUnspecified, parseHost } from './host.js';
 export { limits } from './limits.js';
 export { type MemoryShares, memoryShares, memorySharesOf } from './memory-shares.js';
 export { defaultText, topicOf } from './option-text.js';
+export { parseOption, rangeText } from './option-values.js';
 export {
   fieldOf,
   type OptionName,
   type OptionRow,
   type OptionValue,
   optionRows,
-  parseOption,
-  rangeText,
   type ServerOptions,
   variableOf,
 } from './options.js';

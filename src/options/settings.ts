@@ -8,14 +8,13 @@
 import { type ErrorReply, errorReply } from '../../resp/index.js';
 import { exposedHost, parseBind } from './bind-addresses.js';
 import { OptionSearch } from './option-search.js';
+import { OptionValueError, parseOption } from './option-values.js';
 import {
   fieldOf,
   type OptionName,
   type OptionRow,
   type OptionValue,
-  OptionValueError,
   optionRows,
-  parseOption,
   type ServerOptions,
 } from './options.js';
 import {

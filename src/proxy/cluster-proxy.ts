@@ -4,28 +4,16 @@
 import { nodeChance, nodeClock, nodeTimers } from '../../raft/index.js';
 import {
   answerStranger,
-  ClientPort,
   type ClusterAccess,
-  ConnectedClients,
-  commandRights,
-  KeyWatch,
+  Frontend,
   type ProcessFacts,
   type ServerContext,
-  Subscriptions,
-  serverCommands,
 } from '../client/index.js';
 import { type Announce, type ClusterView, type ServerRecord, shardsOf } from '../cluster/index.js';
 import type { Connect } from '../link/index.js';
-import {
-  checkFor,
-  parseBind,
-  type ServerOptions,
-  Settings,
-  type SettingsChange,
-} from '../options/index.js';
+import { checkFor, type ServerOptions, Settings, type SettingsChange } from '../options/index.js';
 import type { MessageExchange } from '../pubsub/index.js';
 import { Measurements } from '../statistics/index.js';
-import { Users } from '../users/index.js';
 import { clusterCounts } from './cluster-counts.js';
 import { ProxyGate } from './proxy-gate.js';
 import type { Leaders, Sentinel } from './sentinel.js';
@@ -65,11 +53,7 @@ export class ClusterProxy {
   readonly #settings: Settings;
   readonly #measurements: Measurements;
   readonly #gate: ProxyGate;
-  readonly #connected = new ConnectedClients();
-  readonly #users: Users;
-  readonly #subscriptions: Subscriptions;
-  readonly #watch: KeyWatch;
-  readonly #clients: ClientPort;
+  readonly #frontend: Frontend;
   readonly #sentinel: Sentinel;
   readonly #cancels: readonly (() => void)[];
   /** The revision of the cluster's map when it was looked at last. */
@@ -82,17 +66,17 @@ export class ClusterProxy {
     try {
       const { context } = proxy;
       const { sharing } = proxy.#gate;
-      sharing.tellOthers = (words) => proxy.#subscriptions.askOthers(words, () => {});
-      proxy.#subscriptions.answerOther = (question) =>
+      sharing.tellOthers = (words) => proxy.#frontend.subscriptions.askOthers(words, () => {});
+      proxy.#frontend.subscriptions.answerOther = (question) =>
         proxy.#sentinel.hear(question) || sharing.hear(question)
           ? []
           : answerStranger(context, question);
-      await proxy.#clients.listen(proxy.#gate.dispatcher(context));
+      await proxy.#frontend.clients.listen(proxy.#gate.dispatcher(context));
     } catch (error) {
       proxy.#close();
       throw error;
     }
-    const { addresses } = proxy.#clients;
+    const { addresses } = proxy.#frontend.clients;
     config.onEvent('info', 'proxy open', { port: config.server.basePort, addresses });
     return proxy;
   }
@@ -125,38 +109,26 @@ export class ClusterProxy {
       onEvent,
     });
 
-    // Clients, and what they want to hear from the groups.
-    this.#subscriptions = new Subscriptions(config.messages, nodeTimers);
-    this.#watch = new KeyWatch({
-      settings,
-      subscriptions: this.#subscriptions,
-      sessionOf: (id) => this.#connected.sessionOf(id),
-      onUse: () => this.#gate.links.ping(),
-    });
-    this.#gate.attach(this.#watch);
-    this.#users = new Users(commandRights, settings.requirepass, config.process.firstUsers);
-    this.#clients = new ClientPort({
-      addresses: parseBind(options.bind),
+    this.#frontend = new Frontend({
+      ...config,
       port: server.basePort,
-      users: this.#users,
       firstId: server.serverNumber * idsPerServer + 1,
-      settings,
-      certificates: config.process.certificates,
-      clients: this.#connected,
-      statistics,
-      accessLog: this.#measurements.accessLog,
-      subscriptions: this.#subscriptions,
-      tracking: this.#watch.tracking,
-      blocked: this.#gate.blocked,
+      settings: this.#settings,
+      measurements: this.#measurements,
       waiting: this.#gate.waiting,
-      nowMs,
+      blocked: this.#gate.blocked,
       // Reads are executed and parked at the leaders, never here.
       runReads: () => {},
-      onEvent,
+      onWatchChange: () => this.#gate.links.ping(),
     });
+    this.#gate.attach(this.#frontend.watch);
     this.#sentinel = attachSentinel(
       { ...config, serverNumber: server.serverNumber, settings, timers: nodeTimers },
-      { subscriptions: this.#subscriptions, clients: this.#connected, blocked: this.#gate.blocked },
+      {
+        subscriptions: this.#frontend.subscriptions,
+        clients: this.#frontend.connected,
+        blocked: this.#gate.blocked,
+      },
     );
     this.#cancels = [
       () => this.#sentinel.stop(),
@@ -168,8 +140,7 @@ export class ClusterProxy {
   }
 
   #onMap(): void {
-    const { users } = this.#config.view.map;
-    if (users !== undefined) this.#users.replace(users);
+    this.#frontend.onMap(this.#config.view.map);
     this.#checkSlots();
   }
 
@@ -181,7 +152,7 @@ export class ClusterProxy {
     const { map } = this.#config.view;
     if (map.revision === this.#mapRevision) return;
     const slots = JSON.stringify(map.groups.map((group) => group.slots));
-    if (this.#mapRevision > 0 && slots !== this.#slots) this.#watch.tracking.forgetAll();
+    if (this.#mapRevision > 0 && slots !== this.#slots) this.#frontend.watch.tracking.forgetAll();
     this.#mapRevision = map.revision;
     this.#slots = slots;
   }
@@ -190,9 +161,8 @@ export class ClusterProxy {
   changeSettings(change: SettingsChange): void {
     const changed = this.#settings.take(change);
     if (changed === undefined) return;
-    const { requirepass, slowlogLogSlowerThan, notifyKeyspaceEvents } = changed;
-    if (requirepass !== undefined) this.#users.setDefaultPassword(requirepass);
-    if (changed.trackingTableMaxKeys !== undefined) this.#watch.tracking.onLimitChange();
+    this.#frontend.onSettings(changed);
+    const { slowlogLogSlowerThan, notifyKeyspaceEvents } = changed;
     const isForGroups = slowlogLogSlowerThan !== undefined || notifyKeyspaceEvents !== undefined;
     if (isForGroups) this.#gate.links.ping();
   }
@@ -200,9 +170,9 @@ export class ClusterProxy {
   /** Answers the commands that were accepted, as far as that is possible soon, and closes. */
   async stop(): Promise<void> {
     await this.#sentinel.handOver();
-    this.#clients.endAll();
+    this.#frontend.clients.endAll();
     const deadline = nodeClock.monotonicMs() + this.#settings.values.electionHoldMs;
-    while (this.#connected.count > 0 && nodeClock.monotonicMs() < deadline) {
+    while (this.#frontend.connected.count > 0 && nodeClock.monotonicMs() < deadline) {
       await new Promise<void>((resolve) => nodeTimers.after(stopPollMs, resolve));
     }
     this.#close();
@@ -210,36 +180,21 @@ export class ClusterProxy {
 
   #close(): void {
     for (const cancel of this.#cancels) cancel();
-    this.#clients.closeAll();
-    this.#subscriptions.stop();
+    this.#frontend.close();
     this.#gate.stop();
     this.#config.onEvent('info', 'proxy closed', {});
   }
 
   #serverContext(): ServerContext {
-    const { clusterId, cluster, view, announce, process, server } = this.#config;
-    const { waiting, blocked, keyspaces, snapshots } = this.#gate;
-    const { statistics, slowLog, latency, accessLog } = this.#measurements;
+    const { clusterId, cluster, view, announce, server } = this.#config;
+    const { keyspaces, snapshots } = this.#gate;
     return {
-      process,
-      settings: this.#settings,
-      clientPort: server.basePort,
-      nowMs: () => nodeClock.wallMs(),
+      ...this.#frontend.context,
       topology: topologyOf(server),
       clusterId,
       cluster,
       shards: () => shardsOf(view, announce),
       troubles: () => view.troubles,
-      clients: () => this.#connected.views,
-      subscriptions: this.#subscriptions,
-      tracking: this.#watch.tracking,
-      pause: waiting.pause,
-      blocked,
-      statistics,
-      slowLog,
-      latency,
-      users: this.#users,
-      accessLog,
       keyspace: (database) => keyspaces.of(database),
       keyspaces,
       groupSnapshots: snapshots,
@@ -254,7 +209,6 @@ export class ClusterProxy {
       crossing: this.#gate.links.crossing.counts,
       sentinel: this.#sentinel,
       sleep: () => {},
-      serverCommands,
       guaranteedCopies: () => guaranteedCopies(view),
       infoText: this.#config.infoText,
     };

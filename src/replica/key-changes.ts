@@ -13,9 +13,9 @@ import {
   type SqliteStateMachine,
   slotOf,
 } from '../../sqlite-sm/index.js';
-import type { KeyWatch } from '../client/index.js';
 import {
   type Author,
+  type Caller,
   type KeyNews,
   newsOf,
   newsOfMiss,
@@ -40,8 +40,12 @@ const keptNewsMax = 10_000;
 
 /** The parts that are told of changes, as far as they want to know. */
 export interface KeyChangeReceivers {
-  readonly watch: Pick<KeyWatch, 'isInUse' | 'wantsMisses' | 'onNews'> & {
-    readonly tracking: Pick<KeyWatch['tracking'], 'forgetAll'>;
+  /** The replica's own port. */
+  readonly watch: {
+    readonly isInUse: boolean;
+    readonly wantsMisses: boolean;
+    onNews(news: KeyNews, source: Caller | undefined): void;
+    readonly tracking: { forgetAll(): void };
   };
   readonly links: Pick<LinkPort, 'wantsNews' | 'wantsMisses' | 'tellNews'>;
   /** Collects what scripts read, as long as clients want to hear of changes to it. */

@@ -1,21 +1,14 @@
 // A replica without its ports: commands go into the log, and replies come back.
 //
-//   clients ─▶ Dispatcher ─┬─▶ RaftNode ─▶ committed, applied ─▶ Replies ─┬─▶ clients
-//   proxies ─▶ LinkPort ───┘       └─────▶ confirmed ─▶ ConfirmedReads ───┴─▶ proxies
+//   own port ─┬─▶ Admission ─▶ RaftNode ─▶ committed, applied ─▶ Replies ─┬─▶ own port
+//   links ────┘                    └─────▶ confirmed ─▶ ConfirmedReads ───┴─▶ links
 //
 // It needs no sockets, so the simulation runs it unchanged.
 
 import type { Clock, RaftNode, Timers } from '../../raft/index.js';
 import type { Reply } from '../../resp/index.js';
 import type { SlotRange, SqliteStateMachine } from '../../sqlite-sm/index.js';
-import {
-  BlockedClients,
-  Dispatcher,
-  patienceOf,
-  type ServerContext,
-  WaitingConnections,
-} from '../client/index.js';
-import { ReplicaRouter, type Topology } from '../cluster/index.js';
+import type { Topology } from '../cluster/index.js';
 import type { KeyCounts, KeyNews, PendingCommand, PendingRead } from '../link/index.js';
 import type { ServerOptions } from '../options/index.js';
 import type { Measurements } from '../statistics/index.js';
@@ -23,6 +16,7 @@ import { Admission } from './admission.js';
 import { KeyWaiters } from './blocking/key-waiters.js';
 import { ConfirmedReads } from './confirmed-reads.js';
 import type { GroupVersion } from './group-version.js';
+import type { PortEvents } from './port-events.js';
 import { Replies } from './replies.js';
 import type { Room } from './room.js';
 import { HeldReads } from './rounds/held-reads.js';
@@ -32,7 +26,7 @@ import type { ServedSlots } from './served-slots.js';
 import { LinkPort } from './sessions/link-port.js';
 import type { LinkRounds } from './sessions/link-rounds.js';
 
-export interface ReplicaGateOptions {
+export interface ReplicaGateOptions extends PortEvents {
   readonly node: RaftNode;
   readonly machine: SqliteStateMachine;
   readonly topology: Topology;
@@ -41,9 +35,7 @@ export interface ReplicaGateOptions {
   readonly versions: GroupVersion;
   readonly room: Room;
   /** Read for each use, because CONFIG SET changes them. */
-  readonly settings: Readonly<
-    Pick<ServerOptions, 'electionHoldMs' | 'electionTimeoutMs' | 'followerReadTimeoutMs'>
-  >;
+  readonly settings: Readonly<Pick<ServerOptions, 'electionHoldMs' | 'followerReadTimeoutMs'>>;
   readonly measurements: Measurements;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -59,13 +51,14 @@ export interface ReplicaGateOptions {
 }
 
 export class ReplicaGate {
-  readonly blocked: BlockedClients;
-  readonly waiting: WaitingConnections;
+  readonly blocked: PortEvents['blocked'];
+  readonly waiting: PortEvents['waiting'];
   readonly admission: Admission;
   readonly replies: Replies;
   /** Proxies connect here. */
   readonly links: LinkPort;
   readonly scripts: ScriptWatch;
+  readonly keys: KeyWaiters;
   /** Slots that are lent to rounds. */
   readonly held: HeldSlots;
   /** Made after this object. Without it, proxies that ask for a round are disconnected. */
@@ -73,29 +66,18 @@ export class ReplicaGate {
   readonly #options: ReplicaGateOptions;
   readonly #reads: ConfirmedReads;
   readonly #heldReads: HeldReads;
-  readonly #keys: KeyWaiters;
   /** As of the last applied entry. */
   #ownedSlots: readonly SlotRange[] = [];
 
   constructor(options: ReplicaGateOptions) {
     this.#options = options;
-    const { node, machine, topology, slots, clock, timers } = options;
+    const { node, machine, slots, settings, clock, timers } = options;
     const { statistics, times, nowMicroseconds } = options.measurements;
     const monotonicMs = (): number => clock.monotonicMs();
     const owns = (slot: number): boolean => slots?.owns(slot) ?? machine.ownsSlot(slot);
-    const settings = patienceOf(topology, options.settings);
     this.admission = new Admission({ ...options, log: node });
-    this.blocked = new BlockedClients(timers);
-    this.waiting = new WaitingConnections({
-      settings,
-      timers,
-      isLedElsewhere: () => {
-        const { leader, self } = topology;
-        return leader !== undefined && leader !== self;
-      },
-      heldGroup: () => (node.heldIndex === undefined ? undefined : topology.group),
-      monotonicMs,
-    });
+    this.blocked = options.blocked;
+    this.waiting = options.waiting;
     this.scripts = new ScriptWatch({
       machine,
       isTracking: () => options.isTracking?.() === true || this.links.wantsReads,
@@ -104,8 +86,6 @@ export class ReplicaGate {
     this.replies = new Replies({
       ...options,
       beforeReply: (pending) => this.scripts.tell(pending),
-      waiting: this.waiting,
-      blocked: this.blocked,
       statistics,
       settings,
       monotonicMs,
@@ -135,7 +115,7 @@ export class ReplicaGate {
       later: (callback) => timers.after(0, callback),
       flush: () => this.waiting.flush(),
     });
-    this.#keys = new KeyWaiters({
+    this.keys = new KeyWaiters({
       contentsOf: (database, name) => machine.contentsOf(database, name),
       owns,
       isCurrent: () => {
@@ -145,15 +125,15 @@ export class ReplicaGate {
       isHeld: (slot) => machine.rounds.isHeld(slot),
       atTurnEnd: (callback) => timers.atTurnEnd(callback),
     });
-    machine.onNewElements = (database, name) => this.#keys.onChange(database, name);
-    machine.onFlush = (database) => this.#keys.onFlush(database);
+    machine.onNewElements = (database, name) => this.keys.onChange(database, name);
+    machine.onFlush = (database) => this.keys.onFlush(database);
     this.links = new LinkPort({
       ...options,
       log: node,
       admission: this.admission,
       owns,
       ownerOf: (slot) => slots?.ownerOf(slot),
-      keys: this.#keys,
+      keys: this.keys,
       ownsAny: () => slots?.isReady ?? machine.ownedSlots.length > 0,
       sessionOf: (session) => machine.proxySession(session),
       keyspace: (database) => this.keyspace(database),
@@ -172,26 +152,6 @@ export class ReplicaGate {
       },
       markDirty: (link) => this.waiting.markDirty(link),
       onWantsScripts: () => this.scripts.onUse(),
-    });
-  }
-
-  /** For the connections of clients. */
-  dispatcher(context: ServerContext): Dispatcher {
-    const { node, topology, clock, timers, measurements } = this.#options;
-    const { statistics, times, nowMicroseconds } = measurements;
-    const router = new ReplicaRouter(topology, node, this.held);
-    return new Dispatcher({
-      policy: { router, log: this.admission, replica: this.admission },
-      scripts: this.scripts,
-      keys: this.#keys,
-      holds: this.waiting,
-      blocked: this.blocked,
-      context,
-      statistics,
-      times,
-      timers,
-      nowMs: () => clock.wallMs(),
-      nowMicroseconds,
     });
   }
 
@@ -226,7 +186,7 @@ export class ReplicaGate {
 
   /** A client, here or at a proxy, waits for elements of the key. */
   isAwaited(database: number, name: Buffer): boolean {
-    return this.#keys.isAwaited(database, name);
+    return this.keys.isAwaited(database, name);
   }
 
   onLeadershipChange(): void {
@@ -238,10 +198,10 @@ export class ReplicaGate {
     const { ownedSlots } = this.#options.machine;
     if (ownedSlots !== this.#ownedSlots) {
       this.#ownedSlots = ownedSlots;
-      this.#keys.onSlotsChange();
+      this.keys.onSlotsChange();
     }
     this.#reads.onApplied();
-    this.#keys.onApplied();
+    this.keys.onApplied();
     this.replies.onApplied();
     if (this.held.noticeReleases()) this.onSlotsFree();
     this.links.onRoom();

@@ -8,7 +8,6 @@
 
 import { entryPayloadBytesMax, type Fate, type RaftNode, type Timers } from '../../raft/index.js';
 import { errorReply, isErrorReply, okReply, type Reply } from '../../resp/index.js';
-import type { BlockedClients, WaitingConnections } from '../client/index.js';
 import type { Topology } from '../cluster/index.js';
 import {
   clusterDownReply,
@@ -18,17 +17,16 @@ import {
 } from '../link/index.js';
 import { limits, type ServerOptions } from '../options/index.js';
 import type { Statistics } from '../statistics/index.js';
+import type { PortEvents } from './port-events.js';
 import { InternalCommand } from './proposals.js';
 import type { CommandContext } from './replicated-machine.js';
 
-export interface RepliesOptions {
+export interface RepliesOptions extends PortEvents {
   readonly node: Pick<
     RaftNode,
     'term' | 'leaderId' | 'isLeader' | 'isServing' | 'pendingBytes' | 'requestNewerStamp'
   >;
   readonly topology: Topology;
-  readonly waiting: WaitingConnections;
-  readonly blocked: BlockedClients;
   readonly statistics: Statistics;
   readonly settings: Readonly<Pick<ServerOptions, 'electionHoldMs' | 'followerReadTimeoutMs'>>;
   readonly timers: Pick<Timers, 'every'>;

@@ -15,7 +15,7 @@ import {
   nodeFiles,
   nodeTimers,
 } from '../../raft/index.js';
-import type { ClusterAccess, ServerCertificates } from '../client/index.js';
+import type { ClusterAccess, ProcessFacts, ServerCertificates } from '../client/index.js';
 import {
   announcedMembers,
   type ClusterMap,
@@ -23,9 +23,10 @@ import {
   introductionText,
   isProofOfAsking,
   type Redundancy,
+  type ServerRecord,
 } from '../cluster/index.js';
 import { lockDirectory } from '../disk/index.js';
-import type { Exports } from '../export/index.js';
+import type { Connect } from '../link/index.js';
 import {
   type Answer,
   askToJoin,
@@ -64,22 +65,39 @@ import { connectTo, messagesBetween } from './server-links.js';
 import { sizeThreadPool } from './thread-pool.js';
 import { aliveWhileWaiting } from './while-waiting.js';
 
-/** What has to be stopped. */
-interface ServerParts {
+/** What `start` has opened before the parts of the server are made. */
+interface Opened {
+  readonly identity: Identity;
+  readonly options: ServerOptions;
   readonly log: Logger;
-  readonly directory: string;
-  readonly unlock: () => void;
-  readonly cluster: Metadata;
-  readonly replicas: HostedReplicas;
-  readonly proxy: ClusterProxy;
-  readonly messages: MessageHub;
   readonly secrets: BusSecrets;
-  readonly monitor: Monitor;
+  readonly network: EncryptedNetwork;
+  readonly certificates: ServerCertificates | undefined;
+  readonly map: ClusterMap;
+  readonly firstUsers: ReturnType<typeof readFirstUsers>;
   readonly backups: ServerBackups;
+  readonly onFatal: (error: Error) => void;
+  readonly unlock: () => void;
 }
 
 export class Server {
-  readonly #parts: ServerParts;
+  readonly #opened: Opened;
+  readonly #self: ServerRecord;
+  readonly #view: ClusterView;
+  readonly #metadataLog: Logger;
+  readonly #monitor: Monitor;
+  readonly #process: ProcessFacts;
+  readonly #access: ClusterAccess;
+  readonly #watchdog: NodeWatchdog;
+  readonly #messages: MessageHub;
+  readonly #replicas: HostedReplicas;
+  readonly #connect: Connect;
+  /** As changed by CONFIG SET at any port. */
+  #settings: ServerOptions;
+  /** Undefined until they have started. Clients of replicas may connect before that. */
+  #cluster: Metadata | undefined;
+  #proxy: ClusterProxy | undefined;
+  #areUsersLogged = false;
 
   /**
    * Opens the directory and starts its replicas. `onFatal` is called when one of them cannot
@@ -117,8 +135,24 @@ export class Server {
             ),
           )
         : readIdentity(directory);
-      const opened = { secrets, network, certificates };
-      return await Server.#run(identity, options, opened, log, onFatal, unlock);
+      const map = readMap(nodeFiles, options.dir, identity.clusterId) ?? firstMap(identity);
+      const firstUsers = readFirstUsers(options, map, (text) => log.warn(text));
+      const backups = await ServerBackups.open(options, identity.clusterId, log);
+      const server = new Server({
+        identity,
+        options,
+        log,
+        secrets,
+        network,
+        certificates,
+        map,
+        firstUsers,
+        backups,
+        onFatal,
+        unlock,
+      });
+      await server.#run();
+      return server;
     } catch (error) {
       secrets.stop();
       unlock();
@@ -126,135 +160,141 @@ export class Server {
     }
   }
 
-  static async #run(
-    identity: Identity,
-    options: ServerOptions,
-    {
-      secrets,
-      network,
-      certificates,
-    }: BetweenServers & { certificates: ServerCertificates | undefined },
-    log: Logger,
-    onFatal: (error: Error) => void,
-    unlock: () => void,
-  ): Promise<Server> {
-    const clientsMax = clientsMaxOf(nodeDescriptors.max, identity.replicas.length);
-    const map = readMap(nodeFiles, options.dir, identity.clusterId) ?? firstMap(identity);
-    const firstUsers = readFirstUsers(options, map, (text) => log.warn(text));
-    const hasUsers = (): boolean => view.map.users !== undefined;
+  private constructor(opened: Opened) {
+    const { identity, options, log, network, certificates, map } = opened;
     const self = serverOf(identity);
     const ownNames = [self.host, self.announced?.host ?? '', options.announceHost];
-    const monitor = new Monitor({ settings: () => settings, ownNames, certificates, log });
-    const backups = await ServerBackups.open(options, identity.clusterId, log);
-    const process = {
+    const clientsMax = clientsMaxOf(nodeDescriptors.max, identity.replicas.length);
+    if (clientsMax < options.maxclients) warnOfLimit(log, options.maxclients, clientsMax);
+    this.#opened = opened;
+    this.#self = self;
+    this.#settings = { ...options, maxclients: Math.min(options.maxclients, clientsMax) };
+    this.#metadataLog = log.child({ group: 0 });
+    this.#monitor = new Monitor({ settings: () => this.#settings, ownNames, certificates, log });
+    this.#process = {
       ...serverProcess(holtVersion(), clientsMax, memoryBudget),
       certificates,
-      health: monitor.health,
-      backups: () => backups.facts,
-      firstUsers: firstUsers?.users,
+      health: this.#monitor.health,
+      backups: () => opened.backups.facts,
+      firstUsers: opened.firstUsers?.users,
     };
-    /** Clients may connect before its start has ended. */
-    let cluster: Metadata | undefined;
-    let proxy: ClusterProxy | undefined;
-    const metadataLog = log.child({ group: 0 });
-    const auditLog = log.child({}, { level: 'info' });
-    /** As changed by CONFIG SET at any port. */
-    let settings = { ...options, maxclients: Math.min(options.maxclients, clientsMax) };
-    if (settings.maxclients < options.maxclients) warnOfLimit(log, options.maxclients, clientsMax);
-    limitMemory(settings, map.groups.length);
-    const onSettings = (change: SettingsChange): void => {
-      settings = { ...settings, ...change };
-      limitMemory(settings, view.map.groups.length);
-      for (const each of [log, metadataLog]) each.level = settings.logLevel;
-      replicas.changeSettings(change);
-      proxy?.changeSettings(change);
-      log.info({ options: Object.keys(change) }, 'options changed');
-    };
+    limitMemory(this.#settings, map.groups.length);
     warnOfAddresses(self, portsOf(identity), parseBind(options.bind), (text) => log.warn(text));
-    const access: ClusterAccess = {
-      introduce: (nonce) => introduce(identity, { secrets, network }, nonce),
+    const view = new ClusterView(map);
+    this.#view = view;
+    this.#access = this.#clusterAccess();
+    if (map.isEncrypted) network.refusePlain();
+    network.introduceWith(this.#access.introduce);
+    this.#watchdog = new NodeWatchdog(options.electionTimeoutMs);
+    this.#messages = messagesBetween(identity.clusterId, self, view, options, network, log);
+    this.#replicas = this.#hostReplicas();
+    this.#connect = connectTo(identity.clusterId, self, view, this.#replicas, options, network);
+  }
+
+  async #run(): Promise<void> {
+    const { log, secrets, firstUsers, backups } = this.#opened;
+    const [view, replicas, messages] = [this.#view, this.#replicas, this.#messages];
+    await this.#monitor.listen();
+    await replicas.start();
+    const cluster = await this.#startMetadata();
+    this.#cluster = cluster;
+    view.replaceMap(cluster.map);
+    replicas.onMap(cluster.map);
+    this.#logUsers(cluster.map);
+    if (firstUsers !== undefined) {
+      bringFirstUsers(firstUsers, { cluster, timers: nodeTimers, hasUsers: this.#hasUsers, log });
+    }
+    this.#proxy = await this.#startBasePort(cluster);
+    // Options may have changed while it started.
+    this.#proxy.changeSettings(this.#settings);
+    backups.start({
+      self: this.#self,
+      view,
+      secrets,
+      replicas,
+      minFreeDisk: () => this.#settings.minFreeDisk,
+      localUsers: () => firstUsers?.users ?? [defaultUser(this.#settings.requirepass)],
+    });
+    const proxy = measuredPort(this.#proxy.context);
+    this.#monitor.attach({ proxy, replicas, metadata: cluster, view, messages });
+  }
+
+  #clusterAccess(): ClusterAccess {
+    const { options, log, secrets, network, firstUsers } = this.#opened;
+    const auditLog = log.child({}, { level: 'info' });
+    return {
+      introduce: (nonce) => introduce(this.#opened, nonce),
       isServer: (nonce, proof) =>
         secrets.values.some((secret) => isProofOfAsking(secret, nonce, proof)),
-      ask(request, done) {
+      ask: (request, done) => {
+        const cluster = this.#cluster;
         if (cluster === undefined) done(stillStarting);
-        else askAfterFirstUsers(firstUsers, { cluster, hasUsers }, request, done);
+        else askAfterFirstUsers(firstUsers, { cluster, hasUsers: this.#hasUsers }, request, done);
       },
-      handOver(server, request, done) {
-        if (cluster === undefined) done('this server is still starting');
-        else cluster.handOver(server, request, done);
+      handOver: (server, request, done) => {
+        if (this.#cluster === undefined) done('this server is still starting');
+        else this.#cluster.handOver(server, request, done);
       },
-      get exports() {
-        return exports;
-      },
+      exports: serverExports({
+        self: this.#self,
+        view: this.#view,
+        network,
+        log,
+        busSecret: options.busSecret,
+        findReplica: (replicaId) => this.#replicas.find(replicaId),
+      }),
       audit: (record) => auditLog.info(record, 'a change was asked for'),
       warn: (text) => log.warn(text),
     };
-    if (map.isEncrypted) network.refusePlain();
-    network.introduceWith(access.introduce);
-    let areUsersTold = false;
-    const tellOfUsers = ({ users }: ClusterMap): void => {
-      if (users === undefined || areUsersTold) return;
-      areUsersTold = true;
-      log.info('the cluster has users: the option requirepass is ignored');
-    };
-    const view = new ClusterView(map);
-    const watchdog = new NodeWatchdog(options.electionTimeoutMs);
-    const messages = messagesBetween(identity.clusterId, self, view, options, network, log);
-    const exports: Exports = serverExports({
-      ...{ self, view, network, log, busSecret: options.busSecret },
-      findReplica: (replicaId) => replicas.find(replicaId),
-    });
-    const replicas = new HostedReplicas(
+  }
+
+  #hostReplicas(): HostedReplicas {
+    const { options, identity, log, network, onFatal, map } = this.#opened;
+    return new HostedReplicas(
       {
         options,
         identity,
         log,
-        configOf: (now, hosted, known) => replicaConfig(settings, now, hosted, known, process),
+        configOf: (now, hosted, known) =>
+          replicaConfig(this.#settings, now, hosted, known, this.#process),
         directoryOf: (group) => groupDirectory(options.dir, group),
-        cluster: access,
+        cluster: this.#access,
         network,
-        watchdog,
-        connect: (to, done) => connect(to, done),
-        messages,
-        view,
+        watchdog: this.#watchdog,
+        connect: (to, done) => this.#connect(to, done),
+        messages: this.#messages,
+        view: this.#view,
         onFatal,
-        onSettings,
-        settings: () => settings,
+        onSettings: (change) => this.#onSettings(change),
+        settings: () => this.#settings,
         onLeadership: (leadership) => {
-          view.hear(leadership);
-          cluster?.touch();
+          this.#view.hear(leadership);
+          this.#cluster?.touch();
         },
       },
       map,
     );
-    const connect = connectTo(identity.clusterId, self, view, replicas, options, network);
-    await monitor.listen();
-    await replicas.start();
-    cluster = await Metadata.start(
+  }
+
+  #startMetadata(): Promise<Metadata> {
+    const { options, identity, log, network, backups, onFatal } = this.#opened;
+    const [view, replicas] = [this.#view, this.#replicas];
+    return Metadata.start(
       {
         directory: options.dir,
         clusterId: identity.clusterId,
-        self,
+        self: this.#self,
         version: holtVersion(),
         map: firstMap(identity),
         bind: options.bind,
         secret: options.busSecret,
         raft: metadataOptions(options),
-        replaceAfterMs: () => settings.replaceAfter * 1000,
-        effects: { ...nodeEffects, network, watchdog },
+        replaceAfterMs: () => this.#settings.replaceAfter * 1000,
+        effects: { ...nodeEffects, network, watchdog: this.#watchdog },
       },
       {
         onFatal,
-        onMap: (newer) => {
-          if (newer.isEncrypted && !network.isEncrypted) {
-            network.refusePlain();
-            log.info('from now on servers connect to each other with encryption only');
-          }
-          view.replaceMap(newer);
-          limitMemory(settings, newer.groups.length);
-          replicas.onMap(newer);
-          tellOfUsers(newer);
-        },
+        onMap: (map) => this.#onMap(map),
         onLeadership: (leadership) => {
           view.hear(leadership);
           replicas.hear(leadership);
@@ -272,99 +312,102 @@ export class Server {
           log.warn('the cluster has removed this server: it can be stopped');
         },
         onBackup: (connection) => backups.accept(connection),
-        onMessages: (from, connection) => messages.accept(from, connection),
+        onMessages: (from, connection) => this.#messages.accept(from, connection),
         reports: () => replicas.reports(),
         held: () => replicas.held(),
         isDiskLow: () => replicas.isDiskLow,
         samples: () => replicas.samples(),
         takeStep: (step, done) => replicas.takeStep(step, done),
       },
-      metadataLog,
+      this.#metadataLog,
     );
-    view.replaceMap(cluster.map);
-    replicas.onMap(cluster.map);
-    tellOfUsers(cluster.map);
-    if (firstUsers !== undefined) {
-      bringFirstUsers(firstUsers, { cluster, timers: nodeTimers, hasUsers, log });
-    }
+  }
+
+  #startBasePort(cluster: Metadata): Promise<ClusterProxy> {
+    const { options, identity, log } = this.#opened;
+    const self = this.#self;
     const here = { serverNumber: self.serverNumber, basePort: self.basePort };
-    proxy = await ClusterProxy.start({
+    return ClusterProxy.start({
       server: self,
       clusterId: identity.clusterId,
-      cluster: access,
-      messages,
-      view,
+      cluster: this.#access,
+      messages: this.#messages,
+      view: this.#view,
       leaders: {
         metadataLeader: () => cluster.leaderId,
         resign: () => cluster.resign(),
-        isAnyGroupLed: () => replicas.isAnyLed,
+        isAnyGroupLed: () => this.#replicas.isAnyLed,
       },
-      connect,
+      connect: this.#connect,
       announce: (members) => announcedMembers(members, here, options),
-      options: settings,
-      onSettings,
-      process,
+      options: this.#settings,
+      onSettings: (change) => this.#onSettings(change),
+      process: this.#process,
       infoText,
       onEvent: (level, text, fields) => log[level](fields, text),
     });
-    // The changes since the start of the proxy began.
-    proxy.changeSettings(settings);
-    backups.start({
-      ...{ self, view, secrets, replicas, minFreeDisk: () => settings.minFreeDisk },
-      localUsers: () => firstUsers?.users ?? [defaultUser(settings.requirepass)],
-    });
-    monitor.attach({
-      proxy: measuredPort(proxy.context),
-      replicas,
-      metadata: cluster,
-      view,
-      messages,
-    });
-    const parts = { cluster, replicas, proxy, messages, secrets, monitor, backups };
-    return new Server({ log, directory: options.dir, unlock, ...parts });
   }
 
-  private constructor(parts: ServerParts) {
-    this.#parts = parts;
+  #onSettings(change: SettingsChange): void {
+    const { log } = this.#opened;
+    this.#settings = { ...this.#settings, ...change };
+    limitMemory(this.#settings, this.#view.map.groups.length);
+    for (const each of [log, this.#metadataLog]) each.level = this.#settings.logLevel;
+    this.#replicas.changeSettings(change);
+    this.#proxy?.changeSettings(change);
+    log.info({ options: Object.keys(change) }, 'options changed');
+  }
+
+  #onMap(map: ClusterMap): void {
+    const { network, log } = this.#opened;
+    if (map.isEncrypted && !network.isEncrypted) {
+      network.refusePlain();
+      log.info('from now on servers connect to each other with encryption only');
+    }
+    this.#view.replaceMap(map);
+    limitMemory(this.#settings, map.groups.length);
+    this.#replicas.onMap(map);
+    this.#logUsers(map);
+  }
+
+  readonly #hasUsers = (): boolean => this.#view.map.users !== undefined;
+
+  #logUsers({ users }: ClusterMap): void {
+    if (users === undefined || this.#areUsersLogged) return;
+    this.#areUsersLogged = true;
+    this.#opened.log.info('the cluster has users: the option requirepass is ignored');
   }
 
   /** As this server last heard from the metadata group. */
   get redundancy(): Redundancy | undefined {
-    return this.#parts.proxy.context.redundancy?.();
+    return this.#proxy?.context.redundancy?.();
   }
 
   /** What `holt cluster status` shows; undefined when the metadata group did not answer. */
   status(): Promise<ClusterStatus | undefined> {
     return new Promise((resolve) =>
-      this.#parts.cluster.ask({ kind: 'status' }, (answer) =>
+      this.#cluster!.ask({ kind: 'status' }, (answer) =>
         resolve(answer.kind === 'done' ? (answer.value as ClusterStatus) : undefined),
       ),
     );
   }
 
   async stop(): Promise<void> {
-    const { log, directory, unlock, cluster, replicas, proxy, messages, secrets } = this.#parts;
-    const { monitor, backups } = this.#parts;
-    monitor.detach();
+    const { log, options, unlock, secrets, backups } = this.#opened;
+    this.#monitor.detach();
     backups.stop();
     // The proxy stops first, while the replicas can still answer.
-    await proxy.stop();
+    await this.#proxy!.stop();
     // Both stop at the same time, because a new replica may be waiting for an answer of the
     // metadata group.
-    await Promise.all([replicas.stop(), cluster.stop()]);
-    messages.stop();
+    await Promise.all([this.#replicas.stop(), this.#cluster!.stop()]);
+    this.#messages.stop();
     secrets.stop();
-    monitor.close();
+    this.#monitor.close();
     log.info('server stopped');
     unlock();
-    fs.rmSync(pidPath(directory), { force: true });
+    fs.rmSync(pidPath(options.dir), { force: true });
   }
-}
-
-/** By which servers connect to each other. */
-interface BetweenServers {
-  readonly secrets: BusSecrets;
-  readonly network: EncryptedNetwork;
 }
 
 const stillStarting: Answer = {
@@ -373,11 +416,7 @@ const stillStarting: Answer = {
   text: 'this server is still starting: ask another one, or try again soon',
 };
 
-function introduce(
-  identity: Identity,
-  { secrets, network }: BetweenServers,
-  nonce: string,
-): string {
+function introduce({ identity, secrets, network }: Opened, nonce: string): string {
   const { replicaId, host, port } = metadataMember(serverOf(identity));
   const directory = { replicaId, host, port };
   return introductionText(

@@ -6,6 +6,7 @@ import { serverCommands } from '../../src/client/commands/index.js';
 import { Connection } from '../../src/client/connection/connection.js';
 import { Session } from '../../src/client/connection/session.js';
 import type { Dispatcher } from '../../src/client/dispatcher.js';
+import { ReplicaPort } from '../../src/client/replica-port.js';
 import type { ReplicaContext, ServerContext } from '../../src/client/server-context.js';
 import type { KeyWatch } from '../../src/client/subscriptions/key-watch.js';
 import { Settings } from '../../src/options/settings.js';
@@ -20,7 +21,10 @@ import { simulatedKeyWatch } from './sim-key-watch.js';
 import type { SimSocket } from './sim-socket.js';
 
 export interface GateOptions
-  extends Omit<ReplicaGateOptions, 'onEvent' | 'room' | 'settings' | 'slots' | 'versions'> {
+  extends Omit<
+    ReplicaGateOptions,
+    'onEvent' | 'room' | 'settings' | 'slots' | 'versions' | 'waiting' | 'blocked'
+  > {
   /** Omitted: there is one group. */
   readonly slots?: ServedSlots;
   /** A proxy broke the rules of its link. */
@@ -32,6 +36,7 @@ export interface GateOptions
 export class Gate extends ReplicaGate {
   readonly room: Room;
   readonly keyChanges: KeyChanges;
+  readonly #port: ReplicaPort;
   readonly #watch: KeyWatch;
   readonly #dispatcher: Dispatcher;
   #connections = 0;
@@ -48,8 +53,11 @@ export class Gate extends ReplicaGate {
       lengthOf: (db, name) => machine.stringLength(db, name),
       handingOver: () => slots?.handingOver ?? 'no',
     });
+    const isStuck = () => node.heldIndex !== undefined;
+    const port = new ReplicaPort({ ...options, settings: defaultOptions, isStuck });
     super({
       ...options,
+      ...port,
       room,
       // All servers of a simulation are of one build.
       versions: new GroupVersion({
@@ -58,12 +66,12 @@ export class Gate extends ReplicaGate {
         self: '',
         knownTo: () => applyVersionMax,
       }),
-      settings: defaultOptions,
       onTrackedRead: (pending, reply) => watch.tracking.onRead(pending, reply),
       isTracking: () => watch.tracking.isInUse,
       onWantsNews: () => keyChanges.onUse(),
       onEvent: (_level, text, fields) => onTrouble(`${text}: ${JSON.stringify(fields)}`),
     });
+    this.#port = port;
     this.room = room;
     this.keyChanges = keyChanges;
     this.#watch = watch;
@@ -75,14 +83,14 @@ export class Gate extends ReplicaGate {
       serverCommands,
       replica: {} as ReplicaContext,
       slowLog: measurements.slowLog,
-      pause: this.waiting.pause,
+      pause: this.#port.waiting.pause,
       statistics: measurements.statistics,
       users: simulatedUsers(),
       accessLog: measurements.accessLog,
       clients: () => [],
       tracking: watch.tracking,
     };
-    this.#dispatcher = this.dispatcher(context as ServerContext);
+    this.#dispatcher = port.dispatcher(node, this, context as ServerContext);
   }
 
   accept(socket: SimSocket): void {
@@ -99,8 +107,8 @@ export class Gate extends ReplicaGate {
       runQueued: (from, args) => this.#dispatcher.runQueued(from, args),
       runReads: (reads) => this.runReads(reads),
       onClosed: (closed) => {
-        this.waiting.forget(closed);
-        this.blocked.forget(closed);
+        this.#port.waiting.forget(closed);
+        this.#port.blocked.forget(closed);
         this.#watch.tracking.end(closed.session);
       },
       onSubscriberFlushed: () => {},

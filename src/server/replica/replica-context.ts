@@ -1,7 +1,7 @@
 // The facts that server commands use, at a replica.
 
 import { type Bus, nodeClock, nodeTimers, type SnapshotStore } from '../../../raft/index.js';
-import { MemberAdministration, type ServerContext, serverCommands } from '../../client/index.js';
+import { MemberAdministration, type ServerContext } from '../../client/index.js';
 import { allMembers, ask, groupMemberOf } from '../../cluster/index.js';
 import { infoText } from '../../monitoring/index.js';
 import type { ReplicaParts } from './replica.js';
@@ -10,7 +10,7 @@ import { snapshotOffer } from './snapshot-offer.js';
 export interface ContextParts
   extends Pick<
     ReplicaParts,
-    | 'connected'
+    | 'frontend'
     | 'config'
     | 'events'
     | 'gate'
@@ -25,44 +25,26 @@ export interface ContextParts
     | 'settings'
     | 'slots'
     | 'standing'
-    | 'subscriptions'
-    | 'users'
     | 'versions'
-    | 'watch'
   > {
   readonly bus: Bus;
   readonly snapshots: SnapshotStore;
 }
 
 export function replicaContext(parts: ContextParts): ServerContext {
-  const { config, events, node, machine, group, gate, connected, bus, snapshots } = parts;
-  const { statistics, slowLog, latency, accessLog } = parts.measurements;
+  const { config, events, node, machine, group, gate, bus, snapshots } = parts;
   return {
-    process: config.process,
-    settings: parts.settings,
-    clientPort: config.self.clientPort,
-    nowMs: () => nodeClock.wallMs(),
+    ...parts.frontend.context,
     topology: group.topology,
     clusterId: config.clusterId,
     cluster: events.cluster,
     shards: () => group.shards,
     troubles: () => group.cluster.troubles,
-    clients: () => connected.views,
-    subscriptions: parts.subscriptions,
-    tracking: parts.watch.tracking,
-    pause: gate.waiting.pause,
-    blocked: gate.blocked,
-    statistics,
-    slowLog,
-    latency,
-    users: parts.users,
-    accessLog,
     keyspace: (database) => gate.keyspace(database),
     scripts: () => machine.scriptCounts,
     sleep: (milliseconds) => {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, milliseconds);
     },
-    serverCommands,
     infoText,
     replica: {
       raft: () => Object.assign(node.status(), { isServing: node.isServing }),

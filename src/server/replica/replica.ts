@@ -9,15 +9,7 @@ import {
   type ReplicaId,
 } from '../../../raft/index.js';
 import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
-import type {
-  ClientPort,
-  ConnectedClients,
-  Dispatcher,
-  KeyWatch,
-  ServerContext,
-  SnapshotLeases,
-  Subscriptions,
-} from '../../client/index.js';
+import type { Dispatcher, Frontend, ServerContext, SnapshotLeases } from '../../client/index.js';
 import type {
   ClusterMap,
   ClusterTroubles,
@@ -57,7 +49,6 @@ import {
   summaryOf,
 } from '../../replica/index.js';
 import type { Measurements } from '../../statistics/index.js';
-import type { Users } from '../../users/index.js';
 import { snapshotsForExports } from './export-snapshots.js';
 import type { GroupView } from './group-view.js';
 import { guardedTimers } from './guarded-timers.js';
@@ -75,12 +66,8 @@ export interface ReplicaParts {
   readonly group: GroupView;
   readonly versions: GroupVersion;
   readonly gate: ReplicaGate;
-  readonly connected: ConnectedClients;
-  readonly users: Users;
-  readonly clients: ClientPort;
+  readonly frontend: Frontend;
   readonly dispatcher: Dispatcher;
-  readonly subscriptions: Subscriptions;
-  readonly watch: KeyWatch;
   readonly keyChanges: KeyChanges;
   readonly settings: Settings;
   readonly measurements: Measurements;
@@ -130,10 +117,10 @@ export class Replica {
 
   /** Takes part in the group, and accepts clients. */
   async start(): Promise<void> {
-    const { config, log, node, machine, leftOut, group, gate, clients, dispatcher } = this.#parts;
+    const { config, log, node, machine, leftOut, group, gate, frontend, dispatcher } = this.#parts;
     const { measurements, housekeeping, roomWatch, slots } = this.#parts;
     this.#measureUses();
-    await clients.listen(dispatcher);
+    await frontend.clients.listen(dispatcher);
     leftOut.onMap(config.map);
     node.start();
     housekeeping.start();
@@ -159,20 +146,19 @@ export class Replica {
 
   /** See `ClientPort.listenAlso`. It ends with the replica. */
   listenAlso(port: number): Promise<() => void> {
-    return this.#parts.clients.listenAlso(port);
+    return this.#parts.frontend.clients.listenAlso(port);
   }
 
   /** Hands over the leadership, answers the commands that were accepted, and closes. */
   async stop(): Promise<void> {
-    const { log, node, machine, guard, gate, clients, subscriptions } = this.#parts;
+    const { log, node, machine, guard, gate, frontend } = this.#parts;
     const { leases, housekeeping, roomWatch, slots, keyChanges } = this.#parts;
-    clients.stopListening();
+    frontend.clients.stopListening();
     guard.onStopping();
     await this.#handOver();
     await new Promise<void>((resolve) => node.stop(resolve));
     gate.waiting.flush();
-    clients.closeAll();
-    subscriptions.stop();
+    frontend.close();
     gate.stop();
     for (const cancel of this.#cancels) cancel();
     leases.stop();
@@ -202,10 +188,10 @@ export class Replica {
   }
 
   #checkSlots(): void {
-    const { machine, group, subscriptions, keyChanges } = this.#parts;
+    const { machine, group, frontend, keyChanges } = this.#parts;
     const { slots } = group.topology;
     // A client that is told so asks at once where the slot is.
-    subscriptions.dropShards(
+    frontend.subscriptions.dropShards(
       (slot) => machine.ownsSlot(slot) || slots.ownerElsewhere(slot) === undefined,
     );
     keyChanges.checkSlots();
@@ -272,7 +258,7 @@ export class Replica {
   onMap(map: ClusterMap): void {
     this.#parts.group.cluster.replaceMap(map);
     this.#parts.leftOut.onMap(map);
-    if (map.users !== undefined) this.#parts.users.replace(map.users);
+    this.#parts.frontend.onMap(map);
   }
 
   /** The leader of another group has changed. */
@@ -374,13 +360,12 @@ export class Replica {
   // ---------------------------------------------------------------------------- changes
 
   #onSettings(change: SettingsChange): void {
-    const { log, users, ownRoom, keyChanges } = this.#parts;
-    const { requirepass, logLevel, minFreeDisk, notifyKeyspaceEvents } = change;
-    if (requirepass !== undefined) users.setDefaultPassword(requirepass);
+    const { log, frontend, ownRoom, keyChanges } = this.#parts;
+    const { logLevel, minFreeDisk, notifyKeyspaceEvents } = change;
+    frontend.onSettings(change);
     if (logLevel !== undefined) log.level = logLevel;
     if (minFreeDisk !== undefined) ownRoom.disk.look();
     if (notifyKeyspaceEvents !== undefined) keyChanges.onUse();
-    if (change.trackingTableMaxKeys !== undefined) this.#parts.watch.tracking.onLimitChange();
     this.#measureUses();
   }
 

@@ -1,13 +1,7 @@
 import assert from 'node:assert/strict';
 import { defaultRaftOptions } from '../../../raft/index.js';
-import {
-  fieldOf,
-  type OptionRow,
-  optionRows,
-  parseOption,
-  rangeText,
-  variableOf,
-} from '../../../src/options/options.js';
+import { parseOption, rangeText } from '../../../src/options/option-values.js';
+import { fieldOf, type OptionRow, optionRows, variableOf } from '../../../src/options/options.js';
 
 const row = (name: string): OptionRow => optionRows.get(name)!;
 

@@ -1,0 +1,76 @@
+// The routing of a replica port, which cluster clients see as one node of a Redis Cluster.
+// It needs no sockets, so the simulation runs it unchanged.
+
+import type { Clock, RaftNode, Timers } from '../../raft/index.js';
+import { type HeldSlotSet, ReplicaRouter, type Topology } from '../cluster/index.js';
+import type { LocalReplica } from '../link/index.js';
+import type { Measurements } from '../statistics/index.js';
+import { BlockedClients } from './blocked/blocked-clients.js';
+import type { KeyQueue } from './blocked/key-queue.js';
+import type { DispatchedScripts } from './dispatch-parts.js';
+import { Dispatcher } from './dispatcher.js';
+import type { ServerContext } from './server-context.js';
+import { patienceOf, WaitingConnections } from './waiting-connections.js';
+
+export interface ReplicaPortOptions {
+  readonly topology: Topology;
+  readonly settings: Parameters<typeof patienceOf>[1];
+  readonly measurements: Measurements;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** The replica has paused at a log entry, so waiting for a leader does not help. */
+  readonly isStuck: () => boolean;
+}
+
+/** The replica behind the port. */
+interface PortReplica {
+  readonly admission: LocalReplica;
+  readonly held: HeldSlotSet;
+  readonly scripts: DispatchedScripts;
+  readonly keys: KeyQueue;
+}
+
+export class ReplicaPort {
+  readonly waiting: WaitingConnections;
+  readonly blocked: BlockedClients;
+  /** How long its clients wait for a leader. */
+  readonly settings: ReturnType<typeof patienceOf>;
+  readonly #options: ReplicaPortOptions;
+
+  constructor(options: ReplicaPortOptions) {
+    const { topology, clock, timers, isStuck } = options;
+    this.#options = options;
+    this.settings = patienceOf(topology, options.settings);
+    this.blocked = new BlockedClients(timers);
+    this.waiting = new WaitingConnections({
+      settings: this.settings,
+      timers,
+      isLedElsewhere: () => topology.leader !== undefined && topology.leader !== topology.self,
+      heldGroup: () => (isStuck() ? topology.group : undefined),
+      monotonicMs: () => clock.monotonicMs(),
+    });
+  }
+
+  dispatcher(
+    node: Pick<RaftNode, 'isServing' | 'servesFollowerReads'>,
+    { admission, held, scripts, keys }: PortReplica,
+    context: ServerContext,
+  ): Dispatcher {
+    const { topology, clock, timers, measurements } = this.#options;
+    const { statistics, times, nowMicroseconds } = measurements;
+    const router = new ReplicaRouter(topology, node, held);
+    return new Dispatcher({
+      policy: { router, log: admission, replica: admission },
+      scripts,
+      keys,
+      holds: this.waiting,
+      blocked: this.blocked,
+      context,
+      statistics,
+      times,
+      timers,
+      nowMs: () => clock.wallMs(),
+      nowMicroseconds,
+    });
+  }
+}

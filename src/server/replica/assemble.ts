@@ -1,0 +1,337 @@
+// Connects the parts of a replica:
+//
+//   clients ─▶ Frontend ─▶ ReplicaGate ─▶ RaftNode ─▶ ReplicatedMachine ─▶ SqliteStateMachine
+//                               ▲             │               │
+//                               └── replies ──┴───────────────┘
+//
+// Each step adds parts that are made from those of earlier steps. Events go the other way, to parts
+// that are made later, but none occurs before the replica is started.
+
+import {
+  type Bus,
+  nodeChance,
+  nodeClock,
+  nodeFiles,
+  nodeTimers,
+  RaftNode,
+} from '../../../raft/index.js';
+import { Frontend, ReplicaPort, SnapshotLeases } from '../../client/index.js';
+import { ClusterView, StandingWatch } from '../../cluster/index.js';
+import type { Settings } from '../../options/index.js';
+import {
+  ApplyingNote,
+  bufferPool,
+  GroupVersion,
+  Housekeeping,
+  KeyChanges,
+  LeftOut,
+  type Logger,
+  MovingSlots,
+  OwnRoom,
+  passesDryRun,
+  postponesSnapshot,
+  RecordGuard,
+  ReplicaGate,
+  type ReplicaState,
+  ReplicatedMachine,
+  RoomWatch,
+  Rounds,
+  ServedSlots,
+  SlowEntries,
+  type StateRepair,
+} from '../../replica/index.js';
+import type { Measurements } from '../../statistics/index.js';
+import { GroupView, type PeerNames } from './group-view.js';
+import { guardedTimers } from './guarded-timers.js';
+import { RaftObserver } from './raft-observer.js';
+import { Replica } from './replica.js';
+import { identityOf, type ReplicaConfig, type ReplicaEvents } from './replica-config.js';
+import { replicaContext } from './replica-context.js';
+
+/** What `startReplica` has opened. */
+export interface Opened {
+  readonly config: ReplicaConfig;
+  readonly log: Logger;
+  readonly events: ReplicaEvents;
+  readonly bus: Bus;
+  readonly peerNames: PeerNames;
+  readonly settings: Settings;
+  readonly measurements: Measurements;
+  readonly state: ReplicaState;
+  readonly repair: StateRepair;
+}
+
+/** The apply version that has the steps by which slots move. */
+const slotMovesVersion = 3;
+
+export function assemble(opened: Opened): Replica {
+  const state = withRecovery(withState(opened));
+  const port = withPort(state, () => parts);
+  const parts: WithBackgroundWork = withBackgroundWork(withAdmission(withRaft(port)));
+  const { node, gate, frontend } = parts;
+  const context = replicaContext(parts);
+  const dispatcher = parts.port.dispatcher(node, gate, context);
+  parts.keyChanges.attach({ watch: frontend.watch, links: gate.links, scripts: gate.scripts });
+  parts.replicated.attach(node, gate.replies);
+  parts.observer.attach(parts);
+  return new Replica({ ...parts, context, dispatcher });
+}
+
+type WithBackgroundWork = ReturnType<typeof withBackgroundWork>;
+
+/** The state machine, its slots and members, and the space that it has. */
+function withState(parts: Opened) {
+  const { config, log, bus, peerNames, settings } = parts;
+  const { storage, machine } = parts.state;
+  const { group, directory } = config;
+  const onEvent = (level: 'info' | 'warn', text: string, fields: object): void =>
+    log[level](fields, text);
+  const cluster = new ClusterView(config.map);
+  const served = new ServedSlots({ group, machine, cluster, clock: nodeClock });
+  const owns = (slot: number): boolean => served.owns(slot);
+  const view = new GroupView(config, log, bus, cluster, owns, peerNames);
+  machine.writeBacks.position = () => {
+    const { voters, self } = view.topology;
+    return Math.max(0, voters.indexOf(self)) / Math.max(1, voters.length);
+  };
+  const lastIndexAtStart = storage.journal.lastIndex;
+  const isRecovering = (): boolean =>
+    machine.appliedIndex < Math.min(lastIndexAtStart, storage.journal.lastIndex);
+  machine.writeBacks.isRecovering = isRecovering;
+  const ownRoom = new OwnRoom({ directory, settings: settings.values, machine, log });
+  return { ...parts, ...parts.state, onEvent, served, owns, group: view, isRecovering, ownRoom };
+}
+
+/** What protects the replica from records that crash it or take too long. */
+function withRecovery(parts: ReturnType<typeof withState>) {
+  const { config, log, machine, storage } = parts;
+  const { group, replicaId, directory } = config;
+  const slowEntries = new SlowEntries({
+    group,
+    machine,
+    monotonicMs: () => nodeClock.monotonicMs(),
+    onWarning: (fields, text) => log.warn(fields, text),
+  });
+  const guard = new RecordGuard({
+    note: new ApplyingNote(nodeFiles, directory, replicaId),
+    appliedIndex: machine.appliedIndex,
+    lastIndex: storage.journal.lastIndex,
+    version: config.process.version,
+    memoryBytes: config.memoryBytes,
+    clock: nodeClock,
+    timers: nodeTimers,
+    chance: nodeChance,
+    isTooSlow: (index, position) => slowEntries.onPause(index, position),
+    onHeld: ({ index, position, ends }) =>
+      log.error(
+        { index, position, ends },
+        'the replica waits at this log entry, which has crashed it repeatedly or takes too long',
+      ),
+  });
+  machine.onRecord = (position) => guard.onRecord(position);
+  const leftOut = new LeftOut({
+    files: nodeFiles,
+    directory,
+    group,
+    machine,
+    held: () => guard.held,
+    release: (index) => guard.release(index),
+    onEvent: (level, fields, text) => log[level](fields, text),
+  });
+  return { ...parts, guard, leftOut, standing: new StandingWatch() };
+}
+
+/** The client port, and the key changes that its clients are told. */
+function withPort(
+  parts: ReturnType<typeof withRecovery>,
+  later: () => { node: RaftNode; gate: ReplicaGate; replicated: ReplicatedMachine },
+) {
+  const { config, events, machine, snapshots, settings, measurements, onEvent } = parts;
+  const timers = guardedTimers(nodeTimers, (error) => {
+    // A machine that could not apply an entry throws at every call, until the replica has stopped.
+    if (!later().replicated.hasFailed) events.onFatal(error);
+  });
+  const port = new ReplicaPort({
+    topology: parts.group.topology,
+    settings: settings.values,
+    measurements,
+    clock: nodeClock,
+    timers,
+    isStuck: () => later().node.heldIndex !== undefined,
+  });
+  const keyChanges = new KeyChanges({ machine, timers: nodeTimers });
+  const frontend = new Frontend({
+    port: config.self.clientPort,
+    settings,
+    measurements,
+    process: config.process,
+    messages: events.messages,
+    waiting: port.waiting,
+    blocked: port.blocked,
+    runReads: (reads) => later().gate.runReads(reads),
+    onWatchChange: () => keyChanges.onUse(),
+    onEvent,
+  });
+  // The users have to be known before the port listens.
+  frontend.onMap(config.map);
+  machine.onScriptMessage = (message) => frontend.subscriptions.publish(message);
+  const leases = new SnapshotLeases((snapshot) => snapshots.acquire(snapshot), nodeTimers);
+  return { ...parts, timers, port, keyChanges, frontend, leases };
+}
+
+/** The log, and what applies it. */
+function withRaft(parts: ReturnType<typeof withPort>) {
+  const { config, log, events, bus, measurements, repair, guard, keyChanges, ownRoom } = parts;
+  const { machine, storage, snapshots, usable, awaitedIndex, isRecovering } = parts;
+  const { watch } = parts.frontend;
+  const replicated = new ReplicatedMachine({
+    machine,
+    onAnswered: (source) => keyChanges.tell(source),
+    onReplaced: () => watch.tracking.forgetAll(),
+    onBrokenPromise: ({ command }, reply) =>
+      log.error(
+        { command: command?.name, reply },
+        'a write was acknowledged when it was committed, and refused when it was applied',
+      ),
+    onFatal: (error) => events.onFatal(error),
+    guard,
+    checkSnapshot: (path) => repair.checkSnapshot(path),
+    awaitedIndex,
+    timers: nodeTimers,
+    times: measurements.times,
+    nowMicroseconds: measurements.nowMicroseconds,
+  });
+  const observer = new RaftObserver({ ...parts, replicated, watch });
+  const node = new RaftNode({
+    identity: identityOf(config),
+    membership: config.membership,
+    options: config.raft,
+    ...storage,
+    files: nodeFiles,
+    snapshots,
+    transport: bus,
+    machine: replicated,
+    pool: bufferPool,
+    clock: nodeClock,
+    timers: nodeTimers,
+    chance: nodeChance,
+    events: observer,
+    memoryUse: () => ownRoom.memoryUse,
+    whyNoRoom: () => ownRoom.whyNoSnapshot,
+    postponesSnapshot: (logBytes, snapshotBytes) =>
+      postponesSnapshot({
+        logBytes,
+        databaseBytes: Math.max(snapshotBytes, ownRoom.liveBytes),
+        snapshotMinLogSize: config.raft.snapshotMinLogSize,
+        writeBacks: machine.writeBacks,
+        spareDiskBytes: ownRoom.spareDiskBytes,
+        dataBytes: ownRoom.serverDataBytes,
+        isRecovering: isRecovering(),
+      }),
+  });
+  repair.attach({ node, machine, usable });
+  // The node has read their manifests. They must not be sent to followers.
+  if (awaitedIndex === undefined) for (const each of usable.damaged) snapshots.disown(each);
+  return { ...parts, replicated, observer, node };
+}
+
+/** The way of clients' commands into the log. */
+function withAdmission(parts: ReturnType<typeof withRaft>) {
+  const { log, bus, settings, measurements, machine, snapshots, node, served, ownRoom } = parts;
+  const { port, keyChanges, timers, onEvent } = parts;
+  const { topology } = parts.group;
+  const { watch } = parts.frontend;
+  const versions = new GroupVersion({
+    log: node,
+    applied: () => machine.applyVersion,
+    passesDryRun: (commands) => passesDryRun(machine, commands),
+    self: parts.config.replicaId,
+    knownTo: (member) => {
+      const known = bus.ownerVersionOf(member);
+      // Release 0.1.0 sends 0.
+      return known === 0 ? 1 : known;
+    },
+  });
+  const roomWatch: RoomWatch = new RoomWatch({
+    own: ownRoom,
+    settings: settings.values,
+    node,
+    machine,
+    snapshots,
+    topology,
+    versions,
+    handingOver: () => served.handingOver,
+    onRoom: () => {
+      gate.waiting.onRoom();
+      gate.links.onRoom();
+      gate.waiting.flush();
+    },
+    log,
+  });
+  const gate = new ReplicaGate({
+    node,
+    machine,
+    topology,
+    slots: served,
+    versions,
+    room: roomWatch.room,
+    waiting: port.waiting,
+    blocked: port.blocked,
+    settings: port.settings,
+    measurements,
+    clock: nodeClock,
+    timers,
+    onTrackedRead: (pending, reply) => watch.tracking.onRead(pending, reply),
+    isTracking: () => watch.tracking.isInUse,
+    onWantsNews: () => keyChanges.onUse(),
+    keptNews: () => keyChanges.kept,
+    onEvent,
+  });
+  return { ...parts, versions, roomWatch, gate };
+}
+
+/** Slot moves, two-phase commit and expiry, which append entries of their own. */
+function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
+  const { config, log, machine, node, served, versions, gate, timers, group: view } = parts;
+  const common = {
+    group: config.group,
+    replicaId: config.replicaId,
+    machine,
+    log: node,
+    cluster: view.cluster,
+    connect: parts.events.connect,
+    settings: parts.settings.values,
+    timers,
+    clock: nodeClock,
+    chance: nodeChance,
+  };
+  const slots = new MovingSlots({
+    ...common,
+    served,
+    useVersion: () => versions.useIfKnown(slotMovesVersion),
+    onDecided: () => gate.replies.onSlotsTaken(),
+    onEvent: (level, fields, text) => log[level](fields, text),
+  });
+  const rounds = new Rounds({
+    ...common,
+    node,
+    gate,
+    versions,
+    owns: parts.owns,
+    ownerOf: (slot) => served.ownerOf(slot),
+    room: parts.roomWatch.room,
+    onEvent: parts.onEvent,
+  });
+  const housekeeping = new Housekeeping({
+    machine,
+    log: node,
+    timers,
+    firstSlots: () => view.mappedSlots,
+    beginVersion: () => versions.begin(),
+    onMinute: () => versions.onMinute(),
+    onSlotsTaken: () => gate.replies.onSlotsTaken(),
+    isSessionInUse: ({ server }) => view.isServerThere(server) || gate.links.hasLink(server),
+    isPaused: () => gate.isPaused,
+  });
+  return { ...parts, slots, rounds, housekeeping };
+}
