@@ -36,7 +36,7 @@ const startMs = 1_000_000_000_000;
 const dueMs = startMs + 1_000_000;
 const value = 'a value of twenty b.';
 const rowMsMax = 60_000;
-/** As in src/replica/housekeeping.ts. */
+/** As in src/group/expiry/housekeeping.ts. */
 const pauseMs = 5;
 const longValue = Buffer.alloc(64 * 1024 * 1024, 'v');
 

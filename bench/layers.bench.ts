@@ -53,7 +53,7 @@ const mainLayers: readonly (readonly [string, RegExp])[] = [
   ['Raft: core', /raft\/core\//],
   ['Raft: turn', /\/raft\//],
   ['state machine', /\/sqlite-sm\//],
-  ['replica', /\/src\/replica\//],
+  ['replica', /\/src\/(group|server\/replica)\//],
   ['clients, with their sockets', /\/src\/|\/resp\/|LibuvStreamWrap::OnUvRead/],
 ];
 const eventLoop = 'event loop, reading from sockets';

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { dataCommands } from '../sqlite-sm/index.js';
-import { serverCommands } from '../src/client/commands/index.js';
+import { serverCommands } from '../src/frontend/commands/index.js';
 import { serverOptionTable } from '../src/options/options.js';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -20,27 +20,27 @@ const sourceFolders = [
   'bench',
   'scripts',
 ];
-/** The folders of `src/`. Each may import those before it. */
-const serverLayers = [
-  'disk',
-  'options',
-  'statistics',
-  'users',
-  'cluster',
-  'link',
-  'metadata',
-  'export',
-  'pubsub',
-  'transactions',
-  'client',
-  'proxy',
-  'replica',
-  'monitoring',
-  'server',
-  'admin',
-  'cli',
-  'testing',
+/** The folders of `src/`. Each may import only those of earlier levels. */
+const serverLevels = [
+  ['disk', 'options'],
+  ['statistics', 'users'],
+  ['cluster', 'link'],
+  ['export', 'metadata', 'pubsub', 'transactions'],
+  ['frontend', 'group'],
+  ['monitoring'],
+  ['server'],
+  ['admin'],
+  ['cli'],
+  ['testing'],
 ];
+const serverLayers = serverLevels.flat();
+const foldersBelow = (name: string): string[] =>
+  serverLevels
+    .slice(
+      0,
+      serverLevels.findIndex((level) => level.includes(name)),
+    )
+    .flat();
 /** Entered through their `index.ts`. */
 const guardedFolders = [
   'lua',
@@ -116,10 +116,10 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
       /^node:(assert|buffer|crypto|module|zlib)/,
     ],
   },
-  ...serverLayers.map((name, at) => ({
+  ...serverLayers.map((name) => ({
     folder: `src/${name}`,
     may: [
-      ...serverLayers.slice(0, at).map((lower) => new RegExp(`^src/${lower}/`)),
+      ...foldersBelow(name).map((lower) => new RegExp(`^src/${lower}/`)),
       /^(resp|raft|sqlite-sm)\/index\.ts$/,
       // The thread of the databases loads only what it needs.
       ...(name === 'disk' ? [/^(raft\/effects|sqlite-sm\/disk)\/index\.ts$/] : []),

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { dataCommands } from '../sqlite-sm/index.js';
-import { serverCommands } from '../src/client/commands/index.js';
+import { serverCommands } from '../src/frontend/commands/index.js';
 import { idleFamilies } from '../src/monitoring/metrics/families/idle.js';
 import { metricFamilies, metricSections } from '../src/monitoring/metrics/index.js';
 import { defaultText, sizeText, topicOf } from '../src/options/option-text.js';

@@ -1,5 +1,5 @@
 // In which entry each slot has last changed, for reads over several groups that hold nothing
-// (src/proxy/crossing/moment-reads.ts).
+// (src/frontend/base-port/cross-group/moment-reads.ts).
 //
 // This is no state. A replica begins to note it when it is first asked, and may name a later entry
 // than the true one: that costs a read another try.

@@ -1,5 +1,5 @@
 // Commands over several groups that were under way at the moment that is restored
-// (../replica/rounds/README.md).
+// (../group/two-phase-commit/README.md).
 //
 //   lender     hold ─▶         ─▶ release
 //   crossing           decide

@@ -10,7 +10,7 @@ import {
   openSnapshotsToRead,
 } from '../../raft/index.js';
 import { DirectoryError, lockDirectory, lockForReading } from '../disk/index.js';
-import { readLeftOut } from '../replica/index.js';
+import { readLeftOut } from '../group/index.js';
 import {
   groupDirectory,
   type HostedReplica,

@@ -1,6 +1,6 @@
 // A cut: one snapshot of each group, all taken while no command over several groups takes effect.
 // Who wants one makes up its name, and gives it to a replica of each group
-// (../replica/rounds/cuts.ts).
+// (../group/two-phase-commit/cuts.ts).
 
 import { type SlotRange, slotsIn } from '../../sqlite-sm/index.js';
 

@@ -6,7 +6,8 @@ import type { Timers } from '../../raft/index.js';
 import type { Reply } from '../../resp/index.js';
 import { writeKind } from '../../sqlite-sm/index.js';
 import { uncertainReply } from './error-replies.js';
-import { GroupLink, type GroupLinkOptions, linkTickMs } from './group-link.js';
+import { GroupLink, type GroupLinkOptions } from './group-link.js';
+import { linkTickMs } from './leader-connection.js';
 import { frameKind } from './messages.js';
 import {
   type Caller,

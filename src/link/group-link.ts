@@ -1,8 +1,4 @@
-// A proxy's link to the leader of one group.
-//
-//   idle ──wake──▶ seeking ──▶ connecting ──▶ opening ──opened──▶ open
-//                     ▲ ▲──────────┴─────────────┴────────────────┘  lost, or another replica leads
-//                     └ every tick, the next replica
+// The sender's end of a link to a group. Its frames arrive at `src/group/sessions/proxy-link.ts`.
 //
 // Each command has a number and is kept until it is answered. When a link is lost, the proxy does
 // not know which commands the group has taken. The next link begins with the group's exact answer:
@@ -22,10 +18,8 @@
 // long, the client is told that a read, or a command that was never sent, had no effect, and that
 // the outcome of a write is unknown.
 
-import { Silence, type Timers } from '../../raft/index.js';
 import {
   type ErrorReply,
-  MalformedReplyError,
   okReply,
   packedReply,
   type Reply,
@@ -42,7 +36,7 @@ import {
   readKind,
   roundsApplyVersion,
 } from '../../sqlite-sm/index.js';
-import { memoryShares, type ServerOptions } from '../options/index.js';
+import { memoryShares } from '../options/index.js';
 import {
   clusterDownReply,
   heldReply,
@@ -52,21 +46,23 @@ import {
   uncertainReply,
   unknownElsewhereReply,
 } from './error-replies.js';
-import { FrameError, FrameReader } from './frame-reader.js';
-import { type Frame, frameHeadBytes, numberedFrames } from './frames.js';
-import type { LinkConnection } from './in-process.js';
+import { FrameError } from './frame-reader.js';
+import { type Frame, frameHeadBytes } from './frames.js';
 import type { KeyNews } from './key-news.js';
-import type { Connect, LeaderView, Peer } from './leader-view.js';
+import {
+  LeaderConnection,
+  type LeaderConnectionOptions,
+  type Loss,
+  linkTickMs,
+} from './leader-connection.js';
+import type { Peer } from './leader-view.js';
 import {
   confirmFrame,
   crossingDetail,
   frameKind,
   leaveFrame,
-  linkVersion,
-  openFrame,
   pingFrame,
   readKnownVersion,
-  readLeaderId,
   readNews,
   readOpened,
   readOwners,
@@ -86,17 +82,7 @@ import {
 import { unknownReply, versionOf } from './records.js';
 import { type SentCommand, SentCommands } from './sent-commands.js';
 
-export interface GroupLinkOptions {
-  readonly group: number;
-  readonly view: LeaderView;
-  readonly connect: Connect;
-  /** Identify this start of the server, and the server. 16 bytes each. */
-  readonly incarnation: Buffer;
-  readonly server: Buffer;
-  /** Rises with every link of this proxy. */
-  readonly nextLinkNumber: () => number;
-  readonly timers: Pick<Timers, 'atTurnEnd'>;
-  readonly monotonicMs: () => number;
+export interface GroupLinkOptions extends LeaderConnectionOptions {
   /** Whether CLIENT PAUSE is in effect at this proxy. */
   readonly isPaused: () => boolean;
   /** Whether clients of this proxy want to know when keys change. */
@@ -110,8 +96,6 @@ export interface GroupLinkOptions {
   readonly crossingClientOf?: (number: number) => Caller | undefined;
   /** Keys may have changed without any news. */
   readonly onNewsLost: () => void;
-  /** How long commands wait for a leader. */
-  readonly settings: Readonly<Pick<ServerOptions, 'electionHoldMs' | 'slowlogLogSlowerThan'>>;
   /** Answers a command. The caller flushes later (`onTurn`). */
   readonly settle: (pending: PendingCommand, reply: Reply) => void;
   /** Several commands were answered, or the link accepts commands again. */
@@ -126,7 +110,6 @@ export interface GroupLinkOptions {
   readonly onCall: (number: number) => void;
   /** Whether the command has to stay behind one that was redirected. */
   readonly isBehindRedirected: (command: SentCommand) => boolean;
-  readonly onEvent: (level: 'info' | 'warn', text: string, fields: object) => void;
 }
 
 /** Commands that are sent and not answered. Beyond this, clients wait. */
@@ -135,34 +118,10 @@ const unansweredMax = 16 * 1024;
 export const unansweredBytesMax = 16 * 1024 * 1024;
 /** Less where memory is short. */
 const windowBytes = (): number => Math.min(unansweredBytesMax, memoryShares.commandBytes);
-/** After this time the proxy gives up a replica and tries another one, which may lead. */
-const attemptMs = 500;
-/** A leader that owes an answer and is silent for this long is sent a ping, and then given up. */
-const pingAfterMs = 300;
-const silenceMsMax = 1500;
-/** How often links look for a leader, and for commands that have waited too long. */
-export const linkTickMs = 50;
 /** A command that so many leaders had when they ended is not sent again. */
 const lostLeadersMax = 2;
 /** Nor is a command that was under way on so many lost links whose leader has gone on. */
 const lostLinksMax = 8;
-
-type State =
-  | { readonly kind: 'idle' | 'seeking' | 'stopped' }
-  | { readonly kind: 'connecting'; readonly to: Peer; readonly sinceMs: number }
-  | {
-      readonly kind: 'opening' | 'open';
-      readonly to: Peer;
-      readonly connection: LinkConnection;
-      /** The term in which the link was opened, as far as a leader was known. */
-      readonly term: number;
-    };
-
-/**
- * The leader has ended, or the link is lost over what it has sent; it was silent for too long; or
- * it is well, and does not lead any more.
- */
-type Loss = 'end' | 'silence' | 'farewell';
 
 /** How the last open link was lost. */
 interface LostLink {
@@ -177,23 +136,14 @@ const noLoss: LostLink = { how: 'farewell', from: '', termEnd: undefined, lastNu
 
 export class GroupLink {
   readonly #options: GroupLinkOptions;
+  readonly #leader: LeaderConnection;
   readonly #sent = new SentCommands();
-  #state: State = { kind: 'idle' };
   #session = 0;
-  #attempts = 0;
-  /** The last replica named another one, which is being tried. */
-  #isSentOn = false;
   #lost: LostLink | undefined;
   /** See `readTermEnd`. */
   #termEnd: number | undefined;
-  /** When the last open link was lost, on the monotonic clock. */
-  #lostAtMs = 0;
-  #wantedAtMs = 0;
-  readonly #silence: Silence;
   #toldConfirmed = 0;
   #isFlushScheduled = false;
-  /** The version of the group, if it differed the last time; it is logged once. */
-  #otherVersion: number | undefined;
   /** The version of the newest commands that the leader knows. */
   #knownVersion = 1;
   #isFull = false;
@@ -213,17 +163,31 @@ export class GroupLink {
 
   constructor(options: GroupLinkOptions) {
     this.#options = options;
-    this.#silence = new Silence(linkTickMs, options.monotonicMs());
+    this.#leader = new LeaderConnection(options, {
+      isWanted: () => this.#sent.count > 0 || this.#waits.size > 0 || options.wantsNews(),
+      expectsInput: () => this.#sent.count > 0 || this.#isTold,
+      silenceCount: () =>
+        this.#sent.list().reduce((most, each) => Math.max(most, each.silences), 0),
+      ping: () => this.ping(),
+      onFrame: (frame) => this.#onFrame(frame),
+      onReply: (number, reply) => this.#onPassedReply(number, reply),
+      afterInput: () => {
+        options.onAnswers();
+        this.#noticeRoom();
+      },
+      onLost: (leader, how, reason) => this.#onLost(leader, how, reason),
+      onLeaderless: (milliseconds) => this.#giveUpLate(milliseconds),
+    });
   }
 
   /** The link accepts commands. If not, `wake` makes it look for the leader. */
   get isOpen(): boolean {
-    return this.#state.kind === 'open';
+    return this.#leader.state.kind === 'open';
   }
 
   /** It neither looks for a leader nor waits for an answer. */
   get isQuiet(): boolean {
-    return this.#state.kind === 'idle' || (this.isOpen && this.#sent.count === 0);
+    return this.#leader.state.kind === 'idle' || (this.isOpen && this.#sent.count === 0);
   }
 
   get #isTold(): boolean {
@@ -269,10 +233,21 @@ export class GroupLink {
 
   /** A command waits for the link to open. */
   wake(): void {
-    this.#wantedAtMs = this.#options.monotonicMs();
-    if (this.#state.kind !== 'idle') return;
-    this.#lostAtMs = this.#wantedAtMs;
-    this.#seekAgain();
+    this.#leader.wake();
+  }
+
+  /** Called regularly. */
+  tick(periodMs = linkTickMs): void {
+    this.#leader.tick(periodMs);
+  }
+
+  /** The known leaders have changed. */
+  onViewChange(): void {
+    this.#leader.onViewChange();
+  }
+
+  stop(): void {
+    this.#leader.stop();
   }
 
   /** The session of a command's client; undefined when the command was long ago. */
@@ -282,7 +257,7 @@ export class GroupLink {
 
   /** Asks for a sign of life, and tells the group what the proxy wants. */
   ping(): void {
-    const state = this.#state;
+    const { state } = this.#leader;
     if (!('connection' in state)) return;
     const { isPaused, settings, ...options } = this.#options;
     const slowFrom = settings.slowlogLogSlowerThan;
@@ -297,12 +272,6 @@ export class GroupLink {
     };
     if (state.kind === 'open') this.#wasTold = false;
     state.connection.write([pingFrame(body)], ignore);
-  }
-
-  stop(): void {
-    const state = this.#state;
-    this.#state = { kind: 'stopped' };
-    if ('connection' in state) state.connection.destroy();
   }
 
   // ---------------------------------------------------------------------------- commands
@@ -371,7 +340,7 @@ export class GroupLink {
   }
 
   #flush(confirmed: number): void {
-    const state = this.#state;
+    const { state } = this.#leader;
     // Commands that were not sent follow the next `open`.
     if (state.kind !== 'open') return;
     const frames = [...this.#first, ...this.#sent.takeNew()];
@@ -384,180 +353,29 @@ export class GroupLink {
     state.connection.write(frames, ignore);
   }
 
-  // ---------------------------------------------------------------------------- finding the leader
-
-  /** Called regularly for all commands that wait. */
-  tick(periodMs = linkTickMs): void {
-    const state = this.#state;
-    const now = this.#options.monotonicMs();
-    const blockedMs = this.#silence.check(now, periodMs);
-    this.#lostAtMs += blockedMs;
-    switch (state.kind) {
-      case 'idle':
-      case 'stopped':
-        return;
-      case 'seeking':
-        if (this.#isUnwanted(now)) {
-          this.#state = { kind: 'idle' };
-          return;
-        }
-        this.#isSentOn = false;
-        this.#seek();
-        break;
-      case 'connecting':
-        if (now - state.sinceMs - blockedMs > attemptMs) this.#seekAgain();
-        break;
-      case 'opening':
-      case 'open':
-        // A leader that owes nothing may be silent, unless its news is waited for.
-        if (state.kind === 'open' && this.#sent.count === 0 && !this.#isTold)
-          this.#silence.end(now);
-        if (this.#isSilentForTooLong(state.to, now)) {
-          this.#lose(state.connection, 'it says nothing', 'silence');
-        } else if (this.#silence.ms(now) > pingAfterMs) this.ping();
-    }
-    if (!this.isOpen) this.#giveUpLate(now - this.#lostAtMs);
-  }
-
-  #isSilentForTooLong({ serverNumber }: Peer, now: number): boolean {
-    if (!this.#silence.isLongerThan(silenceMsMax, now)) return false;
-    if (this.#options.view.isBusy(serverNumber, now)) return false;
-    // A long read runs again on each new link, so each link has to wait longer for it.
-    const silences = this.#sent.list().reduce((most, each) => Math.max(most, each.silences), 0);
-    return this.#silence.isLongerThan((1 + silences) * silenceMsMax, now);
-  }
-
-  /** The commands that needed the link have been answered or given up. */
-  #isUnwanted(now: number): boolean {
-    const { electionHoldMs } = this.#options.settings;
-    const isWaitedFor = this.#sent.count > 0 || this.#waits.size > 0;
-    return !isWaitedFor && !this.#options.wantsNews() && now - this.#wantedAtMs > electionHoldMs;
-  }
-
-  /** The known leaders have changed. */
-  onViewChange(): void {
-    const { view, group } = this.#options;
-    const state = this.#state;
-    const leader = view.leaderOf(group);
-    if (state.kind === 'seeking' && leader !== undefined) return this.#seek();
-    if (!('connection' in state) || leader === undefined) return;
-    if (leader.replicaId === state.to.replicaId || view.termOf(group) <= state.term) return;
-    // A leader that is well says so itself, at about the same time.
-    const isSilent = this.#silence.ms(this.#options.monotonicMs()) > pingAfterMs;
-    this.#lose(state.connection, 'another one leads', isSilent ? 'silence' : 'farewell');
-    this.#seekSoon();
-  }
-
-  #seekAgain(): void {
-    this.#state = { kind: 'seeking' };
-    this.#seek();
-  }
-
-  #seek(): void {
-    const { connect, monotonicMs } = this.#options;
-    const to = this.#nextToTry();
-    if (to === undefined) return;
-    const state: State = { kind: 'connecting', to, sinceMs: monotonicMs() };
-    this.#state = state;
-    connect(to, (error, connection) => {
-      // Connecting took too long, and another replica was tried.
-      if (this.#state !== state) return connection?.destroy();
-      if (error !== undefined) this.#state = { kind: 'seeking' };
-      else this.#open(to, connection!);
-    });
-  }
-
-  /**
-   * Returns the known leader and, every other time, the other replicas in turn, because that
-   * knowledge may be old.
-   */
-  #nextToTry(): Peer | undefined {
-    const { view, group } = this.#options;
-    const replicas = view.group(group)?.replicas ?? [];
-    const leader = view.leaderOf(group);
-    this.#attempts += 1;
-    if (leader === undefined) return replicas[this.#attempts % replicas.length];
-    if (this.#attempts % 2 === 1) return leader;
-    return replicas[(this.#attempts / 2) % replicas.length];
-  }
-
-  #open(to: Peer, connection: LinkConnection): void {
-    const { view, group, monotonicMs, nextLinkNumber, incarnation, server } = this.#options;
-    this.#state = { kind: 'opening', to, connection, term: view.termOf(group) };
-    this.#silence.end(monotonicMs());
-    const reader = new FrameReader(numberedFrames);
-    connection.onClose((reason) => this.#lose(connection, reason));
-    connection.onData((chunk) => {
-      if (!this.#isOf(connection)) return;
-      this.#silence.end(monotonicMs());
-      try {
-        reader.feed(chunk, (frame) => {
-          // An earlier frame may have ended the link.
-          if (this.#isOf(connection)) this.#onFrame(frame, connection);
-        });
-      } catch (error) {
-        if (!(error instanceof FrameError || error instanceof MalformedReplyError)) throw error;
-        this.#lose(connection, error.message);
-      }
-      this.#options.onAnswers();
-      this.#noticeRoom();
-    });
-    connection.onReply?.((number, reply) => {
-      if (!this.#isOf(connection)) return;
-      this.#silence.end(monotonicMs());
-      this.#onPassedReply(number, reply);
-      this.#options.onAnswers();
-      this.#noticeRoom();
-    });
-    connection.write([openFrame(nextLinkNumber(), incarnation, server)], ignore);
-  }
-
-  /** Whether this is the present link. Frames of older links are ignored. */
-  #isOf(connection: LinkConnection): boolean {
-    return 'connection' in this.#state && this.#state.connection === connection;
-  }
-
-  #lose(connection: LinkConnection, reason: string, how: Loss = 'end'): void {
-    if (!this.#isOf(connection)) return;
-    const { monotonicMs, onEvent, group } = this.#options;
-    const state = this.#state;
-    const wasOpen = state.kind === 'open';
+  #onLost(leader: Peer | undefined, how: Loss, reason: string): void {
+    const { onEvent, group } = this.#options;
+    const wasOpen = leader !== undefined;
     if (wasOpen) {
-      this.#lostAtMs = monotonicMs();
-      const [from, termEnd] = [state.to.replicaId, this.#termEnd];
+      const [from, termEnd] = [leader.replicaId, this.#termEnd];
       this.#lost = { how, from, termEnd, lastNumber: this.lastNumber };
       onEvent('info', 'lost the leader of a group', { group, reason, waiting: this.#sent.count });
     }
-    this.#state = { kind: 'seeking' };
-    connection.destroy();
     for (const news of this.#newsOfReply.splice(0)) this.#options.onNews(news, undefined, false);
     if (this.#isTold) this.#wasTold = true;
-    // Commands may have been applied before the leader could say that it tells.
+    // Commands may have been applied before the leader confirmed that it reports changes.
     if (this.#isTold || (wasOpen && this.#options.wantsNews())) this.#options.onNewsLost();
     this.toldSinceMs = Number.POSITIVE_INFINITY;
-    if (wasOpen) this.#seekSoon();
-  }
-
-  /** Not from within the function that closed the link. */
-  #seekSoon(): void {
-    this.#attempts = 0;
-    this.#options.timers.atTurnEnd(() => {
-      if (this.#state.kind === 'seeking') this.#seek();
-    });
   }
 
   // ---------------------------------------------------------------------------- answers
 
-  #onFrame(frame: Frame, connection: LinkConnection): void {
+  #onFrame(frame: Frame): void {
     switch (frame.kind) {
       case frameKind.reply:
         return this.#onReply(frame);
       case frameKind.opened:
         return this.#onOpened(frame);
-      case frameKind.notLeader:
-        return this.#onNotLeader(frame, connection);
-      case frameKind.otherVersion:
-        return this.#onOtherVersion(frame.number, connection);
       case frameKind.notOwner:
         return this.#onNotOwner(frame.number, readOwners(frame));
       case frameKind.call:
@@ -632,38 +450,8 @@ export class GroupLink {
     if (command !== undefined) this.#options.onNotOwner(this, command, owners);
   }
 
-  /**
-   * During an upgrade commands go on waiting, because a server of the other version may become the
-   * leader.
-   */
-  #onOtherVersion(version: number, connection: LinkConnection): void {
-    const { group, onEvent } = this.#options;
-    if (version !== this.#otherVersion) {
-      const text =
-        'cannot send to a group whose leader speaks another version of the links: ' +
-        'upgrade all servers';
-      onEvent('warn', text, { group, version, ownVersion: linkVersion });
-    }
-    this.#otherVersion = version;
-    this.#lose(connection, 'it speaks another version');
-  }
-
-  #onNotLeader(frame: Frame, connection: LinkConnection): void {
-    const { view, group } = this.#options;
-    const leaderId = readLeaderId(frame);
-    const state = this.#state;
-    const { to } = state as Extract<State, { to: Peer }>;
-    if (leaderId !== undefined) view.hear({ group, term: frame.number, leaderId });
-    // The change of the view may have ended this link already.
-    if (state !== this.#state) return;
-    this.#lose(connection, 'it does not lead', 'farewell');
-    // Two replicas that name each other are not asked in turn without a pause.
-    this.#isSentOn = !this.#isSentOn && leaderId !== undefined && leaderId !== to.replicaId;
-    if (this.#isSentOn) this.#seekSoon();
-  }
-
   #onOpened(frame: Frame): void {
-    const state = this.#state;
+    const { state } = this.#leader;
     if (state.kind !== 'opening') throw new FrameError('a link is opened twice');
     const { session, replies } = readOpened(frame);
     const lastTaken = frame.number;
@@ -687,8 +475,7 @@ export class GroupLink {
     const waits = [...this.#waits].map(([number, record]) => waitFrame(number, record));
     this.#first = [...waits, ...this.#sent.takeAll()];
     this.#toldConfirmed = 0;
-    this.#state = { ...state, kind: 'open' };
-    this.#otherVersion = undefined;
+    this.#leader.markOpen(state);
     this.ping();
     this.#scheduleFlush();
     onEvent('info', 'linked to the leader of a group', { group, to: state.to.serverNumber, again });

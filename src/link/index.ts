@@ -35,7 +35,7 @@ export {
   writeFrameHead,
 } from './frames.js';
 export { GroupCommands, otherIdOf } from './group-commands.js';
-export { GroupLink, type GroupLinkOptions, linkTickMs, unansweredBytesMax } from './group-link.js';
+export { GroupLink, type GroupLinkOptions, unansweredBytesMax } from './group-link.js';
 export {
   type Activity,
   type GroupStatistics,
@@ -47,6 +47,7 @@ export {
 export { connectInProcess, type LinkConnection } from './in-process.js';
 export { type Author, type KeyNews, newsOf, newsOfMiss } from './key-news.js';
 export type { KeyWait, KeyWaiter } from './key-wait.js';
+export { linkTickMs } from './leader-connection.js';
 export type { Connect } from './leader-view.js';
 export { LinkOutput } from './link-output.js';
 export {

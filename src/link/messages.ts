@@ -22,9 +22,9 @@
 //   ping       number and body: what the proxy wants (`PingBody`)
 //   wait       number: of the wait; body: the record of a command that waits for its keys
 //   leave      number: of a wait that is over
-//   moment     as `read`, for a transaction of reads (../proxy/crossing/moment-reads.ts)
+//   moment     as `read`, for a transaction of reads (../frontend/base-port/cross-group/moment-reads.ts)
 //   crossing   as `command`, to the crossing group; body: ../transactions/requests.ts
-//   round      as `read`, from the leader of another group; body: ../replica/rounds/messages.ts
+//   round      as `read`, from the leader of another group; body: ../group/two-phase-commit/messages.ts
 //
 //   group ─▶ proxy
 //   opened        number: of the last command taken; body: session u64, kept replies

@@ -2,7 +2,7 @@
 //
 // The map says who owns a slot, as the groups themselves report it, because clients are sent there.
 // The plan says who is to own it. The leader of the owner is told its part of the plan and does the
-// rest (src/replica/slot-mover.ts).
+// rest (src/group/slots/slot-mover.ts).
 
 import { type SlotRange, slotCount } from '../../sqlite-sm/index.js';
 import type { GroupRecord } from '../cluster/index.js';

@@ -6,8 +6,8 @@
 import type { IncomingMessage } from 'node:http';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { nodeClock, nodeTimers } from '../../raft/index.js';
-import type { ProcessFacts, ServerContext } from '../client/index.js';
 import { type Standing, StandingWatch } from '../cluster/index.js';
+import type { ProcessFacts, ServerContext } from '../frontend/index.js';
 import { exposedHost, parseBind, type ServerOptions } from '../options/index.js';
 import { Collector } from './collector.js';
 import { expositionOf, expositionType } from './exposition.js';

@@ -1,6 +1,6 @@
 // The vitals of this server, from the same readings as `/metrics`.
 
-import type { ServerContext } from '../client/index.js';
+import type { ServerContext } from '../frontend/index.js';
 import { hottestOf } from '../statistics/index.js';
 import type { Collected } from './collector.js';
 import type { Readiness } from './readiness.js';

@@ -2,7 +2,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import { TLSSocket } from 'node:tls';
-import { certificateTrouble, type ServerContext } from '../client/index.js';
+import { certificateTrouble, type ServerContext } from '../frontend/index.js';
 import { addressText } from '../options/index.js';
 import { userLimits } from '../users/index.js';
 import { type AccessRules, isLocalAddress, type Sender } from './http-access.js';

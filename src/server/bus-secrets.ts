@@ -8,8 +8,8 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { nodeTimers } from '../../raft/index.js';
 import { linesOf, readFileIfExists } from '../disk/index.js';
+import type { Logger } from '../group/index.js';
 import type { ServerOptions } from '../options/index.js';
-import type { Logger } from '../replica/index.js';
 
 const lookMs = 2_000;
 

@@ -2,7 +2,7 @@
 // address. Replicas come and go, and new ones may have other ports. While none has this one,
 // another replica of the server answers there as well, and so clients learn where the slots are.
 
-import type { Logger } from '../replica/index.js';
+import type { Logger } from '../group/index.js';
 import type { Replica } from './replica/replica.js';
 
 type Listening = Pick<Replica, 'listenAlso'>;

@@ -7,9 +7,9 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Timers } from '../../raft/index.js';
-import { type ClusterAccess, commandRights } from '../client/index.js';
 import type { ClusterMap } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
+import { type ClusterAccess, commandRights } from '../frontend/index.js';
 import { replacingUsers, type UsersStep } from '../metadata/index.js';
 import type { ServerOptions } from '../options/index.js';
 import {

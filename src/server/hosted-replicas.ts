@@ -19,7 +19,6 @@ import {
   nodeFiles,
   type Watchdog,
 } from '../../raft/index.js';
-import type { ClusterAccess } from '../client/index.js';
 import {
   type ClusterMap,
   type ClusterTroubles,
@@ -30,6 +29,8 @@ import {
   type PlacedReplica,
   type Standing,
 } from '../cluster/index.js';
+import type { ClusterAccess } from '../frontend/index.js';
+import type { Logger } from '../group/index.js';
 import type { Connect } from '../link/index.js';
 import type {
   Answer,
@@ -43,7 +44,6 @@ import type {
 import type { MeasuredPort } from '../monitoring/index.js';
 import type { ServerOptions, SettingsChange } from '../options/index.js';
 import type { MessageExchange } from '../pubsub/index.js';
-import type { Logger } from '../replica/index.js';
 import { FirstPort } from './first-port.js';
 import {
   type HostedReplica,

@@ -8,7 +8,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import { nodeClock } from '../../raft/index.js';
 import type { MemoryBudget } from '../../sqlite-sm/index.js';
-import type { ProcessFacts } from '../client/index.js';
+import type { ProcessFacts } from '../frontend/index.js';
 import { cgroupMemoryBytes } from './cgroup-memory.js';
 
 /** The sources of memory figures. Each may throw. */

@@ -2,11 +2,10 @@
 // that fit its options.
 
 import { nodeClock } from '../../raft/index.js';
-import { ServerCertificates } from '../client/index.js';
 import { DirectoryError } from '../disk/index.js';
-import type { ServerOptions } from '../options/index.js';
-import { exposedHost, parseBind, tlsObstacleOf } from '../options/index.js';
-import type { Logger } from '../replica/index.js';
+import { ServerCertificates } from '../frontend/index.js';
+import type { Logger } from '../group/index.js';
+import { exposedHost, parseBind, type ServerOptions, tlsObstacleOf } from '../options/index.js';
 
 /**
  * Like the protected mode of Redis: a server that other machines can reach needs a password and a

@@ -2,8 +2,8 @@
 
 import { getHeapStatistics } from 'node:v8';
 import { type RaftOptions, resolveRaftOptions } from '../../raft/index.js';
-import type { ProcessFacts } from '../client/index.js';
 import type { ClusterMap } from '../cluster/index.js';
+import type { ProcessFacts } from '../frontend/index.js';
 import type { ServerOptions } from '../options/index.js';
 import {
   type HostedReplica,

@@ -3,9 +3,8 @@
 import { nodeClock, nodeDescriptors, nodeTimers } from '../../raft/index.js';
 import { trimAllocator } from '../../sqlite-sm/index.js';
 import { collectGarbage } from '../disk/index.js';
+import { type Logger, memoryBudget } from '../group/index.js';
 import { memoryShares, memorySharesOf, type ServerOptions } from '../options/index.js';
-import type { Logger } from '../replica/index.js';
-import { memoryBudget } from '../replica/index.js';
 import { MemoryRelease } from './memory-release.js';
 import { availableMemoryBytes, memoryBytes, ownMemory } from './process-facts.js';
 

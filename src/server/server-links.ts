@@ -2,11 +2,11 @@
 
 import { dialOwner, type Network, nodeChance, nodeClock, nodeTimers } from '../../raft/index.js';
 import type { ClusterView, ServerRecord } from '../cluster/index.js';
+import type { Logger } from '../group/index.js';
 import { type Connect, connectInProcess } from '../link/index.js';
 import { dialMetadata, messagesTopic, metadataMember } from '../metadata/index.js';
 import type { ServerOptions } from '../options/index.js';
 import { MessageHub } from '../pubsub/index.js';
-import type { Logger } from '../replica/index.js';
 import type { HostedReplicas } from './hosted-replicas.js';
 
 /** How the proxy connects to the leader of a group: within the process, or over the bus. */

@@ -15,7 +15,6 @@ import {
   nodeFiles,
   nodeTimers,
 } from '../../raft/index.js';
-import type { ClusterAccess, ProcessFacts, ServerCertificates } from '../client/index.js';
 import {
   announcedMembers,
   type ClusterMap,
@@ -26,6 +25,13 @@ import {
   type ServerRecord,
 } from '../cluster/index.js';
 import { lockDirectory } from '../disk/index.js';
+import {
+  type ClusterAccess,
+  ClusterProxy,
+  type ProcessFacts,
+  type ServerCertificates,
+} from '../frontend/index.js';
+import { memoryBudget } from '../group/index.js';
 import type { Connect } from '../link/index.js';
 import {
   type Answer,
@@ -37,9 +43,7 @@ import {
 } from '../metadata/index.js';
 import { infoText, Monitor, measuredPort } from '../monitoring/index.js';
 import { parseBind, type ServerOptions, type SettingsChange } from '../options/index.js';
-import { ClusterProxy } from '../proxy/index.js';
 import type { MessageHub } from '../pubsub/index.js';
-import { memoryBudget } from '../replica/index.js';
 import { defaultUser } from '../users/index.js';
 import { warnOfAddresses } from './address-warnings.js';
 import { ServerBackups } from './backups/index.js';

@@ -8,9 +8,9 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { type CheckedCommand, findCommand, refusalOf } from '../../sqlite-sm/index.js';
-import { checkedRow, sentenceOf } from '../../src/client/access.js';
-import { commandRights } from '../../src/client/command-rights.js';
-import { findServerCommand } from '../../src/client/commands/index.js';
+import { checkedRow, sentenceOf } from '../../src/frontend/access.js';
+import { commandRights } from '../../src/frontend/command-rights.js';
+import { findServerCommand } from '../../src/frontend/commands/index.js';
 import { isForeignCommand } from '../../src/users/foreign-commands.js';
 import {
   changeUser,

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Reply } from '../../resp/index.js';
 import { evictArgs, slotCount, slotMoveArgs } from '../../sqlite-sm/index.js';
-import { never, packMessage } from '../../src/replica/rounds/messages.js';
+import { never, packMessage } from '../../src/group/two-phase-commit/messages.js';
 import type { SimServer } from '../simulation/sim-server.js';
 import { playingWith, type SeveralGroups } from './several-groups.js';
 

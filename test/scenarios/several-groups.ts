@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { applyVersionMax } from '../../sqlite-sm/index.js';
-import type { RoundMessage } from '../../src/replica/rounds/messages.js';
+import type { RoundMessage } from '../../src/group/two-phase-commit/messages.js';
 import { checkLinearizability, explain } from '../checkers/linearizability.js';
 import { Loans } from '../checkers/loans.js';
 import { redisModel } from '../checkers/redis-model.js';

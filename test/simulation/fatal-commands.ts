@@ -3,7 +3,7 @@
 // Only in runs that ask for them, which draw by numbers of their own: the others stay what they were.
 
 import type { DataCommand } from '../../sqlite-sm/index.js';
-import type { FatalRecord } from '../../src/replica/applying-note.js';
+import type { FatalRecord } from '../../src/group/recovery/applying-note.js';
 import { seededRandom } from '../faults/seeded-random.js';
 import type { SimWorld } from '../faults/sim-world.js';
 import { writeCommand } from '../sqlite-sm/write-command.js';

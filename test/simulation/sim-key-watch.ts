@@ -1,8 +1,8 @@
 // CLIENT TRACKING at a simulated port.
 
 import type { Timers } from '../../raft/index.js';
-import { KeyWatch } from '../../src/client/subscriptions/key-watch.js';
-import { Subscriptions } from '../../src/client/subscriptions/subscriptions.js';
+import { KeyWatch } from '../../src/frontend/subscriptions/key-watch.js';
+import { Subscriptions } from '../../src/frontend/subscriptions/subscriptions.js';
 import { noOtherPorts } from '../../src/pubsub/message-exchange.js';
 import { defaultOptions } from '../src/options/default-options.js';
 

@@ -25,7 +25,7 @@ import type {
   StateSample,
 } from '../../sqlite-sm/index.js';
 import type { GroupMember } from '../../src/cluster/cluster-map.js';
-import type { RoundMessage } from '../../src/replica/rounds/messages.js';
+import type { RoundMessage } from '../../src/group/two-phase-commit/messages.js';
 import { FaultyFiles, PowerLost } from '../faults/faulty-files.js';
 import type { SimNetwork } from '../faults/sim-network.js';
 import { SimClock, type SimWorld } from '../faults/sim-world.js';

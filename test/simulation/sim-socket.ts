@@ -4,7 +4,7 @@
 // off takes the bytes on their way along; the other end hears of a death, and of a cut nothing.
 
 import { EventEmitter } from 'node:events';
-import { type InPlaceReader, readBuffer } from '../../src/client/connection/read-buffer.js';
+import { type InPlaceReader, readBuffer } from '../../src/frontend/connection/read-buffer.js';
 import type { SimWorld } from '../faults/sim-world.js';
 
 export interface ClientEnd {

@@ -32,7 +32,7 @@ import {
   type SqliteStateMachine,
   writeKind,
 } from '../../sqlite-sm/index.js';
-import { openReplicaState } from '../../src/replica/replica-state.js';
+import { openReplicaState } from '../../src/group/recovery/replica-state.js';
 import { readWhole, show } from '../sqlite-sm/machine-fixture.js';
 
 const KiB = 1024;
@@ -335,7 +335,7 @@ function loggerInto(warnings: string[]): Logger {
   return { info() {}, warn: keep, error: keep } as unknown as Logger;
 }
 
-/** What `src/replica/replicated-machine.ts` is to clients: the proposer hears the index. */
+/** What `src/group/replicated-machine.ts` is to clients: the proposer hears the index. */
 function replicated(machine: SqliteStateMachine, fail: (error: Error) => void): StateMachine {
   return {
     get appliedIndex() {

@@ -1,6 +1,6 @@
 // The rows of INFO persistence about scheduled backups. They are the same at all ports of a server.
 
-import type { BackupFacts, ServerContext } from '../../client/index.js';
+import type { BackupFacts, ServerContext } from '../../frontend/index.js';
 import type { Metric, Value } from './metric.js';
 
 /** `facts` is undefined without a schedule. */

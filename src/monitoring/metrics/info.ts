@@ -1,7 +1,7 @@
 // INFO: sections of `name:value` lines, each line ended by CR LF, made from the table of metrics.
 // https://redis.io/docs/latest/commands/info/
 
-import type { ServerContext } from '../../client/index.js';
+import type { ServerContext } from '../../frontend/index.js';
 import { type Metric, type MetricSection, metricSections } from './index.js';
 
 /**

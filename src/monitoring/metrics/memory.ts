@@ -1,6 +1,6 @@
 // INFO memory: what the process uses, and the limits for its data.
 
-import { clientBytes, overheadBytes } from '../../client/index.js';
+import { clientBytes, overheadBytes } from '../../frontend/index.js';
 import { idleMetrics } from './idle.js';
 import type { MetricSection } from './metric.js';
 

@@ -1,6 +1,6 @@
 // A row of the tables that INFO and `docs/metrics.md` are made from.
 
-import type { ServerContext } from '../../client/index.js';
+import type { ServerContext } from '../../frontend/index.js';
 
 export type Value = string | number;
 

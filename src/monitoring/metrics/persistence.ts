@@ -1,6 +1,6 @@
 // INFO persistence: snapshots and the Raft log, under the names of RDB and AOF.
 
-import { lastSaveSeconds } from '../../client/index.js';
+import { lastSaveSeconds } from '../../frontend/index.js';
 import { backupMetrics } from './backups.js';
 import { idleMetrics } from './idle.js';
 import type { MetricSection } from './metric.js';

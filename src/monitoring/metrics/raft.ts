@@ -1,7 +1,7 @@
 // INFO raft and sqlite, which Redis does not have.
 
 import { snapshotBytes } from '../../../raft/index.js';
-import type { ServerContext } from '../../client/index.js';
+import type { ServerContext } from '../../frontend/index.js';
 import type { MetricSection } from './metric.js';
 
 function membershipOf({ topology: { isMember, voters, self } }: ServerContext): string {

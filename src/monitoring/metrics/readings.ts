@@ -2,8 +2,8 @@
 // cross from one thread to another.
 
 import { nodeClock } from '../../../raft/index.js';
-import type { ServerContext } from '../../client/index.js';
 import type { Standing } from '../../cluster/index.js';
+import type { ServerContext } from '../../frontend/index.js';
 import type { KeyUses } from '../../statistics/index.js';
 import type { Reading } from './families/family.js';
 import { metricFamilies } from './families/index.js';

@@ -1,5 +1,5 @@
-import type { ReplicaContext, ServerContext } from '../../client/index.js';
 import { type GroupMember, shardId } from '../../cluster/index.js';
+import type { ReplicaContext, ServerContext } from '../../frontend/index.js';
 import { idleMetrics } from './idle.js';
 import type { MetricSection, Value } from './metric.js';
 

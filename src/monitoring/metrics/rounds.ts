@@ -1,4 +1,4 @@
-// INFO rounds: commands with keys of several groups. See `src/replica/rounds/README.md`.
+// INFO rounds: commands with keys of several groups. See `src/group/two-phase-commit/README.md`.
 
 import type { MetricSection } from './metric.js';
 

@@ -1,7 +1,7 @@
 // INFO server and cpu: the process and its machine.
 
 import { redisVersion } from '../../../sqlite-sm/index.js';
-import type { ServerContext } from '../../client/index.js';
+import type { ServerContext } from '../../frontend/index.js';
 import { idleMetrics } from './idle.js';
 import type { MetricSection } from './metric.js';
 

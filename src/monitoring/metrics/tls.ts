@@ -1,6 +1,6 @@
 // INFO tls: how long certificates are valid. The names are those of Valkey 9.1.
 
-import type { ServerContext, Validity } from '../../client/index.js';
+import type { ServerContext, Validity } from '../../frontend/index.js';
 import type { MetricSection } from './metric.js';
 
 function secondsLeft({ nowMs }: ServerContext, validity: Validity | undefined): number {

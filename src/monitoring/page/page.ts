@@ -1,8 +1,8 @@
 // Answers the requests of the page, and gathers what it shows.
 
 import type { Timers } from '../../../raft/index.js';
-import type { ClusterAccess } from '../../client/index.js';
 import type { ClusterView } from '../../cluster/index.js';
+import type { ClusterAccess } from '../../frontend/index.js';
 import type { MessageExchange } from '../../pubsub/index.js';
 import type { HttpAnswer } from '../http-answer.js';
 import type { Vitals } from '../vitals.js';

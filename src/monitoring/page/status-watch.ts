@@ -2,8 +2,8 @@
 // seconds to refuse, and that is when the page is needed most.
 
 import type { Timers } from '../../../raft/index.js';
-import type { ClusterAccess } from '../../client/index.js';
 import type { ClusterView } from '../../cluster/index.js';
+import type { ClusterAccess } from '../../frontend/index.js';
 import type { ClusterStatus } from '../../metadata/index.js';
 
 export interface StatusSources {

@@ -6,7 +6,7 @@
 // nothing, and one that leaps forward, as after a suspension, costs one backup.
 
 import type { Clock, Timers } from '../../../raft/index.js';
-import type { BackupFacts } from '../../client/index.js';
+import type { BackupFacts } from '../../frontend/index.js';
 import type { BackupJob, Report } from './job.js';
 import { type BackupRecord, bytesOf, type HookOutcome } from './kept-backups.js';
 import { isDueByClock, isHookOwed, lookAgainMs, retryMs } from './rules.js';

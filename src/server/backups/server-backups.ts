@@ -3,11 +3,11 @@
 
 import { resolve } from 'node:path';
 import { type Connection, nodeClock, nodeTimers } from '../../../raft/index.js';
-import type { BackupFacts } from '../../client/index.js';
 import type { ClusterView, ServerRecord } from '../../cluster/index.js';
 import { DirectoryError } from '../../disk/index.js';
+import type { BackupFacts } from '../../frontend/index.js';
+import type { Logger } from '../../group/index.js';
 import type { ServerOptions } from '../../options/index.js';
-import type { Logger } from '../../replica/index.js';
 import { type User, usersForBackup } from '../../users/index.js';
 import type { Replica } from '../replica/replica.js';
 import type { BackupJob, BackupLayout } from './job.js';

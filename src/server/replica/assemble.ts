@@ -15,9 +15,8 @@ import {
   nodeTimers,
   RaftNode,
 } from '../../../raft/index.js';
-import { Frontend, ReplicaPort, SnapshotLeases } from '../../client/index.js';
 import { ClusterView, StandingWatch } from '../../cluster/index.js';
-import type { Settings } from '../../options/index.js';
+import { Frontend, ReplicaPort, SnapshotLeases } from '../../frontend/index.js';
 import {
   ApplyingNote,
   bufferPool,
@@ -39,7 +38,8 @@ import {
   ServedSlots,
   SlowEntries,
   type StateRepair,
-} from '../../replica/index.js';
+} from '../../group/index.js';
+import type { Settings } from '../../options/index.js';
 import type { Measurements } from '../../statistics/index.js';
 import { GroupView, type PeerNames } from './group-view.js';
 import { guardedTimers } from './guarded-timers.js';

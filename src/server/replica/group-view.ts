@@ -15,7 +15,7 @@ import {
   slotOwners,
   Topology,
 } from '../../cluster/index.js';
-import type { Logger } from '../../replica/index.js';
+import type { Logger } from '../../group/index.js';
 import type { ReplicaConfig } from './replica-config.js';
 
 /** Addresses by replica id, for log messages. */

@@ -13,7 +13,7 @@ import type {
   SnapshotEvent,
 } from '../../../raft/index.js';
 import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
-import type { KeyWatch } from '../../client/index.js';
+import type { KeyWatch } from '../../frontend/index.js';
 import {
   type CommandContext,
   type Housekeeping,
@@ -25,7 +25,7 @@ import {
   type RoomWatch,
   type Rounds,
   settleConfirmations,
-} from '../../replica/index.js';
+} from '../../group/index.js';
 import type { Measurements } from '../../statistics/index.js';
 import type { GroupView } from './group-view.js';
 import type { ReplicaEvents } from './replica-config.js';

@@ -9,12 +9,12 @@ import type {
   ReplicaIdentity,
   Watchdog,
 } from '../../../raft/index.js';
-import type { ClusterAccess, ProcessFacts } from '../../client/index.js';
 import type { ClusterMap, GroupLeadership, GroupMember } from '../../cluster/index.js';
+import type { ClusterAccess, ProcessFacts } from '../../frontend/index.js';
+import type { FailureEvents } from '../../group/index.js';
 import type { Connect } from '../../link/index.js';
 import type { ServerOptions, SettingsChange } from '../../options/index.js';
 import type { MessageExchange } from '../../pubsub/index.js';
-import type { FailureEvents } from '../../replica/index.js';
 
 export interface ReplicaConfig {
   readonly directory: string;

@@ -1,8 +1,8 @@
 // The facts that server commands use, at a replica.
 
 import { type Bus, nodeClock, nodeTimers, type SnapshotStore } from '../../../raft/index.js';
-import { MemberAdministration, type ServerContext } from '../../client/index.js';
 import { allMembers, ask, groupMemberOf } from '../../cluster/index.js';
+import { MemberAdministration, type ServerContext } from '../../frontend/index.js';
 import { infoText } from '../../monitoring/index.js';
 import type { ReplicaParts } from './replica.js';
 import { snapshotOffer } from './snapshot-offer.js';

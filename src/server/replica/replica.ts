@@ -9,7 +9,6 @@ import {
   type ReplicaId,
 } from '../../../raft/index.js';
 import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
-import type { Dispatcher, Frontend, ServerContext, SnapshotLeases } from '../../client/index.js';
 import type {
   ClusterMap,
   ClusterTroubles,
@@ -18,20 +17,7 @@ import type {
   StandingWatch,
 } from '../../cluster/index.js';
 import { servePart } from '../../export/index.js';
-import {
-  type GroupReport,
-  type GroupStep,
-  type GroupStepDone,
-  type HeldReplica,
-  type RecordSummary,
-  type ReplicaSample,
-  reportOf,
-  type SlotStep,
-  takeGroupStep,
-  usersVersion,
-} from '../../metadata/index.js';
-import { type PortReadings, readPort } from '../../monitoring/index.js';
-import type { Settings, SettingsChange } from '../../options/index.js';
+import type { Dispatcher, Frontend, ServerContext, SnapshotLeases } from '../../frontend/index.js';
 import {
   type GroupVersion,
   type Housekeeping,
@@ -47,7 +33,21 @@ import {
   StateChecks,
   stateCheckMs,
   summaryOf,
-} from '../../replica/index.js';
+} from '../../group/index.js';
+import {
+  type GroupReport,
+  type GroupStep,
+  type GroupStepDone,
+  type HeldReplica,
+  type RecordSummary,
+  type ReplicaSample,
+  reportOf,
+  type SlotStep,
+  takeGroupStep,
+  usersVersion,
+} from '../../metadata/index.js';
+import { type PortReadings, readPort } from '../../monitoring/index.js';
+import type { Settings, SettingsChange } from '../../options/index.js';
 import type { Measurements } from '../../statistics/index.js';
 import { snapshotsForExports } from './export-snapshots.js';
 import type { GroupView } from './group-view.js';

@@ -1,8 +1,8 @@
 // What a replica offers to backups and exports.
 
 import type { RaftNode, Snapshot } from '../../../raft/index.js';
-import type { SnapshotLeases } from '../../client/index.js';
-import { confirmState, type Rounds } from '../../replica/index.js';
+import type { SnapshotLeases } from '../../frontend/index.js';
+import { confirmState, type Rounds } from '../../group/index.js';
 
 export interface SnapshotOffer {
   readonly leases: Pick<SnapshotLeases, 'use' | 'end'>;

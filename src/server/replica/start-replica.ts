@@ -10,10 +10,10 @@ import {
   type ReplicaId,
 } from '../../../raft/index.js';
 import { applyVersionMax } from '../../../sqlite-sm/index.js';
-import { checkPort } from '../../client/index.js';
 import { exportTopic } from '../../export/index.js';
+import { checkPort } from '../../frontend/index.js';
+import { bufferPool, type Logger, openReplicaState, StateRepair } from '../../group/index.js';
 import { checkFor, networkOn, parseBind, Settings } from '../../options/index.js';
-import { bufferPool, type Logger, openReplicaState, StateRepair } from '../../replica/index.js';
 import { Measurements } from '../../statistics/index.js';
 import { assemble } from './assemble.js';
 import type { PeerNames } from './group-view.js';

@@ -16,12 +16,12 @@ import {
   transactionKind,
   writeKind,
 } from '../../../sqlite-sm/index.js';
+import { ProxyLink } from '../../../src/group/sessions/proxy-link.js';
 import { frameHeadBytes, writeFrameHead } from '../../../src/link/frames.js';
 import { confirmFrame, frameKind, openFrame, pingFrame } from '../../../src/link/messages.js';
-import { ProxyLink } from '../../../src/replica/sessions/proxy-link.js';
 import { Statistics } from '../../../src/statistics/statistics.js';
 import { randomInteger } from '../../faults/seeded-random.js';
-import { admissionTo } from '../../src/replica/open-admission.js';
+import { admissionTo } from '../../src/group/open-admission.js';
 import { mutated, pick, type Random } from '../mutate.js';
 import { waysToCut } from '../pieces.js';
 import type { FuzzTarget, Verdict } from '../target.js';

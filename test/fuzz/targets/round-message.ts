@@ -4,12 +4,12 @@
 // that can be sent again and then says the same.
 
 import assert from 'node:assert/strict';
-import { FrameError } from '../../../src/link/frame-reader.js';
 import {
   packMessage,
   type RoundMessage,
   readMessage,
-} from '../../../src/replica/rounds/messages.js';
+} from '../../../src/group/two-phase-commit/messages.js';
+import { FrameError } from '../../../src/link/frame-reader.js';
 import { randomBytes, randomInteger } from '../../faults/seeded-random.js';
 import { mutated, pick, type Random } from '../mutate.js';
 import type { FuzzTarget, Verdict } from '../target.js';

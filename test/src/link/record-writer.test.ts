@@ -10,7 +10,7 @@ import {
   numberedKind,
   writeKind,
 } from '../../../sqlite-sm/index.js';
-import { Session } from '../../../src/client/connection/session.js';
+import { Session } from '../../../src/frontend/connection/session.js';
 import { PendingCommand } from '../../../src/link/pending-command.js';
 import { RecordWriter } from '../../../src/link/record-writer.js';
 import { SeededRandom } from '../../sqlite-sm/machine-fixture.js';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { serverCommands } from '../../../src/client/commands/index.js';
+import { serverCommands } from '../../../src/frontend/commands/index.js';
 import { applyChange, type ChangeResult } from '../../../src/metadata/changes.js';
 import { emptyState, type MetadataState } from '../../../src/metadata/metadata-state.js';
 import { planRequest } from '../../../src/metadata/requests.js';

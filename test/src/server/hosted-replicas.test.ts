@@ -10,8 +10,8 @@ import { setImmediate } from 'node:timers/promises';
 import { nodeNetwork } from '../../../raft/effects/nodejs-network.js';
 import type { ClusterMap, GroupMember } from '../../../src/cluster/cluster-map.js';
 import { noTroubles } from '../../../src/cluster/health.js';
+import type { Logger } from '../../../src/group/recovery/replica-state.js';
 import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
-import type { Logger } from '../../../src/replica/replica-state.js';
 import { HostedReplicas } from '../../../src/server/hosted-replicas.js';
 import {
   type Identity,

@@ -4,7 +4,7 @@
 // executed, because its time is known there, and boards divide the one by the other. An error
 // counts where the client gets it.
 
-import type { ServerContext } from '../../../client/index.js';
+import type { ServerContext } from '../../../frontend/index.js';
 import { type CommandStatistics, timeBoundsMicroseconds } from '../../../statistics/index.js';
 import { type Buckets, type Family, label, type Sample } from './family.js';
 

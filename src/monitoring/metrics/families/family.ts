@@ -3,7 +3,7 @@
 // A server has a proxy and up to 99 replicas, and `/metrics` shows it as one instance. `from` says
 // which of them are read. It is chosen so that the sum over all servers counts nothing twice.
 
-import type { ServerContext } from '../../../client/index.js';
+import type { ServerContext } from '../../../frontend/index.js';
 import { type Durations, durationBoundsMs } from '../../../statistics/index.js';
 import type { Metric } from '../metric.js';
 import { metricSections } from '../sections.js';

@@ -1,6 +1,6 @@
 // The families for what Redis does not have: Raft, snapshots, room, slot moves, proxies, the loop.
 
-import type { ServerContext } from '../../../client/index.js';
+import type { ServerContext } from '../../../frontend/index.js';
 import { membersOf } from '../raft.js';
 import { type Family, label, ofDurations, ofField } from './family.js';
 

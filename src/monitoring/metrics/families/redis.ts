@@ -2,7 +2,7 @@
 // work unchanged. Those about commands are in `commands.ts`.
 
 import { databaseCount, redisVersion, slotCount } from '../../../../sqlite-sm/index.js';
-import type { ClusterCounts, ServerContext } from '../../../client/index.js';
+import type { ClusterCounts, ServerContext } from '../../../frontend/index.js';
 import { type Family, label, ofField, type Sample } from './family.js';
 
 const max = { merge: 'max' } as const;

@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict';
 import type { Connection } from '../../../../raft/effects/effects.js';
-import { Subscriptions } from '../../../../src/client/subscriptions/subscriptions.js';
 import { ClusterView, type ServerRecord } from '../../../../src/cluster/index.js';
+import { Subscriptions } from '../../../../src/frontend/subscriptions/subscriptions.js';
 import type { Overview } from '../../../../src/monitoring/page/browser/overview.js';
 import { Page } from '../../../../src/monitoring/page/index.js';
 import { MessageHub } from '../../../../src/pubsub/index.js';

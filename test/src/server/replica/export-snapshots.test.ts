@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import type { RaftNode, Snapshot, SnapshotTaken } from '../../../../raft/index.js';
-import { SnapshotLeases } from '../../../../src/client/snapshot-leases.js';
 import type { KeptSnapshot } from '../../../../src/export/index.js';
-import { settleConfirmations } from '../../../../src/replica/confirmation.js';
+import { SnapshotLeases } from '../../../../src/frontend/snapshot-leases.js';
+import { settleConfirmations } from '../../../../src/group/confirmation.js';
 import { snapshotsForExports } from '../../../../src/server/replica/export-snapshots.js';
 import { snapshotOffer } from '../../../../src/server/replica/snapshot-offer.js';
 

@@ -1,0 +1,201 @@
+// Facts about the groups that a proxy does not have itself: the number of keys, and statistics
+// about its commands (`src/group/sessions/executed-commands.ts`). It asks the groups when a client sends a command
+// that needs them. For a group that does not answer in time it uses the last answer.
+//
+// While slots move, one group may have answered before they left it, and the other one after they
+// came. Each says whose keys it has counted, and when that is not every slot once, all are asked
+// again.
+
+import type { Timers } from '../../../raft/index.js';
+import { isErrorReply, type Reply } from '../../../resp/index.js';
+import { noScripts, type ScriptCounts, type SlotRange, slotsIn } from '../../../sqlite-sm/index.js';
+import type { ClusterView } from '../../cluster/index.js';
+import {
+  type Activity,
+  type Caller,
+  type KeyCounts,
+  PendingCommand,
+  type ReplyTarget,
+  type SnapshotReport,
+  unpackStatistics,
+} from '../../link/index.js';
+import type { SnapshotRequest } from './group-snapshots.js';
+
+/** How often groups are asked whose answers do not fit each other, and the pauses between. */
+const asksMax = 20;
+const askAgainMs = 20;
+export class GroupKeyspaces {
+  readonly #view: ClusterView;
+  readonly #request: (group: number, pending: PendingCommand, isSaving: boolean) => void;
+  readonly #onActivity: (group: number, activity: Activity) => void;
+  readonly #timers: Pick<Timers, 'after'>;
+  /** The last answer of each group, by database. */
+  readonly #counts = new Map<number, readonly KeyCounts[]>();
+  readonly #scripts = new Map<number, ScriptCounts>();
+  readonly #snapshots = new Map<number, SnapshotReport | undefined>();
+  /**
+   * The slots whose keys are in `#counts`; undefined for groups of earlier releases, which do not
+   * tell.
+   */
+  readonly #slots = new Map<number, readonly SlotRange[] | undefined>();
+  /** Groups that have not answered the last question. */
+  readonly #silent = new Set<number>();
+
+  constructor(
+    view: ClusterView,
+    request: (group: number, pending: PendingCommand, isSaving: boolean) => void,
+    onActivity: (group: number, activity: Activity) => void,
+    timers: Pick<Timers, 'after'>,
+  ) {
+    this.#view = view;
+    this.#request = request;
+    this.#onActivity = onActivity;
+    this.#timers = timers;
+  }
+
+  get silentCount(): number {
+    return this.#view.map.groups.filter(({ group }) => this.#silent.has(group)).length;
+  }
+
+  /** The sum over all groups, from their last answers. */
+  of(database: number): KeyCounts {
+    const sum = { keys: 0, expires: 0, ttlMs: 0 };
+    for (const { group } of this.#view.map.groups) {
+      const told = this.#counts.get(group)?.[database] ?? noKeys;
+      sum.keys += told.keys;
+      sum.expires += told.expires;
+      sum.ttlMs += told.expires * told.averageTtlMs;
+    }
+    const { keys, expires, ttlMs } = sum;
+    return { keys, expires, averageTtlMs: Math.round(ttlMs / Math.max(1, expires)) };
+  }
+
+  /** SCRIPT LOAD brings a script to all groups, where it takes memory, but it is one script. */
+  get scripts(): ScriptCounts {
+    const told = this.#view.map.groups.map(({ group }) => this.#scripts.get(group) ?? noScripts);
+    const most = (name: keyof ScriptCounts): number =>
+      Math.max(0, ...told.map((each) => each[name]));
+    const all = (name: keyof ScriptCounts): number =>
+      told.reduce((sum, each) => sum + each[name], 0);
+    return {
+      count: most('count'),
+      bytes: all('bytes'),
+      libraryCount: most('libraryCount'),
+      functionCount: most('functionCount'),
+      libraryBytes: all('libraryBytes'),
+    };
+  }
+
+  /** The last news about snapshots from each group that may have keys. */
+  get told(): readonly (SnapshotReport | undefined)[] {
+    const owners = this.#view.map.groups.filter(({ slots }) => slots.length > 0);
+    return owners.map(({ group }) => this.#snapshots.get(group));
+  }
+
+  /**
+   * Asks all groups that may have keys. Returns a function that says whether they have answered.
+   */
+  ask(session: Caller, snapshots?: SnapshotRequest): () => boolean {
+    let isDone = false;
+    let asks = 0;
+    const ask = (): void => {
+      asks += 1;
+      this.#askAll(session, asks > 1, snapshots, () => {
+        const isFinal = snapshots !== undefined || asks === asksMax || this.silentCount > 0;
+        isDone = isFinal || this.#isWhole;
+        if (!isDone) this.#timers.after(askAgainMs, ask);
+      });
+    };
+    ask();
+    return () => isDone;
+  }
+
+  /** Whether the last answers have counted the keys of every slot once, as far as is known. */
+  get #isWhole(): boolean {
+    const { groups } = this.#view.map;
+    if (groups.length === 1) return true;
+    const asked = groups.filter(({ group, slots }) => slots.length > 0 || this.#slots.has(group));
+    const told = asked.map(({ group }) => this.#slots.get(group));
+    if (told.includes(undefined)) return true;
+    const counted = told.flatMap((slots) => slots!);
+    const sum = counted.reduce((count, [first, last]) => count + last - first + 1, 0);
+    return sum === countOf(counted) && sum === countOf(groups.flatMap(({ slots }) => slots));
+  }
+
+  /** `areMoving`: slots may be at groups that have none by the map. */
+  #askAll(
+    session: Caller,
+    areMoving: boolean,
+    snapshots: SnapshotRequest | undefined,
+    onAnswered: () => void,
+  ): void {
+    const question = new KeyspaceRequest(session, onAnswered);
+    for (const { group, slots } of this.#view.map.groups) {
+      if (slots.length === 0 && !areMoving) {
+        this.#counts.delete(group);
+        this.#slots.delete(group);
+        continue;
+      }
+      this.#silent.add(group);
+      question.ask(
+        (pending) => this.#request(group, pending, snapshots?.needs(group) === true),
+        (reply) => {
+          if (isErrorReply(reply)) return snapshots?.onTold(group, reply);
+          const told = unpackStatistics(reply);
+          if (told.activity !== undefined) this.#onActivity(group, told.activity);
+          this.#scripts.set(group, told.scripts);
+          this.#counts.set(group, told.databases);
+          this.#slots.set(group, told.slots);
+          this.#snapshots.set(group, told.snapshots);
+          this.#silent.delete(group);
+          snapshots?.onTold(group, told.snapshots);
+        },
+      );
+    }
+    question.end();
+  }
+}
+
+function countOf(slots: readonly SlotRange[]): number {
+  return slotsIn(slots).reduce((sum, isIn) => sum + isIn, 0);
+}
+
+const noKeys: KeyCounts = { keys: 0, expires: 0, averageTtlMs: 0 };
+
+/** Receives the answer in place of a client. */
+class KeyspaceRequest implements ReplyTarget {
+  readonly isClosed = false;
+  /** There is nothing to flush. */
+  isDirty = true;
+  readonly session: Caller;
+  readonly #open = new Map<PendingCommand, (reply: Reply) => void>();
+  readonly #onAnswered: () => void;
+  #hasEnded = false;
+
+  constructor(session: Caller, onAnswered: () => void) {
+    this.session = session;
+    this.#onAnswered = onAnswered;
+  }
+
+  /** All groups were asked. */
+  end(): void {
+    this.#hasEnded = true;
+    if (this.#open.size === 0) this.#onAnswered();
+  }
+
+  ask(request: (pending: PendingCommand) => void, onReply: (reply: Reply) => void): void {
+    const pending = new PendingCommand(this);
+    this.#open.set(pending, onReply);
+    request(pending);
+  }
+
+  settle(pending: PendingCommand, reply: Reply): void {
+    this.#open.get(pending)!(reply);
+    this.#open.delete(pending);
+    if (this.#hasEnded && this.#open.size === 0) this.#onAnswered();
+  }
+
+  flush(): void {}
+
+  destroy(): void {}
+}

@@ -1,0 +1,356 @@
+// The routing policy of a base port: it picks the link to the group that owns a command's slot.
+
+import type { Reply } from '../../../resp/index.js';
+import { type Command, keySlot, shortages } from '../../../sqlite-sm/index.js';
+import type { ClusterView, Route, Router } from '../../cluster/index.js';
+import {
+  type Caller,
+  type CommandLog,
+  frameKind,
+  GroupLink,
+  type GroupLinkOptions,
+  type OutgoingRecord,
+  type PendingCommand,
+  type PendingRead,
+  RecordWriter,
+  savingDetail,
+  statisticsRequest,
+} from '../../link/index.js';
+import type { Session } from '../connection/session.js';
+import type { CrossGroupRouting, SpreadOf } from '../routing-policy.js';
+import {
+  Crossing,
+  type CrossingOptions,
+  crossingSlot,
+} from './cross-group/cross-group-commands.js';
+import { KeyWaits } from './key-waits.js';
+import { NewsBarrier, type NewsBarrierOptions } from './news-barrier.js';
+import { Redirects } from './redirects.js';
+
+const noLeader: Route = Object.freeze({ kind: 'noLeader' });
+const busy: Route = Object.freeze({ kind: 'busy' });
+const spread: Route = Object.freeze({ kind: 'spread' });
+const crosses: Route = Object.freeze({ kind: 'here', slot: crossingSlot });
+
+export interface GroupLinksOptions
+  extends Omit<
+    GroupLinkOptions,
+    'group' | 'nextLinkNumber' | 'onCall' | 'onNotOwner' | 'isBehindRedirected'
+  > {
+  readonly view: ClusterView;
+  readonly timers: CrossingOptions['timers'];
+  /** Splits commands whose keys belong to several groups. */
+  readonly spreadOf: SpreadOf;
+  readonly onUntold: NewsBarrierOptions['onUntold'];
+}
+
+export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
+  readonly spreadOf: SpreadOf;
+  readonly #writer = new RecordWriter(this);
+  readonly #options: Omit<GroupLinkOptions, 'group' | 'view'> & { readonly view: ClusterView };
+  readonly #links = new Map<number, GroupLink>();
+  readonly #redirects: Redirects;
+  /** Commands whose keys are in several groups. */
+  readonly crossing: Crossing;
+  /** Clients that wait for keys. */
+  readonly keys = new KeyWaits((slot) => this.#linkTo(slot));
+  readonly #endViewChanges: () => void;
+  #isGoingOnSoon = false;
+  /** The value that the groups were last told. */
+  #isPaused = false;
+  /** The link at which room was last reserved. */
+  #reserved: GroupLink | Crossing | undefined;
+
+  constructor(options: GroupLinksOptions) {
+    this.spreadOf = options.spreadOf;
+    let linkNumber = 0;
+    const nextLinkNumber = (): number => {
+      linkNumber += 1;
+      return linkNumber;
+    };
+    const settle = (pending: PendingCommand, reply: Reply): void => {
+      options.settle(pending, reply);
+      // Commands may wait behind one that was sent back.
+      if (this.#redirects.isActive) this.#goOnSoon();
+    };
+    const barrier = new NewsBarrier({ ...options, settle, linkTo: (slot) => this.#linkTo(slot) });
+    this.crossing = new Crossing({
+      ...options,
+      linkOf: (group) => this.#linkOf(group),
+      settle,
+      settleJob: (job, reply) => barrier.settle(job, reply),
+    });
+    this.#redirects = new Redirects({
+      ...options,
+      crossing: this.crossing,
+      linkOf: (group) => this.#links.get(group),
+      route: (slots) => this.#routeOf(slots),
+    });
+    this.#options = {
+      ...options,
+      nextLinkNumber,
+      onOpen: () => {
+        this.crossing.tick();
+        options.onOpen();
+      },
+      onCall: (number) => this.keys.onCall(number),
+      crossingClientOf: (number) => {
+        const session = this.crossing.sessionOf(number);
+        if (session === undefined) return undefined;
+        return this.crossing.isBusyWith(session) || barrier.isHolding(session)
+          ? session
+          : undefined;
+      },
+      onNotOwner: (link, command, owners) => {
+        this.#redirects.add(link, command, owners);
+        const isOwnerKnown = [...owners.values()].some((group) => group > 0);
+        if (isOwnerKnown) this.#goOnSoon();
+      },
+      isBehindRedirected: (command) => this.#redirects.isBehind(command),
+    };
+    let { map } = options.view;
+    this.#endViewChanges = options.view.onChange(() => {
+      this.#redirects.onViewChange();
+      for (const link of this.#links.values()) link.onViewChange();
+      if (options.view.map === map) return;
+      map = options.view.map;
+      // A slot without an owner may have one now.
+      options.timers.atTurnEnd(() => options.onOpen());
+    });
+  }
+
+  get openCount(): number {
+    return [...this.#links.values()].filter((link) => link.isOpen).length;
+  }
+
+  /** Commands that are sent and not answered. */
+  get unansweredCount(): number {
+    let count = 0;
+    for (const link of this.#links.values()) count += link.unansweredCount;
+    return count;
+  }
+
+  /** No link waits for a leader, an answer or news. */
+  get isQuiet(): boolean {
+    for (const link of this.#links.values()) if (!link.isQuiet) return false;
+    return !this.#options.wantsNews();
+  }
+
+  /** Called regularly for all commands that wait. */
+  tick(periodMs: number): void {
+    this.#tellPause();
+    if (this.#options.wantsNews()) this.#wakeAll();
+    for (const link of this.#links.values()) link.tick(periodMs);
+    this.crossing.tick();
+    this.#goOn();
+  }
+
+  /** Commands that were sent back in this turn need not wait for the next tick. */
+  #goOnSoon(): void {
+    if (this.#isGoingOnSoon) return;
+    this.#isGoingOnSoon = true;
+    this.#options.timers.atTurnEnd(() => {
+      this.#isGoingOnSoon = false;
+      this.#goOn();
+    });
+  }
+
+  /** Sends on what was sent back. */
+  #goOn(): void {
+    if (!this.#redirects.isActive) return;
+    this.#redirects.tick();
+    this.#options.onAnswers();
+    // Commands may have waited for the slots, or for room.
+    this.#options.onOpen();
+    this.#options.onRoom();
+  }
+
+  /**
+   * No key may be deleted because it has expired while clients are paused. Groups without a link
+   * get one, to be told.
+   */
+  #tellPause(): void {
+    const isPaused = this.#options.isPaused();
+    if (isPaused === this.#isPaused) return;
+    this.#isPaused = isPaused;
+    for (const { group, slots } of this.#options.view.map.groups) {
+      if (slots.length === 0) continue;
+      const link = this.#linkOf(group);
+      link.wake();
+      link.ping();
+    }
+  }
+
+  /** News about keys comes from all groups. */
+  #wakeAll(): void {
+    for (const { group, slots } of this.#options.view.map.groups) {
+      if (slots.length > 0) this.#linkOf(group).wake();
+    }
+  }
+
+  /** The wishes of the proxy (`PingBody`) have changed. */
+  ping(): void {
+    if (this.#options.wantsNews()) this.#wakeAll();
+    for (const link of this.#links.values()) link.ping();
+  }
+
+  /**
+   * The session of a command's client, by the command's number in the group; undefined when it was
+   * long ago.
+   */
+  sessionOf(group: number, number: number): Caller | undefined {
+    return this.#links.get(group)?.sessionOf(number);
+  }
+
+  stop(): void {
+    this.#endViewChanges();
+    for (const link of this.#links.values()) link.stop();
+    this.crossing.stop();
+  }
+
+  // ---------------------------------------------------------------------------- the way
+
+  route(keys: readonly Uint8Array[], isRead: boolean, session?: object): Route {
+    if (this.#redirects.isActive) {
+      const isHeld =
+        keys.length === 0 ? !isRead : keys.some((key) => this.#redirects.isHeld(keySlot(key)));
+      if (isHeld) return noLeader;
+      if (this.#redirects.isFull) return busy;
+    }
+    const [first, second] = keys;
+    if (first !== undefined && second === undefined) return this.#routeOfSlot(keySlot(first));
+    const route = this.#routeOf(keys.map((key) => keySlot(key)));
+    // Its parts would overtake what the client has sent while there were rounds.
+    const isBehind = first !== undefined && this.crossing.isBusyWith(session as Session);
+    return route === spread && isBehind ? this.#routeOfSlot(crossingSlot) : route;
+  }
+
+  routeOfSlot(slot: number): Route {
+    return this.#redirects.isActive && this.#redirects.isHeld(slot)
+      ? noLeader
+      : this.#routeOfSlot(slot);
+  }
+
+  #routeOf([slot, ...others]: readonly number[]): Route {
+    if (slot === undefined) {
+      const owners = this.#options.view.map.groups.filter(({ slots }) => slots.length > 0);
+      if (owners.length === 0) return noLeader;
+      return owners.length === 1 ? this.#routeOfSlot(owners[0]!.slots[0]![0]) : spread;
+    }
+    if (others.every((other) => this.#haveOneOwner(slot, other))) return this.#routeOfSlot(slot);
+    return this.crossing.isUsable ? this.#routeOfSlot(crossingSlot) : spread;
+  }
+
+  #routeOfSlot(slot: number): Route {
+    if (slot === crossingSlot) return this.crossing.hasRoom ? crosses : busy;
+    const link = this.#linkTo(slot);
+    if (link === undefined) return noLeader;
+    if (!link.isOpen) {
+      link.wake();
+      // A link to a leader in this process may be open at once.
+      if (!link.isOpen) return noLeader;
+    }
+    return link.hasRoom ? { kind: 'here', slot } : busy;
+  }
+
+  /** The log of a group accepts commands with keys of any of its slots. */
+  join(slot: number, other: number): number | undefined {
+    if (!this.#haveOneOwner(slot, other)) return this.crossing.isUsable ? crossingSlot : undefined;
+    // Only the result is looked at later, and earlier commands of the client may wait for either.
+    return this.#redirects.isActive && this.#redirects.isHeld(other) ? other : slot;
+  }
+
+  get slotsOfGroups(): readonly number[] {
+    const { view } = this.#options;
+    return view.map.groups.flatMap(({ group }) => view.slotsOf(group)[0]?.[0] ?? []);
+  }
+
+  #haveOneOwner(slot: number, other: number): boolean {
+    const { view } = this.#options;
+    const owner = view.ownerOf(slot);
+    return slot === other || (owner !== undefined && owner === view.ownerOf(other));
+  }
+
+  wouldOvertake(session: Session, slot: number, isWrite: boolean): boolean {
+    if (!this.crossing.isBusyWith(session)) return slot === crossingSlot;
+    return slot !== crossingSlot || !isWrite || this.#redirects.isActive;
+  }
+
+  admitsRead(session: Session, slot: number, keys: readonly Buffer[]): boolean {
+    return this.crossing.readOrder.admits(session, keys, slot === crossingSlot);
+  }
+
+  /** Undefined when no group owns the slot. */
+  #linkTo(slot: number): GroupLink | undefined {
+    const owner = this.#options.view.ownerOf(slot);
+    return owner === undefined ? undefined : this.#linkOf(owner.group);
+  }
+
+  #linkOf(group: number): GroupLink {
+    const known = this.#links.get(group);
+    if (known !== undefined) return known;
+    const link = new GroupLink({ ...this.#options, group });
+    this.#links.set(group, link);
+    return link;
+  }
+
+  // ---------------------------------------------------------------------------- the log
+
+  /**
+   * Called only after a route `here`. The group may still refuse a command that its leader knows.
+   */
+  hasVersion(version: number, slot: number): boolean {
+    return slot === crossingSlot || this.#linkTo(slot)!.knows(version);
+  }
+
+  /** The leader fills in the shortage. */
+  appendCommand(
+    pending: PendingCommand,
+    command: Command,
+    args: readonly Buffer[],
+    permissions: Buffer | undefined,
+  ): void {
+    this.#writer.writeCommand(pending, command, args, permissions, shortages.none);
+  }
+
+  appendRecord(pending: PendingCommand, record: OutgoingRecord): void {
+    this.#writer.writeRecord(pending, record, shortages.none);
+  }
+
+  /** For `#writer`: reserves space in the output of the slot's link. */
+  reserve(byteLength: number, pending: PendingCommand): number {
+    this.#reserved = this.#wayOf(pending);
+    return this.#reserved.reserve(byteLength, pending);
+  }
+
+  get batchBuffer(): Buffer {
+    return this.#reserved!.buffer;
+  }
+
+  requestRead(pending: PendingRead): void {
+    this.#wayOf(pending).requestRead(pending);
+  }
+
+  #wayOf({ slot }: PendingCommand): GroupLink | Crossing {
+    return slot === crossingSlot ? this.crossing : this.#linkTo(slot)!;
+  }
+
+  /** Sends a write without keys. Returns false when the link is full, or the leader too old. */
+  sendTo(group: number, record: Buffer, pending: PendingCommand): boolean {
+    const link = this.#linkOf(group);
+    link.wake();
+    if (!link.hasRoom || (link.isOpen && link.refusalOf(record) !== undefined)) return false;
+    link.send(frameKind.command, record, pending);
+    return true;
+  }
+
+  /**
+   * Asks for the number of keys of the group, which may be without a leader. `isSaving`: it takes a
+   * snapshot as well.
+   */
+  requestStatistics(group: number, pending: PendingCommand, isSaving: boolean): void {
+    const link = this.#linkOf(group);
+    link.wake();
+    link.send(frameKind.statistics, statisticsRequest, pending, isSaving ? savingDetail : 0);
+  }
+}

@@ -1,0 +1,106 @@
+// Holds back the reply to a write over several groups until its invalidations have arrived, for
+// clients with CLIENT TRACKING.
+//
+// The reply comes from the crossing group when the round is decided. The news comes from each group
+// on another link, when that group applies the write. A read of a locked slot waits for the same
+// entry, so its answer follows the news.
+
+import { isErrorReply, type Reply } from '../../../resp/index.js';
+import { type NamedKey, slotOf, usedKeys, writeKind } from '../../../sqlite-sm/index.js';
+import {
+  type Caller,
+  commandOf,
+  decodeOwn,
+  frameKind,
+  type GroupLink,
+  type GroupLinkOptions,
+  PendingCommand,
+} from '../../link/index.js';
+import { type Call, recordOf } from '../../transactions/index.js';
+import { mayBeKept } from '../connection/client-tracking.js';
+import { askedBy, type Job } from './cross-group/jobs.js';
+import { StandIn } from './cross-group/stand-in.js';
+
+export interface NewsBarrierOptions extends Pick<GroupLinkOptions, 'settle'> {
+  /** Undefined when no group owns the slot. */
+  readonly linkTo: (slot: number) => GroupLink | undefined;
+  /** The news of the client's write may be lost, so these keys count as changed by it. */
+  readonly onUntold: (session: Caller, names: readonly string[]) => void;
+}
+
+export class NewsBarrier {
+  readonly #options: NewsBarrierOptions;
+  /** The number of replies that are held back, by client. */
+  readonly #held = new Map<Caller, number>();
+
+  constructor(options: NewsBarrierOptions) {
+    this.#options = options;
+  }
+
+  isHolding(session: Caller): boolean {
+    return this.#held.has(session);
+  }
+
+  /** Answers a command or transaction over several groups, now or after its news. */
+  settle({ pending, record, startedMs }: Job, reply: Reply): void {
+    const { settle, onUntold } = this.#options;
+    const { connection, tracked } = pending;
+    const { session } = connection;
+    if (session.tracking === undefined || isErrorReply(reply)) return settle(pending, reply);
+    const { commands } = askedBy(decodeOwn(record));
+    // It is not known which of their keys the scripts of a round have read.
+    if (tracked?.isUntold === true) {
+      tracked.names = namesOf(keysOf(commands.filter((call) => mayBeKept(commandOf(call)))));
+    }
+    const byLink = this.#byLink(keysOf(commands.filter(({ kind }) => kind === writeKind)));
+    let left = byLink.size;
+    if (left === 0) return settle(pending, reply);
+    this.#count(session, 1);
+    for (const [link, keys] of byLink) {
+      const onAnswer = (answer: Reply): void => {
+        const isTold = Array.isArray(answer) && link!.toldSinceMs <= startedMs;
+        if (!isTold) onUntold(session, namesOf(keys));
+        left -= 1;
+        if (left > 0) return;
+        this.#count(session, -1);
+        settle(pending, reply);
+      };
+      if (link?.isOpen !== true) onAnswer(null);
+      else {
+        const read = new PendingCommand(new StandIn(connection, onAnswer));
+        link.send(frameKind.moment, emptyReadOf(keys), read);
+      }
+    }
+  }
+
+  #byLink(keys: readonly NamedKey[]): Map<GroupLink | undefined, NamedKey[]> {
+    const byLink = new Map<GroupLink | undefined, NamedKey[]>();
+    for (const key of keys) {
+      const link = this.#options.linkTo(slotOf(key.db, key.name));
+      if (!byLink.has(link)) byLink.set(link, []);
+      byLink.get(link)!.push(key);
+    }
+    return byLink;
+  }
+
+  #count(session: Caller, change: number): void {
+    const count = (this.#held.get(session) ?? 0) + change;
+    if (count === 0) this.#held.delete(session);
+    else this.#held.set(session, count);
+  }
+}
+
+function keysOf(commands: readonly Call[]): NamedKey[] {
+  return commands.flatMap((call) => usedKeys(commandOf(call), call.db, call.args));
+}
+
+function namesOf(keys: readonly NamedKey[]): string[] {
+  return keys.map(({ name }) => name.toString('latin1'));
+}
+
+/** Watches one key of each slot and has no commands, so it counts as no hit or miss. */
+function emptyReadOf(keys: readonly NamedKey[]): Buffer {
+  const bySlot = new Map(keys.map((key) => [slotOf(key.db, key.name), key]));
+  const watched = [...bySlot.values()].map(({ db, name }) => ({ db, name, version: 0 }));
+  return recordOf({ watched, commands: [] });
+}

@@ -1,0 +1,25 @@
+// Everything that knows a client: connections, the dispatcher and routing. See README.md.
+
+export type { BackupFacts } from './backup-facts.js';
+export { ClusterProxy } from './base-port/cluster-proxy.js';
+export { checkPort } from './client-port.js';
+export { commandRights } from './command-rights.js';
+export { clientBytes, overheadBytes } from './commands/memory.js';
+export { lastSaveSeconds } from './commands/persistence.js';
+export { Dispatcher } from './dispatcher.js';
+export { Frontend } from './frontend.js';
+export { MemberAdministration } from './member-administration.js';
+export { ReplicaPort } from './replica-port.js';
+export type {
+  ClusterAccess,
+  ClusterCounts,
+  ProcessFacts,
+  ReplicaContext,
+  ServerContext,
+} from './server-context.js';
+export { SnapshotLeases } from './snapshot-leases.js';
+export { KeyWatch } from './subscriptions/key-watch.js';
+export type { Validity } from './tls/certificates.js';
+export { handshakeByte } from './tls/client-hello.js';
+export { certificateTrouble, shakeHands } from './tls/handshakes.js';
+export { ServerCertificates } from './tls/server-certificates.js';

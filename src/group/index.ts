@@ -1,0 +1,24 @@
+// One replica of a group, without sockets or clients. See README.md.
+
+export { OwnRoom } from './capacity/own-room.js';
+export { RoomWatch } from './capacity/room-watch.js';
+export { postponesSnapshot } from './capacity/snapshot-postponement.js';
+export { bufferPool, memoryBudget } from './capacity/thread-memory.js';
+export { confirmState, settleConfirmations } from './confirmation.js';
+export { Housekeeping } from './expiry/housekeeping.js';
+export { GroupVersion } from './group-version.js';
+export { KeyChanges } from './key-changes.js';
+export { ApplyingNote } from './recovery/applying-note.js';
+export { LeftOut, readLeftOut } from './recovery/left-out.js';
+export { RecordGuard } from './recovery/record-guard.js';
+export { summaryOf } from './recovery/record-summary.js';
+export { type Logger, openReplicaState, type ReplicaState } from './recovery/replica-state.js';
+export { SlowEntries } from './recovery/slow-entries.js';
+export { StateChecks, stateCheckMs } from './recovery/state-checks.js';
+export { type FailureEvents, StateRepair } from './recovery/state-repair.js';
+export { ReplicaGate } from './replica-gate.js';
+export { type CommandContext, ReplicatedMachine } from './replicated-machine.js';
+export { passesDryRun } from './script-screen.js';
+export { MovingSlots } from './slots/moving-slots.js';
+export { ServedSlots } from './slots/served-slots.js';
+export { Rounds } from './two-phase-commit/two-phase-commit.js';

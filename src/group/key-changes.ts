@@ -1,0 +1,194 @@
+// Passes on what applied commands did to keys, in their order: to the clients of this port, and to
+// the proxies that ask for it. Each piece of news follows the reply to its command, and a
+// transaction or script is one piece.
+//
+// The state machine is asked only while a client or a proxy wants to know, and when a leadership
+// begins. The proxies then find the new leader one after another, and some of their clients have
+// changed keys before others can be told. So the first news is kept for those who come later.
+
+import type { Timers } from '../../raft/index.js';
+import {
+  type ExecutedCommand,
+  type SlotRange,
+  type SqliteStateMachine,
+  slotOf,
+} from '../../sqlite-sm/index.js';
+import {
+  type Author,
+  type Caller,
+  type KeyNews,
+  newsOf,
+  newsOfMiss,
+  type PendingCommand,
+} from '../link/index.js';
+import type { ScriptWatch } from './script-watch.js';
+import type { LinkPort } from './sessions/link-port.js';
+import { type Authors, RoundCommand } from './two-phase-commit/authors.js';
+
+export interface KeyChangesOptions {
+  readonly machine: Pick<
+    SqliteStateMachine,
+    'onKeyChanges' | 'onMiss' | 'ownedSlots' | 'ownsSlot'
+  > &
+    Partial<Pick<SqliteStateMachine, 'onScriptChange'>>;
+  readonly timers: Pick<Timers, 'after' | 'atTurnEnd'>;
+}
+
+/** For how long the news of a new leader is kept, and how many commands at most. */
+const keptMs = 5000;
+const keptNewsMax = 10_000;
+
+/** The parts that are told of changes, as far as they want to know. */
+export interface KeyChangeReceivers {
+  /** The replica's own port. */
+  readonly watch: {
+    readonly isInUse: boolean;
+    readonly wantsMisses: boolean;
+    onNews(news: KeyNews, source: Caller | undefined): void;
+    readonly tracking: { forgetAll(): void };
+  };
+  readonly links: Pick<LinkPort, 'wantsNews' | 'wantsMisses' | 'tellNews'>;
+  /** Collects what scripts read, as long as clients want to hear of changes to it. */
+  readonly scripts: Pick<ScriptWatch, 'onUse'>;
+}
+
+export class KeyChanges {
+  readonly #options: KeyChangesOptions;
+  #receivers: KeyChangeReceivers | undefined;
+  #news: KeyNews[] = [];
+  /** The keys of `#news` with their databases. */
+  #changes: ExecutedCommand['changes'][] = [];
+  #slots: readonly SlotRange[] = [];
+  /** What was told since this replica began to serve as the leader. */
+  #kept: KeyNews[] | undefined;
+  #stopKeeping: () => void = () => {};
+
+  constructor(options: KeyChangesOptions) {
+    this.#options = options;
+  }
+
+  /** They are made after this object, because they have to say when they want news. */
+  attach(receivers: KeyChangeReceivers): void {
+    this.#receivers = receivers;
+    this.onUse();
+  }
+
+  /** A client or a proxy may have begun or ceased to want news. */
+  onUse(): void {
+    this.#receivers!.scripts.onUse();
+    this.#listen();
+  }
+
+  #listen(): void {
+    const { machine } = this.#options;
+    const { watch, links } = this.#receivers!;
+    machine.onKeyChanges =
+      watch.isInUse || links.wantsNews || this.#kept !== undefined
+        ? (executed) => this.#add(executed)
+        : undefined;
+    machine.onMiss =
+      watch.wantsMisses || links.wantsMisses
+        ? (database, name) => this.#onMiss(newsOfMiss(database, name))
+        : undefined;
+  }
+
+  /** This replica takes commands as the leader from now on, or no longer. */
+  onServing(isServing: boolean): void {
+    this.#stopKeeping();
+    this.#keep(isServing ? [] : undefined);
+    if (!isServing) return;
+    this.#stopKeeping = this.#options.timers.after(keptMs, () => this.#keep(undefined));
+  }
+
+  #keep(news: KeyNews[] | undefined): void {
+    this.#kept = news;
+    // A script with more changes than can be kept would spend a third of its time collecting them.
+    let changesLeft = keptNewsMax;
+    const countChange = (): void => {
+      changesLeft -= 1;
+      if (changesLeft < 0) this.#keep(undefined);
+    };
+    this.#options.machine.onScriptChange = news === undefined ? undefined : countChange;
+    this.#listen();
+  }
+
+  /** For a proxy that the last leader had told of changes. */
+  get kept(): readonly KeyNews[] {
+    return this.#kept ?? [];
+  }
+
+  /**
+   * Clients must forget keys that have moved to another group, because this replica does not hear
+   * of their changes. Called regularly.
+   */
+  checkSlots(): void {
+    const { machine } = this.#options;
+    const before = this.#slots;
+    this.#slots = machine.ownedSlots;
+    if (this.#slots === before) return;
+    for (const [first, last] of before) {
+      for (let slot = first; slot <= last; slot += 1) {
+        if (!machine.ownsSlot(slot)) return this.#receivers!.watch.tracking.forgetAll();
+      }
+    }
+  }
+
+  #add(executed: ExecutedCommand): void {
+    this.#news.push(newsOf(executed));
+    this.#changes.push(executed.changes);
+  }
+
+  /** Most reads are answered without an entry, so nothing else is told after them. */
+  #onMiss(news: KeyNews): void {
+    if (this.#news.length === 0) this.#options.timers.atTurnEnd(() => this.tell(undefined));
+    this.#news.push(news);
+  }
+
+  /** The last applied commands are answered. `source`: the last one, if a client waits. */
+  tell(source: PendingCommand | undefined): void {
+    if (this.#news.length === 0) return;
+    const { watch, links } = this.#receivers!;
+    const [news, changes] = [this.#news, this.#changes];
+    this.#news = [];
+    this.#changes = [];
+    const hasAuthors = source instanceof RoundCommand && source.authors.size > 0;
+    for (const each of hasAuthors ? byAuthor(news, changes, source.authors) : merged(news)) {
+      watch.onNews(each, source?.connection.session);
+      links.tellNews(each, source);
+    }
+    if (this.#kept !== undefined) for (const each of news) this.#kept.push(each);
+    if (this.#kept !== undefined && this.#kept.length > keptNewsMax) this.#keep(undefined);
+  }
+}
+
+/** One piece for all commands between two flushes, so that BCAST sends one message per prefix. */
+function merged(news: readonly KeyNews[]): readonly KeyNews[] {
+  if (news.length === 1) return news;
+  const runs: KeyNews[][] = [[]];
+  for (const each of news) {
+    if (each.names === 'all') runs.push([each], []);
+    else runs.at(-1)!.push(each);
+  }
+  return runs.flatMap((run) => {
+    if (run.length <= 1) return run;
+    const names = new Set(run.flatMap((each) => each.names));
+    return { names: [...names], events: run.flatMap(({ events }) => events) };
+  });
+}
+
+/** The news of a release, which flushes nothing. The events stay together, in their order. */
+function byAuthor(
+  news: readonly KeyNews[],
+  changes: readonly ExecutedCommand['changes'][],
+  authors: Authors,
+): KeyNews[] {
+  const names = new Map<Author | undefined, Set<string>>([[undefined, new Set()]]);
+  for (const { database, name } of changes.flatMap((each) => (each === 'all' ? [] : each))) {
+    const author = authors.get(slotOf(database, name));
+    names.set(author, (names.get(author) ?? new Set()).add(name.toString('latin1')));
+  }
+  const events = news.flatMap((each) => each.events);
+  return [...names].map(([author, keys]) =>
+    author === undefined ? { names: [...keys], events } : { names: [...keys], events: [], author },
+  );
+}

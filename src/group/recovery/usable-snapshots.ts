@@ -1,0 +1,84 @@
+// Decides which snapshots of a replica are good enough to rebuild its state from.
+//
+// New snapshots are checked before they are published. But one that an earlier release took, here
+// or at the leader, may be a faithful copy of a damaged database.
+
+import type { Snapshot, SnapshotStore, Storage } from '../../../raft/index.js';
+import { checkInThread } from '../../disk/index.js';
+
+/** After this many damaged databases that were built from a snapshot, it is taken as the cause. */
+const failuresMax = 3;
+/** By snapshot id. It outlives the replica, which is restarted after each failure. */
+const failures = new Map<string, number>();
+
+export class UsableSnapshots {
+  readonly #store: SnapshotStore;
+  readonly #journal: Pick<Storage['journal'], 'baseIndex' | 'lastIndex' | 'termAt'>;
+  readonly #onDamaged: (snapshot: Snapshot, problem: string) => void;
+  readonly damaged = new Set<Snapshot>();
+  /** The snapshot from which the present database was built. */
+  restored: Snapshot | undefined;
+
+  constructor(
+    store: SnapshotStore,
+    journal: Storage['journal'],
+    onDamaged: (snapshot: Snapshot, problem: string) => void,
+  ) {
+    this.#store = store;
+    this.#journal = journal;
+    this.#onDamaged = onDamaged;
+  }
+
+  /**
+   * Whether the replica can rebuild its state without the leader. Checks snapshots from the newest
+   * on, until one is intact.
+   */
+  async canRebuild(): Promise<boolean> {
+    for (const snapshot of this.#store.all.toReversed()) {
+      if (snapshot.manifest.index < this.#journal.baseIndex) break;
+      if (this.damaged.has(snapshot)) continue;
+      const problem = await this.#problemOf(snapshot);
+      if (problem === undefined) return true;
+      this.damaged.add(snapshot);
+      this.#onDamaged(snapshot, problem);
+    }
+    return this.#journal.baseIndex === 0;
+  }
+
+  /**
+   * The index that a snapshot from the leader must reach; undefined when the replica cannot wait
+   * for one. It needs other members, and the manifest of a snapshot that the log continues: without
+   * that it does not know the membership, and must not vote.
+   */
+  get indexFromLeader(): number | undefined {
+    const journal = this.#journal;
+    const { baseIndex, lastIndex } = journal;
+    const manifest = this.#store.all.findLast((each) => each.manifest.index <= lastIndex)?.manifest;
+    if (manifest === undefined || manifest.index < baseIndex) return undefined;
+    const { index, term, membership } = manifest;
+    if (journal.termAt(index) !== term) return undefined;
+    if (membership.voters.length + membership.learners.length < 2) return undefined;
+    // If possible a newer one, because the leader may have the same damaged snapshot.
+    return Math.min(index + 1, lastIndex);
+  }
+
+  onDatabaseDamaged(): void {
+    const id = this.restored?.manifest.snapshotId;
+    if (id !== undefined) failures.set(id, (failures.get(id) ?? 0) + 1);
+  }
+
+  async #problemOf(snapshot: Snapshot): Promise<string | undefined> {
+    if ((failures.get(snapshot.manifest.snapshotId) ?? 0) >= failuresMax) {
+      return `${failuresMax} databases that were built from it were damaged`;
+    }
+    const release = this.#store.acquire(snapshot);
+    try {
+      const error = await new Promise<Error | undefined>((done) =>
+        this.#store.verify(snapshot, done),
+      );
+      return error?.message ?? (await checkInThread(snapshot.path)).damage;
+    } finally {
+      release();
+    }
+  }
+}

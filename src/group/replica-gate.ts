@@ -1,0 +1,223 @@
+// A replica without its ports: commands go into the log, and replies come back.
+//
+//   own port ─┬─▶ Admission ─▶ RaftNode ─▶ committed, applied ─▶ Replies ─┬─▶ own port
+//   links ────┘                    └─────▶ confirmed ─▶ ConfirmedReads ───┴─▶ links
+//
+// It needs no sockets, so the simulation runs it unchanged.
+
+import type { Clock, RaftNode, Timers } from '../../raft/index.js';
+import type { Reply } from '../../resp/index.js';
+import type { SlotRange, SqliteStateMachine } from '../../sqlite-sm/index.js';
+import type { Topology } from '../cluster/index.js';
+import type { KeyCounts, KeyNews, PendingCommand, PendingRead } from '../link/index.js';
+import type { ServerOptions } from '../options/index.js';
+import type { Measurements } from '../statistics/index.js';
+import { Admission } from './admission.js';
+import { KeyWaiters } from './blocking/key-waiters.js';
+import type { Room } from './capacity/room.js';
+import { ConfirmedReads } from './confirmed-reads.js';
+import type { GroupVersion } from './group-version.js';
+import type { PortEvents } from './port-events.js';
+import { Replies } from './replies.js';
+import { ScriptWatch } from './script-watch.js';
+import type { LinkRounds } from './sessions/cross-group-requests.js';
+import { LinkPort } from './sessions/link-port.js';
+import type { ServedSlots } from './slots/served-slots.js';
+import { HeldReads } from './two-phase-commit/locked-reads.js';
+import { HeldSlots } from './two-phase-commit/slot-locks.js';
+
+export interface ReplicaGateOptions extends PortEvents {
+  readonly node: RaftNode;
+  readonly machine: SqliteStateMachine;
+  readonly topology: Topology;
+  /** Omitted: no slots move. */
+  readonly slots?: Pick<ServedSlots, 'owns' | 'ownerOf' | 'isReady'>;
+  readonly versions: GroupVersion;
+  readonly room: Room;
+  /** Read for each use, because CONFIG SET changes them. */
+  readonly settings: Readonly<Pick<ServerOptions, 'electionHoldMs' | 'followerReadTimeoutMs'>>;
+  readonly measurements: Measurements;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** A read was answered whose client wants to be told when the keys change. */
+  readonly onTrackedRead?: (pending: PendingCommand, reply: Reply) => void;
+  /** Whether clients of the replica want to be told when keys change that they have read. */
+  readonly isTracking?: () => boolean;
+  /** A proxy has begun or ceased to want news about keys. Omitted: there is none. */
+  readonly onWantsNews?: () => void;
+  /** See `LinkGroup`. */
+  readonly keptNews?: () => readonly KeyNews[];
+  readonly onEvent: (level: 'info' | 'warn', text: string, fields: object) => void;
+}
+
+export class ReplicaGate {
+  readonly blocked: PortEvents['blocked'];
+  readonly waiting: PortEvents['waiting'];
+  readonly admission: Admission;
+  readonly replies: Replies;
+  /** Proxies connect here. */
+  readonly links: LinkPort;
+  readonly scripts: ScriptWatch;
+  readonly keys: KeyWaiters;
+  /** Slots that are lent to rounds. */
+  readonly held: HeldSlots;
+  /** Made after this object. Without it, proxies that ask for a round are disconnected. */
+  rounds: Pick<LinkRounds, 'onRequest' | 'onMessage'> | undefined;
+  readonly #options: ReplicaGateOptions;
+  readonly #reads: ConfirmedReads;
+  readonly #heldReads: HeldReads;
+  /** As of the last applied entry. */
+  #ownedSlots: readonly SlotRange[] = [];
+
+  constructor(options: ReplicaGateOptions) {
+    this.#options = options;
+    const { node, machine, slots, settings, clock, timers } = options;
+    const { statistics, times, nowMicroseconds } = options.measurements;
+    const monotonicMs = (): number => clock.monotonicMs();
+    const owns = (slot: number): boolean => slots?.owns(slot) ?? machine.ownsSlot(slot);
+    this.admission = new Admission({ ...options, log: node });
+    this.blocked = options.blocked;
+    this.waiting = options.waiting;
+    this.scripts = new ScriptWatch({
+      machine,
+      isTracking: () => options.isTracking?.() === true || this.links.wantsReads,
+      wantsCalls: () => this.links.wantsCalls,
+    });
+    this.replies = new Replies({
+      ...options,
+      beforeReply: (pending) => this.scripts.tell(pending),
+      statistics,
+      settings,
+      monotonicMs,
+    });
+    this.held = new HeldSlots(machine.rounds, monotonicMs);
+    this.#heldReads = new HeldReads({
+      ...{ rounds: machine.rounds, settings, timers, monotonicMs },
+      run: (reads) => this.runReads(reads),
+      settle: (pending, reply) => this.replies.settle(pending, reply),
+      flush: () => this.waiting.flush(),
+    });
+    this.#reads = new ConfirmedReads({
+      holdsBack: (pending) => this.#heldReads.holdsBack(pending),
+      machine,
+      statistics,
+      times,
+      nowMicroseconds,
+      isReadable: () => !node.isInstalling && !machine.hasFailed,
+      // The node is in the middle of its turn.
+      onDamage: (error) => timers.after(0, () => node.fail(error)),
+      redirect: (pending) => this.replies.onReadsRedirected([pending]),
+      settle: (pending, reply) => this.replies.settle(pending, reply),
+      requestNewerStamp: (pending) => {
+        this.scripts.forget();
+        this.replies.requestNewerStamp(pending);
+      },
+      later: (callback) => timers.after(0, callback),
+      flush: () => this.waiting.flush(),
+    });
+    this.keys = new KeyWaiters({
+      contentsOf: (database, name) => machine.contentsOf(database, name),
+      owns,
+      isCurrent: () => {
+        const { appliedIndex, commitIndex } = node.status();
+        return appliedIndex >= commitIndex;
+      },
+      isHeld: (slot) => machine.rounds.isHeld(slot),
+      atTurnEnd: (callback) => timers.atTurnEnd(callback),
+    });
+    machine.onNewElements = (database, name) => this.keys.onChange(database, name);
+    machine.onFlush = (database) => this.keys.onFlush(database);
+    this.links = new LinkPort({
+      ...options,
+      log: node,
+      admission: this.admission,
+      owns,
+      ownerOf: (slot) => slots?.ownerOf(slot),
+      keys: this.keys,
+      ownsAny: () => slots?.isReady ?? machine.ownedSlots.length > 0,
+      sessionOf: (session) => machine.proxySession(session),
+      keyspace: (database) => this.keyspace(database),
+      snapshots: {
+        status: () => node.snapshotStatus,
+        changes: () => machine.changesSinceSnapshot,
+        take: (done) => node.takeSnapshot(done),
+      },
+      statistics,
+      runReads: (reads) => this.runReads(reads),
+      rounds: {
+        held: this.held,
+        lastChangeOf: (keys, nowMs) => machine.rounds.lastChangeOf(keys, nowMs),
+        onRequest: (call) => (this.rounds ? this.rounds.onRequest(call) : call.link.destroy()),
+        onMessage: (call) => (this.rounds ? this.rounds.onMessage(call) : call.link.destroy()),
+      },
+      markDirty: (link) => this.waiting.markDirty(link),
+      onWantsScripts: () => this.scripts.onUse(),
+    });
+  }
+
+  /** Raft has confirmed these reads. */
+  onReadable(contexts: readonly unknown[], clockMs: number): void {
+    const { node, measurements } = this.#options;
+    const reads = contexts as readonly PendingRead[];
+    for (const pending of reads) pending.clockMs = clockMs;
+    if (!node.isLeader) measurements.statistics.followerReads += reads.length;
+    this.runReads(reads);
+  }
+
+  /** Each read has its `clockMs`. */
+  runReads(reads: readonly PendingRead[]): void {
+    this.#reads.run(reads);
+  }
+
+  /** Keys and keys with an expiry of a database, as applied here. */
+  keyspace(database: number): KeyCounts {
+    const { machine, clock } = this.#options;
+    return {
+      keys: machine.keyCount(database),
+      expires: machine.expiresCount(database),
+      averageTtlMs: machine.averageTtlMs(database, clock.wallMs()),
+    };
+  }
+
+  /** The writes of clients, here or at a proxy, are paused. */
+  get isPaused(): boolean {
+    return this.waiting.pause.mode !== 'none' || this.links.isPaused;
+  }
+
+  /** A client, here or at a proxy, waits for elements of the key. */
+  isAwaited(database: number, name: Buffer): boolean {
+    return this.keys.isAwaited(database, name);
+  }
+
+  onLeadershipChange(): void {
+    this.replies.onLeadershipChange();
+    this.links.onLeadershipChange();
+  }
+
+  onApplied(): void {
+    const { ownedSlots } = this.#options.machine;
+    if (ownedSlots !== this.#ownedSlots) {
+      this.#ownedSlots = ownedSlots;
+      this.keys.onSlotsChange();
+    }
+    this.#reads.onApplied();
+    this.keys.onApplied();
+    this.replies.onApplied();
+    if (this.held.noticeReleases()) this.onSlotsFree();
+    this.links.onRoom();
+  }
+
+  /** Commands and reads that have waited for a round go on. */
+  onSlotsFree(): void {
+    this.blocked.onSlotsFree();
+    this.#heldReads.goOn();
+    this.replies.onSlotsTaken();
+    this.links.onRoom();
+  }
+
+  stop(): void {
+    this.links.stop();
+    this.replies.stop();
+    this.#heldReads.stop();
+  }
+}

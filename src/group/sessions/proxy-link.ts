@@ -1,0 +1,694 @@
+// The leader's end of a link: it checks the numbers of requests, passes them to admission, and
+// sends the replies.
+//
+// It validates each record again, because an invalid one would crash every replica that applies it.
+
+import assert from 'node:assert/strict';
+import type { RaftNode, ReplicaId } from '../../../raft/index.js';
+import { errorReply, isErrorReply, okReply, type Reply } from '../../../resp/index.js';
+import {
+  applyVersionMax,
+  type DecodedCommand,
+  type DecodedTransaction,
+  decodeRecord,
+  encodeNumbered,
+  FatalMachineError,
+  numberedByteLength,
+  numberedKind,
+  type ProxySession,
+  readKind,
+  setShortage,
+  slotOf,
+  transactionKind,
+  writeKind,
+} from '../../../sqlite-sm/index.js';
+import {
+  type Caller,
+  callFrame,
+  commandOf,
+  crossingDetail,
+  type Frame,
+  FrameError,
+  FrameReader,
+  frameBytesMax,
+  frameKind,
+  hasScripts,
+  internalCaller,
+  isAboutAllKeys,
+  isGrowing,
+  type KeyNews,
+  type KeyWaiter,
+  type LinkConnection,
+  LinkOutput,
+  looksAtAllKeys,
+  newsFrame,
+  noTouchDetail,
+  notLeaderFrame,
+  notOwnerFrame,
+  numberedFrames,
+  type OpenBody,
+  openedFrame,
+  otherIdOf,
+  otherVersionFrame,
+  ParkedReads,
+  PendingCommand,
+  PendingRead,
+  packStatistics,
+  pongFrame,
+  type ReplyTarget,
+  readOpen,
+  readPing,
+  replyFrameLength,
+  type ScriptActions,
+  savingDetail,
+  scriptsFrame,
+  slotsHeldReply,
+  slotsOf,
+  trackingDetail,
+  unknownReply,
+  versionOf,
+  WatchedKey,
+  WatchRead,
+} from '../../link/index.js';
+import { limits } from '../../options/index.js';
+import type { Executed, Statistics } from '../../statistics/index.js';
+import { readTransaction } from '../../transactions/index.js';
+import type { Admission } from '../admission.js';
+import type { KeyWaiters } from '../blocking/key-waiters.js';
+import { type LinkRounds, MomentRead } from './cross-group-requests.js';
+import { ExecutedCommands } from './executed-commands.js';
+import { type StatisticsSource, stateStatistics } from './state-statistics.js';
+
+/** The parts of a replica that a link needs. */
+export interface LinkGroup extends StatisticsSource {
+  readonly log: Pick<RaftNode, 'isServing' | 'term' | 'appliedIndex'>;
+  readonly admission: Admission;
+  readonly owns: (slot: number) => boolean;
+  /**
+   * The group that a slot has moved to; 0 while that is being decided. Undefined when it is not
+   * known.
+   */
+  readonly ownerOf?: (slot: number) => number | undefined;
+  readonly keys: Pick<KeyWaiters, 'join'>;
+  readonly statistics: Pick<Statistics, 'of' | 'keyspace'>;
+  /** Runs reads that had waited until the proxy took earlier replies. */
+  readonly runReads: (reads: readonly PendingRead[]) => void;
+  /** Omitted: the group takes part in no round. */
+  readonly rounds?: LinkRounds;
+  readonly markDirty: (link: ProxyLink) => void;
+  /** A proxy has begun or ceased to want news about keys. */
+  readonly onWantsNews?: () => void;
+  /** News that a proxy may have missed because it came late to this leader. */
+  readonly keptNews?: () => readonly KeyNews[];
+  /** A proxy has begun or ceased to want to know what scripts do. */
+  readonly onWantsScripts?: () => void;
+  readonly onEvent: (level: 'info' | 'warn', text: string, fields: object) => void;
+}
+
+export interface ProxyLinkOwner extends LinkGroup {
+  /** The proxy has sent `open`. */
+  open(link: ProxyLink, linkNumber: number, body: OpenBody): void;
+  onClosed(link: ProxyLink): void;
+}
+
+/** Commands of clients of the proxy. A reply is sent with the number of its command. */
+class LinkCommand extends PendingCommand {
+  number = 0;
+  /** Its client has a cache, so the proxy needs the news before the reply. */
+  isTracking = false;
+}
+
+class LinkRead extends PendingRead {
+  number = 0;
+}
+
+/** It counts all keys, so it is confirmed and waits for locks as DBSIZE does. */
+class StatisticsRead extends LinkRead {
+  startsSnapshot = false;
+
+  constructor(link: ReplyTarget) {
+    super(link, 0, 0, [Buffer.from('dbsize')]);
+  }
+}
+
+class LinkWatch extends WatchRead {
+  number = 0;
+}
+
+type Numbered = LinkCommand | LinkRead | LinkWatch | MomentRead;
+
+/** The command came in this frame. */
+function numbered<Kind extends Numbered>(pending: Kind, { number, detail }: Frame): Kind {
+  pending.number = number;
+  pending.isNoTouch = (detail & noTouchDetail) !== 0;
+  return pending;
+}
+
+function isOfTrackingClient({ detail }: Frame): boolean {
+  return (detail & trackingDetail) !== 0;
+}
+
+const tooLongRead = errorReply('ERR The reply is too long to be sent by a proxy');
+const tooLongReply = errorReply(
+  'UNCERTAIN The reply is too long to be sent by a proxy: the command took effect if it is a write',
+);
+
+/** Bytes of a large frame between two signs of life. */
+const signOfLifeBytes = 256 * 1024;
+
+const executedTransaction: Executed = { name: 'exec', flags: ['skip_slowlog'] };
+
+export class ProxyLink implements ReplyTarget {
+  readonly asksAgain = true;
+  readonly flow: ParkedReads;
+  readonly session: Caller;
+  isDirty = false;
+  /** The clients of the proxy are paused. */
+  isPaused = false;
+  /** The proxy wants to be told of changed keys. */
+  wantsNews = false;
+  wantsMisses = false;
+  /** And of what scripts do. */
+  wantsReads = false;
+  wantsCalls = false;
+  /** The id of the proxy's server, after its `open`. */
+  server: Buffer | undefined;
+  readonly #connection: LinkConnection;
+  readonly #owner: ProxyLinkOwner;
+  readonly #reader = new FrameReader(numberedFrames);
+  readonly #output: LinkOutput;
+  readonly #executed: ExecutedCommands;
+  /** Clients of the proxy that wait for keys, by the number of the wait. */
+  readonly #waiters = new Map<number, KeyWaiter>();
+  /** The entry that opens the link; its reply is the session. */
+  #opening: PendingCommand | undefined;
+  #onSession: ((session: number) => void) | undefined;
+  /** The session of the proxy in this group; 0 until the link is open. */
+  #sessionId = 0;
+  /** The bytes of the incomplete frame at the last sign of life. */
+  #shownBytes = 0;
+  /** The number of the last command on this link. */
+  #lastNumber = 0;
+  /** Commands up to this number were in the log before the link was opened. */
+  #lastTaken = 0;
+  #confirmed = 0;
+  /**
+   * For each slot, the last command that was sent back because this group did not own all its
+   * slots.
+   */
+  readonly #sentBack = new Map<number, number>();
+  /** Commands that have to wait, the first one for room or for slots. */
+  #waiting: Frame[] = [];
+  #isClosed = false;
+
+  constructor(from: ReplicaId, connection: LinkConnection, owner: ProxyLinkOwner) {
+    this.#connection = connection;
+    this.#owner = owner;
+    this.#executed = new ExecutedCommands(owner.statistics.keyspace);
+    this.#output = new LinkOutput(connection, () => this.#onSent());
+    this.flow = new ParkedReads(() => this.#output.unsentBytes, owner.runReads);
+    this.session = internalCaller(`door:${from}`);
+    connection.onClose(() => this.#close());
+    connection.onData((chunk) => this.#onData(chunk));
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  // ---------------------------------------------------------------------------- life
+
+  /** Opens the link when the entry of `opening` is applied. Its reply is the session. */
+  openBy(opening: PendingCommand, onSession: (session: number) => void): void {
+    this.#opening = opening;
+    this.#onSession = onSession;
+  }
+
+  /** All commands that were taken from this proxy are applied. */
+  opened({ session, lastTaken, replies }: ProxySession): void {
+    assert(this.#sessionId === 0, 'A link is opened twice');
+    this.#sessionId = session;
+    this.#lastTaken = lastTaken;
+    this.#output.addFrame(
+      openedFrame(session, lastTaken, replies, applyVersionMax, this.#owner.log.term),
+    );
+  }
+
+  /** Sends a last frame and closes. */
+  end(frame: Buffer): void {
+    if (this.#isClosed) return;
+    this.flush();
+    this.#connection.write([frame], () => this.#connection.destroy());
+    this.#close();
+  }
+
+  destroy(): void {
+    if (this.#isClosed) return;
+    this.#close();
+    this.#connection.destroy();
+  }
+
+  #close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#waiting = [];
+    this.flow.drop();
+    this.#output.drop();
+    for (const waiter of this.#waiters.values()) waiter.leave();
+    this.#waiters.clear();
+    this.#owner.onClosed(this);
+  }
+
+  // ---------------------------------------------------------------------------- frames
+
+  #onData(chunk: Buffer): void {
+    if (this.#isClosed) return;
+    this.#hear(() => {
+      this.#reader.feed(chunk, (frame) => {
+        if (!this.#isClosed) this.#onFrame(frame);
+      });
+    });
+    this.#giveSignOfLife();
+    this.flush();
+  }
+
+  /**
+   * The pings of the proxy are stuck behind a large command. Without an answer the proxy would give
+   * up this replica and send the same command again, without end.
+   */
+  #giveSignOfLife(): void {
+    const { bufferedBytes } = this.#reader;
+    if (bufferedBytes < this.#shownBytes) this.#shownBytes = 0;
+    if (bufferedBytes - this.#shownBytes < signOfLifeBytes) return;
+    this.#shownBytes = bufferedBytes;
+    this.#output.addFrame(pongFrame());
+  }
+
+  /** A proxy that sends an invalid frame is disconnected. */
+  #hear(read: () => void): void {
+    try {
+      read();
+    } catch (error) {
+      if (!isOfTheOther(error)) throw error;
+      this.#owner.onEvent('warn', 'closing the link of a proxy', { reason: error.message });
+      this.destroy();
+    }
+  }
+
+  #onFrame(frame: Frame): void {
+    switch (frame.kind) {
+      case frameKind.open:
+        return this.#greet(frame);
+      case frameKind.ping:
+        return this.#onPing(frame);
+      case frameKind.wait:
+        return this.#wait(frame);
+      case frameKind.leave:
+        this.#waiters.get(frame.number)?.leave();
+        this.#waiters.delete(frame.number);
+        return;
+      case frameKind.confirm:
+      case frameKind.command:
+      case frameKind.read:
+      case frameKind.versions:
+      case frameKind.statistics:
+      case frameKind.moment:
+      case frameKind.crossing:
+      case frameKind.round:
+        if (this.#waiting.length > 0 || !this.#take(frame)) this.#waiting.push(frame);
+        return;
+      default:
+        throw new FrameError(`a proxy sends a frame of kind ${frame.kind}`);
+    }
+  }
+
+  #onPing(frame: Frame): void {
+    const ping = readPing(frame);
+    const { isPaused, slowFrom, wantsNews, wantsMisses, wantsReads, wantsCalls } = ping;
+    this.isPaused = isPaused;
+    this.#executed.slowFrom = slowFrom;
+    if (wantsNews !== this.wantsNews || wantsMisses !== this.wantsMisses) {
+      this.wantsNews = wantsNews;
+      this.wantsMisses = wantsMisses;
+      this.#owner.onWantsNews?.();
+    }
+    if (wantsReads !== this.wantsReads || wantsCalls !== this.wantsCalls) {
+      this.wantsReads = wantsReads;
+      this.wantsCalls = wantsCalls;
+      this.#owner.onWantsScripts?.();
+    }
+    // A replica that cannot tell of changes must not say that it does.
+    this.#output.addFrame(pongFrame(wantsNews && this.#owner.onWantsNews !== undefined));
+    if (wantsNews && ping.wasTold) {
+      for (const news of this.#owner.keptNews?.() ?? []) this.tellNews(news, undefined);
+    }
+    // The first one may have waited for too long.
+    this.takeWaiting();
+  }
+
+  /** `source`: the command that has changed the keys, if a client waits for it. */
+  tellNews(news: KeyNews, source: PendingCommand | undefined): void {
+    const { author } = news;
+    if (source instanceof LinkCommand && source.connection === this) {
+      const { number, isTracking } = source;
+      this.#output.addNews(newsFrame(number, news), isTracking ? number : undefined);
+    } else if (author !== undefined && this.server?.equals(author.server) === true) {
+      this.#output.addNews(newsFrame(author.number, news, crossingDetail));
+    } else this.#output.addNews(newsFrame(0, news));
+    this.#owner.markDirty(this);
+  }
+
+  /** It is called when there is something for it. The command itself comes by another frame. */
+  #wait({ number, body }: Frame): void {
+    const known = this.#waiters.get(number);
+    if (known !== undefined) return known.waitOn();
+    const { keys, owns } = this.#owner;
+    const record = decodeRecord(body, 0);
+    if (record.kind !== writeKind && record.kind !== readKind)
+      throw new FrameError('a blocking request is malformed');
+    const awaited = commandOf(record).awaits?.(record.args);
+    if (awaited === undefined || 'kind' in awaited) throw new FrameError('it waits for nothing');
+    const { names, type, stream } = awaited;
+    const onCall = (): void => {
+      this.#output.addFrame(callFrame(number));
+      this.#owner.markDirty(this);
+    };
+    // The command finds out whose the slot is.
+    if (!names.every((name) => owns(slotOf(record.db, name)))) return onCall();
+    const copies = names.map((name) => Buffer.from(name));
+    const wait = { database: record.db, names: copies, type, ...(stream && { stream }) };
+    this.#waiters.set(number, keys.join(wait, onCall));
+  }
+
+  #greet(frame: Frame): void {
+    if (this.server !== undefined) throw new FrameError('it greets twice');
+    const body = readOpen(frame);
+    if (body === undefined) return this.end(otherVersionFrame());
+    this.#owner.open(this, frame.number, body);
+  }
+
+  /** There is room for commands again. */
+  takeWaiting(): void {
+    if (this.#waiting.length === 0) return;
+    this.#hear(() => {
+      let at = 0;
+      while (at < this.#waiting.length && this.#take(this.#waiting[at]!)) at += 1;
+      this.#waiting = this.#waiting.slice(at);
+    });
+  }
+
+  /** Returns false when the command has to wait, and all others behind it. */
+  #take(frame: Frame): boolean {
+    const { log, admission } = this.#owner;
+    if (frame.kind === frameKind.confirm) {
+      this.#confirmed = frame.number;
+      return true;
+    }
+    if (this.#sessionId === 0) throw new FrameError('it sends commands before the link is open');
+    // The replica is handing over its leadership. The proxy asks the next leader, or this replica
+    // again if the transfer fails.
+    if (!log.isServing) {
+      this.end(notLeaderFrame(log.term, undefined));
+      return true;
+    }
+    const { kind, body } = frame;
+    // Before decoding, which would be repeated each time a large record is retried.
+    if (admission.delayOf(kind === frameKind.command, false) !== undefined) return false;
+    if (kind === frameKind.statistics) return this.#takeStatistics(frame);
+    if (kind >= frameKind.moment) return this.#takeForRounds(frame);
+    const record = decodeRecord(body, 0);
+    if (record.end !== body.length || record.kind === numberedKind) {
+      throw new FrameError('a record is none');
+    }
+    if (isAboutAllKeys(record) && admission.delayOf(true, true) !== undefined) return false;
+    // Reads wait when they run.
+    const held = kind === frameKind.command ? this.#heldSlotsOf(record) : undefined;
+    if (held !== undefined && !this.#owner.rounds!.held.isLong) return false;
+    this.#takeNumber(frame);
+    if (held !== undefined) this.#sendBackHeld(frame.number, held);
+    else this.#takeRecord(frame, record);
+    return true;
+  }
+
+  #takeNumber({ kind, number }: Frame): void {
+    const isNumbered = kind === frameKind.command || kind === frameKind.crossing;
+    if (number <= Math.max(this.#lastNumber, isNumbered ? this.#lastTaken : 0)) {
+      throw new FrameError(`number ${number} comes too late`);
+    }
+    this.#lastNumber = number;
+  }
+
+  /** Its slots, if it has to wait for a round. */
+  #heldSlotsOf(record: DecodedCommand | DecodedTransaction): readonly number[] | undefined {
+    const held = this.#owner.rounds?.held;
+    if (held?.isAny !== true) return undefined;
+    const slots = slotsOf(record);
+    return slots.some((slot) => held.has(slot)) || looksAtAllKeys(record) ? slots : undefined;
+  }
+
+  /** The round takes long. The command waits at its proxy, so that those behind it go on. */
+  #sendBackHeld(number: number, slots: readonly number[]): void {
+    if (slots.length === 0) return this.#answer(number, slotsHeldReply);
+    for (const slot of slots) this.#sentBack.set(slot, number);
+    this.#output.addFrame(notOwnerFrame(number, new Map(slots.map((slot) => [slot, 0]))));
+    this.#owner.markDirty(this);
+  }
+
+  #takeStatistics(frame: Frame): true {
+    this.#takeNumber(frame);
+    const read = numbered(new StatisticsRead(this), frame);
+    read.startsSnapshot = frame.detail === savingDetail;
+    this.#owner.admission.requestRead(read);
+    return true;
+  }
+
+  #takeForRounds(frame: Frame): true {
+    const { rounds, admission } = this.#owner;
+    const { kind, number, body } = frame;
+    if (rounds === undefined)
+      throw new FrameError('it sent an unexpected two-phase commit request');
+    this.#takeNumber(frame);
+    if (kind === frameKind.moment) {
+      const read = numbered(new MomentRead(this, body, readTransaction(body)), frame);
+      const slots = read.neededSlots;
+      if (this.#ownsAll(slots, number)) admission.requestRead(read);
+      else this.#sendBack(number, slots);
+      return true;
+    }
+    const call = {
+      body,
+      link: this,
+      // A proxy sends these requests on its second link.
+      author: isOfTrackingClient(frame) ? { server: otherIdOf(this.server!), number } : undefined,
+      numbers: () => ({ session: this.#sessionId, number, confirmed: this.#confirmed }),
+      answer: (reply: Reply) => {
+        if (!this.#isClosed) this.#answer(number, reply);
+      },
+    };
+    if (kind === frameKind.crossing) rounds.onRequest(call);
+    else rounds.onMessage(call);
+    return true;
+  }
+
+  #takeRecord(frame: Frame, record: DecodedCommand | DecodedTransaction): void {
+    const { kind, number, body } = frame;
+    const slots = slotsOf(record);
+    if (!this.#ownsAll(slots, number)) return this.#sendBack(number, slots);
+    const version = versionOf(record, body.length);
+    if (!this.#owner.admission.hasVersion(version))
+      return this.#answer(number, unknownReply(record));
+    if (kind !== frameKind.command) this.#takeRead(frame, record);
+    else if (record.kind === transactionKind) this.#takeTransaction(frame, record, version);
+    else this.#takeCommand(frame, record, version);
+  }
+
+  #takeRead(frame: Frame, record: DecodedCommand | DecodedTransaction): void {
+    if (record.kind !== readKind) throw new FrameError('a write is sent as a read');
+    const { args, db } = record;
+    if (frame.kind === frameKind.versions) {
+      const watched = args.slice(1).map((name) => new WatchedKey(db, name));
+      const watch = new LinkWatch(this, db, 0, args, watched);
+      this.#timeLater(watch, { name: 'watch', flags: ['fast'] });
+      return this.#owner.admission.requestRead(numbered(watch, frame));
+    }
+    const read = numbered(new LinkRead(this, db, 0, args), frame);
+    read.permissions = record.permissions;
+    this.#timeLater(read, commandOf(record));
+    this.#owner.admission.requestRead(read);
+  }
+
+  #takeCommand(frame: Frame, record: DecodedCommand, version: number): void {
+    const { admission } = this.#owner;
+    const { args, db } = record;
+    const command = commandOf(record);
+    // No client has asked for it, so it must not end the time in which an upgrade can be undone.
+    const isEarly = command.name === 'holt|keep-script' && !admission.isVersionInUse(version);
+    const refusal = isEarly ? unknownReply(record) : admission.refusalOf(command, db, args);
+    if (refusal !== undefined) return this.#answer(frame.number, refusal);
+    const pending = numbered(new LinkCommand(this, db), frame);
+    pending.isTracking = isOfTrackingClient(frame);
+    pending.repliesAtCommit = !pending.isTracking && command.replyAtCommit?.(args) === true;
+    if (!command.name.startsWith('holt|')) this.#timeLater(pending, command);
+    this.#append(pending, record, frame.body, version);
+  }
+
+  #takeTransaction(frame: Frame, record: DecodedTransaction, version: number): void {
+    const { commands } = record;
+    const refusal = this.#owner.admission.refusalOfTransaction({
+      isGrowing: commands.some(isGrowing),
+      runsScripts: commands.some((each) => commandOf(each).runsScripts === true),
+      dataCommands: commands,
+    });
+    if (refusal !== undefined) return this.#answer(frame.number, refusal);
+    const pending = numbered(new LinkCommand(this), frame);
+    pending.isTracking = isOfTrackingClient(frame);
+    this.#timeLater(pending, executedTransaction);
+    this.#append(pending, record, frame.body, version);
+  }
+
+  /** Appends the record with its session numbers in front. */
+  #append(
+    pending: LinkCommand,
+    decoded: DecodedCommand | DecodedTransaction,
+    record: Buffer,
+    applyVersion: number,
+  ): void {
+    const { number } = pending;
+    assert(this.#sessionId > 0, 'A command is appended without a session');
+    assert(number > this.#lastTaken, 'A command would enter the log twice');
+    const { permissions } = decoded;
+    const numbers = { session: this.#sessionId, number, confirmed: this.#confirmed };
+    this.#owner.admission.appendRecord(pending, {
+      byteLength: numberedByteLength(record.length - (permissions?.length ?? 0)),
+      applyVersion,
+      permissions,
+      write: (target, offset, shortage) => {
+        encodeNumbered(target, offset, numbers, record, permissions?.length);
+        if (hasScripts(decoded)) setShortage(target, offset + numberedByteLength(0), shortage);
+      },
+    });
+  }
+
+  /**
+   * Whether the group owns all these slots. It may receive a slot while commands for it
+   * are on their way. A command behind one that was sent back is sent back as well, until the proxy
+   * confirms that it knows. Otherwise a client's later command could take effect before an earlier
+   * one.
+   */
+  #ownsAll(slots: readonly number[], number: number): boolean {
+    const sentBack = this.#sentBack;
+    const isOwned = slots.every((slot) => {
+      return this.#owner.owns(slot) && (sentBack.get(slot) ?? 0) <= this.#confirmed;
+    });
+    if (isOwned) return true;
+    for (const slot of slots) sentBack.set(slot, Math.max(number, sentBack.get(slot) ?? 0));
+    return false;
+  }
+
+  /** The slot has moved since the read was taken, or a command before it was sent back. */
+  takeBack(read: PendingRead): boolean {
+    const { number } = read as LinkRead | LinkWatch;
+    const slots = read.neededSlots;
+    if (this.#ownsAll(slots, number)) return false;
+    read.isSettled = true;
+    this.#sendBack(number, slots);
+    return true;
+  }
+
+  /** The proxy finds the owners of the slots. The number is not used again. */
+  #sendBack(number: number, slots: readonly number[]): void {
+    const owners = new Map<number, number>();
+    for (const slot of new Set(slots)) {
+      const owner = this.#owner.ownerOf?.(slot);
+      if (owner !== undefined) owners.set(slot, owner);
+    }
+    this.#output.addFrame(notOwnerFrame(number, owners));
+    this.#owner.markDirty(this);
+  }
+
+  /** Without an entry of its own. The number of the command is not used again. */
+  #answer(number: number, reply: Reply): void {
+    this.#addReply(number, reply, tooLongReply);
+    this.#owner.markDirty(this);
+  }
+
+  #timeLater(pending: PendingCommand, command: Executed): void {
+    pending.command = command;
+    pending.statistics = this.#owner.statistics.of(command.name);
+    pending.statistics.calls += 1;
+  }
+
+  // ---------------------------------------------------------------------------- replies
+
+  settle(pending: PendingCommand, reply: Reply): void {
+    pending.isSettled = true;
+    if (this.#isClosed) return;
+    if (pending === this.#opening) {
+      if (typeof reply === 'number') this.#onSession!(reply);
+      else this.destroy();
+      return;
+    }
+    const { number } = pending as Numbered;
+    if (pending instanceof StatisticsRead && !isErrorReply(reply)) {
+      const state = stateStatistics(this.#owner, pending.startsSnapshot);
+      reply = packStatistics({ ...state, activity: this.#executed.take() });
+    }
+    if (pending instanceof MomentRead && !isErrorReply(reply)) {
+      const { log, rounds } = this.#owner;
+      const lastChange = rounds!.lastChangeOf(pending.keys, pending.clockMs);
+      reply = [log.appliedIndex, Math.min(lastChange, Number.MAX_SAFE_INTEGER), reply];
+    }
+    if (pending instanceof LinkWatch && reply === okReply) {
+      reply = pending.watched.map(({ version }) => version);
+    }
+    this.#addReply(number, reply, pending instanceof LinkCommand ? tooLongReply : tooLongRead);
+  }
+
+  /** A reply that is too long would end the link, and the next leader would give the same. */
+  #addReply(number: number, reply: Reply, instead: Reply): void {
+    const byteLength = replyFrameLength(reply);
+    if (byteLength <= frameBytesMax) this.#output.addReply(number, reply, byteLength);
+    else this.#output.addReply(number, instead, replyFrameLength(instead));
+  }
+
+  /** Leaves before the reply. */
+  onScripts(pending: PendingCommand, { reads, calls, refusals }: ScriptActions): void {
+    const isWanted = this.wantsReads || this.wantsCalls || refusals.length > 0;
+    if (this.#isClosed || !isWanted) return;
+    const wanted = {
+      reads: this.wantsReads ? reads : [],
+      calls: this.wantsCalls ? calls : [],
+      refusals,
+    };
+    this.#output.addFrame(scriptsFrame((pending as Numbered).number, wanted));
+  }
+
+  onExecuted({ command }: PendingCommand, microseconds: number): boolean {
+    this.#executed.add(command!.name, microseconds);
+    return microseconds >= this.#executed.slowFrom && !command!.flags.includes('skip_slowlog');
+  }
+
+  onSlow(pending: PendingCommand, microseconds: number, args: readonly Buffer[], at: number): void {
+    // The replica itself may have found the command slow. EXEC has no arguments to show.
+    const isLeftOut = pending.command!.flags.includes('skip_slowlog');
+    if (isLeftOut || microseconds < this.#executed.slowFrom) return;
+    this.#executed.addSlow((pending as Numbered).number, at, microseconds, args);
+  }
+
+  flush(): void {
+    this.isDirty = false;
+    if (!this.#isClosed) this.#output.flush();
+  }
+
+  #onSent(): void {
+    if (!this.#isClosed && this.#output.unsentBytes <= limits.outputPauseBytes) this.flow.resume();
+  }
+}
+
+/** Whether the error is in the bytes that arrived, and not in this replica. */
+function isOfTheOther(error: unknown): error is Error {
+  return (
+    error instanceof FrameError ||
+    (error instanceof FatalMachineError && error.code === 'corruptEntry')
+  );
+}

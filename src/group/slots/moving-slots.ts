@@ -1,0 +1,125 @@
+// The moves of slots to other groups: what a replica does for them while it leads, and what it
+// tells the metadata group.
+
+import type { Chance, Clock, Timers } from '../../../raft/index.js';
+import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import type { ClusterView } from '../../cluster/index.js';
+import { type Connect, GroupCommands } from '../../link/index.js';
+import type { SlotProgress, SlotReport, SlotTask } from '../../metadata/index.js';
+import type { ServerOptions } from '../../options/index.js';
+import type { ServedSlots } from './served-slots.js';
+import { SlotMover, type SlotMoverOptions } from './slot-mover.js';
+import { SlotProgressMeter } from './slot-progress.js';
+
+export interface MovingSlotsOptions {
+  readonly group: number;
+  readonly replicaId: string;
+  readonly machine: SqliteStateMachine;
+  readonly log: SlotMoverOptions['log'];
+  readonly served: Pick<ServedSlots, 'gate' | 'onDecided'>;
+  readonly useVersion: () => boolean;
+  readonly cluster: ClusterView;
+  readonly connect: Connect;
+  readonly settings: Readonly<
+    Pick<ServerOptions, 'electionHoldMs' | 'slowlogLogSlowerThan' | 'slotMoveRate'>
+  >;
+  readonly timers: Timers;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly chance: Pick<Chance, 'bytes'>;
+  /** Clients that waited for a slot go on. */
+  readonly onDecided: () => void;
+  readonly onEvent: SlotMoverOptions['onEvent'];
+}
+
+const lookMs = 500;
+const sessionIdBytes = 16;
+
+export class MovingSlots {
+  readonly #options: MovingSlotsOptions;
+  readonly #meter: SlotProgressMeter;
+  readonly #mover: SlotMover;
+  #tasks: readonly SlotTask[] = [];
+  #cancelLooks: (() => void) | undefined;
+
+  constructor(options: MovingSlotsOptions) {
+    this.#options = options;
+    const { machine, served, cluster, settings, clock, onDecided } = options;
+    const monotonicMs = (): number => clock.monotonicMs();
+    this.#meter = new SlotProgressMeter(machine, monotonicMs);
+    this.#mover = new SlotMover({
+      ...options,
+      gate: served.gate,
+      connect: (target) => this.#connect(target),
+      bytesPerSecondMax: () => settings.slotMoveRate,
+      monotonicMs,
+      onSent: (target, byteLength) => this.#meter.onSent(target, byteLength),
+      onMoved: (slots, target) => cluster.hearOwner(slots, target),
+      onDecided: () => {
+        served.onDecided();
+        onDecided();
+      },
+    });
+  }
+
+  start(): void {
+    this.#cancelLooks = this.#options.timers.every(lookMs, () => {
+      this.#mover.look();
+      this.#meter.look(this.#tasks);
+    });
+  }
+
+  stop(): void {
+    this.#cancelLooks?.();
+    this.#mover.stop();
+  }
+
+  /** From the leader of the metadata group. */
+  setTasks(tasks: readonly SlotTask[]): void {
+    this.#tasks = tasks;
+    this.#meter.look(tasks);
+    this.#mover.setTasks(tasks);
+  }
+
+  /** A leadership has begun or ended. The next leader is told its own tasks. */
+  onLeadershipChange(isLeader: boolean): void {
+    if (!isLeader) this.setTasks([]);
+    this.#mover.look();
+  }
+
+  get progress(): readonly SlotProgress[] {
+    return this.#meter.progress;
+  }
+
+  get report(): SlotReport {
+    const { machine } = this.#options;
+    const { progress } = this.#meter;
+    const openMoves = this.#mover.openMoves;
+    return {
+      slots: machine.ownedSlots,
+      slotTasks: this.#tasks,
+      dataBytes: roughly(machine.dataBytes),
+      keys: roughly(machine.totalKeyCount),
+      ...(openMoves.length > 0 && { openMoves }),
+      ...(progress.length > 0 && { slotProgress: progress }),
+    };
+  }
+
+  #connect(group: number): GroupCommands {
+    const { cluster, connect, settings, replicaId, timers, clock, chance, onEvent } = this.#options;
+    return new GroupCommands({
+      group,
+      view: cluster,
+      connect,
+      incarnation: chance.bytes(sessionIdBytes),
+      server: Buffer.from(replicaId, 'hex').subarray(0, sessionIdBytes),
+      timers,
+      monotonicMs: () => clock.monotonicMs(),
+      settings,
+      onEvent: (level, text, fields) => onEvent(level, fields, text),
+    });
+  }
+}
+
+function roughly(count: number): number {
+  return Number(count.toPrecision(2));
+}

@@ -1,0 +1,35 @@
+// Which client a change in a round belongs to, for clients with CLIENT TRACKING. The leader of the
+// crossing group sends this with each release, and it is never stored: without it, a change counts
+// as another client's, which costs at most an invalidation that NOLOOP would have suppressed.
+
+import { type Author, PendingCommand } from '../../link/index.js';
+import { type CrossingRequest, type Division, hasWrites } from '../../transactions/index.js';
+import type { RoundCall } from '../sessions/cross-group-requests.js';
+
+/** By slot. */
+export type Authors = ReadonlyMap<number, Author>;
+
+type Request = CrossingRequest & { readonly call: RoundCall; readonly division: Division };
+
+export const noAuthors: Authors = new Map();
+
+/** A slot has an author when only one transaction of the round may write to it. */
+export function authorsIn(group: number, entrants: readonly Request[]): Authors {
+  if (entrants.every(({ call }) => call.author === undefined)) return noAuthors;
+  const authors = new Map<number, Author>();
+  const written = new Set<number>();
+  for (const { call, transaction, division } of entrants) {
+    if (!hasWrites(transaction)) continue;
+    for (const slot of new Set(division.parts.get(group)?.slots)) {
+      if (written.has(slot)) authors.delete(slot);
+      else if (call.author !== undefined) authors.set(slot, call.author);
+      written.add(slot);
+    }
+  }
+  return authors;
+}
+
+/** A step of a round in the log. Only a release has authors. */
+export class RoundCommand extends PendingCommand {
+  authors = noAuthors;
+}

@@ -1,0 +1,113 @@
+// A replica, which need not lead, takes its snapshot as part of a cut (cuts.ts).
+
+import type { Snapshot, Timers } from '../../../raft/index.js';
+import type { Reply } from '../../../resp/index.js';
+import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import { type ClusterView, crossingGroupOf, noCut } from '../../cluster/index.js';
+import type { RoundLog } from './commit-log.js';
+import { cutAnswers, gatheringMsMax } from './cuts.js';
+import type { CutMessage } from './messages.js';
+
+export interface CutMemberOptions {
+  readonly group: number;
+  readonly machine: Pick<SqliteStateMachine, 'rounds' | 'appliedIndex' | 'isSnapshotFixed'>;
+  readonly log: Pick<RoundLog, 'isServing' | 'reaches' | 'send' | 'disconnect'>;
+  readonly cluster: Pick<ClusterView, 'map'>;
+  /** As `confirmState`. */
+  readonly confirm: () => Promise<boolean>;
+  readonly timers: Pick<Timers, 'after'>;
+  readonly monotonicMs: () => number;
+}
+
+export interface CutSnapshots {
+  /** Begins a snapshot, and its lease. Undefined while another one is under way. */
+  readonly take: () => Promise<Snapshot> | undefined;
+  readonly discard: (snapshot: Snapshot) => void;
+}
+
+const pollMs = 5;
+
+export class CutMember {
+  readonly #options: CutMemberOptions;
+  #count = 0;
+
+  constructor(options: CutMemberOptions) {
+    this.#options = options;
+  }
+
+  /** Rejects with `noCut` where another replica of the group would do no better. */
+  async take(cut: string, { take, discard }: CutSnapshots): Promise<Snapshot> {
+    const { machine, log, cluster, confirm } = this.#options;
+    const crossingGroup = crossingGroupOf(cluster.map);
+    if (crossingGroup === undefined) throw new Error(`${noCut}: no group owns slots`);
+    const ask = (kind: CutMessage['kind']): Promise<Reply> =>
+      this.#ask(crossingGroup, { kind, cut, group: this.#options.group });
+    let taking: Promise<Snapshot> | undefined;
+    this.#count += 1;
+    try {
+      await this.#join(crossingGroup, ask);
+      let trouble: string | undefined;
+      if (!(await confirm())) trouble = 'a replica is behind';
+      else if (machine.rounds.loans.some((loan) => loan.crossingGroup !== crossingGroup)) {
+        trouble = 'another group leads rounds as well';
+      } else taking = take();
+      const lastIndex = taking && (await this.#whenFixed(taking));
+      // Also after a failure, so that rounds go on.
+      if ((await ask('leave')) !== cutAnswers.stood) trouble ??= 'the pause of rounds has ended';
+      const snapshot = await taking;
+      if (snapshot === undefined) trouble ??= 'a replica is taking another snapshot';
+      else if (snapshot.manifest.index > lastIndex!) trouble ??= 'a snapshot has begun too late';
+      if (trouble === undefined) return snapshot!;
+      if (snapshot !== undefined) discard(snapshot);
+      throw new Error(`${noCut}: ${trouble}`);
+    } finally {
+      this.#count -= 1;
+      if (this.#count === 0 && !log.isServing) log.disconnect();
+    }
+  }
+
+  async #join(crossingGroup: number, ask: (kind: 'join') => Promise<Reply>): Promise<void> {
+    const { log, monotonicMs } = this.#options;
+    let untilMs = monotonicMs() + gatheringMsMax;
+    while (monotonicMs() < untilMs) {
+      if (log.reaches(crossingGroup)) {
+        const answer = await ask('join');
+        if (answer === cutAnswers.go) return;
+        if (answer !== cutAnswers.wait) {
+          throw new Error(`${noCut}: group ${crossingGroup} has not paused its rounds for all`);
+        }
+        untilMs = monotonicMs() + gatheringMsMax;
+      }
+      await this.#sleep();
+    }
+    throw new Error(`${noCut}: the crossing group has no leader`);
+  }
+
+  /** Null: there is no answer in time. */
+  #ask(crossingGroup: number, message: CutMessage): Promise<Reply> {
+    const { log, timers } = this.#options;
+    return new Promise((resolve) => {
+      const cancel = timers.after(gatheringMsMax, () => resolve(null));
+      log.send(crossingGroup, message, (answer) => {
+        cancel();
+        resolve(answer);
+      });
+    });
+  }
+
+  /** Returns an index beyond which the snapshot has no entry. */
+  async #whenFixed(taking: Promise<Snapshot>): Promise<number> {
+    const { machine } = this.#options;
+    let isOver = false;
+    const end = (): void => {
+      isOver = true;
+    };
+    taking.then(end, end);
+    while (!isOver && !machine.isSnapshotFixed) await this.#sleep();
+    return machine.appliedIndex;
+  }
+
+  #sleep(): Promise<void> {
+    return new Promise((resolve) => this.#options.timers.after(pollMs, resolve));
+  }
+}

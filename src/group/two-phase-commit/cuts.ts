@@ -1,0 +1,133 @@
+// The leader of the crossing group pauses rounds, so that snapshots of all groups have each
+// transaction in all of them or in none (decision 44).
+//
+//   a replica of each group joins ─▶ no round begins ─▶ all releases are stored ─▶ `go`
+//   ─▶ each fixes its snapshot, and leaves ─▶ rounds go on
+//
+// Replicas ask again and again instead of waiting for an answer: the answers on a link are in
+// order, and rounds use the same links. Nothing of a cut is in the log. It ends with the term, and
+// only `stood` says that a snapshot is part of it.
+
+import { sizeOfCut } from '../../cluster/index.js';
+import { FrameError } from '../../link/index.js';
+import type { RoundCall } from '../sessions/cross-group-requests.js';
+import type { RoundLog } from './commit-log.js';
+import type { RoundLeader } from './coordinator.js';
+import type { CutMessage } from './messages.js';
+
+export const cutAnswers = Object.freeze({ failed: 0, wait: 1, go: 2, stood: 3 });
+
+/** So long replicas wait for each other. No client waits meanwhile. */
+export const gatheringMsMax = 5000;
+/** The longest pause. Each replica has to sync its database within it. */
+export const pauseMsMax = 10_000;
+
+export interface CutsOptions {
+  readonly leader: Pick<RoundLeader, 'hasOpenRounds' | 'look' | 'onRequest'>;
+  readonly log: Pick<RoundLog, 'isServing' | 'term' | 'atTurnEnd'>;
+  /** As `confirmState`. */
+  readonly confirm: () => Promise<boolean>;
+  readonly monotonicMs: () => number;
+}
+
+interface Cut {
+  readonly joined: Set<number>;
+  readonly left: Set<number>;
+  phase: 'gathering' | 'pausing' | 'failed';
+  untilMs: number;
+}
+
+export class Cuts {
+  readonly #options: CutsOptions;
+  readonly #cuts = new Map<string, Cut>();
+  /** Requests of proxies that wait for the end of the pause. */
+  #requests: RoundCall[] = [];
+  #isPaused = false;
+
+  constructor(options: CutsOptions) {
+    this.#options = options;
+  }
+
+  onRequest(call: RoundCall): void {
+    if (this.#isPaused) this.#requests.push(call);
+    else this.#options.leader.onRequest(call);
+  }
+
+  onMessage(call: RoundCall, message: CutMessage): void {
+    const size = sizeOfCut(message.cut);
+    if (size === undefined) throw new FrameError('a cut has no valid name');
+    if (message.kind === 'join') call.answer(this.#join(message, size));
+    else this.#leave(call, message);
+  }
+
+  /** To be called every so often while this replica serves. */
+  look(): void {
+    const nowMs = this.#options.monotonicMs();
+    for (const [name, cut] of this.#cuts) {
+      if (nowMs < cut.untilMs) continue;
+      if (cut.phase === 'failed') this.#cuts.delete(name);
+      // It is remembered for those that still ask.
+      else Object.assign(cut, { phase: 'failed', untilMs: nowMs + gatheringMsMax });
+    }
+    this.#goOn();
+  }
+
+  /** The links of the proxies have ended. */
+  onDemoted(): void {
+    this.#cuts.clear();
+    this.#requests = [];
+    this.#isPaused = false;
+  }
+
+  #join({ cut: name, group }: CutMessage, size: number): number {
+    const { leader, monotonicMs } = this.#options;
+    const cut = this.#cuts.get(name) ?? {
+      ...{ joined: new Set<number>(), left: new Set<number>() },
+      ...{ phase: 'gathering' as const, untilMs: monotonicMs() + gatheringMsMax },
+    };
+    this.#cuts.set(name, cut);
+    if (cut.phase === 'failed') return cutAnswers.failed;
+    cut.joined.add(group);
+    if (cut.joined.size < size) return cutAnswers.wait;
+    if (cut.phase === 'gathering') {
+      Object.assign(cut, { phase: 'pausing', untilMs: monotonicMs() + pauseMsMax });
+      this.#isPaused = true;
+    }
+    if (!leader.hasOpenRounds) return cutAnswers.go;
+    // It forgets the debts that are paid.
+    leader.look();
+    return cutAnswers.wait;
+  }
+
+  #leave(call: RoundCall, { cut: name, group }: CutMessage): void {
+    const { log, confirm } = this.#options;
+    const cut = this.#cuts.get(name);
+    if (cut?.phase !== 'pausing') return call.answer(cutAnswers.failed);
+    const { term } = log;
+    // A newer leader would not have paused.
+    void confirm().then((isCurrent) =>
+      log.atTurnEnd(() => {
+        const hasLed = isCurrent && log.isServing && log.term === term;
+        call.answer(hasLed ? cutAnswers.stood : cutAnswers.failed);
+      }),
+    );
+    cut.left.add(group);
+    if (cut.left.size < cut.joined.size) return;
+    this.#cuts.delete(name);
+    this.#goOn();
+  }
+
+  #goOn(): void {
+    if (!this.#isPaused) return;
+    this.#isPaused = [...this.#cuts.values()].some(({ phase }) => phase === 'pausing');
+    if (this.#isPaused) return;
+    for (const call of this.#requests.splice(0)) {
+      try {
+        this.#options.leader.onRequest(call);
+      } catch (error) {
+        if (!(error instanceof FrameError)) throw error;
+        call.link.destroy();
+      }
+    }
+  }
+}

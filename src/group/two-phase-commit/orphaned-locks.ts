@@ -1,0 +1,122 @@
+// What `holt cluster free-slots` asks of replicas when a crossing group is lost for good: the
+// lenders for their loans, and what is left of that group for its decisions.
+
+import type { RaftNode, Timers } from '../../../raft/index.js';
+import { MalformedReplyError } from '../../../resp/index.js';
+import {
+  commandKeys,
+  decodePart,
+  findCommand,
+  type Loan,
+  packRelease,
+  readRelease,
+  roundArgs,
+  type SqliteStateMachine,
+  stepsOfRounds,
+  writeKind,
+} from '../../../sqlite-sm/index.js';
+import type { LoanAdministration, LoanList } from '../../transactions/index.js';
+import type { RoundLog } from './commit-log.js';
+
+export interface StrandedLoansOptions {
+  readonly machine: Pick<SqliteStateMachine, 'rounds' | 'appliedIndex'>;
+  readonly node: Pick<RaftNode, 'status' | 'readEntry'>;
+  readonly log: Pick<RoundLog, 'isServing' | 'reaches' | 'propose'>;
+  readonly timers: Pick<Timers, 'after'>;
+  readonly onEvent: (level: 'info' | 'warn', text: string, fields: object) => void;
+}
+
+const shownKeysMax = 100;
+const shownKeyBytes = 200;
+/** An entry that is cut off meanwhile is never read. */
+const readMsMax = 10_000;
+
+export class StrandedLoans implements LoanAdministration {
+  readonly #options: StrandedLoansOptions;
+
+  constructor(options: StrandedLoansOptions) {
+    this.#options = options;
+  }
+
+  list(): LoanList {
+    const { machine, log } = this.#options;
+    const loans = machine.rounds.loans.map((loan) => {
+      const { number, crossingGroup, slots } = loan;
+      const keys = writtenKeys(loan);
+      return {
+        ...{ number, crossingGroup, slotCount: slots.length },
+        ...{ keyCount: keys.length, keys: keys.slice(0, shownKeysMax) },
+      };
+    });
+    return { isLeading: log.isServing, loans };
+  }
+
+  /** A follower stores a decision before it hears that it is committed, and applies it. */
+  async decision(lender: number, number: number): Promise<Buffer | undefined> {
+    const { machine, node } = this.#options;
+    const find = (debts: typeof machine.rounds.debts): Buffer | undefined =>
+      debts.find(({ group, loan }) => group === lender && loan === number)?.release;
+    let found = find(machine.rounds.debts);
+    const { lastIndex } = node.status();
+    for (let index = machine.appliedIndex + 1; index <= lastIndex && !found; index += 1) {
+      const steps = stepsOfRounds(await this.#commandsAt(index));
+      found = find(steps.flatMap((step) => (step.kind === 'decide' ? step.debts : [])));
+    }
+    return found;
+  }
+
+  async release(number: number, decided: Buffer | undefined): Promise<void> {
+    const { machine, log, onEvent } = this.#options;
+    if (!log.isServing) throw new Error('this replica does not lead its group');
+    const loan = machine.rounds.loans.find((each) => each.number === number);
+    if (loan === undefined) throw new Error('there is no such loan');
+    const { crossingGroup } = loan;
+    if (log.reaches(crossingGroup)) {
+      throw new Error(`group ${crossingGroup} has a leader, which ends its rounds by itself`);
+    }
+    if (decided !== undefined && !fits(decided, loan)) {
+      throw new Error('that is no decision about this loan');
+    }
+    const args = roundArgs.release(decided ?? packRelease({ loan: number, parts: [] }));
+    const reply = await new Promise((resolve) => log.propose(args, resolve));
+    if (reply !== 1) throw new Error('the loan may not have ended as asked: look again');
+    const fields = { loan: number, crossingGroup, isDecided: decided !== undefined };
+    onEvent('warn', 'an operator has released the slot locks of a lost coordinator', fields);
+  }
+
+  #commandsAt(index: number): Promise<Buffer> {
+    const { node, timers } = this.#options;
+    return new Promise((resolve, reject) => {
+      const cancel = timers.after(readMsMax, () => reject(new Error('the log has changed')));
+      node.readEntry(index, ({ kind, payload }) => {
+        cancel();
+        resolve(kind === 'command' ? Buffer.from(payload) : Buffer.alloc(0));
+      });
+    });
+  }
+}
+
+function writtenKeys({ parts }: Loan): string[] {
+  const writes = parts.flatMap((part) => decodePart(part).commands);
+  const names = writes.flatMap(({ kind, args }) => {
+    const command = kind === writeKind ? findCommand(args[0]!) : undefined;
+    return command === undefined ? [] : commandKeys(command, args);
+  });
+  return [...new Set(names.map((name) => name.toString('utf8', 0, shownKeyBytes)))];
+}
+
+function fits(bytes: Buffer, { number, parts: held }: Loan): boolean {
+  try {
+    const { loan, parts, contents } = readRelease(bytes);
+    return (
+      loan === number &&
+      parts.every((place, at) => Number.isInteger(place) && place > (parts[at - 1] ?? -1)) &&
+      (parts.at(-1) ?? -1) < held.length &&
+      [0, 2].includes(contents.length) &&
+      contents.every(Buffer.isBuffer)
+    );
+  } catch (error) {
+    if (error instanceof MalformedReplyError || error instanceof TypeError) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,157 @@
+// Commands over several groups: what a replica does for them while it leads. See README.md.
+
+import type { Chance, Clock, RaftNode, Snapshot, Timers } from '../../../raft/index.js';
+import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import type { ClusterView } from '../../cluster/index.js';
+import { type Connect, GroupCommands, otherIdOf } from '../../link/index.js';
+import type { GroupReport, SlotReport } from '../../metadata/index.js';
+import type { ServerOptions } from '../../options/index.js';
+import { confirmState } from '../confirmation.js';
+import type { ReplicaGate } from '../replica-gate.js';
+import type { RoundCall } from '../sessions/cross-group-requests.js';
+import { RoundLog, type RoundLogOptions } from './commit-log.js';
+import { RoundLeader } from './coordinator.js';
+import { CutMember, type CutSnapshots } from './cut-member.js';
+import { Cuts } from './cuts.js';
+import { readMessage } from './messages.js';
+import { StrandedLoans } from './orphaned-locks.js';
+import { Lender, type LenderOptions } from './participant.js';
+
+export interface RoundsOptions
+  extends Pick<LenderOptions, 'group' | 'owns' | 'ownerOf' | 'versions' | 'room'> {
+  readonly replicaId: string;
+  readonly machine: SqliteStateMachine;
+  readonly log: RoundLogOptions['log'];
+  /** For backups and operators. Left out: no cut succeeds, and no loan is freed by hand. */
+  readonly node?: RaftNode;
+  readonly gate: Pick<ReplicaGate, 'held' | 'rounds' | 'waiting' | 'links' | 'onSlotsFree'>;
+  readonly cluster: ClusterView;
+  readonly connect: Connect;
+  readonly settings: Readonly<Pick<ServerOptions, 'electionHoldMs' | 'slowlogLogSlowerThan'>>;
+  readonly timers: Timers;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly chance: Pick<Chance, 'bytes'>;
+  readonly onEvent: (level: 'info' | 'warn', text: string, fields: object) => void;
+}
+
+const lookMs = 100;
+const idBytes = 16;
+/** A loan that outlasts an election is shown to operators. */
+const reportedMs = 2000;
+
+export class Rounds {
+  readonly stranded: StrandedLoans | undefined;
+  readonly #options: RoundsOptions;
+  readonly #log: RoundLog;
+  readonly #lender: Lender;
+  readonly #leader: RoundLeader;
+  readonly #cuts: Cuts;
+  readonly #member: CutMember;
+  #cancelLooks: (() => void) | undefined;
+
+  constructor(options: RoundsOptions) {
+    this.#options = options;
+    const { gate, clock, chance, node } = options;
+    const log = new RoundLog({
+      ...options,
+      connect: (group) => this.#connect(group),
+      flush: () => gate.waiting.flush(),
+    });
+    this.#log = log;
+    this.#lender = new Lender({
+      ...options,
+      log,
+      held: gate.held,
+      onFree: () => gate.onSlotsFree(),
+    });
+    this.#leader = new RoundLeader({
+      ...{ ...options, log, monotonicMs: () => clock.monotonicMs() },
+      drawName: () => chance.bytes(idBytes).toString('hex'),
+    });
+    const forCuts = {
+      ...{ log, monotonicMs: () => clock.monotonicMs() },
+      confirm: async () => node !== undefined && confirmState(node),
+    };
+    this.#cuts = new Cuts({ ...forCuts, leader: this.#leader });
+    this.#member = new CutMember({ ...options, ...forCuts });
+    this.stranded = node && new StrandedLoans({ ...options, node, log });
+    gate.rounds = this;
+  }
+
+  /** Rounds that this replica has decided. */
+  get decidedCount(): number {
+    return this.#leader.decidedCount;
+  }
+
+  start(): void {
+    this.#cancelLooks = this.#options.timers.every(lookMs, () => this.#look());
+  }
+
+  stop(): void {
+    this.#cancelLooks?.();
+    this.#log.stop();
+  }
+
+  onRequest(call: RoundCall): void {
+    this.#cuts.onRequest(call);
+  }
+
+  /** As `CutMember.take`. */
+  takeAtCut(cut: string, snapshots: CutSnapshots): Promise<Snapshot> {
+    return this.#member.take(cut, snapshots);
+  }
+
+  onMessage(call: RoundCall): void {
+    const message = readMessage(call.body);
+    if (message.kind === 'hold') this.#lender.hold(call, message);
+    else if (message.kind === 'retry') this.#lender.retry(call, message);
+    else if (message.kind === 'release') this.#lender.release(call, message);
+    else if (message.kind === 'ask') this.#leader.onAsk(call, message);
+    else this.#cuts.onMessage(call, message);
+  }
+
+  onLeadershipChange(): void {
+    if (this.#log.isServing) return this.#log.atTurnEnd(() => this.#look());
+    this.#leader.onDemoted();
+    this.#cuts.onDemoted();
+    this.#log.disconnect();
+  }
+
+  /** A group that has given its slots away is not removed while others wait for its releases. */
+  addTo(report: SlotReport): SlotReport {
+    const { machine, cluster, group } = this.#options;
+    if (machine.ownedSlots.length > 0 || !this.#leader.hasOpenRounds) return report;
+    const others = cluster.map.groups.map((each) => each.group).filter((each) => each !== group);
+    return { ...report, openMoves: others };
+  }
+
+  /** For the metadata group. */
+  get longLoans(): Pick<GroupReport, 'heldSlots'> {
+    const { machine, gate } = this.#options;
+    const heldSlots = machine.rounds.loans
+      .filter((loan) => gate.held.ageMs(loan) >= reportedMs)
+      .map(({ crossingGroup, slots }) => ({ byGroup: crossingGroup, count: slots.length }));
+    return heldSlots.length === 0 ? {} : { heldSlots };
+  }
+
+  #look(): void {
+    if (!this.#log.isServing) return;
+    const { gate } = this.#options;
+    this.#leader.look();
+    this.#lender.look();
+    this.#cuts.look();
+    // Links stop waiting for slots that are held for long.
+    if (gate.held.isLong) gate.links.onRoom();
+    gate.waiting.flush();
+  }
+
+  #connect(group: number): GroupCommands {
+    const { cluster, connect, settings, replicaId, timers, clock, chance, onEvent } = this.#options;
+    return new GroupCommands({
+      ...{ group, view: cluster, connect, timers, settings, onEvent },
+      incarnation: chance.bytes(idBytes),
+      server: otherIdOf(Buffer.from(replicaId, 'hex').subarray(0, idBytes)),
+      monotonicMs: () => clock.monotonicMs(),
+    });
+  }
+}

@@ -1,0 +1,158 @@
+import assert from 'node:assert/strict';
+import {
+  applyVersionMax,
+  type ExecutedCommand,
+  findCommand,
+  raiseVersionArgs,
+  type SlotRange,
+} from '../../../sqlite-sm/index.js';
+import { KeyChanges } from '../../../src/group/key-changes.js';
+import {
+  MachineHarness,
+  ManualTimers,
+  removeDirectories,
+} from '../../sqlite-sm/machine-fixture.js';
+
+describe('Changes of keys at a replica', () => {
+  it('are not told of slots that have moved away, so clients forget all keys', () => {
+    let forgotten = 0;
+    const machine = {
+      onKeyChanges: undefined,
+      onMiss: undefined,
+      ownedSlots: [] as readonly SlotRange[],
+      ownsSlot: (slot: number) =>
+        machine.ownedSlots.some(([first, last]) => slot >= first && slot <= last),
+    };
+    const changes = new KeyChanges({
+      machine,
+      timers: { atTurnEnd: () => {}, after: () => () => {} },
+    });
+    changes.attach({
+      watch: {
+        isInUse: true,
+        wantsMisses: false,
+        onNews: () => {},
+        tracking: { forgetAll: () => (forgotten += 1) },
+      },
+      links: { wantsNews: false, wantsMisses: false, tellNews: () => {} },
+      scripts: { onUse: () => {} },
+    });
+    for (const [slots, expected] of [
+      [[[0, 99]], 0],
+      [[[0, 199]], 0],
+      [
+        [
+          [0, 49],
+          [60, 199],
+        ],
+        1,
+      ],
+      [[[0, 199]], 1],
+      [[], 2],
+    ] as const) {
+      machine.ownedSlots = slots;
+      changes.checkSlots();
+      changes.checkSlots();
+      assert.equal(forgotten, expected);
+    }
+  });
+
+  describe('of a new leader', () => {
+    const news = {
+      ...{ database: 0, changes: [], args: [], reply: null },
+      command: findCommand(Buffer.from('SET')),
+    } as unknown as ExecutedCommand;
+    const timers = new ManualTimers();
+    const machine = {
+      onKeyChanges: undefined as ((executed: ExecutedCommand) => void) | undefined,
+      onMiss: undefined,
+      ownedSlots: [],
+      ownsSlot: () => true,
+    };
+    let changes: KeyChanges;
+
+    beforeEach(() => {
+      changes = new KeyChanges({
+        machine,
+        timers: {
+          atTurnEnd: () => {},
+          after: (milliseconds, callback) => timers.after(milliseconds, callback),
+        },
+      });
+      changes.attach({
+        watch: {
+          isInUse: false,
+          wantsMisses: false,
+          onNews: () => {},
+          tracking: { forgetAll: () => {} },
+        },
+        links: { wantsNews: false, wantsMisses: false, tellNews: () => {} },
+        scripts: { onUse: () => {} },
+      });
+      assert.equal(machine.onKeyChanges, undefined);
+    });
+
+    function change(count: number): void {
+      for (let i = 0; i < count; i++) {
+        machine.onKeyChanges?.(news);
+        changes.tell(undefined);
+      }
+    }
+
+    it('are kept for a while, for proxies that find it later', () => {
+      changes.onServing(true);
+      change(3);
+      assert.equal(changes.kept.length, 3);
+      timers.fire();
+      assert.equal(changes.kept.length, 0);
+      assert.equal(machine.onKeyChanges, undefined);
+    });
+
+    it('are not collected to the end of a script that makes too many, unless a client listens', () => {
+      for (const [isInUse, expected] of [
+        [false, 0],
+        [true, 10_001],
+      ] as const) {
+        const harness = new MachineHarness();
+        harness.run(...raiseVersionArgs(applyVersionMax));
+        const told: string[] = [];
+        let scriptResets = 0;
+        const real = new KeyChanges({
+          machine: harness.machine,
+          timers: { atTurnEnd: () => {}, after: () => () => {} },
+        });
+        real.attach({
+          watch: {
+            isInUse,
+            wantsMisses: false,
+            onNews: ({ names }) => told.push(...names),
+            tracking: { forgetAll: () => {} },
+          },
+          links: { wantsNews: false, wantsMisses: false, tellNews: () => {} },
+          scripts: { onUse: () => (scriptResets += 1) },
+        });
+        real.onServing(true);
+        harness.run('EVAL', "for i = 1, 10001 do redis.call('set', i, i) end", '0');
+        real.tell(undefined);
+        assert.equal(harness.run('DBSIZE'), 10_001);
+        assert.equal(told.length, expected);
+        // Only `attach`: a reset would lose what the running script has read.
+        assert.equal(scriptResets, 1);
+        harness.machine.close();
+      }
+      removeDirectories();
+    });
+
+    it('are not kept when it no longer leads, nor when they are many', () => {
+      changes.onServing(true);
+      change(1);
+      changes.onServing(false);
+      assert.equal(changes.kept.length, 0);
+      assert(!timers.isPending);
+      changes.onServing(true);
+      change(10_001);
+      assert.equal(changes.kept.length, 0);
+      assert.equal(machine.onKeyChanges, undefined);
+    });
+  });
+});
