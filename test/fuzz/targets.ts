@@ -2,6 +2,7 @@ import type { FuzzTarget } from './target.js';
 import { bus } from './targets/bus.js';
 import { dumpPayload } from './targets/dump-payload.js';
 import { entry } from './targets/entry.js';
+import { frameReader } from './targets/frame-reader.js';
 import { greeting } from './targets/greeting.js';
 import { identityFile } from './targets/identity-file.js';
 import { log } from './targets/log.js';
@@ -28,5 +29,6 @@ export const targets: readonly FuzzTarget[] = [
   machine,
   dumpPayload,
   proxyLink,
+  frameReader,
   roundMessage,
 ];
