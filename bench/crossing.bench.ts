@@ -59,7 +59,11 @@ const program = fileURLToPath(new URL('../src/holt.cjs', import.meta.url));
 const directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-crossing-'));
 atEnd(() => fs.rmSync(directory, { recursive: true, force: true, maxRetries: 10 }));
 const cluster = await RunningGroup.start({
-  ...{ directory: join(directory, 'cluster'), basePort, groups: 3, program, options: [] },
+  directory: join(directory, 'cluster'),
+  basePort,
+  groups: 3,
+  program,
+  options: [],
 });
 try {
   for (const figure of figuresOf(await keysByGroup())) await report(figure);
@@ -91,26 +95,30 @@ function figuresOf(groups: readonly (readonly string[])[]): Figure[] {
   return [
     {
       title: 'one client: a transaction of two SETs in two groups ÷ a SET',
-      ...{ wanted: 'ratio ≤ 3.5', unit: 'ms' },
+      wanted: 'ratio ≤ 3.5',
+      unit: 'ms',
       load: { clients: 1, requests: across },
       base: { clients: 1, requests: sets },
     },
     {
       title: `${clients} clients, the same two keys: in two groups ÷ in one`,
-      ...{ wanted: '5,000 requests/s in two groups', unit: 'requests/s' },
+      wanted: '5,000 requests/s in two groups',
+      unit: 'requests/s',
       // Neither is of the crossing group, so three groups take part.
       load: { clients, requests: [across.at(groups[0]!.length)!] },
       base: { clients, requests: [within.at(groups[0]!.length)!] },
     },
     {
       title: `${clients} clients, ${keyCount} keys: transactions in two groups ÷ in one`,
-      ...{ wanted: 'ratio ≥ 0.3', unit: 'requests/s' },
+      wanted: 'ratio ≥ 0.3',
+      unit: 'requests/s',
       load: { clients, requests: across },
       base: { clients, requests: within },
     },
     {
       title: `${clients} clients: SETs, while a tenth of all requests spans two groups ÷ without`,
-      ...{ wanted: 'ratio ≥ 0.8', unit: 'requests/s' },
+      wanted: 'ratio ≥ 0.8',
+      unit: 'requests/s',
       load: { clients, requests: sets, others: across },
       base: { clients, requests: sets },
     },

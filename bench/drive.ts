@@ -67,7 +67,10 @@ export async function drive(
   const cpuAfter = cpuSecondsNow();
   const { requestsPerSecond, p50Ms, p99Ms, maxMs, requests } = result;
   return {
-    ...{ requestsPerSecond, p50Ms, p99Ms, maxMs },
+    requestsPerSecond,
+    p50Ms,
+    p99Ms,
+    maxMs,
     seconds: result.seconds,
     cpuMicros: ((cpuAfter - cpuBefore) / requests) * 1e6,
   };
@@ -76,8 +79,13 @@ export async function drive(
 /** Writes each key once, and checks that all of them exist. Throws `Trouble`. */
 export async function loadKeys(target: Target, valueBytes: number, keys = keyCount): Promise<void> {
   await faultlessLoad(target, {
-    ...{ mix: { set: 1 }, valueSize: bytes(valueBytes), clients: 20, pipeline: 50 },
-    ...{ keys, requests: keys, distribution: 'sequential' },
+    mix: { set: 1 },
+    valueSize: bytes(valueBytes),
+    clients: 20,
+    pipeline: 50,
+    keys,
+    requests: keys,
+    distribution: 'sequential',
   });
 }
 

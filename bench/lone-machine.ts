@@ -67,7 +67,12 @@ export function openMachine(
   givesBulks = false,
 ): SqliteStateMachine {
   return SqliteStateMachine.open({
-    ...{ directory, bootId: 'bench', files: benchFiles, timers, random: Math.random, givesBulks },
+    directory,
+    bootId: 'bench',
+    files: benchFiles,
+    timers,
+    random: Math.random,
+    givesBulks,
     clock: { monotonicMs: () => performance.now() },
   });
 }

@@ -67,7 +67,14 @@ const addresses = Array.from(
   (_, at) => `127.0.0.1:${basePort + 100 * at}`,
 );
 execFileSync(process.execPath, [
-  ...[holtProgram, 'init', '--dir', directory, '--groups', `${groupCount}`, '--replicas', '1'],
+  holtProgram,
+  'init',
+  '--dir',
+  directory,
+  '--groups',
+  `${groupCount}`,
+  '--replicas',
+  '1',
   ...addresses.flatMap((address) => ['--server', address]),
 ]);
 const cluster = requireCluster(directory);
@@ -85,15 +92,11 @@ const client = new RespClient({ host: '127.0.0.1', port: basePort }, 60_000);
 for (let at = 0; at < 8 * groupCount; at += 100) {
   const names = Array.from({ length: 100 }, (_, more) => `key:${at + more}`);
   const commands = names.flatMap((name) => [
-    ...[
-      ['SET', name, '1'],
-      ['INCR', name],
-      ['EXPIRE', name, '3600'],
-    ],
-    ...[
-      ['GET', name],
-      ['TTL', name],
-    ],
+    ['SET', name, '1'],
+    ['INCR', name],
+    ['EXPIRE', name, '3600'],
+    ['GET', name],
+    ['TTL', name],
   ]);
   await Promise.all(commands.map((words) => client.command(...words)));
 }

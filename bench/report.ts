@@ -36,8 +36,10 @@ export interface Report {
 /** By the place that it has on the page. One of which nothing was measured says so. */
 export function reportTables(report: Report): Map<string, string> {
   const tables = {
-    ...{ throughput: throughputTable, commands: commandsTable },
-    ...{ memory: memoryTable, group: groupTable },
+    throughput: throughputTable,
+    commands: commandsTable,
+    memory: memoryTable,
+    group: groupTable,
   };
   return new Map([
     ['conditions', conditionsText(report)],

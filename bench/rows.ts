@@ -24,7 +24,11 @@ export const rows: readonly Row[] = [
   throughput({ mix: set, valueBytes: 64, clients: 200, wanted: '0.45 × Redis' }),
   throughput({ mix: set, valueBytes: 64, clients: 200, pipeline: 16, wanted: '0.4 × Redis' }),
   throughput({
-    ...{ mix: set, valueBytes: 4096, clients: 200, hasSnapshots: true, wanted: '0.55 × Redis' },
+    mix: set,
+    valueBytes: 4096,
+    clients: 200,
+    hasSnapshots: true,
+    wanted: '0.55 × Redis',
     hasFloor: false,
   }),
   throughput({ mix: get, valueBytes: 64, clients: 200, wanted: '0.85 × Redis' }),
@@ -60,7 +64,12 @@ function throughput(load: LoadRow): ThroughputRow {
     hasSnapshots ? ', through snapshots' : '',
   ].join('');
   return {
-    ...{ kind: 'throughput', name, pipeline, hasSnapshots, wanted: '', isForAll: false },
+    kind: 'throughput',
+    name,
+    pipeline,
+    hasSnapshots,
+    wanted: '',
+    isForAll: false,
     hasFloor: true,
     ...load,
   };

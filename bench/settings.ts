@@ -24,13 +24,23 @@ export interface Settings {
 }
 
 export const fullRun: Settings = {
-  ...{ rounds: 3, seconds: 6, warmUpSeconds: 10, memoryRequests: 1_000_000 },
-  ...{ databaseBytes: 2 * 1024 ** 3, smallKeys: 5_000_000, commandRequests: 50_000 },
+  rounds: 3,
+  seconds: 6,
+  warmUpSeconds: 10,
+  memoryRequests: 1_000_000,
+  databaseBytes: 2 * 1024 ** 3,
+  smallKeys: 5_000_000,
+  commandRequests: 50_000,
   busyShareMax: 0.15,
 };
 
 export const quickRun: Settings = {
-  ...{ rounds: 1, seconds: 1, warmUpSeconds: 0.5, memoryRequests: 100_000 },
-  ...{ databaseBytes: 64 * 1024 ** 2, smallKeys: 100_000, commandRequests: 1000 },
+  rounds: 1,
+  seconds: 1,
+  warmUpSeconds: 0.5,
+  memoryRequests: 100_000,
+  databaseBytes: 64 * 1024 ** 2,
+  smallKeys: 100_000,
+  commandRequests: 1000,
   busyShareMax: 1,
 };

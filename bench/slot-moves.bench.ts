@@ -100,7 +100,11 @@ for (const name of given.works.split(',')) {
 async function measure(program: string, work: Work): Promise<number> {
   const directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-slot-moves-'));
   const group = await RunningGroup.start({
-    ...{ directory: join(directory, 'cluster'), basePort, groups: 2, program, options: [] },
+    directory: join(directory, 'cluster'),
+    basePort,
+    groups: 2,
+    program,
+    options: [],
   });
   const client = new RespClient({ host: '127.0.0.1', port: basePort }, timeoutMs);
   try {
@@ -116,7 +120,10 @@ async function measure(program: string, work: Work): Promise<number> {
 async function measureMove(group: RunningGroup, client: RespClient, work: Work): Promise<number> {
   const { keys, valueBytes, clients, target } = work;
   const options = {
-    ...{ mix: { set: 1 }, clients: 50, keys, isCluster: true },
+    mix: { set: 1 },
+    clients: 50,
+    keys,
+    isCluster: true,
     valueSize: { leastBytes: valueBytes, mostBytes: valueBytes },
     port: group.portOf(await group.leader()),
   };

@@ -33,7 +33,11 @@ const clients: RespClient[] = [];
 const directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-two-phase-commit-'));
 atEnd(() => fs.rmSync(directory, { recursive: true, force: true, maxRetries: 10 }));
 const cluster = await RunningGroup.start({
-  ...{ directory: join(directory, 'cluster'), basePort, groups: 3, program, options: [] },
+  directory: join(directory, 'cluster'),
+  basePort,
+  groups: 3,
+  program,
+  options: [],
 });
 try {
   await measureMoves(connect(await cluster.settledLeader()));

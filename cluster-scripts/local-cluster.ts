@@ -282,8 +282,15 @@ export function makeCluster(
   const { status, stderr, error } = spawnSync(
     process.execPath,
     [
-      ...[program, 'init', '--dir', resolve(directory), ...addresses.flat()],
-      ...['--groups', `${size.groups}`, '--replicas', `${replicasOfEach(size)}`],
+      program,
+      'init',
+      '--dir',
+      resolve(directory),
+      ...addresses.flat(),
+      '--groups',
+      `${size.groups}`,
+      '--replicas',
+      `${replicasOfEach(size)}`,
     ],
     { env: environment, encoding: 'utf8' },
   );

@@ -212,7 +212,9 @@ export class SqliteStateMachine extends ReleasedMachine {
       onMiss: (db, name) => this.onMiss?.(db, name),
     });
     this.rounds = new RoundWork({
-      ...{ state: this.#state, commands: this.#commands, counts: this.#counts },
+      state: this.#state,
+      commands: this.#commands,
+      counts: this.#counts,
       random: options.random,
       onCommandFailure: (error, name) => options.onCommandFailure?.(error, name),
     });

@@ -48,8 +48,17 @@ export function makeCertificate(
   const serial = ['-set_serial', `${Math.floor(Math.random() * 1e9) + 1}`];
   const times = ['-days', `${days}`];
   openssl(
-    ...['x509', '-req', '-in', request, ...signer, ...serial, ...times],
-    ...['-extfile', extensions, '-out', made.cert],
+    'x509',
+    '-req',
+    '-in',
+    request,
+    ...signer,
+    ...serial,
+    ...times,
+    '-extfile',
+    extensions,
+    '-out',
+    made.cert,
   );
   fs.rmSync(request);
   fs.rmSync(extensions);

@@ -21,7 +21,10 @@ export interface GroupRow extends Wishes {
 
 /** For measurements that take their snapshots themselves. */
 export const onlyAskedSnapshots = [
-  ...['--snapshot-period-seconds', '86400', '--snapshot-min-log-size', '16gb'],
+  '--snapshot-period-seconds',
+  '86400',
+  '--snapshot-min-log-size',
+  '16gb',
 ];
 
 /** Has a column for each build. All builds have the same figures. */

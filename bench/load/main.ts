@@ -113,7 +113,12 @@ try {
 function givenOptions(): LoadOptions {
   const { host, port, cluster, keys, clients, pipeline, rate, seconds, requests, seed } = args;
   return loadOptions({
-    ...{ host, port, keys, clients, pipeline, seed },
+    host,
+    port,
+    keys,
+    clients,
+    pipeline,
+    seed,
     tls: readTlsArguments(args),
     isCluster: cluster,
     isReadonly: args.readonly,

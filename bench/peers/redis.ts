@@ -33,8 +33,12 @@ export const redisWithReplicas: Peer = {
 
 /** A replica that falls behind is not dropped. By default it is, and then writes are refused. */
 const replicationOptions = [
-  ...['--min-replicas-to-write', '1', '--repl-diskless-sync-delay', '0'],
-  ...['--client-output-buffer-limit', 'replica 0 0 0'],
+  '--min-replicas-to-write',
+  '1',
+  '--repl-diskless-sync-delay',
+  '0',
+  '--client-output-buffer-limit',
+  'replica 0 0 0',
 ];
 
 async function start(directory: string, basePort: number, replicas: number): Promise<RunningPeer> {
@@ -74,9 +78,21 @@ class RedisProcess {
     this.#child = spawn(
       'redis-server',
       [
-        ...['--port', String(port), '--bind', '127.0.0.1', '--dir', directory],
-        ...['--appendonly', 'yes', '--appendfsync', 'always', '--save', ''],
-        ...['--maxclients', '12000', ...options],
+        '--port',
+        String(port),
+        '--bind',
+        '127.0.0.1',
+        '--dir',
+        directory,
+        '--appendonly',
+        'yes',
+        '--appendfsync',
+        'always',
+        '--save',
+        '',
+        '--maxclients',
+        '12000',
+        ...options,
       ],
       { stdio: ['ignore', 'pipe', 'pipe'] },
     );

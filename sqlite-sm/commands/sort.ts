@@ -38,8 +38,13 @@ function parseOptions(
   mayStore: boolean,
 ): Options | ErrorReply {
   const options: Options = {
-    ...{ by: undefined, offset: 0, count: -1, get: [] },
-    ...{ isDescending: false, isAlphabetic: false, target: undefined },
+    by: undefined,
+    offset: 0,
+    count: -1,
+    get: [],
+    isDescending: false,
+    isAlphabetic: false,
+    target: undefined,
   };
   for (let i = 2; i < args.length; i++) {
     const option = args[i] as Buffer;
@@ -310,7 +315,9 @@ const sortArguments: readonly arg.Argument[] = [
     ...arg.optional,
   }),
   arg.pattern('get-pattern', {
-    ...{ keySpecIndex: 1, token: 'GET', displayText: 'pattern' },
+    keySpecIndex: 1,
+    token: 'GET',
+    displayText: 'pattern',
     flags: ['optional', 'multiple', 'multiple_token'],
   }),
   arg.oneOf('order', [arg.token('ASC'), arg.token('DESC')], arg.optional),

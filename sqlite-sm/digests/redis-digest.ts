@@ -17,7 +17,12 @@ const digestBytes = 20;
 
 /** By the name of the type, as Redis numbers them. */
 const typeNumbers: Readonly<Record<string, number>> = {
-  ...{ string: 0, list: 1, set: 2, zset: 3, hash: 4, stream: 6 },
+  string: 0,
+  list: 1,
+  set: 2,
+  zset: 3,
+  hash: 4,
+  stream: 6,
 };
 
 const sha1 = (bytes: Uint8Array): Buffer => hash('sha1', bytes, 'buffer');

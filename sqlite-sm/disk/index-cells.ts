@@ -66,7 +66,9 @@ export class IndexCells {
     if (this.#depth === depthMax) throw damaged(`page ${pageNumber} is not of the table`);
     this.#levels[this.#depth] ??= {
       page: Buffer.allocUnsafeSlow(pageBytes),
-      ...{ isLeaf: false, cellCount: 0, step: 0 },
+      isLeaf: false,
+      cellCount: 0,
+      step: 0,
     };
     const level = this.#levels[this.#depth] as Level;
     const start = this.#pages.find(pageNumber);

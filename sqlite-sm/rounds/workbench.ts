@@ -78,8 +78,12 @@ export class Workbench {
   constructor({ state, commands, random, onCommandFailure }: WorkbenchOptions) {
     this.state = state;
     const keyspace = new Keyspace({
-      ...{ changes: unsaved(), random, accesses: new AccessClock(random) },
-      ...{ libraries: state.libraries, onNewElements: ignore, onFlush: ignore },
+      changes: unsaved(),
+      random,
+      accesses: new AccessClock(random),
+      libraries: state.libraries,
+      onNewElements: ignore,
+      onFlush: ignore,
       // Base ports listen to the leaders of all groups, so the coordinator can send `keymiss`.
       onMiss: (db, name) => state.onMiss(db, name),
     });
@@ -94,8 +98,12 @@ export class Workbench {
     const onKeyChanges = (executed: ExecutedCommand): void => this.#onKeyChanges(executed);
     this.#runner = new EntryRunner(
       {
-        ...{ commands, counts: new KeyspaceCounts(), transactionReplyBytesMax: undefined },
-        ...{ givesBulks: false, onRecord: ignore, onKeyChanges: () => onKeyChanges },
+        commands,
+        counts: new KeyspaceCounts(),
+        transactionReplyBytesMax: undefined,
+        givesBulks: false,
+        onRecord: ignore,
+        onKeyChanges: () => onKeyChanges,
         onCommandFailure,
       },
       keyspace,
@@ -225,14 +233,22 @@ function ignore(): void {}
 /** Nothing of this keyspace goes to a file. */
 function unsaved(): KeyspaceChanges {
   return {
-    ...{ onChange: ignore, onRemoved: ignore, onRemovalUndone: ignore, observers: new Set() },
+    onChange: ignore,
+    onRemoved: ignore,
+    onRemovalUndone: ignore,
+    observers: new Set(),
     onFlushAll: () => ignore,
     readValue: (): never => {
       throw new Error('All values of a workbench are in memory');
     },
     elements: {
-      ...{ put: ignore, remove: ignore, removeRange: ignore, drop: ignore, copy: ignore },
-      ...{ settle: ignore, rollBack: ignore },
+      put: ignore,
+      remove: ignore,
+      removeRange: ignore,
+      drop: ignore,
+      copy: ignore,
+      settle: ignore,
+      rollBack: ignore,
     },
   };
 }

@@ -72,7 +72,10 @@ export class AccessChecks {
     for (const { lacks, name } of refusals) {
       if (lacks === 'option') continue;
       context.accessLog.add({
-        ...{ reason: lacks, context: 'lua', object: name, userName: session.userName },
+        reason: lacks,
+        context: 'lua',
+        object: name,
+        userName: session.userName,
         clientLine: client === undefined ? '' : clientLine(client, nowMs()),
       });
     }

@@ -433,8 +433,15 @@ function mayQueue({ kind }: Route, keys: readonly Buffer[]): boolean {
 }
 
 const commandsWhileListening: ReadonlySet<string> = new Set([
-  ...['psubscribe', 'ssubscribe', 'subscribe', 'punsubscribe', 'sunsubscribe', 'unsubscribe'],
-  ...['ping', 'quit', 'reset'],
+  'psubscribe',
+  'ssubscribe',
+  'subscribe',
+  'punsubscribe',
+  'sunsubscribe',
+  'unsubscribe',
+  'ping',
+  'quit',
+  'reset',
 ]);
 
 const webPageSentence =

@@ -92,7 +92,10 @@ export class ReplicaGate {
     });
     this.held = new HeldSlots(machine.rounds, monotonicMs);
     this.#heldReads = new HeldReads({
-      ...{ rounds: machine.rounds, settings, timers, monotonicMs },
+      rounds: machine.rounds,
+      settings,
+      timers,
+      monotonicMs,
       run: (reads) => this.runReads(reads),
       settle: (pending, reply) => this.replies.settle(pending, reply),
       flush: () => this.waiting.flush(),

@@ -362,7 +362,9 @@ export class MetadataLink {
     this.#reportedDiskLow = isDiskLow;
     if (changed.length + ended.length + samples.length === 0 && !isHeldNew && !isDiskNew) return;
     channel.send({
-      ...{ kind: 'report', reports: changed, ended },
+      kind: 'report',
+      reports: changed,
+      ended,
       ...(isHeldNew && { held }),
       ...(isDiskLow && { isDiskLow }),
       ...(samples.length > 0 && samplesInReport(samples)),

@@ -37,7 +37,9 @@ export function rulesOf(context: ServerContext, { socket }: IncomingMessage): Ac
     onWrongPassword: (name) => {
       const { remoteAddress: host = '?', remotePort: port = 0 } = socket;
       accessLog.add({
-        ...{ reason: 'auth', context: 'toplevel', object: 'HTTP' },
+        reason: 'auth',
+        context: 'toplevel',
+        object: 'HTTP',
         userName: name.slice(0, userLimits.nameBytes),
         clientLine: `addr=${addressText({ host, port })}`,
       });

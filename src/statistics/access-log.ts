@@ -38,7 +38,11 @@ export class AccessLog {
   #nextId = 0;
   /** All events since the start or CONFIG RESETSTAT, for INFO. */
   readonly counts: Record<AccessReason, number> = {
-    ...{ auth: 0, command: 0, key: 0, channel: 0, database: 0 },
+    auth: 0,
+    command: 0,
+    key: 0,
+    channel: 0,
+    database: 0,
   };
 
   /** `lengthMax` is called for each event, because it may change while the server runs. */

@@ -149,7 +149,10 @@ function listMove(
     take: [Buffer.from(ends[0] === 'left' ? 'lpop' : 'rpop'), source],
     elementIn: (reply) => (Buffer.isBuffer(reply) ? reply : undefined),
     put: (element) => [push, target, element],
-    ...{ probeSource: probeOf(source), probeTarget, nothing: null, placeholders },
+    probeSource: probeOf(source),
+    probeTarget,
+    nothing: null,
+    placeholders,
   };
   return moving(move, placeholders.draw(), 1);
 }

@@ -6,7 +6,9 @@ import type { User, UserGrant } from './user.js';
 export function userText(user: User): string {
   const [root, ...selectors] = user.grants;
   return [
-    ...['user', user.name, ...userFlags(user)],
+    'user',
+    user.name,
+    ...userFlags(user),
     ...user.passwords.map((hash) => `#${hash}`),
     grantText(root),
     ...selectors.map((selector) => `(${grantText(selector)})`),

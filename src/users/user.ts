@@ -55,7 +55,9 @@ export function newUser(name: string): User {
 export function defaultUser(password: string): User {
   const hasNoPassword = password === '';
   return {
-    ...{ name: 'default', isOn: true, hasNoPassword },
+    name: 'default',
+    isOn: true,
+    hasNoPassword,
     passwords: hasNoPassword ? [] : [hashOf(Buffer.from(password))],
     grants: [everything],
   };
@@ -98,7 +100,8 @@ function applyRule(user: User, rule: string): User {
     case '#':
       if (!isHash(text)) return user;
       return {
-        ...{ ...user, hasNoPassword: false },
+        ...user,
+        hasNoPassword: false,
         passwords: user.passwords.includes(text) ? user.passwords : [...user.passwords, text],
       };
     case '!':

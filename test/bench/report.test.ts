@@ -40,7 +40,9 @@ function reportOf(rows: string, its: readonly Measured[]): Report {
     ],
     rows: chosenRows(rows),
     measured: its,
-    ...{ machine: '2 × processor', commit: 'commit abc', date: '2026-01-31' },
+    machine: '2 × processor',
+    commit: 'commit abc',
+    date: '2026-01-31',
   };
 }
 
@@ -83,8 +85,10 @@ describe('bench: report', () => {
 
   it('has the memory in megabytes', () => {
     const figures = {
-      ...{ idleBytes: 79_400_000, connectionsBytes: 66_000_000 },
-      ...{ filledBytes: 207_000_000, lateBytes: 1_207_600_000 },
+      idleBytes: 79_400_000,
+      connectionsBytes: 66_000_000,
+      filledBytes: 207_000_000,
+      lateBytes: 1_207_600_000,
     };
     const its = [measured('memory', 'Holt, 3 servers', figures)];
     const table = reportTables(reportOf('^memory$', its)).get('memory')!;

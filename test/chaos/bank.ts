@@ -37,7 +37,9 @@ export class Bank {
     this.#accounts = accounts;
     this.tellers = Array.from({ length: tellerCount }, (_, at) => {
       return new Teller({
-        ...{ accounts, onFinding, countKey: `transfers:${at + 1}` },
+        accounts,
+        onFinding,
+        countKey: `transfers:${at + 1}`,
         random: seededRandom(seed * 53 + at),
         addresses: () => cluster.addressesFor('plain'),
       });

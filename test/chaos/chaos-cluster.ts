@@ -188,7 +188,7 @@ export class ChaosCluster {
     fs.mkdirSync(server.directory);
     const secret = fs.readFileSync(join(member.directory, 'bus-secret'));
     fs.writeFileSync(join(server.directory, 'bus-secret'), secret, { mode: 0o600 });
-    server.launch([...['--join', member.baseAddress], ...['--join-as', server.baseAddress]]);
+    server.launch(['--join', member.baseAddress, '--join-as', server.baseAddress]);
     await server.joined();
     return server;
   }

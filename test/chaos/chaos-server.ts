@@ -22,10 +22,14 @@ export const password = 'chaos';
  * fills up is refused writes first, and then really full.
  */
 const serverArguments = [
-  ...['--max-segment-file-size', '1mb'],
-  ...['--snapshot-min-log-size', '1mb'],
-  ...['--snapshot-period-seconds', '20'],
-  ...['--min-free-disk', '8mb'],
+  '--max-segment-file-size',
+  '1mb',
+  '--snapshot-min-log-size',
+  '1mb',
+  '--snapshot-period-seconds',
+  '20',
+  '--min-free-disk',
+  '8mb',
 ];
 
 const connectMsMax = 1_000;

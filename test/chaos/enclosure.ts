@@ -9,9 +9,13 @@ import { spawnSync } from 'node:child_process';
 
 const unshare = [
   'unshare',
-  ...['--net', '--mount', '--pid', '--mount-proc'],
+  '--net',
+  '--mount',
+  '--pid',
+  '--mount-proc',
   // Processes are seen by those inside only when they are children; they end with `unshare`.
-  ...['--fork', '--kill-child'],
+  '--fork',
+  '--kill-child',
 ];
 const asRoot = ['--user', '--map-root-user'];
 

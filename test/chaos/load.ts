@@ -12,8 +12,15 @@ import { type Moments, Recording } from './recording.js';
 
 /** Keys that expire and transactions have commands of their own here. */
 const mix = {
-  ...{ groups: 3, reads: 0.4, valueBytesMax: 500, otherDatabase: '1', expiring: 0, liveMsMax: 1 },
-  ...{ moving: 0, transactions: 0, flushes: 0 },
+  groups: 3,
+  reads: 0.4,
+  valueBytesMax: 500,
+  otherDatabase: '1',
+  expiring: 0,
+  liveMsMax: 1,
+  moving: 0,
+  transactions: 0,
+  flushes: 0,
   collections: 0,
   collectionTypes: [],
   otherTypes: 0,

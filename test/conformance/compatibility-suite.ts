@@ -32,8 +32,18 @@ interface RawCase {
  * Marked "standalone" because its runner's cluster client cannot send them; a cluster's node can.
  */
 const worksOnOneNode = new Set([
-  ...['randomkey', 'scan', 'keys', 'move', 'dbsize', 'flushall', 'flushdb'],
-  ...['multi', 'exec', 'discard', 'watch', 'unwatch'],
+  'randomkey',
+  'scan',
+  'keys',
+  'move',
+  'dbsize',
+  'flushall',
+  'flushdb',
+  'multi',
+  'exec',
+  'discard',
+  'watch',
+  'unwatch',
 ]);
 
 /**

@@ -16,8 +16,10 @@ export const alerts = fs
       new RegExp(`\\b${name}: ['"]?(.*?)['"]?( \\})?$`, 'm').exec(rule)![1]!;
     return {
       name: rule.slice(0, rule.indexOf('\n')),
-      ...{ expr: field('expr'), severity: field('severity') },
-      ...{ summary: field('summary'), description: field('description') },
+      expr: field('expr'),
+      severity: field('severity'),
+      summary: field('summary'),
+      description: field('description'),
     };
   });
 

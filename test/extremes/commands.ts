@@ -29,18 +29,43 @@ const longKeysMax = 100;
 
 /** By the group of the command: the first part of the names of its keys. */
 const typeOfGroup: Readonly<Record<string, string>> = {
-  ...{ string: 'string', bitmap: 'bits', hyperloglog: 'hll', hash: 'hash', list: 'list' },
-  ...{ set: 'set', 'sorted-set': 'zset', geo: 'geo', stream: 'stream' },
+  string: 'string',
+  bitmap: 'bits',
+  hyperloglog: 'hll',
+  hash: 'hash',
+  list: 'list',
+  set: 'set',
+  'sorted-set': 'zset',
+  geo: 'geo',
+  stream: 'stream',
 };
 const types = Object.values(typeOfGroup);
 const keysOfType = 3;
 
 /** Those that fill keys, and those whose success needs much. */
 const moreOften: Readonly<Record<string, number>> = {
-  ...{ set: 4, hset: 4, rpush: 4, sadd: 6, zadd: 6, geoadd: 4, pfadd: 2 },
-  ...{ xadd: 12, xreadgroup: 10, 'xgroup|create': 14, xclaim: 6, xautoclaim: 6, xack: 2 },
-  ...{ zmpop: 5, lmpop: 2, restore: 4, dump: 2 },
-  ...{ eval: 8, evalsha: 2, 'script|load': 2, fcall: 8, 'function|load': 3 },
+  set: 4,
+  hset: 4,
+  rpush: 4,
+  sadd: 6,
+  zadd: 6,
+  geoadd: 4,
+  pfadd: 2,
+  xadd: 12,
+  xreadgroup: 10,
+  'xgroup|create': 14,
+  xclaim: 6,
+  xautoclaim: 6,
+  xack: 2,
+  zmpop: 5,
+  lmpop: 2,
+  restore: 4,
+  dump: 2,
+  eval: 8,
+  evalsha: 2,
+  'script|load': 2,
+  fcall: 8,
+  'function|load': 3,
 };
 
 /** They leave little to work with. */

@@ -6,10 +6,26 @@ import { pickOne, type Random } from './random.js';
 import { count, pattern, text } from './values.js';
 
 const plain = [
-  ...['ACL CAT', 'ACL GENPASS 4096', 'ACL LIST', 'ACL LOG', 'CLIENT GETNAME', 'CLIENT INFO'],
-  ...['CLIENT LIST', 'CLUSTER NODES', 'CLUSTER SHARDS', 'COMMAND', 'COMMAND DOCS', 'COMMAND LIST'],
-  ...['INFO', 'INFO everything', 'LATENCY HISTOGRAM', 'LATENCY LATEST', 'MEMORY STATS', 'ROLE'],
-  ...['SLOWLOG GET -1', 'TIME'],
+  'ACL CAT',
+  'ACL GENPASS 4096',
+  'ACL LIST',
+  'ACL LOG',
+  'CLIENT GETNAME',
+  'CLIENT INFO',
+  'CLIENT LIST',
+  'CLUSTER NODES',
+  'CLUSTER SHARDS',
+  'COMMAND',
+  'COMMAND DOCS',
+  'COMMAND LIST',
+  'INFO',
+  'INFO everything',
+  'LATENCY HISTOGRAM',
+  'LATENCY LATEST',
+  'MEMORY STATS',
+  'ROLE',
+  'SLOWLOG GET -1',
+  'TIME',
 ].map((line) => line.split(' '));
 
 export function serverCommand(random: Random): Words {

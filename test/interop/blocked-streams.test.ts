@@ -64,7 +64,9 @@ describe('Clients that wait for streams', () => {
       await client.call('XADD', 's', '3', 'next', 'entry');
       assert.deepEqual(await answers[4], [['s', [['3-0', ['next', 'entry']]]]]);
       assert.deepEqual(await client.call('XPENDING', 's', 'g'), [
-        ...[2, '2-0', '3-0'],
+        2,
+        '2-0',
+        '3-0',
         [
           ['a', '1'],
           ['b', '1'],

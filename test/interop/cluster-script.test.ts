@@ -382,7 +382,14 @@ describe('cluster script', function () {
     await status();
     await clusterOk('stop');
     const printed = await clusterOk(
-      ...['start', '--detach', '--servers', '3', '--groups', '2', '--port', '7000'],
+      'start',
+      '--detach',
+      '--servers',
+      '3',
+      '--groups',
+      '2',
+      '--port',
+      '7000',
     );
     assert.match(printed, /--servers 3 is ignored: the cluster in .* has 1\n/);
     assert.match(printed, /--groups 2 is ignored: the cluster in .* has 1\n/);

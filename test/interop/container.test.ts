@@ -35,12 +35,14 @@ describe('The image', function () {
     if ('reason' in enclosure) assert.fail(`No namespaces can be made: ${enclosure.reason}`);
     const [program, ...args] = [
       ...enclosure.prefix,
-      ...[
-        process.execPath,
-        '--enable-source-maps',
-        join(checkout, 'node_modules/mocha/bin/mocha.js'),
-      ],
-      ...['--no-config', '--bail', '--exit', '--timeout', '300000'],
+      process.execPath,
+      '--enable-source-maps',
+      join(checkout, 'node_modules/mocha/bin/mocha.js'),
+      '--no-config',
+      '--bail',
+      '--exit',
+      '--timeout',
+      '300000',
       join(import.meta.dirname, 'container/scenario.js'),
     ];
     const env = { ...process.env, IMAGE_ROOT: root, HOST_DIRECTORY: directory };

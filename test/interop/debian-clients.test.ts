@@ -145,7 +145,8 @@ async function compileHiredisProgram(): Promise<void> {
   const flags = ['-std=c11', '-D_DEFAULT_SOURCE', '-Wall', '-Wextra', '-Werror'];
   const { code, stderr } = await runProgram('gcc', [
     ...flags,
-    ...['-o', hiredisProgram],
+    '-o',
+    hiredisProgram,
     source,
     '-lhiredis',
   ]);

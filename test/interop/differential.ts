@@ -40,8 +40,16 @@ const clockTolerance: Record<string, bigint> = {
  * order in both.
  */
 const unordered: Record<string, number> = {
-  ...{ hgetall: 2, hkeys: 1, hvals: 1, hscan: 2 },
-  ...{ smembers: 1, sscan: 1, sunion: 1, sinter: 1, sdiff: 1, zscan: 2 },
+  hgetall: 2,
+  hkeys: 1,
+  hvals: 1,
+  hscan: 2,
+  smembers: 1,
+  sscan: 1,
+  sunion: 1,
+  sinter: 1,
+  sdiff: 1,
+  zscan: 2,
 };
 
 export class Differential {

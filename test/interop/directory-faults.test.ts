@@ -65,8 +65,15 @@ describe('Faults of a data directory', () => {
 
   it('`holt init` does not touch a directory that has a server', async () => {
     const again = await runHolt([
-      ...['init', '--dir', cluster.directory],
-      ...['--server', '127.0.0.1:7000', '--server', '127.0.0.1:7001', '--server', '127.0.0.1:7002'],
+      'init',
+      '--dir',
+      cluster.directory,
+      '--server',
+      '127.0.0.1:7000',
+      '--server',
+      '127.0.0.1:7001',
+      '--server',
+      '127.0.0.1:7002',
     ]);
     assert.equal(again.code, 1);
     assert.match(again.stderr, /has a server already/);

@@ -123,9 +123,22 @@ export async function withRedis<Result>(
 ): Promise<Result> {
   const [port] = await freeBasePorts(1, 0);
   const child = spawn(redisServer, [
-    ...['--port', String(port), '--bind', '127.0.0.1', '--save', '', '--databases', '32'],
-    ...['--dir', dirname(file), '--dbfilename', basename(file)],
-    ...['--enable-debug-command', 'yes', '--sanitize-dump-payload', 'yes'],
+    '--port',
+    String(port),
+    '--bind',
+    '127.0.0.1',
+    '--save',
+    '',
+    '--databases',
+    '32',
+    '--dir',
+    dirname(file),
+    '--dbfilename',
+    basename(file),
+    '--enable-debug-command',
+    'yes',
+    '--sanitize-dump-payload',
+    'yes',
   ]);
   const exited = once(child, 'exit');
   let log = '';

@@ -216,7 +216,12 @@ describe('Exports', () => {
         serverCount: 1,
         serverArguments: [
           ...serverArguments,
-          ...['--tls-cert-file', own.cert, '--tls-key-file', own.key, '--tls-auth-clients', 'no'],
+          '--tls-cert-file',
+          own.cert,
+          '--tls-key-file',
+          own.key,
+          '--tls-auth-clients',
+          'no',
         ],
       });
       server = cluster.server(1);
@@ -360,9 +365,15 @@ describe('Exports', () => {
         ['RESET'],
       ]);
       const patterns = [
-        ...[/^-ERR SYNC is not supported/, /^-ERR syntax/, /^-ERR value is not an integer/],
-        ...[/^-ERR Unsupported rdb-filter-only option: keys/, /^-ERR expected one of redis-7.2/],
-        ...[/^-ERR REPLCONF is not supported/, /^-ERR SYNC is not supported/, /^OK/, /capa eof/],
+        /^-ERR SYNC is not supported/,
+        /^-ERR syntax/,
+        /^-ERR value is not an integer/,
+        /^-ERR Unsupported rdb-filter-only option: keys/,
+        /^-ERR expected one of redis-7.2/,
+        /^-ERR REPLCONF is not supported/,
+        /^-ERR SYNC is not supported/,
+        /^OK/,
+        /capa eof/,
       ];
       for (const [at, pattern] of patterns.entries()) assert.match(String(replies[at]), pattern);
     });

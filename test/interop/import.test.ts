@@ -132,7 +132,15 @@ describe('Data of a Redis', function () {
     await source.call('RPUSH', 'moved', 'a', 'b');
     const keys = ['moved', 'timed'];
     const answer = await source.call(
-      ...['MIGRATE', '127.0.0.1', port, '', '5', '10000', 'REPLACE', 'KEYS', ...keys],
+      'MIGRATE',
+      '127.0.0.1',
+      port,
+      '',
+      '5',
+      '10000',
+      'REPLACE',
+      'KEYS',
+      ...keys,
     );
     assert.equal(answer, 'OK');
     assert.equal(await source.call('EXISTS', ...keys), 0);

@@ -288,9 +288,17 @@ describe('The HTTP port of one server', () => {
     cluster = await ClusterUnderTest.create({ serverCount: 1, environment, password });
     const server = cluster.server(1);
     await server.start([
-      ...[...httpArguments(server), '--http-bind', '0.0.0.0', '--tls-auth-clients', 'no'],
-      ...['--tls-cert-file', own.cert, '--tls-key-file', own.key],
-      ...['--tls-ca-cert-file', authority.cert],
+      ...httpArguments(server),
+      '--http-bind',
+      '0.0.0.0',
+      '--tls-auth-clients',
+      'no',
+      '--tls-cert-file',
+      own.cert,
+      '--tls-key-file',
+      own.key,
+      '--tls-ca-cert-file',
+      authority.cert,
     ]);
     await untilReady(server);
     const ca = fs.readFileSync(authority.cert);

@@ -27,7 +27,10 @@ function keepSqlite(prebuilds: string): void {
   const platform = `node-v${process.versions.modules}-${process.platform}-${process.arch}`;
   fs.mkdirSync(prebuilds);
   execFileSync('tar', [
-    ...['-czf', join(prebuilds, `better-sqlite3-v${version}-${platform}.tar.gz`)],
-    ...['-C', sqlite, 'build/Release/better_sqlite3.node'],
+    '-czf',
+    join(prebuilds, `better-sqlite3-v${version}-${platform}.tar.gz`),
+    '-C',
+    sqlite,
+    'build/Release/better_sqlite3.node',
   ]);
 }

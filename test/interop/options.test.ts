@@ -39,8 +39,14 @@ describe('Options', () => {
   it('come from command line, variables and a file', async () => {
     const names = ['announce-host', 'slowlog-max-len', 'maxclients', 'timeout'];
     assert.deepEqual(await connection.call('CONFIG', 'GET', ...names), [
-      ...['announce-host', 'holt.example', 'slowlog-max-len', '7'],
-      ...['maxclients', '500', 'timeout', '0'],
+      'announce-host',
+      'holt.example',
+      'slowlog-max-len',
+      '7',
+      'maxclients',
+      '500',
+      'timeout',
+      '0',
     ]);
     await connection.call('HELLO', '3');
     assert.deepEqual(await connection.call('CONFIG', 'GET', 'maxclients'), { maxclients: '500' });

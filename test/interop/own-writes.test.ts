@@ -52,7 +52,8 @@ describe('The own writes of a client', () => {
   const places = {
     'a base port': { x: '{a}x', y: '{b}y', port: async () => cluster.server(2).basePort },
     'the port of a replica': {
-      ...{ x: '{b}x', y: '{b}y' },
+      x: '{b}x',
+      y: '{b}y',
       port: async () => (await cluster.leaderOf(1)).clientPort,
     },
   };

@@ -37,12 +37,15 @@ const troubles: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   HoltReplicasDiffer: { holt_cluster_differing_groups: '1' },
   HoltDiskLow: { holt_disk_low: '1' },
   HoltDiskFillsUp: {
-    ...{ holt_disk_free_bytes: '2000-2', holt_disk_total_bytes: '10000' },
+    holt_disk_free_bytes: '2000-2',
+    holt_disk_total_bytes: '10000',
     holt_disk_min_free_bytes: '100',
   },
   HoltMemoryRunsOut: { holt_value_memory_needed_bytes: '95', holt_value_memory_limit_bytes: '100' },
   HoltMaxmemoryNear: {
-    ...{ redis_memory_used_dataset_bytes: '95', redis_memory_max_bytes: '100', holt_ready: '1' },
+    redis_memory_used_dataset_bytes: '95',
+    redis_memory_max_bytes: '100',
+    holt_ready: '1',
     'redis_instance_info maxmemory_policy="noeviction"': '1',
   },
   HoltClientsNearLimit: {
@@ -107,8 +110,12 @@ describe('Prometheus', () => {
     const [port] = await freeBasePorts(1, 0);
     run(
       'prometheus-redis-exporter',
-      ...['-redis.addr', address, '-web.listen-address', `127.0.0.1:${port}`],
-      ...['-redis-only-metrics', '-include-system-metrics'],
+      '-redis.addr',
+      address,
+      '-web.listen-address',
+      `127.0.0.1:${port}`,
+      '-redis-only-metrics',
+      '-include-system-metrics',
     );
     return eventually('the exporter has asked', async () => {
       const scraped = await scrape(port!);
@@ -159,10 +166,16 @@ describe('Prometheus', () => {
     }
     const theirs = await exported(leader.baseAddress);
     for (const name of [
-      ...['redis_db_keys{db="db0"}', 'redis_db_keys_expiring{db="db0"}', 'redis_process_id'],
-      ...['redis_commands_total{cmd="set"}', 'redis_commands_failed_calls_total{cmd="lpush"}'],
-      ...['redis_errors_total{err="WRONGTYPE"}', 'redis_keyspace_hits_total'],
-      ...['redis_config_maxclients', 'redis_total_system_memory_bytes', 'redis_aof_enabled'],
+      'redis_db_keys{db="db0"}',
+      'redis_db_keys_expiring{db="db0"}',
+      'redis_process_id',
+      'redis_commands_total{cmd="set"}',
+      'redis_commands_failed_calls_total{cmd="lpush"}',
+      'redis_errors_total{err="WRONGTYPE"}',
+      'redis_keyspace_hits_total',
+      'redis_config_maxclients',
+      'redis_total_system_memory_bytes',
+      'redis_aof_enabled',
     ]) {
       assert(ours.values.get(name)! > 0, name);
       assert.equal(ours.values.get(name), theirs.values.get(name), name);
@@ -212,8 +225,12 @@ describe('Prometheus', () => {
     fs.writeFileSync(join(cluster.directory, 'prometheus.yml'), JSON.stringify(configuration));
     run(
       'prometheus',
-      ...['--config.file', 'prometheus.yml', '--storage.tsdb.path', 'prometheus'],
-      ...['--web.listen-address', `127.0.0.1:${port}`],
+      '--config.file',
+      'prometheus.yml',
+      '--storage.tsdb.path',
+      'prometheus',
+      '--web.listen-address',
+      `127.0.0.1:${port}`,
     );
     const api = async (path: string) => {
       const { status, body } = await httpGet(port!, `/api/v1/${path}`);

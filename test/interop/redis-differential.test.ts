@@ -190,15 +190,19 @@ function withoutNotes(spec: unknown): unknown {
 function specAsRedisTells(spec: (typeof commandTable.commands)[number]['keySpecs'][number]) {
   return [
     ...(spec.notes === undefined ? [] : ['notes', '']),
-    ...['flags', spec.flags],
-    ...['begin_search', beginAsRedisTells(spec)],
+    'flags',
+    spec.flags,
+    'begin_search',
+    beginAsRedisTells(spec),
     'find_keys',
     spec.find !== undefined && spec.keyword === undefined
       ? ['type', 'unknown', 'spec', []]
       : spec.isCounted
         ? ['type', 'keynum', 'spec', ['keynumidx', 0, 'firstkey', 1, 'keystep', 1]]
         : [
-            ...['type', 'range', 'spec'],
+            'type',
+            'range',
+            'spec',
             ['lastkey', spec.lastKey, 'keystep', spec.keyStep, 'limit', spec.limit],
           ],
   ];

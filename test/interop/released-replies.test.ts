@@ -58,8 +58,13 @@ describe('A directory with replies that were written and not read', () => {
     const ports = await freeBasePorts(1);
     const to = join(cluster.directory, 'restored');
     const { code, stderr } = await runHolt([
-      ...['restore', '--from', join(cluster.directory, 'backup'), '--dir', to],
-      ...['--server', `127.0.0.1:${ports[0]}`],
+      'restore',
+      '--from',
+      join(cluster.directory, 'backup'),
+      '--dir',
+      to,
+      '--server',
+      `127.0.0.1:${ports[0]}`,
     ]);
     assert.equal(code, 0, stderr);
     const restored = ClusterUnderTest.existing(to, ports, {});

@@ -43,7 +43,12 @@ describe('Scheduled backups', function () {
   });
 
   const schedule = (everySeconds: number, ...more: readonly string[]): string[] => [
-    ...['--backup-dir', backupDir, '--backup-every', `${everySeconds}`, '--min-free-disk', '1mb'],
+    '--backup-dir',
+    backupDir,
+    '--backup-every',
+    `${everySeconds}`,
+    '--min-free-disk',
+    '1mb',
     ...more,
   ];
 
@@ -149,8 +154,14 @@ describe('Scheduled backups', function () {
     const cluster = ClusterUnderTest.existing(dir, ports, {
       environment: { HOLT_REQUIREPASS: 'first' },
       serverArguments: [
-        ...['--tls', 'required', '--tls-cert-file', own.cert, '--tls-key-file', own.key],
-        ...['--tls-ca-cert-file', other.cert],
+        '--tls',
+        'required',
+        '--tls-cert-file',
+        own.cert,
+        '--tls-key-file',
+        own.key,
+        '--tls-ca-cert-file',
+        other.cert,
       ],
     });
     clusters.push(cluster);
@@ -195,7 +206,11 @@ describe('Scheduled backups', function () {
     await Promise.all(cluster.servers.map((server) => server.kill9()));
 
     assert.deepEqual(fs.readdirSync(join(backupDir, name)).sort(), [
-      ...['backup.json', 'group-1', 'group-2', 'group-3', 'users.json'],
+      'backup.json',
+      'group-1',
+      'group-2',
+      'group-3',
+      'users.json',
     ]);
     const restored = await assertRestores(name, data, ['app', 'second']);
     assert.match(String(await restored.call('AUTH', 'default', 'first')), /WRONGPASS/);

@@ -56,8 +56,14 @@ describe('Base ports as Sentinels', () => {
     const { runid, ...fields } = (await about('MASTER')) as Fields;
     assert.match(runid!, /^[0-9a-f]{32}$/);
     assert.deepEqual(fields, {
-      ...{ name: 'mymaster', ip: '127.0.0.1', port: String(master.basePort), flags: 'master' },
-      ...{ 'role-reported': 'master', 'num-slaves': '2', 'num-other-sentinels': '2', quorum: '2' },
+      name: 'mymaster',
+      ip: '127.0.0.1',
+      port: String(master.basePort),
+      flags: 'master',
+      'role-reported': 'master',
+      'num-slaves': '2',
+      'num-other-sentinels': '2',
+      quorum: '2',
     });
     const flat = Object.entries((await about('master')) as Fields).flat();
     assert.deepEqual(await askBasePort(asked, ['SENTINEL', 'masters']), [flat]);

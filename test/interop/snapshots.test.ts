@@ -45,8 +45,12 @@ describe('Snapshots', () => {
     cluster = await ClusterUnderTest.start({
       serverCount: 1,
       serverArguments: [
-        ...['--snapshot-min-log-size', '8mb', '--max-segment-file-size', '2mb'],
-        ...['--snapshots-kept', '2'],
+        '--snapshot-min-log-size',
+        '8mb',
+        '--max-segment-file-size',
+        '2mb',
+        '--snapshots-kept',
+        '2',
       ],
     });
     server = cluster.server(1);

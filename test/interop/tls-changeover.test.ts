@@ -119,8 +119,12 @@ describe('Changing over without a gap', () => {
     }
     cluster = await ClusterUnderTest.start({
       serverArguments: [
-        ...['--tls-cert-file', path('server.cert'), '--tls-key-file', path('server.key')],
-        ...['--tls-ca-cert-file', path('server.ca')],
+        '--tls-cert-file',
+        path('server.cert'),
+        '--tls-key-file',
+        path('server.key'),
+        '--tls-ca-cert-file',
+        path('server.ca'),
       ],
     });
     const { servers } = cluster;

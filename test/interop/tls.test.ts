@@ -45,8 +45,14 @@ describe('TLS for clients', () => {
       environment: { HOLT_REQUIREPASS: password },
       password,
       serverArguments: [
-        ...['--tls-cert-file', own.cert, '--tls-key-file', own.key],
-        ...['--tls-ca-cert-file', authority.cert, '--tls-auth-clients', 'no'],
+        '--tls-cert-file',
+        own.cert,
+        '--tls-key-file',
+        own.key,
+        '--tls-ca-cert-file',
+        authority.cert,
+        '--tls-auth-clients',
+        'no',
       ],
     });
     server = cluster.server(1);

@@ -35,7 +35,15 @@ describe('Transactions', () => {
       input: `${lines.join('\n')}\n`,
     });
     assert.deepEqual(stdout.split('\n').filter(Boolean), [
-      ...['OK', 'QUEUED', 'QUEUED', 'OK', '2', 'OK', 'OK', 'QUEUED', '2'],
+      'OK',
+      'QUEUED',
+      'QUEUED',
+      'OK',
+      '2',
+      'OK',
+      'OK',
+      'QUEUED',
+      '2',
     ]);
   });
 

@@ -165,8 +165,16 @@ describe('Users at real servers', () => {
         assert.match(info, /errorstat_NOPERM:count=1\r/);
         const [entry] = (await each.call('ACL', 'LOG', '1')) as unknown[][];
         assert.deepEqual(entry!.slice(0, 10).map(String), [
-          ...['count', '1', 'reason', 'key', 'context', 'toplevel'],
-          ...['object', key, 'username', 'eve'],
+          'count',
+          '1',
+          'reason',
+          'key',
+          'context',
+          'toplevel',
+          'object',
+          key,
+          'username',
+          'eve',
         ]);
         each.close();
       }

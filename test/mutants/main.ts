@@ -50,8 +50,11 @@ copyBuild(copy);
 // What is wrong without a bug, such as a part that is missing in the copy, would pass for every
 // bug.
 const { caught: unrelated } = await hunt({
-  ...{ directory: copy, scratch, firstSeed: seed },
-  ...{ runsMax: 2, changes: {} },
+  directory: copy,
+  scratch,
+  firstSeed: seed,
+  runsMax: 2,
+  changes: {},
 });
 if (unrelated !== undefined) throw new Error(`This fails without a bug: ${unrelated.finding}`);
 const missed: string[] = [];
@@ -80,8 +83,11 @@ for (const { seed: regressionSeed, changes, mutant: name } of regressionSeeds) {
   const mutant = mutants.find((each) => each.name === name)!;
   plant(mutant, copy);
   const { caught } = await hunt({
-    ...{ directory: copy, scratch, firstSeed: regressionSeed },
-    ...{ runsMax: 1, changes },
+    directory: copy,
+    scratch,
+    firstSeed: regressionSeed,
+    runsMax: 1,
+    changes,
   });
   uproot(mutant, copy);
   if (caught === undefined) missed.push(`regression seed ${regressionSeed}`);
@@ -118,8 +124,11 @@ function findByTests(mutant: Mutant, tests: string): string | undefined {
 async function timed(groups = 1): Promise<Outcome & { readonly seconds: string }> {
   const beganMs = performance.now();
   const outcome = await hunt({
-    ...{ directory: copy, scratch, firstSeed: seed },
-    ...{ runsMax: runs, changes: { groups } },
+    directory: copy,
+    scratch,
+    firstSeed: seed,
+    runsMax: runs,
+    changes: { groups },
   });
   return { ...outcome, seconds: ((performance.now() - beganMs) / 1000).toFixed(0) };
 }

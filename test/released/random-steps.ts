@@ -61,7 +61,16 @@ interface Pool {
 const shortValues: Pool = {
   names: [
     ...randomKeys,
-    ...['n9396', 'n15394', 'n23425', 'x', 'x\0', 'x\0\0', '\0', '\xff\xfe', 'foo{}{bar}', '{t}'],
+    'n9396',
+    'n15394',
+    'n23425',
+    'x',
+    'x\0',
+    'x\0\0',
+    '\0',
+    '\xff\xfe',
+    'foo{}{bar}',
+    '{t}',
     Buffer.alloc(300, 'long '),
     Buffer.alloc(65_536, 'longest '),
   ],

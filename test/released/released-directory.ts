@@ -64,8 +64,11 @@ export async function releasedCluster({
 }: Released = release): Promise<ClusterUnderTest> {
   const parent = fs.mkdtempSync(join(os.tmpdir(), 'holt-interop-'));
   const { code, stderr } = await runProgram('tar', [
-    ...['-xJf', join(folder, archive)],
-    ...['-C', parent, '--strip-components=1'],
+    '-xJf',
+    join(folder, archive),
+    '-C',
+    parent,
+    '--strip-components=1',
   ]);
   assert.equal(code, 0, stderr);
   const ports = await freeBasePorts(basePorts.length, groupCount);

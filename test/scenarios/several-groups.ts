@@ -81,7 +81,11 @@ export class SeveralGroups {
       downMsMax: 0,
     };
     const shared = {
-      ...{ world, network, transcript, plan, scratch },
+      world,
+      network,
+      transcript,
+      plan,
+      scratch,
       news: new MetadataNews(world),
       evictions: new Evictions(this.#history),
       flushes: new Flushes(this.#history, () => []),

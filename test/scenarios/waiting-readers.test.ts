@@ -47,7 +47,11 @@ describe('Clients that wait for a stream', () => {
 
   const changes = {
     'was replaced in the transaction that wrote to it': [
-      ...['MULTI', 'XADD {k}s 7-0 a b', 'DEL {k}s', 'LPUSH {k}s x', 'EXEC'],
+      'MULTI',
+      'XADD {k}s 7-0 a b',
+      'DEL {k}s',
+      'LPUSH {k}s x',
+      'EXEC',
     ],
     'became a string': ['SET {k}s x'],
     'was deleted': ['DEL {k}s'],

@@ -276,8 +276,16 @@ describe('The budget of a record', () => {
   it('keeps of what a script calls only that which changes something', () => {
     const lengths: unknown[] = [];
     const command: DataCommand = {
-      ...{ name: 'test.calls', arity: 1, flags: ['readonly'], categories: [], keySpecs: [] },
-      ...{ tips: [], group: 'generic', since: '1.0.0', summary: '', complexity: '' },
+      name: 'test.calls',
+      arity: 1,
+      flags: ['readonly'],
+      categories: [],
+      keySpecs: [],
+      tips: [],
+      group: 'generic',
+      since: '1.0.0',
+      summary: '',
+      complexity: '',
       run: ({ calls }) => lengths.push(calls?.length),
     };
     const watched = new MachineHarness({ commands: [command] });

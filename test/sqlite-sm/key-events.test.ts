@@ -40,8 +40,14 @@ describe('Keyspace events', () => {
 
   it('tell of a hash that had expired with its fields, whatever the command makes of it', () => {
     for (const line of [
-      ...['RENAME h i', 'MOVE h 3', 'COPY h i', 'SMOVE h i a', 'LMOVE h i LEFT LEFT', 'DEL h'],
-      ...['HEXPIRE h x FIELDS 1 a', 'HDEL h a'],
+      'RENAME h i',
+      'MOVE h 3',
+      'COPY h i',
+      'SMOVE h i a',
+      'LMOVE h i LEFT LEFT',
+      'DEL h',
+      'HEXPIRE h x FIELDS 1 a',
+      'HDEL h a',
     ]) {
       eventsOf('HSETEX h PX 10 FIELDS 1 a 1');
       harness().nowMs += 10;

@@ -131,8 +131,14 @@ describe('docs/snapshots.md', () => {
       .all();
     const expected = ['databases', 'dead_collections', 'dead_spaces', 'doors', 'hash_fields'];
     assert.deepEqual(tables, [
-      ...[...expected, 'keys', 'list_items', 'meta', 'owned_slots'],
-      ...['set_members', 'sorted_set_members', 'stream_entries'],
+      ...expected,
+      'keys',
+      'list_items',
+      'meta',
+      'owned_slots',
+      'set_members',
+      'sorted_set_members',
+      'stream_entries',
     ]);
     for (const table of tables)
       assert(new RegExp(`^\\| .*\`${table}\`.* \\|`, 'm').test(page), table);

@@ -44,7 +44,10 @@ function largeCommand(random: SeededRandom): Argument[] {
     ['APPEND', key, `${random.below(100)};`],
     ['APPEND', key, 'x'.repeat(70_000)],
     ...Array.from({ length: 6 }, () => [
-      ...['SETRANGE', key, `${random.below(70_000)}`, `${random.below(100)}`],
+      'SETRANGE',
+      key,
+      `${random.below(70_000)}`,
+      `${random.below(100)}`,
     ]),
     ['PEXPIRE', key, random.pick(times.milliseconds)],
     ['PERSIST', key],

@@ -99,10 +99,18 @@ function parseSearch(
   set: SortedSet | undefined,
 ): Search | ErrorReply {
   const search: Search = {
-    ...{ center: undefined, centerIs: undefined, extent: undefined, unit: 1 },
-    ...{ order: undefined, count: 0, isAny: false },
-    ...{ withDistance: false, withHash: false, withPoint: false },
-    ...{ target: form.target === 'first' ? args[1] : undefined, storesDistance: false },
+    center: undefined,
+    centerIs: undefined,
+    extent: undefined,
+    unit: 1,
+    order: undefined,
+    count: 0,
+    isAny: false,
+    withDistance: false,
+    withHash: false,
+    withPoint: false,
+    target: form.target === 'first' ? args[1] : undefined,
+    storesDistance: false,
   };
   let start = form.target === 'first' ? 3 : 2;
   if (form.center !== 'option') {

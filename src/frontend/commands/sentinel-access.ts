@@ -15,7 +15,9 @@ export function isOpenToAll({ sentinel, settings }: ServerContext): boolean {
 const eventChannels: ReadonlySet<string> = new Set([
   switchMasterChannel,
   // The patterns of node-redis.
-  ...['[-+]sdown', '[-+]odown', 'switch-master'],
+  '[-+]sdown',
+  '[-+]odown',
+  'switch-master',
   ...`+sdown -sdown +odown -odown +sentinel -dup-sentinel +reboot +role-change -role-change
     +reset-master +new-epoch +try-failover +elected-leader +failover-detected +failover-end
     +failover-end-for-timeout +tilt -tilt +slave +convert-to-slave +selected-slave +promoted-slave

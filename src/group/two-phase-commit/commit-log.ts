@@ -66,7 +66,10 @@ export class RoundLog {
   ): void {
     const { log } = this.#options;
     const target: ReplyTarget = {
-      ...{ session: internalCaller(), isClosed: false, isDirty: true, asksAgain: true },
+      session: internalCaller(),
+      isClosed: false,
+      isDirty: true,
+      asksAgain: true,
       settle: (_pending, reply) => this.atTurnEnd(() => done(reply)),
       destroy: () => this.atTurnEnd(() => done(undefined)),
       flush: () => {},

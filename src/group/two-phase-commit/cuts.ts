@@ -82,8 +82,10 @@ export class Cuts {
   #join({ cut: name, group }: CutMessage, size: number): number {
     const { leader, monotonicMs } = this.#options;
     const cut = this.#cuts.get(name) ?? {
-      ...{ joined: new Set<number>(), left: new Set<number>() },
-      ...{ phase: 'gathering' as const, untilMs: monotonicMs() + gatheringMsMax },
+      joined: new Set<number>(),
+      left: new Set<number>(),
+      phase: 'gathering' as const,
+      untilMs: monotonicMs() + gatheringMsMax,
     };
     this.#cuts.set(name, cut);
     if (cut.phase === 'failed') return cutAnswers.failed;

@@ -44,8 +44,11 @@ export class StrandedLoans implements LoanAdministration {
       const { number, crossingGroup, slots } = loan;
       const keys = writtenKeys(loan);
       return {
-        ...{ number, crossingGroup, slotCount: slots.length },
-        ...{ keyCount: keys.length, keys: keys.slice(0, shownKeysMax) },
+        number,
+        crossingGroup,
+        slotCount: slots.length,
+        keyCount: keys.length,
+        keys: keys.slice(0, shownKeysMax),
       };
     });
     return { isLeading: log.isServing, loans };

@@ -95,13 +95,11 @@ export class Lender {
       const outcomes = checked.map(({ refusal }, at) => refusal ?? trial?.outcomes[places[at]!]);
       call.answer(
         packHeld({
-          ...{
-            loan: loan?.number ?? 0,
-            timeMs: loan?.timeMs ?? 0,
-            applyVersion: loan?.applyVersion ?? 0,
-            shortage: room.shortage,
-            places,
-          },
+          loan: loan?.number ?? 0,
+          timeMs: loan?.timeMs ?? 0,
+          applyVersion: loan?.applyVersion ?? 0,
+          shortage: room.shortage,
+          places,
           outcomes: outcomes.map((outcome) => outcome ?? later),
           contents: trial?.contents ?? noContents,
           moved: this.#movedOf(checked.flatMap((part) => (part.refusal ? part.slots : []))),

@@ -65,11 +65,14 @@ export class Rounds {
       onFree: () => gate.onSlotsFree(),
     });
     this.#leader = new RoundLeader({
-      ...{ ...options, log, monotonicMs: () => clock.monotonicMs() },
+      ...options,
+      log,
+      monotonicMs: () => clock.monotonicMs(),
       drawName: () => chance.bytes(idBytes).toString('hex'),
     });
     const forCuts = {
-      ...{ log, monotonicMs: () => clock.monotonicMs() },
+      log,
+      monotonicMs: () => clock.monotonicMs(),
       confirm: async () => node !== undefined && confirmState(node),
     };
     this.#cuts = new Cuts({ ...forCuts, leader: this.#leader });
@@ -148,7 +151,12 @@ export class Rounds {
   #connect(group: number): GroupCommands {
     const { cluster, connect, settings, replicaId, timers, clock, chance, onEvent } = this.#options;
     return new GroupCommands({
-      ...{ group, view: cluster, connect, timers, settings, onEvent },
+      group,
+      view: cluster,
+      connect,
+      timers,
+      settings,
+      onEvent,
       incarnation: chance.bytes(idBytes),
       server: otherIdOf(Buffer.from(replicaId, 'hex').subarray(0, idBytes)),
       monotonicMs: () => clock.monotonicMs(),

@@ -142,7 +142,9 @@ function detailsOf(context: ServerContext, nowMs: number): PortDetails {
   return {
     ...details,
     replica: {
-      ...{ isLeader: role === 'leader', term, transfers },
+      isLeader: role === 'leader',
+      term,
+      transfers,
       standing: progress.standing.standing,
       leaderlessMs: progress.standing.leaderlessMs,
       keys: progress.keyCount(),

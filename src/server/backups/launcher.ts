@@ -62,7 +62,8 @@ export function childEnvironment(own: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const secrets = [...optionRows].filter(([, row]) => row.isSecret === true);
   const withheld = [
     ...secrets.map(([name]) => variableOf(name)),
-    ...['NOTIFY_SOCKET', 'UV_THREADPOOL_SIZE'],
+    'NOTIFY_SOCKET',
+    'UV_THREADPOOL_SIZE',
   ];
   return Object.fromEntries(Object.entries(own).filter(([name]) => !withheld.includes(name)));
 }

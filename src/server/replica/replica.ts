@@ -323,7 +323,9 @@ export class Replica {
     }
     const { record } = this.#heldSummary;
     return {
-      ...{ group, replicaId, index },
+      group,
+      replicaId,
+      index,
       ...(position !== undefined && { position }),
       ...(record !== undefined && { record }),
     };

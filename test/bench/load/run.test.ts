@@ -145,7 +145,11 @@ describe('load', () => {
     const nodes = [await serve(answer(0)), await serve(answer(1)), await serve(answer(2))];
     ports.push(...nodes.map(({ port }) => port));
     const result = await load(nodes[1]!, {
-      ...{ isCluster: true, mix: { set: 1 }, requests: 400, keys: 100, pipeline: 5 },
+      isCluster: true,
+      mix: { set: 1 },
+      requests: 400,
+      keys: 100,
+      pipeline: 5,
       distribution: 'sequential',
     });
     assert.equal(result.requests, 400);

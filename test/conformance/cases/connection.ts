@@ -257,8 +257,18 @@ export const connectionCases: readonly ConformanceCase[] = [
       [
         'ACL GETUSER default',
         [
-          ...['flags', ['on', 'nopass', 'sanitize-payload'], 'passwords', []],
-          ...['commands', '+@all', 'keys', '~*', 'channels', '&*', 'selectors', []],
+          'flags',
+          ['on', 'nopass', 'sanitize-payload'],
+          'passwords',
+          [],
+          'commands',
+          '+@all',
+          'keys',
+          '~*',
+          'channels',
+          '&*',
+          'selectors',
+          [],
         ],
       ],
     ],
@@ -338,12 +348,19 @@ export const connectionCases: readonly ConformanceCase[] = [
 /** The fields of HELLO; version, id, mode and role are the server's own. */
 function helloOf(protocol: number) {
   return [
-    ...['server', 'redis'],
-    ...['version', textMatching(/^7\.\d+\.\d+$/)],
-    ...['proto', protocol],
-    ...['id', between(1, 1e15)],
-    ...['mode', textMatching(/^(standalone|cluster)$/)],
-    ...['role', 'master'],
-    ...['modules', []],
+    'server',
+    'redis',
+    'version',
+    textMatching(/^7\.\d+\.\d+$/),
+    'proto',
+    protocol,
+    'id',
+    between(1, 1e15),
+    'mode',
+    textMatching(/^(standalone|cluster)$/),
+    'role',
+    'master',
+    'modules',
+    [],
   ];
 }

@@ -387,8 +387,19 @@ export const userCases: readonly ConformanceCase[] = [
     steps: withUser('u18', [
       ['ACL SETUSER u18 +@all %R~r %W~w', ok],
       ...[
-        ...['TOUCH #', 'EXISTS #', 'TYPE #', 'MEMORY USAGE #', 'HEXISTS # f', 'HSTRLEN # f'],
-        ...['SISMEMBER # m', 'STRLEN #', 'HLEN #', 'LLEN #', 'SCARD #', 'ZCARD #', 'XLEN #'],
+        'TOUCH #',
+        'EXISTS #',
+        'TYPE #',
+        'MEMORY USAGE #',
+        'HEXISTS # f',
+        'HSTRLEN # f',
+        'SISMEMBER # m',
+        'STRLEN #',
+        'HLEN #',
+        'LLEN #',
+        'SCARD #',
+        'ZCARD #',
+        'XLEN #',
       ].flatMap((command) => {
         const of = (key: string): string => command.replace('#', key);
         return dryRuns('u18', { [of('r')]: null, [of('w')]: null, [of('x')]: 'x' });

@@ -48,9 +48,21 @@ function replyFrom(random: Random, levels: number): Reply {
     ]);
   }
   return pick<Reply>(random, [
-    ...[null, true, false, nullArrayReply, okReply, 0, -1, 2 ** 52, -(2n ** 63n)],
-    ...[double(random()), bigNumber(BigInt(randomInteger(random, -100, 100)) ** 31n)],
-    ...[randomBytes(random, 20), 'text', simpleString('PONG'), errorReply('ERR')],
+    null,
+    true,
+    false,
+    nullArrayReply,
+    okReply,
+    0,
+    -1,
+    2 ** 52,
+    -(2n ** 63n),
+    double(random()),
+    bigNumber(BigInt(randomInteger(random, -100, 100)) ** 31n),
+    randomBytes(random, 20),
+    'text',
+    simpleString('PONG'),
+    errorReply('ERR'),
     verbatim('text', pick(random, ['txt', 'mkd'])),
   ]);
 }

@@ -127,8 +127,18 @@ export class Host {
     await run(`ip -n ${link} link set eth0 up && ip -n ${link} link set lo up`);
     const paths = [this.#root, options.volume, this.#directory];
     const child = spawn('nsenter', [
-      ...[`--net=/run/netns/${link}`, 'unshare', '--mount', '--uts', '--pid', '--fork'],
-      ...['sh', '-c', enterImage, 'sh', ...paths, options.name],
+      `--net=/run/netns/${link}`,
+      'unshare',
+      '--mount',
+      '--uts',
+      '--pid',
+      '--fork',
+      'sh',
+      '-c',
+      enterImage,
+      'sh',
+      ...paths,
+      options.name,
       ...asUser(options, [...config.entrypoint, ...config.command]),
     ]);
     const container = new Container(options, link, child);
@@ -213,8 +223,14 @@ export class Container {
 function asUser({ variables }: ContainerOptions, command: readonly string[]): string[] {
   const all = Object.entries({ PATH: imagePath, ...config.variables, ...variables });
   return [
-    ...['/usr/bin/setpriv', `--reuid=${config.uid}`, `--regid=${config.gid}`, '--clear-groups'],
-    ...['--no-new-privs', '--bounding-set=-all', '/usr/bin/env', '-i'],
+    '/usr/bin/setpriv',
+    `--reuid=${config.uid}`,
+    `--regid=${config.gid}`,
+    '--clear-groups',
+    '--no-new-privs',
+    '--bounding-set=-all',
+    '/usr/bin/env',
+    '-i',
     ...all.map(([name, value]) => `${name}=${value}`),
     ...command,
   ];

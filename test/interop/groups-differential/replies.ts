@@ -5,14 +5,26 @@ import type { Call } from './steps.js';
 
 /** Commands whose elements come in no defined order, and how many belong together. */
 const unordered: Readonly<Record<string, number>> = {
-  ...{ keys: 1, hgetall: 2, hkeys: 1, hvals: 1, hscan: 2 },
-  ...{ smembers: 1, sscan: 1, sunion: 1, sinter: 1, sdiff: 1, zscan: 2 },
+  keys: 1,
+  hgetall: 2,
+  hkeys: 1,
+  hvals: 1,
+  hscan: 2,
+  smembers: 1,
+  sscan: 1,
+  sunion: 1,
+  sinter: 1,
+  sdiff: 1,
+  zscan: 2,
 };
 
 /** Both sides run a command within so many seconds, also on a busy machine. */
 const toleranceSeconds = 100;
 const unitsPerSecond: Readonly<Record<string, number>> = {
-  ...{ ttl: 1, expiretime: 1, pttl: 1000, pexpiretime: 1000 },
+  ttl: 1,
+  expiretime: 1,
+  pttl: 1000,
+  pexpiretime: 1000,
 };
 
 /** `theirs`: the reply of Redis. A time that is near to theirs becomes theirs. */

@@ -69,12 +69,21 @@ function wellFormed(random: SeededRandom, keys: readonly string[]): string[] {
     case 8:
       return [
         random.pick(['GEORADIUS', 'GEORADIUS_RO']),
-        ...[key, ...place(random), ...circle, ...details, ...order],
+        key,
+        ...place(random),
+        ...circle,
+        ...details,
+        ...order,
       ];
     case 9:
       return [
         random.pick(['GEORADIUSBYMEMBER', 'GEORADIUSBYMEMBER_RO']),
-        ...[key, member(), ...circle, ...details, ...order, ...limit],
+        key,
+        member(),
+        ...circle,
+        ...details,
+        ...order,
+        ...limit,
       ];
     case 10:
       return ['GEORADIUS', key, ...place(random), ...circle, 'STORE', random.pick(keys)];

@@ -23,8 +23,15 @@ describe('Replies at commit', () => {
   });
 
   for (const line of [
-    ...['SET k v', 'SET k v EX 5', 'SET k v px 999999999999', 'SET k v EXAT 1 EXAT 2'],
-    ...['SET k v PXAT 1', 'SET k v KEEPTTL', 'SETEX k 5 v', 'PSETEX k 5 v', 'MSET a 1 b 2'],
+    'SET k v',
+    'SET k v EX 5',
+    'SET k v px 999999999999',
+    'SET k v EXAT 1 EXAT 2',
+    'SET k v PXAT 1',
+    'SET k v KEEPTTL',
+    'SETEX k 5 v',
+    'PSETEX k 5 v',
+    'MSET a 1 b 2',
   ]) {
     it(`${line}: yes`, () => {
       assert.equal(isOkAtCommit(line.split(' ')), true);
@@ -33,14 +40,37 @@ describe('Replies at commit', () => {
   }
 
   for (const line of [
-    ...['SET k v NX', 'SET k v XX', 'SET k v GET', 'SET k v EX 5 NX', 'SET k v EX 5 GET'],
-    ...['SET k v EX abc', 'SET k v EX 0', 'SET k v EX -1', 'SET k v EX 05', 'SET k v EX +5'],
-    ...['SET k v EX 5 PX 5', 'SET k v EX 5 KEEPTTL', 'SET k v EX', 'SET k v nonsense'],
-    ...['SET k v EX 9999999999999999', 'SETEX k 0 v', 'SETEX k abc v', 'PSETEX k -5 v'],
-    ...['MSET a 1 b', 'FLUSHALL NOW', 'FLUSHDB SYNC SYNC', 'MSETNX a 1', 'GETSET k v', 'DEL k'],
-    ...['SWAPDB 0 1', 'APPEND k v', 'RENAME k l'],
+    'SET k v NX',
+    'SET k v XX',
+    'SET k v GET',
+    'SET k v EX 5 NX',
+    'SET k v EX 5 GET',
+    'SET k v EX abc',
+    'SET k v EX 0',
+    'SET k v EX -1',
+    'SET k v EX 05',
+    'SET k v EX +5',
+    'SET k v EX 5 PX 5',
+    'SET k v EX 5 KEEPTTL',
+    'SET k v EX',
+    'SET k v nonsense',
+    'SET k v EX 9999999999999999',
+    'SETEX k 0 v',
+    'SETEX k abc v',
+    'PSETEX k -5 v',
+    'MSET a 1 b',
+    'FLUSHALL NOW',
+    'FLUSHDB SYNC SYNC',
+    'MSETNX a 1',
+    'GETSET k v',
+    'DEL k',
+    'SWAPDB 0 1',
+    'APPEND k v',
+    'RENAME k l',
     // A write that follows would be refused for want of the room that these make.
-    ...['FLUSHALL', 'FLUSHALL ASYNC', 'flushdb sync'],
+    'FLUSHALL',
+    'FLUSHALL ASYNC',
+    'flushdb sync',
   ]) {
     it(`${line}: no`, () => assert.equal(isOkAtCommit(line.split(' ')), false));
   }

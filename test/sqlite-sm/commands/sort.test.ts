@@ -21,7 +21,10 @@ describe('SORT and SORT_RO', () => {
     assert.deepEqual(run('SORT_RO', 'l', 'ALPHA', 'DESC'), ['9', '10', '1.5']);
     run('MSET', 'w:10', '1', 'w:9', '2', 'w:1.5', '3');
     assert.deepEqual(run('SORT', 'l', 'BY', 'w:*', 'LIMIT', '1', '5', 'GET', '#', 'GET', 'w:*'), [
-      ...['9', '2', '1.5', '3'],
+      '9',
+      '2',
+      '1.5',
+      '3',
     ]);
     assert.equal(run('SORT', 'l', 'STORE', 'to'), 3);
     assert.deepEqual(run('LRANGE', 'to', '0', '-1'), ['1.5', '9', '10']);

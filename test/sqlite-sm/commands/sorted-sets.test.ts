@@ -19,7 +19,14 @@ describe('Commands of sorted sets', () => {
     assert.equal(run('ZADD', 'z', 'GT', 'CH', '1', 'a', '7', 'b'), 1);
     assert.equal(run('ZADD', 'z', 'LT', 'CH', '8', 'b', '2.5', 'a'), 1);
     assert.deepEqual(run('ZRANGE', 'z', '0', '-1', 'WITHSCORES'), [
-      ...['a', ',2.5', 'c', ',4', 'd', ',5', 'b', ',7'],
+      'a',
+      ',2.5',
+      'c',
+      ',4',
+      'd',
+      ',5',
+      'b',
+      ',7',
     ]);
     assert.equal(run('ZADD', 'z', 'INCR', '1', 'a'), ',3.5');
     assert.equal(run('ZADD', 'z', 'NX', 'INCR', '1', 'a'), null);
@@ -119,7 +126,12 @@ describe('Commands of sorted sets', () => {
     run('ZADD', 'a', '1', 'x', '2', 'y');
     run('SADD', 'b', 'y', 'z');
     assert.deepEqual(run('ZUNION', '2', 'a', 'b', 'WEIGHTS', '2', '3', 'WITHSCORES'), [
-      ...['x', ',2', 'z', ',3', 'y', ',7'],
+      'x',
+      ',2',
+      'z',
+      ',3',
+      'y',
+      ',7',
     ]);
     assert.deepEqual(run('ZINTER', '2', 'a', 'b', 'AGGREGATE', 'MAX', 'WITHSCORES'), ['y', ',2']);
     assert.deepEqual(run('ZDIFF', '2', 'a', 'b'), ['x']);

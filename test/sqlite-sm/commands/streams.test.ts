@@ -94,7 +94,9 @@ describe('Streams', () => {
       ids,
     );
     assert.deepEqual(run('XAUTOCLAIM', 's', 'g', 'b', '0', '0', 'COUNT', '999', 'JUSTID'), [
-      ...['0-0', ids, []],
+      '0-0',
+      ids,
+      [],
     ]);
     assert.equal(shown('XPENDING', 's', 'g'), '[450,"1-0","450-0",[["b","450"]]]');
     run('XDEL', 's', ...ids.slice(0, 200));

@@ -14,8 +14,16 @@ const times = { seconds: ['100'], milliseconds: ['50', '100000'] };
 /** It adds what this replica thinks up. */
 function makeDiffer(name: string): DataCommand {
   return {
-    ...{ name: 'differ', arity: 1, flags: ['write'], categories: ['@write'], keySpecs: [] },
-    ...{ tips: [], group: 'generic', since: '1.0.0', summary: '', complexity: '' },
+    name: 'differ',
+    arity: 1,
+    flags: ['write'],
+    categories: ['@write'],
+    keySpecs: [],
+    tips: [],
+    group: 'generic',
+    since: '1.0.0',
+    summary: '',
+    complexity: '',
     run: (keyspace) => {
       keyspace.strings.insert(Buffer.from(name), Buffer.from('value'), null);
       return 1;

@@ -8,8 +8,22 @@
 import type { SeededRandom } from '../machine-fixture.js';
 
 const scores = [
-  ...['0', '-1.5', '1', '1', '2', '3', '0.5', '-2', '1e3', '+4', '.25', '5.', '0x10'],
-  ...['inf', '-inf', '+Infinity'],
+  '0',
+  '-1.5',
+  '1',
+  '1',
+  '2',
+  '3',
+  '0.5',
+  '-2',
+  '1e3',
+  '+4',
+  '.25',
+  '5.',
+  '0x10',
+  'inf',
+  '-inf',
+  '+Infinity',
 ];
 const wrongScores = ['nan', 'x', '', ' 1', '1 ', '1e400', '1e-400', '0x', '--1', '1_0', '1,5'];
 const integers = ['0', '1', '2', '-1', '-2', '5', '-100', '100'];
@@ -60,8 +74,14 @@ function wellFormed(random: SeededRandom, keys: readonly string[]): string[] {
       return ['ZRANGE', key, integer(), integer(), ...random.pick([[], ['REV']]), ...withScores];
     case 1:
       return [
-        ...['ZRANGE', key, scoreEnd(), scoreEnd(), 'BYSCORE'],
-        ...[...random.pick([[], ['REV']]), ...limit, ...withScores],
+        'ZRANGE',
+        key,
+        scoreEnd(),
+        scoreEnd(),
+        'BYSCORE',
+        ...random.pick([[], ['REV']]),
+        ...limit,
+        ...withScores,
       ];
     case 2:
       return random.pick([
@@ -69,7 +89,10 @@ function wellFormed(random: SeededRandom, keys: readonly string[]): string[] {
         ['ZRANGE', `${key}:0`, memberEnd(), memberEnd(), 'BYLEX', ...random.pick([[], ['REV']])],
         [
           random.pick(['ZRANGEBYLEX', 'ZREVRANGEBYLEX']),
-          ...[`${key}:0`, memberEnd(), memberEnd(), ...limit],
+          `${key}:0`,
+          memberEnd(),
+          memberEnd(),
+          ...limit,
         ],
         ['ZLEXCOUNT', `${key}:0`, memberEnd(), memberEnd()],
         ['ZREMRANGEBYLEX', `${key}:0`, memberEnd(), memberEnd()],
@@ -79,7 +102,11 @@ function wellFormed(random: SeededRandom, keys: readonly string[]): string[] {
     case 4:
       return [
         random.pick(['ZRANGEBYSCORE', 'ZREVRANGEBYSCORE']),
-        ...[key, scoreEnd(), scoreEnd(), ...withScores, ...limit],
+        key,
+        scoreEnd(),
+        scoreEnd(),
+        ...withScores,
+        ...limit,
       ];
     case 5:
       return ['ZCOUNT', key, scoreEnd(), scoreEnd()];

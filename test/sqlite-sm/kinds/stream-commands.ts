@@ -122,8 +122,15 @@ export class RandomStreamCommands {
         const from = names.map(() => random.pick(['>', '>', '0', id()]));
         const noAck = random.pick([[], [], [], ['NOACK']]);
         return [
-          ...['XREADGROUP', 'GROUP', group, consumer],
-          ...[...count, ...noAck, 'STREAMS', ...names, ...from],
+          'XREADGROUP',
+          'GROUP',
+          group,
+          consumer,
+          ...count,
+          ...noAck,
+          'STREAMS',
+          ...names,
+          ...from,
         ];
       }
       case 18:

@@ -51,8 +51,27 @@ describe('RDB files', () => {
     const bytes = rdbFile(
       'REDIS0012',
       ...preamble,
-      ...[0xfc, { raw: milliseconds }, 0xf8, 5, 0, 'a', 'first'],
-      ...[0xfe, 3, 0xfb, 1, 0, 0xf4, 1, 1, 0, 0xf9, 200, 0, 'b', 'second'],
+      0xfc,
+      { raw: milliseconds },
+      0xf8,
+      5,
+      0,
+      'a',
+      'first',
+      0xfe,
+      3,
+      0xfb,
+      1,
+      0,
+      0xf4,
+      1,
+      1,
+      0,
+      0xf9,
+      200,
+      0,
+      'b',
+      'second',
     );
     const [first, second] = await read(bytes);
     assert.ok(first?.kind === 'key' && second?.kind === 'key');
@@ -93,8 +112,16 @@ describe('RDB files', () => {
     const [optional, required] = await read(
       rdbFile(
         'REDIS0013',
-        ...[0xfc, { raw: milliseconds }, { raw: metadata(1) }, 0, 'a', 'x'],
-        ...[{ raw: metadata(0) }, 0, 'b', 'x'],
+        0xfc,
+        { raw: milliseconds },
+        { raw: metadata(1) },
+        0,
+        'a',
+        'x',
+        { raw: metadata(0) },
+        0,
+        'b',
+        'x',
       ),
     );
     assert.ok(optional?.kind === 'key' && required?.kind === 'key');

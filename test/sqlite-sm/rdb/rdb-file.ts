@@ -23,6 +23,18 @@ export function rdbFile(head: string, ...parts: readonly Part[]): Buffer {
 
 /** What comes first in every file: facts, and the sizes of the tables. */
 export const preamble: readonly Part[] = [
-  ...[0xfa, 'redis-ver', '7.4.1', 0xfa, 'redis-bits', '64', 0xfa, 'ctime', '1754000000'],
-  ...[0xfe, 0, 0xfb, 9, 1],
+  0xfa,
+  'redis-ver',
+  '7.4.1',
+  0xfa,
+  'redis-bits',
+  '64',
+  0xfa,
+  'ctime',
+  '1754000000',
+  0xfe,
+  0,
+  0xfb,
+  9,
+  1,
 ];

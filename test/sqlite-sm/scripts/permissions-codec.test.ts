@@ -17,7 +17,9 @@ const names = [
     row.name,
     ...(row.subcommands ?? []).map(({ name }) => name),
   ]),
-  ...['config', 'config|get', 'acl|setuser'],
+  'config',
+  'config|get',
+  'acl|setuser',
 ];
 
 function encoded(...grants: readonly Partial<Grant>[]): Buffer {

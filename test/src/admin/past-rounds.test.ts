@@ -67,7 +67,10 @@ class Group {
   source(lastIndex = this.entries.length): OpenSource {
     const entries = (first: number) => this.entries.slice(first - 1, lastIndex);
     return {
-      ...{ group: this.number, title: 'server 1', snapshots: [], close() {} },
+      group: this.number,
+      title: 'server 1',
+      snapshots: [],
+      close() {},
       log: { baseIndex: 0, lastIndex, termAt: () => 1, entries },
     } as unknown as OpenSource;
   }

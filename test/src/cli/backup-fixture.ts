@@ -12,8 +12,14 @@ import { takeSnapshot } from '../../sqlite-sm/snapshot-fixture.js';
 export function manifestOf(group: number, snapshotId: string, data: Buffer): SnapshotManifest {
   const voter = { replicaId: 'a'.repeat(40), host: '127.0.0.1', port: 1, attributes: {} };
   return {
-    ...{ format: 1, snapshotId, clusterId: 'c'.repeat(32), group },
-    ...{ index: 1, term: 1, stamp: 1, createdMs: 1 },
+    format: 1,
+    snapshotId,
+    clusterId: 'c'.repeat(32),
+    group,
+    index: 1,
+    term: 1,
+    stamp: 1,
+    createdMs: 1,
     membership: { index: 1, voters: [voter], learners: [] },
     files: [{ name: 'data.db', byteLength: data.length, crc32: crc32(data) }],
   };

@@ -80,7 +80,10 @@ describe('holt init', () => {
       const { servers, groups } = readIdentity(join(dir, `server-${at + 1}`));
       assert.deepEqual(
         servers.map(({ host, basePort, announced, zone: told }) => ({
-          ...{ host, basePort, announced, zone: told },
+          host,
+          basePort,
+          announced,
+          zone: told,
         })),
         addresses,
       );

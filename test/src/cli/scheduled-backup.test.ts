@@ -46,8 +46,14 @@ describe('A job of scheduled backups', () => {
   function sourceOf(data: Buffer, onRead = (): void => {}): JobEffects['source'] {
     const voter = { replicaId: 'a'.repeat(40), host: '127.0.0.1', port: 1, attributes: {} };
     const manifest: SnapshotManifest = {
-      ...{ format: 1, snapshotId: 'a'.repeat(32), clusterId, group: 1 },
-      ...{ index: 1, term: 1, stamp: 1, createdMs: 1 },
+      format: 1,
+      snapshotId: 'a'.repeat(32),
+      clusterId,
+      group: 1,
+      index: 1,
+      term: 1,
+      stamp: 1,
+      createdMs: 1,
       membership: { index: 1, voters: [voter], learners: [] },
       files: [{ name: 'data.db', byteLength: data.length, crc32: crc32(data) }],
     };
@@ -69,8 +75,16 @@ describe('A job of scheduled backups', () => {
     const reports: Report[] = [];
     await runBackupJob(
       {
-        ...{ directory, clusterId, dataDirectory: join(directory, '..'), minFreeBytes: 0 },
-        ...{ everyMs: hourMs, keep: 1, hook: '', hookTimeoutMs: hourMs, knownName, isDue: true },
+        directory,
+        clusterId,
+        dataDirectory: join(directory, '..'),
+        minFreeBytes: 0,
+        everyMs: hourMs,
+        keep: 1,
+        hook: '',
+        hookTimeoutMs: hourMs,
+        knownName,
+        isDue: true,
         ...job,
       },
       {

@@ -172,25 +172,61 @@ describe('Commands that need room', () => {
     } = names;
     assert.deepEqual(generic, ['copy', 'restore', 'sort']);
     assert.deepEqual(string?.toSorted(), [
-      ...['append', 'decr', 'decrby', 'getset', 'incr', 'incrby', 'incrbyfloat', 'mset'],
-      ...['msetnx', 'psetex', 'set', 'setex', 'setnx', 'setrange'],
+      'append',
+      'decr',
+      'decrby',
+      'getset',
+      'incr',
+      'incrby',
+      'incrbyfloat',
+      'mset',
+      'msetnx',
+      'psetex',
+      'set',
+      'setex',
+      'setnx',
+      'setrange',
     ]);
     assert.deepEqual(bitmap?.toSorted(), ['bitfield', 'bitop', 'setbit']);
     assert.deepEqual(geo?.toSorted(), [
-      ...['geoadd', 'georadius', 'georadiusbymember', 'geosearchstore'],
+      'geoadd',
+      'georadius',
+      'georadiusbymember',
+      'geosearchstore',
     ]);
     assert.deepEqual(hyperloglog?.toSorted(), ['pfadd', 'pfmerge']);
     assert.deepEqual(hash?.toSorted(), [
-      ...['hexpire', 'hexpireat', 'hincrby', 'hincrbyfloat', 'hmset', 'hpexpire', 'hpexpireat'],
-      ...['hset', 'hsetex', 'hsetnx'],
+      'hexpire',
+      'hexpireat',
+      'hincrby',
+      'hincrbyfloat',
+      'hmset',
+      'hpexpire',
+      'hpexpireat',
+      'hset',
+      'hsetex',
+      'hsetnx',
     ]);
     assert.deepEqual(list?.toSorted(), [
-      ...['blmove', 'brpoplpush', 'linsert', 'lmove', 'lpush', 'lpushx', 'lset', 'rpoplpush'],
-      ...['rpush', 'rpushx'],
+      'blmove',
+      'brpoplpush',
+      'linsert',
+      'lmove',
+      'lpush',
+      'lpushx',
+      'lset',
+      'rpoplpush',
+      'rpush',
+      'rpushx',
     ]);
     assert.deepEqual(set?.toSorted(), ['sadd', 'sdiffstore', 'sinterstore', 'sunionstore']);
     assert.deepEqual(sortedSet?.toSorted(), [
-      ...['zadd', 'zdiffstore', 'zincrby', 'zinterstore', 'zrangestore', 'zunionstore'],
+      'zadd',
+      'zdiffstore',
+      'zincrby',
+      'zinterstore',
+      'zrangestore',
+      'zunionstore',
     ]);
   });
 });

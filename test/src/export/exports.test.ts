@@ -37,7 +37,11 @@ async function run(slotsOfGroups: SlotRange[][], plays: Behaviour[][]) {
   const selections: unknown[] = [];
   let openCount = 0;
   const exports = new Exports({
-    ...{ serverNumber: 1, view, timers, nowMs: () => 0, onEvent: () => {} },
+    serverNumber: 1,
+    view,
+    timers,
+    nowMs: () => 0,
+    onEvent: () => {},
     monotonicMs: () => world.nowMs,
     connect(group, _to, done) {
       const play = plays[group - 1]!;

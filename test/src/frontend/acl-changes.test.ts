@@ -18,7 +18,10 @@ describe('ACL DELUSER', () => {
       cluster: { ask: (request: ClusterRequest) => asked.push(request), audit: () => {} },
     };
     const session = new Session({
-      ...{ id: 1, address: '127.0.0.1:1', localAddress: '127.0.0.1:2', nowMs: 0 },
+      id: 1,
+      address: '127.0.0.1:1',
+      localAddress: '127.0.0.1:2',
+      nowMs: 0,
       isAuthenticated: true,
     });
     const args = ['ACL', 'DELUSER', ...names].map((name) => Buffer.from(name, 'latin1'));

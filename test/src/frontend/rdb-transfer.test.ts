@@ -50,7 +50,9 @@ async function transfer({ wantsSummary = false, failsAfter, writeMs = 1 }: Cours
         isClosed = true;
       },
     },
-    ...{ wantsSummary, timers, whyToStop: () => undefined },
+    wantsSummary,
+    timers,
+    whyToStop: () => undefined,
   });
   assert(await world.runWithPromises(3_600_000, () => isClosed));
   return { sent, failure };

@@ -152,8 +152,13 @@ function context(statistics = new Statistics(0)): ServerContext {
       systemMemoryBytes: 4096,
       data: () => ({ bytes: 300, excessMs: { present: 20.5, total: 1000.7 } }),
       backups: () => ({
-        ...{ everySeconds: 60, last: undefined, ageMs: 5000, isInProgress: false },
-        ...{ trouble: 'the disk is full', failures: 1, hookTrouble: undefined },
+        everySeconds: 60,
+        last: undefined,
+        ageMs: 5000,
+        isInProgress: false,
+        trouble: 'the disk is full',
+        failures: 1,
+        hookTrouble: undefined,
       }),
       valueMemory: () => ({ neededBytes: 200, limitBytes: 1000 }),
       health: {
@@ -608,11 +613,16 @@ describe('Server commands', () => {
   it('INFO rounds has commands at a proxy, and rounds and loans at a replica', () => {
     const lines = (of: ServerContext) => infoText(of, ['rounds']).trim().split('\r\n').slice(1);
     assert.deepEqual(lines(proxyContext()), [
-      ...['crossing_commands:30', 'crossing_reads:20', 'crossing_put_off:10'],
+      'crossing_commands:30',
+      'crossing_reads:20',
+      'crossing_put_off:10',
     ]);
     assert.deepEqual(lines(context()), [
-      ...['rounds_decided:9', 'rounds_loans:8', 'rounds_held_ms:2000'],
-      ...['rounds_held_slots:3', 'rounds_oldest_loan_ms:500'],
+      'rounds_decided:9',
+      'rounds_loans:8',
+      'rounds_held_ms:2000',
+      'rounds_held_slots:3',
+      'rounds_oldest_loan_ms:500',
     ]);
   });
 

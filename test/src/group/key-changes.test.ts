@@ -59,7 +59,10 @@ describe('Changes of keys at a replica', () => {
 
   describe('of a new leader', () => {
     const news = {
-      ...{ database: 0, changes: [], args: [], reply: null },
+      database: 0,
+      changes: [],
+      args: [],
+      reply: null,
       command: findCommand(Buffer.from('SET')),
     } as unknown as ExecutedCommand;
     const timers = new ManualTimers();

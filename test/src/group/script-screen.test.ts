@@ -31,7 +31,11 @@ describe('A transaction of scripts at the leader of a group with an old apply ve
     const voters = [{ replicaId: 'other', host: 'h', port: 1, attributes: {} }];
     const version = new GroupVersion({
       log: {
-        ...{ isServing: true, nowMs: () => 0, term: 1, reserve: () => 0, batchBuffer },
+        isServing: true,
+        nowMs: () => 0,
+        term: 1,
+        reserve: () => 0,
+        batchBuffer,
         membership: { index: 0, voters, learners: [] },
       },
       applied: () => machine.applyVersion,

@@ -45,7 +45,11 @@ class EntryLog {
 
 const target = {
   session: new Session({
-    ...{ id: 1, address: '', localAddress: '', nowMs: 0, isAuthenticated: true },
+    id: 1,
+    address: '',
+    localAddress: '',
+    nowMs: 0,
+    isAuthenticated: true,
   }),
   isClosed: false,
   isDirty: false,

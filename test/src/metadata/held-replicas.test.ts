@@ -32,7 +32,11 @@ describe('The record at which a group waits', () => {
 
   beforeEach(() => {
     const servers = [1, 2, 3].map((serverNumber) => ({
-      ...{ serverNumber, serverId: '', directoryReplicaId: '', host: 'h', basePort: 7000 },
+      serverNumber,
+      serverId: '',
+      directoryReplicaId: '',
+      host: 'h',
+      basePort: 7000,
     }));
     const group = { group: 1, slots: [], replicas: [placed(1), placed(2), placed(3)] };
     map = { clusterId: 'c', revision: 1, servers, groups: [group] };

@@ -24,7 +24,11 @@ describe('The status of a cluster', () => {
           clusterId: 'c'.repeat(32),
           revision: 2,
           servers: [1, 2].map((serverNumber) => ({
-            ...{ serverNumber, serverId: '', directoryReplicaId: '', host: 'h', basePort: 7000 },
+            serverNumber,
+            serverId: '',
+            directoryReplicaId: '',
+            host: 'h',
+            basePort: 7000,
           })),
           groups: [{ group: 1, slots: [[0, 16383]], replicas }],
         },

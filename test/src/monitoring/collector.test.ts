@@ -55,8 +55,10 @@ describe('Collector', () => {
         holt_raft_member_connected: [['member="3"', 1]],
       });
     assert.deepEqual(await serverWith(port(1), port(2)).lines(), [
-      ...['holt_disk_free_bytes 10', 'holt_disk_low 1'],
-      ...['holt_raft_term{group="1"} 8', 'holt_raft_term{group="2"} 9'],
+      'holt_disk_free_bytes 10',
+      'holt_disk_low 1',
+      'holt_raft_term{group="1"} 8',
+      'holt_raft_term{group="2"} 9',
       'holt_raft_member_connected{group="1",member="3"} 1',
       'holt_raft_member_connected{group="2",member="3"} 1',
       'redis_connected_clients 3',
@@ -145,8 +147,13 @@ describe('expositionOf', () => {
     assert.deepEqual(
       [...lines.slice(0, 3), ...lines.slice(-4)],
       [
-        ...['_bucket{le="0.0001"} 2', '_bucket{le="0.00025"} 2', '_bucket{le="0.0005"} 6'],
-        ...['_bucket{le="10"} 6', '_bucket{le="+Inf"} 8', '_sum 40', '_count 8'],
+        '_bucket{le="0.0001"} 2',
+        '_bucket{le="0.00025"} 2',
+        '_bucket{le="0.0005"} 6',
+        '_bucket{le="10"} 6',
+        '_bucket{le="+Inf"} 8',
+        '_sum 40',
+        '_count 8',
       ],
     );
   });
@@ -158,8 +165,11 @@ describe('expositionOf', () => {
     assert.deepEqual(
       lines.map((line) => line.slice(name.length)),
       [
-        ...['{cmd="get",quantile="50"} 2', '{cmd="get",quantile="99"} 8'],
-        ...['{cmd="get",quantile="99.9"} 33', '_sum{cmd="get"} 3000', '_count{cmd="get"} 1000'],
+        '{cmd="get",quantile="50"} 2',
+        '{cmd="get",quantile="99"} 8',
+        '{cmd="get",quantile="99.9"} 33',
+        '_sum{cmd="get"} 3000',
+        '_count{cmd="get"} 1000',
       ],
     );
   });

@@ -36,10 +36,15 @@ async function get(target: string, setting: Setting = {}): Promise<string> {
   const { password = '', login, method = 'GET', headers = {}, rules, routes, ...sender } = setting;
   const { status, body } = await answerRequest(
     {
-      ...{ method, target, headers },
+      method,
+      target,
+      headers,
       sender: {
         authorization: login && `Basic ${Buffer.from(login).toString('base64')}`,
-        ...{ isLocal: true, isEncrypted: false, certificateName: undefined, ...sender },
+        isLocal: true,
+        isEncrypted: false,
+        certificateName: undefined,
+        ...sender,
       },
     },
     {
@@ -48,9 +53,13 @@ async function get(target: string, setting: Setting = {}): Promise<string> {
       readiness: () => ({ word: 'behind', isReady: false }),
       served: () => ({
         rules: {
-          ...{ users: usersWith(password), hasTls: false, isTlsRequired: false },
-          ...{ needsCertificate: false, namesUserByCertificate: false },
-          ...{ onWrongPassword: () => {}, ...rules },
+          users: usersWith(password),
+          hasTls: false,
+          isTlsRequired: false,
+          needsCertificate: false,
+          namesUserByCertificate: false,
+          onWrongPassword: () => {},
+          ...rules,
         },
         metrics: async () => textAnswer(200, 'metrics'),
         page: async (path, mayReadKeys) =>

@@ -26,19 +26,29 @@ describe('Addresses', () => {
       assert.equal(parseAddress(`${host}:7000`)?.host, host);
     }
     const wrong = [
-      ...[
-        '10.0.0.256',
-        '10.0.1',
-        '1.2.3.4.5',
-        '7000',
-        '[::1',
-        '::1]',
-        '[10.0.0.1]',
-        '[holt]',
-        '[]',
-      ],
-      ...['http://holt', 'two words', 'a..b', '-a', 'a-', 'a,b', ':::1', 'fe80::g', 'user@holt'],
-      ...[`${'a'.repeat(64)}.example`, 'a.'.repeat(130), '*', '10.0.0.1 ', ':'],
+      '10.0.0.256',
+      '10.0.1',
+      '1.2.3.4.5',
+      '7000',
+      '[::1',
+      '::1]',
+      '[10.0.0.1]',
+      '[holt]',
+      '[]',
+      'http://holt',
+      'two words',
+      'a..b',
+      '-a',
+      'a-',
+      'a,b',
+      ':::1',
+      'fe80::g',
+      'user@holt',
+      `${'a'.repeat(64)}.example`,
+      'a.'.repeat(130),
+      '*',
+      '10.0.0.1 ',
+      ':',
     ];
     for (const host of wrong) {
       assert.equal(parseAddress(`${host}:7000`), undefined, host);

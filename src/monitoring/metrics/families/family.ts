@@ -63,7 +63,10 @@ export function ofField(
   if (metric === undefined || !('read' in metric)) throw new Error(`INFO has no field ${field}`);
   const readField = metric.read;
   return {
-    ...{ name, from, field, meaning: `${field} of INFO: ${metric.meaning}` },
+    name,
+    from,
+    field,
+    meaning: `${field} of INFO: ${metric.meaning}`,
     type: metric.kind === 'counter' ? 'counter' : 'gauge',
     read: (context) => {
       const value = readField(context);
@@ -84,7 +87,11 @@ export function ofDurations(
   durationsOf: (context: ServerContext) => Durations | undefined,
 ): Family {
   return {
-    ...{ name, from, meaning, type: 'histogram', bounds: durationBoundsSeconds },
+    name,
+    from,
+    meaning,
+    type: 'histogram',
+    bounds: durationBoundsSeconds,
     survivesReset: true,
     read: (context) => {
       const durations = durationsOf(context);

@@ -6,7 +6,9 @@ import { type Family, label, ofDurations, ofField } from './family.js';
 
 const server: readonly Family[] = [
   {
-    ...{ name: 'holt_server_info', type: 'gauge', from: 'server' },
+    name: 'holt_server_info',
+    type: 'gauge',
+    from: 'server',
     labels: ['cluster_id', 'server', 'version'],
     meaning: 'Always 1',
     read: ({ clusterId, topology, process }) => {
@@ -35,7 +37,9 @@ const server: readonly Family[] = [
   ofField('proxy_open_links', 'holt_proxy_open_links', 'server'),
   ofField('proxy_unanswered_commands', 'holt_proxy_unanswered_commands', 'server'),
   {
-    ...{ name: 'holt_proxy_commands_total', type: 'counter', from: 'ports' },
+    name: 'holt_proxy_commands_total',
+    type: 'counter',
+    from: 'ports',
     meaning: 'Commands that the base port has passed to groups',
     read: ({ statistics: { commands }, replica }) =>
       replica === undefined
@@ -92,7 +96,8 @@ const raft: readonly Family[] = [
   ofField('raft_term', 'holt_raft_term', 'group'),
   ofField('raft_serving', 'holt_raft_is_leader', 'group'),
   {
-    ...{ ...ofGroup, name: 'holt_raft_leader' },
+    ...ofGroup,
+    name: 'holt_raft_leader',
     meaning: 'The number of the server that leads, as far as this replica knows; 0: none',
     read: ({ topology }) => topology.leader?.serverNumber ?? 0,
   },
@@ -103,7 +108,9 @@ const raft: readonly Family[] = [
   ofField('raft_held_index', 'holt_raft_held_index', 'group'),
   ofField('raft_log_bytes', 'holt_raft_log_bytes', 'group'),
   {
-    ...{ ...ofGroup, name: 'holt_raft_member_lag_entries', labels: ['member'] },
+    ...ofGroup,
+    name: 'holt_raft_member_lag_entries',
+    labels: ['member'],
     meaning: 'At the leader: committed entries that the server `member` lacks on its disk',
     read: (context) =>
       membersOf(context).map(({ server: member, lagEntries }) => [
@@ -112,7 +119,9 @@ const raft: readonly Family[] = [
       ]),
   },
   {
-    ...{ ...ofGroup, name: 'holt_raft_member_connected', labels: ['member'] },
+    ...ofGroup,
+    name: 'holt_raft_member_connected',
+    labels: ['member'],
     meaning: 'At the leader: 1 while that server is connected',
     read: (context) =>
       membersOf(context).map(({ server: member, isConnected }) => [
@@ -136,7 +145,10 @@ const raft: readonly Family[] = [
 
 function ofMoves(name: string, meaning: string, field: 'leftBytes' | 'bytesPerSecond'): Family {
   return {
-    ...{ ...ofGroup, name, meaning, labels: ['target'] },
+    ...ofGroup,
+    name,
+    meaning,
+    labels: ['target'],
     read: ({ replica }) =>
       replica?.progress.slotMoves().map((move) => [`target="${move.target}"`, move[field]]),
   };
@@ -144,7 +156,8 @@ function ofMoves(name: string, meaning: string, field: 'leftBytes' | 'bytesPerSe
 
 const data: readonly Family[] = [
   {
-    ...{ ...ofGroup, name: 'holt_group_keys' },
+    ...ofGroup,
+    name: 'holt_group_keys',
     meaning: 'Keys of the group, at each of its replicas',
     read: ({ replica }) => replica?.progress.keyCount(),
   },
@@ -154,7 +167,9 @@ const data: readonly Family[] = [
     survivesReset: true,
   }),
   {
-    ...{ name: 'holt_snapshot_transfer_left_bytes', type: 'gauge', from: 'replicas' },
+    name: 'holt_snapshot_transfer_left_bytes',
+    type: 'gauge',
+    from: 'replicas',
     meaning: 'Bytes left in outgoing snapshot transfers',
     read: ({ replica }) =>
       replica

@@ -15,16 +15,28 @@ const process: readonly Family[] = [
     type: 'gauge',
     from: 'server',
     labels: [
-      ...['maxmemory_policy', 'os', 'process_id', 'redis_build_id', 'redis_mode', 'redis_version'],
-      ...['role', 'run_id', 'tcp_port'],
+      'maxmemory_policy',
+      'os',
+      'process_id',
+      'redis_build_id',
+      'redis_mode',
+      'redis_version',
+      'role',
+      'run_id',
+      'tcp_port',
     ],
     meaning: 'Always 1. The labels are those of the base port, so each server is a `master`',
     read: ({ settings, process: { system, pid, runId }, clientPort }) => {
       const labels = [
-        ...[label('maxmemory_policy', settings.values.maxmemoryPolicy), label('os', system)],
-        ...[label('process_id', pid), label('redis_build_id', '')],
-        ...[label('redis_mode', 'standalone'), label('redis_version', redisVersion)],
-        ...[label('role', 'master'), label('run_id', runId), label('tcp_port', clientPort)],
+        label('maxmemory_policy', settings.values.maxmemoryPolicy),
+        label('os', system),
+        label('process_id', pid),
+        label('redis_build_id', ''),
+        label('redis_mode', 'standalone'),
+        label('redis_version', redisVersion),
+        label('role', 'master'),
+        label('run_id', runId),
+        label('tcp_port', clientPort),
       ];
       return [[labels.join(), 1]];
     },
@@ -58,9 +70,15 @@ const clients: readonly Family[] = [
   ofField('total_net_input_bytes', 'redis_net_input_bytes_total', 'ports'),
   ofField('total_net_output_bytes', 'redis_net_output_bytes_total', 'ports'),
   ...[
-    ...['total_reads_processed', 'total_writes_processed', 'mem_clients_normal'],
-    ...['pubsub_channels', 'pubsub_patterns', 'pubsubshard_channels'],
-    ...['tracking_total_keys', 'tracking_total_items', 'tracking_total_prefixes'],
+    'total_reads_processed',
+    'total_writes_processed',
+    'mem_clients_normal',
+    'pubsub_channels',
+    'pubsub_patterns',
+    'pubsubshard_channels',
+    'tracking_total_keys',
+    'tracking_total_items',
+    'tracking_total_prefixes',
   ].map((field) => ofField(field, `redis_${field}`, 'ports')),
   ...['auth', 'cmd', 'key', 'channel'].map((what) =>
     ofField(`acl_access_denied_${what}`, `redis_acl_access_denied_${what}_total`, 'ports'),
@@ -94,8 +112,13 @@ const persistence: readonly Family[] = [
   ofField('aof_last_rewrite_time_sec', 'redis_aof_last_rewrite_duration_sec', 'server'),
   ofField('aof_current_rewrite_time_sec', 'redis_aof_current_rewrite_duration_sec', 'server'),
   ...[
-    ...['aof_enabled', 'aof_rewrite_in_progress', 'aof_last_bgrewrite_status'],
-    ...['aof_last_write_status', 'connected_slaves', 'master_repl_offset', 'second_repl_offset'],
+    'aof_enabled',
+    'aof_rewrite_in_progress',
+    'aof_last_bgrewrite_status',
+    'aof_last_write_status',
+    'connected_slaves',
+    'master_repl_offset',
+    'second_repl_offset',
   ].map((field) => ofField(field, `redis_${field}`, 'server')),
 ];
 
@@ -121,29 +144,40 @@ const ofDatabases = { type: 'gauge', from: 'ports', labels: ['db'] } as const;
 
 const keys: readonly Family[] = [
   {
-    ...{ ...ofDatabases, name: 'redis_db_keys' },
+    ...ofDatabases,
+    name: 'redis_db_keys',
     meaning: 'Keys of the groups that this server leads',
     read: byDatabase((counts) => counts.keys),
   },
   {
-    ...{ ...ofDatabases, name: 'redis_db_keys_expiring' },
+    ...ofDatabases,
+    name: 'redis_db_keys_expiring',
     meaning: 'Expiring keys of the groups that this server leads',
     read: byDatabase(({ expires }) => expires),
   },
   {
-    ...{ ...ofDatabases, ...max, name: 'redis_db_avg_ttl_seconds' },
+    ...ofDatabases,
+    ...max,
+    name: 'redis_db_avg_ttl_seconds',
     meaning: 'The highest average TTL among those groups',
     read: byDatabase(({ averageTtlMs }) => averageTtlMs / 1000),
   },
   ...[
-    ...['keyspace_hits', 'keyspace_misses', 'expired_keys', 'expired_subkeys'],
-    ...['evicted_keys', 'evicted_scripts'],
+    'keyspace_hits',
+    'keyspace_misses',
+    'expired_keys',
+    'expired_subkeys',
+    'evicted_keys',
+    'evicted_scripts',
   ].map((field) => ofField(field, `redis_${field}_total`, 'replicas')),
 ];
 
 function ofCluster(name: string, meaning: string, value: (counts: ClusterCounts) => number) {
   return {
-    ...{ name: `redis_cluster_${name}`, type: 'gauge', from: 'server', meaning },
+    name: `redis_cluster_${name}`,
+    type: 'gauge',
+    from: 'server',
+    meaning,
     read: ({ clusterCounts }) => clusterCounts && value(clusterCounts()),
   } satisfies Family;
 }
@@ -176,5 +210,10 @@ const cluster: readonly Family[] = [
 ];
 
 export const redisFamilies: readonly Family[] = [
-  ...[...process, ...clients, ...memory, ...persistence, ...keys, ...cluster],
+  ...process,
+  ...clients,
+  ...memory,
+  ...persistence,
+  ...keys,
+  ...cluster,
 ];

@@ -153,7 +153,10 @@ class ScriptedReplica {
     const monotonicMs = () => world.nowMs;
     this.#held = new HeldSlots(machine.rounds, monotonicMs);
     this.#heldReads = new HeldReads({
-      ...{ rounds: machine.rounds, settings: defaultOptions, monotonicMs, flush: () => {} },
+      rounds: machine.rounds,
+      settings: defaultOptions,
+      monotonicMs,
+      flush: () => {},
       timers: world.timersFor(() => true),
       run: (reads) => this.#reads.run(reads),
       settle: (pending, reply) => this.#settle(pending, reply),
@@ -224,13 +227,21 @@ class ScriptedReplica {
         group.harness.run(...raiseVersionArgs(version));
     };
     this.rounds = new Rounds({
-      ...{ group: group.group, replicaId: this.replicaId.repeat(20), cluster, connect, log: this },
-      ...{ machine: group.harness.machine, room: this.#room, settings: defaultOptions },
+      group: group.group,
+      replicaId: this.replicaId.repeat(20),
+      cluster,
+      connect,
+      log: this,
+      machine: group.harness.machine,
+      room: this.#room,
+      settings: defaultOptions,
       versions: { ...this.#versions, use },
       owns: (slot) => group.owns(slot),
       ownerOf: (slot) => group.ownerOf(slot),
       gate: {
-        ...{ held: this.#held, rounds: undefined, links: this.port },
+        held: this.#held,
+        rounds: undefined,
+        links: this.port,
         waiting: { flush: () => {} } as never,
         onSlotsFree: () => this.#onApplied(),
       },
@@ -539,7 +550,9 @@ export class ScriptedProxy {
     const told: string[] = [];
     const tracking = { forgetAll: () => {}, isInUse: false };
     this.#gate.attach({
-      ...{ isInUse: true, wantsMisses: false, tracking },
+      isInUse: true,
+      wantsMisses: false,
+      tracking,
       onNews: ({ names }: KeyNews) => told.push(...names),
     } as unknown as KeyWatch);
     this.#gate.links.ping();

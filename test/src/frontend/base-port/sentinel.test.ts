@@ -5,15 +5,24 @@ import { Sentinel } from '../../../../src/frontend/base-port/sentinel.js';
 /** Servers 1 to 3 have a replica each, and server 4 has none. */
 function mapOf(numbers: readonly number[]): ClusterMap {
   const servers = numbers.map((serverNumber) => ({
-    ...{ serverNumber, serverId: `id${serverNumber}`, directoryReplicaId: `m${serverNumber}` },
-    ...{ host: `inner${serverNumber}`, basePort: 7000 },
+    serverNumber,
+    serverId: `id${serverNumber}`,
+    directoryReplicaId: `m${serverNumber}`,
+    host: `inner${serverNumber}`,
+    basePort: 7000,
     announced: { host: `host${serverNumber}`, basePort: 8000 },
   }));
   const replicas = servers
     .filter(({ serverNumber }) => serverNumber < 4)
     .map(({ serverNumber, host }) => ({
-      ...{ replicaId: `r${serverNumber}`, serverNumber, host, clientPort: 7001, busPort: 17_001 },
-      ...{ role: 'voter' as const, isFounder: true, isBorn: true },
+      replicaId: `r${serverNumber}`,
+      serverNumber,
+      host,
+      clientPort: 7001,
+      busPort: 17_001,
+      role: 'voter' as const,
+      isFounder: true,
+      isBorn: true,
     }));
   return { clusterId: 'c', revision: 1, servers, groups: [{ group: 1, slots: [], replicas }] };
 }
@@ -27,8 +36,10 @@ class Fixture {
     troubles: { failed: [], behind: [], leaderless: [] } as ClusterTroubles,
   };
   readonly settings = {
-    ...{ announceHost: '', announceBasePort: 0 },
-    ...{ electionTimeoutMs: 1000, sentinelNames: 'main' },
+    announceHost: '',
+    announceBasePort: 0,
+    electionTimeoutMs: 1000,
+    sentinelNames: 'main',
     sentinelReplicas: 'yes' as 'yes' | 'no',
   };
   readonly messages: string[] = [];

@@ -43,7 +43,11 @@ class Pop {
       timers,
     } as unknown as BlockedPopsOptions);
     const session = new Session({
-      ...{ id: 1, address: '', localAddress: '', nowMs: 0, isAuthenticated: true },
+      id: 1,
+      address: '',
+      localAddress: '',
+      nowMs: 0,
+      isAuthenticated: true,
     });
     const owner = { onBytesOut: () => {} } as unknown as ConnectionOwner;
     const client = new Connection(this.#socket as unknown as Socket, session, owner);

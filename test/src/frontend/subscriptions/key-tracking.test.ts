@@ -126,7 +126,9 @@ describe('Clients that keep what they read', () => {
   it('are told to forget the oldest keys when the limit is lowered, some in each turn', () => {
     const turns: (() => void)[] = [];
     tracking = new KeyTracking({
-      ...{ settings, sessionOf: () => undefined, onUse: () => {} },
+      settings,
+      sessionOf: () => undefined,
+      onUse: () => {},
       flushes: new TurnEndFlush({ atTurnEnd: (callback) => turns.push(callback) }),
     });
     const one = connect(1);

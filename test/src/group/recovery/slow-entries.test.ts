@@ -17,7 +17,9 @@ describe('An entry that takes long', () => {
     const lines: { text: string }[] = [];
     let [nowMs, position, wouldWait] = [0, 0, false];
     const slow = new SlowEntries({
-      ...{ group: 4, machine, monotonicMs: () => nowMs },
+      group: 4,
+      machine,
+      monotonicMs: () => nowMs,
       onWarning: (fields, text) => lines.push({ ...fields, text }),
     });
     machine.onRecord = (next) => {

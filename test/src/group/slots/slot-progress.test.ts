@@ -24,7 +24,10 @@ describe('The progress of moving slots', () => {
     assert.deepEqual(
       { ...first, leftBytes: 0 },
       {
-        ...{ target: 2, sentBytes: 0, leftBytes: 0, bytesPerSecond: 0 },
+        target: 2,
+        sentBytes: 0,
+        leftBytes: 0,
+        bytesPerSecond: 0,
       },
     );
     // A quarter of the slots is here and in the task.

@@ -73,8 +73,11 @@ describe('Rules of scheduled backups', () => {
 
   it('the hook gets the variables of the server without its secrets', () => {
     const own = {
-      ...{ HOLT_REQUIREPASS: 'a', HOLT_BUS_SECRET: 'b', HOLT_TLS_KEY_FILE_PASS: 'c' },
-      ...{ NOTIFY_SOCKET: 'd', AWS_PROFILE: 'e' },
+      HOLT_REQUIREPASS: 'a',
+      HOLT_BUS_SECRET: 'b',
+      HOLT_TLS_KEY_FILE_PASS: 'c',
+      NOTIFY_SOCKET: 'd',
+      AWS_PROFILE: 'e',
     };
     assert.deepEqual(childEnvironment(own), { AWS_PROFILE: 'e' });
   });

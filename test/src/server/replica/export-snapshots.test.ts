@@ -15,7 +15,8 @@ function setUp({ isTaking = false } = {}) {
   const status = { isTaking, newest: undefined as Snapshot | undefined };
   const disk = { isLow: false };
   const node = {
-    ...{ isServing: true, snapshotStatus: status },
+    isServing: true,
+    snapshotStatus: status,
     requestRead: (read: unknown) => reads.push(read),
     takeSnapshot: (done: SnapshotTaken) => takers.push(done),
   } as unknown as RaftNode;
@@ -29,7 +30,11 @@ function setUp({ isTaking = false } = {}) {
   const take = snapshotsForExports({ node, offer: snapshotOffer(node, leases, rounds), disk });
   take((outcome) => outcomes.push(outcome));
   return {
-    ...{ takers, held, disk, leases, outcomes },
+    takers,
+    held,
+    disk,
+    leases,
+    outcomes,
     confirm(isCurrent: boolean) {
       settleConfirmations(reads, isCurrent);
       return new Promise(setImmediate);
