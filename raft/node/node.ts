@@ -163,212 +163,45 @@ export class RaftNode {
 
   constructor(config: RaftNodeConfig) {
     this.#config = config;
-    const { journal, voteFile, machine, options, chance, snapshots } = config;
-    if (machine.awaitsSnapshot !== true) {
-      const onWarning = (text: string): void => config.events.onWarning(text);
-      this.#toRestore = repairInstallation({ journal, store: snapshots, machine, onWarning });
-      if (this.#toRestore === undefined) checkStateJoinsLog(machine, journal);
-    }
+    const { journal, voteFile, options, snapshots } = config;
+    this.#toRestore = repairAtStart(config);
     const base = membershipAtStart(config.membership, snapshots, journal);
     const memberships = membershipsAtStart(base, journal);
+    // The order matters: a part may use those below it only through callbacks.
     this.#cache = new EntryCache(journal.lastIndex);
     this.#reader = new LogReader(this.#cache, journal, config.pool, (error) => this.#fail(error));
-    const tickMs = options.heartbeatPeriodMilliseconds / ticksPerHeartbeat;
-    const electionTicks = Math.ceil(options.electionTimeoutMilliseconds / tickMs);
-    const usesLease = options.readMode === 'lease';
-    this.#core = new RaftCore({
-      id: config.identity.replicaId,
-      configurations: memberships.map((membership) => ({
-        index: membership.index,
-        configuration: configurationOf(membership),
-      })),
-      hardState: voteFile.hardState,
-      log: journal.terms(),
-      // Entries that were compacted are committed, even if the state does not have them yet.
-      appliedIndex: Math.max(machine.appliedIndex, journal.baseIndex),
-      incarnation: voteFile.incarnation,
-      byteLengthAt: (index) => this.#reader.byteLengthAt(index),
-      random: () => chance.random(),
-      electionTicks,
-      heartbeatTicks: ticksPerHeartbeat,
-      inFlightMax: options.inFlightAppendsMax,
-      inFlightBytesMax: options.inFlightBytesMax,
-      appendBytesMax: options.entryBytesMax,
-      appendEntriesMax,
-      usesLease,
-      catchupMargin: options.catchupMargin,
-    });
-    this.#memberships = new MembershipChanges({
-      self: config.identity.replicaId,
-      core: this.#core,
-      memberships,
-      transfer: () => this.transferLeadership(),
-      append: (index, payload) => {
-        this.#proposals.addConfiguration(index, payload);
-        this.#schedule();
-      },
-      setPeers: (peers) => config.transport.setPeers(peers),
-      onChange: (membership) => config.events.onMembershipChange(membership),
-    });
-    this.#writer = new LogWriter(journal, config.clock, {
-      onPersisted: (generation, lastIndex) => {
-        this.#core.entriesPersisted(generation, lastIndex);
-        this.#schedule();
-      },
-      onEmptyFrame: () => this.#schedule(),
-      onFailed: (error) => this.#fail(error),
-      onTimed: (milliseconds) => config.events.onLogWritten?.(milliseconds),
-    });
+    this.#core = this.#createCore(config, memberships);
+    this.#memberships = this.#createMemberships(config, memberships);
+    this.#writer = this.#createWriter(config);
     this.#commands = new PendingCommands((contexts, fate) =>
       config.events.onCommandsDropped(contexts, fate),
     );
     this.#clock = new LeaderClock(config.clock);
-    this.#reads = new Reads({
-      core: this.#core,
-      machine,
-      clock: config.clock,
-      leaderClock: this.#clock,
-      lease: usesLease ? new Lease(leaseMilliseconds(electionTicks, tickMs)) : undefined,
-      followerTimeoutMs: options.followerReadTimeoutMilliseconds,
-      events: config.events,
-    });
+    this.#reads = this.#createReads(config);
     this.#pace = new BatchPace(config.timers, () => this.#schedule());
-    this.#proposals = new Proposals({
-      ...config,
-      pace: this.#pace,
-      core: this.#core,
-      cache: this.#cache,
-      leaderClock: this.#clock,
-      commands: this.#commands,
-      reads: this.#reads,
-      onRefused: (contexts) => config.events.onCommandsDropped(contexts, 'refused'),
-      // Not at once: the caller is still writing the command.
-      onTooLong: (context) => config.timers.atTurnEnd(() => this.#onTooLong(context)),
-    });
-    this.#sender = new Sender({
-      core: this.#core,
-      transport: config.transport,
-      reader: this.#reader,
-      leaderClock: this.#clock,
-      memoryUse: config.memoryUse,
-      heldIndex: () => {
-        const { heldIndex, appliedIndex } = machine;
-        // A snapshot that is being installed is beyond it.
-        if (heldIndex === undefined || this.#exchange.isInstalling) return undefined;
-        return Math.max(heldIndex, appliedIndex);
-      },
-      isStopped: () => this.#phase === 'stopped',
-    });
-    this.#applier = new Applier({
-      ...config,
-      cache: this.#cache,
-      reader: this.#reader,
-      commands: this.#commands,
-      applicableIndex: () => this.#core.applicableIndex,
-      byteLengthAt: (index) => this.#reader.byteLengthAt(index),
-      isInstalling: () => this.#exchange.isInstalling,
-      mayApply: (entry) => this.#mayApply(entry),
-      onApplied: () => this.#onApplied(),
-      onFailed: (error) => this.#fail(error),
-    });
-    this.#tickTimer = new TickTimer({
-      core: this.#core,
-      ticks: new Ticks(config.clock, tickMs, options.electionTimeoutMilliseconds),
-      timers: config.timers,
-      tickMs,
-      isBehind: () => this.#fitness.isBehind,
-      hasFollowerReads: () => this.#reads.hasFollowerReads,
-      isReplacingLog: () => this.#exchange.isReplacingLog,
-      isTurnScheduled: () => this.#isTurnScheduled,
-      scheduleTurn: () => this.#schedule(),
-      onCaughtUp: () => this.#leadership.notice(),
-    });
+    this.#proposals = this.#createProposals(config);
+    this.#sender = this.#createSender(config);
+    this.#applier = this.#createApplier(config);
+    this.#tickTimer = this.#createTickTimer(config);
     this.#peerMemory = new PeerMemory(
       config.clock,
       electionTimeoutsWithoutNews * options.electionTimeoutMilliseconds,
     );
-    this.#compaction = new Compaction({
-      ...config,
-      core: this.#core,
-      store: snapshots,
-      membershipAt: (index) => this.#memberships.asOf(index),
-      whyNot: () => this.#whyNoSnapshot(),
-      whyNoRoom: () => config.whyNoRoom?.(),
-      onEvent: (event) => {
-        config.events.onSnapshot(event);
-        this.#schedule();
-      },
-    });
-    this.#exchange = new SnapshotExchange({
-      ...config,
-      core: this.#core,
-      store: snapshots,
-      writer: this.#writer,
-      cache: this.#cache,
-      compaction: this.#compaction,
-      memberships: this.#memberships,
-      commands: this.#commands,
-      reads: this.#reads,
-      isRunning: () => this.#phase === 'running',
-      onCoreChanged: () => this.#schedule(),
-      onStateLoaded: () => this.#onStateLoaded(),
-      onFailed: (error) => this.#fail(error),
-      onEvent: (level, text) =>
-        level === 'warn' ? config.events.onWarning(text) : config.events.onInfo(text),
-    });
-    const lastLogStamp = (): number =>
-      // A log without entries begins with a snapshot, whose state may not be installed yet.
-      this.#reader.lastStamp ?? snapshots.newest?.manifest.stamp ?? 0;
-    this.#leadership = new LeadershipChanges({
-      self: config.identity.replicaId,
-      core: this.#core,
-      isServing: () => this.isServing,
-      lastStamp: () => Math.max(machine.lastStamp, lastLogStamp()),
-      leaderClock: this.#clock,
-      reads: this.#reads,
-      proposals: this.#proposals,
-      commands: this.#commands,
-      exchange: this.#exchange,
-      timers: config.timers,
-      uncertainAfterMs: options.uncertainAfterMilliseconds,
-      onChange: () => config.events.onLeadershipChange(),
-    });
-    this.#fitness = new Fitness({
-      core: this.#core,
-      machine,
-      exchange: this.#exchange,
-      handOver: (to) => this.transferLeadership(to),
-    });
+    this.#compaction = this.#createCompaction(config);
+    this.#exchange = this.#createExchange(config);
+    this.#leadership = this.#createLeadership(config);
+    this.#fitness = this.#createFitness(config);
     this.#votes = new VoteWriter(
       voteFile,
       (version) => this.#onVoteWritten(version),
       (error) => this.#fail(error),
     );
-    this.#intake = new EntryIntake({
-      cache: this.#cache,
-      writer: this.#writer,
-      memberships: this.#memberships,
-      proposals: this.#proposals,
-      leaderClock: this.#clock,
-      lastLogStamp,
-    });
+    this.#intake = this.#createIntake();
     const isRunning = (): boolean => this.#phase === 'running';
     this.#idleFrame = new IdleFrame(journal, this.#writer, config.timers, isRunning);
     this.#logCheck = new LogCheck({ journal, reader: this.#reader, timers: config.timers });
-    this.#deferred = new DeferredEntries({
-      ...config,
-      core: this.#core,
-      uncommittedSinceMs: () =>
-        this.#commands.find(this.#core.commitIndex + 1, this.#core.term)?.proposedMs,
-      onReleased: () => this.#schedule(),
-    });
-    this.#cacheLimit = new CacheLimit({
-      self: config.identity.replicaId,
-      core: this.#core,
-      cache: this.#cache,
-      machine,
-      isInstalling: () => this.#exchange.isInstalling,
-    });
+    this.#deferred = this.#createDeferred(config);
+    this.#cacheLimit = this.#createCacheLimit(config);
   }
 
   // ---------------------------------------------------------------------------- start and stop
@@ -607,6 +440,11 @@ export class RaftNode {
    */
   raiseStamp(stampMs: number): void {
     this.#clock.raise(stampMs);
+  }
+
+  #lastLogStamp(): number {
+    // A log without entries begins with a snapshot, whose state may not be installed yet.
+    return this.#reader.lastStamp ?? this.#config.snapshots.newest?.manifest.stamp ?? 0;
   }
 
   status(): RaftStatus {
@@ -891,4 +729,244 @@ export class RaftNode {
   #answerReads(): void {
     if (!this.#exchange.isInstalling) this.#reads.answer();
   }
+
+  // ---------------------------------------------------------------------------- construction
+
+  #createCore(config: RaftNodeConfig, memberships: Membership[]): RaftCore {
+    const { journal, voteFile, machine, options, chance } = config;
+    const { electionTicks } = timingOf(options);
+    return new RaftCore({
+      id: config.identity.replicaId,
+      configurations: memberships.map((membership) => ({
+        index: membership.index,
+        configuration: configurationOf(membership),
+      })),
+      hardState: voteFile.hardState,
+      log: journal.terms(),
+      // Entries that were compacted are committed, even if the state does not have them yet.
+      appliedIndex: Math.max(machine.appliedIndex, journal.baseIndex),
+      incarnation: voteFile.incarnation,
+      byteLengthAt: (index) => this.#reader.byteLengthAt(index),
+      random: () => chance.random(),
+      electionTicks,
+      heartbeatTicks: ticksPerHeartbeat,
+      inFlightMax: options.inFlightAppendsMax,
+      inFlightBytesMax: options.inFlightBytesMax,
+      appendBytesMax: options.entryBytesMax,
+      appendEntriesMax,
+      usesLease: options.readMode === 'lease',
+      catchupMargin: options.catchupMargin,
+    });
+  }
+
+  #createMemberships(config: RaftNodeConfig, memberships: Membership[]): MembershipChanges {
+    return new MembershipChanges({
+      self: config.identity.replicaId,
+      core: this.#core,
+      memberships,
+      transfer: () => this.transferLeadership(),
+      append: (index, payload) => {
+        this.#proposals.addConfiguration(index, payload);
+        this.#schedule();
+      },
+      setPeers: (peers) => config.transport.setPeers(peers),
+      onChange: (membership) => config.events.onMembershipChange(membership),
+    });
+  }
+
+  #createWriter(config: RaftNodeConfig): LogWriter {
+    return new LogWriter(config.journal, config.clock, {
+      onPersisted: (generation, lastIndex) => {
+        this.#core.entriesPersisted(generation, lastIndex);
+        this.#schedule();
+      },
+      onEmptyFrame: () => this.#schedule(),
+      onFailed: (error) => this.#fail(error),
+      onTimed: (milliseconds) => config.events.onLogWritten?.(milliseconds),
+    });
+  }
+
+  #createReads(config: RaftNodeConfig): Reads {
+    const { tickMs, electionTicks } = timingOf(config.options);
+    const usesLease = config.options.readMode === 'lease';
+    return new Reads({
+      core: this.#core,
+      machine: config.machine,
+      clock: config.clock,
+      leaderClock: this.#clock,
+      lease: usesLease ? new Lease(leaseMilliseconds(electionTicks, tickMs)) : undefined,
+      followerTimeoutMs: config.options.followerReadTimeoutMilliseconds,
+      events: config.events,
+    });
+  }
+
+  #createProposals(config: RaftNodeConfig): Proposals {
+    return new Proposals({
+      ...config,
+      pace: this.#pace,
+      core: this.#core,
+      cache: this.#cache,
+      leaderClock: this.#clock,
+      commands: this.#commands,
+      reads: this.#reads,
+      onRefused: (contexts) => config.events.onCommandsDropped(contexts, 'refused'),
+      // Not at once: the caller is still writing the command.
+      onTooLong: (context) => config.timers.atTurnEnd(() => this.#onTooLong(context)),
+    });
+  }
+
+  #createSender(config: RaftNodeConfig): Sender {
+    return new Sender({
+      core: this.#core,
+      transport: config.transport,
+      reader: this.#reader,
+      leaderClock: this.#clock,
+      memoryUse: config.memoryUse,
+      heldIndex: () => {
+        const { heldIndex, appliedIndex } = config.machine;
+        // A snapshot that is being installed is beyond it.
+        if (heldIndex === undefined || this.#exchange.isInstalling) return undefined;
+        return Math.max(heldIndex, appliedIndex);
+      },
+      isStopped: () => this.#phase === 'stopped',
+    });
+  }
+
+  #createApplier(config: RaftNodeConfig): Applier {
+    return new Applier({
+      ...config,
+      cache: this.#cache,
+      reader: this.#reader,
+      commands: this.#commands,
+      applicableIndex: () => this.#core.applicableIndex,
+      byteLengthAt: (index) => this.#reader.byteLengthAt(index),
+      isInstalling: () => this.#exchange.isInstalling,
+      mayApply: (entry) => this.#mayApply(entry),
+      onApplied: () => this.#onApplied(),
+      onFailed: (error) => this.#fail(error),
+    });
+  }
+
+  #createTickTimer(config: RaftNodeConfig): TickTimer {
+    const { tickMs } = timingOf(config.options);
+    return new TickTimer({
+      core: this.#core,
+      ticks: new Ticks(config.clock, tickMs, config.options.electionTimeoutMilliseconds),
+      timers: config.timers,
+      tickMs,
+      isBehind: () => this.#fitness.isBehind,
+      hasFollowerReads: () => this.#reads.hasFollowerReads,
+      isReplacingLog: () => this.#exchange.isReplacingLog,
+      isTurnScheduled: () => this.#isTurnScheduled,
+      scheduleTurn: () => this.#schedule(),
+      onCaughtUp: () => this.#leadership.notice(),
+    });
+  }
+
+  #createCompaction(config: RaftNodeConfig): Compaction {
+    return new Compaction({
+      ...config,
+      core: this.#core,
+      store: config.snapshots,
+      membershipAt: (index) => this.#memberships.asOf(index),
+      whyNot: () => this.#whyNoSnapshot(),
+      whyNoRoom: () => config.whyNoRoom?.(),
+      onEvent: (event) => {
+        config.events.onSnapshot(event);
+        this.#schedule();
+      },
+    });
+  }
+
+  #createExchange(config: RaftNodeConfig): SnapshotExchange {
+    return new SnapshotExchange({
+      ...config,
+      core: this.#core,
+      store: config.snapshots,
+      writer: this.#writer,
+      cache: this.#cache,
+      compaction: this.#compaction,
+      memberships: this.#memberships,
+      commands: this.#commands,
+      reads: this.#reads,
+      isRunning: () => this.#phase === 'running',
+      onCoreChanged: () => this.#schedule(),
+      onStateLoaded: () => this.#onStateLoaded(),
+      onFailed: (error) => this.#fail(error),
+      onEvent: (level, text) =>
+        level === 'warn' ? config.events.onWarning(text) : config.events.onInfo(text),
+    });
+  }
+
+  #createLeadership(config: RaftNodeConfig): LeadershipChanges {
+    return new LeadershipChanges({
+      self: config.identity.replicaId,
+      core: this.#core,
+      isServing: () => this.isServing,
+      lastStamp: () => Math.max(config.machine.lastStamp, this.#lastLogStamp()),
+      leaderClock: this.#clock,
+      reads: this.#reads,
+      proposals: this.#proposals,
+      commands: this.#commands,
+      exchange: this.#exchange,
+      timers: config.timers,
+      uncertainAfterMs: config.options.uncertainAfterMilliseconds,
+      onChange: () => config.events.onLeadershipChange(),
+    });
+  }
+
+  #createFitness(config: RaftNodeConfig): Fitness {
+    return new Fitness({
+      core: this.#core,
+      machine: config.machine,
+      exchange: this.#exchange,
+      handOver: (to) => this.transferLeadership(to),
+    });
+  }
+
+  #createIntake(): EntryIntake {
+    return new EntryIntake({
+      cache: this.#cache,
+      writer: this.#writer,
+      memberships: this.#memberships,
+      proposals: this.#proposals,
+      leaderClock: this.#clock,
+      lastLogStamp: () => this.#lastLogStamp(),
+    });
+  }
+
+  #createDeferred(config: RaftNodeConfig): DeferredEntries {
+    return new DeferredEntries({
+      ...config,
+      core: this.#core,
+      uncommittedSinceMs: () =>
+        this.#commands.find(this.#core.commitIndex + 1, this.#core.term)?.proposedMs,
+      onReleased: () => this.#schedule(),
+    });
+  }
+
+  #createCacheLimit(config: RaftNodeConfig): CacheLimit {
+    return new CacheLimit({
+      self: config.identity.replicaId,
+      core: this.#core,
+      cache: this.#cache,
+      machine: config.machine,
+      isInstalling: () => this.#exchange.isInstalling,
+    });
+  }
+}
+
+/** Repairs an interrupted installation. Returns the snapshot that replaces the state, if any. */
+function repairAtStart(config: RaftNodeConfig): Snapshot | undefined {
+  const { journal, machine, snapshots } = config;
+  if (machine.awaitsSnapshot === true) return undefined;
+  const onWarning = (text: string): void => config.events.onWarning(text);
+  const toRestore = repairInstallation({ journal, store: snapshots, machine, onWarning });
+  if (toRestore === undefined) checkStateJoinsLog(machine, journal);
+  return toRestore;
+}
+
+function timingOf(options: RaftOptions): { tickMs: number; electionTicks: number } {
+  const tickMs = options.heartbeatPeriodMilliseconds / ticksPerHeartbeat;
+  return { tickMs, electionTicks: Math.ceil(options.electionTimeoutMilliseconds / tickMs) };
 }
