@@ -1,4 +1,4 @@
-// The messages between a frontend and the leader of a group, each in a frame of `src/link/frames.ts`.
+// The messages between a frontend and the leader of a group. `frames.ts` has the frame layout.
 //
 // The detail byte of a frame:
 //

@@ -1,23 +1,6 @@
 // The process: its identity, its replicas, and joining a cluster.
 
 export * from './backups/index.js';
-
-export type { BackupJob, BackupLayout, JobMessage, ParentMessage, Report } from './backups/job.js';
-export {
-  type BackupRecord,
-  backupName,
-  filesOf,
-  isWhole,
-  listBackups,
-  missingFiles,
-  newestWhole,
-  readHookOutcome,
-  workDirectory,
-  writeHookOutcome,
-  writeRecord,
-} from './backups/kept-backups.js';
-export { isHookOwed, isWanted, outdated, reserveBytes } from './backups/rules.js';
-export { SnapshotLink } from './backups/snapshot-link.js';
 export {
   firstMap,
   type HostedReplica,
@@ -34,7 +17,6 @@ export {
 } from './identity.js';
 export { assertUnused, founderAddress, ownAddress } from './join.js';
 export { lentPortsWarning } from './lent-ports.js';
-export { guardedTimers } from './replica/guarded-timers.js';
 export { holtVersion, Server } from './server.js';
 export { bootId, groupDirectory } from './server-directory.js';
 export { startMemoryRelease } from './server-limits.js';

@@ -33,8 +33,8 @@ import {
   startDiskThread,
 } from '../../disk/index.js';
 import { memoryShares } from '../../options/index.js';
-import { guardedTimers } from '../../server/index.js';
 import { memoryBudget } from '../capacity/thread-memory.js';
+import { guardedTimers } from '../guarded-timers.js';
 import { restoreProgress } from './restore-progress.js';
 import { UsableSnapshots } from './usable-snapshots.js';
 

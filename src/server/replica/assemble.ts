@@ -21,6 +21,7 @@ import {
   ApplyingNote,
   bufferPool,
   GroupVersion,
+  guardedTimers,
   Housekeeping,
   KeyChanges,
   LeftOut,
@@ -42,7 +43,6 @@ import {
 import type { Settings } from '../../options/index.js';
 import type { Measurements } from '../../statistics/index.js';
 import { GroupView, type PeerNames } from './group-view.js';
-import { guardedTimers } from './guarded-timers.js';
 import { RaftObserver } from './raft-observer.js';
 import { Replica } from './replica.js';
 import { identityOf, type ReplicaConfig, type ReplicaEvents } from './replica-config.js';

@@ -19,6 +19,7 @@ import {
   type Housekeeping,
   type KeyChanges,
   type Logger,
+  logSnapshot,
   type MovingSlots,
   type ReplicaGate,
   type ReplicatedMachine,
@@ -29,7 +30,6 @@ import {
 import type { Measurements } from '../../statistics/index.js';
 import type { GroupView } from './group-view.js';
 import type { ReplicaEvents } from './replica-config.js';
-import { logSnapshot } from './snapshot-log.js';
 
 export interface RaftObserverOptions {
   readonly machine: SqliteStateMachine;

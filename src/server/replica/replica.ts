@@ -20,6 +20,7 @@ import { servePart } from '../../export/index.js';
 import type { Dispatcher, Frontend, ServerContext, SnapshotLeases } from '../../frontend/index.js';
 import {
   type GroupVersion,
+  guardedTimers,
   type Housekeeping,
   type KeyChanges,
   type LeftOut,
@@ -51,7 +52,6 @@ import type { Settings, SettingsChange } from '../../options/index.js';
 import type { Measurements } from '../../statistics/index.js';
 import { snapshotsForExports } from './export-snapshots.js';
 import type { GroupView } from './group-view.js';
-import { guardedTimers } from './guarded-timers.js';
 import type { ReplicaConfig, ReplicaEvents } from './replica-config.js';
 import { type SnapshotOffer, snapshotOffer } from './snapshot-offer.js';
 

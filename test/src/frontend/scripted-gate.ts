@@ -198,7 +198,10 @@ export class Gate {
         tracking: this.tracking,
         nowMs: () => 0,
         clients: () => this.clients.map(({ connection }) => connection),
-        replica: { raft: () => ({ peers: [] }) } as unknown as ServerContext['replica'],
+        replica: {
+          raft: () => ({ peers: [] }),
+          replicateNow: () => {},
+        } as unknown as ServerContext['replica'],
       } as Partial<ServerContext> as ServerContext,
       statistics: this.statistics,
       times: new ExecutionTimes({
