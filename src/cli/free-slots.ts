@@ -7,7 +7,7 @@
 import { type Access, AdminClient, AdminError } from '../cluster/index.js';
 import type { ClusterStatus, GroupStatus } from '../metadata/index.js';
 import { parseAddress } from '../options/index.js';
-import type { LoanList } from '../transactions/index.js';
+import type { LockList } from '../transactions/index.js';
 
 export interface FreedLoan {
   readonly group: number;
@@ -33,7 +33,7 @@ export interface FreedSlots {
 interface Asked {
   readonly server: number;
   readonly client: AdminClient;
-  readonly list: LoanList;
+  readonly list: LockList;
 }
 
 const answerMsMax = 15_000;

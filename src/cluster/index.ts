@@ -47,7 +47,7 @@ export {
   newBusSecret,
 } from './introduction.js';
 export { allMembers, groupMemberOf, memberOf } from './members.js';
-export { type HeldSlotSet, ReplicaRouter, type Route, type Router } from './route.js';
+export { type LockedSlots, ReplicaRouter, type Route, type Router } from './route.js';
 export { parseServerAddress } from './server-address.js';
 export {
   type Announce,

@@ -44,7 +44,7 @@ export interface Router {
   /** One slot of each group that has any. Left out at a replica, which serves one group. */
   readonly slotsOfGroups?: readonly number[];
   /** Some slots are lent to a round. Left out at a proxy, whose commands wait at the leaders. */
-  readonly hasHeldSlots?: boolean;
+  readonly hasLockedSlots?: boolean;
 }
 
 interface RoutedSession {
@@ -52,12 +52,12 @@ interface RoutedSession {
 }
 
 /** Slots that are lent to a round. Their commands wait as they do for a leader. */
-export interface HeldSlotSet {
+export interface LockedSlots {
   readonly isAny: boolean;
   has(slot: number): boolean;
 }
 
-const noneHeld: HeldSlotSet = { isAny: false, has: () => false };
+const noneHeld: LockedSlots = { isAny: false, has: () => false };
 
 /**
  * The router of a replica. It serves what its group owns when it leads, and reads as a follower.
@@ -65,7 +65,7 @@ const noneHeld: HeldSlotSet = { isAny: false, has: () => false };
 export class ReplicaRouter implements Router {
   readonly #topology: Topology;
   readonly #log: { readonly isServing: boolean; readonly servesFollowerReads: boolean };
-  readonly #held: HeldSlotSet;
+  readonly #held: LockedSlots;
 
   constructor(
     topology: Topology,
@@ -77,7 +77,7 @@ export class ReplicaRouter implements Router {
     this.#log = log;
   }
 
-  get hasHeldSlots(): boolean {
+  get hasLockedSlots(): boolean {
     return this.#held.isAny;
   }
 

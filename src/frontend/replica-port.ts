@@ -2,7 +2,7 @@
 // It needs no sockets, so the simulation runs it unchanged.
 
 import type { Clock, RaftNode, Timers } from '../../raft/index.js';
-import { type HeldSlotSet, ReplicaRouter, type Topology } from '../cluster/index.js';
+import { type LockedSlots, ReplicaRouter, type Topology } from '../cluster/index.js';
 import type { LocalReplica } from '../link/index.js';
 import type { Measurements } from '../statistics/index.js';
 import { BlockedClients } from './blocked/blocked-clients.js';
@@ -25,7 +25,7 @@ export interface ReplicaPortOptions {
 /** The replica behind the port. */
 interface PortReplica {
   readonly admission: LocalReplica;
-  readonly held: HeldSlotSet;
+  readonly held: LockedSlots;
   readonly scripts: DispatchedScripts;
   readonly keys: KeyQueue;
 }

@@ -29,7 +29,7 @@ import type {
   SlowLog,
   Statistics,
 } from '../statistics/index.js';
-import type { LoanAdministration } from '../transactions/index.js';
+import type { LockAdministration } from '../transactions/index.js';
 import type { User, Users } from '../users/index.js';
 import type { BackupFacts } from './backup-facts.js';
 import type { ClientPause } from './client-pause.js';
@@ -104,7 +104,7 @@ export interface ServerContext {
   readonly redundancy?: () => ClusterTroubles['redundancy'];
   /** At a proxy: its links to the leaders of groups. */
   readonly links?: { readonly openCount: number; readonly unansweredCount: number };
-  /** At a proxy: commands with keys of several groups. See `CrossingCounts`. */
+  /** At a proxy: commands with keys of several groups. See `CrossGroupCounts`. */
   readonly crossing?: {
     readonly inRounds: number;
     readonly readAtOnce: number;
@@ -150,7 +150,7 @@ export interface ReplicaContext {
   };
   /** Snapshots that are being read over a connection. */
   readonly leases: SnapshotLeases;
-  readonly loans: LoanAdministration | undefined;
+  readonly loans: LockAdministration | undefined;
   readonly progress: {
     readonly statistics: RaftStatistics;
     readonly standing: { readonly standing: Standing; readonly leaderlessMs: number };
@@ -159,16 +159,16 @@ export interface ReplicaContext {
     readonly keyCount: () => number;
     readonly slotMoves: () => readonly SlotProgress[];
   };
-  readonly rounds: RoundFacts;
+  readonly rounds: TwoPhaseCommitFacts;
 }
 
 /** What a replica has seen of rounds since its start. */
-export interface RoundFacts {
+export interface TwoPhaseCommitFacts {
   readonly decidedCount: () => number;
-  readonly endedLoans: () => { readonly count: number; readonly totalMs: number };
-  readonly heldSlotCount: () => number;
+  readonly releasedLocks: () => { readonly count: number; readonly totalMs: number };
+  readonly lockedSlotCount: () => number;
   /** 0 without a loan. */
-  readonly oldestLoanMs: () => number;
+  readonly oldestLockMs: () => number;
 }
 
 export interface ClusterCounts {

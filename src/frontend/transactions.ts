@@ -234,7 +234,7 @@ export class Transactions {
     }
     if (route.kind === 'notMember') return this.#refuseExec(connection, notMemberReply);
     if (route.kind !== 'here') return this.#outcomes.redirect(connection, route);
-    if (transaction.looksAtAllKeys && this.#router.hasHeldSlots === true) {
+    if (transaction.looksAtAllKeys && this.#router.hasLockedSlots === true) {
       return this.#outcomes.redirect(connection, { kind: 'noLeader' });
     }
     if (!this.#shareScripts(connection, transaction))

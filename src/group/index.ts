@@ -23,4 +23,4 @@ export { type CommandContext, ReplicatedMachine } from './replicated-machine.js'
 export { passesDryRun } from './script-screen.js';
 export { MovingSlots } from './slots/moving-slots.js';
 export { ServedSlots } from './slots/served-slots.js';
-export { Rounds } from './two-phase-commit/two-phase-commit.js';
+export { TwoPhaseCommit } from './two-phase-commit/two-phase-commit.js';

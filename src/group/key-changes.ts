@@ -23,7 +23,7 @@ import {
 } from '../link/index.js';
 import type { ScriptWatch } from './script-watch.js';
 import type { LinkPort } from './sessions/link-port.js';
-import { type Authors, RoundCommand } from './two-phase-commit/authors.js';
+import { type Authors, CommitCommand } from './two-phase-commit/authors.js';
 
 export interface KeyChangesOptions {
   readonly machine: Pick<
@@ -151,7 +151,7 @@ export class KeyChanges {
     const [news, changes] = [this.#news, this.#changes];
     this.#news = [];
     this.#changes = [];
-    const hasAuthors = source instanceof RoundCommand && source.authors.size > 0;
+    const hasAuthors = source instanceof CommitCommand && source.authors.size > 0;
     for (const each of hasAuthors ? byAuthor(news, changes, source.authors) : merged(news)) {
       watch.onNews(each, source?.connection.session);
       links.tellNews(each, source);

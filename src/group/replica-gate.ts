@@ -20,11 +20,11 @@ import type { GroupVersion } from './group-version.js';
 import type { PortEvents } from './port-events.js';
 import { Replies } from './replies.js';
 import { ScriptWatch } from './script-watch.js';
-import type { LinkRounds } from './sessions/cross-group-requests.js';
+import type { CrossGroupHandler } from './sessions/cross-group-requests.js';
 import { LinkPort } from './sessions/link-port.js';
 import type { ServedSlots } from './slots/served-slots.js';
-import { HeldReads } from './two-phase-commit/locked-reads.js';
-import { HeldSlots } from './two-phase-commit/slot-locks.js';
+import { LockedReads } from './two-phase-commit/locked-reads.js';
+import { SlotLocks } from './two-phase-commit/slot-locks.js';
 
 export interface ReplicaGateOptions extends PortEvents {
   readonly node: RaftNode;
@@ -60,12 +60,12 @@ export class ReplicaGate {
   readonly scripts: ScriptWatch;
   readonly keys: KeyWaiters;
   /** Slots that are lent to rounds. */
-  readonly held: HeldSlots;
+  readonly held: SlotLocks;
   /** Made after this object. Without it, proxies that ask for a round are disconnected. */
-  rounds: Pick<LinkRounds, 'onRequest' | 'onMessage'> | undefined;
+  rounds: Pick<CrossGroupHandler, 'onRequest' | 'onMessage'> | undefined;
   readonly #options: ReplicaGateOptions;
   readonly #reads: ConfirmedReads;
-  readonly #heldReads: HeldReads;
+  readonly #heldReads: LockedReads;
   /** As of the last applied entry. */
   #ownedSlots: readonly SlotRange[] = [];
 
@@ -90,8 +90,8 @@ export class ReplicaGate {
       settings,
       monotonicMs,
     });
-    this.held = new HeldSlots(machine.rounds, monotonicMs);
-    this.#heldReads = new HeldReads({
+    this.held = new SlotLocks(machine.rounds, monotonicMs);
+    this.#heldReads = new LockedReads({
       rounds: machine.rounds,
       settings,
       timers,

@@ -60,7 +60,7 @@ export const handingOverReply = errorReply(
   'TRYAGAIN Some slots are being handed over to another group: nothing was deleted',
 );
 /** The round that has them cannot end, because a group has no leader. */
-export const slotsHeldReply = errorReply(
+export const slotsLockedReply = errorReply(
   'CLUSTERDOWN Slots are held for a command over several groups, and one of these has no leader',
 );
 export function movedReply({

@@ -58,7 +58,7 @@ import {
 import type { Peer } from './leader-view.js';
 import {
   confirmFrame,
-  crossingDetail,
+  coordinatorDetail,
   frameKind,
   leaveFrame,
   pingFrame,
@@ -93,7 +93,7 @@ export interface GroupLinkOptions extends LeaderConnectionOptions {
   /** As in `KeyWatch`. */
   readonly onNews: (news: KeyNews, source: Caller | undefined, isBeforeReply: boolean) => void;
   /** The client of a request to the crossing group, unless it has its reply. */
-  readonly crossingClientOf?: (number: number) => Caller | undefined;
+  readonly crossGroupClientOf?: (number: number) => Caller | undefined;
   /** Keys may have changed without any news. */
   readonly onNewsLost: () => void;
   /** Answers a command. The caller flushes later (`onTurn`). */
@@ -422,12 +422,12 @@ export class GroupLink {
   }
 
   #onNews(frame: Frame): void {
-    const { onNews, crossingClientOf, group } = this.#options;
+    const { onNews, crossGroupClientOf, group } = this.#options;
     const { number, detail } = frame;
     const told = readNews(frame);
     const news = told.names === 'all' ? { ...told, group } : told;
     if (number === 0) onNews(news, undefined, false);
-    else if (detail === crossingDetail) onNews(news, crossingClientOf?.(number), true);
+    else if (detail === coordinatorDetail) onNews(news, crossGroupClientOf?.(number), true);
     // Nothing may come between the two: the command may also have read the keys.
     else if (this.#sent.pendingOf(number) !== undefined) this.#newsOfReply.push(news);
     else onNews(news, this.#sent.sessionOf(number), false);

@@ -20,7 +20,7 @@ export {
   movedReply,
   refusedUnheardReply,
   slotNotServedReply,
-  slotsHeldReply,
+  slotsLockedReply,
   uncertainReply,
   unknownElsewhereReply,
   voterMemoryFullReply,
@@ -52,7 +52,7 @@ export type { Connect } from './leader-view.js';
 export { LinkOutput } from './link-output.js';
 export {
   callFrame,
-  crossingDetail,
+  coordinatorDetail,
   frameKind,
   newsFrame,
   noTouchDetail,

@@ -116,7 +116,7 @@ export const savingDetail = 2;
 export const noTouchDetail = 1;
 export const trackingDetail = 4;
 /** The detail of news whose number is of a request to the crossing group. */
-export const crossingDetail = 1;
+export const coordinatorDetail = 1;
 
 const idBytes = 16;
 const slotOwnerBytes = 8;

@@ -36,7 +36,7 @@ export type Call = Pick<DecodedCommand, 'kind' | 'db' | 'args'>;
 type Watched = DecodedTransaction['watched'];
 
 /** A command alone is a transaction of one. */
-export interface CrossingTransaction {
+export interface CrossGroupTransaction {
   readonly watched: Watched;
   readonly commands: readonly Call[];
   /** What its scripts may do; undefined: everything. */
@@ -88,7 +88,7 @@ const existsName = Buffer.from('exists');
 
 /** Undefined while a slot has no owner. Without `placeholders`, element moves need contents. */
 export function divide(
-  transaction: CrossingTransaction,
+  transaction: CrossGroupTransaction,
   view: ClusterView,
   placeholders?: Placeholders,
 ): Division | undefined {
@@ -224,12 +224,12 @@ function piecesOf(
   return { each, merge: spread.merge };
 }
 
-export function hasWrites({ commands }: Pick<CrossingTransaction, 'commands'>): boolean {
+export function hasWrites({ commands }: Pick<CrossGroupTransaction, 'commands'>): boolean {
   return commands.some(({ kind }) => kind === writeKind);
 }
 
 /** As `encodeTransaction`, with room for `moreBytes` behind it. */
-export function recordOf({ watched, commands }: CrossingTransaction, moreBytes = 0): Buffer {
+export function recordOf({ watched, commands }: CrossGroupTransaction, moreBytes = 0): Buffer {
   let commandBytes = 0;
   for (const { args } of commands) commandBytes += commandByteLength(args);
   const byteLength = transactionByteLength(watched, commandBytes);

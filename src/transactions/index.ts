@@ -3,7 +3,7 @@
 
 export {
   type Call,
-  type CrossingTransaction,
+  type CrossGroupTransaction,
   type Division,
   divide,
   hasWrites,
@@ -13,10 +13,10 @@ export {
 export { Placeholders } from './element-moves.js';
 export { withFewerKeys } from './fewer-keys.js';
 export { isKeylessCall, keylessNeedsUpgrade, slotsInRanges } from './keyless-commands.js';
-export type { LoanAdministration, LoanList } from './loan-administration.js';
+export type { LockAdministration, LockList } from './lock-administration.js';
 export {
   answerFor,
-  type CrossingRequest,
+  type CoordinatorRequest,
   mustCopy,
   notKnown,
   notReached,

@@ -15,7 +15,7 @@ import {
   transactionKind,
 } from '../../sqlite-sm/index.js';
 import { FrameError } from '../link/index.js';
-import { type CrossingTransaction, recordOf } from './division.js';
+import { type CrossGroupTransaction, recordOf } from './division.js';
 
 /** It had no effect because of other transactions of its batch, and may come again. */
 export const putOff = 0;
@@ -37,13 +37,13 @@ export interface History {
   readonly copiesKeys: boolean;
 }
 
-export interface CrossingRequest {
+export interface CoordinatorRequest {
   /** How often it was deferred, for any reason. The highest number comes first in a batch. */
   readonly tries: number;
   /** Undefined from a proxy of release 0.5.0, which knows only `putOff` and `notKnown`. */
   readonly history: History | undefined;
   readonly transaction: DecodedTransaction;
-  /** As in `CrossingTransaction`. */
+  /** As in `CrossGroupTransaction`. */
   readonly abortsOnError: boolean;
 }
 
@@ -52,7 +52,7 @@ const historyFlag = 2;
 const copiesKeysFlag = 4;
 
 export function packRequest(
-  transaction: CrossingTransaction,
+  transaction: CrossGroupTransaction,
   tries: number,
   history: History | undefined,
 ): Buffer {
@@ -65,12 +65,12 @@ export function packRequest(
 }
 
 /** The answer in the form that the proxy of the request understands. */
-export function answerFor({ history }: CrossingRequest, answer: Reply): Reply {
+export function answerFor({ history }: CoordinatorRequest, answer: Reply): Reply {
   return answer === notReached && history === undefined ? putOff : answer;
 }
 
 /** As `recordOf`, with what its scripts may do. */
-export function recordWithUser(transaction: CrossingTransaction): Buffer {
+export function recordWithUser(transaction: CrossGroupTransaction): Buffer {
   const { permissions } = transaction;
   const record = recordOf(transaction, permissions?.length);
   if (permissions !== undefined) addPermissions(record, 0, permissions);
@@ -78,7 +78,7 @@ export function recordWithUser(transaction: CrossingTransaction): Buffer {
 }
 
 /** Throws as `readTransaction`. */
-export function readRequest(body: Buffer): CrossingRequest {
+export function readRequest(body: Buffer): CoordinatorRequest {
   if (body.length < 4) throw new FrameError('a two-phase commit request is truncated');
   const flags = body.readUInt8(2);
   const history = { conflicts: body.readUInt8(3), copiesKeys: (flags & copiesKeysFlag) !== 0 };

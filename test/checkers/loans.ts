@@ -45,7 +45,7 @@ interface Entry {
   readonly stamp: number;
 }
 
-interface Lender {
+interface Participant {
   readonly rounds: { readonly loans: readonly Loan[] };
   ownsSlot(slot: number): boolean;
 }
@@ -72,7 +72,7 @@ export class Loans {
     group: number,
     { index, stamp }: Entry,
     steps: Iterable<RoundStep>,
-    machine: Lender,
+    machine: Participant,
   ): void {
     const known = this.#groups.get(group) ?? { index: 0, loans: [] };
     if (index <= known.index) return;

@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
 import { readSnapshotRounds } from '../../sqlite-sm/index.js';
-import type { LoanList } from '../../src/transactions/loan-administration.js';
+import type { LockList } from '../../src/transactions/lock-administration.js';
 import { ClusterUnderTest, runHolt, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually, within } from './eventually.js';
 import { withRedis } from './export-data.js';
@@ -182,7 +182,7 @@ describe('Transactions over several groups', () => {
     const keys = ['b', 'a'];
     let lender: ServerUnderTest;
     const admin = (...words: string[]) => ['cluster', ...words, '--connect', lender.baseAddress];
-    const listAt = async (server: ServerUnderTest, group: number): Promise<LoanList> =>
+    const listAt = async (server: ServerUnderTest, group: number): Promise<LockList> =>
       JSON.parse(String(await server.replica(group).call('HOLT', 'LOANS', 'LIST')));
     const loansAt = async (server: ServerUnderTest, group: number) =>
       (await listAt(server, group)).loans;

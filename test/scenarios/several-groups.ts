@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { applyVersionMax } from '../../sqlite-sm/index.js';
-import type { RoundMessage } from '../../src/group/two-phase-commit/messages.js';
+import type { LeaderMessage } from '../../src/group/two-phase-commit/messages.js';
 import { checkLinearizability, explain } from '../checkers/linearizability.js';
 import { Loans } from '../checkers/loans.js';
 import { redisModel } from '../checkers/redis-model.js';
@@ -123,7 +123,7 @@ export class SeveralGroups {
   }
 
   /** Messages of that kind to the group wait until they are delivered. */
-  holdBack(kind: RoundMessage['kind'], group: number): HeldBack {
+  holdBack(kind: LeaderMessage['kind'], group: number): HeldBack {
     const waiting: (() => void)[] = [];
     let isOver = false;
     for (const server of this.#groups[group - 1]!.cluster.servers) {
@@ -167,7 +167,7 @@ export class SeveralGroups {
           one.isRunning &&
           one.node.appliedIndex === lastIndex &&
           one.process.machine.applyVersion === applyVersionMax &&
-          !one.process.hasOpenRounds,
+          !one.process.hasOpenBatches,
       );
     });
   }

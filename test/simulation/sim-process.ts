@@ -43,7 +43,7 @@ import { ReplicatedMachine } from '../../src/group/replicated-machine.js';
 import { MovingSlots } from '../../src/group/slots/moving-slots.js';
 import { ServedSlots } from '../../src/group/slots/served-slots.js';
 import { readMessage } from '../../src/group/two-phase-commit/messages.js';
-import { Rounds } from '../../src/group/two-phase-commit/two-phase-commit.js';
+import { TwoPhaseCommit } from '../../src/group/two-phase-commit/two-phase-commit.js';
 import { connectInProcess } from '../../src/link/in-process.js';
 import type { SlotTask } from '../../src/metadata/group-report.js';
 import { Measurements } from '../../src/statistics/measurements.js';
@@ -104,7 +104,7 @@ export class SimProcess {
   /** Undefined in runs where no slots move. */
   #slots: MovingSlots | undefined;
   /** Undefined where there is one group. */
-  #rounds: Rounds | undefined;
+  #rounds: TwoPhaseCommit | undefined;
   #news: NewsOfServer | undefined;
   /** Both undefined in runs where no command ends every replica. */
   #guard: RecordGuard | undefined;
@@ -132,7 +132,7 @@ export class SimProcess {
     return this.#machine;
   }
 
-  get rounds(): Rounds {
+  get rounds(): TwoPhaseCommit {
     assert(this.#rounds !== undefined, 'There are no other groups');
     return this.#rounds;
   }
@@ -336,11 +336,11 @@ export class SimProcess {
     });
   }
 
-  #joinRounds({ view }: NewsOfServer, served: ServedSlots, gate: Gate): Rounds {
+  #joinRounds({ view }: NewsOfServer, served: ServedSlots, gate: Gate): TwoPhaseCommit {
     const server = this.#server;
     const { world, clock, identity } = server;
     const { machine, node: log } = this;
-    const rounds = new Rounds({
+    const rounds = new TwoPhaseCommit({
       group: identity.group,
       replicaId: this.#sessionId,
       machine,
@@ -616,7 +616,7 @@ export class SimProcess {
   }
 
   /** Its group holds slots, or owes a release. */
-  get hasOpenRounds(): boolean {
+  get hasOpenBatches(): boolean {
     const { loans, debts } = this.machine.rounds;
     return loans.length + debts.length > 0;
   }

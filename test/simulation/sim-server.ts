@@ -25,7 +25,7 @@ import type {
   StateSample,
 } from '../../sqlite-sm/index.js';
 import type { GroupMember } from '../../src/cluster/cluster-map.js';
-import type { RoundMessage } from '../../src/group/two-phase-commit/messages.js';
+import type { LeaderMessage } from '../../src/group/two-phase-commit/messages.js';
 import { FaultyFiles, PowerLost } from '../faults/faulty-files.js';
 import type { SimNetwork } from '../faults/sim-network.js';
 import { SimClock, type SimWorld } from '../faults/sim-world.js';
@@ -126,7 +126,7 @@ export class SimServer {
   /** Less room is left than must stay free. */
   isLow = false;
   /** Comes between the links and the rounds. `deliver` may be called late, and again. */
-  onRoundMessage: ((message: RoundMessage, deliver: () => void) => void) | undefined;
+  onRoundMessage: ((message: LeaderMessage, deliver: () => void) => void) | undefined;
   /** What goes wrong on the real files of the state machine. */
   machineFault: (operation: 'sync' | 'copy') => Error | undefined = () => undefined;
 

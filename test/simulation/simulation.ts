@@ -472,7 +472,7 @@ class Simulation {
       return (
         `${server.name}: ${role} of term ${term}, log to ${lastIndex}, ` +
         `${commitIndex} committed, ${appliedIndex} applied` +
-        (server.process.hasOpenRounds ? ', holds slots or owes a release' : '')
+        (server.process.hasOpenBatches ? ', holds slots or owes a release' : '')
       );
     });
     return `The replicas never came to hold the same. ${states.join('; ')}`;
@@ -525,7 +525,7 @@ function isGroupAtRest(cluster: Cluster): boolean {
   const { commitIndex, lastIndex } = leader.node.status();
   const { ownedSlots, hasMovedSlots } = leader.process.machine;
   const isNew = ownedSlots.length === 0 && !hasMovedSlots;
-  if (commitIndex !== lastIndex || isNew || leader.process.hasOpenRounds) return false;
+  if (commitIndex !== lastIndex || isNew || leader.process.hasOpenBatches) return false;
   return membersOf(cluster).every(
     (server) =>
       server.isRunning && !server.node.isInstalling && server.node.appliedIndex === lastIndex,

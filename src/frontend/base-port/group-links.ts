@@ -19,9 +19,9 @@ import {
 import type { Session } from '../connection/session.js';
 import type { CrossGroupRouting, SpreadOf } from '../routing-policy.js';
 import {
-  Crossing,
-  type CrossingOptions,
-  crossingSlot,
+  CrossGroupCommands,
+  type CrossGroupOptions,
+  crossGroupSlot,
 } from './cross-group/cross-group-commands.js';
 import { KeyWaits } from './key-waits.js';
 import { NewsBarrier, type NewsBarrierOptions } from './news-barrier.js';
@@ -30,7 +30,7 @@ import { Redirects } from './redirects.js';
 const noLeader: Route = Object.freeze({ kind: 'noLeader' });
 const busy: Route = Object.freeze({ kind: 'busy' });
 const spread: Route = Object.freeze({ kind: 'spread' });
-const crosses: Route = Object.freeze({ kind: 'here', slot: crossingSlot });
+const crosses: Route = Object.freeze({ kind: 'here', slot: crossGroupSlot });
 
 export interface GroupLinksOptions
   extends Omit<
@@ -38,7 +38,7 @@ export interface GroupLinksOptions
     'group' | 'nextLinkNumber' | 'onCall' | 'onNotOwner' | 'isBehindRedirected'
   > {
   readonly view: ClusterView;
-  readonly timers: CrossingOptions['timers'];
+  readonly timers: CrossGroupOptions['timers'];
   /** Splits commands whose keys belong to several groups. */
   readonly spreadOf: SpreadOf;
   readonly onUntold: NewsBarrierOptions['onUntold'];
@@ -51,7 +51,7 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
   readonly #links = new Map<number, GroupLink>();
   readonly #redirects: Redirects;
   /** Commands whose keys are in several groups. */
-  readonly crossing: Crossing;
+  readonly crossing: CrossGroupCommands;
   /** Clients that wait for keys. */
   readonly keys = new KeyWaits((slot) => this.#linkTo(slot));
   readonly #endViewChanges: () => void;
@@ -59,7 +59,7 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
   /** The value that the groups were last told. */
   #isPaused = false;
   /** The link at which room was last reserved. */
-  #reserved: GroupLink | Crossing | undefined;
+  #reserved: GroupLink | CrossGroupCommands | undefined;
 
   constructor(options: GroupLinksOptions) {
     this.spreadOf = options.spreadOf;
@@ -74,7 +74,7 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
       if (this.#redirects.isActive) this.#goOnSoon();
     };
     const barrier = new NewsBarrier({ ...options, settle, linkTo: (slot) => this.#linkTo(slot) });
-    this.crossing = new Crossing({
+    this.crossing = new CrossGroupCommands({
       ...options,
       linkOf: (group) => this.#linkOf(group),
       settle,
@@ -94,7 +94,7 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
         options.onOpen();
       },
       onCall: (number) => this.keys.onCall(number),
-      crossingClientOf: (number) => {
+      crossGroupClientOf: (number) => {
         const session = this.crossing.sessionOf(number);
         if (session === undefined) return undefined;
         return this.crossing.isBusyWith(session) || barrier.isHolding(session)
@@ -222,7 +222,7 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
     const route = this.#routeOf(keys.map((key) => keySlot(key)));
     // Its parts would overtake what the client has sent while there were rounds.
     const isBehind = first !== undefined && this.crossing.isBusyWith(session as Session);
-    return route === spread && isBehind ? this.#routeOfSlot(crossingSlot) : route;
+    return route === spread && isBehind ? this.#routeOfSlot(crossGroupSlot) : route;
   }
 
   routeOfSlot(slot: number): Route {
@@ -238,11 +238,11 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
       return owners.length === 1 ? this.#routeOfSlot(owners[0]!.slots[0]![0]) : spread;
     }
     if (others.every((other) => this.#haveOneOwner(slot, other))) return this.#routeOfSlot(slot);
-    return this.crossing.isUsable ? this.#routeOfSlot(crossingSlot) : spread;
+    return this.crossing.isUsable ? this.#routeOfSlot(crossGroupSlot) : spread;
   }
 
   #routeOfSlot(slot: number): Route {
-    if (slot === crossingSlot) return this.crossing.hasRoom ? crosses : busy;
+    if (slot === crossGroupSlot) return this.crossing.hasRoom ? crosses : busy;
     const link = this.#linkTo(slot);
     if (link === undefined) return noLeader;
     if (!link.isOpen) {
@@ -255,7 +255,8 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
 
   /** The log of a group accepts commands with keys of any of its slots. */
   join(slot: number, other: number): number | undefined {
-    if (!this.#haveOneOwner(slot, other)) return this.crossing.isUsable ? crossingSlot : undefined;
+    if (!this.#haveOneOwner(slot, other))
+      return this.crossing.isUsable ? crossGroupSlot : undefined;
     // Only the result is looked at later, and earlier commands of the client may wait for either.
     return this.#redirects.isActive && this.#redirects.isHeld(other) ? other : slot;
   }
@@ -272,12 +273,12 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
   }
 
   wouldOvertake(session: Session, slot: number, isWrite: boolean): boolean {
-    if (!this.crossing.isBusyWith(session)) return slot === crossingSlot;
-    return slot !== crossingSlot || !isWrite || this.#redirects.isActive;
+    if (!this.crossing.isBusyWith(session)) return slot === crossGroupSlot;
+    return slot !== crossGroupSlot || !isWrite || this.#redirects.isActive;
   }
 
   admitsRead(session: Session, slot: number, keys: readonly Buffer[]): boolean {
-    return this.crossing.readOrder.admits(session, keys, slot === crossingSlot);
+    return this.crossing.readOrder.admits(session, keys, slot === crossGroupSlot);
   }
 
   /** Undefined when no group owns the slot. */
@@ -300,7 +301,7 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
    * Called only after a route `here`. The group may still refuse a command that its leader knows.
    */
   hasVersion(version: number, slot: number): boolean {
-    return slot === crossingSlot || this.#linkTo(slot)!.knows(version);
+    return slot === crossGroupSlot || this.#linkTo(slot)!.knows(version);
   }
 
   /** The leader fills in the shortage. */
@@ -331,8 +332,8 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
     this.#wayOf(pending).requestRead(pending);
   }
 
-  #wayOf({ slot }: PendingCommand): GroupLink | Crossing {
-    return slot === crossingSlot ? this.crossing : this.#linkTo(slot)!;
+  #wayOf({ slot }: PendingCommand): GroupLink | CrossGroupCommands {
+    return slot === crossGroupSlot ? this.crossing : this.#linkTo(slot)!;
   }
 
   /** Sends a write without keys. Returns false when the link is full, or the leader too old. */

@@ -31,7 +31,7 @@ import {
 } from '../../link/index.js';
 import { dividedReply, PopOfKeys } from '../blocked/blocked-pops.js';
 import type { SpreadOf } from '../routing-policy.js';
-import { type Crossing, crossingSlot } from './cross-group/cross-group-commands.js';
+import { type CrossGroupCommands, crossGroupSlot } from './cross-group/cross-group-commands.js';
 
 export interface RedirectsOptions {
   readonly view: ClusterView;
@@ -40,7 +40,7 @@ export interface RedirectsOptions {
   /** The route by the map, without regard to commands that wait. */
   readonly route: (slots: readonly number[]) => Route;
   readonly spreadOf: SpreadOf;
-  readonly crossing: Pick<Crossing, 'buffer' | 'requestRead' | 'reserve'>;
+  readonly crossing: Pick<CrossGroupCommands, 'buffer' | 'requestRead' | 'reserve'>;
   readonly settle: (pending: PendingCommand, reply: Reply) => void;
   readonly settings: { readonly electionHoldMs: number };
   readonly monotonicMs: () => number;
@@ -195,11 +195,11 @@ export class Redirects {
     const isHeld = slots.some((slot) => this.isHeld(slot));
     if (isHeld || !this.#isWorthTrying(command)) return this.#wait(command);
     const to = route(this.#haveOneOwner(slots) ? slots.slice(0, 1) : slots);
-    const isDivided = to.kind === 'spread' || (to.kind === 'here' && to.slot === crossingSlot);
+    const isDivided = to.kind === 'spread' || (to.kind === 'here' && to.slot === crossGroupSlot);
     if (isDivided && pending instanceof PopOfKeys) return settle(pending, dividedReply);
     if (to.kind === 'spread') return this.#split(command);
     if (to.kind !== 'here') return this.#wait(command);
-    if (to.slot === crossingSlot) {
+    if (to.slot === crossGroupSlot) {
       // A round would overtake what is on its way to a group.
       const isBehind = slots.some((slot) => this.#sentOn.has(slot));
       return isBehind ? this.#wait(command) : this.#cross(command);

@@ -9,7 +9,7 @@ import {
   usedKeys,
   writeKind,
 } from '../../../sqlite-sm/index.js';
-import type { HeldSlotSet } from '../../cluster/index.js';
+import type { LockedSlots } from '../../cluster/index.js';
 import {
   type Author,
   commandOf,
@@ -19,7 +19,7 @@ import {
 } from '../../link/index.js';
 
 /** A frame that the rounds answer. */
-export interface RoundCall {
+export interface CrossGroupCall {
   readonly body: Buffer;
   /** What is not decided when it closes is never decided: the proxy asks on its next link. */
   readonly link: Pick<ReplyTarget, 'isClosed' | 'destroy'>;
@@ -30,15 +30,15 @@ export interface RoundCall {
   answer(reply: Reply): void;
 }
 
-export interface LinkRounds {
+export interface CrossGroupHandler {
   /** `isLong`: a round has held slots for so long that a link must not wait for it. */
-  readonly held: HeldSlotSet & { readonly isLong: boolean };
+  readonly held: LockedSlots & { readonly isLong: boolean };
   /** As in `RoundWork`. */
   lastChangeOf(keys: readonly NamedKey[], nowMs: number): number;
   /** From a proxy to the crossing group. Both throw `FrameError` when the body is not valid. */
-  onRequest(call: RoundCall): void;
+  onRequest(call: CrossGroupCall): void;
   /** From the leader of another group. */
-  onMessage(call: RoundCall): void;
+  onMessage(call: CrossGroupCall): void;
 }
 
 /** The part of one group in a read over several (../../frontend/base-port/cross-group/moment-reads.ts). */

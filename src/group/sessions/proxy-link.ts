@@ -26,7 +26,7 @@ import {
   type Caller,
   callFrame,
   commandOf,
-  crossingDetail,
+  coordinatorDetail,
   type Frame,
   FrameError,
   FrameReader,
@@ -62,7 +62,7 @@ import {
   type ScriptActions,
   savingDetail,
   scriptsFrame,
-  slotsHeldReply,
+  slotsLockedReply,
   slotsOf,
   trackingDetail,
   unknownReply,
@@ -75,7 +75,7 @@ import type { Executed, Statistics } from '../../statistics/index.js';
 import { readTransaction } from '../../transactions/index.js';
 import type { Admission } from '../admission.js';
 import type { KeyWaiters } from '../blocking/key-waiters.js';
-import { type LinkRounds, MomentRead } from './cross-group-requests.js';
+import { type CrossGroupHandler, MomentRead } from './cross-group-requests.js';
 import { ExecutedCommands } from './executed-commands.js';
 import { type StatisticsSource, stateStatistics } from './state-statistics.js';
 
@@ -94,7 +94,7 @@ export interface LinkGroup extends StatisticsSource {
   /** Runs reads that had waited until the proxy took earlier replies. */
   readonly runReads: (reads: readonly PendingRead[]) => void;
   /** Omitted: the group takes part in no round. */
-  readonly rounds?: LinkRounds;
+  readonly rounds?: CrossGroupHandler;
   readonly markDirty: (link: ProxyLink) => void;
   /** A proxy has begun or ceased to want news about keys. */
   readonly onWantsNews?: () => void;
@@ -353,7 +353,7 @@ export class ProxyLink implements ReplyTarget {
       const { number, isTracking } = source;
       this.#output.addNews(newsFrame(number, news), isTracking ? number : undefined);
     } else if (author !== undefined && this.server?.equals(author.server) === true) {
-      this.#output.addNews(newsFrame(author.number, news, crossingDetail));
+      this.#output.addNews(newsFrame(author.number, news, coordinatorDetail));
     } else this.#output.addNews(newsFrame(0, news));
     this.#owner.markDirty(this);
   }
@@ -448,7 +448,7 @@ export class ProxyLink implements ReplyTarget {
 
   /** The round takes long. The command waits at its proxy, so that those behind it go on. */
   #sendBackHeld(number: number, slots: readonly number[]): void {
-    if (slots.length === 0) return this.#answer(number, slotsHeldReply);
+    if (slots.length === 0) return this.#answer(number, slotsLockedReply);
     for (const slot of slots) this.#sentBack.set(slot, number);
     this.#output.addFrame(notOwnerFrame(number, new Map(slots.map((slot) => [slot, 0]))));
     this.#owner.markDirty(this);

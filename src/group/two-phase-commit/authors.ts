@@ -3,13 +3,13 @@
 // as another client's, which costs at most an invalidation that NOLOOP would have suppressed.
 
 import { type Author, PendingCommand } from '../../link/index.js';
-import { type CrossingRequest, type Division, hasWrites } from '../../transactions/index.js';
-import type { RoundCall } from '../sessions/cross-group-requests.js';
+import { type CoordinatorRequest, type Division, hasWrites } from '../../transactions/index.js';
+import type { CrossGroupCall } from '../sessions/cross-group-requests.js';
 
 /** By slot. */
 export type Authors = ReadonlyMap<number, Author>;
 
-type Request = CrossingRequest & { readonly call: RoundCall; readonly division: Division };
+type Request = CoordinatorRequest & { readonly call: CrossGroupCall; readonly division: Division };
 
 export const noAuthors: Authors = new Map();
 
@@ -30,6 +30,6 @@ export function authorsIn(group: number, entrants: readonly Request[]): Authors 
 }
 
 /** A step of a round in the log. Only a release has authors. */
-export class RoundCommand extends PendingCommand {
+export class CommitCommand extends PendingCommand {
   authors = noAuthors;
 }

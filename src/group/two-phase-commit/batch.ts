@@ -24,7 +24,7 @@ import {
 import { isGrowing } from '../../link/index.js';
 import {
   answerFor,
-  type CrossingRequest,
+  type CoordinatorRequest,
   type Division,
   hasWrites,
   mustCopy,
@@ -37,13 +37,13 @@ import {
   recordOf,
   recordWithUser,
 } from '../../transactions/index.js';
-import type { RoundCall } from '../sessions/cross-group-requests.js';
+import type { CrossGroupCall } from '../sessions/cross-group-requests.js';
 import { Corrections } from './corrections.js';
-import type { AskedPart, Held } from './messages.js';
+import type { AskedPart, Prepared } from './messages.js';
 import { judge } from './verdicts.js';
 
-export interface Entrant extends CrossingRequest {
-  readonly call: RoundCall;
+export interface BatchRequest extends CoordinatorRequest {
+  readonly call: CrossGroupCall;
   readonly division: Division;
 }
 
@@ -62,7 +62,7 @@ interface Asked {
   hasGuesses: boolean;
 }
 
-interface Seat extends Entrant {
+interface Seat extends BatchRequest {
   division: Division;
   /** Of its part among those of each group. */
   readonly places: Map<number, number>;
@@ -75,10 +75,10 @@ const workMsMax = 50;
 /** Replies in one decision. Those beyond it are lost with the leader. */
 const keptBytesMax = 4 * keptReplyBytesMax;
 
-export class Round {
+export class Batch {
   /** By group. */
   readonly asked = new Map<number, Asked>();
-  readonly held = new Map<number, Held>();
+  readonly held = new Map<number, Prepared>();
   readonly corrections: Corrections;
   /** Groups with a member that may not know rounds. */
   readonly tooOld = new Set<number>();
@@ -86,18 +86,18 @@ export class Round {
   readonly #beganMs: number;
 
   /** `nowMs`: the coordinator's time. `placeholders`: those of the divisions. */
-  constructor(entrants: readonly Entrant[], nowMs: number, placeholders: Placeholders) {
+  constructor(entrants: readonly BatchRequest[], nowMs: number, placeholders: Placeholders) {
     this.#beganMs = nowMs;
     // Contents are fetched when the other parts have run. The one that was put off most often comes
     // first, where nothing can spoil what it sees.
-    const kindOf = ({ division }: Entrant): number => Number(division.needsContents);
+    const kindOf = ({ division }: BatchRequest): number => Number(division.needsContents);
     this.#seats = entrants
       .toSorted((a, b) => kindOf(a) - kindOf(b) || b.tries - a.tries)
       .map((entrant) => this.#seat(entrant));
     this.corrections = new Corrections(this.#seats, this.held, placeholders);
   }
 
-  #seat(entrant: Entrant): Seat {
+  #seat(entrant: BatchRequest): Seat {
     const { division, transaction } = entrant;
     const places = new Map<number, number>();
     for (const [group, part] of division.parts) {

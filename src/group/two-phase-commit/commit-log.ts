@@ -10,10 +10,10 @@ import {
   type ReplyTarget,
 } from '../../link/index.js';
 import { propose } from '../proposals.js';
-import { noAuthors, RoundCommand } from './authors.js';
-import { packMessage, type RoundMessage } from './messages.js';
+import { CommitCommand, noAuthors } from './authors.js';
+import { type LeaderMessage, packMessage } from './messages.js';
 
-export interface RoundLogOptions {
+export interface CommitLogOptions {
   readonly log: Pick<
     RaftNode,
     'isServing' | 'term' | 'nowMs' | 'raiseStamp' | 'reserve' | 'batchBuffer'
@@ -25,12 +25,12 @@ export interface RoundLogOptions {
   readonly flush: () => void;
 }
 
-export class RoundLog {
-  readonly #options: RoundLogOptions;
+export class CommitLog {
+  readonly #options: CommitLogOptions;
   readonly #links = new Map<number, GroupCommands>();
   #isStopped = false;
 
-  constructor(options: RoundLogOptions) {
+  constructor(options: CommitLogOptions) {
     this.#options = options;
   }
 
@@ -74,7 +74,7 @@ export class RoundLog {
       destroy: () => this.atTurnEnd(() => done(undefined)),
       flush: () => {},
     };
-    const pending = new RoundCommand(target);
+    const pending = new CommitCommand(target);
     pending.authors = authors;
     propose(log, args, pending);
   }
@@ -98,7 +98,7 @@ export class RoundLog {
   }
 
   /** `done` is called once, at the end of a turn. The message is repeated for a new leader. */
-  send(group: number, message: RoundMessage, done: (answer: Reply) => void): void {
+  send(group: number, message: LeaderMessage, done: (answer: Reply) => void): void {
     this.#linkTo(group).call(frameKind.round, packMessage(message), (answer) =>
       this.atTurnEnd(() => done(answer)),
     );

@@ -18,7 +18,7 @@ import type { ClusterView } from '../../cluster/index.js';
 import { uncertainReply, unknownElsewhereReply } from '../../link/index.js';
 import {
   answerFor,
-  type CrossingRequest,
+  type CoordinatorRequest,
   divide,
   notKnown,
   notReached,
@@ -28,20 +28,27 @@ import {
 } from '../../transactions/index.js';
 import type { CommandVersions } from '../group-version.js';
 import { type Procedure, runProcedure, wait } from '../procedure.js';
-import type { RoundCall } from '../sessions/cross-group-requests.js';
+import type { CrossGroupCall } from '../sessions/cross-group-requests.js';
 import { type Authors, authorsIn, noAuthors } from './authors.js';
-import { type Entrant, Round } from './batch.js';
-import type { RoundLog } from './commit-log.js';
+import { Batch, type BatchRequest } from './batch.js';
+import type { CommitLog } from './commit-log.js';
 import { decisionTooLong, fitsLog } from './decision-size.js';
-import { type AskMessage, never, noRounds, readHeld, readRetried, underWay } from './messages.js';
+import {
+  type AskMessage,
+  never,
+  notSupported,
+  readPrepared,
+  readRetried,
+  underWay,
+} from './messages.js';
 
-export interface RoundLeaderOptions {
+export interface CoordinatorOptions {
   readonly group: number;
   readonly machine: Pick<
     SqliteStateMachine,
     'rounds' | 'applyVersion' | 'ownedSlots' | 'onScriptMessage'
   >;
-  readonly log: RoundLog;
+  readonly log: CommitLog;
   readonly versions: CommandVersions;
   readonly cluster: ClusterView;
   readonly monotonicMs: () => number;
@@ -58,11 +65,11 @@ const conflictsMax = 3;
 const copyingMs = 1000;
 const noDecision: Decision = { paid: [], debts: [], commands: [], scripts: [] };
 
-export class RoundLeader {
+export class Coordinator {
   /** Rounds that were decided here. */
   decidedCount = 0;
-  readonly #options: RoundLeaderOptions;
-  #waiting: (CrossingRequest & { readonly call: RoundCall })[] = [];
+  readonly #options: CoordinatorOptions;
+  #waiting: (CoordinatorRequest & { readonly call: CrossGroupCall })[] = [];
   #isWorking = false;
   #copiesUntilMs = Number.NEGATIVE_INFINITY;
   /** The name of the round whose decision may still be appended. */
@@ -73,16 +80,16 @@ export class RoundLeader {
   readonly #sent = new Set<string>();
   readonly #paid = new Map<string, Pick<Debt, 'group' | 'loan'>>();
 
-  constructor(options: RoundLeaderOptions) {
+  constructor(options: CoordinatorOptions) {
     this.#options = options;
   }
 
   /** A round is under way, or releases are owed. */
-  get hasOpenRounds(): boolean {
+  get hasOpenBatches(): boolean {
     return this.#isWorking || this.#options.machine.rounds.debts.length > 0;
   }
 
-  onRequest(call: RoundCall): void {
+  onRequest(call: CrossGroupCall): void {
     const request = readRequest(call.body);
     this.#waiting.push({ ...request, call });
     if (this.#isWorking) return;
@@ -100,7 +107,7 @@ export class RoundLeader {
    * A lender asks about its loan. The entry shows that no other replica leads, and when it is
    * applied, so is every decision that was appended before.
    */
-  onAsk(call: RoundCall, { round, group, loan }: AskMessage): void {
+  onAsk(call: CrossGroupCall, { round, group, loan }: AskMessage): void {
     const { log, machine, versions } = this.#options;
     if (!versions.has(roundsApplyVersion)) return call.answer(uncertainReply);
     versions.use(roundsApplyVersion);
@@ -153,10 +160,10 @@ export class RoundLeader {
   }
 
   /** The first requests: numbers of a session have to be decided in their order. */
-  #takeEntrants(placeholders: Placeholders): Entrant[] {
+  #takeEntrants(placeholders: Placeholders): BatchRequest[] {
     const { log, machine, cluster, monotonicMs } = this.#options;
     const splitsMoves = monotonicMs() >= this.#copiesUntilMs;
-    const entrants: Entrant[] = [];
+    const entrants: BatchRequest[] = [];
     let [taken, commandCount, byteLength] = [0, 0, 0];
     for (const request of this.#waiting) {
       const { call, transaction, tries, history } = request;
@@ -187,8 +194,8 @@ export class RoundLeader {
     return entrants;
   }
 
-  *#lead(entrants: readonly Entrant[], placeholders: Placeholders): Procedure {
-    const round = new Round(entrants, this.#options.log.nowMs(), placeholders);
+  *#lead(entrants: readonly BatchRequest[], placeholders: Placeholders): Procedure {
+    const round = new Batch(entrants, this.#options.log.nowMs(), placeholders);
     const { log, machine, monotonicMs, drawName } = this.#options;
     const { term } = log;
     this.#undecided = drawName();
@@ -231,17 +238,18 @@ export class RoundLeader {
     });
   }
 
-  #hold(round: Round, name: string): Procedure {
+  #hold(round: Batch, name: string): Procedure {
     const { log, cluster, group: crossingGroup } = this.#options;
     return this.#await([...round.asked.keys()], (onAnswered) => {
       const head = { kind: 'hold', round: name, crossingGroup, stampMs: log.nowMs() } as const;
       for (const [group, asked] of round.asked) {
         log.send(group, { ...head, ...asked }, (answer) => {
-          const held = readHeld(answer);
+          const held = readPrepared(answer);
           for (const [slot, owner] of held?.moved ?? []) cluster.hearOwner([[slot, slot]], owner);
           if (onAnswered(group)) {
             if (held !== undefined) round.held.set(group, held);
-            if (answer === noRounds || answer === unknownElsewhereReply) round.tooOld.add(group);
+            if (answer === notSupported || answer === unknownElsewhereReply)
+              round.tooOld.add(group);
           } else if (held !== undefined && held.loan > 0 && log.isServing) {
             // The round goes on without this group.
             const release = packRelease({ loan: held.loan, parts: [] });
@@ -253,7 +261,7 @@ export class RoundLeader {
   }
 
   /** Another dry run, with corrected parts. It needs no entry: the slots stay held. */
-  #retry({ asked, held, corrections }: Round, groups: readonly number[]): Procedure {
+  #retry({ asked, held, corrections }: Batch, groups: readonly number[]): Procedure {
     return this.#await(groups, (onAnswered) => {
       for (const group of groups) {
         const { loan, places } = held.get(group)!;
@@ -269,7 +277,7 @@ export class RoundLeader {
   }
 
   /** Unlocks the slots without a decision. Of several transactions, each may fit on its own. */
-  #abortTooLong(entrants: readonly Entrant[], locks: readonly Debt[]): void {
+  #abortTooLong(entrants: readonly BatchRequest[], locks: readonly Debt[]): void {
     this.#undecided = undefined;
     for (const { group, loan } of locks) {
       this.#release({ group, loan, release: packRelease({ loan, parts: [] }) });
@@ -278,7 +286,7 @@ export class RoundLeader {
   }
 
   /** The lenders ask what has become of it. */
-  #abandon(round: Round): void {
+  #abandon(round: Batch): void {
     this.#undecided = undefined;
     round.abandon();
   }

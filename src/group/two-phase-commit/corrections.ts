@@ -7,7 +7,7 @@
 import type { Reply } from '../../../resp/index.js';
 import { type PartOutcome, recordBudgetApplyVersion } from '../../../sqlite-sm/index.js';
 import { type Division, type Placeholders, recordOf } from '../../transactions/index.js';
-import type { Held, RetryMessage } from './messages.js';
+import type { Prepared, RetryMessage } from './messages.js';
 
 export interface Guessing {
   /** As it was tried last. */
@@ -27,7 +27,7 @@ const later: PartOutcome = { kind: 'later' };
 export class Corrections {
   /** Transactions with element moves, in the order of the batch. */
   readonly #seats: readonly Guessing[];
-  readonly #held: Map<number, Held>;
+  readonly #held: Map<number, Prepared>;
   readonly #placeholders: Placeholders;
   /** By group, and by place in its loan. */
   readonly #records = new Map<number, Map<number, Buffer>>();
@@ -35,7 +35,7 @@ export class Corrections {
   #byteLength = 0;
   #runCount = 0;
 
-  constructor(seats: readonly Guessing[], held: Map<number, Held>, placeholders: Placeholders) {
+  constructor(seats: readonly Guessing[], held: Map<number, Prepared>, placeholders: Placeholders) {
     this.#seats = seats.filter(({ division }) => division.correct !== undefined);
     this.#held = held;
     this.#placeholders = placeholders;
@@ -83,7 +83,7 @@ export class Corrections {
   }
 
   /** `outcomes`: by place in the loan. */
-  onTried(group: number, { outcomes, contents }: Pick<Held, 'outcomes' | 'contents'>): void {
+  onTried(group: number, { outcomes, contents }: Pick<Prepared, 'outcomes' | 'contents'>): void {
     const held = this.#held.get(group)!;
     const all = held.places.map((place, at) =>
       place < 0 ? held.outcomes[at]! : (outcomes[place] ?? later),

@@ -4,14 +4,14 @@ import type { Snapshot, Timers } from '../../../raft/index.js';
 import type { Reply } from '../../../resp/index.js';
 import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
 import { type ClusterView, crossingGroupOf, noCut } from '../../cluster/index.js';
-import type { RoundLog } from './commit-log.js';
+import type { CommitLog } from './commit-log.js';
 import { cutAnswers, gatheringMsMax } from './cuts.js';
 import type { CutMessage } from './messages.js';
 
 export interface CutMemberOptions {
   readonly group: number;
   readonly machine: Pick<SqliteStateMachine, 'rounds' | 'appliedIndex' | 'isSnapshotFixed'>;
-  readonly log: Pick<RoundLog, 'isServing' | 'reaches' | 'send' | 'disconnect'>;
+  readonly log: Pick<CommitLog, 'isServing' | 'reaches' | 'send' | 'disconnect'>;
   readonly cluster: Pick<ClusterView, 'map'>;
   /** As `confirmState`. */
   readonly confirm: () => Promise<boolean>;

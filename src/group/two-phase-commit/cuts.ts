@@ -10,9 +10,9 @@
 
 import { sizeOfCut } from '../../cluster/index.js';
 import { FrameError } from '../../link/index.js';
-import type { RoundCall } from '../sessions/cross-group-requests.js';
-import type { RoundLog } from './commit-log.js';
-import type { RoundLeader } from './coordinator.js';
+import type { CrossGroupCall } from '../sessions/cross-group-requests.js';
+import type { CommitLog } from './commit-log.js';
+import type { Coordinator } from './coordinator.js';
 import type { CutMessage } from './messages.js';
 
 export const cutAnswers = Object.freeze({ failed: 0, wait: 1, go: 2, stood: 3 });
@@ -23,8 +23,8 @@ export const gatheringMsMax = 5000;
 export const pauseMsMax = 10_000;
 
 export interface CutsOptions {
-  readonly leader: Pick<RoundLeader, 'hasOpenRounds' | 'look' | 'onRequest'>;
-  readonly log: Pick<RoundLog, 'isServing' | 'term' | 'atTurnEnd'>;
+  readonly leader: Pick<Coordinator, 'hasOpenBatches' | 'look' | 'onRequest'>;
+  readonly log: Pick<CommitLog, 'isServing' | 'term' | 'atTurnEnd'>;
   /** As `confirmState`. */
   readonly confirm: () => Promise<boolean>;
   readonly monotonicMs: () => number;
@@ -41,19 +41,19 @@ export class Cuts {
   readonly #options: CutsOptions;
   readonly #cuts = new Map<string, Cut>();
   /** Requests of proxies that wait for the end of the pause. */
-  #requests: RoundCall[] = [];
+  #requests: CrossGroupCall[] = [];
   #isPaused = false;
 
   constructor(options: CutsOptions) {
     this.#options = options;
   }
 
-  onRequest(call: RoundCall): void {
+  onRequest(call: CrossGroupCall): void {
     if (this.#isPaused) this.#requests.push(call);
     else this.#options.leader.onRequest(call);
   }
 
-  onMessage(call: RoundCall, message: CutMessage): void {
+  onMessage(call: CrossGroupCall, message: CutMessage): void {
     const size = sizeOfCut(message.cut);
     if (size === undefined) throw new FrameError('a cut has no valid name');
     if (message.kind === 'join') call.answer(this.#join(message, size));
@@ -95,13 +95,13 @@ export class Cuts {
       Object.assign(cut, { phase: 'pausing', untilMs: monotonicMs() + pauseMsMax });
       this.#isPaused = true;
     }
-    if (!leader.hasOpenRounds) return cutAnswers.go;
+    if (!leader.hasOpenBatches) return cutAnswers.go;
     // It forgets the debts that are paid.
     leader.look();
     return cutAnswers.wait;
   }
 
-  #leave(call: RoundCall, { cut: name, group }: CutMessage): void {
+  #leave(call: CrossGroupCall, { cut: name, group }: CutMessage): void {
     const { log, confirm } = this.#options;
     const cut = this.#cuts.get(name);
     if (cut?.phase !== 'pausing') return call.answer(cutAnswers.failed);

@@ -7,11 +7,11 @@ import { findCommand, type RoundWork } from '../../../sqlite-sm/index.js';
 import {
   isOfKeyspace,
   type PendingRead,
-  slotsHeldReply,
+  slotsLockedReply,
   TransactionRead,
 } from '../../link/index.js';
 
-export interface HeldReadsOptions {
+export interface LockedReadsOptions {
   readonly rounds: Pick<RoundWork, 'loans' | 'isHeld'>;
   readonly settings: { readonly electionHoldMs: number };
   readonly timers: Pick<Timers, 'every'>;
@@ -25,14 +25,14 @@ const checkMs = 50;
 /** Plain clients do not try again, so they wait longer, as they do for a leader. */
 const holdsOfProxies = 4;
 
-export class HeldReads {
-  readonly #options: HeldReadsOptions;
+export class LockedReads {
+  readonly #options: LockedReadsOptions;
   #waiting: PendingRead[] = [];
   /** When each is given up, on the monotonic clock. */
   readonly #untilMs = new WeakMap<PendingRead, number>();
   #cancelChecks: (() => void) | undefined;
 
-  constructor(options: HeldReadsOptions) {
+  constructor(options: LockedReadsOptions) {
     this.#options = options;
   }
 
@@ -71,7 +71,7 @@ export class HeldReads {
     const late = this.#waiting.filter(isLate);
     this.#waiting = this.#waiting.filter((pending) => !isLate(pending));
     if (this.#waiting.length === 0) this.stop();
-    for (const pending of late) settle(pending, slotsHeldReply);
+    for (const pending of late) settle(pending, slotsLockedReply);
     flush();
   }
 }

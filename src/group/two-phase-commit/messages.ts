@@ -1,6 +1,6 @@
 // What the leaders of groups say to each other about rounds, in frames of the kind `round`.
 //
-//   crossing group ─▶ lender   hold      ─▶ `Held`
+//   crossing group ─▶ lender   hold      ─▶ `Prepared`
 //                              retry     ─▶ the outcomes and contents of another dry run
 //                              release   ─▶ the lender's time, when it has the release in its log
 //   lender ─▶ crossing group   ask       ─▶ `never` or `underWay`
@@ -35,7 +35,7 @@ export interface AskedPart {
   readonly locked: readonly SlotRange[];
 }
 
-export interface HoldMessage {
+export interface PrepareMessage {
   readonly kind: 'hold';
   readonly round: string;
   readonly crossingGroup: number;
@@ -52,13 +52,13 @@ export interface HoldMessage {
 export interface RetryMessage {
   readonly kind: 'retry';
   readonly loan: number;
-  /** As in `HoldMessage`, but as a place in the loan. */
+  /** As in `PrepareMessage`, but as a place in the loan. */
   readonly fetchedFrom: number;
   /** As in `Release`. */
   readonly corrected: ReadonlyMap<number, Buffer>;
 }
 
-export interface ReleaseMessage {
+export interface CommitMessage {
   readonly kind: 'release';
   readonly stampMs: number;
   /** Of `packRelease`. */
@@ -81,17 +81,17 @@ export interface CutMessage {
   readonly group: number;
 }
 
-export type RoundMessage = HoldMessage | RetryMessage | ReleaseMessage | AskMessage | CutMessage;
+export type LeaderMessage = PrepareMessage | RetryMessage | CommitMessage | AskMessage | CutMessage;
 
 /** The answers to `ask`. */
 export const never = 0;
 export const underWay = 1;
 
 /** The answer to `hold` where a member of the group may not know rounds. */
-export const noRounds = 0;
+export const notSupported = 0;
 
 /** The answer to `hold`. */
-export interface Held {
+export interface Prepared {
   /** 0: nothing is held. */
   readonly loan: number;
   readonly timeMs: number;
@@ -107,7 +107,7 @@ export interface Held {
   readonly moved: readonly (readonly [slot: number, group: number])[];
 }
 
-export function packMessage(message: RoundMessage): Buffer {
+export function packMessage(message: LeaderMessage): Buffer {
   switch (message.kind) {
     case 'hold': {
       const { round, crossingGroup, stampMs, fetchedFrom, parts, hasGuesses } = message;
@@ -127,7 +127,7 @@ export function packMessage(message: RoundMessage): Buffer {
 }
 
 /** Throws `FrameError`. */
-export function readMessage(body: Buffer): RoundMessage {
+export function readMessage(body: Buffer): LeaderMessage {
   const [kind, ...rest] = listOf(unpack(body));
   switch (bytesOf(kind).toString()) {
     case 'hold':
@@ -174,7 +174,7 @@ export function readMessage(body: Buffer): RoundMessage {
 }
 
 /** For each author: its server, its number, and its slots. */
-function packAuthors({ authors }: ReleaseMessage): Reply[] {
+function packAuthors({ authors }: CommitMessage): Reply[] {
   const packed = new Map<Author, Reply[]>();
   for (const [slot, author] of authors ?? []) {
     if (!packed.has(author)) packed.set(author, [author.server, author.number]);
@@ -195,7 +195,7 @@ function readAuthors(packed: readonly Reply[]): Authors {
 const changed = 0;
 const later = 1;
 
-export function packHeld(held: Held): Reply {
+export function packPrepared(held: Prepared): Reply {
   const { loan, timeMs, shortage, outcomes, places, contents, moved, applyVersion } = held;
   return [loan, timeMs, shortage, outcomes.map(packOutcome), places, contents, moved, applyVersion];
 }
@@ -226,12 +226,12 @@ type PackedHeld = [
   PackedOutcome[],
   number[],
   Buffer,
-  Held['moved'],
+  Prepared['moved'],
   number?,
 ];
 
-/** Undefined: the answer is an error, or `noRounds`. */
-export function readHeld(answer: Reply): Held | undefined {
+/** Undefined: the answer is an error, or `notSupported`. */
+export function readPrepared(answer: Reply): Prepared | undefined {
   if (!Array.isArray(answer)) return undefined;
   const [loan, timeMs, shortage, packed, places, contents, moved, applyVersion = 0] =
     answer as PackedHeld;

@@ -15,13 +15,13 @@ import {
   stepsOfRounds,
   writeKind,
 } from '../../../sqlite-sm/index.js';
-import type { LoanAdministration, LoanList } from '../../transactions/index.js';
-import type { RoundLog } from './commit-log.js';
+import type { LockAdministration, LockList } from '../../transactions/index.js';
+import type { CommitLog } from './commit-log.js';
 
-export interface StrandedLoansOptions {
+export interface OrphanedLocksOptions {
   readonly machine: Pick<SqliteStateMachine, 'rounds' | 'appliedIndex'>;
   readonly node: Pick<RaftNode, 'status' | 'readEntry'>;
-  readonly log: Pick<RoundLog, 'isServing' | 'reaches' | 'propose'>;
+  readonly log: Pick<CommitLog, 'isServing' | 'reaches' | 'propose'>;
   readonly timers: Pick<Timers, 'after'>;
   readonly onEvent: (level: 'info' | 'warn', text: string, fields: object) => void;
 }
@@ -31,14 +31,14 @@ const shownKeyBytes = 200;
 /** An entry that is cut off meanwhile is never read. */
 const readMsMax = 10_000;
 
-export class StrandedLoans implements LoanAdministration {
-  readonly #options: StrandedLoansOptions;
+export class OrphanedLocks implements LockAdministration {
+  readonly #options: OrphanedLocksOptions;
 
-  constructor(options: StrandedLoansOptions) {
+  constructor(options: OrphanedLocksOptions) {
     this.#options = options;
   }
 
-  list(): LoanList {
+  list(): LockList {
     const { machine, log } = this.#options;
     const loans = machine.rounds.loans.map((loan) => {
       const { number, crossingGroup, slots } = loan;

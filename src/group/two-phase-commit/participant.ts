@@ -27,26 +27,26 @@ import {
 } from '../../transactions/index.js';
 import type { Room } from '../capacity/room.js';
 import type { CommandVersions } from '../group-version.js';
-import type { RoundCall } from '../sessions/cross-group-requests.js';
-import type { RoundLog } from './commit-log.js';
+import type { CrossGroupCall } from '../sessions/cross-group-requests.js';
+import type { CommitLog } from './commit-log.js';
 import {
   type AskedPart,
-  type Held,
-  type HoldMessage,
+  type CommitMessage,
   never,
-  noRounds,
-  packHeld,
+  notSupported,
+  type Prepared,
+  type PrepareMessage,
+  packPrepared,
   packRetried,
-  type ReleaseMessage,
   type RetryMessage,
 } from './messages.js';
-import { type HeldSlots, longMs } from './slot-locks.js';
+import { longMs, type SlotLocks } from './slot-locks.js';
 
-export interface LenderOptions {
+export interface ParticipantOptions {
   readonly group: number;
   readonly machine: Pick<SqliteStateMachine, 'rounds' | 'timeMs'>;
-  readonly log: RoundLog;
-  readonly held: HeldSlots;
+  readonly log: CommitLog;
+  readonly held: SlotLocks;
   /** Whether the group owns a slot, and is not handing it over. */
   readonly owns: (slot: number) => boolean;
   /** As in `LinkGroup`. */
@@ -61,22 +61,22 @@ export interface LenderOptions {
 const later: PartOutcome = { kind: 'later' };
 const noContents = Buffer.alloc(0);
 
-export class Lender {
-  readonly #options: LenderOptions;
+export class Participant {
+  readonly #options: ParticipantOptions;
   /** Loans that are being asked about, or released after "never". */
   readonly #asking = new Set<number>();
   /** By loan: reports its last trial. With guesses, only the release shows which one that is. */
   readonly #reports = new Map<number, () => void>();
 
-  constructor(options: LenderOptions) {
+  constructor(options: ParticipantOptions) {
     this.#options = options;
   }
 
-  hold(call: RoundCall, message: HoldMessage): void {
+  hold(call: CrossGroupCall, message: PrepareMessage): void {
     const { log, held, versions } = this.#options;
     const checked = message.parts.map((part) => this.#check(part));
     const version = checked.reduce((max, part) => Math.max(max, part.version), roundsApplyVersion);
-    if (!versions.has(version)) return call.answer(noRounds);
+    if (!versions.has(version)) return call.answer(notSupported);
     const places: number[] = [];
     const parts: Buffer[] = [];
     const slots = new Set<number>();
@@ -94,7 +94,7 @@ export class Lender {
       else trial?.report();
       const outcomes = checked.map(({ refusal }, at) => refusal ?? trial?.outcomes[places[at]!]);
       call.answer(
-        packHeld({
+        packPrepared({
           loan: loan?.number ?? 0,
           timeMs: loan?.timeMs ?? 0,
           applyVersion: loan?.applyVersion ?? 0,
@@ -122,7 +122,7 @@ export class Lender {
   }
 
   /** Throws as `#check`. */
-  retry(call: RoundCall, { loan: number, fetchedFrom, corrected }: RetryMessage): void {
+  retry(call: CrossGroupCall, { loan: number, fetchedFrom, corrected }: RetryMessage): void {
     const { log, machine } = this.#options;
     // Throws for an invalid part, as `#check` does.
     for (const record of corrected.values()) slotsOf(readTransaction(record));
@@ -136,7 +136,7 @@ export class Lender {
     });
   }
 
-  #movedOf(slots: readonly number[]): Held['moved'] {
+  #movedOf(slots: readonly number[]): Prepared['moved'] {
     const { owns, ownerOf } = this.#options;
     return [...new Set(slots)].flatMap((slot) => {
       const group = owns(slot) ? 0 : (ownerOf(slot) ?? 0);
@@ -163,7 +163,7 @@ export class Lender {
   }
 
   /** Also for a loan that is not known here: only an entry shows that no newer leader has it. */
-  release(call: RoundCall, { stampMs, release, authors }: ReleaseMessage): void {
+  release(call: CrossGroupCall, { stampMs, release, authors }: CommitMessage): void {
     const { log, machine, versions } = this.#options;
     if (!versions.has(roundsApplyVersion)) return call.answer(uncertainReply);
     // The coordinator has one batch at a time, so this ends the trials.

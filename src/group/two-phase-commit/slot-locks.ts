@@ -3,12 +3,12 @@
 // answered when it is committed would change what the round has seen.
 
 import type { Loan, RoundWork } from '../../../sqlite-sm/index.js';
-import type { HeldSlotSet } from '../../cluster/index.js';
+import type { LockedSlots } from '../../cluster/index.js';
 
 /** A round takes some commits. One that takes this long waits for an election. */
 export const longMs = 300;
 
-export class HeldSlots implements HeldSlotSet {
+export class SlotLocks implements LockedSlots {
   readonly #rounds: Pick<RoundWork, 'loans' | 'isHeld'>;
   readonly #monotonicMs: () => number;
   /** Those of entries that are not applied yet. */

@@ -8,20 +8,20 @@ import type { GroupReport, SlotReport } from '../../metadata/index.js';
 import type { ServerOptions } from '../../options/index.js';
 import { confirmState } from '../confirmation.js';
 import type { ReplicaGate } from '../replica-gate.js';
-import type { RoundCall } from '../sessions/cross-group-requests.js';
-import { RoundLog, type RoundLogOptions } from './commit-log.js';
-import { RoundLeader } from './coordinator.js';
+import type { CrossGroupCall } from '../sessions/cross-group-requests.js';
+import { CommitLog, type CommitLogOptions } from './commit-log.js';
+import { Coordinator } from './coordinator.js';
 import { CutMember, type CutSnapshots } from './cut-member.js';
 import { Cuts } from './cuts.js';
 import { readMessage } from './messages.js';
-import { StrandedLoans } from './orphaned-locks.js';
-import { Lender, type LenderOptions } from './participant.js';
+import { OrphanedLocks } from './orphaned-locks.js';
+import { Participant, type ParticipantOptions } from './participant.js';
 
-export interface RoundsOptions
-  extends Pick<LenderOptions, 'group' | 'owns' | 'ownerOf' | 'versions' | 'room'> {
+export interface TwoPhaseCommitOptions
+  extends Pick<ParticipantOptions, 'group' | 'owns' | 'ownerOf' | 'versions' | 'room'> {
   readonly replicaId: string;
   readonly machine: SqliteStateMachine;
-  readonly log: RoundLogOptions['log'];
+  readonly log: CommitLogOptions['log'];
   /** For backups and operators. Left out: no cut succeeds, and no loan is freed by hand. */
   readonly node?: RaftNode;
   readonly gate: Pick<ReplicaGate, 'held' | 'rounds' | 'waiting' | 'links' | 'onSlotsFree'>;
@@ -39,32 +39,32 @@ const idBytes = 16;
 /** A loan that outlasts an election is shown to operators. */
 const reportedMs = 2000;
 
-export class Rounds {
-  readonly stranded: StrandedLoans | undefined;
-  readonly #options: RoundsOptions;
-  readonly #log: RoundLog;
-  readonly #lender: Lender;
-  readonly #leader: RoundLeader;
+export class TwoPhaseCommit {
+  readonly stranded: OrphanedLocks | undefined;
+  readonly #options: TwoPhaseCommitOptions;
+  readonly #log: CommitLog;
+  readonly #lender: Participant;
+  readonly #leader: Coordinator;
   readonly #cuts: Cuts;
   readonly #member: CutMember;
   #cancelLooks: (() => void) | undefined;
 
-  constructor(options: RoundsOptions) {
+  constructor(options: TwoPhaseCommitOptions) {
     this.#options = options;
     const { gate, clock, chance, node } = options;
-    const log = new RoundLog({
+    const log = new CommitLog({
       ...options,
       connect: (group) => this.#connect(group),
       flush: () => gate.waiting.flush(),
     });
     this.#log = log;
-    this.#lender = new Lender({
+    this.#lender = new Participant({
       ...options,
       log,
       held: gate.held,
       onFree: () => gate.onSlotsFree(),
     });
-    this.#leader = new RoundLeader({
+    this.#leader = new Coordinator({
       ...options,
       log,
       monotonicMs: () => clock.monotonicMs(),
@@ -77,7 +77,7 @@ export class Rounds {
     };
     this.#cuts = new Cuts({ ...forCuts, leader: this.#leader });
     this.#member = new CutMember({ ...options, ...forCuts });
-    this.stranded = node && new StrandedLoans({ ...options, node, log });
+    this.stranded = node && new OrphanedLocks({ ...options, node, log });
     gate.rounds = this;
   }
 
@@ -95,7 +95,7 @@ export class Rounds {
     this.#log.stop();
   }
 
-  onRequest(call: RoundCall): void {
+  onRequest(call: CrossGroupCall): void {
     this.#cuts.onRequest(call);
   }
 
@@ -104,7 +104,7 @@ export class Rounds {
     return this.#member.take(cut, snapshots);
   }
 
-  onMessage(call: RoundCall): void {
+  onMessage(call: CrossGroupCall): void {
     const message = readMessage(call.body);
     if (message.kind === 'hold') this.#lender.hold(call, message);
     else if (message.kind === 'retry') this.#lender.retry(call, message);
@@ -123,13 +123,13 @@ export class Rounds {
   /** A group that has given its slots away is not removed while others wait for its releases. */
   addTo(report: SlotReport): SlotReport {
     const { machine, cluster, group } = this.#options;
-    if (machine.ownedSlots.length > 0 || !this.#leader.hasOpenRounds) return report;
+    if (machine.ownedSlots.length > 0 || !this.#leader.hasOpenBatches) return report;
     const others = cluster.map.groups.map((each) => each.group).filter((each) => each !== group);
     return { ...report, openMoves: others };
   }
 
   /** For the metadata group. */
-  get longLoans(): Pick<GroupReport, 'heldSlots'> {
+  get longLocks(): Pick<GroupReport, 'heldSlots'> {
     const { machine, gate } = this.#options;
     const heldSlots = machine.rounds.loans
       .filter((loan) => gate.held.ageMs(loan) >= reportedMs)

@@ -35,10 +35,10 @@ import {
   type ReplicaState,
   ReplicatedMachine,
   RoomWatch,
-  Rounds,
   ServedSlots,
   SlowEntries,
   type StateRepair,
+  TwoPhaseCommit,
 } from '../../group/index.js';
 import type { Settings } from '../../options/index.js';
 import type { Measurements } from '../../statistics/index.js';
@@ -312,7 +312,7 @@ function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
     onDecided: () => gate.replies.onSlotsTaken(),
     onEvent: (level, fields, text) => log[level](fields, text),
   });
-  const rounds = new Rounds({
+  const rounds = new TwoPhaseCommit({
     ...common,
     node,
     gate,

@@ -24,8 +24,8 @@ import {
   type ReplicaGate,
   type ReplicatedMachine,
   type RoomWatch,
-  type Rounds,
   settleConfirmations,
+  type TwoPhaseCommit,
 } from '../../group/index.js';
 import type { Measurements } from '../../statistics/index.js';
 import type { GroupView } from './group-view.js';
@@ -48,7 +48,7 @@ export interface LogUsers {
   readonly gate: ReplicaGate;
   readonly roomWatch: RoomWatch;
   readonly slots: MovingSlots;
-  readonly rounds: Pick<Rounds, 'onLeadershipChange'>;
+  readonly rounds: Pick<TwoPhaseCommit, 'onLeadershipChange'>;
   readonly housekeeping: Pick<Housekeeping, 'onServing'>;
 }
 

@@ -78,9 +78,10 @@ export function replicaContext(parts: ContextParts): ServerContext {
       },
       rounds: {
         decidedCount: () => parts.rounds.decidedCount,
-        endedLoans: () => ({ count: gate.held.endedCount, totalMs: gate.held.heldMs }),
-        heldSlotCount: () => machine.rounds.loans.reduce((sum, { slots }) => sum + slots.length, 0),
-        oldestLoanMs: () => {
+        releasedLocks: () => ({ count: gate.held.endedCount, totalMs: gate.held.heldMs }),
+        lockedSlotCount: () =>
+          machine.rounds.loans.reduce((sum, { slots }) => sum + slots.length, 0),
+        oldestLockMs: () => {
           const [oldest] = machine.rounds.loans;
           return oldest === undefined ? 0 : gate.held.ageMs(oldest);
         },

@@ -30,10 +30,10 @@ import {
   type RecordGuard,
   type ReplicaGate,
   type RoomWatch,
-  type Rounds,
   StateChecks,
   stateCheckMs,
   summaryOf,
+  type TwoPhaseCommit,
 } from '../../group/index.js';
 import {
   type GroupReport,
@@ -76,7 +76,7 @@ export interface ReplicaParts {
   readonly housekeeping: Housekeeping;
   readonly leases: SnapshotLeases;
   readonly slots: MovingSlots;
-  readonly rounds: Rounds;
+  readonly rounds: TwoPhaseCommit;
   readonly standing: StandingWatch;
   readonly context: ServerContext;
 }
@@ -299,7 +299,7 @@ export class Replica {
       rounds.addTo(slots.report),
       isTooOld,
     );
-    return report && { ...report, ...rounds.longLoans, applyVersion: machine.applyVersion };
+    return report && { ...report, ...rounds.longLocks, applyVersion: machine.applyVersion };
   }
 
   get isDiskLow(): boolean {

@@ -2,7 +2,7 @@
 
 import type { RaftNode, Snapshot } from '../../../raft/index.js';
 import type { SnapshotLeases } from '../../frontend/index.js';
-import { confirmState, type Rounds } from '../../group/index.js';
+import { confirmState, type TwoPhaseCommit } from '../../group/index.js';
 
 export interface SnapshotOffer {
   readonly leases: Pick<SnapshotLeases, 'use' | 'end'>;
@@ -15,7 +15,7 @@ export interface SnapshotOffer {
 export function snapshotOffer(
   node: RaftNode,
   leases: SnapshotLeases,
-  rounds: Pick<Rounds, 'takeAtCut'>,
+  rounds: Pick<TwoPhaseCommit, 'takeAtCut'>,
 ): SnapshotOffer {
   const take = (): Promise<Snapshot> =>
     new Promise((resolve, reject) =>

@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import {
+  type LeaderMessage,
   packMessage,
-  type RoundMessage,
   readMessage,
 } from '../../../src/group/two-phase-commit/messages.js';
 import { FrameError } from '../../../src/link/frame-reader.js';
@@ -24,7 +24,7 @@ function make(random: Random): Buffer {
   const [round, group, stampMs] = [bytes().toString('hex'), number(), number()];
   const hasGuesses = random() < 0.5;
   const corrected = new Map(parts.map(({ record }) => [number(), record]));
-  const messages: RoundMessage[] = [
+  const messages: LeaderMessage[] = [
     {
       kind: 'hold',
       round,
@@ -45,7 +45,7 @@ function make(random: Random): Buffer {
 }
 
 function check(input: Buffer): Verdict {
-  let message: RoundMessage;
+  let message: LeaderMessage;
   try {
     message = readMessage(input);
   } catch (error) {

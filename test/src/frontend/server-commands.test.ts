@@ -227,9 +227,9 @@ function context(statistics = new Statistics(0)): ServerContext {
       },
       rounds: {
         decidedCount: () => 9,
-        endedLoans: () => ({ count: 8, totalMs: 1999.7 }),
-        heldSlotCount: () => 3,
-        oldestLoanMs: () => 500.2,
+        releasedLocks: () => ({ count: 8, totalMs: 1999.7 }),
+        lockedSlotCount: () => 3,
+        oldestLockMs: () => 500.2,
       },
       keysInSlot: () => 4,
       namesInSlot: (_slot, limit) =>

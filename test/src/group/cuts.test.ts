@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { cutName } from '../../../src/cluster/index.js';
-import type { RoundCall } from '../../../src/group/sessions/cross-group-requests.js';
+import type { CrossGroupCall } from '../../../src/group/sessions/cross-group-requests.js';
 import {
   Cuts,
   cutAnswers,
@@ -18,7 +18,7 @@ function setUp() {
   const onRequest = (): void => {
     state.requestCount += 1;
   };
-  const leader = { hasOpenRounds: false, look: () => {}, onRequest };
+  const leader = { hasOpenBatches: false, look: () => {}, onRequest };
   const cuts = new Cuts({
     leader,
     log: { isServing: true, term: 1, atTurnEnd: (callback) => callback() },
@@ -26,12 +26,12 @@ function setUp() {
     monotonicMs: () => state.nowMs,
   });
   const ask = (kind: 'join' | 'leave', group: number): Promise<unknown> =>
-    new Promise((answer) => cuts.onMessage({ answer } as RoundCall, { kind, cut, group }));
+    new Promise((answer) => cuts.onMessage({ answer } as CrossGroupCall, { kind, cut, group }));
   const pass = (ms: number): void => {
     state.nowMs += ms;
     cuts.look();
   };
-  return { state, leader, cuts, ask, pass, request: () => cuts.onRequest({} as RoundCall) };
+  return { state, leader, cuts, ask, pass, request: () => cuts.onRequest({} as CrossGroupCall) };
 }
 
 describe('A cut', () => {
@@ -39,10 +39,10 @@ describe('A cut', () => {
     const { state, leader, ask, request } = setUp();
     assert.equal(await ask('join', 1), wait);
     request();
-    leader.hasOpenRounds = true;
+    leader.hasOpenBatches = true;
     assert.equal(await ask('join', 2), wait);
     request();
-    leader.hasOpenRounds = false;
+    leader.hasOpenBatches = false;
     assert.deepEqual([await ask('join', 1), await ask('join', 2)], [go, go]);
     assert.equal(await ask('leave', 1), stood);
     assert.equal(state.requestCount, 1);

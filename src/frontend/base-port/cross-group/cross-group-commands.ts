@@ -62,9 +62,9 @@ import { ReadOrder } from './read-order.js';
 import { sendParts, watchInGroups } from './separate-parts.js';
 
 /** Stands for the slots of a command when they are in several groups. */
-export const crossingSlot = -1;
+export const crossGroupSlot = -1;
 
-export interface CrossingOptions
+export interface CrossGroupOptions
   extends Pick<
     GroupLinkOptions,
     | 'view'
@@ -88,7 +88,7 @@ export interface CrossingOptions
   readonly settleJob: (job: Job, reply: Reply) => void;
 }
 
-export class CrossingCounts {
+export class CrossGroupCounts {
   /** Commands and transactions that were answered: by a round, and by reads that held nothing. */
   inRounds = 0;
   readAtOnce = 0;
@@ -130,12 +130,12 @@ const promptTriesMax = 3;
 /** For so long after a group has said that it has no rounds, none is asked for. */
 const notKnownMs = 1000;
 
-export class Crossing {
-  readonly counts = new CrossingCounts();
+export class CrossGroupCommands {
+  readonly counts = new CrossGroupCounts();
   readonly readOrder = new ReadOrder();
   /** The memory for the record that `reserve` has made room for. */
   buffer: Buffer = Buffer.alloc(0);
-  readonly #options: CrossingOptions;
+  readonly #options: CrossGroupOptions;
   readonly #reads: MomentReads;
   /** To the groups that have been the crossing group. */
   readonly #links = new Map<number, GroupCommands>();
@@ -148,7 +148,7 @@ export class Crossing {
   #isFull = false;
   #notKnownUntilMs = 0;
 
-  constructor(options: CrossingOptions) {
+  constructor(options: CrossGroupOptions) {
     this.#options = options;
     this.#reads = new MomentReads(options.linkOf);
   }

@@ -9,7 +9,7 @@ import {
   transactionKind,
 } from '../../../../sqlite-sm/index.js';
 import { commandOf, type PendingCommand } from '../../../link/index.js';
-import type { CrossingTransaction } from '../../../transactions/index.js';
+import type { CrossGroupTransaction } from '../../../transactions/index.js';
 import { streamPartsOf } from '../stream-parts.js';
 
 export interface Job {
@@ -31,7 +31,7 @@ export interface Job {
   copiesKeys: boolean;
 }
 
-export interface Asked extends CrossingTransaction {
+export interface Asked extends CrossGroupTransaction {
   /** `replies`: one for each command, a null array or an error. */
   replyOf(replies: Reply): Reply;
 }

@@ -5,7 +5,7 @@ import {
   keySlot,
   writeKind,
 } from '../../../../sqlite-sm/index.js';
-import { crossingSlot } from '../../../../src/frontend/base-port/cross-group/cross-group-commands.js';
+import { crossGroupSlot } from '../../../../src/frontend/base-port/cross-group/cross-group-commands.js';
 import { Redirects, type RedirectsOptions } from '../../../../src/frontend/base-port/redirects.js';
 import { frameHeadBytes } from '../../../../src/link/frames.js';
 import type { GroupLink } from '../../../../src/link/group-link.js';
@@ -37,7 +37,7 @@ describe('Commands that a group has sent back', () => {
       linkOf: (group: number) => (group === 2 ? next : former),
       route: (slots: number[]) => ({
         kind: 'here',
-        slot: slots.length > 1 ? crossingSlot : slots[0],
+        slot: slots.length > 1 ? crossGroupSlot : slots[0],
       }),
       crossing: { reserve: () => ways.push('round'), buffer: Buffer.alloc(100) },
       settings: { electionHoldMs: 1000 },

@@ -31,9 +31,9 @@ import { reportSlow, reportTime } from '../../../../src/group/command-times.js';
 import { ConfirmedReads } from '../../../../src/group/confirmed-reads.js';
 import { LinkPort } from '../../../../src/group/sessions/link-port.js';
 import { ProxyLink } from '../../../../src/group/sessions/proxy-link.js';
-import { HeldReads } from '../../../../src/group/two-phase-commit/locked-reads.js';
-import { HeldSlots } from '../../../../src/group/two-phase-commit/slot-locks.js';
-import { Rounds } from '../../../../src/group/two-phase-commit/two-phase-commit.js';
+import { LockedReads } from '../../../../src/group/two-phase-commit/locked-reads.js';
+import { SlotLocks } from '../../../../src/group/two-phase-commit/slot-locks.js';
+import { TwoPhaseCommit } from '../../../../src/group/two-phase-commit/two-phase-commit.js';
 import type { KeyNews } from '../../../../src/link/key-news.js';
 import type { Connect } from '../../../../src/link/leader-view.js';
 import type { PendingCommand, PendingRead } from '../../../../src/link/pending-command.js';
@@ -127,11 +127,11 @@ class ScriptedReplica {
   readonly #reads: ConfirmedReads;
   readonly #keyWaiters: KeyWaiters;
   readonly #times = timesOf();
-  readonly #held: HeldSlots;
-  readonly #heldReads: HeldReads;
+  readonly #held: SlotLocks;
+  readonly #heldReads: LockedReads;
   readonly #room: Room;
   readonly #versions: AdmissionOptions['versions'];
-  rounds: Rounds | undefined;
+  rounds: TwoPhaseCommit | undefined;
 
   constructor(group: ScriptedGroup, replicaId: string, world: SimWorld) {
     this.#group = group;
@@ -151,8 +151,8 @@ class ScriptedReplica {
     };
     const statistics = new Statistics(0);
     const monotonicMs = () => world.nowMs;
-    this.#held = new HeldSlots(machine.rounds, monotonicMs);
-    this.#heldReads = new HeldReads({
+    this.#held = new SlotLocks(machine.rounds, monotonicMs);
+    this.#heldReads = new LockedReads({
       rounds: machine.rounds,
       settings: defaultOptions,
       monotonicMs,
@@ -226,7 +226,7 @@ class ScriptedReplica {
       if (group.harness.machine.applyVersion < version)
         group.harness.run(...raiseVersionArgs(version));
     };
-    this.rounds = new Rounds({
+    this.rounds = new TwoPhaseCommit({
       group: group.group,
       replicaId: this.replicaId.repeat(20),
       cluster,

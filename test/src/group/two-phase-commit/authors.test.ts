@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readKind, writeKind } from '../../../../sqlite-sm/index.js';
 import { authorsIn } from '../../../../src/group/two-phase-commit/authors.js';
-import type { Entrant } from '../../../../src/group/two-phase-commit/batch.js';
+import type { BatchRequest } from '../../../../src/group/two-phase-commit/batch.js';
 import { packMessage, readMessage } from '../../../../src/group/two-phase-commit/messages.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 import { ScriptedProxy } from '../../frontend/base-port/scripted-groups.js';
@@ -9,12 +9,12 @@ import { ScriptedProxy } from '../../frontend/base-port/scripted-groups.js';
 describe('The authors of the changes in a round', () => {
   const author = { server: Buffer.alloc(16, 1), number: 7 };
 
-  function entrant(slots: number[], kind: number, isTracking = false): Entrant {
+  function entrant(slots: number[], kind: number, isTracking = false): BatchRequest {
     return {
       call: { author: isTracking ? author : undefined },
       transaction: { commands: [{ kind }] },
       division: { parts: new Map([[1, { slots }]]) },
-    } as unknown as Entrant;
+    } as unknown as BatchRequest;
   }
 
   it('are known for slots that no other transaction writes to', () => {

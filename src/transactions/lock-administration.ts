@@ -1,6 +1,6 @@
 // What HOLT LOANS asks of a replica.
 
-export interface LoanList {
+export interface LockList {
   readonly isLeading: boolean;
   readonly loans: readonly {
     readonly number: number;
@@ -13,8 +13,8 @@ export interface LoanList {
 }
 
 /** Its promises reject with a sentence. */
-export interface LoanAdministration {
-  list(): LoanList;
+export interface LockAdministration {
+  list(): LockList;
   /** At a replica of the crossing group: the release, if this replica has stored one. */
   decision(lender: number, loan: number): Promise<Buffer | undefined>;
   /** At the leader of the lender. Without a decision nothing of the round takes effect. */
