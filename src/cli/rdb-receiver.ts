@@ -1,5 +1,5 @@
-// Asks a server for the data of its cluster as an RDB file. `client/rdb-transfer.ts` is the other
-// side.
+// Asks a server for the data of its cluster as an RDB file. `src/frontend/rdb-transfer.ts` is the
+// other side.
 
 import { Crc64, type RdbFormat } from '../../sqlite-sm/index.js';
 import { type AdminClient, AdminReplyError } from '../cluster/index.js';

@@ -62,7 +62,7 @@ export class MemberAdministration {
    */
   transferLeader(target: string | undefined): UnderWay {
     const underWay: { reply: Reply | undefined } = { reply: undefined };
-    // It rejects only because of a bug, which then ends the process like any other.
+    // It rejects only because of a bug, which then crashes the process like any other.
     transferLeader(target, this.#world).then((reply) => {
       underWay.reply = reply;
     });

@@ -162,12 +162,12 @@ export interface ReplicaContext {
   readonly rounds: TwoPhaseCommitFacts;
 }
 
-/** What a replica has seen of rounds since its start. */
+/** What a replica has seen of two-phase commits since its start. */
 export interface TwoPhaseCommitFacts {
   readonly decidedCount: () => number;
   readonly releasedLocks: () => { readonly count: number; readonly totalMs: number };
   readonly lockedSlotCount: () => number;
-  /** 0 without a loan. */
+  /** 0 when no slot is locked. */
   readonly oldestLockMs: () => number;
 }
 

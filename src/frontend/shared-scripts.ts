@@ -1,4 +1,4 @@
-// Chooses the scripts of a transaction that are sent to all groups (proxy/script-sharing.ts).
+// Chooses the scripts of a transaction that are sent to all groups (base-port/script-sharing.ts).
 //
 // Each is a record of its own in every group, outside the budget of the transaction. A group keeps
 // only the last scripts of EVAL anyway, so only the last ones are sent.

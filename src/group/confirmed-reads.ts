@@ -8,7 +8,7 @@
 //   the replica is in the middle of an entry        run when the entry is applied
 //   the state is being replaced by a snapshot       the client is sent to another replica
 //   live.db turns out to be damaged                 the same, and the replica restarts
-//   the slot is lent to a round                     run when it is released
+//   the slot is locked by a two-phase commit        run when it is unlocked
 //   another group owns the slot                     the client is sent there
 //
 // A read may run later than necessary. It then sees newer state, which is allowed.
@@ -44,7 +44,7 @@ export interface ConfirmedReadsOptions {
   readonly nowMicroseconds: () => number;
   /** False while there is no readable state. */
   readonly isReadable: () => boolean;
-  /** True: its slots are lent to a round, and it is run again later. */
+  /** True: its slots are locked by a two-phase commit, and it is run again later. */
   readonly holdsBack?: (pending: PendingRead) => boolean;
   /** Sends the client to another replica. */
   readonly redirect: (pending: PendingRead) => void;

@@ -176,7 +176,7 @@ function merged(news: readonly KeyNews[]): readonly KeyNews[] {
   });
 }
 
-/** The news of a release, which flushes nothing. The events stay together, in their order. */
+/** The news of a two-phase commit, which flushes nothing. The events stay together, in order. */
 function byAuthor(
   news: readonly KeyNews[],
   changes: readonly ExecutedCommand['changes'][],

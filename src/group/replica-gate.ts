@@ -59,9 +59,9 @@ export class ReplicaGate {
   readonly links: LinkPort;
   readonly scripts: ScriptWatch;
   readonly keys: KeyWaiters;
-  /** Slots that are lent to rounds. */
+  /** Slots that are locked by two-phase commits. */
   readonly held: SlotLocks;
-  /** Made after this object. Without it, proxies that ask for a round are disconnected. */
+  /** Created later. Without it, proxies that request a two-phase commit are disconnected. */
   rounds: Pick<CrossGroupHandler, 'onRequest' | 'onMessage'> | undefined;
   readonly #options: ReplicaGateOptions;
   readonly #reads: ConfirmedReads;
@@ -210,7 +210,7 @@ export class ReplicaGate {
     this.links.onRoom();
   }
 
-  /** Commands and reads that have waited for a round go on. */
+  /** Commands and reads that have waited for locked slots continue. */
   onSlotsFree(): void {
     this.blocked.onSlotsFree();
     this.#heldReads.goOn();

@@ -59,7 +59,7 @@ export function voterMemoryFullReply(serverNumber: number): ErrorReply {
 export const handingOverReply = errorReply(
   'TRYAGAIN Some slots are being handed over to another group: nothing was deleted',
 );
-/** The round that has them cannot end, because a group has no leader. */
+/** The two-phase commit that locks them cannot finish, because a group has no leader. */
 export const slotsLockedReply = errorReply(
   'CLUSTERDOWN Slots are held for a command over several groups, and one of these has no leader',
 );

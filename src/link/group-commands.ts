@@ -1,6 +1,6 @@
 // A link to a group for what no client has sent as it is: the steps by which slots move there, and
-// rounds. They go the way of a proxy's commands, so the leader is found, and each command takes
-// effect at most once.
+// two-phase commit. They are sent like a proxy's commands, so the leader is found, and each command
+// takes effect at most once.
 
 import type { Timers } from '../../raft/index.js';
 import type { Reply } from '../../resp/index.js';

@@ -8,10 +8,10 @@
 //   it is higher than the last taken    it had no effect: it is sent again, under the same number
 //   the group does not know this proxy  the outcome is unknown: UNCERTAIN, and never sent again
 //
-// So a client only waits while a group changes its leader. But a command may be what has ended the
-// leader, before it was in the log, and would end the next one as well. So what two leaders had
-// when they ended is not given to a third, and nothing is sent again for a client that has left. A
-// leader that has gone on has only lost its link, as happens in networks: it gets the command more
+// So a client only waits while a group changes its leader. But a command may be what crashed the
+// leader, before it was in the log, and would crash the next one as well. So what two leaders had
+// when they crashed is not given to a third, and nothing is sent again for a client that has left.
+// A leader that still runs has only lost its link, as happens in networks: it gets the command more
 // often.
 //
 // New commands wait at the dispatcher until the link is open. When a group has no leader for too
@@ -92,7 +92,7 @@ export interface GroupLinkOptions extends LeaderConnectionOptions {
   readonly scripts?: { readonly wantsReads: boolean } & ScriptListener;
   /** As in `KeyWatch`. */
   readonly onNews: (news: KeyNews, source: Caller | undefined, isBeforeReply: boolean) => void;
-  /** The client of a request to the crossing group, unless it has its reply. */
+  /** The client of a request to the coordinator, unless it has its reply. */
   readonly crossGroupClientOf?: (number: number) => Caller | undefined;
   /** Keys may have changed without any news. */
   readonly onNewsLost: () => void;
@@ -118,7 +118,7 @@ const unansweredMax = 16 * 1024;
 export const unansweredBytesMax = 16 * 1024 * 1024;
 /** Less where memory is short. */
 const windowBytes = (): number => Math.min(unansweredBytesMax, memoryShares.commandBytes);
-/** A command that so many leaders had when they ended is not sent again. */
+/** A command that so many leaders had when they crashed is not sent again. */
 const lostLeadersMax = 2;
 /** Nor is a command that was under way on so many lost links whose leader has gone on. */
 const lostLinksMax = 8;
@@ -503,7 +503,7 @@ export class GroupLink {
     const { how, from, termEnd, lastNumber } = this.#lost ?? noLoss;
     this.#lost = undefined;
     const isSame = from === leaderId;
-    // A leader that ends and starts again leads in another term.
+    // A leader that restarts leads in another term.
     const hasGoneOn = isSame && termEnd !== undefined && termEnd === this.#termEnd;
     for (const command of this.#sent.list()) {
       const { number, pending } = command;

@@ -2,7 +2,7 @@
 
 import { type ExecutedCommand, type KeyEvent, keyEventsOf } from '../../sqlite-sm/index.js';
 
-/** A request to the crossing group: the server whose proxy sent it, and its number there. */
+/** A request to the coordinator: the server whose proxy sent it, and its number there. */
 export interface Author {
   readonly server: Buffer;
   readonly number: number;
@@ -13,7 +13,7 @@ export interface KeyNews {
   /** The keys that it changed, as latin1. */
   readonly names: readonly string[] | 'all';
   readonly events: readonly KeyEvent[];
-  /** For changes of a round, when their client tracks keys. */
+  /** For changes of a two-phase commit, when their client tracks keys. */
   readonly author?: Author;
   /** At a proxy, with `all`: the group that was flushed. */
   readonly group?: number;

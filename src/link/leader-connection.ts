@@ -70,7 +70,7 @@ type State =
     };
 
 /**
- * The leader has ended, or the link is lost over what it has sent; it was silent for too long; or
+ * The leader has exited, or the link is lost over what it has sent; it was silent for too long; or
  * it is well, and does not lead any more.
  */
 export type Loss = 'end' | 'silence' | 'farewell';

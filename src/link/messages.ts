@@ -6,7 +6,7 @@
 //   command, read  1 if the client has CLIENT NO-TOUCH
 //   command,       plus 4 if the client has CLIENT TRACKING: the news of a command is sent before
 //   crossing       its reply, and that of a request names it. Older groups ignore it
-//   news           1 if the number is that of this server's request to the crossing group
+//   news           1 if the number is that of this server's request to the coordinator
 //   statistics     2 if the leader is to take a snapshot; older groups ignore it
 //
 // `rest` is 0, except in `opened`: there it is the end of the leader's term, which
@@ -22,9 +22,11 @@
 //   ping       number and body: what the proxy wants (`PingBody`)
 //   wait       number: of the wait; body: the record of a command that waits for its keys
 //   leave      number: of a wait that is over
-//   moment     as `read`, for a transaction of reads (../frontend/base-port/cross-group/moment-reads.ts)
-//   crossing   as `command`, to the crossing group; body: ../transactions/requests.ts
-//   round      as `read`, from the leader of another group; body: ../group/two-phase-commit/messages.ts
+//   moment     as `read`, for a transaction of reads
+//              (../frontend/base-port/cross-group/moment-reads.ts)
+//   crossing   as `command`, to the coordinator; body: ../transactions/requests.ts
+//   round      as `read`, from the leader of another group;
+//              body: ../group/two-phase-commit/messages.ts
 //
 //   group ─▶ proxy
 //   opened        number: of the last command taken; body: session u64, kept replies
@@ -115,7 +117,7 @@ export const savingDetail = 2;
 /** Bits of the detail of a command. */
 export const noTouchDetail = 1;
 export const trackingDetail = 4;
-/** The detail of news whose number is of a request to the crossing group. */
+/** The detail of news whose number is of a request to the coordinator. */
 export const coordinatorDetail = 1;
 
 const idBytes = 16;

@@ -49,7 +49,7 @@ export function versionOf(record: DecodedCommand | DecodedTransaction, byteLengt
   let version = byteLength > releasedRecordBytesMax ? correctedApplyVersion : 1;
   for (const command of commands) {
     const found = commandOf(command);
-    // MOVE and COPY may name an undivided database.
+    // MOVE and COPY may name a single-shard database.
     const db = Math.max(command.db, keyInOtherDatabase(found, command.args)?.db ?? 0);
     version = Math.max(version, versionOfCommand(found, db, command.args));
   }

@@ -30,7 +30,7 @@ export interface SentCommand {
   readonly piece: Piece;
   readonly start: number;
   readonly end: number;
-  /** How many leaders ended without an answer to it. */
+  /** How many leaders stopped without answering it. */
   lostLeaders: number;
   /** How many links were lost to leaders that went on. */
   lostLinks: number;

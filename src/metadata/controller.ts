@@ -5,6 +5,7 @@
 // `plan.ts` and `voters.ts` name: one at a time in each group, and in a few groups at a time. The
 // next reports show the effect, and a step that was lost is planned again.
 
+import assert from 'node:assert/strict';
 import type { Clock, Membership, Timers } from '../../raft/index.js';
 import {
   applyChange,
@@ -256,6 +257,7 @@ export class MetadataController {
   }
 
   #replicate(change: MetadataChange): void {
+    assert(!this.#isWorking, 'two reconciliations of the map overlap');
     this.#isWorking = true;
     this.#options.log.replicate(change, () => {
       this.#isWorking = false;
@@ -294,12 +296,14 @@ export class MetadataController {
     if (leader === undefined) return;
     this.#slotStepsUnderWay += 1;
     hub.takeStep(leader.serverNumber, step, () => {
+      assert(this.#slotStepsUnderWay > 0, 'a slot step was answered twice');
       this.#slotStepsUnderWay -= 1;
     });
   }
 
   #changeVoters(step: VoterStep): void {
     const { log, timers, onInfo } = this.#options;
+    assert(!this.#isChangingVoters, 'two membership changes of the metadata group overlap');
     this.#isChangingVoters = true;
     log.changeVoters(step, (trouble) => {
       if (trouble === undefined)

@@ -5,6 +5,7 @@
 // New replicas go to the servers with the fewest. When servers come or go, only the replicas that
 // have to move do.
 
+import assert from 'node:assert/strict';
 import type { GroupRecord, PlacedReplica, ServerRecord } from '../cluster/index.js';
 import { newMember, nextServer, replicasPerServerMax } from '../cluster/index.js';
 import type { MetadataStep } from './changes.js';
@@ -44,6 +45,7 @@ export class Placement {
       const replicasOn = (number: number): number => this.#groups.get(number)!.size;
       const next = nextServer(servers, holders, replicasOn, replicasPerServerMax);
       if (next === undefined) break;
+      assert(!this.has(next.serverNumber, group), 'a server gets a second replica of a group');
       holders.push(next);
       chosen.push(next.serverNumber);
     }

@@ -3,7 +3,7 @@
 //   parts      each command needs one group, or can be split as MSET and LMOVE are. A group gets
 //              its commands
 //   contents   a command needs keys of several groups at once, or is a script. A group gets the
-//              names of its keys, and the crossing group runs the transaction
+//              list of its keys, and the coordinator runs the transaction
 
 import { type ErrorReply, isErrorReply, type Reply } from '../../resp/index.js';
 import {
@@ -206,7 +206,7 @@ function piecesOf(
   placeholders: Placeholders | undefined,
 ): Pieces | undefined {
   const [group] = groups;
-  // A script may use keys that it does not name, which are not held.
+  // A script may use undeclared keys, which are not locked.
   if (group === undefined || command.isScript === true) return undefined;
   if (groups.every((other) => other === group))
     return { each: [{ group, args }], merge: onlyReply };

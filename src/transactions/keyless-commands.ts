@@ -69,7 +69,7 @@ export function refusalOnCopies(calls: readonly Call[]): ErrorReply | undefined 
   const refused = calls
     .filter(isKeylessCall)
     .map(commandOf)
-    // The proxy has loaded the script into all groups before (script-sharing.ts).
+    // All groups have the script already (src/frontend/base-port/script-sharing.ts).
     .find((command) => needsGroups(command) && !(runsScripts && command.name === 'script|load'));
   if (refused === undefined) return undefined;
   return errorReply(

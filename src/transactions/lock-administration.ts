@@ -15,8 +15,8 @@ export interface LockList {
 /** Its promises reject with a sentence. */
 export interface LockAdministration {
   list(): LockList;
-  /** At a replica of the crossing group: the release, if this replica has stored one. */
+  /** At a replica of the coordinator: the commit record, if this replica has stored one. */
   decision(lender: number, loan: number): Promise<Buffer | undefined>;
-  /** At the leader of the lender. Without a decision nothing of the round takes effect. */
+  /** At the participant's leader. Without a decision nothing of the batch takes effect. */
   release(loan: number, decided: Buffer | undefined): Promise<void>;
 }

@@ -1,4 +1,4 @@
-// What a proxy asks of the crossing group, and what it is answered.
+// What a proxy asks of the coordinator, and what it is answered.
 //
 //   request   tries u16, flags u8, conflicts u8, then the record of a transaction
 //   answer    a number (`putOff`, …), an error, or [replies, what scripts may not do]
@@ -19,7 +19,7 @@ import { type CrossGroupTransaction, recordOf } from './division.js';
 
 /** It had no effect because of other transactions of its batch, and may come again. */
 export const putOff = 0;
-/** It had no effect, because a member of a group may be of a release without rounds. */
+/** It had no effect, because a group member may run a release without two-phase commit. */
 export const notKnown = 1;
 /**
  * It had no effect, and may come again: a group had no leader or could not lock its slots, or the

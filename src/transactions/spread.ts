@@ -2,8 +2,8 @@
 // and the replies to the parts are merged.
 //
 // Two-phase commit runs the parts of a command with keys as a whole. Other commands, and all
-// while a group has no rounds, are not atomic. When some parts of such a write took effect and
-// others did not, the client gets an error that says so, never one that means that nothing
+// while a group does not support it, are not atomic. When some parts of such a write took effect
+// and others did not, the client gets an error that says so, never one that means that nothing
 // happened.
 
 import { type ErrorReply, type Reply, simpleString, wrongArity } from '../../resp/index.js';

@@ -1,6 +1,6 @@
 // Facts about the groups that a proxy does not have itself: the number of keys, and statistics
-// about its commands (`src/group/sessions/executed-commands.ts`). It asks the groups when a client sends a command
-// that needs them. For a group that does not answer in time it uses the last answer.
+// about its commands (`src/group/sessions/executed-commands.ts`). It asks the groups when a client
+// sends a command that needs them. If a group does not answer in time, its last answer is used.
 //
 // While slots move, one group may have answered before they left it, and the other one after they
 // came. Each says whose keys it has counted, and when that is not every slot once, all are asked

@@ -220,7 +220,7 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
     const [first, second] = keys;
     if (first !== undefined && second === undefined) return this.#routeOfSlot(keySlot(first));
     const route = this.#routeOf(keys.map((key) => keySlot(key)));
-    // Its parts would overtake what the client has sent while there were rounds.
+    // Its parts would overtake what the client has sent by two-phase commit.
     const isBehind = first !== undefined && this.crossing.isBusyWith(session as Session);
     return route === spread && isBehind ? this.#routeOfSlot(crossGroupSlot) : route;
   }

@@ -1,7 +1,7 @@
 // Holds back the reply to a write over several groups until its invalidations have arrived, for
 // clients with CLIENT TRACKING.
 //
-// The reply comes from the crossing group when the round is decided. The news comes from each group
+// The reply comes from the coordinator when the batch is decided. The news comes from each group
 // on another link, when that group applies the write. A read of a locked slot waits for the same
 // entry, so its answer follows the news.
 
@@ -48,7 +48,7 @@ export class NewsBarrier {
     const { session } = connection;
     if (session.tracking === undefined || isErrorReply(reply)) return settle(pending, reply);
     const { commands } = askedBy(decodeOwn(record));
-    // It is not known which of their keys the scripts of a round have read.
+    // It is not known which of their keys the scripts of a two-phase commit have read.
     if (tracked?.isUntold === true) {
       tracked.names = namesOf(keysOf(commands.filter((call) => mayBeKept(commandOf(call)))));
     }

@@ -61,7 +61,7 @@ interface Redirected {
   readonly untilMs: number;
   /** Rises in the order in which commands were first sent back. */
   readonly place: number;
-  /** It is on its way through a round, and only keeps later commands for its slots behind it. */
+  /** It is in a two-phase commit, and only keeps later commands for its slots behind it. */
   readonly isCrossing?: true;
 }
 
@@ -200,7 +200,7 @@ export class Redirects {
     if (to.kind === 'spread') return this.#split(command);
     if (to.kind !== 'here') return this.#wait(command);
     if (to.slot === crossGroupSlot) {
-      // A round would overtake what is on its way to a group.
+      // A two-phase commit would overtake what is on its way to a group.
       const isBehind = slots.some((slot) => this.#sentOn.has(slot));
       return isBehind ? this.#wait(command) : this.#cross(command);
     }
@@ -244,7 +244,7 @@ export class Redirects {
     this.#wait({ ...command, isCrossing: true });
   }
 
-  /** The same, while a group has no rounds. */
+  /** The same, while a group does not support two-phase commit. */
   #split({ pending, kind, record, untilMs, place }: Redirected): void {
     const { spreadOf, settle } = this.#options;
     const decoded = decodeOwn(record);

@@ -101,7 +101,7 @@ export class BlockedClients {
     this.#whenFree.add(onFree);
   }
 
-  /** Slots that a round has held serve again. */
+  /** Slots that a two-phase commit had locked are served again. */
   onSlotsFree(): void {
     if (this.#whenFree.size === 0) return;
     const callbacks = [...this.#whenFree];

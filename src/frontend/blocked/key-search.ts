@@ -1,5 +1,5 @@
 // Finds the first of some keys that exists, wherever they are. Each is asked for at its own group,
-// and nothing is held, so the answers are of different moments.
+// and nothing is locked, so the answers are of different moments.
 
 import { Buffer } from 'node:buffer';
 import { type ErrorReply, isErrorReply, type Reply } from '../../../resp/index.js';

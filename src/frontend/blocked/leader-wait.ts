@@ -1,6 +1,6 @@
 // Whether a command that has waited for its keys can be served here now.
 //
-// While there is no leader, or a round holds its slot, it is tried again. A client whose time is up
+// While there is no leader, or its slot is locked, it is tried again. A client whose time is up
 // gets an error at last, and one whose keys have moved is sent to their group.
 
 import type { Route } from '../../cluster/index.js';

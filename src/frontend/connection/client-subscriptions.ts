@@ -1,4 +1,4 @@
-// The subscriptions of one client. `subscriptions.ts` has all clients of a port.
+// The subscriptions of one client. `../subscriptions/subscriptions.ts` has those of a port.
 
 /** `shard`: channels of SSUBSCRIBE, which have nothing to do with the others. */
 export type SubscriptionKind = 'channel' | 'pattern' | 'shard';

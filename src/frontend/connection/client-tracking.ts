@@ -1,5 +1,5 @@
 // CLIENT TRACKING of one client: which of its reads are remembered, so that it can be told when the
-// keys change. `key-tracking.ts` remembers them.
+// keys change. `../subscriptions/key-tracking.ts` remembers them.
 
 import { pushReply, type Reply } from '../../../resp/index.js';
 import { type Command, commandKeys } from '../../../sqlite-sm/index.js';

@@ -1,5 +1,5 @@
 // A small file that says which record of the log is being applied, so that the next start knows
-// where the last one ended. It is written over and over and never synced: a process that ends
+// where the last one stopped. It is written over and over and never synced: a process that crashes
 // leaves it behind, and after a power loss it may say anything.
 //
 //   crc32 of the rest, 8 hexadecimal digits │ JSON │ spaces up to the fixed length
@@ -21,13 +21,13 @@ export interface NotedPlace {
   readonly hasThrown?: true;
 }
 
-/** A record at which processes have ended. */
+/** A record at which processes have crashed. */
 export interface FatalRecord extends NotedPlace {
   /** So many of them in a row. */
   readonly ends: number;
   /** When the last one was found, in milliseconds since the epoch. */
   readonly wallMs: number;
-  /** The program that ended, and the memory that it could use. */
+  /** The program that crashed, and the memory that it could use. */
   readonly version: string;
   readonly memoryBytes: number;
 }
@@ -63,7 +63,7 @@ export class ApplyingNote {
   }
 
   /**
-   * Undefined when the last process ended between two entries, or left nothing that can be read.
+   * Undefined when the last process stopped between two entries, or left nothing that can be read.
    */
   read(): Note | undefined {
     return this.#attempt(() => {

@@ -57,7 +57,7 @@ export class LeftOut {
   }
 
   /**
-   * The last process may have ended between a decision and the entry, or a power cut has brought
+   * The last process may have stopped between a decision and the entry, or a power cut has brought
    * back an older note of where to wait.
    */
   #releaseKnown(): void {

@@ -1,4 +1,4 @@
-// Finds the record that ends the process whenever it is applied, and has the replica wait there.
+// Finds the record that crashes the process whenever it is applied, and has the replica wait there.
 //
 // All replicas apply the same log, so one record may end all of them, and again at each start. So
 // the entries that the log had at a start are applied with a note of the place (applying-note.ts):
@@ -37,7 +37,7 @@ export interface RecordGuardOptions {
   readonly onHeld: (record: FatalRecord) => void;
 }
 
-/** So many ends at a record make the replica wait there. */
+/** This many crashes at a record make the replica wait there. */
 const endsMax = 2;
 const retryMs = 60 * 60 * 1000;
 const firstRetryMs = 60 * 1000;
@@ -95,7 +95,7 @@ export class RecordGuard {
   /** To be called before each record of the entry. */
   onRecord(position: number): void {
     this.#position = position;
-    // Every command comes here, so nothing is allocated unless a process has ended at a record.
+    // Every command comes here, so nothing is allocated unless a process has crashed at a record.
     if (this.#fatal.length === 0) return;
     const isSuspect = this.#fatal.some((record) => record.index === this.#index);
     if (isSuspect) this.#write(this.#applying);
@@ -146,7 +146,7 @@ export class RecordGuard {
     if (this.#isStopping) this.onStopping();
   }
 
-  /** With the record at which the last process ended. */
+  /** With the record at which the last process crashed. */
   #fatalOf({ fatal, applying, version, memoryBytes }: Note): readonly FatalRecord[] {
     if (applying === undefined) return fatal;
     const { index } = applying;

@@ -1,4 +1,4 @@
-// Describes a record that ends every replica, for the operator who is to leave it out.
+// Describes a record that crashes every replica, for the operator who is to leave it out.
 
 import type { CommittedEntry } from '../../../raft/index.js';
 import {
@@ -25,7 +25,7 @@ type ShownEntry = Pick<CommittedEntry, 'payload' | 'stamp'>;
 
 /**
  * Undefined when the entry has no such record. The form of the record may be the very reason why
- * the replica ended, and must not end the server that shows the record.
+ * the replica crashed, and must not crash the server that shows the record.
  */
 export function summaryOf(
   { payload, stamp }: ShownEntry,

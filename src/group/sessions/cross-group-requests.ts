@@ -18,10 +18,10 @@ import {
   TransactionRead,
 } from '../../link/index.js';
 
-/** A frame that the rounds answer. */
+/** A frame that the coordinator or the participant answers. */
 export interface CrossGroupCall {
   readonly body: Buffer;
-  /** What is not decided when it closes is never decided: the proxy asks on its next link. */
+  /** A request that is undecided when the link closes is aborted: the proxy resends it. */
   readonly link: Pick<ReplyTarget, 'isClosed' | 'destroy'>;
   /** Of a request whose client tracks keys. */
   readonly author?: Author | undefined;
@@ -31,17 +31,19 @@ export interface CrossGroupCall {
 }
 
 export interface CrossGroupHandler {
-  /** `isLong`: a round has held slots for so long that a link must not wait for it. */
+  /** `isLong`: a lock has been held for so long that a link must not wait for it. */
   readonly held: LockedSlots & { readonly isLong: boolean };
   /** As in `RoundWork`. */
   lastChangeOf(keys: readonly NamedKey[], nowMs: number): number;
-  /** From a proxy to the crossing group. Both throw `FrameError` when the body is not valid. */
+  /** From a proxy to the coordinator. Both throw `FrameError` when the body is not valid. */
   onRequest(call: CrossGroupCall): void;
   /** From the leader of another group. */
   onMessage(call: CrossGroupCall): void;
 }
 
-/** The part of one group in a read over several (../../frontend/base-port/cross-group/moment-reads.ts). */
+/**
+ * One group's part of a cross-group read (../../frontend/base-port/cross-group/moment-reads.ts).
+ */
 export class MomentRead extends TransactionRead {
   number = 0;
   readonly keys: readonly NamedKey[];

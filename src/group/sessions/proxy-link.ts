@@ -93,7 +93,7 @@ export interface LinkGroup extends StatisticsSource {
   readonly statistics: Pick<Statistics, 'of' | 'keyspace'>;
   /** Runs reads that had waited until the proxy took earlier replies. */
   readonly runReads: (reads: readonly PendingRead[]) => void;
-  /** Omitted: the group takes part in no round. */
+  /** Omitted: the group takes part in no two-phase commit. */
   readonly rounds?: CrossGroupHandler;
   readonly markDirty: (link: ProxyLink) => void;
   /** A proxy has begun or ceased to want news about keys. */
@@ -438,7 +438,7 @@ export class ProxyLink implements ReplyTarget {
     this.#lastNumber = number;
   }
 
-  /** Its slots, if it has to wait for a round. */
+  /** Its slots, if it has to wait for their locks. */
   #heldSlotsOf(record: DecodedCommand | DecodedTransaction): readonly number[] | undefined {
     const held = this.#owner.rounds?.held;
     if (held?.isAny !== true) return undefined;
@@ -446,7 +446,7 @@ export class ProxyLink implements ReplyTarget {
     return slots.some((slot) => held.has(slot)) || looksAtAllKeys(record) ? slots : undefined;
   }
 
-  /** The round takes long. The command waits at its proxy, so that those behind it go on. */
+  /** The slots stay locked. The command waits at its proxy, so that those behind it go on. */
   #sendBackHeld(number: number, slots: readonly number[]): void {
     if (slots.length === 0) return this.#answer(number, slotsLockedReply);
     for (const slot of slots) this.#sentBack.set(slot, number);

@@ -3,6 +3,7 @@
 // the entry is not applied yet. Some of these commands would be answered when they are committed,
 // and then have no effect.
 
+import assert from 'node:assert/strict';
 import { type SlotRange, type SqliteStateMachine, slotCount } from '../../../sqlite-sm/index.js';
 
 export class SlotGate {
@@ -32,6 +33,7 @@ export class SlotGate {
 
   /** The entry is applied, or this replica does not lead any more. */
   open(slots: readonly SlotRange[]): void {
+    assert(this.#closedCount > 0, 'slots are opened that were not closed');
     for (const [first, last] of slots) this.#isClosed.fill(0, first, last + 1);
     this.#closedCount -= 1;
   }

@@ -7,6 +7,7 @@
 // Whatever interrupts it is followed by a new beginning: nothing here is needed for safety but what
 // the two logs have.
 
+import assert from 'node:assert/strict';
 import type { Timers } from '../../../raft/index.js';
 import { isErrorReply, type Reply } from '../../../resp/index.js';
 import {
@@ -71,7 +72,7 @@ export interface SlotMoverOptions {
 /** Keys that move together. Their slots are handed over at once. */
 const keysMax = 10_000;
 /**
- * A batch of the first round. Beside clients a commit takes long whatever its size, so large
+ * A batch of the first pass. Beside clients a commit takes long whatever its size, so large
  * batches move more in the same time. But clients of the target wait behind each. With its last
  * value, this size usually fits a buffer of 1 MiB.
  */
@@ -305,6 +306,7 @@ export class SlotMover {
     yield* this.#sendAllOnce(term, copy, batches);
     yield* this.#sendChanges(term, { target, number, slots }, copy, batches);
     this.#check(term);
+    assert(batches.areAcknowledged, 'slots are handed over with unacknowledged batches');
     if (!copy.isNearlyDone(this.#lastBytesMax)) {
       this.#lastBytesMax *= longLastGrowth;
       throw new MoveFailed('keys change faster than they can be sent');
@@ -340,7 +342,7 @@ export class SlotMover {
     return slots.every(([first, last]) => !wanted.subarray(first, last + 1).includes(0));
   }
 
-  /** The first round, which leaves time to clients and keeps to `bytesPerSecondMax`. */
+  /** The first pass, which leaves time to clients and keeps to `bytesPerSecondMax`. */
   *#sendAllOnce(term: number, copy: SlotCopy, batches: Batches): Procedure {
     const { machine, monotonicMs } = this.#options;
     let { counter } = machine;
@@ -434,7 +436,7 @@ export class SlotMover {
     const { gate, machine } = this.#options;
     const { target, number, slots } = move;
     const isApplied = (): boolean => machine.outgoingMoves.some((each) => isSame(each, move));
-    // Closed slots are lent to no further round, but one may be in the log already.
+    // Closed slots cannot be locked again, but a prepare entry may be in the log already.
     gate.close(slots);
     try {
       for (let tries = 0; tries < 2 && !isApplied(); tries += 1) {
@@ -499,6 +501,7 @@ export class SlotMover {
   /** `done`: it is applied, or certain never to be here. Only while this replica serves. */
   #propose(args: readonly Buffer[], done: () => void): void {
     const { log } = this.#options;
+    assert(log.isServing, 'a step of a slot move is proposed by a replica that does not lead');
     propose(log, args, new InternalCommand(done));
   }
 
@@ -546,12 +549,17 @@ class Batches {
     this.#send = send;
   }
 
+  get areAcknowledged(): boolean {
+    return this.#underWay === 0 && this.#trouble === undefined;
+  }
+
   /** Goes on when fewer than `underWayMax` are on their way. */
   *send(keys: Buffer, underWayMax = batchesMax): Procedure {
     this.count += 1;
     this.byteLength += keys.length;
     this.#underWay += 1;
     this.#send(this.count, keys, (trouble) => {
+      assert(this.#underWay > 0, 'a batch of keys was answered twice');
       this.#underWay -= 1;
       this.#trouble ??= trouble;
       this.#onAnswer();

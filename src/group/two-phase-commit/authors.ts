@@ -1,6 +1,6 @@
-// Which client a change in a round belongs to, for clients with CLIENT TRACKING. The leader of the
-// crossing group sends this with each release, and it is never stored: without it, a change counts
-// as another client's, which costs at most an invalidation that NOLOOP would have suppressed.
+// Attributes the changes of a batch to clients, for CLIENT TRACKING. The coordinator sends this
+// with each commit, and it is never stored: without it, a change counts as another client's, which
+// costs at most an invalidation that NOLOOP would have suppressed.
 
 import { type Author, PendingCommand } from '../../link/index.js';
 import { type CoordinatorRequest, type Division, hasWrites } from '../../transactions/index.js';
@@ -13,12 +13,12 @@ type Request = CoordinatorRequest & { readonly call: CrossGroupCall; readonly di
 
 export const noAuthors: Authors = new Map();
 
-/** A slot has an author when only one transaction of the round may write to it. */
-export function authorsIn(group: number, entrants: readonly Request[]): Authors {
-  if (entrants.every(({ call }) => call.author === undefined)) return noAuthors;
+/** A slot has an author when only one transaction of the batch may write to it. */
+export function authorsIn(group: number, requests: readonly Request[]): Authors {
+  if (requests.every(({ call }) => call.author === undefined)) return noAuthors;
   const authors = new Map<number, Author>();
   const written = new Set<number>();
-  for (const { call, transaction, division } of entrants) {
+  for (const { call, transaction, division } of requests) {
     if (!hasWrites(transaction)) continue;
     for (const slot of new Set(division.parts.get(group)?.slots)) {
       if (written.has(slot)) authors.delete(slot);
@@ -29,7 +29,7 @@ export function authorsIn(group: number, entrants: readonly Request[]): Authors 
   return authors;
 }
 
-/** A step of a round in the log. Only a release has authors. */
+/** A two-phase commit step in the log. Only a commit has authors. */
 export class CommitCommand extends PendingCommand {
   authors = noAuthors;
 }

@@ -1,6 +1,7 @@
-// One round at the leader of the crossing group: what it asks of each group, and what follows from
-// their answers. It sends and appends nothing.
+// One batch at the coordinator: what each participant is asked to prepare, and the decision that
+// follows from their votes. It does no I/O.
 
+import assert from 'node:assert/strict';
 import {
   isErrorReply,
   nullArrayReply,
@@ -39,7 +40,7 @@ import {
 } from '../../transactions/index.js';
 import type { CrossGroupCall } from '../sessions/cross-group-requests.js';
 import { Corrections } from './corrections.js';
-import type { AskedPart, Prepared } from './messages.js';
+import type { Prepared, PreparePart } from './messages.js';
 import { judge } from './verdicts.js';
 
 export interface BatchRequest extends CoordinatorRequest {
@@ -48,207 +49,215 @@ export interface BatchRequest extends CoordinatorRequest {
 }
 
 export interface Outcome extends Pick<Decision, 'commands' | 'scripts'> {
-  /** For each group that holds slots. */
+  /** The commit or abort for each participant that has locked slots. */
   readonly releases: ReadonlyMap<number, Release>;
   /** Called when the decision is applied. */
   readonly answer: () => void;
   readonly messages: Workbench['messages'];
 }
 
-interface Asked {
-  readonly parts: AskedPart[];
-  /** The parts from this place on name keys that are fetched. */
+interface PrepareBody {
+  readonly parts: PreparePart[];
+  /** Parts from this index on list keys whose contents are fetched. */
   fetchedFrom: number;
   hasGuesses: boolean;
 }
 
-interface Seat extends BatchRequest {
+interface BatchItem extends BatchRequest {
   division: Division;
-  /** Of its part among those of each group. */
+  /** By group: the index of this transaction's part in the prepare message. */
   readonly places: Map<number, number>;
   answer: Reply;
-  takesEffect: boolean;
+  commitsWrites: boolean;
 }
 
-/** After this time on the workbench, the other transactions come in the next round. */
-const workMsMax = 50;
+/** Time limit in the scratch keyspace. The remaining transactions are deferred. */
+const scratchMsMax = 50;
 /** Replies in one decision. Those beyond it are lost with the leader. */
 const keptBytesMax = 4 * keptReplyBytesMax;
 
 export class Batch {
   /** By group. */
-  readonly asked = new Map<number, Asked>();
-  readonly held = new Map<number, Prepared>();
+  readonly prepares = new Map<number, PrepareBody>();
+  readonly votes = new Map<number, Prepared>();
   readonly corrections: Corrections;
-  /** Groups with a member that may not know rounds. */
-  readonly tooOld = new Set<number>();
-  readonly #seats: readonly Seat[];
+  /** Groups with a member that may not support two-phase commit. */
+  readonly unsupported = new Set<number>();
+  readonly #items: readonly BatchItem[];
   readonly #beganMs: number;
 
   /** `nowMs`: the coordinator's time. `placeholders`: those of the divisions. */
-  constructor(entrants: readonly BatchRequest[], nowMs: number, placeholders: Placeholders) {
+  constructor(requests: readonly BatchRequest[], nowMs: number, placeholders: Placeholders) {
     this.#beganMs = nowMs;
-    // Contents are fetched when the other parts have run. The one that was put off most often comes
-    // first, where nothing can spoil what it sees.
+    // Contents are fetched after the other parts have run. The transaction that was deferred most
+    // often comes first, where it cannot conflict with an earlier one.
     const kindOf = ({ division }: BatchRequest): number => Number(division.needsContents);
-    this.#seats = entrants
+    this.#items = requests
       .toSorted((a, b) => kindOf(a) - kindOf(b) || b.tries - a.tries)
-      .map((entrant) => this.#seat(entrant));
-    this.corrections = new Corrections(this.#seats, this.held, placeholders);
+      .map((request) => this.#add(request));
+    this.corrections = new Corrections(this.#items, this.votes, placeholders);
   }
 
-  #seat(entrant: BatchRequest): Seat {
-    const { division, transaction } = entrant;
+  #add(request: BatchRequest): BatchItem {
+    const { division, transaction } = request;
     const places = new Map<number, number>();
     for (const [group, part] of division.parts) {
-      const asked = this.asked.get(group) ?? { parts: [], fetchedFrom: 0, hasGuesses: false };
-      this.asked.set(group, asked);
-      places.set(group, asked.parts.length);
-      const needsRoom = division.needsContents
+      const prepare = this.prepares.get(group) ?? { parts: [], fetchedFrom: 0, hasGuesses: false };
+      this.prepares.set(group, prepare);
+      places.set(group, prepare.parts.length);
+      const mayGrow = division.needsContents
         ? transaction.commands.some(mayBringData)
         : part.isGrowing;
       const locked = [...part.locked].flat();
-      asked.parts.push({ record: recordOf(part), isGrowing: needsRoom, locked });
-      if (!division.needsContents) asked.fetchedFrom = asked.parts.length;
-      if (division.correct !== undefined) asked.hasGuesses = true;
+      prepare.parts.push({ record: recordOf(part), isGrowing: mayGrow, locked });
+      if (!division.needsContents) prepare.fetchedFrom = prepare.parts.length;
+      if (division.correct !== undefined) prepare.hasGuesses = true;
     }
-    return { ...entrant, places, answer: putOff, takesEffect: false };
+    return { ...request, places, answer: putOff, commitsWrites: false };
   }
 
-  /** The latest time of the groups that hold slots. Scripts without keys need none of them. */
+  /**
+   * The latest time of the coordinator and the participants. A keyless script has no participant.
+   */
   get timeMs(): number {
     let timeMs = this.#beganMs;
-    for (const held of this.held.values()) timeMs = Math.max(timeMs, held.timeMs);
+    for (const vote of this.votes.values()) timeMs = Math.max(timeMs, vote.timeMs);
     return timeMs;
   }
 
-  /** In the turn in which the decision is appended, because links may close. */
-  decide(workbench: () => Workbench, monotonicMs: () => number): Outcome {
+  /** Must run in the turn that appends the decision, because links may close. */
+  decide(scratch: () => Workbench, monotonicMs: () => number): Outcome {
     const verdicts = judge(
-      this.#seats.map((seat) => ({
+      this.#items.map((item) => ({
         abortingError: () =>
-          seat.abortsOnError ? this.#repliesOf(seat).find(isErrorReply) : undefined,
-        parts: seat.division.parts,
-        outcomeIn: (group) => this.#outcomeOf(seat, group),
-        mayCommit: !seat.call.link.isClosed && !this.corrections.isWrong(seat),
+          item.abortsOnError ? this.#repliesOf(item).find(isErrorReply) : undefined,
+        parts: item.division.parts,
+        outcomeIn: (group) => this.#outcomeOf(item, group),
+        mayCommit: !item.call.link.isClosed && !this.corrections.isWrong(item),
       })),
     );
-    const running: Seat[] = [];
-    for (const [at, seat] of this.#seats.entries()) {
+    const running: BatchItem[] = [];
+    for (const [at, item] of this.#items.entries()) {
       const verdict = verdicts[at]!;
-      if (verdict.kind === 'runs') running.push(seat);
-      else if ([...seat.places.keys()].some((group) => this.tooOld.has(group)))
-        seat.answer = notKnown;
-      else if (verdict.kind === 'changed') seat.answer = packAnswer(nullArrayReply);
-      else if (verdict.kind === 'refused') seat.answer = verdict.reply;
-      else if (this.corrections.mustCopy(seat)) seat.answer = mustCopy;
-      else if (!this.#hadItsTurn(seat)) seat.answer = notReached;
+      if (verdict.kind === 'runs') running.push(item);
+      else if ([...item.places.keys()].some((group) => this.unsupported.has(group)))
+        item.answer = notKnown;
+      else if (verdict.kind === 'changed') item.answer = packAnswer(nullArrayReply);
+      else if (verdict.kind === 'refused') item.answer = verdict.reply;
+      else if (this.corrections.mustCopy(item)) item.answer = mustCopy;
+      else if (!this.#wasAttempted(item)) item.answer = notReached;
     }
-    const places = new Map<number, number[]>([...this.held.keys()].map((group) => [group, []]));
-    for (const seat of running) if (!seat.division.needsContents) this.#takeParts(seat, places);
-    const whole = running.filter(({ division }) => division.needsContents);
-    const worked = whole.length === 0 ? nothingWorked : this.#work(whole, workbench(), monotonicMs);
+    const places = new Map<number, number[]>([...this.votes.keys()].map((group) => [group, []]));
+    for (const item of running) if (!item.division.needsContents) this.#commitParts(item, places);
+    const copying = running.filter(({ division }) => division.needsContents);
+    const result =
+      copying.length === 0 ? noScratchResult : this.#runOnScratch(copying, scratch(), monotonicMs);
     const releases = new Map<number, Release>();
-    for (const [group, { loan }] of this.held) {
+    for (const [group, { loan }] of this.votes) {
       if (loan === 0) continue;
-      const contents = worked.changes.get(group);
+      const contents = result.changes.get(group);
       const corrected = this.corrections.recordsOf(group);
       const parts = places.get(group)!;
       releases.set(group, { loan, parts, corrected, ...(contents && { contents }) });
     }
     const answer = (): void => {
-      for (const seat of this.#seats) seat.call.answer(answerFor(seat, seat.answer));
+      for (const item of this.#items) item.call.answer(answerFor(item, item.answer));
     };
-    const { scripts, messages } = worked;
+    const { scripts, messages } = result;
     return { releases, commands: this.#decidedCommands(), scripts, messages, answer };
   }
 
-  /** Their proxies ask the next leader, or this one on a new link. */
+  /** The proxies retry at the next leader, or at this one on a new link. */
   abandon(): void {
-    for (const { call } of this.#seats) call.link.destroy();
+    for (const { call } of this.#items) call.link.destroy();
   }
 
-  #outcomeOf({ places }: Seat, group: number) {
-    return this.held.get(group)?.outcomes[places.get(group)!];
+  #outcomeOf({ places }: BatchItem, group: number) {
+    return this.votes.get(group)?.outcomes[places.get(group)!];
   }
 
-  /** Whether all its groups have tried it, or it had the best place that a shared round has. */
-  #hadItsTurn(seat: Seat): boolean {
-    const isFirstCopy = seat === this.#seats.find(({ division }) => division.needsContents);
-    return [...seat.places].every(([group, at]) => {
-      const held = this.held.get(group);
-      if (held === undefined || held.loan === 0 || held.places[at]! < 0) return false;
-      return isFirstCopy || held.outcomes[at]!.kind !== 'later';
+  /** Whether all its participants ran it, or it already had the best position in a shared batch. */
+  #wasAttempted(item: BatchItem): boolean {
+    const isFirstCopy = item === this.#items.find(({ division }) => division.needsContents);
+    return [...item.places].every(([group, at]) => {
+      const vote = this.votes.get(group);
+      if (vote === undefined || vote.loan === 0 || vote.places[at]! < 0) return false;
+      return isFirstCopy || vote.outcomes[at]!.kind !== 'later';
     });
   }
 
-  #repliesOf(seat: Seat): Reply[] {
-    return seat.division.merge((group) => {
-      const outcome = this.#outcomeOf(seat, group);
+  #repliesOf(item: BatchItem): Reply[] {
+    return item.division.merge((group) => {
+      const outcome = this.#outcomeOf(item, group);
       return outcome?.kind === 'ran' ? outcome.replies : [];
     });
   }
 
-  #takeParts(seat: Seat, places: ReadonlyMap<number, number[]>): void {
-    seat.answer = packAnswer(this.#repliesOf(seat));
-    for (const [group, part] of seat.division.parts) {
+  #commitParts(item: BatchItem, places: ReadonlyMap<number, number[]>): void {
+    item.answer = packAnswer(this.#repliesOf(item));
+    for (const [group, part] of item.division.parts) {
+      assert(this.#outcomeOf(item, group)?.kind === 'ran', 'a commit needs a unanimous vote');
       if (!hasWrites(part)) continue;
-      seat.takesEffect = true;
-      places.get(group)!.push(this.held.get(group)!.places[seat.places.get(group)!]!);
+      item.commitsWrites = true;
+      places.get(group)!.push(this.votes.get(group)!.places[item.places.get(group)!]!);
     }
   }
 
-  #work(seats: readonly Seat[], workbench: Workbench, monotonicMs: () => number): Worked {
-    const untilMs = monotonicMs() + workMsMax;
+  #runOnScratch(
+    items: readonly BatchItem[],
+    scratch: Workbench,
+    monotonicMs: () => number,
+  ): ScratchResult {
+    const untilMs = monotonicMs() + scratchMsMax;
     const groups = new Map<number, number>();
-    const contents = [...this.held.values()].filter(({ loan }) => loan > 0);
+    const contents = [...this.votes.values()].filter(({ loan }) => loan > 0);
     try {
-      workbench.begin(
-        contents.map((held) => held.contents),
+      scratch.begin(
+        contents.map((vote) => vote.contents),
         this.timeMs,
       );
-      for (const seat of seats) {
-        const { transaction, division } = seat;
-        if (seat !== seats[0] && monotonicMs() > untilMs) {
-          seat.answer = notReached;
+      for (const item of items) {
+        const { transaction, division } = item;
+        if (item !== items[0] && monotonicMs() > untilMs) {
+          item.answer = notReached;
           continue;
         }
         // The groups have compared the versions before these transactions ran.
-        if (transaction.watched.some((key) => workbench.hasChanged(key))) {
-          seat.answer = packAnswer(nullArrayReply);
+        if (transaction.watched.some((key) => scratch.hasChanged(key))) {
+          item.answer = packAnswer(nullArrayReply);
           continue;
         }
         const record = recordWithUser({ ...transaction, watched: [] });
         let shortage = 0;
         for (const [group, { slots }] of division.parts) {
-          shortage = Math.max(shortage, this.held.get(group)!.shortage);
+          shortage = Math.max(shortage, this.votes.get(group)!.shortage);
           for (const slot of slots) groups.set(slot, group);
         }
         setShortage(record, 0, shortage as Shortage);
-        const { replies, refusals } = workbench.run(record, division.keys);
-        seat.answer = packAnswer(replies, refusals);
-        seat.takesEffect = hasWrites(transaction);
+        const { replies, refusals } = scratch.run(record, division.keys);
+        item.answer = packAnswer(replies, refusals);
+        item.commitsWrites = hasWrites(transaction);
       }
       const groupOf = ({ db, name }: NamedKey): number => groups.get(slotOf(db, name))!;
-      const changes = workbench.changesBy(groupOf);
+      const changes = scratch.changesBy(groupOf);
       if (changes !== undefined) {
-        return { changes, scripts: workbench.newScripts, messages: workbench.messages };
+        return { changes, scripts: scratch.newScripts, messages: scratch.messages };
       }
-      for (const seat of seats) {
-        seat.answer = seats.length === 1 ? tooMuchContent : putOff;
-        seat.takesEffect = false;
+      for (const item of items) {
+        item.answer = items.length === 1 ? tooMuchContent : putOff;
+        item.commitsWrites = false;
       }
-      return nothingWorked;
+      return noScratchResult;
     } finally {
-      workbench.end();
+      scratch.end();
     }
   }
 
-  /** The others had no effect, so their proxies may send them again. */
+  /** Only committed writes are recorded. Other commands are safe to retry. */
   #decidedCommands(): DecidedCommand[] {
     let bytesLeft = keptBytesMax;
-    const commands = this.#seats
-      .filter(({ takesEffect }) => takesEffect)
+    const commands = this.#items
+      .filter(({ commitsWrites }) => commitsWrites)
       .map(({ call, answer }) => {
         const byteLength = packedReplyLength(answer, 3);
         const isKept = byteLength <= Math.min(bytesLeft, keptReplyBytesMax);
@@ -263,8 +272,8 @@ function mayBringData(command: Part['commands'][number]): boolean {
   return isGrowing(command) || movesData(command.args);
 }
 
-interface Worked extends Pick<Outcome, 'scripts' | 'messages'> {
+interface ScratchResult extends Pick<Outcome, 'scripts' | 'messages'> {
   readonly changes: ReadonlyMap<number, ChangedContents>;
 }
 
-const nothingWorked: Worked = { changes: new Map(), scripts: [], messages: [] };
+const noScratchResult: ScratchResult = { changes: new Map(), scripts: [], messages: [] };

@@ -1,4 +1,4 @@
-// The log of a replica and its links to other groups, as both sides of a round use them.
+// A replica's log and its links to other groups, shared by the coordinator and the participant.
 
 import type { RaftNode, Timers } from '../../../raft/index.js';
 import type { Reply } from '../../../resp/index.js';
@@ -48,8 +48,8 @@ export class CommitLog {
   }
 
   /**
-   * Later entries follow from one of another group. With their stamps in order, the logs of all
-   * groups up to any time have no effect without its cause.
+   * Advances the log's clock to another group's timestamp. With timestamps in causal order, the
+   * logs of all groups up to any time contain no effect without its cause.
    */
   hear(stampMs: number): void {
     this.#options.log.raiseStamp(stampMs);
@@ -90,7 +90,7 @@ export class CommitLog {
     });
   }
 
-  /** Whether its leader can be asked now. If not, it is looked for. */
+  /** Whether the group's leader is connected. If not, starts connecting. */
   reaches(group: number): boolean {
     const link = this.#linkTo(group);
     link.wake();

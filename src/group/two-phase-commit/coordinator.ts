@@ -1,10 +1,11 @@
-// Leads rounds, while this replica leads the crossing group (README.md).
+// The coordinator of two-phase commit, active while this replica leads its group (README.md).
 //
-//   requests gather ─▶ hold ─▶ decide ─▶ answer the proxies, release ─▶ the next round
-//   what an earlier leader has decided: its releases are sent again until they are answered
+//   collect requests ─▶ prepare ─▶ decide ─▶ answer the proxies, commit or abort ─▶ next batch
+//   commits decided by an earlier leader are resent until they are acknowledged
 //
-// What is known here of a round ends with the term. Only the log says that a round takes effect.
+// The in-memory state of a batch is valid for one term. Only the log says that a batch commits.
 
+import assert from 'node:assert/strict';
 import type { Reply } from '../../../resp/index.js';
 import {
   type Debt,
@@ -52,39 +53,39 @@ export interface CoordinatorOptions {
   readonly versions: CommandVersions;
   readonly cluster: ClusterView;
   readonly monotonicMs: () => number;
-  /** Returns a name that no other round has. */
-  readonly drawName: () => string;
+  /** Returns a globally unique ID. */
+  readonly newBatchId: () => string;
 }
 
-/** What a round takes of the requests that wait. A longer one goes alone. */
+/** Limits of a batch. A larger request runs alone. */
 const commandsMax = 2000;
 const bytesMax = 1024 * 1024;
-/** One that needs contents has a round of its own after so many conflicts with others. */
+/** A transaction that copies keys runs alone after this many conflicts. */
 const conflictsMax = 3;
 /** For so long after a group could not take corrected parts, element moves copy their keys. */
 const copyingMs = 1000;
 const noDecision: Decision = { paid: [], debts: [], commands: [], scripts: [] };
 
 export class Coordinator {
-  /** Rounds that were decided here. */
+  /** Batches that were decided here. */
   decidedCount = 0;
   readonly #options: CoordinatorOptions;
   #waiting: (CoordinatorRequest & { readonly call: CrossGroupCall })[] = [];
   #isWorking = false;
   #copiesUntilMs = Number.NEGATIVE_INFINITY;
-  /** The name of the round whose decision may still be appended. */
+  /** The ID of the batch whose decision may still be appended. */
   #undecided: string | undefined;
-  /** The groups whose answers are waited for, and what follows the last one. */
-  #awaited: { readonly groups: Set<number>; readonly goOn: () => void } | undefined;
-  /** Debts whose release is on its way, and those that the next decision forgets; by `idOf`. */
-  readonly #sent = new Set<string>();
-  readonly #paid = new Map<string, Pick<Debt, 'group' | 'loan'>>();
+  /** The groups that have yet to answer, and the continuation after the last answer. */
+  #awaited: { readonly groups: Set<number>; readonly resume: () => void } | undefined;
+  /** Commits in flight, and acknowledged ones that the next decision forgets; by `idOf`. */
+  readonly #inFlight = new Set<string>();
+  readonly #acknowledged = new Map<string, Pick<Debt, 'group' | 'loan'>>();
 
   constructor(options: CoordinatorOptions) {
     this.#options = options;
   }
 
-  /** A round is under way, or releases are owed. */
+  /** A batch is in progress, or the state has unacknowledged commits. */
   get hasOpenBatches(): boolean {
     return this.#isWorking || this.#options.machine.rounds.debts.length > 0;
   }
@@ -104,8 +105,8 @@ export class Coordinator {
   }
 
   /**
-   * A lender asks about its loan. The entry shows that no other replica leads, and when it is
-   * applied, so is every decision that was appended before.
+   * An in-doubt participant asks for the outcome. The empty decision confirms leadership, and once
+   * it is applied, so is every decision appended before it.
    */
   onAsk(call: CrossGroupCall, { round, group, loan }: AskMessage): void {
     const { log, machine, versions } = this.#options;
@@ -114,32 +115,32 @@ export class Coordinator {
     const wasUndecided = this.#undecided === round;
     log.propose(roundArgs.decide(noDecision), (reply) => {
       if (reply !== 1) return call.answer(uncertainReply);
-      const isOwed = machine.rounds.debts.some(
-        (debt) => debt.group === group && debt.loan === loan,
+      const needsAck = machine.rounds.debts.some(
+        (commit) => commit.group === group && commit.loan === loan,
       );
-      call.answer(wasUndecided || isOwed ? underWay : never);
+      call.answer(wasUndecided || needsAck ? underWay : never);
     });
   }
 
-  /** To be called every so often while this replica serves. */
+  /** Called periodically while this replica serves. */
   look(): void {
     const { log } = this.#options;
     const awaited = [...(this.#awaited?.groups ?? [])];
-    // No round waits for an election while it holds slots of other groups.
+    // A batch must not wait for an election while it holds locks in other groups.
     for (const group of awaited) if (!log.reaches(group)) this.#onAnswered(group);
-    this.#payDebts();
-    if (this.#isWorking || this.#paid.size === 0) return;
-    log.propose(roundArgs.decide({ ...noDecision, paid: this.#takePaid() }), () => {});
+    this.#resendCommits();
+    if (this.#isWorking || this.#acknowledged.size === 0) return;
+    log.propose(roundArgs.decide({ ...noDecision, paid: this.#takeAcknowledged() }), () => {});
   }
 
-  /** This replica has ceased to serve. The links of the proxies have ended. */
+  /** This replica has stopped serving. The proxies' links are already closed. */
   onDemoted(): void {
     this.#waiting = [];
-    this.#paid.clear();
+    this.#acknowledged.clear();
     for (const group of [...(this.#awaited?.groups ?? [])]) this.#onAnswered(group);
   }
 
-  // ---------------------------------------------------------------------------- a round
+  // ---------------------------------------------------------------------------- a batch
 
   *#work(): Procedure {
     const { log, machine, versions } = this.#options;
@@ -147,23 +148,23 @@ export class Coordinator {
       if (!versions.has(roundsApplyVersion)) {
         for (const { call } of this.#waiting.splice(0)) call.answer(notKnown);
       } else if (machine.applyVersion < roundsApplyVersion) {
-        // The workbench runs commands in the version of the state.
+        // The scratch keyspace runs commands in the apply version of the state.
         versions.use(roundsApplyVersion);
         yield* wait<unknown>((done) => log.propose(roundArgs.decide(noDecision), done));
       } else {
         const placeholders = new Placeholders();
-        const entrants = this.#takeEntrants(placeholders);
-        if (entrants.length > 0) yield* this.#lead(entrants, placeholders);
+        const requests = this.#takeRequests(placeholders);
+        if (requests.length > 0) yield* this.#runBatch(requests, placeholders);
       }
     }
     for (const { call } of this.#waiting.splice(0)) call.link.destroy();
   }
 
-  /** The first requests: numbers of a session have to be decided in their order. */
-  #takeEntrants(placeholders: Placeholders): BatchRequest[] {
+  /** Takes a prefix of the queue: the commands of a session must be decided in order. */
+  #takeRequests(placeholders: Placeholders): BatchRequest[] {
     const { log, machine, cluster, monotonicMs } = this.#options;
     const splitsMoves = monotonicMs() >= this.#copiesUntilMs;
-    const entrants: BatchRequest[] = [];
+    const requests: BatchRequest[] = [];
     let [taken, commandCount, byteLength] = [0, 0, 0];
     for (const request of this.#waiting) {
       const { call, transaction, tries, history } = request;
@@ -174,176 +175,183 @@ export class Coordinator {
       commandCount += transaction.commands.length;
       byteLength += call.body.length;
       const isFull = isAlone || commandCount > commandsMax || byteLength > bytesMax;
-      if (isFull && entrants.length > 0) break;
+      if (isFull && requests.length > 0) break;
       taken += 1;
       if (division?.refusal !== undefined) {
         call.answer(division.refusal);
         continue;
       }
-      // Each is asked, so that all links open at once.
+      // No short circuit, so that all links open at once.
       const unreached = [...(division?.parts.keys() ?? [])].filter((group) => !log.reaches(group));
-      // A group without slots may be removed as soon as it has no open round.
+      // A group without slots may be removed as soon as it has no open batch.
       if (division === undefined || unreached.length > 0 || machine.ownedSlots.length === 0) {
         call.answer(answerFor(request, notReached));
         continue;
       }
-      entrants.push({ ...request, division });
+      requests.push({ ...request, division });
       if (isAlone) break;
     }
     this.#waiting = this.#waiting.slice(taken);
-    return entrants;
+    return requests;
   }
 
-  *#lead(entrants: readonly BatchRequest[], placeholders: Placeholders): Procedure {
-    const round = new Batch(entrants, this.#options.log.nowMs(), placeholders);
-    const { log, machine, monotonicMs, drawName } = this.#options;
+  *#runBatch(requests: readonly BatchRequest[], placeholders: Placeholders): Procedure {
+    assert(this.#undecided === undefined, 'only one batch is undecided at a time');
+    const batch = new Batch(requests, this.#options.log.nowMs(), placeholders);
+    const { log, machine, monotonicMs, newBatchId } = this.#options;
     const { term } = log;
-    this.#undecided = drawName();
-    yield* this.#hold(round, this.#undecided);
-    for (const heldMs = monotonicMs(); ; ) {
-      if (!log.isServing || log.term !== term) return this.#abandon(round);
-      const groups = round.corrections.next(monotonicMs() - heldMs);
+    this.#undecided = newBatchId();
+    yield* this.#prepare(batch, this.#undecided);
+    for (const preparedMs = monotonicMs(); ; ) {
+      if (!log.isServing || log.term !== term) return this.#abandon(batch);
+      const groups = batch.corrections.next(monotonicMs() - preparedMs);
       if (groups.length === 0) break;
-      yield* this.#retry(round, groups);
+      yield* this.#retry(batch, groups);
     }
-    if (round.corrections.hasMetOldGroup) this.#copiesUntilMs = monotonicMs() + copyingMs;
-    const outcome = round.decide(() => machine.rounds.workbench, monotonicMs);
+    if (batch.corrections.hasMetOldGroup) this.#copiesUntilMs = monotonicMs() + copyingMs;
+    const outcome = batch.decide(() => machine.rounds.workbench, monotonicMs);
     const releases = [...outcome.releases].map(([group, release]) => {
-      const isOwed = release.parts.length > 0 || release.contents !== undefined;
-      return { group, loan: release.loan, release: packRelease(release), isOwed };
+      const needsAck = release.parts.length > 0 || release.contents !== undefined;
+      return { group, loan: release.loan, release: packRelease(release), needsAck };
     });
-    log.hear(round.timeMs);
-    // Also for reads: a newer leader could have let one group go before another one held.
+    log.hear(batch.timeMs);
+    // Reads need an entry too: a newer leader could have unlocked one group before another locked.
     const { commands, scripts } = outcome;
-    const debts = releases.filter(({ isOwed }) => isOwed);
-    const args = roundArgs.decide({ paid: this.#takePaid(), debts, commands, scripts });
-    if (!fitsLog(args)) return this.#abortTooLong(entrants, releases);
+    const debts = releases.filter(({ needsAck }) => needsAck);
+    const args = roundArgs.decide({ paid: this.#takeAcknowledged(), debts, commands, scripts });
+    if (!fitsLog(args)) return this.#abortTooLong(requests, releases);
     // Otherwise `look` could send them first, without their authors.
-    for (const debt of debts) this.#sent.add(idOf(debt));
+    for (const commit of debts) this.#inFlight.add(idOf(commit));
+    assert(log.term === term, 'a batch is decided in the term in which it began');
     const reply = yield* wait<Reply | undefined>((done) => log.propose(args, done));
-    for (const debt of debts) this.#sent.delete(idOf(debt));
-    if (reply !== 1) return this.#abandon(round);
+    for (const commit of debts) this.#inFlight.delete(idOf(commit));
+    if (reply !== 1) return this.#abandon(batch);
     this.#undecided = undefined;
     this.decidedCount += 1;
     outcome.answer();
     for (const message of outcome.messages) machine.onScriptMessage?.(message);
     if (!log.isServing) return;
-    // Commands that have waited for the slots come before the next round.
+    // Commands that have waited for the slots come before the next batch.
     const reached = releases.map(({ group }) => group).filter((group) => log.reaches(group));
     yield* this.#await(reached, (onAnswered) => {
       for (const release of releases) {
         const { group } = release;
-        this.#release(release, () => onAnswered(group), authorsIn(group, entrants));
+        this.#sendDecision(release, () => onAnswered(group), authorsIn(group, requests));
       }
     });
   }
 
-  #hold(round: Batch, name: string): Procedure {
+  #prepare(batch: Batch, name: string): Procedure {
     const { log, cluster, group: crossingGroup } = this.#options;
-    return this.#await([...round.asked.keys()], (onAnswered) => {
+    return this.#await([...batch.prepares.keys()], (onAnswered) => {
       const head = { kind: 'hold', round: name, crossingGroup, stampMs: log.nowMs() } as const;
-      for (const [group, asked] of round.asked) {
-        log.send(group, { ...head, ...asked }, (answer) => {
-          const held = readPrepared(answer);
-          for (const [slot, owner] of held?.moved ?? []) cluster.hearOwner([[slot, slot]], owner);
+      for (const [group, body] of batch.prepares) {
+        log.send(group, { ...head, ...body }, (answer) => {
+          const vote = readPrepared(answer);
+          for (const [slot, owner] of vote?.moved ?? []) cluster.hearOwner([[slot, slot]], owner);
           if (onAnswered(group)) {
-            if (held !== undefined) round.held.set(group, held);
+            if (vote !== undefined) batch.votes.set(group, vote);
             if (answer === notSupported || answer === unknownElsewhereReply)
-              round.tooOld.add(group);
-          } else if (held !== undefined && held.loan > 0 && log.isServing) {
-            // The round goes on without this group.
-            const release = packRelease({ loan: held.loan, parts: [] });
-            this.#release({ group, loan: held.loan, release });
+              batch.unsupported.add(group);
+          } else if (vote !== undefined && vote.loan > 0 && log.isServing) {
+            // A late vote: the batch has continued without this group, so abort there.
+            const release = packRelease({ loan: vote.loan, parts: [] });
+            this.#sendDecision({ group, loan: vote.loan, release });
           }
         });
       }
     });
   }
 
-  /** Another dry run, with corrected parts. It needs no entry: the slots stay held. */
-  #retry({ asked, held, corrections }: Batch, groups: readonly number[]): Procedure {
+  /** Another dry run, with corrected parts. It needs no entry: the slots stay locked. */
+  #retry({ prepares, votes, corrections }: Batch, groups: readonly number[]): Procedure {
     return this.#await(groups, (onAnswered) => {
       for (const group of groups) {
-        const { loan, places } = held.get(group)!;
-        const before = places.slice(0, asked.get(group)!.fetchedFrom);
+        const { loan, places } = votes.get(group)!;
+        const before = places.slice(0, prepares.get(group)!.fetchedFrom);
         const fetchedFrom = before.filter((place) => place >= 0).length;
         const corrected = corrections.recordsOf(group);
         this.#options.log.send(group, { kind: 'retry', loan, fetchedFrom, corrected }, (answer) => {
           const retried = readRetried(answer);
-          if (onAnswered(group) && retried !== undefined) corrections.onTried(group, retried);
+          if (onAnswered(group) && retried !== undefined) corrections.onDryRun(group, retried);
         });
       }
     });
   }
 
   /** Unlocks the slots without a decision. Of several transactions, each may fit on its own. */
-  #abortTooLong(entrants: readonly BatchRequest[], locks: readonly Debt[]): void {
+  #abortTooLong(requests: readonly BatchRequest[], locks: readonly Debt[]): void {
     this.#undecided = undefined;
     for (const { group, loan } of locks) {
-      this.#release({ group, loan, release: packRelease({ loan, parts: [] }) });
+      this.#sendDecision({ group, loan, release: packRelease({ loan, parts: [] }) });
     }
-    for (const { call } of entrants) call.answer(entrants.length === 1 ? decisionTooLong : putOff);
+    for (const { call } of requests) call.answer(requests.length === 1 ? decisionTooLong : putOff);
   }
 
-  /** The lenders ask what has become of it. */
-  #abandon(round: Batch): void {
+  /** Sends no abort: the decision may be in the log. Participants ask for the outcome. */
+  #abandon(batch: Batch): void {
     this.#undecided = undefined;
-    round.abandon();
+    batch.abandon();
   }
 
   /**
-   * Goes on when the groups have answered or cannot be reached. `onAnswered` returns false when the
-   * group is not waited for any more.
+   * Resumes when every group has answered or is unreachable. `onAnswered` returns false for a group
+   * that is no longer awaited.
    */
   #await(
     list: readonly number[],
     ask: (onAnswered: (group: number) => boolean) => void,
   ): Procedure {
-    return wait((goOn) => {
-      const awaited = { groups: new Set(list), goOn };
+    assert(!this.#awaited?.groups.size, 'a phase starts only after the previous one is complete');
+    return wait((resume) => {
+      const awaited = { groups: new Set(list), resume };
       this.#awaited = awaited;
       ask((group) => this.#awaited === awaited && this.#onAnswered(group));
-      if (list.length === 0) goOn();
+      if (list.length === 0) resume();
     });
   }
 
   #onAnswered(group: number): boolean {
     const awaited = this.#awaited;
     if (awaited?.groups.delete(group) !== true) return false;
-    if (awaited.groups.size === 0) awaited.goOn();
+    if (awaited.groups.size === 0) awaited.resume();
     return true;
   }
 
-  // ---------------------------------------------------------------------------- releases
+  // ---------------------------------------------------------------------------- commits
 
-  #payDebts(): void {
+  #resendCommits(): void {
     const { machine, cluster } = this.#options;
-    for (const debt of machine.rounds.debts) {
-      const id = idOf(debt);
-      // A group is removed only without slots, so it has ended this loan and cannot answer now.
-      if (cluster.wasRemoved(debt.group)) this.#paid.set(id, debt);
-      else if (!this.#sent.has(id) && !this.#paid.has(id)) this.#release(debt);
+    for (const commit of machine.rounds.debts) {
+      const id = idOf(commit);
+      // A removed group had no slots, so it has released this lock, and it cannot answer now.
+      if (cluster.wasRemoved(commit.group)) this.#acknowledged.set(id, commit);
+      else if (!this.#inFlight.has(id) && !this.#acknowledged.has(id)) this.#sendDecision(commit);
     }
   }
 
-  #release({ group, loan, release }: Debt, done?: () => void, authors: Authors = noAuthors): void {
+  #sendDecision(
+    { group, loan, release }: Debt,
+    done?: () => void,
+    authors: Authors = noAuthors,
+  ): void {
     const { log, machine } = this.#options;
     const id = idOf({ group, loan });
-    this.#sent.add(id);
+    this.#inFlight.add(id);
     log.send(group, { kind: 'release', stampMs: log.nowMs(), release, authors }, (answer) => {
-      this.#sent.delete(id);
-      const isOwed = machine.rounds.debts.some((debt) => idOf(debt) === id);
-      if (typeof answer === 'number' && isOwed && log.isServing) {
+      this.#inFlight.delete(id);
+      const needsAck = machine.rounds.debts.some((commit) => idOf(commit) === id);
+      if (typeof answer === 'number' && needsAck && log.isServing) {
         log.hear(answer);
-        this.#paid.set(id, { group, loan });
+        this.#acknowledged.set(id, { group, loan });
       }
       done?.();
     });
   }
 
-  #takePaid(): Pick<Debt, 'group' | 'loan'>[] {
-    const paid = [...this.#paid.values()];
-    this.#paid.clear();
+  #takeAcknowledged(): Pick<Debt, 'group' | 'loan'>[] {
+    const paid = [...this.#acknowledged.values()];
+    this.#acknowledged.clear();
     return paid;
   }
 }

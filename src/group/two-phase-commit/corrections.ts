@@ -10,9 +10,9 @@ import { type Division, type Placeholders, recordOf } from '../../transactions/i
 import type { Prepared, RetryMessage } from './messages.js';
 
 export interface Guessing {
-  /** As it was tried last. */
+  /** As of the last dry run. */
   division: Division;
-  /** Of its part among those that each group was asked for. */
+  /** By group: the index of this transaction's part in the prepare message. */
   readonly places: ReadonlyMap<number, number>;
 }
 
@@ -26,34 +26,38 @@ const later: PartOutcome = { kind: 'later' };
 
 export class Corrections {
   /** Transactions with element moves, in the order of the batch. */
-  readonly #seats: readonly Guessing[];
-  readonly #held: Map<number, Prepared>;
+  readonly #items: readonly Guessing[];
+  readonly #votes: Map<number, Prepared>;
   readonly #placeholders: Placeholders;
-  /** By group, and by place in its loan. */
+  /** By group, then by index among its prepared parts. */
   readonly #records = new Map<number, Map<number, Buffer>>();
   readonly #wrong = new Set<Guessing>();
   #byteLength = 0;
   #runCount = 0;
 
-  constructor(seats: readonly Guessing[], held: Map<number, Prepared>, placeholders: Placeholders) {
-    this.#seats = seats.filter(({ division }) => division.correct !== undefined);
-    this.#held = held;
+  constructor(
+    items: readonly Guessing[],
+    votes: Map<number, Prepared>,
+    placeholders: Placeholders,
+  ) {
+    this.#items = items.filter(({ division }) => division.correct !== undefined);
+    this.#votes = votes;
     this.#placeholders = placeholders;
   }
 
   /** Whether the last dry run has contradicted one of its guesses. */
-  isWrong(seat: Guessing): boolean {
-    return this.#wrong.has(seat);
+  isWrong(item: Guessing): boolean {
+    return this.#wrong.has(item);
   }
 
   /** Whether another batch would not help it, so that its keys have to be copied. */
-  mustCopy(seat: Guessing): boolean {
-    return this.isWrong(seat) && (seat === this.#seats[0] || !this.#mayCorrect(seat));
+  mustCopy(item: Guessing): boolean {
+    return this.isWrong(item) && (item === this.#items[0] || !this.#mayCorrect(item));
   }
 
   /** Whether a move was wrong in a group that has a member of release 0.5.0. */
   get hasMetOldGroup(): boolean {
-    return [...this.#wrong].some((seat) => !this.#mayCorrect(seat));
+    return [...this.#wrong].some((item) => !this.#mayCorrect(item));
   }
 
   recordsOf(group: number): RetryMessage['corrected'] {
@@ -64,36 +68,36 @@ export class Corrections {
   next(elapsedMs: number): number[] {
     const better = new Map<Guessing, Division>();
     this.#wrong.clear();
-    for (const seat of this.#seats) {
-      const replies = this.#repliesOf(seat);
-      const division = replies && seat.division.correct!((group) => replies.get(group)!);
+    for (const item of this.#items) {
+      const replies = this.#repliesOf(item);
+      const division = replies && item.division.correct!((group) => replies.get(group)!);
       if (division === undefined) continue;
-      this.#wrong.add(seat);
-      if (this.#mayCorrect(seat)) better.set(seat, division);
+      this.#wrong.add(item);
+      if (this.#mayCorrect(item)) better.set(item, division);
     }
     this.#placeholders.forget();
     this.#runCount += 1;
-    const goesOn =
-      this.#runCount < sharedRunsMax || (better.has(this.#seats[0]!) && elapsedMs < runsMsMax);
-    if (!goesOn) return [];
-    const groups = new Set([...better].flatMap(([seat, division]) => this.#use(seat, division)));
+    const continues =
+      this.#runCount < sharedRunsMax || (better.has(this.#items[0]!) && elapsedMs < runsMsMax);
+    if (!continues) return [];
+    const groups = new Set([...better].flatMap(([item, division]) => this.#use(item, division)));
     // A group that does not answer has not tried its new parts.
-    for (const group of groups) this.onTried(group, { outcomes: [], contents: Buffer.alloc(0) });
+    for (const group of groups) this.onDryRun(group, { outcomes: [], contents: Buffer.alloc(0) });
     return [...groups];
   }
 
-  /** `outcomes`: by place in the loan. */
-  onTried(group: number, { outcomes, contents }: Pick<Prepared, 'outcomes' | 'contents'>): void {
-    const held = this.#held.get(group)!;
-    const all = held.places.map((place, at) =>
-      place < 0 ? held.outcomes[at]! : (outcomes[place] ?? later),
+  /** `outcomes`: by index among the prepared parts. */
+  onDryRun(group: number, { outcomes, contents }: Pick<Prepared, 'outcomes' | 'contents'>): void {
+    const vote = this.#votes.get(group)!;
+    const all = vote.places.map((place, at) =>
+      place < 0 ? vote.outcomes[at]! : (outcomes[place] ?? later),
     );
-    this.#held.set(group, { ...held, outcomes: all, contents });
+    this.#votes.set(group, { ...vote, outcomes: all, contents });
   }
 
   #mayCorrect({ places }: Guessing): boolean {
     return [...places.keys()].every(
-      (group) => this.#held.get(group)!.applyVersion >= recordBudgetApplyVersion,
+      (group) => this.#votes.get(group)!.applyVersion >= recordBudgetApplyVersion,
     );
   }
 
@@ -101,7 +105,7 @@ export class Corrections {
   #repliesOf({ places }: Guessing): Map<number, readonly Reply[]> | undefined {
     const replies = new Map<number, readonly Reply[]>();
     for (const [group, at] of places) {
-      const outcome = this.#held.get(group)?.outcomes[at];
+      const outcome = this.#votes.get(group)?.outcomes[at];
       if (outcome?.kind !== 'ran') return undefined;
       replies.set(group, outcome.replies);
     }
@@ -109,11 +113,11 @@ export class Corrections {
   }
 
   /** Returns the groups whose parts have changed; none when the batch has no space for them. */
-  #use(seat: Guessing, division: Division): number[] {
+  #use(item: Guessing, division: Division): number[] {
     const changes = [...division.parts]
-      .filter(([group, part]) => part !== seat.division.parts.get(group))
+      .filter(([group, part]) => part !== item.division.parts.get(group))
       .map(([group, part]) => {
-        const place = this.#held.get(group)!.places[seat.places.get(group)!]!;
+        const place = this.#votes.get(group)!.places[item.places.get(group)!]!;
         return { group, place, record: recordOf(part) };
       });
     let byteLength = this.#byteLength;
@@ -122,7 +126,7 @@ export class Corrections {
     }
     if (byteLength > correctedBytesMax) return [];
     this.#byteLength = byteLength;
-    seat.division = division;
+    item.division = division;
     for (const { group, place, record } of changes) {
       this.#records.set(group, (this.#records.get(group) ?? new Map()).set(place, record));
     }

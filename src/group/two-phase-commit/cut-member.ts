@@ -38,43 +38,43 @@ export class CutMember {
   /** Rejects with `noCut` where another replica of the group would do no better. */
   async take(cut: string, { take, discard }: CutSnapshots): Promise<Snapshot> {
     const { machine, log, cluster, confirm } = this.#options;
-    const crossingGroup = crossingGroupOf(cluster.map);
-    if (crossingGroup === undefined) throw new Error(`${noCut}: no group owns slots`);
+    const coordinator = crossingGroupOf(cluster.map);
+    if (coordinator === undefined) throw new Error(`${noCut}: no group owns slots`);
     const ask = (kind: CutMessage['kind']): Promise<Reply> =>
-      this.#ask(crossingGroup, { kind, cut, group: this.#options.group });
+      this.#ask(coordinator, { kind, cut, group: this.#options.group });
     let taking: Promise<Snapshot> | undefined;
     this.#count += 1;
     try {
-      await this.#join(crossingGroup, ask);
-      let trouble: string | undefined;
-      if (!(await confirm())) trouble = 'a replica is behind';
-      else if (machine.rounds.loans.some((loan) => loan.crossingGroup !== crossingGroup)) {
-        trouble = 'another group leads rounds as well';
+      await this.#join(coordinator, ask);
+      let problem: string | undefined;
+      if (!(await confirm())) problem = 'a replica is behind';
+      else if (machine.rounds.loans.some((loan) => loan.crossingGroup !== coordinator)) {
+        problem = 'another group leads rounds as well';
       } else taking = take();
       const lastIndex = taking && (await this.#whenFixed(taking));
-      // Also after a failure, so that rounds go on.
-      if ((await ask('leave')) !== cutAnswers.stood) trouble ??= 'the pause of rounds has ended';
+      // Also after a failure, so that the coordinator resumes.
+      if ((await ask('leave')) !== cutAnswers.stood) problem ??= 'the pause of rounds has ended';
       const snapshot = await taking;
-      if (snapshot === undefined) trouble ??= 'a replica is taking another snapshot';
-      else if (snapshot.manifest.index > lastIndex!) trouble ??= 'a snapshot has begun too late';
-      if (trouble === undefined) return snapshot!;
+      if (snapshot === undefined) problem ??= 'a replica is taking another snapshot';
+      else if (snapshot.manifest.index > lastIndex!) problem ??= 'a snapshot has begun too late';
+      if (problem === undefined) return snapshot!;
       if (snapshot !== undefined) discard(snapshot);
-      throw new Error(`${noCut}: ${trouble}`);
+      throw new Error(`${noCut}: ${problem}`);
     } finally {
       this.#count -= 1;
       if (this.#count === 0 && !log.isServing) log.disconnect();
     }
   }
 
-  async #join(crossingGroup: number, ask: (kind: 'join') => Promise<Reply>): Promise<void> {
+  async #join(coordinator: number, ask: (kind: 'join') => Promise<Reply>): Promise<void> {
     const { log, monotonicMs } = this.#options;
     let untilMs = monotonicMs() + gatheringMsMax;
     while (monotonicMs() < untilMs) {
-      if (log.reaches(crossingGroup)) {
+      if (log.reaches(coordinator)) {
         const answer = await ask('join');
         if (answer === cutAnswers.go) return;
         if (answer !== cutAnswers.wait) {
-          throw new Error(`${noCut}: group ${crossingGroup} has not paused its rounds for all`);
+          throw new Error(`${noCut}: group ${coordinator} has not paused its rounds for all`);
         }
         untilMs = monotonicMs() + gatheringMsMax;
       }
@@ -84,11 +84,11 @@ export class CutMember {
   }
 
   /** Null: there is no answer in time. */
-  #ask(crossingGroup: number, message: CutMessage): Promise<Reply> {
+  #ask(coordinator: number, message: CutMessage): Promise<Reply> {
     const { log, timers } = this.#options;
     return new Promise((resolve) => {
       const cancel = timers.after(gatheringMsMax, () => resolve(null));
-      log.send(crossingGroup, message, (answer) => {
+      log.send(coordinator, message, (answer) => {
         cancel();
         resolve(answer);
       });

@@ -1,12 +1,12 @@
-// The leader of the crossing group pauses rounds, so that snapshots of all groups have each
-// transaction in all of them or in none (decision 44).
+// The coordinator pauses between batches, so that each transaction is in the snapshots of all its
+// groups or of none: a consistent cut (decision 44).
 //
-//   a replica of each group joins ─▶ no round begins ─▶ all releases are stored ─▶ `go`
-//   ─▶ each fixes its snapshot, and leaves ─▶ rounds go on
+//   a replica of each group joins ─▶ no batch starts ─▶ all commits are acknowledged ─▶ `go`
+//   ─▶ each fixes its snapshot, and leaves ─▶ batches resume
 //
-// Replicas ask again and again instead of waiting for an answer: the answers on a link are in
-// order, and rounds use the same links. Nothing of a cut is in the log. It ends with the term, and
-// only `stood` says that a snapshot is part of it.
+// Replicas poll instead of blocking, because answers on a link are ordered and batches use the same
+// links. A cut is not logged and does not outlive the term. Only `stood` confirms that a snapshot
+// is part of it.
 
 import { sizeOfCut } from '../../cluster/index.js';
 import { FrameError } from '../../link/index.js';
@@ -17,7 +17,7 @@ import type { CutMessage } from './messages.js';
 
 export const cutAnswers = Object.freeze({ failed: 0, wait: 1, go: 2, stood: 3 });
 
-/** So long replicas wait for each other. No client waits meanwhile. */
+/** How long replicas wait for each other. Clients are not blocked meanwhile. */
 export const gatheringMsMax = 5000;
 /** The longest pause. Each replica has to sync its database within it. */
 export const pauseMsMax = 10_000;
@@ -60,19 +60,19 @@ export class Cuts {
     else this.#leave(call, message);
   }
 
-  /** To be called every so often while this replica serves. */
+  /** Called periodically while this replica serves. */
   look(): void {
     const nowMs = this.#options.monotonicMs();
     for (const [name, cut] of this.#cuts) {
       if (nowMs < cut.untilMs) continue;
       if (cut.phase === 'failed') this.#cuts.delete(name);
-      // It is remembered for those that still ask.
+      // Kept for replicas that are still polling.
       else Object.assign(cut, { phase: 'failed', untilMs: nowMs + gatheringMsMax });
     }
-    this.#goOn();
+    this.#resume();
   }
 
-  /** The links of the proxies have ended. */
+  /** The proxies' links are already closed. */
   onDemoted(): void {
     this.#cuts.clear();
     this.#requests = [];
@@ -96,7 +96,7 @@ export class Cuts {
       this.#isPaused = true;
     }
     if (!leader.hasOpenBatches) return cutAnswers.go;
-    // It forgets the debts that are paid.
+    // Removes acknowledged commits from the state without waiting for the timer.
     leader.look();
     return cutAnswers.wait;
   }
@@ -116,10 +116,10 @@ export class Cuts {
     cut.left.add(group);
     if (cut.left.size < cut.joined.size) return;
     this.#cuts.delete(name);
-    this.#goOn();
+    this.#resume();
   }
 
-  #goOn(): void {
+  #resume(): void {
     if (!this.#isPaused) return;
     this.#isPaused = [...this.#cuts.values()].some(({ phase }) => phase === 'pausing');
     if (this.#isPaused) return;

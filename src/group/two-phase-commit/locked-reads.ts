@@ -1,5 +1,5 @@
-// Confirmed reads whose slots are lent to a round, at the leader and at followers. They wait for
-// the release: the clients of the round may have been answered, and its writes are not here yet.
+// Confirmed reads of locked slots, at the leader and at followers. They wait for the commit or
+// abort: the batch's clients may already have replies to writes that are not applied here yet.
 
 import type { Timers } from '../../../raft/index.js';
 import type { Reply } from '../../../resp/index.js';
@@ -22,13 +22,13 @@ export interface LockedReadsOptions {
 }
 
 const checkMs = 50;
-/** Plain clients do not try again, so they wait longer, as they do for a leader. */
-const holdsOfProxies = 4;
+/** Clients of a proxy do not retry, so they wait longer, as they do for a leader. */
+const proxyTimeoutFactor = 4;
 
 export class LockedReads {
   readonly #options: LockedReadsOptions;
   #waiting: PendingRead[] = [];
-  /** When each is given up, on the monotonic clock. */
+  /** The deadline of each read, on the monotonic clock. */
   readonly #untilMs = new WeakMap<PendingRead, number>();
   #cancelChecks: (() => void) | undefined;
 
@@ -41,18 +41,18 @@ export class LockedReads {
     const { rounds, settings, timers, monotonicMs } = this.#options;
     if (rounds.loans.length === 0) return false;
     const slots = pending.neededSlots;
-    const isHeld = slots.some((slot) => rounds.isHeld(slot)) || looksAtAllKeys(pending, slots);
-    if (!isHeld) return false;
+    const isLocked = slots.some((slot) => rounds.isHeld(slot)) || looksAtAllKeys(pending, slots);
+    if (!isLocked) return false;
     if (!this.#untilMs.has(pending)) {
-      const holds = pending.connection.asksAgain === true ? holdsOfProxies : 1;
-      this.#untilMs.set(pending, monotonicMs() + holds * settings.electionHoldMs);
+      const factor = pending.connection.asksAgain === true ? proxyTimeoutFactor : 1;
+      this.#untilMs.set(pending, monotonicMs() + factor * settings.electionHoldMs);
     }
     this.#waiting.push(pending);
     this.#cancelChecks ??= timers.every(checkMs, () => this.#check());
     return true;
   }
 
-  /** A loan has ended. */
+  /** Called when a lock was released. */
   goOn(): void {
     if (this.#waiting.length > 0) this.#options.run(this.#waiting.splice(0));
   }
@@ -64,7 +64,7 @@ export class LockedReads {
 
   #check(): void {
     const { monotonicMs, settle, flush } = this.#options;
-    // A snapshot may have replaced the state, with its loans.
+    // A snapshot may have replaced the state, with its locks.
     this.goOn();
     const nowMs = monotonicMs();
     const isLate = (pending: PendingRead): boolean => this.#untilMs.get(pending)! <= nowMs;

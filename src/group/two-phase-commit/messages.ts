@@ -1,12 +1,12 @@
-// What the leaders of groups say to each other about rounds, in frames of the kind `round`.
+// Two-phase commit messages between group leaders, in frames of the kind `round`.
 //
-//   crossing group ─▶ lender   hold      ─▶ `Prepared`
-//                              retry     ─▶ the outcomes and contents of another dry run
-//                              release   ─▶ the lender's time, when it has the release in its log
-//   lender ─▶ crossing group   ask       ─▶ `never` or `underWay`
-//   replica ─▶ crossing group  join, leave: see cuts.ts
+//   coordinator ─▶ participant  `hold` (prepare)           ─▶ `Prepared`
+//                               `retry`                    ─▶ the result of another dry run
+//                               `release` (commit, abort)  ─▶ the participant's time, once logged
+//   participant ─▶ coordinator  `ask`                      ─▶ `never` or `underWay`
+//   replica ─▶ coordinator      `join`, `leave`: see cuts.ts
 //
-// Each may come twice or late. An error for an answer says nothing about what has happened.
+// Any message may be duplicated or delayed. After an error reply, the outcome is unknown.
 
 import {
   type ErrorReply,
@@ -26,10 +26,10 @@ import {
 import { type Author, FrameError } from '../../link/index.js';
 import type { Authors } from './authors.js';
 
-export interface AskedPart {
+export interface PreparePart {
   /** A record of `encodeTransaction`. */
   readonly record: Buffer;
-  /** It is refused where there is no room. */
+  /** If so, it is refused by a group that is short of disk space or memory. */
   readonly isGrowing: boolean;
   /** Slots to lock for its commands without keys. */
   readonly locked: readonly SlotRange[];
@@ -39,20 +39,20 @@ export interface PrepareMessage {
   readonly kind: 'hold';
   readonly round: string;
   readonly crossingGroup: number;
-  /** The sender's time. What follows from the message has no earlier stamp. */
+  /** The sender's time: a lower bound for the timestamps of the resulting entries. */
   readonly stampMs: number;
-  /** The parts from this place on name keys whose contents are wanted. */
+  /** Parts from this index on list keys whose contents are fetched. */
   readonly fetchedFrom: number;
-  readonly parts: readonly AskedPart[];
+  readonly parts: readonly PreparePart[];
   /** Some parts are guesses, so `retry` may follow. Release 0.5.0 does not read this. */
   readonly hasGuesses: boolean;
 }
 
-/** Only for a loan of `recordBudgetApplyVersion` or later. */
+/** Only for a lock of `recordBudgetApplyVersion` or later. */
 export interface RetryMessage {
   readonly kind: 'retry';
   readonly loan: number;
-  /** As in `PrepareMessage`, but as a place in the loan. */
+  /** As in `PrepareMessage`, but as an index among the prepared parts. */
   readonly fetchedFrom: number;
   /** As in `Release`. */
   readonly corrected: ReadonlyMap<number, Buffer>;
@@ -63,7 +63,7 @@ export interface CommitMessage {
   readonly stampMs: number;
   /** Of `packRelease`. */
   readonly release: Buffer;
-  /** Earlier releases neither send nor read them. */
+  /** Older versions of Holt neither send nor read them. */
   readonly authors?: Authors;
 }
 
@@ -87,23 +87,23 @@ export type LeaderMessage = PrepareMessage | RetryMessage | CommitMessage | AskM
 export const never = 0;
 export const underWay = 1;
 
-/** The answer to `hold` where a member of the group may not know rounds. */
+/** The answer to a prepare when a member of the group may not support it. */
 export const notSupported = 0;
 
-/** The answer to `hold`. */
+/** A participant's vote: the answer to a prepare. */
 export interface Prepared {
-  /** 0: nothing is held. */
+  /** The ID of the lock. 0: nothing is locked. */
   readonly loan: number;
   readonly timeMs: number;
-  /** Of the loan. 0 from a leader of release 0.5.0. */
+  /** Of the lock. 0 from a leader of release 0.5.0. */
   readonly applyVersion: number;
   readonly shortage: Shortage;
-  /** For each part that was asked for: what has become of it, and its place in the loan or -1. */
+  /** For each requested part: its outcome, and its index among the prepared parts or -1. */
   readonly outcomes: readonly PartOutcome[];
   readonly places: readonly number[];
   /** As in `Trial`. */
   readonly contents: Buffer;
-  /** Slots that were asked for and have moved away, with their groups. The map says so later. */
+  /** Requested slots that have moved, with their new groups. The cluster map may lag. */
   readonly moved: readonly (readonly [slot: number, group: number])[];
 }
 
@@ -195,8 +195,8 @@ function readAuthors(packed: readonly Reply[]): Authors {
 const changed = 0;
 const later = 1;
 
-export function packPrepared(held: Prepared): Reply {
-  const { loan, timeMs, shortage, outcomes, places, contents, moved, applyVersion } = held;
+export function packPrepared(vote: Prepared): Reply {
+  const { loan, timeMs, shortage, outcomes, places, contents, moved, applyVersion } = vote;
   return [loan, timeMs, shortage, outcomes.map(packOutcome), places, contents, moved, applyVersion];
 }
 
@@ -219,7 +219,7 @@ function readOutcome(packed: PackedOutcome): PartOutcome {
     : { kind: 'ran', replies: packed };
 }
 
-type PackedHeld = [
+type PackedVote = [
   number,
   number,
   Shortage,
@@ -234,7 +234,7 @@ type PackedHeld = [
 export function readPrepared(answer: Reply): Prepared | undefined {
   if (!Array.isArray(answer)) return undefined;
   const [loan, timeMs, shortage, packed, places, contents, moved, applyVersion = 0] =
-    answer as PackedHeld;
+    answer as PackedVote;
   const outcomes = packed.map(readOutcome);
   return { loan, timeMs, applyVersion, shortage, outcomes, places, contents, moved };
 }

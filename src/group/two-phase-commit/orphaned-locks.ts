@@ -1,5 +1,5 @@
-// What `holt cluster free-slots` asks of replicas when a crossing group is lost for good: the
-// lenders for their loans, and what is left of that group for its decisions.
+// Serves `holt cluster free-slots` when a coordinator group is permanently lost: participants list
+// their locks, and surviving replicas of that group look up its decisions.
 
 import type { RaftNode, Timers } from '../../../raft/index.js';
 import { MalformedReplyError } from '../../../resp/index.js';
@@ -28,7 +28,7 @@ export interface OrphanedLocksOptions {
 
 const shownKeysMax = 100;
 const shownKeyBytes = 200;
-/** An entry that is cut off meanwhile is never read. */
+/** The read of an entry that is truncated meanwhile never completes. */
 const readMsMax = 10_000;
 
 export class OrphanedLocks implements LockAdministration {
@@ -55,10 +55,10 @@ export class OrphanedLocks implements LockAdministration {
   }
 
   /** A follower stores a decision before it hears that it is committed, and applies it. */
-  async decision(lender: number, number: number): Promise<Buffer | undefined> {
+  async decision(participant: number, number: number): Promise<Buffer | undefined> {
     const { machine, node } = this.#options;
     const find = (debts: typeof machine.rounds.debts): Buffer | undefined =>
-      debts.find(({ group, loan }) => group === lender && loan === number)?.release;
+      debts.find(({ group, loan }) => group === participant && loan === number)?.release;
     let found = find(machine.rounds.debts);
     const { lastIndex } = node.status();
     for (let index = machine.appliedIndex + 1; index <= lastIndex && !found; index += 1) {
@@ -101,20 +101,20 @@ export class OrphanedLocks implements LockAdministration {
 
 function writtenKeys({ parts }: Loan): string[] {
   const writes = parts.flatMap((part) => decodePart(part).commands);
-  const names = writes.flatMap(({ kind, args }) => {
+  const keys = writes.flatMap(({ kind, args }) => {
     const command = kind === writeKind ? findCommand(args[0]!) : undefined;
     return command === undefined ? [] : commandKeys(command, args);
   });
-  return [...new Set(names.map((name) => name.toString('utf8', 0, shownKeyBytes)))];
+  return [...new Set(keys.map((key) => key.toString('utf8', 0, shownKeyBytes)))];
 }
 
-function fits(bytes: Buffer, { number, parts: held }: Loan): boolean {
+function fits(bytes: Buffer, { number, parts: prepared }: Loan): boolean {
   try {
     const { loan, parts, contents } = readRelease(bytes);
     return (
       loan === number &&
       parts.every((place, at) => Number.isInteger(place) && place > (parts[at - 1] ?? -1)) &&
-      (parts.at(-1) ?? -1) < held.length &&
+      (parts.at(-1) ?? -1) < prepared.length &&
       [0, 2].includes(contents.length) &&
       contents.every(Buffer.isBuffer)
     );

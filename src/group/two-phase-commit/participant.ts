@@ -1,11 +1,11 @@
-// The leader of a group lends slots to rounds, and gets them back.
+// The participant of two-phase commit, active while this replica leads its group.
 //
-//   hold ─▶ parts that cannot run here are refused at once ─▶ entry ─▶ trial ─▶ answer
-//   retry ─▶ trial of the corrected parts ─▶ answer
-//   release ─▶ entry ─▶ answer
-//   a loan that lasts ─▶ ask the crossing group ──never──▶ release, with no part
+//   prepare ─▶ refuse the parts that cannot run here ─▶ entry ─▶ dry run ─▶ vote
+//   retry ─▶ dry run of the corrected parts ─▶ answer
+//   commit or abort ─▶ entry ─▶ acknowledge
+//   a long-held lock ─▶ ask the coordinator ──never──▶ abort
 //
-// No timeout frees a slot: the crossing group may have decided, and answered its clients.
+// Locks never time out: the coordinator may have committed, and answered its clients.
 
 import type { Reply } from '../../../resp/index.js';
 import {
@@ -30,12 +30,12 @@ import type { CommandVersions } from '../group-version.js';
 import type { CrossGroupCall } from '../sessions/cross-group-requests.js';
 import type { CommitLog } from './commit-log.js';
 import {
-  type AskedPart,
   type CommitMessage,
   never,
   notSupported,
   type Prepared,
   type PrepareMessage,
+  type PreparePart,
   packPrepared,
   packRetried,
   type RetryMessage,
@@ -46,7 +46,7 @@ export interface ParticipantOptions {
   readonly group: number;
   readonly machine: Pick<SqliteStateMachine, 'rounds' | 'timeMs'>;
   readonly log: CommitLog;
-  readonly held: SlotLocks;
+  readonly locks: SlotLocks;
   /** Whether the group owns a slot, and is not handing it over. */
   readonly owns: (slot: number) => boolean;
   /** As in `LinkGroup`. */
@@ -54,7 +54,7 @@ export interface ParticipantOptions {
   readonly versions: CommandVersions;
   readonly room: Pick<Room, 'refusal' | 'shortage'>;
   readonly cluster: Pick<ClusterView, 'wasRemoved'>;
-  /** Commands that waited for slots may go on. */
+  /** Resumes the commands that waited for locked slots. */
   readonly onFree: () => void;
 }
 
@@ -63,17 +63,17 @@ const noContents = Buffer.alloc(0);
 
 export class Participant {
   readonly #options: ParticipantOptions;
-  /** Loans that are being asked about, or released after "never". */
+  /** Locks whose outcome is being queried, or that are being aborted after "never". */
   readonly #asking = new Set<number>();
-  /** By loan: reports its last trial. With guesses, only the release shows which one that is. */
+  /** By lock: reports its last dry run. With guesses, only the decision shows which is last. */
   readonly #reports = new Map<number, () => void>();
 
   constructor(options: ParticipantOptions) {
     this.#options = options;
   }
 
-  hold(call: CrossGroupCall, message: PrepareMessage): void {
-    const { log, held, versions } = this.#options;
+  prepare(call: CrossGroupCall, message: PrepareMessage): void {
+    const { log, locks, versions } = this.#options;
     const checked = message.parts.map((part) => this.#check(part));
     const version = checked.reduce((max, part) => Math.max(max, part.version), roundsApplyVersion);
     if (!versions.has(version)) return call.answer(notSupported);
@@ -84,24 +84,24 @@ export class Participant {
       places.push(refusal === undefined ? parts.push(message.parts[at]!.record) - 1 : -1);
       if (refusal === undefined) for (const slot of ofPart) slots.add(slot);
     }
-    const answer = (loan: Loan | undefined): void => {
+    const answer = (lock: Loan | undefined): void => {
       const { machine, room } = this.#options;
       const fetchedFrom = places.filter(
         (place, at) => place >= 0 && at < message.fetchedFrom,
       ).length;
-      const trial = loan && machine.rounds.try(loan, fetchedFrom);
-      if (trial !== undefined && message.hasGuesses) this.#reports.set(loan!.number, trial.report);
-      else trial?.report();
-      const outcomes = checked.map(({ refusal }, at) => refusal ?? trial?.outcomes[places[at]!]);
+      const dryRun = lock && machine.rounds.try(lock, fetchedFrom);
+      if (dryRun && message.hasGuesses) this.#reports.set(lock!.number, dryRun.report);
+      else dryRun?.report();
+      const outcomes = checked.map(({ refusal }, at) => refusal ?? dryRun?.outcomes[places[at]!]);
       call.answer(
         packPrepared({
-          loan: loan?.number ?? 0,
-          timeMs: loan?.timeMs ?? 0,
-          applyVersion: loan?.applyVersion ?? 0,
+          loan: lock?.number ?? 0,
+          timeMs: lock?.timeMs ?? 0,
+          applyVersion: lock?.applyVersion ?? 0,
           shortage: room.shortage,
           places,
           outcomes: outcomes.map((outcome) => outcome ?? later),
-          contents: trial?.contents ?? noContents,
+          contents: dryRun?.contents ?? noContents,
           moved: this.#movedOf(checked.flatMap((part) => (part.refusal ? part.slots : []))),
         }),
       );
@@ -112,12 +112,12 @@ export class Participant {
     const allowsCorrections = message.hasGuesses && versions.has(recordBudgetApplyVersion);
     versions.use(Math.max(version, allowsCorrections ? recordBudgetApplyVersion : 0));
     log.hear(stampMs);
-    held.close(list);
+    locks.reserve(list);
     log.propose(roundArgs.hold({ round, crossingGroup, slots: list, parts }), (number) => {
-      held.open(list);
-      const loan = this.#options.machine.rounds.loans.find((each) => each.number === number);
-      if (loan === undefined) this.#options.onFree();
-      if (!call.link.isClosed) answer(loan);
+      locks.unreserve(list);
+      const lock = this.#options.machine.rounds.loans.find((each) => each.number === number);
+      if (lock === undefined) this.#options.onFree();
+      if (!call.link.isClosed) answer(lock);
     });
   }
 
@@ -127,12 +127,12 @@ export class Participant {
     // Throws for an invalid part, as `#check` does.
     for (const record of corrected.values()) slotsOf(readTransaction(record));
     log.atTurnEnd(() => {
-      const loan = machine.rounds.loans.find((each) => each.number === number);
-      if (loan === undefined || !log.isServing) return call.answer(uncertainReply);
-      const parts = loan.parts.map((part, place) => corrected.get(place) ?? part);
-      const trial = machine.rounds.try({ ...loan, parts }, fetchedFrom);
-      this.#reports.set(number, trial.report);
-      call.answer(packRetried(trial));
+      const lock = machine.rounds.loans.find((each) => each.number === number);
+      if (lock === undefined || !log.isServing) return call.answer(uncertainReply);
+      const parts = lock.parts.map((part, place) => corrected.get(place) ?? part);
+      const dryRun = machine.rounds.try({ ...lock, parts }, fetchedFrom);
+      this.#reports.set(number, dryRun.report);
+      call.answer(packRetried(dryRun));
     });
   }
 
@@ -144,9 +144,9 @@ export class Participant {
     });
   }
 
-  /** Throws `FrameError`: an entry with an invalid part would end every replica. */
-  #check({ record, isGrowing, locked }: AskedPart) {
-    const { owns, held, room, versions } = this.#options;
+  /** Throws `FrameError`: an entry with an invalid part would crash every replica. */
+  #check({ record, isGrowing, locked }: PreparePart) {
+    const { owns, locks, room, versions } = this.#options;
     const part = readTransaction(record);
     const hasKeyless = part.commands.some(isKeylessCall);
     if (hasKeyless && locked.length === 0) throw new FrameError('a part names no keys');
@@ -155,18 +155,18 @@ export class Participant {
       return { slots: [], refusal, version: roundsApplyVersion };
     }
     const slots = [...slotsOf(part), ...slotsInRanges(locked)];
-    const isFree = slots.every((slot) => owns(slot) && !held.has(slot));
+    const isFree = slots.every((slot) => owns(slot) && !locks.has(slot));
     const reply = isGrowing ? room.refusal : undefined;
     const refusal: PartOutcome | undefined = !isFree ? later : reply && { kind: 'refused', reply };
     const version = hasKeyless ? recordBudgetApplyVersion : 1;
     return { slots, refusal, version: Math.max(version, versionOf(part, record.length)) };
   }
 
-  /** Also for a loan that is not known here: only an entry shows that no newer leader has it. */
-  release(call: CrossGroupCall, { stampMs, release, authors }: CommitMessage): void {
+  /** Logged even for an unknown lock: only an entry proves that no newer leader has it. */
+  commitOrAbort(call: CrossGroupCall, { stampMs, release, authors }: CommitMessage): void {
     const { log, machine, versions } = this.#options;
     if (!versions.has(roundsApplyVersion)) return call.answer(uncertainReply);
-    // The coordinator has one batch at a time, so this ends the trials.
+    // The coordinator runs one batch at a time, so no further dry run follows.
     for (const report of this.#reports.values()) report();
     this.#reports.clear();
     versions.use(roundsApplyVersion);
@@ -176,11 +176,11 @@ export class Participant {
     log.propose(roundArgs.release(release), answer, authors);
   }
 
-  /** To be called every so often while this replica serves. */
-  look(): void {
-    const { machine, held } = this.#options;
-    for (const loan of machine.rounds.loans) {
-      if (held.ageMs(loan) >= longMs && !this.#asking.has(loan.number)) this.#ask(loan);
+  /** Called periodically while this replica serves. */
+  tick(): void {
+    const { machine, locks } = this.#options;
+    for (const lock of machine.rounds.loans) {
+      if (locks.ageMs(lock) >= longMs && !this.#asking.has(lock.number)) this.#ask(lock);
     }
   }
 
@@ -192,7 +192,7 @@ export class Participant {
       if (answer !== never || !log.isServing) return done();
       log.propose(roundArgs.release(packRelease({ loan: number, parts: [] })), done);
     };
-    // A group is removed only when it owes nothing.
+    // A group is removed only when all its commits are acknowledged.
     if (cluster.wasRemoved(crossingGroup)) onAnswer(never);
     else log.send(crossingGroup, { kind: 'ask', round, group, loan: number }, onAnswer);
   }

@@ -1,22 +1,23 @@
-// The slots that are lent to rounds, as the leader has to see them. The state knows a loan when its
-// entry is applied, but no command for its slots may be appended behind that entry: a write that is
-// answered when it is committed would change what the round has seen.
+// The leader's view of locked slots. The state has a lock only once its prepare entry is applied,
+// but no command for its slots may be appended after that entry: a write that is answered on commit
+// would change what the dry run has seen.
 
+import assert from 'node:assert/strict';
 import type { Loan, RoundWork } from '../../../sqlite-sm/index.js';
 import type { LockedSlots } from '../../cluster/index.js';
 
-/** A round takes some commits. One that takes this long waits for an election. */
+/** A batch takes a few Raft commits. One that takes this long is waiting for an election. */
 export const longMs = 300;
 
 export class SlotLocks implements LockedSlots {
   readonly #rounds: Pick<RoundWork, 'loans' | 'isHeld'>;
   readonly #monotonicMs: () => number;
-  /** Those of entries that are not applied yet. */
-  readonly #closed = new Set<number>();
-  /** When each loan was first seen here, by its number. */
+  /** Slots of prepare entries that are not applied yet. */
+  readonly #reserved = new Set<number>();
+  /** When each lock was first seen here, by its number. */
   #sinceMs = new Map<number, number>();
   #seen: readonly Loan[] = [];
-  /** Loans that have ended, and for how long they were held in all. */
+  /** The number of released locks, and the total time they were held. */
   endedCount = 0;
   heldMs = 0;
 
@@ -26,11 +27,11 @@ export class SlotLocks implements LockedSlots {
   }
 
   get isAny(): boolean {
-    return this.#closed.size > 0 || this.#rounds.loans.length > 0;
+    return this.#reserved.size > 0 || this.#rounds.loans.length > 0;
   }
 
   has(slot: number): boolean {
-    return this.#closed.has(slot) || this.#rounds.isHeld(slot);
+    return this.#reserved.has(slot) || this.#rounds.isHeld(slot);
   }
 
   get isLong(): boolean {
@@ -44,17 +45,20 @@ export class SlotLocks implements LockedSlots {
     return nowMs - this.#sinceMs.get(number)!;
   }
 
-  /** In the same turn as the entry is appended. */
-  close(slots: readonly number[]): void {
-    for (const slot of slots) this.#closed.add(slot);
+  /** Must run in the turn that appends the prepare entry. */
+  reserve(slots: readonly number[]): void {
+    for (const slot of slots) {
+      assert(!this.has(slot), 'a slot is locked by at most one batch');
+      this.#reserved.add(slot);
+    }
   }
 
   /** The entry is applied, or never will be here. */
-  open(slots: readonly number[]): void {
-    for (const slot of slots) this.#closed.delete(slot);
+  unreserve(slots: readonly number[]): void {
+    for (const slot of slots) this.#reserved.delete(slot);
   }
 
-  /** To be called when entries were applied. Returns whether a loan has ended. */
+  /** Called after entries were applied. Returns whether a lock was released. */
   noticeReleases(): boolean {
     const { loans } = this.#rounds;
     if (loans === this.#seen) return false;

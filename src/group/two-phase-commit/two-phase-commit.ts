@@ -1,4 +1,4 @@
-// Commands over several groups: what a replica does for them while it leads. See README.md.
+// Connects a replica's coordinator and participant for cross-group commands. See README.md.
 
 import type { Chance, Clock, RaftNode, Snapshot, Timers } from '../../../raft/index.js';
 import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
@@ -22,7 +22,7 @@ export interface TwoPhaseCommitOptions
   readonly replicaId: string;
   readonly machine: SqliteStateMachine;
   readonly log: CommitLogOptions['log'];
-  /** For backups and operators. Left out: no cut succeeds, and no loan is freed by hand. */
+  /** For backups and operators. Without it, cuts fail and locks cannot be freed manually. */
   readonly node?: RaftNode;
   readonly gate: Pick<ReplicaGate, 'held' | 'rounds' | 'waiting' | 'links' | 'onSlotsFree'>;
   readonly cluster: ClusterView;
@@ -34,20 +34,20 @@ export interface TwoPhaseCommitOptions
   readonly onEvent: (level: 'info' | 'warn', text: string, fields: object) => void;
 }
 
-const lookMs = 100;
+const tickMs = 100;
 const idBytes = 16;
-/** A loan that outlasts an election is shown to operators. */
+/** A lock that outlasts an election is shown to operators. */
 const reportedMs = 2000;
 
 export class TwoPhaseCommit {
   readonly stranded: OrphanedLocks | undefined;
   readonly #options: TwoPhaseCommitOptions;
   readonly #log: CommitLog;
-  readonly #lender: Participant;
-  readonly #leader: Coordinator;
+  readonly #participant: Participant;
+  readonly #coordinator: Coordinator;
   readonly #cuts: Cuts;
   readonly #member: CutMember;
-  #cancelLooks: (() => void) | undefined;
+  #cancelTicks: (() => void) | undefined;
 
   constructor(options: TwoPhaseCommitOptions) {
     this.#options = options;
@@ -58,40 +58,40 @@ export class TwoPhaseCommit {
       flush: () => gate.waiting.flush(),
     });
     this.#log = log;
-    this.#lender = new Participant({
+    this.#participant = new Participant({
       ...options,
       log,
-      held: gate.held,
+      locks: gate.held,
       onFree: () => gate.onSlotsFree(),
     });
-    this.#leader = new Coordinator({
+    this.#coordinator = new Coordinator({
       ...options,
       log,
       monotonicMs: () => clock.monotonicMs(),
-      drawName: () => chance.bytes(idBytes).toString('hex'),
+      newBatchId: () => chance.bytes(idBytes).toString('hex'),
     });
     const forCuts = {
       log,
       monotonicMs: () => clock.monotonicMs(),
       confirm: async () => node !== undefined && confirmState(node),
     };
-    this.#cuts = new Cuts({ ...forCuts, leader: this.#leader });
+    this.#cuts = new Cuts({ ...forCuts, leader: this.#coordinator });
     this.#member = new CutMember({ ...options, ...forCuts });
     this.stranded = node && new OrphanedLocks({ ...options, node, log });
     gate.rounds = this;
   }
 
-  /** Rounds that this replica has decided. */
+  /** Batches that this replica has decided. */
   get decidedCount(): number {
-    return this.#leader.decidedCount;
+    return this.#coordinator.decidedCount;
   }
 
   start(): void {
-    this.#cancelLooks = this.#options.timers.every(lookMs, () => this.#look());
+    this.#cancelTicks = this.#options.timers.every(tickMs, () => this.#tick());
   }
 
   stop(): void {
-    this.#cancelLooks?.();
+    this.#cancelTicks?.();
     this.#log.stop();
   }
 
@@ -106,24 +106,24 @@ export class TwoPhaseCommit {
 
   onMessage(call: CrossGroupCall): void {
     const message = readMessage(call.body);
-    if (message.kind === 'hold') this.#lender.hold(call, message);
-    else if (message.kind === 'retry') this.#lender.retry(call, message);
-    else if (message.kind === 'release') this.#lender.release(call, message);
-    else if (message.kind === 'ask') this.#leader.onAsk(call, message);
+    if (message.kind === 'hold') this.#participant.prepare(call, message);
+    else if (message.kind === 'retry') this.#participant.retry(call, message);
+    else if (message.kind === 'release') this.#participant.commitOrAbort(call, message);
+    else if (message.kind === 'ask') this.#coordinator.onAsk(call, message);
     else this.#cuts.onMessage(call, message);
   }
 
   onLeadershipChange(): void {
-    if (this.#log.isServing) return this.#log.atTurnEnd(() => this.#look());
-    this.#leader.onDemoted();
+    if (this.#log.isServing) return this.#log.atTurnEnd(() => this.#tick());
+    this.#coordinator.onDemoted();
     this.#cuts.onDemoted();
     this.#log.disconnect();
   }
 
-  /** A group that has given its slots away is not removed while others wait for its releases. */
+  /** Keeps a group without slots from being removed while participants await its commits. */
   addTo(report: SlotReport): SlotReport {
     const { machine, cluster, group } = this.#options;
-    if (machine.ownedSlots.length > 0 || !this.#leader.hasOpenBatches) return report;
+    if (machine.ownedSlots.length > 0 || !this.#coordinator.hasOpenBatches) return report;
     const others = cluster.map.groups.map((each) => each.group).filter((each) => each !== group);
     return { ...report, openMoves: others };
   }
@@ -132,18 +132,18 @@ export class TwoPhaseCommit {
   get longLocks(): Pick<GroupReport, 'heldSlots'> {
     const { machine, gate } = this.#options;
     const heldSlots = machine.rounds.loans
-      .filter((loan) => gate.held.ageMs(loan) >= reportedMs)
+      .filter((lock) => gate.held.ageMs(lock) >= reportedMs)
       .map(({ crossingGroup, slots }) => ({ byGroup: crossingGroup, count: slots.length }));
     return heldSlots.length === 0 ? {} : { heldSlots };
   }
 
-  #look(): void {
+  #tick(): void {
     if (!this.#log.isServing) return;
     const { gate } = this.#options;
-    this.#leader.look();
-    this.#lender.look();
+    this.#coordinator.look();
+    this.#participant.tick();
     this.#cuts.look();
-    // Links stop waiting for slots that are held for long.
+    // Links stop waiting for long-held locks.
     if (gate.held.isLong) gate.links.onRoom();
     gate.waiting.flush();
   }

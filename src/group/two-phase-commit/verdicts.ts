@@ -1,14 +1,14 @@
-// Which transactions of a round take effect. A pure function of what the groups have answered.
+// Decides which transactions of a batch commit. A pure function of the participants' votes.
 //
-// Each group has tried its parts in the order of the round, without knowing what the others found.
-// When a transaction does not take effect, what it has written in a trial never happens. Later ones
-// that used these slots have seen something wrong, and come in another round.
+// Each participant dry-runs its parts in batch order, without knowing the others' results. When a
+// transaction aborts, later ones that used the slots it wrote have made a dirty read, so they are
+// deferred to another batch.
 
 import type { ErrorReply } from '../../../resp/index.js';
 import { type PartOutcome, slotOf } from '../../../sqlite-sm/index.js';
 import { type Division, hasWrites } from '../../transactions/index.js';
 
-export interface Tried {
+export interface Candidate {
   readonly parts: Division['parts'];
   /** Undefined: the group has not answered. */
   outcomeIn(group: number): PartOutcome | undefined;
@@ -25,30 +25,30 @@ export type Verdict =
   | { readonly kind: 'refused'; readonly reply: ErrorReply }
   | { readonly kind: 'later' };
 
-/** In the order of the round. */
-export function judge(transactions: readonly Tried[]): Verdict[] {
-  const spoiled = new Set<number>();
+/** In the order of the batch. */
+export function judge(transactions: readonly Candidate[]): Verdict[] {
+  const dirty = new Set<number>();
   return transactions.map((transaction) => {
-    const verdict = verdictOf(transaction, spoiled);
+    const verdict = verdictOf(transaction, dirty);
     if (verdict.kind === 'runs') return verdict;
     for (const [group, part] of transaction.parts) {
       if (transaction.outcomeIn(group)?.kind !== 'ran' || !hasWrites(part)) continue;
-      for (const slot of part.slots) spoiled.add(slot);
+      for (const slot of part.slots) dirty.add(slot);
     }
     return verdict;
   });
 }
 
-function verdictOf(transaction: Tried, spoiled: ReadonlySet<number>): Verdict {
+function verdictOf(transaction: Candidate, dirty: ReadonlySet<number>): Verdict {
   const { parts, outcomeIn, mayCommit } = transaction;
   let runs = mayCommit;
   for (const [group, { watched, slots }] of parts) {
     const outcome = outcomeIn(group);
     if (outcome?.kind === 'refused') return outcome;
     if (outcome?.kind === 'changed') {
-      if (!watched.some(({ db, name }) => spoiled.has(slotOf(db, name)))) return outcome;
+      if (!watched.some(({ db, name }) => dirty.has(slotOf(db, name)))) return outcome;
     }
-    if (outcome?.kind !== 'ran' || slots.some((slot) => spoiled.has(slot))) runs = false;
+    if (outcome?.kind !== 'ran' || slots.some((slot) => dirty.has(slot))) runs = false;
   }
   if (!runs) return { kind: 'later' };
   const reply = transaction.abortingError();

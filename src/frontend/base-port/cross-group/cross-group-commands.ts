@@ -1,10 +1,10 @@
-// Commands and transactions whose keys are in several groups, at a proxy. README.md has their way.
+// Commands and transactions whose keys are in several groups, at a proxy. See ../README.md.
 //
 //   reads ───────────────▶ all groups at once (moment-reads.ts) ──keys have changed──┐
-//   writes, EXEC ─▶ the lane of the client ─▶ the crossing group ◀───────────────────┘
-//                          ▲───────── put off ────────┘
+//   writes, EXEC ─▶ the lane of the client ─▶ the coordinator ◀──────────────────────┘
+//                          ▲──────── deferred ────────┘
 //
-// A round may put off any transaction, so a client has one under way at a time. What it has sent
+// A batch may defer any transaction, so a client has one under way at a time. What it has sent
 // meanwhile follows as one transaction, as far as that gives the same replies.
 
 import type { Timers } from '../../../../raft/index.js';
@@ -89,10 +89,10 @@ export interface CrossGroupOptions
 }
 
 export class CrossGroupCounts {
-  /** Commands and transactions that were answered: by a round, and by reads that held nothing. */
+  /** Commands and transactions that were answered: by two-phase commit, and by lock-free reads. */
   inRounds = 0;
   readAtOnce = 0;
-  /** How often a round has put one off. */
+  /** How often the coordinator has deferred one. */
   putOff = 0;
 }
 
@@ -103,7 +103,7 @@ interface Lane {
 }
 
 /**
- * Keys of a command or transaction in a round. Leaders go through them several times without a
+ * Keys of a command or transaction in a batch. Leaders go through them several times without a
  * pause, and their followers must not miss them for long.
  */
 const keysMax = 100_000;
@@ -123,11 +123,11 @@ const jobsMax = 16 * 1024;
 /** Commands, and their bytes, that follow as one transaction. */
 const joinedCommandsMax = 1000;
 const joinedBytesMax = 1024 * 1024;
-/** A read joins a round after so many tries. The first may only have learned of newer entries. */
+/** A read joins a batch after so many tries. The first may only have learned of newer entries. */
 const readTriesMax = 3;
 /** After so many tries, each further one waits for the next tick. */
 const promptTriesMax = 3;
-/** For so long after a group has said that it has no rounds, none is asked for. */
+/** Two-phase commit is not tried for this long after a group has reported that it lacks it. */
 const notKnownMs = 1000;
 
 export class CrossGroupCommands {
@@ -137,7 +137,7 @@ export class CrossGroupCommands {
   buffer: Buffer = Buffer.alloc(0);
   readonly #options: CrossGroupOptions;
   readonly #reads: MomentReads;
-  /** To the groups that have been the crossing group. */
+  /** To the groups that have been the coordinator. */
   readonly #links = new Map<number, GroupCommands>();
   readonly #lanes = new Map<Caller, Lane>();
   /** Lanes that go on at the end of the turn, and at the next tick. */

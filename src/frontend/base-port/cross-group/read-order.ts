@@ -1,5 +1,5 @@
 // Keeps the reads of a client in order where they share a slot. A read over several groups may be
-// asked again or join a round, so it can see more than a later one that went straight to a group.
+// asked again or take locks, so it can see more than a later one that went straight to a group.
 
 import { slotOf } from '../../../../sqlite-sm/index.js';
 import type { Caller } from '../../../link/index.js';

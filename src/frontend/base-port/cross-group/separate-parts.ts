@@ -1,4 +1,4 @@
-// Commands over several groups whose parts go to their groups separately, without a round.
+// Commands over several groups whose parts are sent separately, without two-phase commit.
 
 import { type ErrorReply, isErrorReply, okReply, type Reply } from '../../../../resp/index.js';
 import {
@@ -23,7 +23,7 @@ import { StandIn } from './stand-in.js';
 /** The link is open, or opens now. Undefined when no group owns the slot. */
 type LinkTo = (slot: number) => GroupLink | undefined;
 
-/** As the dispatcher sends the parts of spread.ts. Returns an error when there are none. */
+/** Sends the parts (src/transactions/spread.ts) as the dispatcher does. An error if none. */
 export function sendParts(
   pending: PendingCommand,
   command: DecodedCommand,

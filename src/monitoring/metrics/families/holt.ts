@@ -48,7 +48,7 @@ const server: readonly Family[] = [
   },
 ];
 
-/** INFO has 0 where there is no certificate, which an alert would take for one that has ended. */
+/** INFO has 0 where there is no certificate, which an alert would take for an expired one. */
 function ofCertificate(field: string, name: string, which: 'validity' | 'authorityValidity') {
   const family = ofField(field, name, 'server');
   const whose = which === 'validity' ? "the server's certificate" : 'the first authority';
