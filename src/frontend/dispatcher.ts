@@ -54,7 +54,7 @@ import { refusalOf } from './commands/refused.js';
 import { arityAllows, lowerCase, type ServerCommand } from './commands/table.js';
 import { mayBeKept, readNamesOf } from './connection/client-tracking.js';
 import type { Connection } from './connection/connection.js';
-import { type Session, sessionOf } from './connection/session.js';
+import { Session, sessionOf } from './connection/session.js';
 import { type Unfinished, unfinished } from './connection/steps.js';
 import { isQueuedInMulti } from './connection/transaction.js';
 import type { DispatcherOptions, DispatchParts } from './dispatch-parts.js';
@@ -96,7 +96,9 @@ export class Dispatcher {
     this.#monitors = new Monitors(options.nowMs, () => {
       scripts.onScriptCall = this.#monitors.isWatched ? showScriptCall : undefined;
     });
-    scripts.onRefusals = (caller, refusals) => access.logRefusals(sessionOf(caller), refusals);
+    scripts.onRefusals = (caller, refusals) => {
+      if (caller instanceof Session) access.logRefusals(caller, refusals);
+    };
   }
 
   /** Runs a server command of a transaction when EXEC is answered, or continues it. */

@@ -250,6 +250,8 @@ export class Transactions {
     }
     const refusalOfUser = refusalOfScripts(permissions, log, route.slot);
     if (refusalOfUser !== undefined) return this.abort(connection, refusalOfUser);
+    const shortage = transaction.isGrowing ? replica?.refusalOfGrowth : undefined;
+    if (shortage !== undefined) return this.abort(connection, shortage);
     const delay = replica?.delayOf(transaction.isGrowing, transaction.isAboutAllKeys);
     if (delay !== undefined) return this.#outcomes.hold(connection, delay);
     // Many small ones may follow each other. One with more reads than that goes alone.
@@ -257,7 +259,7 @@ export class Transactions {
     if (connection.loggedReadCount > 0 && reads > limits.loggedReadsMax) {
       return this.#outcomes.hold(connection, 'order');
     }
-    const refusal = replica?.refusalOfTransaction(transaction);
+    const refusal = replica?.refusalOfScripts(transaction);
     if (refusal !== undefined) return this.abort(connection, refusal);
 
     const pending = new PendingCommand(connection, session.database, slot);

@@ -1,6 +1,6 @@
 // The one way by which clients' commands enter the log, from the replica's own port and from links.
 //
-//   slot owned and unlocked ─▶ apply version ─▶ delay? ─▶ refusal? ─▶ append
+//   slot owned and unlocked ─▶ apply version ─▶ no refusal, no delay ─▶ append
 //
 // The caller checks the slot, because the outcome depends on who asks: MOVED for a client, and
 // notOwner for a link. All checks have to be made in the turn of the append. A committed record is
@@ -9,6 +9,7 @@
 import type { ErrorReply } from '../../resp/index.js';
 import {
   type Command,
+  type DecodedCommand,
   shortages,
   usersApplyVersion,
   versionOfCommand,
@@ -21,7 +22,6 @@ import {
   type PendingRead,
   type RecordBuffer,
   RecordWriter,
-  type TransactionFacts,
 } from '../link/index.js';
 import { limits } from '../options/index.js';
 import type { Room } from './capacity/room.js';
@@ -82,10 +82,14 @@ export class Admission implements LocalReplica {
     return command.isWrite ? this.#room.refusalOf(command, db, args) : undefined;
   }
 
-  refusalOfTransaction(transaction: TransactionFacts): ErrorReply | undefined {
-    const { refusal } = this.#room;
-    if (refusal !== undefined && transaction.isGrowing) return refusal;
-    return transaction.runsScripts ? this.#versions.refusalOfScripts(transaction) : undefined;
+  get refusalOfGrowth(): ErrorReply | undefined {
+    return this.#room.refusal;
+  }
+
+  refusalOfScripts(transaction: {
+    readonly dataCommands: readonly DecodedCommand[];
+  }): ErrorReply | undefined {
+    return this.#versions.refusalOfScripts(transaction);
   }
 
   appendCommand(

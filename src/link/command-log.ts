@@ -33,13 +33,6 @@ export interface CommandLog {
 /** Why a group cannot take a request now. A slot handover is waited for like an election. */
 export type Delay = 'election' | 'overload' | 'backpressure';
 
-export interface TransactionFacts {
-  /** One of its commands may need more memory or disk space. */
-  readonly isGrowing: boolean;
-  readonly runsScripts: boolean;
-  readonly dataCommands: readonly DecodedCommand[];
-}
-
 /** A replica on the caller's thread. Its admission checks come before each append. */
 export interface LocalReplica extends CommandLog {
   /** It leads its group and takes writes. */
@@ -47,8 +40,12 @@ export interface LocalReplica extends CommandLog {
   readonly appliedIndex: number;
   delayOf(isWrite: boolean, changesAllKeys: boolean): Delay | undefined;
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined;
-  /** The last check before the append, because it may run the scripts as a dry run. */
-  refusalOfTransaction(transaction: TransactionFacts): ErrorReply | undefined;
+  /** The refusal for a transaction that may need more memory or disk space. */
+  readonly refusalOfGrowth: ErrorReply | undefined;
+  /** The last check of a transaction, because it may make a dry run or raise the apply version. */
+  refusalOfScripts(transaction: {
+    readonly dataCommands: readonly DecodedCommand[];
+  }): ErrorReply | undefined;
   /** Raises the apply version of the group. Appending does that too. */
   useVersion(version: number): void;
 }

@@ -60,6 +60,7 @@ import {
   confirmFrame,
   coordinatorDetail,
   frameKind,
+  isCrossGroup,
   leaveFrame,
   pingFrame,
   readKnownVersion,
@@ -201,7 +202,7 @@ export class GroupLink {
 
   /** The answer to a record that the leader does not know. As `knows`. */
   refusalOf(bytes: Buffer, kind: number = frameKind.command): ErrorReply | undefined {
-    if (kind >= frameKind.moment) {
+    if (isCrossGroup(kind)) {
       return this.knows(roundsApplyVersion) ? undefined : unknownElsewhereReply;
     }
     if (this.knows(applyVersionMax)) return undefined;

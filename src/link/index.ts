@@ -1,12 +1,6 @@
 // Links between frontends and groups: framing, messages and transports. See README.md.
 
-export type {
-  CommandLog,
-  Delay,
-  LocalReplica,
-  OutgoingRecord,
-  TransactionFacts,
-} from './command-log.js';
+export type { CommandLog, Delay, LocalReplica, OutgoingRecord } from './command-log.js';
 export { packStatistics, statisticsRequest, unpackStatistics } from './compat/statistics-array.js';
 export {
   clusterDownReply,
@@ -54,6 +48,8 @@ export {
   callFrame,
   coordinatorDetail,
   frameKind,
+  isAtMostOnce,
+  isCrossGroup,
   newsFrame,
   noTouchDetail,
   notLeaderFrame,

@@ -74,7 +74,7 @@ import {
 import type { KeyNews } from './key-news.js';
 import type { ScriptActions } from './pending-command.js';
 
-/** Rises with every change of these frames. */
+/** A peer refuses any other version, so new messages are negotiated instead (README.md). */
 export const linkVersion = 4;
 
 export const frameKind = Object.freeze({
@@ -111,6 +111,15 @@ export const frameKind = Object.freeze({
   /** The same. */
   scripts: 25,
 });
+
+/** The group stores the replies to these requests. Others are simply repeated on a new link. */
+export function isAtMostOnce(kind: number): boolean {
+  return kind === frameKind.command || kind === frameKind.crossing;
+}
+
+export function isCrossGroup(kind: number): boolean {
+  return kind === frameKind.moment || kind === frameKind.crossing || kind === frameKind.round;
+}
 
 /** The detail of a `statistics` request whose leader begins a snapshot. */
 export const savingDetail = 2;

@@ -79,9 +79,13 @@ export class RecordWriter {
 
   writeRecord(pending: PendingCommand, record: OutgoingRecord, shortage: Shortage): void {
     const { byteLength, permissions } = record;
-    const write = (offset: number): void => record.write(this.#log.batchBuffer, offset, shortage);
-    if (permissions === undefined) write(this.#log.reserve(byteLength, pending));
-    else this.writeWithPermissions(byteLength, permissions, pending, write);
+    if (permissions === undefined) {
+      const offset = this.#log.reserve(byteLength, pending);
+      return record.write(this.#log.batchBuffer, offset, shortage);
+    }
+    this.writeWithPermissions(byteLength, permissions, pending, (offset) =>
+      record.write(this.#log.batchBuffer, offset, shortage),
+    );
   }
 
   /** `write` writes the record at an offset, without the permissions. */

@@ -11,7 +11,7 @@
 // was made for one large command.
 
 import { frameHeadBytes, writeFrameHead } from './frames.js';
-import { frameKind, noTouchDetail, trackingDetail } from './messages.js';
+import { isAtMostOnce, noTouchDetail, trackingDetail } from './messages.js';
 import type { Caller, PendingCommand } from './pending-command.js';
 
 const pieceBytes = 64 * 1024;
@@ -102,7 +102,7 @@ export class SentCommands {
     this.#nextNumber += 1;
     const start = piece.end;
     const { session } = pending.connection;
-    const isNumbered = kind === frameKind.command || kind === frameKind.crossing;
+    const isNumbered = isAtMostOnce(kind);
     const bits = isNumbered && session.tracking !== undefined ? detail | trackingDetail : detail;
     const offset = writeFrameHead(piece.buffer, start, kind, number, recordBytes, bits);
     piece.end = offset + recordBytes;

@@ -35,6 +35,8 @@ import {
   hasScripts,
   internalCaller,
   isAboutAllKeys,
+  isAtMostOnce,
+  isCrossGroup,
   isGrowing,
   type KeyNews,
   type KeyWaiter,
@@ -415,12 +417,12 @@ export class ProxyLink implements ReplyTarget {
     // Before decoding, which would be repeated each time a large record is retried.
     if (admission.delayOf(kind === frameKind.command, false) !== undefined) return false;
     if (kind === frameKind.statistics) return this.#takeStatistics(frame);
-    if (kind >= frameKind.moment) return this.#takeForRounds(frame);
+    if (isCrossGroup(kind)) return this.#takeCrossGroup(frame);
     const record = decodeRecord(body, 0);
     if (record.end !== body.length || record.kind === numberedKind) {
       throw new FrameError('a record is none');
     }
-    if (isAboutAllKeys(record) && admission.delayOf(true, true) !== undefined) return false;
+    if (admission.delayOf(false, true) !== undefined && isAboutAllKeys(record)) return false;
     // Reads wait when they run.
     const held = kind === frameKind.command ? this.#heldSlotsOf(record) : undefined;
     if (held !== undefined && !this.#owner.rounds!.held.isLong) return false;
@@ -431,7 +433,7 @@ export class ProxyLink implements ReplyTarget {
   }
 
   #takeNumber({ kind, number }: Frame): void {
-    const isNumbered = kind === frameKind.command || kind === frameKind.crossing;
+    const isNumbered = isAtMostOnce(kind);
     if (number <= Math.max(this.#lastNumber, isNumbered ? this.#lastTaken : 0)) {
       throw new FrameError(`number ${number} comes too late`);
     }
@@ -462,7 +464,7 @@ export class ProxyLink implements ReplyTarget {
     return true;
   }
 
-  #takeForRounds(frame: Frame): true {
+  #takeCrossGroup(frame: Frame): true {
     const { rounds, admission } = this.#owner;
     const { kind, number, body } = frame;
     if (rounds === undefined)
@@ -533,12 +535,12 @@ export class ProxyLink implements ReplyTarget {
   }
 
   #takeTransaction(frame: Frame, record: DecodedTransaction, version: number): void {
-    const { commands } = record;
-    const refusal = this.#owner.admission.refusalOfTransaction({
-      isGrowing: commands.some(isGrowing),
-      runsScripts: commands.some((each) => commandOf(each).runsScripts === true),
-      dataCommands: commands,
-    });
+    const { admission } = this.#owner;
+    const { refusalOfGrowth } = admission;
+    const refusal =
+      refusalOfGrowth !== undefined && record.commands.some(isGrowing)
+        ? refusalOfGrowth
+        : admission.refusalOfScripts({ dataCommands: record.commands });
     if (refusal !== undefined) return this.#answer(frame.number, refusal);
     const pending = numbered(new LinkCommand(this), frame);
     pending.isTracking = isOfTrackingClient(frame);

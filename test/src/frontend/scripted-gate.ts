@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
-import { okReply, type Reply } from '../../../resp/index.js';
+import { type ErrorReply, okReply, type Reply } from '../../../resp/index.js';
 import { needsNewerStamp, SlicedRead } from '../../../sqlite-sm/index.js';
 import { ReplicaRouter } from '../../../src/cluster/route.js';
 import { Topology } from '../../../src/cluster/topology.js';
@@ -162,6 +162,7 @@ export class Gate {
   appliedIndex = 0;
   pendingBytes = 0;
   holdsWrites = false;
+  refusalOfScripts: ErrorReply | undefined;
   batchBuffer = Buffer.alloc(4096);
   /** Records taken, each with who waits for it. */
   taken: { readonly record: Buffer; readonly pending: PendingCommand }[] = [];
@@ -173,7 +174,11 @@ export class Gate {
     const { settings } = this;
     this.users = new Users(commandRights, password);
     this.lead(ids[0]);
-    const replica = admissionTo(this, { disk: this.disk, holdsWrites: () => this.holdsWrites });
+    const replica = admissionTo(
+      this,
+      { disk: this.disk, holdsWrites: () => this.holdsWrites },
+      () => this.refusalOfScripts,
+    );
     this.dispatcher = new Dispatcher({
       scripts: this.harness.machine,
       policy: { router: new ReplicaRouter(this.topology, this), log: replica, replica },

@@ -6,6 +6,7 @@ import { type RoomOptions, roomOf } from '../../../src/group/capacity/room.js';
 export function admissionTo(
   log: AdmissionOptions['log'],
   room: Partial<RoomOptions> = {},
+  refusalOfScripts: Admission['refusalOfScripts'] = () => undefined,
 ): Admission {
   return new Admission({
     log,
@@ -13,7 +14,7 @@ export function admissionTo(
       has: () => true,
       use: () => {},
       isInUse: () => true,
-      refusalOfScripts: () => undefined,
+      refusalOfScripts,
     },
     room: roomOf({
       disk: { isLow: false },

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import type { Connection as PeerConnection } from '../../../../raft/effects/effects.js';
 import type { Snapshot, SnapshotTaken } from '../../../../raft/index.js';
-import type { Reply } from '../../../../resp/index.js';
+import type { ErrorReply, Reply } from '../../../../resp/index.js';
 import {
   applyVersionMax,
   raiseVersionArgs,
@@ -115,6 +115,7 @@ class ScriptedReplica {
   readonly servesFollowerReads = false;
   /** In the place of the index of the last entry. */
   shownIndex: number | undefined;
+  refusalOfScripts: ErrorReply | undefined;
   pendingBytes = 0;
   batchBuffer = Buffer.alloc(0);
   isServing = false;
@@ -164,7 +165,7 @@ class ScriptedReplica {
     this.#versions = {
       has: (version) => version <= group.knownVersion,
       use: () => {},
-      refusalOfScripts: () => undefined,
+      refusalOfScripts: () => this.refusalOfScripts,
       isInUse: (version) => version <= machine.applyVersion,
     };
     this.#room = roomOf({

@@ -2,7 +2,7 @@
 // of the protocol.
 
 import assert from 'node:assert/strict';
-import { encodeReply, type Reply } from '../../../../resp/index.js';
+import { encodeReply, errorReply, type Reply } from '../../../../resp/index.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 import { ScriptedProxy } from './scripted-groups.js';
 
@@ -49,6 +49,14 @@ describe('A transaction through a proxy', () => {
     client.ask('SET text a');
     const heard = client.ask('MULTI', 'GET text', 'ECHO b', 'GET text', 'EXEC');
     assert.equal(heard, '+OK +QUEUED +QUEUED +QUEUED *3 $1 a $1 b $1 a');
+  });
+
+  it('passes the check of the script budget even if it only loads scripts', () => {
+    proxy.groups[0]!.leader!.refusalOfScripts = errorReply('ERR too slow');
+    assert.equal(
+      proxy.client().ask('MULTI', 'SCRIPT LOAD return', 'EXEC'),
+      '+OK +QUEUED -ERR too slow',
+    );
   });
 
   for (const protocol of [2, 3] as const) {
