@@ -8,6 +8,8 @@ require "sidekiq/api"
 require "tmpdir"
 
 Redis.sadd_returns_boolean = false
+# Each BRPOP would add two lines to the log that a failure prints.
+Redis.silence_deprecations = true
 Sidekiq.configure_server do |config|
   # An election may take longer than the five seconds that redis-rb waits.
   config.redis = { network_timeout: 10 }
@@ -56,9 +58,9 @@ def work(seconds, ports, directory)
     sleep 0.05
   end
   done = []
-  log = -> { File.read("#{directory}/log") }
+  log = -> { File.readlines("#{directory}/log").grep_v(/INFO: (start|done)/).join }
   until done.size >= count
-    expect "only #{done.size} of #{count} orders were done: #{log.call}", Time.now < ends + 30
+    expect "#{log.call}missing orders: #{(0...count).to_a - done}", Time.now < ends + 30
     sleep 0.2
     path = "#{directory}/done"
     done = File.readlines(path).map(&:to_i) if File.exist?(path)
