@@ -26,4 +26,4 @@ export { type ByteSink, encodeReply, type ProtocolVersion, ReplyBuffer } from '.
 export { InPlaceParser } from './request-arguments.js';
 export { RequestParser } from './request-parser.js';
 export { defaultRequestLimits, type RequestLimits } from './request-scanner.js';
-export { viewOf } from './views.js';
+export { putUint32, uint32At, viewOf } from './views.js';

@@ -48,6 +48,7 @@ import {
   type TaggedReply,
   verbatimBytes,
 } from './reply.js';
+import { putUint32, uint32At } from './views.js';
 
 const tag = Object.freeze({
   null: 0,
@@ -269,7 +270,7 @@ function packBulks(target: Buffer, offset: number, reply: BulksReply): number {
 
 function packHead(target: Buffer, offset: number, kind: number, length: number): number {
   target[offset] = kind;
-  return target.writeUInt32LE(length, offset + 1);
+  return putUint32(target, offset + 1, length);
 }
 
 function packText(target: Buffer, offset: number, kind: number, text: string | Uint8Array): number {
@@ -518,7 +519,7 @@ class Reader {
   }
 
   #readBytes(): Buffer {
-    const length = this.#bytes.readUInt32LE(this.#take(4));
+    const length = uint32At(this.#bytes, this.#take(4));
     const offset = this.#take(length);
     return this.#bytes.subarray(offset, offset + length);
   }
@@ -625,7 +626,7 @@ class Reader {
   /** Reads the number of elements that take at least `bytesMin` bytes each. */
   #readCount(bytesMin: number, level = 0): number {
     if (level === levelsMax) throw this.#malformed(`more than ${levelsMax} levels`);
-    const count = this.#bytes.readUInt32LE(this.#take(4));
+    const count = uint32At(this.#bytes, this.#take(4));
     const left = this.#bytes.length - this.#offset;
     if (count * bytesMin > left) throw this.#malformed(`${count} elements in ${left} bytes`);
     return count;

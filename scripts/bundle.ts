@@ -32,6 +32,15 @@ const escapeToAscii: Plugin = {
     }),
 };
 
+/**
+ * Rolldown turns class declarations into variables. V8 then has to assume that they change, and
+ * does not inline `new` and `instanceof`.
+ */
+const constantClasses: Plugin = {
+  name: 'constant-classes',
+  renderChunk: (code) => code.replace(/^var (?=[\w$]+ = class\b)/gm, 'const '),
+};
+
 // The worker is built apart, so that it gets only the parts of shared modules that it uses.
 for (const programs of [
   ['main.js', 'quick-start.js', 'testing/server-main.js'],
@@ -42,7 +51,7 @@ for (const programs of [
     input: programs.map((program) => join(dist, 'src', program)),
     platform: 'node',
     external: /^[^./]/,
-    plugins: [relocate, escapeToAscii],
+    plugins: [relocate, escapeToAscii, constantClasses],
     output: { dir: bundles, chunkFileNames: 'shared.js', comments: false, minify: false },
   });
 }

@@ -51,7 +51,7 @@
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
-import { commandName, viewOf } from '../resp/index.js';
+import { commandName, putUint32, uint32At, viewOf } from '../resp/index.js';
 import { FatalMachineError } from './errors.js';
 import { lazyArguments } from './lazy-arguments.js';
 import { putBytes } from './memory/name-hash.js';
@@ -176,16 +176,16 @@ export function encodeCommand(
   assert(db >= 0 && db < databaseCount, 'Database number out of range');
   let position = offset + headBytes;
   for (const arg of args) {
-    position = target.writeUInt32LE(arg.length, position);
+    position = putUint32(target, position, arg.length);
     putBytes(target, position, arg);
     position += arg.length;
   }
-  target.writeUInt32LE(position - offset, offset);
+  putUint32(target, offset, position - offset);
   target[offset + 4] = kind;
   target[offset + 5] = db;
   target[offset + shortageAt] = 0;
   target[offset + userAt] = 0;
-  target.writeUInt32LE(args.length, offset + 8);
+  putUint32(target, offset + 8, args.length);
   return position;
 }
 
@@ -221,16 +221,16 @@ export function sharePermissions(
   length: number,
 ): number {
   const end = offset + target.readUInt32LE(offset);
-  target.writeUInt32LE(plainOffset(target, offset) - at, end);
-  target.writeUInt32LE(length, end + 4);
+  putUint32(target, end, plainOffset(target, offset) - at);
+  putUint32(target, end + 4, length);
   return extend(target, offset, sharedPermissions, end + sharedPermissionsBytes);
 }
 
 function extend(target: Buffer, offset: number, user: number, end: number): number {
   const plain = plainOffset(target, offset);
   target[plain + userAt] = user;
-  target.writeUInt32LE(end - plain, plain);
-  target.writeUInt32LE(end - offset, offset);
+  putUint32(target, plain, end - plain);
+  putUint32(target, offset, end - offset);
   return end;
 }
 
@@ -270,16 +270,16 @@ export function encodeTransaction(
     assert(db >= 0 && db < databaseCount, 'Database number out of range');
     position = target.writeBigUInt64LE(BigInt(version), position);
     position = target.writeUInt8(db, position);
-    position = target.writeUInt32LE(name.length, position);
+    position = putUint32(target, position, name.length);
     target.set(name, position);
     position += name.length;
   }
   target.set(commands, position);
   position += commands.length;
-  target.writeUInt32LE(position - offset, offset);
-  target.writeUInt32LE(transactionKind, offset + 4);
-  target.writeUInt32LE(commandCount, offset + 8);
-  target.writeUInt32LE(watched.length, offset + 12);
+  putUint32(target, offset, position - offset);
+  putUint32(target, offset + 4, transactionKind);
+  putUint32(target, offset + 8, commandCount);
+  putUint32(target, offset + 12, watched.length);
   return position;
 }
 
@@ -306,8 +306,8 @@ export function encodeNumbered(
     return extend(target, offset, 0, end);
   }
   const start = offset + numberedHeadBytes;
-  target.writeUInt32LE(numberedHeadBytes + record.length, offset);
-  target.writeUInt32LE(numberedKind, offset + 4);
+  putUint32(target, offset, numberedHeadBytes + record.length);
+  putUint32(target, offset + 4, numberedKind);
   writeSafeInteger(target, numbers.session, offset + 8);
   writeSafeInteger(target, numbers.number, offset + 16);
   writeSafeInteger(target, numbers.confirmed, offset + 24);
@@ -342,15 +342,15 @@ export function peekRecord(
   const nameStart = start + headBytes + argumentLengthBytes;
   const isCommand = nameStart <= payload.length && payload[start + 4] !== transactionKind;
   if (!isCommand) return { name: undefined, end: payload.length };
-  const nameEnd = nameStart + payload.readUInt32LE(start + headBytes);
-  const end = offset + payload.readUInt32LE(offset);
+  const nameEnd = nameStart + uint32At(payload, start + headBytes);
+  const end = offset + uint32At(payload, offset);
   const name = nameEnd <= end ? commandName(payload, nameStart, nameEnd) : undefined;
   return { name, end };
 }
 
 /** With its name, of a command whose name `peekRecord` has found. */
 export function peekArgumentCount(payload: Buffer, offset: number): number {
-  return lengthAt(payload, plainOffset(payload, offset) + 8);
+  return uint32At(payload, plainOffset(payload, offset) + 8);
 }
 
 /** Where the next record starts. Of the record at `offset`, only the length must be well-formed. */
@@ -387,13 +387,14 @@ function decodePlain(
 
 function decodeNumbered(payload: Buffer, offset: number, memory: ArrayBufferLike): DecodedNumbered {
   const end = recordEnd(payload, offset, numberedHeadBytes);
-  if (payload.readUIntLE(offset + 5, 3) !== 0) {
+  if (uint32At(payload, offset + 4) !== numberedKind) {
     throw malformed(offset, 'its reserved bytes are set');
   }
   const { session, number, confirmed } = numbersAt(payload, offset);
-  // Cut at its end, so that the record cannot reach beyond it.
-  const own = end === payload.length ? payload : payload.subarray(0, end);
-  const record = decodePlain(own, offset + numberedHeadBytes, memory);
+  const start = offset + numberedHeadBytes;
+  // A record that would reach beyond this one must find the payload ending there.
+  const fits = start + headBytes <= end && start + uint32At(payload, start) <= end;
+  const record = decodePlain(fits ? payload : payload.subarray(0, end), start, memory);
   if (record.end !== end) throw malformed(offset, `${end - record.end} bytes follow its record`);
   return { kind: numberedKind, session, number, confirmed, record, end };
 }
@@ -402,13 +403,13 @@ function decodeNumbered(payload: Buffer, offset: number, memory: ArrayBufferLike
 
 function writeSafeInteger(target: Buffer, value: number, offset: number): void {
   assert(Number.isSafeInteger(value) && value >= 0, 'A number of a record is out of range');
-  target.writeUInt32LE(value >>> 0, offset);
-  target.writeUInt32LE(Math.floor(value / 2 ** 32), offset + 4);
+  putUint32(target, offset, value >>> 0);
+  putUint32(target, offset + 4, Math.floor(value / 2 ** 32));
 }
 
 /** `at` counts from the beginning of the record. */
 function readSafeInteger(payload: Buffer, offset: number, at: number): number {
-  const value = payload.readUInt32LE(offset + at + 4) * 2 ** 32 + payload.readUInt32LE(offset + at);
+  const value = uint32At(payload, offset + at + 4) * 2 ** 32 + uint32At(payload, offset + at);
   if (!Number.isSafeInteger(value)) throw malformed(offset, `its number at byte ${at} is ${value}`);
   return value;
 }
@@ -462,7 +463,7 @@ export function decodeCommands(payload: Buffer, offset: number, count: number): 
   let argumentCount = 0;
   for (let at = 0, start = offset; at < count; at++) {
     const end = recordEnd(payload, start, headBytes);
-    argumentCount += lengthAt(payload, start + 8);
+    argumentCount += uint32At(payload, start + 8);
     start = end;
   }
   let position = offset;
@@ -490,7 +491,7 @@ export function decodeCommand(
   const db = payload[offset + 5] as number;
   if (db >= databaseCount) throw malformed(offset, `its database number is ${db}`);
   const shortage = readShortage(payload, offset);
-  const count = lengthAt(payload, offset + 8);
+  const count = uint32At(payload, offset + 8);
   // The count determines an allocation, so it is first checked against the number of bytes.
   if (count === 0 || count > (end - offset - headBytes) / argumentLengthBytes) {
     throw malformed(offset, `it claims ${count} arguments in ${end - offset} bytes`);
@@ -501,9 +502,9 @@ export function decodeCommand(
   let position = offset + headBytes;
   for (let i = 0; i < count; i++) {
     const start = position + argumentLengthBytes;
-    if (start > end) throw malformed(offset, `argument ${i} starts behind its end`);
-    position = start + lengthAt(payload, position);
-    if (position > end) throw malformed(offset, `argument ${i} ends behind its end`);
+    if (start > end) throw badArgument(offset, i, 'starts');
+    position = start + uint32At(payload, position);
+    if (position > end) throw badArgument(offset, i, 'ends');
     if (i === 0) views[0] = commandName(payload, start, position);
     else if (!isLazy) views[i] = viewOf(memory, byteOffset + start, position - start);
   }
@@ -522,9 +523,9 @@ function argumentsAt(payload: Buffer, offset: number, name: Buffer): readonly Bu
   /** Where the arguments begin, with their lengths, as far as they were needed. */
   const offsets = [offset + headBytes];
   const view = (at: number): Buffer =>
-    viewOf(buffer, byteOffset + at + argumentLengthBytes, lengthAt(payload, at));
-  const next = (at: number): number => at + argumentLengthBytes + lengthAt(payload, at);
-  const count = lengthAt(payload, offset + 8);
+    viewOf(buffer, byteOffset + at + argumentLengthBytes, uint32At(payload, at));
+  const next = (at: number): number => at + argumentLengthBytes + uint32At(payload, at);
+  const count = uint32At(payload, offset + 8);
   return lazyArguments({
     count,
     one(index) {
@@ -572,18 +573,16 @@ function recordEnd(payload: Buffer, offset: number, recordHeadBytes: number): nu
   if (left < recordHeadBytes) {
     throw malformed(offset, `${left} bytes are left, less than a record's head`);
   }
-  const length = lengthAt(payload, offset);
+  const length = uint32At(payload, offset);
   if (length < recordHeadBytes || length > left) {
     throw malformed(offset, `its length is ${length} in a payload of ${payload.length} bytes`);
   }
   return offset + length;
 }
 
-/** As `readUInt32LE`, whose checks keep V8 from inlining it. The caller checks the bounds. */
-function lengthAt(bytes: Buffer, at: number): number {
-  return (
-    (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0
-  );
+/** Not inline: V8 would convert the number to a string for every argument, before the checks. */
+function badArgument(offset: number, at: number, verb: string): FatalMachineError {
+  return malformed(offset, `argument ${at} ${verb} behind its end`);
 }
 
 function malformed(offset: number, reason: string): FatalMachineError {

@@ -17,16 +17,10 @@
 // with each write-back.
 
 import { Buffer } from 'node:buffer';
-import {
-  errorReply,
-  mapReply,
-  packedReply,
-  packedReplyLength,
-  type Reply,
-  unpackKept,
-} from '../resp/index.js';
+import { errorReply, mapReply, packedReply, type Reply, unpackKept } from '../resp/index.js';
 import type { CommandNumbers } from './command-codec.js';
 import type { SessionRow } from './disk/disk.js';
+import { KeptReplies, keptLength } from './kept-replies.js';
 import type { Undo } from './memory/undo.js';
 
 /**
@@ -36,9 +30,6 @@ import type { Undo } from './memory/undo.js';
 export const keptReplyBytesMax = 1024 * 1024;
 
 /** The session of a proxy, which lasts from one start of its server to the next. */
-/** The map of a session's replies is made anew after this many commands. */
-const renewalPeriod = 16 * 1024;
-
 export interface ProxySession {
   /** A number from the replicated counter, never reused. */
   readonly session: number;
@@ -53,12 +44,10 @@ export interface ProxySession {
   readonly replies: ReadonlyMap<number, Reply>;
 }
 
-interface SessionState extends ProxySession {
+interface SessionState extends Omit<ProxySession, 'replies'> {
   lastTaken: number;
   confirmed: number;
-  replies: Map<number, Reply>;
-  /** As `packedReplyLength` counts. */
-  replyBytes: number;
+  readonly replies: KeptReplies;
 }
 
 // The texts of replies are those of release 0.1.0: all members of a group must reply alike.
@@ -84,12 +73,13 @@ export class ProxySessions {
   }
 
   get(session: number): ProxySession | undefined {
-    return this.#sessions.get(session);
+    const state = this.#sessions.get(session);
+    return state && viewOf(state);
   }
 
   /** Ascending by session. */
   get all(): Iterable<ProxySession> {
-    return this.#sessions.values();
+    return [...this.#sessions.values()].map(viewOf);
   }
 
   /**
@@ -111,8 +101,7 @@ export class ProxySessions {
       server: Buffer.from(server),
       lastTaken: 0,
       confirmed: 0,
-      replies: new Map(),
-      replyBytes: 0,
+      replies: new KeptReplies(),
     });
     this.#changed.add(session);
     return session;
@@ -161,10 +150,8 @@ export class ProxySessions {
     this.#changed.add(session);
     state.lastTaken = number;
     if (number <= state.confirmed) return;
-    const isLost = isLocal || state.replyBytes + keptLength(reply) > keptReplyBytesMax;
-    const kept = isLost ? lostReply : reply;
-    state.replies.set(number, kept);
-    state.replyBytes += keptLength(kept);
+    const isLost = isLocal || state.replies.byteLength + keptLength(reply) > keptReplyBytesMax;
+    state.replies.add(number, isLost ? lostReply : reply);
   }
 
   /**
@@ -194,34 +181,9 @@ export class ProxySessions {
   }
 }
 
-/** The length of a reply in the packed map of all replies. */
-function keptLength(reply: Reply): number {
-  return packedReplyLength(reply, 1);
-}
-
 /** Forgets the replies up to the number `confirmed`. */
 function forgetReplies(state: SessionState, confirmed: number): void {
-  const { replies } = state;
-  const forget = (number: number): void => {
-    const reply = replies.get(number);
-    if (reply === undefined) return;
-    replies.delete(number);
-    state.replyBytes -= keptLength(reply);
-  };
-  if (confirmed - state.confirmed <= replies.size) {
-    // One by one, because iterating over the map would also visit recently deleted entries.
-    for (let number = state.confirmed + 1; number <= confirmed; number++) forget(number);
-  } else {
-    for (const number of replies.keys()) {
-      if (number > confirmed) break;
-      forget(number);
-    }
-  }
-  // In V8, each outdated table of a Map points to its successor. Once one of them is in the old
-  // generation, all later ones follow it there, and pile up until the next full collection.
-  const isRenewalDue =
-    Math.floor(confirmed / renewalPeriod) > Math.floor(state.confirmed / renewalPeriod);
-  if (isRenewalDue) state.replies = new Map(replies);
+  state.replies.forget(confirmed);
   state.confirmed = confirmed;
 }
 
@@ -233,15 +195,33 @@ function rowOf({
   confirmed,
   replies,
 }: SessionState): SessionRow {
-  const packed = packedReply(mapReply([...replies]));
+  const packed = packedReply(mapReply(replies.entries()));
   return { session, incarnation, server, lastTaken, confirmed, replies: packed };
 }
 
 function readSession(row: SessionRow): SessionState {
-  const replies = readReplies(row);
-  let replyBytes = 0;
-  for (const reply of replies.values()) replyBytes += keptLength(reply);
-  return { ...row, replies, replyBytes };
+  const replies = new KeptReplies();
+  for (const [number, reply] of readReplies(row)) replies.add(number, reply);
+  return { ...row, replies };
+}
+
+/** Most callers do not look at the replies, so their map is built on access. */
+function viewOf(state: SessionState): ProxySession {
+  const { session, incarnation, server } = state;
+  return {
+    session,
+    incarnation,
+    server,
+    get lastTaken() {
+      return state.lastTaken;
+    },
+    get confirmed() {
+      return state.confirmed;
+    },
+    get replies() {
+      return new Map(state.replies.entries());
+    },
+  };
 }
 
 /**

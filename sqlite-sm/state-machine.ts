@@ -259,12 +259,12 @@ export class SqliteStateMachine extends ReleasedMachine {
    * slots have come.
    */
   get timeMs(): number {
-    return Math.max(this.lastStamp, this.#keyspace.slotMoves.clockMs);
+    return Math.max(this.lastStamp, this.#state.keyspace.slotMoves.clockMs);
   }
 
   /** The group's agreement on the meaning of commands. */
   get applyVersion(): number {
-    return this.#keyspace.applyVersion;
+    return this.#state.keyspace.applyVersion;
   }
 
   /** Recent number of bytes of the state that must be in memory: names and short values. */
@@ -286,26 +286,26 @@ export class SqliteStateMachine extends ReleasedMachine {
 
   /** Keys of a database, including expired ones that are not deleted yet. */
   keyCount(db: number): number {
-    return this.#keyspace.databases.count(db);
+    return this.#state.keyspace.databases.count(db);
   }
 
   /** Keys of a database that have an expiry. */
   expiresCount(db: number): number {
-    return this.#keyspace.databases.volatileCount(db);
+    return this.#state.keyspace.databases.volatileCount(db);
   }
 
   /** How long the keys with an expiry have left on average, in milliseconds: an estimate. */
   averageTtlMs(db: number, nowMs: number): number {
-    return Math.max(0, Math.round(this.#keyspace.databases.averageExpiryMs(db) - nowMs));
+    return Math.max(0, Math.round(this.#state.keyspace.databases.averageExpiryMs(db) - nowMs));
   }
 
   /** As the function of this name. */
   readFormOf(args: readonly Buffer[]): string | undefined {
-    return readFormOf(args, this.#keyspace);
+    return readFormOf(args, this.#state.keyspace);
   }
 
   get scriptCounts(): ScriptCounts {
-    const { scripts, libraries } = this.#keyspace;
+    const { scripts, libraries } = this.#state.keyspace;
     return {
       count: scripts.count,
       bytes: scripts.byteLength,
@@ -316,18 +316,18 @@ export class SqliteStateMachine extends ReleasedMachine {
   }
 
   keysInSlot(db: number, slot: number): number {
-    return this.#keyspace.databases.countInSlot(db, slot);
+    return this.#state.keyspace.databases.countInSlot(db, slot);
   }
 
   /** Counts all databases, and keys that are not served here as well. */
   get totalKeyCount(): number {
-    return this.#keyspace.databases.all.reduce((sum, keys) => sum + keys.orders.count, 0);
+    return this.#state.keyspace.databases.all.reduce((sum, keys) => sum + keys.orders.count, 0);
   }
 
   /** The keys of all databases, also when the slot is not served here. */
   countInSlot(slot: number): number {
     let count = 0;
-    for (const keys of this.#keyspace.databases.all) count += keys.countInSlot(slot);
+    for (const keys of this.#state.keyspace.databases.all) count += keys.countInSlot(slot);
     return count;
   }
 
@@ -343,47 +343,47 @@ export class SqliteStateMachine extends ReleasedMachine {
   /** Up to `limit` names of keys in a slot, including expired ones that are not deleted yet. */
   namesInSlot(db: number, slot: number, limit: number): Buffer[] {
     if (this.isInstalling) return [];
-    return this.#keyspace.databases.readNamesInSlot(db, slot, limit);
+    return this.#state.keyspace.databases.readNamesInSlot(db, slot, limit);
   }
 
   /** The type and size of a key's value, as applied. */
   contentsOf(db: number, name: Buffer): KeyContents | undefined {
-    return this.isInstalling ? undefined : this.#keyspace.databases.contentsIn(db, name);
+    return this.isInstalling ? undefined : this.#state.keyspace.databases.contentsIn(db, name);
   }
 
   /** The length of a string as applied; 0 when there is no such key. */
   stringLength(db: number, name: Buffer): number {
-    return this.isInstalling ? 0 : this.#keyspace.databases.lengthIn(db, name);
+    return this.isInstalling ? 0 : this.#state.keyspace.databases.lengthIn(db, name);
   }
 
   /** Whether the group owns a slot, 0 to 16383: only then may its keys be served. */
   ownsSlot(slot: number): boolean {
-    return this.#keyspace.ownedSlots.has(slot);
+    return this.#state.keyspace.ownedSlots.has(slot);
   }
 
   /** Ascending, with gaps between them. Empty: the group has never owned any. */
   get ownedSlots(): readonly SlotRange[] {
-    return this.#keyspace.ownedSlots.ranges;
+    return this.#state.keyspace.ownedSlots.ranges;
   }
 
   /** Slots that come from other groups, and those that came and whose source may not know it. */
   get incomingMoves(): readonly IncomingMove[] {
-    return this.#keyspace.slotMoves.incoming;
+    return this.#state.keyspace.slotMoves.incoming;
   }
 
   /** Slots that were handed over to groups which may not have taken them. */
   get outgoingMoves(): readonly OutgoingMove[] {
-    return this.#keyspace.slotMoves.outgoing;
+    return this.#state.keyspace.slotMoves.outgoing;
   }
 
   /** Slots have come or gone, so the group does not take its first slots any more. */
   get hasMovedSlots(): boolean {
-    return this.#keyspace.slotMoves.text !== '';
+    return this.#state.keyspace.slotMoves.text !== '';
   }
 
   /** Whether `slotMoveArgs.purge` has something to delete. */
   get hasKeysToPurge(): boolean {
-    return this.#keyspace.slotMoves.purge !== undefined;
+    return this.#state.keyspace.slotMoves.purge !== undefined;
   }
 
   /** Reads all keys of some slots for another group, until it is told to `end`. */
@@ -396,7 +396,7 @@ export class SqliteStateMachine extends ReleasedMachine {
   /** Scripts and libraries, for another group that gets slots. */
   packScripts(): Buffer {
     this.goOn();
-    return packScripts(this.#keyspace);
+    return packScripts(this.#state.keyspace);
   }
 
   /** Keys that were written or deleted since the last snapshot, or since the machine was opened. */
@@ -406,17 +406,17 @@ export class SqliteStateMachine extends ReleasedMachine {
 
   /** The last number that was given out, as a version or whatever else. */
   get counter(): number {
-    return this.#keyspace.numbers.last;
+    return this.#state.keyspace.numbers.last;
   }
 
   /** A proxy's session as of the last entry applied; `undefined` when it has ended. */
   proxySession(session: number): ProxySession | undefined {
-    return this.#keyspace.sessions.get(session);
+    return this.#state.keyspace.sessions.get(session);
   }
 
   /** Ascending by `session`. */
   get proxySessions(): Iterable<ProxySession> {
-    return this.#keyspace.sessions.all;
+    return this.#state.keyspace.sessions.all;
   }
 
   /**
@@ -425,18 +425,18 @@ export class SqliteStateMachine extends ReleasedMachine {
    */
   leaveOut(records: readonly RecordPlace[]): void {
     this.#leftOut = records;
-    this.#keyspace.leftOut.decide(records);
+    this.#state.keyspace.leftOut.decide(records);
   }
 
   /** Records of `leaveOut` that were executed before: the state is not that of other replicas. */
   get missedRecords(): readonly RecordPlace[] {
-    return this.#keyspace.leftOut.missed(this.#state.appliedIndex);
+    return this.#state.keyspace.leftOut.missed(this.#state.appliedIndex);
   }
 
   /** Whether an entry of this stamp with `expireDueCommand` would delete keys. */
   hasDueKeys(stamp: number): boolean {
     if (this.isInstalling) return false;
-    return hasDue(this.#keyspace, stamp);
+    return hasDue(this.#state.keyspace, stamp);
   }
 
   /**
@@ -445,7 +445,7 @@ export class SqliteStateMachine extends ReleasedMachine {
    */
   chooseVictims(search: VictimSearch): readonly Victim[] {
     if (this.isInstalling || this.isMidEntry) return [];
-    const { databases, slotMoves, rounds } = this.#keyspace;
+    const { databases, slotMoves, rounds } = this.#state.keyspace;
     const isHidden = (slot: number): boolean => slotMoves.isHidden(slot) || rounds.isHeld(slot);
     const { random } = this.#options;
     return chooseVictims(databases.all, isHidden, this.#state.accesses, random, search);
@@ -455,7 +455,7 @@ export class SqliteStateMachine extends ReleasedMachine {
   measureUses(how: UseMeasure): void {
     const isOther = this.#state.accesses.how.measure !== how.measure;
     this.#state.accesses.how = how;
-    if (isOther) this.#keyspace.databases.forgetUses();
+    if (isOther) this.#state.keyspace.databases.forgetUses();
   }
 
   /**
@@ -465,7 +465,7 @@ export class SqliteStateMachine extends ReleasedMachine {
    */
   forgetUses(nowMs: number): void {
     this.#state.accesses.nowMs = nowMs - 1000;
-    this.#keyspace.databases.forgetUses();
+    this.#state.keyspace.databases.forgetUses();
   }
 
   /**
@@ -549,14 +549,14 @@ export class SqliteStateMachine extends ReleasedMachine {
     if (command.runsScripts === true) {
       // The rest of an entry runs with its own value.
       this.goOn();
-      this.#keyspace.isForProxy = isForProxy;
+      this.#state.keyspace.isForProxy = isForProxy;
     }
     return command.begin?.(args) ?? this.#runRead(db, nowMs, command, args, isNoTouch, permissions);
   }
 
   /** As `Databases` does it. */
   prefetch(db: number, names: readonly Buffer[]): void {
-    this.#keyspace.databases.prefetch(db, names);
+    this.#state.keyspace.databases.prefetch(db, names);
   }
 
   /** The next slice of a long read. `undefined` when there are more; otherwise as `read`. */
@@ -587,22 +587,24 @@ export class SqliteStateMachine extends ReleasedMachine {
     permissions?: Buffer,
   ): Reply | typeof needsNewerStamp | undefined {
     this.#enter(db, nowMs);
-    this.#keyspace.isOutsideLog = true;
-    this.#keyspace.isNoTouch = isNoTouch;
-    this.#keyspace.permissions = permissions;
+    this.#state.keyspace.isOutsideLog = true;
+    this.#state.keyspace.isNoTouch = isNoTouch;
+    this.#state.keyspace.permissions = permissions;
     const isSlice = read instanceof SlicedRead;
-    const { budget } = this.#keyspace;
+    const { budget } = this.#state.keyspace;
     if (!this.#isInTransaction) {
       budget.begin(isSlice ? read.bytesLeft : undefined);
       if (!isSlice && read.isScript !== true) budget.beginLone();
     }
     budget.beginCommand();
     try {
-      const reply = isSlice ? read.step(this.#keyspace) : read.run(this.#keyspace, args);
+      const reply = isSlice
+        ? read.step(this.#state.keyspace)
+        : read.run(this.#state.keyspace, args);
       // The read will be repeated, and counted then.
-      if (this.#keyspace.needsNewerStamp) return needsNewerStamp;
+      if (this.#state.keyspace.needsNewerStamp) return needsNewerStamp;
       if (isSlice) read.bytesLeft = budget.left.bytes;
-      this.#counts.add(this.#keyspace.counts);
+      this.#counts.add(this.#state.keyspace.counts);
       return this.#options.givesBulks === true ? reply : withoutBulks(reply);
     } catch (error) {
       if (isFatal(error)) throw this.#state.fail(error);
@@ -629,8 +631,8 @@ export class SqliteStateMachine extends ReleasedMachine {
     this.#state.assertOpen();
     this.#enter(db, nowMs);
     try {
-      const versions = names.map((name) => this.#keyspace.readVersion(name));
-      return this.#keyspace.needsNewerStamp ? needsNewerStamp : versions;
+      const versions = names.map((name) => this.#state.keyspace.readVersion(name));
+      return this.#state.keyspace.needsNewerStamp ? needsNewerStamp : versions;
     } catch (error) {
       throw this.#state.fail(error);
     }
@@ -651,11 +653,12 @@ export class SqliteStateMachine extends ReleasedMachine {
     for (const { db, name, version } of transaction.watched) {
       const versions = this.readVersions(db, [name], nowMs);
       if (versions === needsNewerStamp) return needsNewerStamp;
-      if (versions[0] !== version || this.#keyspace.hasDueElements(name)) return nullArrayReply;
+      if (versions[0] !== version || this.#state.keyspace.hasDueElements(name))
+        return nullArrayReply;
     }
     // The budget of a read must not limit the rest of an entry.
     this.goOn();
-    const { budget } = this.#keyspace;
+    const { budget } = this.#state.keyspace;
     budget.begin();
     this.#isInTransaction = true;
     try {
@@ -671,7 +674,7 @@ export class SqliteStateMachine extends ReleasedMachine {
     nowMs: number,
     isNoTouch: boolean,
   ): Reply | typeof needsNewerStamp {
-    const { budget } = this.#keyspace;
+    const { budget } = this.#state.keyspace;
     const replies: Reply[] = [];
     let bytesLeft = this.#transactionReplyBytesMax;
     for (const { db, args } of commands) {
@@ -736,7 +739,7 @@ export class SqliteStateMachine extends ReleasedMachine {
   digest(): string {
     this.#state.assertOpen();
     this.goOn();
-    return stateDigest(this.#keyspace, {
+    return stateDigest(this.#state.keyspace, {
       stamp: this.lastStamp,
       applyVersion: this.applyVersion,
     });
@@ -812,15 +815,11 @@ export class SqliteStateMachine extends ReleasedMachine {
 
   // ---------------------------------------------------------------------------- inside
 
-  get #keyspace(): Keyspace {
-    return this.#state.keyspace;
-  }
-
   #enter(db: number, nowMs: number): void {
     this.goOn();
     const { lastStamp } = this.#state;
     // Entries that were applied while a read waited may be later than the reader's clock.
-    this.#keyspace.enter(db, lastStamp, Math.max(nowMs, lastStamp));
+    this.#state.keyspace.enter(db, lastStamp, Math.max(nowMs, lastStamp));
   }
 
   #makeRunner(keyspace: Keyspace): EntryRunner {

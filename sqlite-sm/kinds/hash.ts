@@ -61,7 +61,7 @@ export class Hash implements Collection, Expiring {
 
   get count(): number {
     const { count } = this.#fields;
-    return this.#isTimed ? count - this.dueCount : count;
+    return this.#isTimed() ? count - this.dueCount : count;
   }
 
   /** A view until the next change. */
@@ -72,7 +72,7 @@ export class Hash implements Collection, Expiring {
   /** When the field expires: null is never. Undefined when there is no such field. */
   expiryOf(field: Uint8Array): number | null | undefined {
     if (!this.#find(field)) return undefined;
-    return this.#isTimed ? (this.#fields.detail ?? null) : null;
+    return this.#isTimed() ? (this.#fields.detail ?? null) : null;
   }
 
   /** Returns whether the field is new. Without `expiresMs` it stays for ever. */
@@ -85,7 +85,7 @@ export class Hash implements Collection, Expiring {
   /** As `set`, but the field keeps the time that it has. */
   setValue(field: Uint8Array, value: Uint8Array): boolean {
     const isNew = !this.#findPlace(field);
-    const expiresMs = this.#isTimed && !isNew ? this.#fields.detail : undefined;
+    const expiresMs = this.#isTimed() && !isNew ? this.#fields.detail : undefined;
     this.#put(field, value, expiresMs, isNew);
     return isNew;
   }
@@ -101,7 +101,7 @@ export class Hash implements Collection, Expiring {
 
   /** So many fields are about to come: Redis chooses the encoding by what a command brings. */
   expect(fieldCount: number): void {
-    if (fieldCount > this.#listpackFieldsMax) this.body.form |= hashtableForm;
+    if (fieldCount > this.#listpackFieldsMax()) this.body.form |= hashtableForm;
   }
 
   /** Returns whether the field existed. */
@@ -113,7 +113,7 @@ export class Hash implements Collection, Expiring {
 
   /** The field with this rank, from 0, below `count`; views until the next change. For reads. */
   at(rank: number): Element {
-    if (this.#isTimed) this.#ranksOfLive ??= this.#findRanksOfLive();
+    if (this.#isTimed()) this.#ranksOfLive ??= this.#findRanksOfLive();
     return this.#fields.at(this.#ranksOfLive?.[rank] ?? rank);
   }
 
@@ -129,7 +129,7 @@ export class Hash implements Collection, Expiring {
   /** All fields that are there for commands. */
   visit(onField: OnStored): void {
     this.body.owner.budget.visit(this.#fields.count);
-    if (!this.#isTimed) return this.#fields.visit(onField);
+    if (!this.#isTimed()) return this.#fields.visit(onField);
     this.#fields.visit((bytes, start, valueStart, end, detail) => {
       if (this.isLive({ detail })) onField(bytes, start, valueStart, end, detail);
     });
@@ -147,7 +147,7 @@ export class Hash implements Collection, Expiring {
   // ---------------------------------------------------------------------------- times
 
   get expiring(): Expiring | undefined {
-    return this.#isTimed ? this : undefined;
+    return this.#isTimed() ? this : undefined;
   }
 
   get firstDueMs(): number | undefined {
@@ -173,7 +173,7 @@ export class Hash implements Collection, Expiring {
     return names.length;
   }
 
-  get #isTimed(): boolean {
+  #isTimed(): boolean {
     return (this.body.form & timedForm) !== 0;
   }
 
@@ -194,7 +194,7 @@ export class Hash implements Collection, Expiring {
 
   #find(field: Uint8Array): boolean {
     if (!this.#fields.find(field)) return false;
-    if (!this.#isTimed) return true;
+    if (!this.#isTimed()) return true;
     const { detail } = this.#fields;
     return detail === undefined || !this.body.owner.isDue(detail);
   }
@@ -202,7 +202,7 @@ export class Hash implements Collection, Expiring {
   /** As `#find`, before `#put`: a field that is due makes room for a new one behind all others. */
   #findPlace(field: Uint8Array): boolean {
     if (this.#find(field)) return true;
-    if (this.#isTimed && this.#fields.find(field)) {
+    if (this.#isTimed() && this.#fields.find(field)) {
       this.#fields.remove();
       this.#fields.find(field);
     }
@@ -214,11 +214,11 @@ export class Hash implements Collection, Expiring {
     this.#fields.put(field, value, expiresMs);
     if (expiresMs !== undefined) this.body.form |= timedForm;
     const isLong = field.length > listpackBytesMax || value.length > listpackBytesMax;
-    const isLarge = isLong || (isNew && this.#fields.count > this.#listpackFieldsMax);
+    const isLarge = isLong || (isNew && this.#fields.count > this.#listpackFieldsMax());
     if (isLarge) this.body.form |= hashtableForm;
   }
 
-  get #listpackFieldsMax(): number {
+  #listpackFieldsMax(): number {
     const isAligned = this.body.owner.applyVersion() >= alignedApplyVersion;
     return isAligned ? listpackFieldsMax : releasedListpackFieldsMax;
   }

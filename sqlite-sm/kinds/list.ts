@@ -99,7 +99,7 @@ export class List implements Collection, RowLog {
   }
 
   /** Bytes of the elements, as Redis packs them. */
-  get #byteLength(): number {
+  #byteLength(): number {
     return this.#quicklist?.byteLength ?? this.#block.end - this.#block.start;
   }
 
@@ -333,7 +333,7 @@ export class List implements Collection, RowLog {
 
   /** Redis reckons with the length that values have as text, before it takes them. */
   #grow(values: readonly Uint8Array[]): void {
-    let byteLength = listpackFrameBytes + this.#byteLength;
+    let byteLength = listpackFrameBytes + this.#byteLength();
     for (const value of values) byteLength += value.length;
     if (byteLength <= listpackBytesMax) return;
     this.body.form = quicklistForm;
@@ -355,12 +355,12 @@ export class List implements Collection, RowLog {
 
   /** Chooses the encoding by what the list has, as Redis does with a list that it reads. */
   chooseForm(): void {
-    const isSmall = listpackFrameBytes + this.#byteLength <= listpackBytesMax;
+    const isSmall = listpackFrameBytes + this.#byteLength() <= listpackBytesMax;
     this.body.form = isSmall ? listpackForm : quicklistForm;
   }
 
   #shrink(): void {
-    if (listpackFrameBytes + this.#byteLength <= listpackBytesMax / 2)
+    if (listpackFrameBytes + this.#byteLength() <= listpackBytesMax / 2)
       this.body.form = listpackForm;
   }
 }

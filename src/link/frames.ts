@@ -9,6 +9,7 @@
 // Numbers are little-endian. The length includes the head. The other fields depend on the kind.
 
 import assert from 'node:assert/strict';
+import { putUint32, uint32At } from '../../resp/index.js';
 import { FrameError, type FrameLayout } from './frame-reader.js';
 
 export const frameHeadBytes = 16;
@@ -49,8 +50,8 @@ export function writeFrameHead(
   bodyBytes: number,
   detail = 0,
 ): number {
-  target.writeUInt32LE(frameHeadBytes + bodyBytes, offset);
-  target.writeUInt32LE(kind + 256 * detail, offset + 4);
+  putUint32(target, offset, frameHeadBytes + bodyBytes);
+  putUint32(target, offset + 4, kind + 256 * detail);
   return writeNumber(target, offset + 8, number);
 }
 
@@ -59,18 +60,19 @@ export function writeFrameHead(
  */
 export function writeNumber(target: Buffer, offset: number, value: number): number {
   assert(Number.isSafeInteger(value) && value >= 0);
-  target.writeUInt32LE(value >>> 0, offset);
-  return target.writeUInt32LE(Math.floor(value / 2 ** 32), offset + 4);
+  putUint32(target, offset, value >>> 0);
+  return putUint32(target, offset + 4, Math.floor(value / 2 ** 32));
 }
 
 export function readNumber(source: Buffer, offset: number): number {
-  const value = source.readUInt32LE(offset + 4) * 2 ** 32 + source.readUInt32LE(offset);
+  if (offset + 8 > source.length) throw new FrameError('a number is cut off');
+  const value = uint32At(source, offset + 4) * 2 ** 32 + uint32At(source, offset);
   if (!Number.isSafeInteger(value)) throw new FrameError(`a number is ${value}`);
   return value;
 }
 
 function lengthOf(bytes: Buffer, offset: number): number {
-  const length = bytes.readUInt32LE(offset);
+  const length = uint32At(bytes, offset);
   if (length < frameHeadBytes || length > frameBytesMax) {
     throw new FrameError(`a frame has ${length} bytes`);
   }
@@ -82,7 +84,7 @@ function frameAt(bytes: Buffer, offset: number, length: number): Frame {
     kind: bytes[offset + 4]!,
     number: readNumber(bytes, offset + 8),
     detail: bytes[offset + 5]!,
-    rest: bytes.readUInt16LE(offset + 6),
+    rest: uint32At(bytes, offset + 4) >>> 16,
     body: bytes.subarray(offset + frameHeadBytes, offset + length),
   };
 }

@@ -29,9 +29,11 @@ import {
 import {
   addPermissions,
   applyVersionMax,
+  type Command,
   commandByteLength,
   decodeRecord,
   encodeCommand,
+  findCommand,
   numberedKind,
   readKind,
   roundsApplyVersion,
@@ -47,7 +49,7 @@ import {
   unknownElsewhereReply,
 } from './error-replies.js';
 import { FrameError } from './frame-reader.js';
-import { type Frame, frameHeadBytes } from './frames.js';
+import type { Frame } from './frames.js';
 import type { KeyNews } from './key-news.js';
 import {
   LeaderConnection,
@@ -81,7 +83,9 @@ import {
   WatchRead,
 } from './pending-command.js';
 import { unknownReply, versionOf } from './records.js';
-import { type SentCommand, SentCommands } from './sent-commands.js';
+import { framesOf, type SentCommand } from './sent-command.js';
+import { SentCommands } from './sent-commands.js';
+import { describe, isDescribable } from './simple-commands.js';
 
 export interface GroupLinkOptions extends LeaderConnectionOptions {
   /** Whether CLIENT PAUSE is in effect at this proxy. */
@@ -289,15 +293,26 @@ export class GroupLink {
     return this.#sent.buffer;
   }
 
+  /** The record that was reserved last is this command, which the dispatcher has checked. */
+  onCommand({ database, slot }: PendingCommand, command: Command, args: readonly Buffer[]): void {
+    if (!this.#leader.isLocal || !isDescribable(command, commandByteLength(args))) return;
+    this.#sent.markSimple(describe(frameKind.command, command, database, slot, args));
+  }
+
   /** Sends a read. Only while `isOpen`. */
   requestRead(pending: PendingRead): void {
     const isWatch = pending instanceof WatchRead;
     const kind = isWatch ? frameKind.versions : frameKind.read;
     const args = isWatch ? [existsName, ...pending.watched.map(({ name }) => name)] : pending.args;
-    const { permissions } = pending;
+    const { database, slot, permissions } = pending;
     const byteLength = commandByteLength(args) + (permissions?.length ?? 0);
     const offset = this.#sent.reserve(byteLength, pending, kind);
-    encodeCommand(this.#sent.buffer, offset, readKind, pending.database, args);
+    // Only reads from the dispatcher have statistics, and a slot that is certainly their key's.
+    const isChecked = pending.statistics !== undefined && this.#leader.isLocal;
+    const command = isChecked ? findCommand(args[0]!) : undefined;
+    if (isDescribable(command, byteLength)) {
+      this.#sent.markSimple(describe(kind, command, database, slot, args));
+    } else encodeCommand(this.#sent.buffer, offset, readKind, database, args);
     if (permissions !== undefined) addPermissions(this.#sent.buffer, offset, permissions);
     this.#scheduleFlush();
   }
@@ -342,16 +357,19 @@ export class GroupLink {
 
   #flush(confirmed: number): void {
     const { state } = this.#leader;
+    const commands = this.#sent.takeNew();
     // Commands that were not sent follow the next `open`.
     if (state.kind !== 'open') return;
-    const frames = [...this.#first, ...this.#sent.takeNew()];
+    const frames = this.#first;
     this.#first = [];
-    if (frames.length === 0) return;
+    if (frames.length === 0 && commands.length === 0) return;
     if (confirmed > this.#toldConfirmed) {
       this.#toldConfirmed = confirmed;
       frames.unshift(confirmFrame(confirmed));
     }
-    state.connection.write(frames, ignore);
+    const { connection } = state;
+    if (connection.requests !== undefined) connection.requests.pass(frames, commands);
+    else connection.write([...frames, ...framesOf(commands)], ignore);
   }
 
   #onLost(leader: Peer | undefined, how: Loss, reason: string): void {
@@ -397,11 +415,12 @@ export class GroupLink {
   #onReply({ number, body }: Frame): void {
     const pending = this.#sent.pendingOf(number);
     if (pending?.connection.takesBulks !== true) return this.#settle(number, readReply(body));
+    if (pending.transaction === undefined)
+      return this.#settle(number, readReply(body, unpackToSend));
     // The replies of a transaction are taken one by one.
-    const fromLevel = pending.transaction === undefined ? 0 : 1;
     this.#settle(
       number,
-      readReply(body, (bytes) => unpackToSend(bytes, fromLevel)),
+      readReply(body, (bytes) => unpackToSend(bytes, 1)),
     );
   }
 
@@ -489,9 +508,8 @@ export class GroupLink {
    */
   #refuseUnknown(): void {
     if (this.#knownVersion >= applyVersionMax) return;
-    for (const { number, piece, start, end } of this.#sent.list()) {
-      const record = piece.buffer.subarray(start + frameHeadBytes, end);
-      const refusal = this.refusalOf(record, piece.buffer[start + 4]);
+    for (const { kind, number, body } of this.#sent.list()) {
+      const refusal = this.refusalOf(body, kind);
       if (refusal !== undefined) this.#settle(number, refusal);
     }
   }

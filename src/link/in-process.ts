@@ -1,22 +1,39 @@
-// A connection within this process, for a proxy and a leader on the same server. The two ends
-// communicate as over a socket and share no state: neither changes a buffer after writing it.
+// The direct transport, for a sender and a leader in the same process.
 //
-// Long replies are passed as they are. In a frame they would take their memory twice more.
+// Requests and replies are passed as objects, one batch per turn. Other messages are frames, as
+// over a socket. Neither end changes a buffer or a reply after passing it.
 
 import type { Connection } from '../../raft/index.js';
 import type { Reply } from '../../resp/index.js';
+import type { SentCommand } from './sent-command.js';
 
-/** The methods are there within a process. */
+export interface NumberedReply {
+  readonly number: number;
+  readonly reply: Reply;
+}
+
+/** The frames come before the items. */
+type OnBatch<Item> = (frames: readonly Buffer[], items: readonly Item[]) => void;
+
+/** Carries batches to the other end of a connection. */
+interface Channel<Item> {
+  readonly pass: OnBatch<Item>;
+  /** Set by the end that receives. */
+  onBatch: OnBatch<Item>;
+}
+
+/** Only the direct transport has the channels. */
 export interface LinkConnection extends Connection {
-  /** Instead of a frame. The reply must not change after this. */
-  passReply?(number: number, reply: Reply): void;
-  onReply?(callback: (number: number, reply: Reply) => void): void;
+  readonly requests?: Channel<SentCommand>;
+  /** A buffer among the replies is a frame. */
+  readonly replies?: Channel<NumberedReply | Buffer>;
 }
 
 class End implements LinkConnection {
   other!: End;
+  readonly requests: Channel<SentCommand> = this.#channelTo(() => this.other.requests);
+  readonly replies: Channel<NumberedReply | Buffer> = this.#channelTo(() => this.other.replies);
   #onData: (chunk: Buffer) => void = ignore;
-  #onReply: (number: number, reply: Reply) => void = ignore;
   #onClose: (reason: string) => void = ignore;
   #isClosed = false;
   readonly #later: (callback: () => void) => void;
@@ -25,20 +42,19 @@ class End implements LinkConnection {
     this.#later = later;
   }
 
+  #channelTo<Item>(receiver: () => Channel<Item>): Channel<Item> {
+    const pass: OnBatch<Item> = (frames, items) => {
+      if (!this.other.#isClosed) receiver().onBatch(frames, items);
+    };
+    return { pass, onBatch: ignore };
+  }
+
   /** The buffers must not change after this. */
   write(buffers: readonly Buffer[], sent: () => void): void {
     for (const buffer of buffers) {
       if (!this.other.#isClosed) this.other.#onData(buffer);
     }
     sent();
-  }
-
-  passReply(number: number, reply: Reply): void {
-    if (!this.other.#isClosed) this.other.#onReply(number, reply);
-  }
-
-  onReply(callback: (number: number, reply: Reply) => void): void {
-    this.#onReply = callback;
   }
 
   onData(callback: (chunk: Buffer) => void): void {

@@ -97,4 +97,5 @@ export {
   unknownReply,
   versionOf,
 } from './records.js';
-export type { SentCommand } from './sent-commands.js';
+export { SentCommand } from './sent-command.js';
+export { isSimple, type SimpleCommand, simpleCommandOf } from './simple-commands.js';

@@ -9,7 +9,7 @@ import { MalformedReplyError, type Reply } from '../../resp/index.js';
 import type { ServerOptions } from '../options/index.js';
 import { FrameError, FrameReader } from './frame-reader.js';
 import { type Frame, numberedFrames } from './frames.js';
-import type { LinkConnection } from './in-process.js';
+import type { LinkConnection, NumberedReply } from './in-process.js';
 import type { Connect, LeaderView, Peer } from './leader-view.js';
 import { frameKind, linkVersion, openFrame, readLeaderId } from './messages.js';
 
@@ -40,7 +40,7 @@ export interface LeaderEvents {
   ping(): void;
   /** May throw `FrameError`, which closes the connection. */
   onFrame(frame: Frame): void;
-  /** A long reply from this process, which needs no frame. */
+  /** A reply from this process, which needs no frame. */
   onReply(number: number, reply: Reply): void;
   /** Follows the frames that arrived together. */
   afterInput(): void;
@@ -97,6 +97,11 @@ export class LeaderConnection {
 
   get state(): State {
     return this.#state;
+  }
+
+  /** The link is open, and uses the direct transport. */
+  get isLocal(): boolean {
+    return this.#state.kind === 'open' && this.#state.connection.requests !== undefined;
   }
 
   /** The answer to `open` has been processed. */
@@ -217,27 +222,35 @@ export class LeaderConnection {
     this.#silence.end(monotonicMs());
     const reader = new FrameReader(numberedFrames);
     connection.onClose((reason) => this.#lose(connection, reason));
-    connection.onData((chunk) => {
-      if (!this.#isOf(connection)) return;
-      this.#silence.end(monotonicMs());
-      try {
-        reader.feed(chunk, (frame) => {
-          // An earlier frame may have ended the link.
-          if (this.#isOf(connection)) this.#onFrame(frame, connection);
-        });
-      } catch (error) {
-        if (!(error instanceof FrameError || error instanceof MalformedReplyError)) throw error;
-        this.#lose(connection, error.message);
-      }
-      this.#events.afterInput();
-    });
-    connection.onReply?.((number, reply) => {
-      if (!this.#isOf(connection)) return;
-      this.#silence.end(monotonicMs());
-      this.#events.onReply(number, reply);
-      this.#events.afterInput();
-    });
+    connection.onData((chunk) => this.#onInput(connection, reader, [chunk]));
+    if (connection.replies !== undefined) {
+      connection.replies.onBatch = (frames, replies) =>
+        this.#onInput(connection, reader, frames.length === 0 ? replies : [...frames, ...replies]);
+    }
     connection.write([openFrame(nextLinkNumber(), incarnation, server)], () => {});
+  }
+
+  #onInput(
+    connection: LinkConnection,
+    reader: FrameReader<Frame>,
+    input: readonly (NumberedReply | Buffer)[],
+  ): void {
+    if (!this.#isOf(connection)) return;
+    this.#silence.end(this.#options.monotonicMs());
+    const onFrame = (frame: Frame): void => {
+      // An earlier frame may have ended the link.
+      if (this.#isOf(connection)) this.#onFrame(frame, connection);
+    };
+    try {
+      for (const each of input) {
+        if (each instanceof Uint8Array) reader.feed(each, onFrame);
+        else if (this.#isOf(connection)) this.#events.onReply(each.number, each.reply);
+      }
+    } catch (error) {
+      if (!(error instanceof FrameError || error instanceof MalformedReplyError)) throw error;
+      this.#lose(connection, error.message);
+    }
+    this.#events.afterInput();
   }
 
   /** Whether this is the present link. Frames of older links are ignored. */

@@ -2,23 +2,21 @@
 // this order: other frames, then replies and news in the order in which they came about.
 
 import type { Reply } from '../../resp/index.js';
-import type { LinkConnection } from './in-process.js';
+import type { LinkConnection, NumberedReply } from './in-process.js';
 import { longReplyFrame, writeReply } from './messages.js';
 
 /** Replies are written into buffers of about this size. */
 const replyBufferBytes = 1024 * 1024;
-/** A reply with so long a frame is not copied into one, and passed without one within a process. */
+/** A reply with so long a frame is not copied into one. */
 const longReplyBytesMin = 64 * 1024;
 
-interface NumberedReply {
-  readonly number: number;
-  readonly reply: Reply;
+interface SizedReply extends NumberedReply {
   /** The length of the reply's frame. */
   readonly byteLength: number;
 }
 
 /** News is a finished frame. */
-type ReplyOrNews = NumberedReply | Buffer;
+type ReplyOrNews = SizedReply | Buffer;
 
 export class LinkOutput {
   /** Bytes that are written, and that the connection has not sent yet. */
@@ -61,7 +59,12 @@ export class LinkOutput {
   flush(): void {
     const frames = this.#frames;
     this.#frames = [];
-    if (this.#replies.length > 0) this.#takeReplies(frames);
+    const replies = this.#replies;
+    if (replies.length === 0) return this.#send(frames);
+    this.#replies = [];
+    if (this.#connection.replies !== undefined)
+      return this.#connection.replies.pass(frames, replies);
+    addFrames(frames, replies);
     this.#send(frames);
   }
 
@@ -75,44 +78,34 @@ export class LinkOutput {
       this.#onSent();
     });
   }
-
-  #takeReplies(frames: Buffer[]): void {
-    const replies = this.#replies;
-    this.#replies = [];
-    let short: ReplyOrNews[] = [];
-    let shortBytes = 0;
-    const writeShort = (): void => {
-      if (shortBytes > 0) frames.push(written(short, shortBytes));
-      short = [];
-      shortBytes = 0;
-    };
-    for (const each of replies) {
-      const { byteLength } = each;
-      if (byteLength < longReplyBytesMin) {
-        short.push(each);
-        shortBytes += byteLength;
-        if (shortBytes >= replyBufferBytes) writeShort();
-        continue;
-      }
-      writeShort();
-      if (!('reply' in each)) {
-        frames.push(each);
-        continue;
-      }
-      const { number, reply } = each;
-      if (this.#connection.passReply === undefined) {
-        for (const piece of longReplyFrame(number, reply, byteLength)) frames.push(piece);
-      } else {
-        // Whatever comes before it arrives before it.
-        this.#send(frames.splice(0));
-        this.#connection.passReply(number, reply);
-      }
-    }
-    writeShort();
-  }
 }
 
-/** The memory is not used again, because within a process the bytes are not copied. */
+function addFrames(frames: Buffer[], replies: readonly ReplyOrNews[]): void {
+  let short: ReplyOrNews[] = [];
+  let shortBytes = 0;
+  const writeShort = (): void => {
+    if (shortBytes > 0) frames.push(written(short, shortBytes));
+    short = [];
+    shortBytes = 0;
+  };
+  for (const each of replies) {
+    const { byteLength } = each;
+    if (byteLength < longReplyBytesMin) {
+      short.push(each);
+      shortBytes += byteLength;
+      if (shortBytes >= replyBufferBytes) writeShort();
+      continue;
+    }
+    writeShort();
+    if (!('reply' in each)) {
+      frames.push(each);
+      continue;
+    }
+    for (const piece of longReplyFrame(each.number, each.reply, byteLength)) frames.push(piece);
+  }
+  writeShort();
+}
+
 function written(replies: readonly ReplyOrNews[], byteLength: number): Buffer {
   const bytes = Buffer.allocUnsafeSlow(byteLength);
   let offset = 0;

@@ -10,33 +10,14 @@
 // released when all its commands are answered. The last piece is kept and filled further, unless it
 // was made for one large command.
 
-import { frameHeadBytes, writeFrameHead } from './frames.js';
+import { frameHeadBytes } from './frames.js';
 import { isAtMostOnce, noTouchDetail, trackingDetail } from './messages.js';
 import type { Caller, PendingCommand } from './pending-command.js';
+import { framesOf, type Piece, SentCommand } from './sent-command.js';
+import type { SimpleCommand } from './simple-commands.js';
 
 const pieceBytes = 64 * 1024;
 const sessionsKept = 1024;
-
-interface Piece {
-  readonly buffer: Buffer;
-  end: number;
-  unanswered: number;
-}
-
-export interface SentCommand {
-  readonly number: number;
-  readonly isNumbered: boolean;
-  readonly pending: PendingCommand;
-  readonly piece: Piece;
-  readonly start: number;
-  readonly end: number;
-  /** How many leaders stopped without answering it. */
-  lostLeaders: number;
-  /** How many links were lost to leaders that went on. */
-  lostLinks: number;
-  /** How many links were given up because a leader that went on was silent. */
-  silences: number;
-}
 
 export class SentCommands {
   /**
@@ -50,9 +31,8 @@ export class SentCommands {
   #confirmed = 0;
   #piece: Piece | undefined;
   #byteLength = 0;
-  /** The bytes of the last piece before this offset were handed out to be sent. */
-  #taken = 0;
-  #untaken: Buffer[] = [];
+  /** Commands that were not handed out to be sent. */
+  #new: SentCommand[] = [];
   /** The sessions of the last commands, including answered ones. */
   readonly #sessions: Caller[] = [];
 
@@ -100,28 +80,22 @@ export class SentCommands {
     const piece = this.#pieceFor(frameHeadBytes + recordBytes);
     const number = this.#nextNumber;
     this.#nextNumber += 1;
-    const start = piece.end;
     const { session } = pending.connection;
-    const isNumbered = isAtMostOnce(kind);
-    const bits = isNumbered && session.tracking !== undefined ? detail | trackingDetail : detail;
-    const offset = writeFrameHead(piece.buffer, start, kind, number, recordBytes, bits);
-    piece.end = offset + recordBytes;
+    const isTracking = session.tracking !== undefined && isAtMostOnce(kind);
+    const bits = isTracking ? detail | trackingDetail : detail;
+    const command = new SentCommand(kind, number, bits, pending, piece, recordBytes);
+    piece.end = command.end;
     piece.unanswered += 1;
     this.#sessions[number % sessionsKept] = session;
-    const { end } = piece;
-    this.#commands.push({
-      number,
-      isNumbered,
-      pending,
-      piece,
-      start,
-      end,
-      lostLeaders: 0,
-      lostLinks: 0,
-      silences: 0,
-    });
+    this.#commands.push(command);
+    this.#new.push(command);
     this.#count += 1;
-    return offset;
+    return command.start + frameHeadBytes;
+  }
+
+  /** Describes the command that was reserved last. */
+  markSimple(simple: SimpleCommand): void {
+    this.#new[this.#new.length - 1]!.simple = simple;
   }
 
   #pieceFor(byteLength: number): Piece {
@@ -129,48 +103,28 @@ export class SentCommands {
     if (last !== undefined && last.buffer.length - last.end >= byteLength) return last;
     if (last !== undefined) this.#leave(last);
     const buffer = Buffer.allocUnsafeSlow(Math.max(byteLength, pieceBytes));
-    this.#piece = { buffer, end: 0, unanswered: 0 };
-    this.#taken = 0;
+    this.#piece = { buffer, memory: buffer.buffer, end: 0, unanswered: 0 };
     this.#byteLength += buffer.length;
     return this.#piece;
   }
 
   /** Nothing more is written to the last piece. */
   #leave(last: Piece): void {
-    this.#takeRest(last);
     this.#piece = undefined;
     if (last.unanswered === 0) this.#byteLength -= last.buffer.length;
   }
 
-  #takeRest({ buffer, end }: Piece): void {
-    if (end > this.#taken) this.#untaken.push(buffer.subarray(this.#taken, end));
-    this.#taken = end;
-  }
-
-  /** The frames that were written since the last call of this or of `takeAll`. */
-  takeNew(): Buffer[] {
-    if (this.#piece !== undefined) this.#takeRest(this.#piece);
-    const taken = this.#untaken;
-    this.#untaken = [];
+  /** The commands that were reserved since the last call of this or of `takeAll`. */
+  takeNew(): SentCommand[] {
+    const taken = this.#new;
+    this.#new = [];
     return taken;
   }
 
   /** The frames of all commands that are not answered, in order and under the same numbers. */
   takeAll(): Buffer[] {
     this.takeNew();
-    const frames: Buffer[] = [];
-    let last: SentCommand | undefined;
-    let start = 0;
-    for (const command of this.list()) {
-      if (last !== undefined && (last.piece !== command.piece || last.end !== command.start)) {
-        frames.push(last.piece.buffer.subarray(start, last.end));
-        last = undefined;
-      }
-      if (last === undefined) start = command.start;
-      last = command;
-    }
-    if (last !== undefined) frames.push(last.piece.buffer.subarray(start, last.end));
-    return frames;
+    return framesOf(this.list());
   }
 
   /** The commands that are not answered, in order. */

@@ -312,6 +312,7 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
     permissions: Buffer | undefined,
   ): void {
     this.#writer.writeCommand(pending, command, args, permissions, shortages.none);
+    if (this.#reserved instanceof GroupLink) this.#reserved.onCommand(pending, command, args);
   }
 
   appendRecord(pending: PendingCommand, record: OutgoingRecord): void {

@@ -18,7 +18,6 @@ import {
   commandOf,
   crossSlotReply,
   decodeOwn,
-  frameHeadBytes,
   frameKind,
   type GroupLink,
   PendingCommand,
@@ -135,17 +134,16 @@ export class Redirects {
   /** Whether an earlier command for one of its slots waits. */
   isBehind(command: SentCommand): boolean {
     if (this.#waiting.length === 0) return false;
-    return slotsOf(decodeOwn(recordOf(command))).some((slot) => this.#slots.has(slot));
+    return slotsOf(decodeOwn(command.body)).some((slot) => this.#slots.has(slot));
   }
 
   /** The group has sent the command back, and says who owns its slots, as far as it knows. */
   add(from: GroupLink, command: SentCommand, owners: SlotOwners): void {
-    const { pending, piece, start } = command;
+    const { pending, kind } = command;
     const nowMs = this.#options.monotonicMs();
-    const kind = piece.buffer[start + 4]!;
     // The record is copied, so that its piece of memory can be released when the other commands in
     // it are answered.
-    const record = Buffer.from(recordOf(command));
+    const record = Buffer.from(command.body);
     const kept = this.#kept.get(pending) ?? {
       untilMs: nowMs + this.#options.settings.electionHoldMs,
       place: ++this.#places,
@@ -268,8 +266,4 @@ export class Redirects {
       this.#goOn({ pending: part, kind, record: own, slots, from: undefined, againMs: 0, ...kept });
     }
   }
-}
-
-function recordOf({ piece, start, end }: SentCommand): Buffer {
-  return piece.buffer.subarray(start + frameHeadBytes, end);
 }

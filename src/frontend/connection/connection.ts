@@ -552,7 +552,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
     if (hasEarlierInput || !mayDispatchInPlace(this.session)) return 0;
     let end = 0;
     this.#isProcessing = true;
-    while (end < length && this.#mayDispatch) {
+    while (end < length && this.#mayDispatch()) {
       const args = commandInPlace(end, length);
       if (args === undefined || !this.#owner.dispatch(this, args)) break;
       end = endInPlace();
@@ -562,7 +562,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
     return end;
   }
 
-  get #mayDispatch(): boolean {
+  #mayDispatch(): boolean {
     const isWaiting = this.#isOutputFull || this.#isBlocked || this.#isGivingWay;
     return !this.#isClosed && !isWaiting && !this.session.isClosing;
   }
@@ -607,7 +607,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
   #process(): void {
     if (this.#isProcessing) return;
     this.#isProcessing = true;
-    while (this.#mayDispatch) {
+    while (this.#mayDispatch()) {
       const args = this.#held ?? this.parser.next();
       if (args === undefined) {
         this.#checkProtocol();

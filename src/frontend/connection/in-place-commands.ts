@@ -6,23 +6,13 @@
 
 import { Buffer } from 'node:buffer';
 import { InPlaceParser } from '../../../resp/index.js';
-import { type Command, dataCommands, findCommand } from '../../../sqlite-sm/index.js';
+import { findCommand } from '../../../sqlite-sm/index.js';
+import { isSimple } from '../../link/index.js';
 import { readBuffer } from './read-buffer.js';
 import type { Session } from './session.js';
 
 /** A longer read is copied as a whole, and not argument by argument. */
 const readBytesMax = 256;
-const groups = ['string', 'hash', 'list', 'set', 'sorted-set', 'stream'];
-
-/** It has one key, so it goes to one group, and it never blocks. */
-function isSimple({ group, keySpecs, firstKey, lastKey, awaits }: Command): boolean {
-  const hasOneKey = keySpecs.length === 1 && firstKey === 1 && lastKey === 1;
-  return groups.includes(group) && hasOneKey && awaits === undefined;
-}
-
-const simpleCommands = new Set(
-  dataCommands.map(({ name }) => findCommand(Buffer.from(name))!).filter(isSimple),
-);
 const parser = new InPlaceParser(readBuffer);
 
 /** A transaction keeps the arguments of its commands, and so may a check of permissions. */
@@ -35,7 +25,7 @@ export function mayDispatchInPlace(session: Session): boolean {
 export function commandInPlace(start: number, length: number): Buffer[] | undefined {
   const name = parser.find(start, length);
   const command = name && findCommand(name);
-  if (command === undefined || !simpleCommands.has(command)) return undefined;
+  if (command === undefined || !isSimple(command)) return undefined;
   if (command.isWrite) return parser.split();
   if (parser.end < length || length - start > readBytesMax) return undefined;
   const args = parser.split();

@@ -46,7 +46,7 @@ export class Backpressure {
     const { pendingBytes } = log;
     if (pendingBytes > shares.commandBytes || pendingBytes > pendingBytesMax()) return true;
     if (pendingBytes > backlogBytesMax && log.lagEntries > backlogEntriesMax) return true;
-    if (!this.#awaitsWriteBack) return false;
+    if (!this.#awaitsWriteBack()) return false;
     this.#retryLater();
     return true;
   }
@@ -56,7 +56,7 @@ export class Backpressure {
     this.#cancelRetry = undefined;
   }
 
-  get #awaitsWriteBack(): boolean {
+  #awaitsWriteBack(): boolean {
     const { budget, shares, machine } = this.#options;
     // A low `value-memory` on a large machine is no reason to slow down.
     const keptBytes = Math.max(budget.limitBytes, shares.valueBytes, budget.neededBytes);
@@ -68,7 +68,7 @@ export class Backpressure {
   #retryLater(): void {
     this.#cancelRetry ??= this.#options.timers.after(retryMs, () => {
       this.#cancelRetry = undefined;
-      if (this.#awaitsWriteBack) this.#retryLater();
+      if (this.#awaitsWriteBack()) this.#retryLater();
       else this.#options.onRoom();
     });
   }

@@ -60,7 +60,7 @@ export class Eviction {
 
   /** The data is beyond its limit, and no key can be evicted: what needs more has to be refused. */
   get isFull(): boolean {
-    const limit = this.#limit;
+    const limit = this.#limit();
     if (limit === undefined || this.#options.machine.dataBytes <= limit.bytes) return false;
     return !this.#canEvict(limit.policy);
   }
@@ -79,13 +79,13 @@ export class Eviction {
     const isFullHere = limits().some(
       ({ server, bytes }) => server === undefined && machine.dataBytes > bytes,
     );
-    return isFullHere ? undefined : this.#limit?.server;
+    return isFullHere ? undefined : this.#limit()?.server;
   }
 
   /** To be called when entries were applied, and every so often: a limit may have changed. */
   look(clients: WaitingClients): void {
     const { machine, log, samples } = this.#options;
-    const limit = log.isServing ? this.#limit : undefined;
+    const limit = log.isServing ? this.#limit() : undefined;
     this.#pendingBytesMax = this.#windowFor(limit);
     if (this.#proposedCount > 0 || limit === undefined) return;
     const { bytes, policy } = limit;
@@ -115,7 +115,7 @@ export class Eviction {
   }
 
   /** The one that leaves least. */
-  get #limit(): GroupLimit | undefined {
+  #limit(): GroupLimit | undefined {
     let least: GroupLimit | undefined;
     for (const limit of this.#options.limits()) {
       if (least === undefined || limit.bytes < least.bytes) least = limit;

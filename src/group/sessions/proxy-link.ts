@@ -2,6 +2,7 @@
 // sends the replies.
 //
 // It validates each record again, because an invalid one would crash every replica that applies it.
+// Only the syntax of simple commands from this process is trusted.
 
 import assert from 'node:assert/strict';
 import type { RaftNode, ReplicaId } from '../../../raft/index.js';
@@ -11,13 +12,10 @@ import {
   type DecodedCommand,
   type DecodedTransaction,
   decodeRecord,
-  encodeNumbered,
   FatalMachineError,
-  numberedByteLength,
   numberedKind,
   type ProxySession,
   readKind,
-  setShortage,
   slotOf,
   transactionKind,
   writeKind,
@@ -32,7 +30,6 @@ import {
   FrameReader,
   frameBytesMax,
   frameKind,
-  hasScripts,
   internalCaller,
   isAboutAllKeys,
   isAtMostOnce,
@@ -44,7 +41,6 @@ import {
   LinkOutput,
   looksAtAllKeys,
   newsFrame,
-  noTouchDetail,
   notLeaderFrame,
   notOwnerFrame,
   numberedFrames,
@@ -53,8 +49,8 @@ import {
   otherIdOf,
   otherVersionFrame,
   ParkedReads,
-  PendingCommand,
-  PendingRead,
+  type PendingCommand,
+  type PendingRead,
   packStatistics,
   pongFrame,
   type ReplyTarget,
@@ -62,15 +58,16 @@ import {
   readPing,
   replyFrameLength,
   type ScriptActions,
+  type SentCommand,
+  type SimpleCommand,
   savingDetail,
   scriptsFrame,
+  simpleCommandOf,
   slotsLockedReply,
   slotsOf,
-  trackingDetail,
   unknownReply,
   versionOf,
   WatchedKey,
-  WatchRead,
 } from '../../link/index.js';
 import { limits } from '../../options/index.js';
 import type { Executed, Statistics } from '../../statistics/index.js';
@@ -79,6 +76,17 @@ import type { Admission } from '../admission.js';
 import type { KeyWaiters } from '../blocking/key-waiters.js';
 import { type CrossGroupHandler, MomentRead } from './cross-group-requests.js';
 import { ExecutedCommands } from './executed-commands.js';
+import {
+  isOfTrackingClient,
+  LinkCommand,
+  LinkRead,
+  LinkWatch,
+  linkCommand,
+  type Numbered,
+  NumberedRecord,
+  numbered,
+  StatisticsRead,
+} from './link-requests.js';
 import { type StatisticsSource, stateStatistics } from './state-statistics.js';
 
 /** The parts of a replica that a link needs. */
@@ -111,43 +119,6 @@ export interface ProxyLinkOwner extends LinkGroup {
   /** The proxy has sent `open`. */
   open(link: ProxyLink, linkNumber: number, body: OpenBody): void;
   onClosed(link: ProxyLink): void;
-}
-
-/** Commands of clients of the proxy. A reply is sent with the number of its command. */
-class LinkCommand extends PendingCommand {
-  number = 0;
-  /** Its client has a cache, so the proxy needs the news before the reply. */
-  isTracking = false;
-}
-
-class LinkRead extends PendingRead {
-  number = 0;
-}
-
-/** It counts all keys, so it is confirmed and waits for locks as DBSIZE does. */
-class StatisticsRead extends LinkRead {
-  startsSnapshot = false;
-
-  constructor(link: ReplyTarget) {
-    super(link, 0, 0, [Buffer.from('dbsize')]);
-  }
-}
-
-class LinkWatch extends WatchRead {
-  number = 0;
-}
-
-type Numbered = LinkCommand | LinkRead | LinkWatch | MomentRead;
-
-/** The command came in this frame. */
-function numbered<Kind extends Numbered>(pending: Kind, { number, detail }: Frame): Kind {
-  pending.number = number;
-  pending.isNoTouch = (detail & noTouchDetail) !== 0;
-  return pending;
-}
-
-function isOfTrackingClient({ detail }: Frame): boolean {
-  return (detail & trackingDetail) !== 0;
 }
 
 const tooLongRead = errorReply('ERR The reply is too long to be sent by a proxy');
@@ -211,7 +182,10 @@ export class ProxyLink implements ReplyTarget {
     this.flow = new ParkedReads(() => this.#output.unsentBytes, owner.runReads);
     this.session = internalCaller(`door:${from}`);
     connection.onClose(() => this.#close());
-    connection.onData((chunk) => this.#onData(chunk));
+    connection.onData((chunk) => this.#onInput([chunk], []));
+    if (connection.requests !== undefined) {
+      connection.requests.onBatch = (frames, requests) => this.#onInput(frames, requests);
+    }
   }
 
   get isClosed(): boolean {
@@ -263,15 +237,45 @@ export class ProxyLink implements ReplyTarget {
 
   // ---------------------------------------------------------------------------- frames
 
-  #onData(chunk: Buffer): void {
+  #onInput(chunks: readonly Buffer[], requests: readonly SentCommand[]): void {
     if (this.#isClosed) return;
+    const { log, admission } = this.#owner;
+    // Nothing is applied during a batch, so these hold until its end.
+    const isReady = this.#sessionId > 0 && log.isServing;
+    const hasRoom = admission.refusalOfGrowth === undefined;
+    const take = (frame: Frame, given?: SimpleCommand): void => {
+      if (this.#isClosed) return;
+      const isNext = isReady && this.#waiting.length === 0;
+      const simple = isNext ? (given ?? simpleCommandOf(frame)) : undefined;
+      if (simple === undefined || !this.#takeSimple(frame, simple, hasRoom)) this.#onFrame(frame);
+    };
     this.#hear(() => {
-      this.#reader.feed(chunk, (frame) => {
-        if (!this.#isClosed) this.#onFrame(frame);
-      });
+      for (const chunk of chunks) this.#reader.feed(chunk, take);
+      for (const request of requests) take(request, request.simple);
     });
     this.#giveSignOfLife();
     this.flush();
+  }
+
+  /** Returns false, without any effect, if `#take` has to delay, return or refuse the command. */
+  #takeSimple(frame: Frame, simple: SimpleCommand, hasRoom: boolean): boolean {
+    const { admission, rounds } = this.#owner;
+    const { command, database, slot, applyVersion } = simple;
+    const isLogged = frame.kind === frameKind.command;
+    if (!this.#owns(slot) || !admission.hasVersion(applyVersion)) return false;
+    if (admission.delayOf(isLogged, false) !== undefined) return false;
+    if (isLogged && (!hasRoom || (rounds?.held.isAny && rounds.held.has(slot)))) return false;
+    this.#takeNumber(frame);
+    if (isLogged) {
+      const pending = linkCommand(this, frame, database, simple.repliesAtCommit);
+      this.#timeLater(pending, command);
+      this.#append(pending, frame.body, applyVersion);
+    } else {
+      const read = numbered(new LinkRead(this, database, 0, simple.args), frame);
+      this.#timeLater(read, command);
+      admission.requestRead(read);
+    }
+    return true;
   }
 
   /**
@@ -527,11 +531,9 @@ export class ProxyLink implements ReplyTarget {
     const isEarly = command.name === 'holt|keep-script' && !admission.isVersionInUse(version);
     const refusal = isEarly ? unknownReply(record) : admission.refusalOf(command, db, args);
     if (refusal !== undefined) return this.#answer(frame.number, refusal);
-    const pending = numbered(new LinkCommand(this, db), frame);
-    pending.isTracking = isOfTrackingClient(frame);
-    pending.repliesAtCommit = !pending.isTracking && command.replyAtCommit?.(args) === true;
+    const pending = linkCommand(this, frame, db, command.replyAtCommit?.(args) === true);
     if (!command.name.startsWith('holt|')) this.#timeLater(pending, command);
-    this.#append(pending, record, frame.body, version);
+    this.#append(pending, frame.body, version, record);
   }
 
   #takeTransaction(frame: Frame, record: DecodedTransaction, version: number): void {
@@ -542,33 +544,26 @@ export class ProxyLink implements ReplyTarget {
         ? refusalOfGrowth
         : admission.refusalOfScripts({ dataCommands: record.commands });
     if (refusal !== undefined) return this.#answer(frame.number, refusal);
-    const pending = numbered(new LinkCommand(this), frame);
-    pending.isTracking = isOfTrackingClient(frame);
+    const pending = linkCommand(this, frame, 0, false);
     this.#timeLater(pending, executedTransaction);
-    this.#append(pending, record, frame.body, version);
+    this.#append(pending, frame.body, version, record);
   }
 
-  /** Appends the record with its session numbers in front. */
+  /** Appends the record with its session numbers in front. A simple command is not decoded. */
   #append(
     pending: LinkCommand,
-    decoded: DecodedCommand | DecodedTransaction,
     record: Buffer,
     applyVersion: number,
+    decoded?: DecodedCommand | DecodedTransaction,
   ): void {
     const { number } = pending;
     assert(this.#sessionId > 0, 'A command is appended without a session');
     assert(number > this.#lastTaken, 'A command would enter the log twice');
-    const { permissions } = decoded;
     const numbers = { session: this.#sessionId, number, confirmed: this.#confirmed };
-    this.#owner.admission.appendRecord(pending, {
-      byteLength: numberedByteLength(record.length - (permissions?.length ?? 0)),
-      applyVersion,
-      permissions,
-      write: (target, offset, shortage) => {
-        encodeNumbered(target, offset, numbers, record, permissions?.length);
-        if (hasScripts(decoded)) setShortage(target, offset + numberedByteLength(0), shortage);
-      },
-    });
+    this.#owner.admission.appendRecord(
+      pending,
+      new NumberedRecord(numbers, record, applyVersion, decoded),
+    );
   }
 
   /**
@@ -579,12 +574,17 @@ export class ProxyLink implements ReplyTarget {
    */
   #ownsAll(slots: readonly number[], number: number): boolean {
     const sentBack = this.#sentBack;
-    const isOwned = slots.every((slot) => {
-      return this.#owner.owns(slot) && (sentBack.get(slot) ?? 0) <= this.#confirmed;
-    });
-    if (isOwned) return true;
+    if (slots.every((slot) => this.#owns(slot))) return true;
     for (const slot of slots) sentBack.set(slot, Math.max(number, sentBack.get(slot) ?? 0));
     return false;
+  }
+
+  #owns(slot: number): boolean {
+    const sentBack = this.#sentBack;
+    return (
+      this.#owner.owns(slot) &&
+      (sentBack.size === 0 || (sentBack.get(slot) ?? 0) <= this.#confirmed)
+    );
   }
 
   /** The slot has moved since the read was taken, or a command before it was sent back. */

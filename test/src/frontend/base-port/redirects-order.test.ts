@@ -7,17 +7,15 @@ import {
 } from '../../../../sqlite-sm/index.js';
 import { crossGroupSlot } from '../../../../src/frontend/base-port/cross-group/cross-group-commands.js';
 import { Redirects, type RedirectsOptions } from '../../../../src/frontend/base-port/redirects.js';
-import { frameHeadBytes } from '../../../../src/link/frames.js';
 import type { GroupLink } from '../../../../src/link/group-link.js';
 import { frameKind } from '../../../../src/link/messages.js';
-import type { SentCommand } from '../../../../src/link/sent-commands.js';
+import type { SentCommand } from '../../../../src/link/sent-command.js';
 
 function sentCommand(...words: readonly string[]): SentCommand {
   const args = words.map((word) => Buffer.from(word));
-  const buffer = Buffer.alloc(frameHeadBytes + commandByteLength(args));
-  buffer[4] = frameKind.command;
-  encodeCommand(buffer, frameHeadBytes, writeKind, 0, args);
-  return { pending: {}, piece: { buffer }, start: 0, end: buffer.length } as unknown as SentCommand;
+  const body = Buffer.alloc(commandByteLength(args));
+  encodeCommand(body, 0, writeKind, 0, args);
+  return { pending: {}, kind: frameKind.command, body } as SentCommand;
 }
 
 describe('Commands that a group has sent back', () => {

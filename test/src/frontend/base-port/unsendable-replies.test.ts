@@ -72,7 +72,12 @@ describe('A proxy that cannot be sent a reply', () => {
     };
     proxy.groups[0]!.leader!.port.accept('proxy', onReply === undefined ? overSocket : groupEnd);
     proxyEnd.onData((bytes) => onData(bytes));
-    proxyEnd.onReply!((_, reply) => onReply!(reply));
+    proxyEnd.replies!.onBatch = (frames, replies) => {
+      for (const each of [...frames, ...replies]) {
+        if ('reply' in each) onReply!(each.reply);
+        else onData(each);
+      }
+    };
     proxyEnd.write([openFrame(1, Buffer.alloc(16, 1), Buffer.alloc(16, 2))], () => {});
     proxy.world.run(10);
     return (...names: string[]): void => {
@@ -109,22 +114,20 @@ describe('A proxy that cannot be sent a reply', () => {
     assert.deepEqual(replies, new Array(2).fill('x'.repeat(9 * MiB)));
   });
 
-  it('has long ones as they are within its process, between the frames of others', () => {
+  it('gets replies without frames within its process, in order', () => {
     client.ask(`SET a ${'x'.repeat(9 * MiB)}`);
     client.ask('SET short 1');
     const got: string[] = [];
     const read = connect(
       (bytes) => got.push(`${bytes.length} bytes`),
-      (reply) => got.push(`a reply of ${(reply as Buffer).length / MiB} MiB`),
+      (reply) => got.push(`a reply of ${(reply as Buffer).length} bytes`),
     );
     got.length = 0;
     read('short', 'a', 'short', 'short', 'a');
-    const reply = frameHeadBytes + 6;
-    assert.deepEqual(got, [
-      `${reply} bytes`,
-      'a reply of 9 MiB',
-      `${2 * reply} bytes`,
-      'a reply of 9 MiB',
-    ]);
+    const lengths = [1, 9 * MiB, 1, 1, 9 * MiB];
+    assert.deepEqual(
+      got,
+      lengths.map((length) => `a reply of ${length} bytes`),
+    );
   });
 });
