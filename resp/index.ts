@@ -23,7 +23,7 @@ export {
   unpackToSend,
 } from './reply-codec.js';
 export { type ByteSink, encodeReply, type ProtocolVersion, ReplyBuffer } from './reply-encoder.js';
-export { InPlaceParser } from './request-arguments.js';
+export { InPlaceParser, RepeatedRequests } from './request-arguments.js';
 export { RequestParser } from './request-parser.js';
 export { defaultRequestLimits, type RequestLimits } from './request-scanner.js';
 export { putUint32, uint32At, viewOf } from './views.js';

@@ -31,6 +31,55 @@ export function takeRequests(bytes: Buffer, count: number, ready: Fifo<Buffer[]>
 }
 
 /**
+ * The number of requests in `bytes`, if it consists of complete, ordinary requests with the same
+ * command name and the same number of arguments. Otherwise 0.
+ */
+function countRepeats(bytes: Buffer): number {
+  const { length } = bytes;
+  let at = plainRequestEnd(bytes, 0, length, defaultRequestLimits);
+  if (at < 0) return 0;
+  lengthAt(bytes, 0);
+  const nameEnd = lengthAt(bytes, headerEnd) + headerEnd;
+  let count = 1;
+  for (; at < length; count++) {
+    const end = plainRequestEnd(bytes, at, length, defaultRequestLimits);
+    if (end < at + nameEnd) return 0;
+    for (let i = 0; i < nameEnd; i++) if (bytes[at + i] !== bytes[i]) return 0;
+    at = end;
+  }
+  return count;
+}
+
+/** A pipeline that repeats one command. Its requests are split one at a time. */
+export class RepeatedRequests {
+  readonly count: number;
+  readonly #bytes: Buffer;
+  readonly #memory: ArrayBufferLike;
+  readonly #byteOffset: number;
+  #at = 0;
+
+  /** Undefined if the bytes are anything else, or a single request. They must not change. */
+  static of(bytes: Buffer): RepeatedRequests | undefined {
+    const count = countRepeats(bytes);
+    return count < 2 ? undefined : new RepeatedRequests(bytes, count);
+  }
+
+  private constructor(bytes: Buffer, count: number) {
+    this.count = count;
+    this.#bytes = bytes;
+    this.#memory = bytes.buffer;
+    this.#byteOffset = bytes.byteOffset;
+  }
+
+  next(): Buffer[] | undefined {
+    if (this.#at === this.#bytes.length) return undefined;
+    const args = argumentsAt(this.#bytes, this.#at, this.#memory, this.#byteOffset);
+    this.#at = headerEnd;
+    return args;
+  }
+}
+
+/**
  * Parses requests where they were received, for a caller that reuses that memory. It keeps no
  * state of a connection, so it takes only complete, ordinary requests of authenticated clients.
  * Everything else is for `RequestParser`.

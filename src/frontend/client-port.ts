@@ -233,6 +233,7 @@ export class ClientPort {
         return takeFirstBytes({ settings, certificates, users, onRefused }, from, raw, first);
       },
       dispatch: (from, args) => this.#dispatcher!.dispatch(from, args),
+      admitBatch: (from, command) => this.#dispatcher!.admitBatch(from, command),
       runQueued: (from, args) => this.#dispatcher!.runQueued(from, args),
       runReads: this.#options.runReads,
       onSubscriberFlushed: (subscriber) => this.#limitBacklog(subscriber),

@@ -54,6 +54,7 @@ import { refusalOf } from './commands/refused.js';
 import { arityAllows, lowerCase, type ServerCommand } from './commands/table.js';
 import { mayBeKept, readNamesOf } from './connection/client-tracking.js';
 import type { Connection } from './connection/connection.js';
+import type { CountRead } from './connection/pipelined-reads.js';
 import { Session, sessionOf } from './connection/session.js';
 import { type Unfinished, unfinished } from './connection/steps.js';
 import { isQueuedInMulti } from './connection/transaction.js';
@@ -117,6 +118,16 @@ export class Dispatcher {
     }
     if (this.#monitors.isWatched && isTaken) this.#showMonitors(connection, args);
     return isTaken;
+  }
+
+  /** Reads can skip `dispatch` if nothing but their number and their keys is of interest. */
+  admitBatch(connection: Connection, { name }: Command): CountRead | undefined {
+    const { session } = connection;
+    const { replica, groups } = this.#policy;
+    if (this.#monitors.isWatched || session.tracking !== undefined) return undefined;
+    if (session.silentReplies > 0 || session.subscriptions !== undefined) return undefined;
+    const isLocal = replica?.isServing ?? groups?.isLocal(session.database);
+    return isLocal === true ? this.#outcomes.batchCounter(connection, name) : undefined;
   }
 
   /** CLIENT CACHING is about one command, or about a whole transaction. */

@@ -52,6 +52,8 @@ export interface CrossGroupRouting {
    * use different links. EXEC counts as a write.
    */
   wouldOvertake(session: Session, slot: number, isWrite: boolean): boolean;
+  /** Whether one leader in this process serves all keys of the database. */
+  isLocal(database: number): boolean;
   /** Whether a read stays behind the unanswered reads of its client. */
   admitsRead(session: Session, slot: number, keys: readonly Buffer[]): boolean;
 }

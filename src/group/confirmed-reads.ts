@@ -13,7 +13,7 @@
 //
 // A read may run later than necessary. It then sees newer state, which is allowed.
 
-import { okReply, type Reply } from '../../resp/index.js';
+import { isErrorReply, okReply, type Reply } from '../../resp/index.js';
 import {
   isDamage,
   needsNewerStamp,
@@ -21,8 +21,10 @@ import {
   releaseReply,
   SlicedRead,
   type SqliteStateMachine,
+  slotCount,
+  slotOf,
 } from '../../sqlite-sm/index.js';
-import { type PendingRead, TransactionRead, WatchRead } from '../link/index.js';
+import { type PendingRead, type ReadBatch, TransactionRead, WatchRead } from '../link/index.js';
 import type { ExecutionTimes, Statistics } from '../statistics/index.js';
 import { reportSlow, reportTime } from './command-times.js';
 
@@ -37,6 +39,8 @@ export interface ConfirmedReadsOptions {
     | 'readVersions'
     | 'ownsSlot'
     | 'hasMovedSlots'
+    | 'ownedSlots'
+    | 'rounds'
   >;
   readonly statistics: Statistics;
   readonly times: ExecutionTimes;
@@ -137,9 +141,69 @@ export class ConfirmedReads {
     // A key must not expire here before every replica agrees on it.
     if (reply === needsNewerStamp) return requestNewerStamp(pending);
     statistics.keyspaceReads += 1;
-    this.#time(pending, microseconds);
+    this.#time(pending, microseconds, pending.args);
+    if (pending.batch !== undefined && !isErrorReply(reply) && pending.batch.begin(reply)) {
+      return settle(pending, this.#runBatch(pending, pending.batch));
+    }
     settle(pending, reply);
     if (connection.keepsNoReply === true) releaseReply(reply);
+  }
+
+  /** An error reply ends the batch. It is returned, so that settling the first read counts it. */
+  #runBatch(first: PendingRead, batch: ReadBatch): Reply {
+    const { machine, onDamage } = this.#options;
+    try {
+      for (;;) {
+        const reads = nextReads(batch);
+        if (reads.length === 0) return null;
+        machine.prefetch(
+          first.database,
+          reads.map((args) => args[1]!),
+        );
+        const end = this.#answerEach(first, batch, reads);
+        if (end !== undefined) return end;
+      }
+    } catch (error) {
+      if (onDamage === undefined || !isDamage(error)) throw error;
+      onDamage(error as Error);
+      return null;
+    } finally {
+      machine.prefetch(first.database, []);
+    }
+  }
+
+  /** Undefined: the batch continues. Otherwise the result of `#runBatch`. */
+  #answerEach(
+    first: PendingRead,
+    batch: ReadBatch,
+    reads: readonly (readonly Buffer[])[],
+  ): Reply | undefined {
+    const { machine, statistics, nowMicroseconds } = this.#options;
+    const { database, clockMs, isNoTouch } = first;
+    const [from, to] = machine.ownedSlots[0] ?? [];
+    const servesAll = from === 0 && to === slotCount - 1 && machine.rounds.loans.length === 0;
+    let startedAt = nowMicroseconds();
+    for (const args of reads) {
+      if (!servesAll && !this.#serves(slotOf(database, args[1]!))) return null;
+      const reply = machine.read(database, args, clockMs, isNoTouch);
+      if (reply === needsNewerStamp || reply instanceof SlicedRead) return null;
+      const hasRoom = batch.answer(args, reply);
+      releaseReply(reply);
+      statistics.keyspaceReads += 1;
+      // A base port counts in its own statistics.
+      if (first.connection.asksAgain === true) first.statistics!.calls += 1;
+      const now = nowMicroseconds();
+      this.#time(first, now - startedAt, args);
+      startedAt = now;
+      if (isErrorReply(reply)) return reply;
+      if (!hasRoom) return null;
+    }
+    return undefined;
+  }
+
+  #serves(slot: number): boolean {
+    const { machine } = this.#options;
+    return machine.ownsSlot(slot) && !machine.rounds.isHeld(slot);
   }
 
   /** A slot may have moved since the read was taken, and been written to elsewhere. */
@@ -147,9 +211,9 @@ export class ConfirmedReads {
     return pending.neededSlots.every((slot) => this.#options.machine.ownsSlot(slot));
   }
 
-  #time(pending: PendingRead, microseconds: number): void {
+  #time(pending: PendingRead, microseconds: number, args: readonly Buffer[]): void {
     if (!reportTime(this.#options.times, pending, microseconds)) return;
-    reportSlow(this.#options.times, pending, microseconds, pending.args);
+    reportSlow(this.#options.times, pending, microseconds, args);
   }
 
   /** Undefined when the read continues in another turn. */
@@ -176,4 +240,14 @@ export class ConfirmedReads {
     for (const [at, key] of watched.entries()) key.version = versions[at]!;
     return okReply;
   }
+}
+
+function nextReads(batch: ReadBatch): (readonly Buffer[])[] {
+  const reads = [];
+  while (reads.length < prefetchedMax) {
+    const args = batch.next();
+    if (args === undefined) break;
+    reads.push(args);
+  }
+  return reads;
 }

@@ -190,6 +190,11 @@ export class GroupLink {
     return this.#leader.state.kind === 'open';
   }
 
+  /** It is open, and the leader is in this process. */
+  get isLocal(): boolean {
+    return this.#leader.isLocal;
+  }
+
   /** It neither looks for a leader nor waits for an answer. */
   get isQuiet(): boolean {
     return this.#leader.state.kind === 'idle' || (this.isOpen && this.#sent.count === 0);
@@ -295,7 +300,7 @@ export class GroupLink {
 
   /** The record that was reserved last is this command, which the dispatcher has checked. */
   onCommand({ database, slot }: PendingCommand, command: Command, args: readonly Buffer[]): void {
-    if (!this.#leader.isLocal || !isDescribable(command, commandByteLength(args))) return;
+    if (!this.isLocal || !isDescribable(command, commandByteLength(args))) return;
     this.#sent.markSimple(describe(frameKind.command, command, database, slot, args));
   }
 
@@ -308,7 +313,7 @@ export class GroupLink {
     const byteLength = commandByteLength(args) + (permissions?.length ?? 0);
     const offset = this.#sent.reserve(byteLength, pending, kind);
     // Only reads from the dispatcher have statistics, and a slot that is certainly their key's.
-    const isChecked = pending.statistics !== undefined && this.#leader.isLocal;
+    const isChecked = pending.statistics !== undefined && this.isLocal;
     const command = isChecked ? findCommand(args[0]!) : undefined;
     if (isDescribable(command, byteLength)) {
       this.#sent.markSimple(describe(kind, command, database, slot, args));

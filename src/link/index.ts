@@ -73,6 +73,7 @@ export {
   noArguments,
   PendingCommand,
   PendingRead,
+  type ReadBatch,
   type ReplyTarget,
   type ScriptActions,
   type ScriptListener,

@@ -158,6 +158,19 @@ export class PendingCommand {
   }
 }
 
+/**
+ * Repetitions of a simple read with other arguments, which arrived together with it and so share
+ * its confirmation. The group answers a prefix of them. The frontend dispatches the rest as usual.
+ */
+export interface ReadBatch {
+  /** Takes the reply to the first read. False: the batch is over, and nothing more may be called. */
+  begin(reply: Reply): boolean;
+  /** The arguments of the next read. */
+  next(): readonly Buffer[] | undefined;
+  /** Encodes the reply to the oldest unanswered read. Returns whether there is room for more. */
+  answer(args: readonly Buffer[], reply: Reply): boolean;
+}
+
 export class PendingRead extends PendingCommand {
   /** Views of the received bytes. */
   readonly args: readonly Buffer[];
@@ -169,6 +182,7 @@ export class PendingRead extends PendingCommand {
   microseconds = 0;
   /** What its script may do (`encodePermissions`). Undefined: everything, or it runs none. */
   permissions: Buffer | undefined = undefined;
+  batch: ReadBatch | undefined = undefined;
 
   constructor(connection: ReplyTarget, database: number, slot: number, args: readonly Buffer[]) {
     super(connection, database, slot);

@@ -1,7 +1,13 @@
 // The routing policy of a base port: it picks the link to the group that owns a command's slot.
 
 import type { Reply } from '../../../resp/index.js';
-import { type Command, keySlot, shortages } from '../../../sqlite-sm/index.js';
+import {
+  type Command,
+  keySlot,
+  shortages,
+  slotCount,
+  undividedSlot,
+} from '../../../sqlite-sm/index.js';
 import type { ClusterView, Route, Router } from '../../cluster/index.js';
 import {
   type Caller,
@@ -275,6 +281,14 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
   wouldOvertake(session: Session, slot: number, isWrite: boolean): boolean {
     if (!this.crossing.isBusyWith(session)) return slot === crossGroupSlot;
     return slot !== crossGroupSlot || !isWrite || this.#redirects.isActive;
+  }
+
+  isLocal(database: number): boolean {
+    const { view } = this.#options;
+    const slot = undividedSlot(database);
+    const group = view.ownerOf(slot ?? 0)?.group;
+    if (group === undefined || this.#links.get(group)?.isLocal !== true) return false;
+    return slot !== undefined || view.slotsOf(group)[0]![1] === slotCount - 1;
   }
 
   admitsRead(session: Session, slot: number, keys: readonly Buffer[]): boolean {

@@ -17,6 +17,7 @@ import {
   ReplyBuffer,
   RequestParser,
 } from '../../../resp/index.js';
+import type { Command } from '../../../sqlite-sm/index.js';
 import {
   ParkedReads,
   PendingCommand,
@@ -32,6 +33,7 @@ import { DirectWrite } from './direct-write.js';
 import { type Claim, ExecReply } from './exec-reply.js';
 import { commandInPlace, endInPlace, mayDispatchInPlace } from './in-place-commands.js';
 import { InputBudget, unreservedBytes } from './input-budget.js';
+import { type CountRead, PipelinedReads } from './pipelined-reads.js';
 import { copyOfRead, type InPlaceReader, readInPlace } from './read-buffer.js';
 import type { Session } from './session.js';
 import type { SharedReply } from './shared-reply.js';
@@ -65,6 +67,8 @@ export interface ConnectionOwner {
    * simple write (`in-place-commands.ts`).
    */
   dispatch(connection: Connection, args: Buffer[]): boolean;
+  /** Undefined if the client's reads have to be dispatched one by one. */
+  admitBatch(connection: Connection, command: Command): CountRead | undefined;
   /** Runs a server command of a transaction, or a part of it. */
   runQueued(connection: Connection, args: readonly Buffer[]): Reply | Unfinished;
   /** Runs parked reads, oldest first: there is room for replies again. */
@@ -121,6 +125,8 @@ export class Connection implements ReplyTarget, InPlaceReader {
   /** Undefined until a tracked read has had to wait for earlier replies. */
   #unsentReads: UnsentReads | undefined;
   #held: Buffer[] | undefined;
+  /** Reads behind the only unanswered command. */
+  #batch: PipelinedReads | undefined;
   #isBlocked = false;
   #isBlockedBriefly = false;
   /** The command that blocks has its reply, which `unblock` brings: messages follow it. */
@@ -408,6 +414,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
     pending.isSettled = true;
     pending.reply = reply;
     pending.onAnswered?.();
+    if (this.#batch !== undefined) this.#endBatch();
     if (pending instanceof PendingRead) this.#pendingReads -= 1;
     this.#loggedReads -= pending.loggedReads;
     if (pending instanceof WatchRead && reply !== okReply) {
@@ -538,12 +545,35 @@ export class Connection implements ReplyTarget, InPlaceReader {
     this.#owner.onBytesIn(length);
     this.idleChecks = 0;
     this.hasNewInput = true;
+    if (this.#batch !== undefined) this.#endBatch();
     return !this.session.isClosing;
   }
 
   #parse(chunk: Buffer): void {
-    this.parser.feed(chunk);
+    if (!this.#beginBatch(chunk)) this.parser.feed(chunk);
     this.#process();
+  }
+
+  /** Returns whether the chunk was taken. */
+  #beginBatch(chunk: Buffer): boolean {
+    if (this.isWaiting || this.parser.bufferedBytes > 0 || !this.#mayDispatch()) return false;
+    if (!mayDispatchInPlace(this.session)) return false;
+    const batch = PipelinedReads.of(chunk, this.#output, this.session.protocol);
+    if (batch === undefined) return false;
+    const count = this.#owner.admitBatch(this, batch.command);
+    if (count === undefined || !this.#owner.dispatch(this, batch.first)) return false;
+    this.#batch = batch;
+    const read = this.#queue[this.#head];
+    if (read instanceof PendingRead) batch.follow(read, count);
+    else this.#endBatch();
+    return true;
+  }
+
+  /** The next `flush` dispatches the reads that the batch has not answered. */
+  #endBatch(): void {
+    this.#held = this.#batch!.end(this.parser);
+    this.holdReason = 'order';
+    this.#batch = undefined;
   }
 
   /** Returns how many bytes were used. A command that must be held is left to the parser. */
@@ -709,6 +739,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
    */
   #onEnd(): void {
     this.#hasEnded = true;
+    if (this.#batch !== undefined) this.#endBatch();
     this.#endIfNobodyWaits();
     this.#process();
     if (this.#held !== undefined && !this.#waitsBriefly) this.#drop();
@@ -739,6 +770,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
   #onClose(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    if (this.#batch !== undefined) this.#endBatch();
     this.#held = undefined;
     this.flow.drop();
     if (this.#hasMuchInput) inputBudget.release(this);

@@ -58,7 +58,7 @@ import {
   readPing,
   replyFrameLength,
   type ScriptActions,
-  type SentCommand,
+  SentCommand,
   type SimpleCommand,
   savingDetail,
   scriptsFrame,
@@ -272,6 +272,7 @@ export class ProxyLink implements ReplyTarget {
       this.#append(pending, frame.body, applyVersion);
     } else {
       const read = numbered(new LinkRead(this, database, 0, simple.args), frame);
+      if (frame instanceof SentCommand) read.batch = (frame.pending as PendingRead).batch;
       this.#timeLater(read, command);
       admission.requestRead(read);
     }

@@ -93,6 +93,7 @@ export class Client {
     });
     this.connection = new Connection(this.socket as unknown as Socket, session, {
       dispatch: (connection, args) => gate.dispatcher.dispatch(connection, args),
+      admitBatch: (connection, command) => gate.dispatcher.admitBatch(connection, command),
       runQueued: (connection, args) => gate.dispatcher.runQueued(connection, args),
       runReads: () => {},
       onSubscriberFlushed: () => {},

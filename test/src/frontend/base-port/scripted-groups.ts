@@ -416,6 +416,7 @@ export class PlainClient {
     this.#world = world;
     new Connection(this.socket as unknown as Socket, this.session, {
       dispatch: (from, args) => dispatcher.dispatch(from, args),
+      admitBatch: (from, command) => dispatcher.admitBatch(from, command),
       runQueued: (from, args) => dispatcher.runQueued(from, args),
       runReads: () => {},
       onClosed: () => {},
