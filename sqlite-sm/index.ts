@@ -149,6 +149,11 @@ export type { KeyChange } from './keyspace.js';
 export { KeyspaceCounts } from './keyspace-counts.js';
 export type { RecordPlace } from './left-out.js';
 export { mayTakeLong } from './long-commands.js';
+export {
+  needsNewerStamp,
+  /** @deprecated Use `needsNewerStamp`. */
+  needsNewerStamp as needsTick,
+} from './machine/state-reader.js';
 export { trimAllocator } from './malloc-trim.js';
 export type { UseMeasure } from './memory/access-clock.js';
 export { releaseReply } from './memory/copies.js';
@@ -240,9 +245,6 @@ export { noScripts, type ScriptCounts } from './scripts/script-store.js';
 export { firstUndividedDatabase, keySlot, slotCount, slotOf, undividedSlot } from './slot.js';
 export {
   type MachineOptions,
-  needsNewerStamp,
-  /** @deprecated Use `needsNewerStamp`. */
-  needsNewerStamp as needsTick,
   SqliteStateMachine,
 } from './state-machine.js';
 export { MemoryBudget } from './value-memory.js';

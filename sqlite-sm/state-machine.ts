@@ -25,26 +25,9 @@
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
-import {
-  nullArrayReply,
-  packedReplyLength,
-  type Reply,
-  withoutBulks,
-  wrongArity,
-} from '../resp/index.js';
-import { BeyondBudgetError, beyondBudget } from './budget.js';
-import { type DecodedTransaction, decodeRecord, transactionKind } from './command-codec.js';
 import { dataCommands, internalCommands } from './commands/index.js';
-import {
-  arityFits,
-  type Command,
-  CommandTable,
-  type DataCommand,
-  SlicedRead,
-} from './commands/table.js';
-import type { KeyContents } from './databases.js';
-import { stateDigest } from './digests/state-digest.js';
-import type { SampleOptions } from './digests/state-samples.js';
+import { CommandTable, type DataCommand } from './commands/table.js';
+import { ReleasedMachine } from './compat/released-machine.js';
 import type { Disk } from './disk/disk.js';
 import { snapshotPath, type WrittenSnapshot } from './disk/snapshot.js';
 import { type OpenedDisk, SqliteDisk } from './disk/sqlite-disk.js';
@@ -53,39 +36,32 @@ import type { FileDone } from './effects.js';
 import {
   EntryRunner,
   type IsPauseDue,
-  internalError,
   type MachineEntry,
-  notAgreed,
   type ReplySink,
-  replyBytesMaxAt,
-  replyTooLong,
   type TransactionProgress,
 } from './entry-runner.js';
-import { isFatal } from './error-kinds.js';
-import { chooseVictims, type Victim, type VictimSearch } from './eviction.js';
 import type { ExecutedCommand } from './key-changes.js';
 import type { Keyspace } from './keyspace.js';
 import { KeyspaceCounts } from './keyspace-counts.js';
 import type { RecordPlace } from './left-out.js';
 import { LiveState, type StateOptions } from './live-state.js';
-import type { UseMeasure } from './memory/access-clock.js';
+import { KeyIndex } from './machine/key-index.js';
+import { KeyUsage } from './machine/key-usage.js';
+import { StateAudit } from './machine/state-audit.js';
+import type { ReaderOptions } from './machine/state-reader.js';
+import { StateReader } from './machine/state-reader.js';
 import { packScripts } from './moves/moved-scripts.js';
 import type { SlotCopy } from './moves/slot-copy.js';
 import type { IncomingMove, OutgoingMove } from './moves/slot-moves.js';
 import type { SlotRange } from './owned-slots.js';
 import type { Refusal } from './permissions.js';
 import type { ProxySession } from './proxy-sessions.js';
-import { ReleasedMachine } from './released-machine.js';
-import { HeldSlotError, heldSlot } from './rounds/open-rounds.js';
 import { RoundWork } from './rounds/round-work.js';
 import { readFormOf } from './scripts/promised-reads.js';
 import type { ScriptMessage } from './scripts/script-calls.js';
 import { ScriptRunner } from './scripts/script-runner.js';
 import type { ScriptCounts } from './scripts/script-store.js';
 import type { WriteBackSchedule } from './write-back-pace.js';
-
-/** Returned by `read` when the applied stamp must first catch up with the reader's clock. */
-export const needsNewerStamp: unique symbol = Symbol('needsNewerStamp');
 
 export interface MachineOptions extends StateOptions {
   /** Default `transactionReplyBytesMax`. No result depends on it, only what a client is told. */
@@ -147,19 +123,25 @@ export class SqliteStateMachine extends ReleasedMachine {
   /** Called when a script that is answered here may not do something, because its user may not. */
   onScriptRefusal: ((refusal: Refusal) => void) | undefined;
 
+  /** For reads that bypass the log. */
+  readonly reader: StateReader;
+  /** For statistics, admission and slot moves. */
+  readonly keys: KeyIndex;
+  /** For eviction. */
+  readonly usage: KeyUsage;
+  /** For consistency checks. */
+  readonly audit: StateAudit;
   /** For commands over several groups. */
   readonly rounds: RoundWork;
 
   readonly #options: MachineOptions;
-  readonly #commands: CommandTable;
-  readonly #counts: KeyspaceCounts;
+  /** Shared by entries, reads and dry runs. */
+  readonly #execution: Omit<ReaderOptions, 'finishEntry'>;
   readonly #state: LiveState;
   /** Where the last snapshot was begun. */
   #snapshotDirectory: string | undefined;
   /** As decided, whether or not they have come. */
   #leftOut: readonly RecordPlace[] = [];
-  /** The reads share a budget. */
-  #isInTransaction = false;
   /** For the present keyspace. */
   #runner!: EntryRunner;
 
@@ -181,16 +163,21 @@ export class SqliteStateMachine extends ReleasedMachine {
     this.startedFrom = opened.startedFrom;
     this.startReason = opened.startReason;
     this.#options = options;
-    this.#counts = options.counts ?? new KeyspaceCounts();
-    this.#commands = new CommandTable([
-      ...dataCommands,
-      ...internalCommands,
-      ...(options.commands ?? []),
-    ]);
+    this.#execution = {
+      commands: new CommandTable([
+        ...dataCommands,
+        ...internalCommands,
+        ...(options.commands ?? []),
+      ]),
+      counts: options.counts ?? new KeyspaceCounts(),
+      transactionReplyBytesMax: options.transactionReplyBytesMax,
+      givesBulks: options.givesBulks === true,
+      onCommandFailure: (error, name) => options.onCommandFailure?.(error, name),
+    };
     this.#state = new LiveState(options, opened.disk, opened.state, {
       onKeyspace: (keyspace) => {
         keyspace.leftOut.decide(this.#leftOut);
-        keyspace.scriptRunner = new ScriptRunner(this.#commands, {
+        keyspace.scriptRunner = new ScriptRunner(this.#execution.commands, {
           publish: (message) => {
             if (this.#runner.isHeard) this.onScriptMessage?.(message);
           },
@@ -211,12 +198,18 @@ export class SqliteStateMachine extends ReleasedMachine {
       onFlush: (db) => this.onFlush?.(db),
       onMiss: (db, name) => this.onMiss?.(db, name),
     });
+    const finishEntry = (): void => void this.goOn();
+    this.reader = new StateReader(this.#state, { ...this.#execution, finishEntry });
+    this.keys = new KeyIndex(this.#state);
+    this.usage = new KeyUsage(this.#state, options.random);
+    this.audit = new StateAudit(this.#state, finishEntry);
+    const { commands, counts, onCommandFailure } = this.#execution;
     this.rounds = new RoundWork({
       state: this.#state,
-      commands: this.#commands,
-      counts: this.#counts,
+      commands,
+      counts,
       random: options.random,
-      onCommandFailure: (error, name) => options.onCommandFailure?.(error, name),
+      onCommandFailure,
     });
   }
 
@@ -284,21 +277,6 @@ export class SqliteStateMachine extends ReleasedMachine {
     return this.#state.isIncomplete;
   }
 
-  /** Keys of a database, including expired ones that are not deleted yet. */
-  keyCount(db: number): number {
-    return this.#state.keyspace.databases.count(db);
-  }
-
-  /** Keys of a database that have an expiry. */
-  expiresCount(db: number): number {
-    return this.#state.keyspace.databases.volatileCount(db);
-  }
-
-  /** How long the keys with an expiry have left on average, in milliseconds: an estimate. */
-  averageTtlMs(db: number, nowMs: number): number {
-    return Math.max(0, Math.round(this.#state.keyspace.databases.averageExpiryMs(db) - nowMs));
-  }
-
   /** As the function of this name. */
   readFormOf(args: readonly Buffer[]): string | undefined {
     return readFormOf(args, this.#state.keyspace);
@@ -313,47 +291,6 @@ export class SqliteStateMachine extends ReleasedMachine {
       functionCount: libraries.functionCount,
       libraryBytes: libraries.byteLength,
     };
-  }
-
-  keysInSlot(db: number, slot: number): number {
-    return this.#state.keyspace.databases.countInSlot(db, slot);
-  }
-
-  /** Counts all databases, and keys that are not served here as well. */
-  get totalKeyCount(): number {
-    return this.#state.keyspace.databases.all.reduce((sum, keys) => sum + keys.orders.count, 0);
-  }
-
-  /** The keys of all databases, also when the slot is not served here. */
-  countInSlot(slot: number): number {
-    let count = 0;
-    for (const keys of this.#state.keyspace.databases.all) count += keys.countInSlot(slot);
-    return count;
-  }
-
-  /** The memory of the keys of some slots, if all keys of the group are of about the same size. */
-  estimateBytes(slots: readonly SlotRange[]): number {
-    let inSlots = 0;
-    for (const [first, last] of slots) {
-      for (let slot = first; slot <= last; slot += 1) inSlots += this.countInSlot(slot);
-    }
-    return inSlots === 0 ? 0 : Math.round((this.dataBytes * inSlots) / this.totalKeyCount);
-  }
-
-  /** Up to `limit` names of keys in a slot, including expired ones that are not deleted yet. */
-  namesInSlot(db: number, slot: number, limit: number): Buffer[] {
-    if (this.isInstalling) return [];
-    return this.#state.keyspace.databases.readNamesInSlot(db, slot, limit);
-  }
-
-  /** The type and size of a key's value, as applied. */
-  contentsOf(db: number, name: Buffer): KeyContents | undefined {
-    return this.isInstalling ? undefined : this.#state.keyspace.databases.contentsIn(db, name);
-  }
-
-  /** The length of a string as applied; 0 when there is no such key. */
-  stringLength(db: number, name: Buffer): number {
-    return this.isInstalling ? 0 : this.#state.keyspace.databases.lengthIn(db, name);
   }
 
   /** Whether the group owns a slot, 0 to 16383: only then may its keys be served. */
@@ -440,35 +377,6 @@ export class SqliteStateMachine extends ReleasedMachine {
   }
 
   /**
-   * Keys that `evictCommand` should delete. None when the policy allows none, and in the middle of
-   * an entry.
-   */
-  chooseVictims(search: VictimSearch): readonly Victim[] {
-    if (this.isInstalling || this.isMidEntry) return [];
-    const { databases, slotMoves, rounds } = this.#state.keyspace;
-    const isHidden = (slot: number): boolean => slotMoves.isHidden(slot) || rounds.isHeld(slot);
-    const { random } = this.#options;
-    return chooseVictims(databases.all, isHidden, this.#state.accesses, random, search);
-  }
-
-  /** Sets what OBJECT and `chooseVictims` go by. */
-  measureUses(how: UseMeasure): void {
-    const isOther = this.#state.accesses.how.measure !== how.measure;
-    this.#state.accesses.how = how;
-    if (isOther) this.#state.keyspace.databases.forgetUses();
-  }
-
-  /**
-   * To be called when this replica begins to answer the reads: it does not know those before. All
-   * keys count as used a second before `nowMs`, in milliseconds since the epoch, so that a use from
-   * now on makes a difference.
-   */
-  forgetUses(nowMs: number): void {
-    this.#state.accesses.nowMs = nowMs - 1000;
-    this.#state.keyspace.databases.forgetUses();
-  }
-
-  /**
    * Applies the next entry. Each command's reply goes to the sink. Without a sink, reads are
    * skipped and replies dropped. Throws `FatalMachineError`; also throws the sink's error, after
    * the entry has been applied completely.
@@ -525,189 +433,6 @@ export class SqliteStateMachine extends ReleasedMachine {
   }
 
   /**
-   * Runs a read outside the log, on the applied state. `nowMs` is the leader's clock that came with
-   * the read index. `needsNewerStamp` means that a key in question is due by that clock but not by
-   * the applied stamp: the caller has the leader commit an entry with a stamp of at least `nowMs`,
-   * waits until it is applied and calls again. A `SlicedRead` is the beginning of a long read, to
-   * be continued by `readSlice`. `isNoTouch`: the read does not count as a use of its keys.
-   * `permissions`: what its script may do, as `encodePermissions` returns it. Left out: everything.
-   * `isForProxy`: its client is at a base port.
-   */
-  read(
-    db: number,
-    args: readonly Buffer[],
-    nowMs: number,
-    isNoTouch = false,
-    permissions?: Buffer,
-    isForProxy = false,
-  ): Reply | typeof needsNewerStamp | SlicedRead {
-    this.#state.assertOpen();
-    const command = this.#commands.find(args[0] as Buffer);
-    assert(command !== undefined && !command.isWrite, 'Only known reads may bypass the log');
-    if (!arityFits(command, args.length)) return wrongArity(command.name);
-    if ((command.applyVersion ?? 1) > this.applyVersion) return notAgreed(command.name);
-    if (command.runsScripts === true) {
-      // The rest of an entry runs with its own value.
-      this.goOn();
-      this.#state.keyspace.isForProxy = isForProxy;
-    }
-    return command.begin?.(args) ?? this.#runRead(db, nowMs, command, args, isNoTouch, permissions);
-  }
-
-  /** As `Databases` does it. */
-  prefetch(db: number, names: readonly Buffer[]): void {
-    this.#state.keyspace.databases.prefetch(db, names);
-  }
-
-  /** The next slice of a long read. `undefined` when there are more; otherwise as `read`. */
-  readSlice(
-    db: number,
-    read: SlicedRead,
-    nowMs: number,
-  ): Reply | typeof needsNewerStamp | undefined {
-    this.#state.assertOpen();
-    return this.#runRead(db, nowMs, read);
-  }
-
-  #runRead(
-    db: number,
-    nowMs: number,
-    read: Command,
-    args: readonly Buffer[],
-    isNoTouch: boolean,
-    permissions: Buffer | undefined,
-  ): Reply | typeof needsNewerStamp;
-  #runRead(db: number, nowMs: number, read: SlicedRead): Reply | typeof needsNewerStamp | undefined;
-  #runRead(
-    db: number,
-    nowMs: number,
-    read: Command | SlicedRead,
-    args: readonly Buffer[] = [],
-    isNoTouch = false,
-    permissions?: Buffer,
-  ): Reply | typeof needsNewerStamp | undefined {
-    this.#enter(db, nowMs);
-    this.#state.keyspace.isOutsideLog = true;
-    this.#state.keyspace.isNoTouch = isNoTouch;
-    this.#state.keyspace.permissions = permissions;
-    const isSlice = read instanceof SlicedRead;
-    const { budget } = this.#state.keyspace;
-    if (!this.#isInTransaction) {
-      budget.begin(isSlice ? read.bytesLeft : undefined);
-      if (!isSlice && read.isScript !== true) budget.beginLone();
-    }
-    budget.beginCommand();
-    try {
-      const reply = isSlice
-        ? read.step(this.#state.keyspace)
-        : read.run(this.#state.keyspace, args);
-      // The read will be repeated, and counted then.
-      if (this.#state.keyspace.needsNewerStamp) return needsNewerStamp;
-      if (isSlice) read.bytesLeft = budget.left.bytes;
-      this.#counts.add(this.#state.keyspace.counts);
-      return this.#options.givesBulks === true ? reply : withoutBulks(reply);
-    } catch (error) {
-      if (isFatal(error)) throw this.#state.fail(error);
-      if (error instanceof BeyondBudgetError) return beyondBudget;
-      if (error instanceof HeldSlotError) return heldSlot;
-      const name = isSlice ? read.commandName : read.name;
-      this.#options.onCommandFailure?.(error, name);
-      return internalError(name);
-    } finally {
-      if (!this.#isInTransaction) budget.end();
-    }
-  }
-
-  /**
-   * The versions of keys, for `WatchedVersion`. `nowMs` and `needsNewerStamp` as for `read`. Two
-   * equal versions of a key mean that it did not change in between, except that 0 stands for every
-   * absence.
-   */
-  readVersions(
-    db: number,
-    names: readonly Buffer[],
-    nowMs: number,
-  ): readonly number[] | typeof needsNewerStamp {
-    this.#state.assertOpen();
-    this.#enter(db, nowMs);
-    try {
-      const versions = names.map((name) => this.#state.keyspace.readVersion(name));
-      return this.#state.keyspace.needsNewerStamp ? needsNewerStamp : versions;
-    } catch (error) {
-      throw this.#state.fail(error);
-    }
-  }
-
-  /**
-   * Runs a transaction of reads outside the log, without interruption. Returns its replies, or a
-   * null array when a watched key has another version. `record` is one of `encodeTransaction`;
-   * the rest is as for `read`.
-   */
-  readTransaction(
-    record: Buffer,
-    nowMs: number,
-    isNoTouch = false,
-  ): Reply | typeof needsNewerStamp {
-    const transaction = decodeRecord(record, 0);
-    assert(transaction.kind === transactionKind, 'A transaction is expected');
-    for (const { db, name, version } of transaction.watched) {
-      const versions = this.readVersions(db, [name], nowMs);
-      if (versions === needsNewerStamp) return needsNewerStamp;
-      if (versions[0] !== version || this.#state.keyspace.hasDueElements(name))
-        return nullArrayReply;
-    }
-    // The budget of a read must not limit the rest of an entry.
-    this.goOn();
-    const { budget } = this.#state.keyspace;
-    budget.begin();
-    this.#isInTransaction = true;
-    try {
-      return this.#readEach(transaction, nowMs, isNoTouch);
-    } finally {
-      this.#isInTransaction = false;
-      budget.end();
-    }
-  }
-
-  #readEach(
-    { commands, permissions }: DecodedTransaction,
-    nowMs: number,
-    isNoTouch: boolean,
-  ): Reply | typeof needsNewerStamp {
-    const { budget } = this.#state.keyspace;
-    const replies: Reply[] = [];
-    let bytesLeft = this.#transactionReplyBytesMax;
-    for (const { db, args } of commands) {
-      if (budget.isSpent) {
-        replies.push(beyondBudget);
-        continue;
-      }
-      const reply =
-        bytesLeft > 0 ? this.#readWhole(db, args, nowMs, isNoTouch, permissions) : replyTooLong;
-      if (reply === needsNewerStamp) return needsNewerStamp;
-      bytesLeft -= packedReplyLength(reply, 1);
-      replies.push(bytesLeft > 0 ? reply : replyTooLong);
-    }
-    return replies;
-  }
-
-  /** As `read`, without slices. */
-  #readWhole(
-    db: number,
-    args: readonly Buffer[],
-    nowMs: number,
-    isNoTouch: boolean,
-    permissions: Buffer | undefined,
-  ): Reply | typeof needsNewerStamp {
-    const reply = this.read(db, args, nowMs, isNoTouch, permissions);
-    if (!(reply instanceof SlicedRead)) return reply;
-    for (;;) {
-      const slice = this.readSlice(db, reply, nowMs);
-      if (slice !== undefined) return slice;
-    }
-  }
-
-  /**
    * Brings live.db to the present state: before it returns when SQLite runs on the caller's thread,
    * otherwise soon.
    */
@@ -715,34 +440,6 @@ export class SqliteStateMachine extends ReleasedMachine {
     this.#state.assertOpen();
     this.goOn();
     this.#state.save();
-  }
-
-  /** From now on, or never when it is undefined. */
-  takeSamples(options: SampleOptions | undefined): void {
-    this.#state.sampler.options = options;
-  }
-
-  /** A sample without an entry. Those of replicas are equal at the same index and `period`. */
-  takeIdleSample(period: number): void {
-    this.#state.takeIdleSample(period);
-  }
-
-  /** Compares the next rows of live.db with memory, now or at the next write-back. */
-  scrub(onDifference: () => void): void {
-    this.#state.scrub(onDifference);
-  }
-
-  /**
-   * SHA-256 of the state, in hexadecimal: equal on replicas that applied the same entries. Reads
-   * everything; for tests and audits.
-   */
-  digest(): string {
-    this.#state.assertOpen();
-    this.goOn();
-    return stateDigest(this.#state.keyspace, {
-      stamp: this.lastStamp,
-      applyVersion: this.applyVersion,
-    });
   }
 
   /**
@@ -815,29 +512,14 @@ export class SqliteStateMachine extends ReleasedMachine {
 
   // ---------------------------------------------------------------------------- inside
 
-  #enter(db: number, nowMs: number): void {
-    this.goOn();
-    const { lastStamp } = this.#state;
-    // Entries that were applied while a read waited may be later than the reader's clock.
-    this.#state.keyspace.enter(db, lastStamp, Math.max(nowMs, lastStamp));
-  }
-
   #makeRunner(keyspace: Keyspace): EntryRunner {
     return new EntryRunner(
       {
-        commands: this.#commands,
-        counts: this.#counts,
-        transactionReplyBytesMax: this.#options.transactionReplyBytesMax,
-        givesBulks: this.#options.givesBulks === true,
+        ...this.#execution,
         onRecord: (position) => this.onRecord?.(position),
         onKeyChanges: () => this.onKeyChanges,
-        onCommandFailure: (error, name) => this.#options.onCommandFailure?.(error, name),
       },
       keyspace,
     );
-  }
-
-  get #transactionReplyBytesMax(): number {
-    return this.#options.transactionReplyBytesMax ?? replyBytesMaxAt(this.applyVersion);
   }
 }

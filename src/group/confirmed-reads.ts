@@ -31,16 +31,7 @@ import { reportSlow, reportTime } from './command-times.js';
 export interface ConfirmedReadsOptions {
   readonly machine: Pick<
     SqliteStateMachine,
-    | 'isMidEntry'
-    | 'prefetch'
-    | 'read'
-    | 'readSlice'
-    | 'readTransaction'
-    | 'readVersions'
-    | 'ownsSlot'
-    | 'hasMovedSlots'
-    | 'ownedSlots'
-    | 'rounds'
+    'isMidEntry' | 'reader' | 'ownsSlot' | 'hasMovedSlots' | 'ownedSlots' | 'rounds'
   >;
   readonly statistics: Statistics;
   readonly times: ExecutionTimes;
@@ -65,6 +56,9 @@ export interface ConfirmedReadsOptions {
   readonly flush: () => void;
 }
 
+/** Other clients wait while a batch runs. */
+const batchMicrosecondsMax = 4000;
+
 export class ConfirmedReads {
   readonly #options: ConfirmedReadsOptions;
   /** Long reads between two slices. */
@@ -87,7 +81,7 @@ export class ConfirmedReads {
       this.#run(reads[at]!);
     }
     // The names are views of what clients have sent, and would keep it.
-    if (reads.length > 1) this.#options.machine.prefetch(reads[0]!.database, []);
+    if (reads.length > 1) this.#options.machine.reader.prefetch(reads[0]!.database, []);
     this.#options.flush();
   }
 
@@ -99,7 +93,7 @@ export class ConfirmedReads {
       const { args, database: db } = reads[i]!;
       if (db === database && args.length > 1) names.push(args[1]!);
     }
-    this.#options.machine.prefetch(database, names);
+    this.#options.machine.reader.prefetch(database, names);
   }
 
   /** Entries were applied. */
@@ -156,7 +150,7 @@ export class ConfirmedReads {
       for (;;) {
         const reads = nextReads(batch);
         if (reads.length === 0) return null;
-        machine.prefetch(
+        machine.reader.prefetch(
           first.database,
           reads.map((args) => args[1]!),
         );
@@ -168,7 +162,7 @@ export class ConfirmedReads {
       onDamage(error as Error);
       return null;
     } finally {
-      machine.prefetch(first.database, []);
+      machine.reader.prefetch(first.database, []);
     }
   }
 
@@ -185,7 +179,7 @@ export class ConfirmedReads {
     let startedAt = nowMicroseconds();
     for (const args of reads) {
       if (!servesAll && !this.#serves(slotOf(database, args[1]!))) return null;
-      const reply = machine.read(database, args, clockMs, isNoTouch);
+      const reply = machine.reader.read(database, args, clockMs, isNoTouch);
       if (reply === needsNewerStamp || reply instanceof SlicedRead) return null;
       const hasRoom = batch.answer(args, reply);
       releaseReply(reply);
@@ -194,9 +188,10 @@ export class ConfirmedReads {
       if (first.connection.asksAgain === true) first.statistics!.calls += 1;
       const now = nowMicroseconds();
       this.#time(first, now - startedAt, args);
+      first.microseconds += now - startedAt;
       startedAt = now;
       if (isErrorReply(reply)) return reply;
-      if (!hasRoom) return null;
+      if (!hasRoom || first.microseconds > batchMicrosecondsMax) return null;
     }
     return undefined;
   }
@@ -222,20 +217,20 @@ export class ConfirmedReads {
     const { database, args, clockMs, isNoTouch, permissions } = pending;
     if (pending instanceof WatchRead) return this.#readVersions(pending);
     if (pending instanceof TransactionRead) {
-      return machine.readTransaction(pending.record, clockMs, isNoTouch);
+      return machine.reader.readTransaction(pending.record, clockMs, isNoTouch);
     }
     const isForProxy = pending.connection.asksAgain === true;
-    const reply = machine.read(database, args, clockMs, isNoTouch, permissions, isForProxy);
+    const reply = machine.reader.read(database, args, clockMs, isNoTouch, permissions, isForProxy);
     if (!(reply instanceof SlicedRead)) return reply;
     const read = this.#sliced.get(pending) ?? reply;
-    const slice = machine.readSlice(database, read, clockMs);
+    const slice = machine.reader.readSlice(database, read, clockMs);
     if (slice === undefined || slice === needsNewerStamp) this.#sliced.set(pending, read);
     return slice;
   }
 
   #readVersions({ database, watched, clockMs }: WatchRead): Reply | typeof needsNewerStamp {
     const names = watched.map(({ name }) => name);
-    const versions = this.#options.machine.readVersions(database, names, clockMs);
+    const versions = this.#options.machine.reader.readVersions(database, names, clockMs);
     if (versions === needsNewerStamp) return needsNewerStamp;
     for (const [at, key] of watched.entries()) key.version = versions[at]!;
     return okReply;

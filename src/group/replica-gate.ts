@@ -119,7 +119,7 @@ export class ReplicaGate {
       flush: () => this.waiting.flush(),
     });
     this.keys = new KeyWaiters({
-      contentsOf: (database, name) => machine.contentsOf(database, name),
+      contentsOf: (database, name) => machine.keys.contentsOf(database, name),
       owns,
       isCurrent: () => {
         const { appliedIndex, commitIndex } = node.status();
@@ -176,9 +176,9 @@ export class ReplicaGate {
   keyspace(database: number): KeyCounts {
     const { machine, clock } = this.#options;
     return {
-      keys: machine.keyCount(database),
-      expires: machine.expiresCount(database),
-      averageTtlMs: machine.averageTtlMs(database, clock.wallMs()),
+      keys: machine.keys.keyCount(database),
+      expires: machine.keys.expiresCount(database),
+      averageTtlMs: machine.keys.averageTtlMs(database, clock.wallMs()),
     };
   }
 

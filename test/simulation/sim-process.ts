@@ -397,10 +397,12 @@ export class SimProcess {
         get dataBytes() {
           return machine.dataBytes;
         },
-        chooseVictims: (search) => {
-          const victims = machine.chooseVictims(search);
-          server.evictions.onChosen(server.identity.group, machine, victims);
-          return victims;
+        usage: {
+          chooseVictims: (search) => {
+            const victims = machine.chooseVictims(search);
+            server.evictions.onChosen(server.identity.group, machine, victims);
+            return victims;
+          },
         },
       },
       log,

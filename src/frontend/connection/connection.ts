@@ -432,7 +432,8 @@ export class Connection implements ReplyTarget, InPlaceReader {
       const next = this.#queue[this.#head]!;
       if (!next.isSettled) return this.#forgetAnswered();
       // A reply of any length is sent to a client that reads.
-      if (this.#exec === undefined && this.outputBytes > limits.outputBytesMax) {
+      const addsReply = !next.isSilent && this.#exec === undefined;
+      if (addsReply && this.outputBytes > limits.outputBytesMax) {
         return this.destroy();
       }
       if (next instanceof QueuedPush) this.#queuedPushBytes -= next.byteLength;

@@ -30,7 +30,7 @@ export interface RoomWatchOptions {
     'isLeader' | 'lagEntries' | 'removeSpares' | 'snapshotStatus' | 'status' | 'takeSnapshot'
   > &
     EvictionOptions['log'];
-  readonly machine: Pick<SqliteStateMachine, 'appliedIndex' | 'savedIndex' | 'stringLength'> &
+  readonly machine: Pick<SqliteStateMachine, 'appliedIndex' | 'savedIndex' | 'keys'> &
     EvictionOptions['machine'];
   readonly snapshots: Pick<SnapshotStore, 'newest'>;
   readonly topology: Pick<Topology, 'voters'>;
@@ -87,7 +87,7 @@ export class RoomWatch {
       data: this.#eviction,
       memory: memoryBudget,
       voters: this.#voterMemory,
-      lengthOf: (db, name) => machine.stringLength(db, name),
+      lengthOf: (db, name) => machine.keys.stringLength(db, name),
       handingOver,
       holdsWrites: () => this.#backpressure.holdsWrites(),
     });

@@ -18,7 +18,10 @@ import { InternalCommand, type ProposalLog, propose } from '../proposals.js';
 import type { GroupLimit } from './group-limit.js';
 
 export interface EvictionOptions {
-  readonly machine: Pick<SqliteStateMachine, 'chooseVictims' | 'dataBytes'>;
+  readonly machine: {
+    readonly dataBytes: number;
+    readonly usage: Pick<SqliteStateMachine['usage'], 'chooseVictims'>;
+  };
   readonly log: ProposalLog & { readonly pendingBytes: number };
   readonly versions: CommandVersions;
   readonly budget: Pick<MemoryBudget, 'volatileCount'>;
@@ -92,7 +95,7 @@ export class Eviction {
     const pendingBytes = Math.min(log.pendingBytes, pendingShareMax * bytes);
     const excessBytes = machine.dataBytes + pendingBytes - bytes;
     if (excessBytes <= 0 || !this.#canEvict(policy) || clients.isPaused) return;
-    const victims = machine.chooseVictims({
+    const victims = machine.usage.chooseVictims({
       policy,
       samples: samples(),
       bytes: excessBytes,

@@ -8,10 +8,10 @@ import type { ReplicaSample } from '../../metadata/index.js';
 export interface StateChecksOptions {
   readonly group: number;
   readonly replicaId: ReplicaId;
-  readonly machine: Pick<
-    SqliteStateMachine,
-    'appliedIndex' | 'scrub' | 'takeIdleSample' | 'takeSamples'
-  >;
+  readonly machine: {
+    readonly appliedIndex: number;
+    readonly audit: Omit<SqliteStateMachine['audit'], 'digest'>;
+  };
   readonly clock: Pick<Clock, 'wallMs'>;
   /** Called once. */
   readonly onFileDiffers: () => void;
@@ -35,7 +35,7 @@ export class StateChecks {
   constructor(options: StateChecksOptions) {
     this.#options = options;
     const { group, replicaId, machine, clock } = options;
-    machine.takeSamples({
+    machine.audit.takeSamples({
       isWanted: (stampMs) => clock.wallMs() - stampMs < sampleAgeMsMax,
       onSample: (sample) => {
         this.sample = { group, replicaId, ...sample, isFileDifferent: this.#isFileDifferent };
@@ -51,9 +51,9 @@ export class StateChecks {
       const period = Math.floor(clock.wallMs() / idlePeriodMs);
       if (period === this.#idlePeriod) return;
       this.#idlePeriod = period;
-      machine.takeIdleSample(period);
+      machine.audit.takeIdleSample(period);
     }
-    if (!this.#isFileDifferent) machine.scrub(() => this.#onFileDiffers());
+    if (!this.#isFileDifferent) machine.audit.scrub(() => this.#onFileDiffers());
   }
 
   #onFileDiffers(): void {

@@ -98,7 +98,7 @@ export class MovingSlots {
       slots: machine.ownedSlots,
       slotTasks: this.#tasks,
       dataBytes: roughly(machine.dataBytes),
-      keys: roughly(machine.totalKeyCount),
+      keys: roughly(machine.keys.totalKeyCount),
       ...(openMoves.length > 0 && { openMoves }),
       ...(progress.length > 0 && { slotProgress: progress }),
     };

@@ -41,7 +41,7 @@ export type MovedMachine = Pick<
   | 'packScripts'
   | 'counter'
   | 'timeMs'
-  | 'countInSlot'
+  | 'keys'
   | 'rounds'
 >;
 
@@ -239,7 +239,7 @@ export class SlotMover {
       for (const [first, last] of slots) {
         for (let slot = first; slot <= last; slot += 1) {
           if (!machine.ownsSlot(slot)) continue;
-          keys += machine.countInSlot(slot);
+          keys += machine.keys.countInSlot(slot);
           if (keys > keysMax && part.length > 0) return { target, slots: part };
           const before = part.at(-1);
           if (before?.[1] === slot - 1) part[part.length - 1] = [before[0], slot];

@@ -3,7 +3,7 @@
 import { rangesOf, type SqliteStateMachine, slotsIn } from '../../../sqlite-sm/index.js';
 import type { SlotProgress, SlotTask } from '../../metadata/index.js';
 
-export type MeasuredMachine = Pick<SqliteStateMachine, 'ownsSlot' | 'estimateBytes'>;
+export type MeasuredMachine = Pick<SqliteStateMachine, 'ownsSlot' | 'keys'>;
 
 interface Target {
   sentBytes: number;
@@ -54,7 +54,7 @@ export class SlotProgressMeter {
   /** The bytes of those slots that are still here. */
   #bytesOf(slots: SlotTask['slots']): number {
     const machine = this.#machine;
-    return machine.estimateBytes(
+    return machine.keys.estimateBytes(
       rangesOf(slotsIn(slots).map((isIn, slot) => (machine.ownsSlot(slot) ? isIn : 0))),
     );
   }

@@ -73,7 +73,7 @@ export class RaftObserver implements RaftNodeEvents {
     const { term, leaderId, isServing } = node;
     log.info({ term, leaderId, isServing }, 'leadership changed');
     if (isServing && !this.#wasServing) {
-      machine.forgetUses(node.nowMs());
+      machine.usage.forgetUses(node.nowMs());
       housekeeping.onServing();
     }
     if (isServing !== this.#wasServing) keyChanges.onServing(isServing);

@@ -52,8 +52,8 @@ export function replicaContext(parts: ContextParts): ServerContext {
       links: () => bus.links,
       members: memberAdministration(parts),
       takeOver: () => takeOver(parts),
-      keysInSlot: (slot) => machine.keysInSlot(0, slot),
-      namesInSlot: (slot, limit) => machine.namesInSlot(0, slot, limit),
+      keysInSlot: (slot) => machine.keys.keysInSlot(0, slot),
+      namesInSlot: (slot, limit) => machine.keys.namesInSlot(0, slot, limit),
       savedIndex: () => machine.savedIndex,
       disk: parts.ownRoom.disk,
       snapshots: {
@@ -73,7 +73,7 @@ export function replicaContext(parts: ContextParts): ServerContext {
         statistics: parts.measurements.raft,
         standing: parts.standing,
         lagEntries: () => node.lagEntries,
-        keyCount: () => machine.totalKeyCount,
+        keyCount: () => machine.keys.totalKeyCount,
         slotMoves: () => parts.slots.progress,
       },
       rounds: {

@@ -374,7 +374,7 @@ export class Replica {
   #measureUses(): void {
     const { machine, settings } = this.#parts;
     const { maxmemoryPolicy, lfuLogFactor, lfuDecayTime } = settings.values;
-    machine.measureUses({
+    machine.usage.measureUses({
       measure: maxmemoryPolicy.endsWith('lfu') ? 'frequency' : 'recency',
       logFactor: lfuLogFactor,
       decayMinutes: lfuDecayTime,

@@ -34,6 +34,7 @@ import { ProxyLink } from '../../../../src/group/sessions/proxy-link.js';
 import { LockedReads } from '../../../../src/group/two-phase-commit/locked-reads.js';
 import { SlotLocks } from '../../../../src/group/two-phase-commit/slot-locks.js';
 import { TwoPhaseCommit } from '../../../../src/group/two-phase-commit/two-phase-commit.js';
+import { connectInProcess } from '../../../../src/link/in-process.js';
 import type { KeyNews } from '../../../../src/link/key-news.js';
 import type { Connect } from '../../../../src/link/leader-view.js';
 import type { PendingCommand, PendingRead } from '../../../../src/link/pending-command.js';
@@ -122,6 +123,11 @@ class ScriptedReplica {
   /** Its group commits nothing, until `goOn`. */
   isStalled = false;
   taken: Taken[] = [];
+  /** Reads that have asked for a confirmation. */
+  readCount = 0;
+  /** How far the clock of reads advances whenever it is read. */
+  readMicroseconds = 0;
+  #nowMicroseconds = 0;
   readonly snapshots = new ScriptedSnapshots();
   readonly #group: ScriptedGroup;
   readonly #world: SimWorld;
@@ -181,11 +187,17 @@ class ScriptedReplica {
       machine,
       statistics,
       times: this.#times,
-      nowMicroseconds: () => 0,
+      nowMicroseconds: () => {
+        this.#nowMicroseconds += this.readMicroseconds;
+        return this.#nowMicroseconds;
+      },
       isReadable: () => true,
       redirect: () => assert.fail('nothing is installed here'),
       settle: (pending, reply) => this.#settle(pending, reply),
-      requestNewerStamp: () => assert.fail('nothing expires here'),
+      requestNewerStamp: (pending) => {
+        group.apply([]);
+        this.requestRead(pending);
+      },
       later: (callback) => world.after(0, callback),
       flush: () => {},
     });
@@ -283,6 +295,7 @@ class ScriptedReplica {
   }
 
   requestRead(pending: PendingRead): void {
+    this.readCount += 1;
     this.#world.after(applyMs, () => {
       if (!this.isServing) return;
       pending.clockMs = this.#group.harness.nowMs;
@@ -476,6 +489,9 @@ export class ScriptedProxy {
   /** For links that are opened from now on, towards the group. */
   bytesPerMs = Number.POSITIVE_INFINITY;
 
+  /** Links that are opened from now on use the direct transport. */
+  isLocal = false;
+
   /** `slots` of each group. */
   constructor(...slots: SlotRange[]) {
     const { world } = this;
@@ -593,6 +609,11 @@ export class ScriptedProxy {
   ): void {
     const replicas = this.groups.flatMap((group) => group.replicas);
     const to = replicas.find((replica) => replica.replicaId === replicaId)!;
+    if (this.isLocal) {
+      const [near, far] = connectInProcess((callback) => this.world.after(0, callback));
+      to.port.accept('proxy', far);
+      return done(undefined, near);
+    }
     const [proxyEnd, groupEnd] = SimConnection.pair(this.world);
     proxyEnd.meddle = (bytes) => this.toGroup(bytes);
     proxyEnd.bytesPerMs = this.bytesPerMs;

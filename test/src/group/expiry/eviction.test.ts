@@ -27,10 +27,12 @@ class World {
         get dataBytes() {
           return world.dataBytes;
         },
-        chooseVictims: ({ isKept, ...search }) => {
-          const kept = ['awaited', 'other'].filter((name) => isKept?.(0, Buffer.from(name)));
-          this.searches.push({ ...search, kept });
-          return this.victims;
+        usage: {
+          chooseVictims: ({ isKept, ...search }) => {
+            const kept = ['awaited', 'other'].filter((name) => isKept?.(0, Buffer.from(name)));
+            this.searches.push({ ...search, kept });
+            return this.victims;
+          },
         },
       },
       log: {

@@ -8,16 +8,18 @@ describe('The background checks of a replica', () => {
     let options: SampleOptions | undefined;
     const machine = {
       appliedIndex: 5,
-      takeSamples: (given: SampleOptions | undefined) => {
-        options = given;
-      },
-      takeIdleSample: (period: number) => {
-        seen.periods.push(period);
-        options!.onSample({ index: machine.appliedIndex, period, hash: 'x' });
-      },
-      scrub: (onDifference: () => void) => {
-        seen.scrubs += 1;
-        if (seen.isDamaged) onDifference();
+      audit: {
+        takeSamples: (given: SampleOptions | undefined) => {
+          options = given;
+        },
+        takeIdleSample: (period: number) => {
+          seen.periods.push(period);
+          options!.onSample({ index: machine.appliedIndex, period, hash: 'x' });
+        },
+        scrub: (onDifference: () => void) => {
+          seen.scrubs += 1;
+          if (seen.isDamaged) onDifference();
+        },
       },
     };
     const checks = new StateChecks({

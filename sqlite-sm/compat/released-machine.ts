@@ -1,0 +1,192 @@
+// What releases offered of `SqliteStateMachine` under other names. Programs may be written with
+// them; Holt itself uses the present names.
+
+import type { Buffer } from 'node:buffer';
+import type { Reply } from '../../resp/index.js';
+import type { SlicedRead } from '../commands/table.js';
+import type { KeyContents } from '../databases.js';
+import type { SampleOptions } from '../digests/state-samples.js';
+import type { Victim, VictimSearch } from '../eviction.js';
+import type { KeyIndex } from '../machine/key-index.js';
+import type { KeyUsage } from '../machine/key-usage.js';
+import type { StateAudit } from '../machine/state-audit.js';
+import type { needsNewerStamp, StateReader } from '../machine/state-reader.js';
+import type { UseMeasure } from '../memory/access-clock.js';
+import type { SlotRange } from '../owned-slots.js';
+import type { ProxySession } from '../proxy-sessions.js';
+
+export abstract class ReleasedMachine {
+  abstract readonly reader: StateReader;
+  abstract readonly keys: KeyIndex;
+  abstract readonly usage: KeyUsage;
+  abstract readonly audit: StateAudit;
+  abstract get savedIndex(): number;
+  abstract save(): void;
+  abstract proxySession(session: number): ProxySession | undefined;
+  abstract get proxySessions(): Iterable<ProxySession>;
+
+  /** @deprecated Use `savedIndex`. */
+  get flushedIndex(): number {
+    return this.savedIndex;
+  }
+
+  /** @deprecated Use `save`. */
+  flush(): void {
+    this.save();
+  }
+
+  /** @deprecated Use `proxySession`. */
+  clientSession(session: number): ProxySession | undefined {
+    return this.proxySession(session);
+  }
+
+  /** @deprecated Use `proxySessions`. */
+  get clientSessions(): Iterable<ProxySession> {
+    return this.proxySessions;
+  }
+
+  /** @deprecated Use `proxySession`. */
+  door(session: number): ProxySession | undefined {
+    return this.proxySession(session);
+  }
+
+  /** @deprecated Use `proxySessions`. */
+  get doors(): Iterable<ProxySession> {
+    return this.proxySessions;
+  }
+
+  /** @deprecated Always false, because the rows of deleted keys are removed without a call. */
+  readonly hasGarbage: boolean = false;
+
+  /** @deprecated Does nothing: see `hasGarbage`. */
+  reclaim(_rowBudget: number): void {}
+
+  /** @deprecated Use `reader.read`. */
+  read(
+    db: number,
+    args: readonly Buffer[],
+    nowMs: number,
+    isNoTouch?: boolean,
+    permissions?: Buffer,
+    isForProxy?: boolean,
+  ): Reply | typeof needsNewerStamp | SlicedRead {
+    return this.reader.read(db, args, nowMs, isNoTouch, permissions, isForProxy);
+  }
+
+  /** @deprecated Use `reader.prefetch`. */
+  prefetch(db: number, names: readonly Buffer[]): void {
+    this.reader.prefetch(db, names);
+  }
+
+  /** @deprecated Use `reader.readSlice`. */
+  readSlice(
+    db: number,
+    read: SlicedRead,
+    nowMs: number,
+  ): Reply | typeof needsNewerStamp | undefined {
+    return this.reader.readSlice(db, read, nowMs);
+  }
+
+  /** @deprecated Use `reader.readVersions`. */
+  readVersions(
+    db: number,
+    names: readonly Buffer[],
+    nowMs: number,
+  ): readonly number[] | typeof needsNewerStamp {
+    return this.reader.readVersions(db, names, nowMs);
+  }
+
+  /** @deprecated Use `reader.readTransaction`. */
+  readTransaction(
+    record: Buffer,
+    nowMs: number,
+    isNoTouch?: boolean,
+  ): Reply | typeof needsNewerStamp {
+    return this.reader.readTransaction(record, nowMs, isNoTouch);
+  }
+
+  /** @deprecated Use `keys.keyCount`. */
+  keyCount(db: number): number {
+    return this.keys.keyCount(db);
+  }
+
+  /** @deprecated Use `keys.expiresCount`. */
+  expiresCount(db: number): number {
+    return this.keys.expiresCount(db);
+  }
+
+  /** @deprecated Use `keys.averageTtlMs`. */
+  averageTtlMs(db: number, nowMs: number): number {
+    return this.keys.averageTtlMs(db, nowMs);
+  }
+
+  /** @deprecated Use `keys.keysInSlot`. */
+  keysInSlot(db: number, slot: number): number {
+    return this.keys.keysInSlot(db, slot);
+  }
+
+  /** @deprecated Use `keys.totalKeyCount`. */
+  get totalKeyCount(): number {
+    return this.keys.totalKeyCount;
+  }
+
+  /** @deprecated Use `keys.countInSlot`. */
+  countInSlot(slot: number): number {
+    return this.keys.countInSlot(slot);
+  }
+
+  /** @deprecated Use `keys.estimateBytes`. */
+  estimateBytes(slots: readonly SlotRange[]): number {
+    return this.keys.estimateBytes(slots);
+  }
+
+  /** @deprecated Use `keys.namesInSlot`. */
+  namesInSlot(db: number, slot: number, limit: number): Buffer[] {
+    return this.keys.namesInSlot(db, slot, limit);
+  }
+
+  /** @deprecated Use `keys.contentsOf`. */
+  contentsOf(db: number, name: Buffer): KeyContents | undefined {
+    return this.keys.contentsOf(db, name);
+  }
+
+  /** @deprecated Use `keys.stringLength`. */
+  stringLength(db: number, name: Buffer): number {
+    return this.keys.stringLength(db, name);
+  }
+
+  /** @deprecated Use `usage.chooseVictims`. */
+  chooseVictims(search: VictimSearch): readonly Victim[] {
+    return this.usage.chooseVictims(search);
+  }
+
+  /** @deprecated Use `usage.measureUses`. */
+  measureUses(how: UseMeasure): void {
+    this.usage.measureUses(how);
+  }
+
+  /** @deprecated Use `usage.forgetUses`. */
+  forgetUses(nowMs: number): void {
+    this.usage.forgetUses(nowMs);
+  }
+
+  /** @deprecated Use `audit.takeSamples`. */
+  takeSamples(options: SampleOptions | undefined): void {
+    this.audit.takeSamples(options);
+  }
+
+  /** @deprecated Use `audit.takeIdleSample`. */
+  takeIdleSample(period: number): void {
+    this.audit.takeIdleSample(period);
+  }
+
+  /** @deprecated Use `audit.scrub`. */
+  scrub(onDifference: () => void): void {
+    this.audit.scrub(onDifference);
+  }
+
+  /** @deprecated Use `audit.digest`. */
+  digest(): string {
+    return this.audit.digest();
+  }
+}

@@ -1,0 +1,73 @@
+// Counts and sizes of the applied keys, for statistics, admission and slot moves. Unlike reads,
+// these may see a part of an entry, and do not count as a use of a key.
+
+import type { Buffer } from 'node:buffer';
+import type { KeyContents } from '../databases.js';
+import type { LiveState } from '../live-state.js';
+import type { SlotRange } from '../owned-slots.js';
+
+export class KeyIndex {
+  readonly #state: LiveState;
+
+  constructor(state: LiveState) {
+    this.#state = state;
+  }
+
+  /** Keys of a database, including expired ones that are not deleted yet. */
+  keyCount(db: number): number {
+    return this.#state.keyspace.databases.count(db);
+  }
+
+  /** Keys of a database that have an expiry. */
+  expiresCount(db: number): number {
+    return this.#state.keyspace.databases.volatileCount(db);
+  }
+
+  /** How long the keys with an expiry have left on average, in milliseconds: an estimate. */
+  averageTtlMs(db: number, nowMs: number): number {
+    return Math.max(0, Math.round(this.#state.keyspace.databases.averageExpiryMs(db) - nowMs));
+  }
+
+  keysInSlot(db: number, slot: number): number {
+    return this.#state.keyspace.databases.countInSlot(db, slot);
+  }
+
+  /** Counts all databases, and keys that are not served here as well. */
+  get totalKeyCount(): number {
+    return this.#state.keyspace.databases.all.reduce((sum, keys) => sum + keys.orders.count, 0);
+  }
+
+  /** The keys of all databases, also when the slot is not served here. */
+  countInSlot(slot: number): number {
+    let count = 0;
+    for (const keys of this.#state.keyspace.databases.all) count += keys.countInSlot(slot);
+    return count;
+  }
+
+  /** The memory of the keys of some slots, if all keys of the group are of about the same size. */
+  estimateBytes(slots: readonly SlotRange[]): number {
+    let inSlots = 0;
+    for (const [first, last] of slots) {
+      for (let slot = first; slot <= last; slot += 1) inSlots += this.countInSlot(slot);
+    }
+    return inSlots === 0 ? 0 : Math.round((this.#state.dataBytes * inSlots) / this.totalKeyCount);
+  }
+
+  /** Up to `limit` names of keys in a slot, including expired ones that are not deleted yet. */
+  namesInSlot(db: number, slot: number, limit: number): Buffer[] {
+    if (this.#state.isIncomplete) return [];
+    return this.#state.keyspace.databases.readNamesInSlot(db, slot, limit);
+  }
+
+  /** The type and size of a key's value, as applied. */
+  contentsOf(db: number, name: Buffer): KeyContents | undefined {
+    return this.#state.isIncomplete
+      ? undefined
+      : this.#state.keyspace.databases.contentsIn(db, name);
+  }
+
+  /** The length of a string as applied; 0 when there is no such key. */
+  stringLength(db: number, name: Buffer): number {
+    return this.#state.isIncomplete ? 0 : this.#state.keyspace.databases.lengthIn(db, name);
+  }
+}

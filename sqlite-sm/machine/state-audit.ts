@@ -1,0 +1,43 @@
+// Detects a state that differs from that of other replicas, or from live.db.
+
+import { stateDigest } from '../digests/state-digest.js';
+import type { SampleOptions } from '../digests/state-samples.js';
+import type { LiveState } from '../live-state.js';
+
+export class StateAudit {
+  readonly #state: LiveState;
+  readonly #finishEntry: () => void;
+
+  constructor(state: LiveState, finishEntry: () => void) {
+    this.#state = state;
+    this.#finishEntry = finishEntry;
+  }
+
+  /** From now on, or never when it is undefined. */
+  takeSamples(options: SampleOptions | undefined): void {
+    this.#state.sampler.options = options;
+  }
+
+  /** A sample without an entry. Those of replicas are equal at the same index and `period`. */
+  takeIdleSample(period: number): void {
+    this.#state.takeIdleSample(period);
+  }
+
+  /** Compares the next rows of live.db with memory, now or at the next write-back. */
+  scrub(onDifference: () => void): void {
+    this.#state.scrub(onDifference);
+  }
+
+  /**
+   * SHA-256 of the state, in hexadecimal: equal on replicas that applied the same entries. Reads
+   * everything; for tests and audits.
+   */
+  digest(): string {
+    this.#state.assertOpen();
+    this.#finishEntry();
+    return stateDigest(this.#state.keyspace, {
+      stamp: this.#state.lastStamp,
+      applyVersion: this.#state.keyspace.applyVersion,
+    });
+  }
+}

@@ -1,0 +1,236 @@
+// Runs reads outside the log, on the applied state.
+
+import assert from 'node:assert/strict';
+import type { Buffer } from 'node:buffer';
+import {
+  nullArrayReply,
+  packedReplyLength,
+  type Reply,
+  withoutBulks,
+  wrongArity,
+} from '../../resp/index.js';
+import { BeyondBudgetError, beyondBudget } from '../budget.js';
+import { type DecodedTransaction, decodeRecord, transactionKind } from '../command-codec.js';
+import { arityFits, type Command, SlicedRead } from '../commands/table.js';
+import type { RunnerOptions } from '../entry-runner.js';
+import { internalError, notAgreed, replyBytesMaxAt, replyTooLong } from '../entry-runner.js';
+import { isFatal } from '../error-kinds.js';
+import type { LiveState } from '../live-state.js';
+import { HeldSlotError, heldSlot } from '../rounds/open-rounds.js';
+
+/** Returned by `read` when the applied stamp must first catch up with the reader's clock. */
+export const needsNewerStamp: unique symbol = Symbol('needsNewerStamp');
+
+export interface ReaderOptions extends Omit<RunnerOptions, 'onRecord' | 'onKeyChanges'> {
+  /** Applies the rest of a paused entry, because reads see whole entries only. */
+  readonly finishEntry: () => void;
+}
+
+export class StateReader {
+  readonly #state: LiveState;
+  readonly #options: ReaderOptions;
+  /** The reads share a budget. */
+  #isInTransaction = false;
+
+  constructor(state: LiveState, options: ReaderOptions) {
+    this.#state = state;
+    this.#options = options;
+  }
+
+  /**
+   * Runs a read outside the log, on the applied state. `nowMs` is the leader's clock that came with
+   * the read index. `needsNewerStamp` means that a key in question is due by that clock but not by
+   * the applied stamp: the caller has the leader commit an entry with a stamp of at least `nowMs`,
+   * waits until it is applied and calls again. A `SlicedRead` is the beginning of a long read, to
+   * be continued by `readSlice`. `isNoTouch`: the read does not count as a use of its keys.
+   * `permissions`: what its script may do, as `encodePermissions` returns it. Left out: everything.
+   * `isForProxy`: its client is at a base port.
+   */
+  read(
+    db: number,
+    args: readonly Buffer[],
+    nowMs: number,
+    isNoTouch = false,
+    permissions?: Buffer,
+    isForProxy = false,
+  ): Reply | typeof needsNewerStamp | SlicedRead {
+    this.#state.assertOpen();
+    const command = this.#options.commands.find(args[0] as Buffer);
+    assert(command !== undefined && !command.isWrite, 'Only known reads may bypass the log');
+    if (!arityFits(command, args.length)) return wrongArity(command.name);
+    if ((command.applyVersion ?? 1) > this.#state.keyspace.applyVersion)
+      return notAgreed(command.name);
+    if (command.runsScripts === true) {
+      // The rest of an entry runs with its own value.
+      this.#options.finishEntry();
+      this.#state.keyspace.isForProxy = isForProxy;
+    }
+    return command.begin?.(args) ?? this.#runRead(db, nowMs, command, args, isNoTouch, permissions);
+  }
+
+  /** As `Databases` does it. */
+  prefetch(db: number, names: readonly Buffer[]): void {
+    this.#state.keyspace.databases.prefetch(db, names);
+  }
+
+  /** The next slice of a long read. `undefined` when there are more; otherwise as `read`. */
+  readSlice(
+    db: number,
+    read: SlicedRead,
+    nowMs: number,
+  ): Reply | typeof needsNewerStamp | undefined {
+    this.#state.assertOpen();
+    return this.#runRead(db, nowMs, read);
+  }
+
+  #runRead(
+    db: number,
+    nowMs: number,
+    read: Command,
+    args: readonly Buffer[],
+    isNoTouch: boolean,
+    permissions: Buffer | undefined,
+  ): Reply | typeof needsNewerStamp;
+  #runRead(db: number, nowMs: number, read: SlicedRead): Reply | typeof needsNewerStamp | undefined;
+  #runRead(
+    db: number,
+    nowMs: number,
+    read: Command | SlicedRead,
+    args: readonly Buffer[] = [],
+    isNoTouch = false,
+    permissions?: Buffer,
+  ): Reply | typeof needsNewerStamp | undefined {
+    this.#enter(db, nowMs);
+    this.#state.keyspace.isOutsideLog = true;
+    this.#state.keyspace.isNoTouch = isNoTouch;
+    this.#state.keyspace.permissions = permissions;
+    const isSlice = read instanceof SlicedRead;
+    const { budget } = this.#state.keyspace;
+    if (!this.#isInTransaction) {
+      budget.begin(isSlice ? read.bytesLeft : undefined);
+      if (!isSlice && read.isScript !== true) budget.beginLone();
+    }
+    budget.beginCommand();
+    try {
+      const reply = isSlice
+        ? read.step(this.#state.keyspace)
+        : read.run(this.#state.keyspace, args);
+      // The read will be repeated, and counted then.
+      if (this.#state.keyspace.needsNewerStamp) return needsNewerStamp;
+      if (isSlice) read.bytesLeft = budget.left.bytes;
+      this.#options.counts.add(this.#state.keyspace.counts);
+      return this.#options.givesBulks ? reply : withoutBulks(reply);
+    } catch (error) {
+      if (isFatal(error)) throw this.#state.fail(error);
+      if (error instanceof BeyondBudgetError) return beyondBudget;
+      if (error instanceof HeldSlotError) return heldSlot;
+      const name = isSlice ? read.commandName : read.name;
+      this.#options.onCommandFailure(error, name);
+      return internalError(name);
+    } finally {
+      if (!this.#isInTransaction) budget.end();
+    }
+  }
+
+  /**
+   * The versions of keys, for `WatchedVersion`. `nowMs` and `needsNewerStamp` as for `read`. Two
+   * equal versions of a key mean that it did not change in between, except that 0 stands for every
+   * absence.
+   */
+  readVersions(
+    db: number,
+    names: readonly Buffer[],
+    nowMs: number,
+  ): readonly number[] | typeof needsNewerStamp {
+    this.#state.assertOpen();
+    this.#enter(db, nowMs);
+    try {
+      const versions = names.map((name) => this.#state.keyspace.readVersion(name));
+      return this.#state.keyspace.needsNewerStamp ? needsNewerStamp : versions;
+    } catch (error) {
+      throw this.#state.fail(error);
+    }
+  }
+
+  /**
+   * Runs a transaction of reads outside the log, without interruption. Returns its replies, or a
+   * null array when a watched key has another version. `record` is one of `encodeTransaction`;
+   * the rest is as for `read`.
+   */
+  readTransaction(
+    record: Buffer,
+    nowMs: number,
+    isNoTouch = false,
+  ): Reply | typeof needsNewerStamp {
+    const transaction = decodeRecord(record, 0);
+    assert(transaction.kind === transactionKind, 'A transaction is expected');
+    for (const { db, name, version } of transaction.watched) {
+      const versions = this.readVersions(db, [name], nowMs);
+      if (versions === needsNewerStamp) return needsNewerStamp;
+      if (versions[0] !== version || this.#state.keyspace.hasDueElements(name))
+        return nullArrayReply;
+    }
+    // The budget of a read must not limit the rest of an entry.
+    this.#options.finishEntry();
+    const { budget } = this.#state.keyspace;
+    budget.begin();
+    this.#isInTransaction = true;
+    try {
+      return this.#readEach(transaction, nowMs, isNoTouch);
+    } finally {
+      this.#isInTransaction = false;
+      budget.end();
+    }
+  }
+
+  #readEach(
+    { commands, permissions }: DecodedTransaction,
+    nowMs: number,
+    isNoTouch: boolean,
+  ): Reply | typeof needsNewerStamp {
+    const { budget } = this.#state.keyspace;
+    const replies: Reply[] = [];
+    let bytesLeft = this.#transactionReplyBytesMax;
+    for (const { db, args } of commands) {
+      if (budget.isSpent) {
+        replies.push(beyondBudget);
+        continue;
+      }
+      const reply =
+        bytesLeft > 0 ? this.#readWhole(db, args, nowMs, isNoTouch, permissions) : replyTooLong;
+      if (reply === needsNewerStamp) return needsNewerStamp;
+      bytesLeft -= packedReplyLength(reply, 1);
+      replies.push(bytesLeft > 0 ? reply : replyTooLong);
+    }
+    return replies;
+  }
+
+  /** As `read`, without slices. */
+  #readWhole(
+    db: number,
+    args: readonly Buffer[],
+    nowMs: number,
+    isNoTouch: boolean,
+    permissions: Buffer | undefined,
+  ): Reply | typeof needsNewerStamp {
+    const reply = this.read(db, args, nowMs, isNoTouch, permissions);
+    if (!(reply instanceof SlicedRead)) return reply;
+    for (;;) {
+      const slice = this.readSlice(db, reply, nowMs);
+      if (slice !== undefined) return slice;
+    }
+  }
+
+  #enter(db: number, nowMs: number): void {
+    this.#options.finishEntry();
+    const { lastStamp } = this.#state;
+    // Entries that were applied while a read waited may be later than the reader's clock.
+    this.#state.keyspace.enter(db, lastStamp, Math.max(nowMs, lastStamp));
+  }
+
+  get #transactionReplyBytesMax(): number {
+    return (
+      this.#options.transactionReplyBytesMax ?? replyBytesMaxAt(this.#state.keyspace.applyVersion)
+    );
+  }
+}

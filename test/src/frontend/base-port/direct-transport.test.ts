@@ -1,0 +1,158 @@
+import assert from 'node:assert/strict';
+import {
+  applyVersionMax,
+  keySlot,
+  packRelease,
+  raiseVersionArgs,
+  roundArgs,
+} from '../../../../sqlite-sm/index.js';
+import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
+import { type PlainClient, type ScriptedGroup, ScriptedProxy } from './scripted-groups.js';
+
+describe('A base port with the leader in its process', () => {
+  let proxy: ScriptedProxy;
+  let group: ScriptedGroup;
+  let client: PlainClient;
+
+  beforeEach(() => {
+    proxy = new ScriptedProxy([0, 16383]);
+    proxy.isLocal = true;
+    group = proxy.groups[0]!;
+    group.harness.run(...raiseVersionArgs(applyVersionMax));
+    client = proxy.client();
+    assert.equal(client.ask('MSET a 1 b 2 c 3', 'RPUSH list x'), '+OK :1');
+  });
+  afterEach(() => {
+    proxy.close();
+    removeDirectories();
+  });
+
+  function later(): string {
+    proxy.world.run(1000);
+    return client.take();
+  }
+
+  /** Returns the function that unlocks the slot. */
+  function lock(name: string): () => void {
+    const slots = [keySlot(Buffer.from(name))];
+    const hold = roundArgs.hold({ round: 'r', crossingGroup: 1, slots, parts: [] });
+    const loan = group.harness.run(...hold) as number;
+    return () => group.harness.run(...roundArgs.release(packRelease({ loan, parts: [] })));
+  }
+
+  for (const fate of ['kept', 'lost'] as const) {
+    it(`executes writes once when they are ${fate} by a remote successor`, () => {
+      group.leader!.isStalled = true;
+      assert.equal(client.ask('INCR a', 'GET a', 'INCR a'), '');
+      proxy.isLocal = false;
+      group.lead(1, fate);
+      assert.equal(later(), ':2 $1 2 :3');
+      assert.equal(client.ask('GET a'), '$1 3');
+    });
+  }
+
+  it('sends unanswered reads to a remote successor', () => {
+    client.send('GET a', 'GET b', 'GET c');
+    proxy.world.run(0);
+    assert.equal(group.leader!.readCount, 1);
+    proxy.isLocal = false;
+    group.lead(1);
+    assert.equal(later(), '$1 1 $1 2 $1 3');
+  });
+
+  it('refuses writes that add data on a full disk', () => {
+    group.leader!.disk.isLow = true;
+    assert.match(client.ask('SET a 5', 'LPOP list', 'GET a'), /^-MISCONF .* \$1 x \$1 1$/);
+  });
+
+  it('does not log a write for a slot that the group has given away', () => {
+    group.owns = () => false;
+    assert.equal(client.ask('SET a 5'), '');
+    assert.equal(String(group.harness.run('GET', 'a')), '1');
+  });
+
+  it('keeps writes in order behind a locked slot', () => {
+    const unlock = lock('a');
+    assert.equal(client.ask('INCR a', 'INCR b'), '');
+    assert.equal(String(group.harness.run('GET', 'b')), '2');
+    unlock();
+    assert.equal(later(), ':2 :3');
+  });
+
+  describe('and a pipeline that repeats a read', () => {
+    it('confirms it once, and counts every read', () => {
+      const lines = Array.from({ length: 40 }, (_, at) => `GET ${'abcd'[at % 4]}`);
+      assert.equal(client.ask(...lines), Array(10).fill('$1 1 $1 2 $1 3 $-1').join(' '));
+      assert.equal(group.leader!.readCount, 1);
+      assert.equal(proxy.statistics.of('get').calls, 40);
+    });
+
+    it('answers and counts errors at any position', () => {
+      const replies = client.ask('GET a', 'GET list', 'GET b');
+      assert.match(replies, /^\$1 1 -WRONGTYPE [^$]* \$1 2$/);
+      assert.match(client.ask('GET list', 'GET b'), /^-WRONGTYPE [^$]* \$1 2$/);
+      assert.match(client.ask('GET a b', 'GET b c'), /^-ERR wrong number.* -ERR wrong number/);
+      const { calls, failedCalls, rejectedCalls } = proxy.statistics.of('get');
+      assert.deepEqual([calls, failedCalls, rejectedCalls], [5, 2, 2]);
+    });
+
+    it('takes no other command for a repetition', () => {
+      assert.equal(client.ask('GET a', 'GET b', 'DEL a', 'GET a'), '$1 1 $1 2 :1 $-1');
+    });
+
+    it('answers it before commands that arrive later', () => {
+      client.send('GET a', 'GET b');
+      assert.equal(client.ask('SET b 9', 'GET b'), '$1 1 $1 2 +OK $1 9');
+    });
+
+    it('answers it after the client has closed its side', () => {
+      client.send('GET a', 'GET b', 'GET c');
+      client.socket.emit('end');
+      assert.equal(later(), '$1 1 $1 2 $1 3');
+      assert(client.socket.isDestroyed);
+    });
+
+    it('answers each read once if the link is lost after the batch has run', () => {
+      group.replyWith = (reply) => {
+        group.replyWith = (each) => each;
+        group.leader!.port.stop();
+        return reply;
+      };
+      client.send('GET a', 'GET b', 'GET c');
+      assert.equal(later(), '$1 1 $1 2 $1 3');
+      assert.equal(client.ask('GET b'), '$1 2');
+    });
+
+    it('waits at a locked slot', () => {
+      const unlock = lock('b');
+      assert.equal(client.ask('GET a', 'GET b', 'GET c'), '$1 1');
+      unlock();
+      assert.equal(later(), '$1 2 $1 3');
+    });
+
+    it('commits a newer stamp before it reports that a key has expired', () => {
+      client.ask('PEXPIRE b 10');
+      group.harness.nowMs += 20;
+      assert.equal(client.ask('GET a', 'GET b', 'GET c'), '$1 1 $-1 $1 3');
+      assert.equal(group.harness.machine.lastStamp, group.harness.nowMs);
+    });
+
+    it('ends the batch when it has a megabyte of replies', () => {
+      const value = 'x'.repeat(600_000);
+      client.ask(`SET a ${value}`);
+      assert.equal(client.ask('GET a', 'GET a', 'GET b'), `${`$600000 ${value} `.repeat(2)}$1 2`);
+      assert.equal(group.leader!.readCount, 2);
+    });
+
+    it('ends the batch after a slow read', () => {
+      group.leader!.readMicroseconds = 5000;
+      assert.equal(client.ask('GET a', 'GET b', 'GET c'), '$1 1 $1 2 $1 3');
+      assert.equal(group.leader!.readCount, 2);
+    });
+
+    it('skips one reply after CLIENT REPLY SKIP', () => {
+      client.ask('CLIENT REPLY SKIP');
+      assert.equal(client.ask('GET a', 'GET b'), '$1 2');
+    });
+  });
+});
