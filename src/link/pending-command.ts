@@ -163,7 +163,7 @@ export class PendingCommand {
  * its confirmation. The group answers a prefix of them. The frontend dispatches the rest as usual.
  */
 export interface ReadBatch {
-  /** Takes the reply to the first read. False: the batch is over, and nothing more may be called. */
+  /** Takes the reply to the first read. Returns whether the batch continues. */
   begin(reply: Reply): boolean;
   /** The arguments of the next read. */
   next(): readonly Buffer[] | undefined;

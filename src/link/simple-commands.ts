@@ -71,7 +71,7 @@ export function describe(
   };
 }
 
-/** Undefined unless the frame is a valid request for a simple command. Throws as `decodeCommand`. */
+/** Undefined unless the frame has a valid simple command. Throws as `decodeCommand`. */
 export function simpleCommandOf({ kind, body }: Frame): SimpleCommand | undefined {
   if (kind !== frameKind.command && kind !== frameKind.read) return undefined;
   const { name } = peekRecord(body, 0);
