@@ -48,6 +48,7 @@ interface SessionState extends Omit<ProxySession, 'replies'> {
   lastTaken: number;
   confirmed: number;
   readonly replies: KeptReplies;
+  view?: ProxySession;
 }
 
 // The texts of replies are those of release 0.1.0: all members of a group must reply alike.
@@ -208,7 +209,7 @@ function readSession(row: SessionRow): SessionState {
 /** Most callers do not look at the replies, so their map is built on access. */
 function viewOf(state: SessionState): ProxySession {
   const { session, incarnation, server } = state;
-  return {
+  state.view ??= {
     session,
     incarnation,
     server,
@@ -222,6 +223,7 @@ function viewOf(state: SessionState): ProxySession {
       return new Map(state.replies.entries());
     },
   };
+  return state.view;
 }
 
 /**

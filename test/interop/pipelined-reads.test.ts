@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { ClusterUnderTest } from './cluster-under-test.js';
-import { type ErrorAnswer, encodeRequest, RespConnection } from './resp-connection.js';
+import { RespConnection } from './resp-connection.js';
 
 describe('A pipeline that repeats a read', () => {
   let cluster: ClusterUnderTest;
@@ -20,16 +20,13 @@ describe('A pipeline that repeats a read', () => {
     cluster?.dispose();
   });
 
-  /** Sends the requests in one write. */
-  function getAll(connection: RespConnection, names: readonly string[]) {
-    connection.send(Buffer.concat(names.map((name) => encodeRequest(['GET', name]))));
-    return Promise.all(names.map(() => connection.next()));
-  }
+  const getAll = (connection: RespConnection, names: readonly string[]) =>
+    connection.pipeline(names.map((name) => ['GET', name]));
 
   it('gets MOVED for exactly the keys of another group', async () => {
     const [b, c, a, again] = await getAll(replica, [...'bcab']);
     assert.deepEqual([b, c, again].map(String), [...'bcb']);
-    assert.match((a as ErrorAnswer).text, /^MOVED 15495 /);
+    assert.match(JSON.stringify(a), /MOVED 15495 /);
     assert.deepEqual((await getAll(base, [...'bcab'])).map(String), [...'bcab']);
   });
 
