@@ -96,6 +96,7 @@ describe('Clients of other languages', () => {
 
       if (client.hasTransactions) {
         it('has transactions and WATCH', async () => {
+          if (client.isCluster) await untilLeadersAreBalanced(cluster);
           await run(client, 'transactions', portOf(client, cluster.server(2)));
         });
       }
@@ -138,6 +139,14 @@ async function untilAllAreShown({ servers, groups }: ClusterUnderTest): Promise<
       return ranges.every((range) => range.length === 2 + servers.length);
     });
   }
+}
+
+/** A restarted server soon gets a leadership back, and phpredis cannot follow MOVED in MULTI. */
+async function untilLeadersAreBalanced(cluster: ClusterUnderTest): Promise<void> {
+  await eventually('each server leads one group', async () => {
+    const leaders = await Promise.all(cluster.groups.map((group) => cluster.leaderOf(group)));
+    return new Set(leaders.map(({ server }) => server)).size === leaders.length;
+  });
 }
 
 async function compileHiredisProgram(): Promise<void> {
