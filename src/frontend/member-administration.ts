@@ -22,11 +22,6 @@ export interface MemberRow {
   readonly isLinked: boolean;
 }
 
-/** `reply` is undefined until the transfer has ended. */
-export interface UnderWay {
-  readonly reply: Reply | undefined;
-}
-
 export class MemberAdministration {
   readonly #world: TransferWorld;
 
@@ -56,16 +51,8 @@ export class MemberAdministration {
     });
   }
 
-  /**
-   * `target` is a replica id or a server number; undefined stands for the replica that has most of
-   * the log.
-   */
-  transferLeader(target: string | undefined): UnderWay {
-    const underWay: { reply: Reply | undefined } = { reply: undefined };
-    // It rejects only because of a bug, which then crashes the process like any other.
-    transferLeader(target, this.#world).then((reply) => {
-      underWay.reply = reply;
-    });
-    return underWay;
+  /** See `transferLeader`. */
+  transferLeader(target: string | undefined): Promise<Reply> {
+    return transferLeader(target, this.#world);
   }
 }

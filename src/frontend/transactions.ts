@@ -35,9 +35,9 @@ import { limits } from '../options/index.js';
 import { keyTooLong, notInMultiReply, notMemberReply } from './client-errors.js';
 import { isPausedAsWrite } from './client-pause.js';
 import { parseDatabase } from './commands/connection.js';
-import { checkSubcommand } from './commands/containers.js';
+import { checkSubcommand, findSubcommand } from './commands/containers.js';
 import { findServerCommand } from './commands/index.js';
-import { lowerCase, type ServerCommand } from './commands/table.js';
+import type { ServerCommand } from './commands/table.js';
 import { readNamesOf } from './connection/client-tracking.js';
 import type { Connection } from './connection/connection.js';
 import { unfinished } from './connection/steps.js';
@@ -417,7 +417,6 @@ function abortBecauseOf(refusal: ErrorReply): Reply {
 /** Of a container, a subcommand may be the one that is not allowed. */
 function isNeverInMulti({ flags, subcommands }: ServerCommand, args: readonly Buffer[]): boolean {
   if (flags.includes('no_multi')) return true;
-  const name = subcommands === undefined || args.length < 2 ? '' : lowerCase(args[1]!);
-  if (subcommands === undefined || !Object.hasOwn(subcommands, name)) return false;
-  return subcommands[name]!.flags?.includes('no_multi') === true;
+  const subcommand = subcommands && args[1] && findSubcommand(subcommands, args[1]);
+  return subcommand?.flags?.includes('no_multi') === true;
 }

@@ -25,7 +25,7 @@ import { checkedRow, sentenceOf, textOf } from '../access.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import { loadUsers, removeUsers, setUser } from './acl-changes.js';
-import { container, helpRow } from './containers.js';
+import { container, helpRow, neverInTransaction, subcommandSyntaxError } from './containers.js';
 import { parseCount } from './numbers.js';
 import { arityAllows, lowerCase, type ServerCommand, type Subcommands } from './table.js';
 
@@ -54,15 +54,8 @@ const categories = [
   'scripting',
 ];
 
-function tooManyArguments(args: readonly Buffer[]): Reply {
-  const given = args[1]!.toString();
-  return errorReply(
-    `ERR unknown subcommand or wrong number of arguments for '${given}'. Try ACL HELP.`,
-  );
-}
-
 function cat(context: ServerContext, _session: Session, args: readonly Buffer[]): Reply {
-  if (args.length > 3) return tooManyArguments(args);
+  if (args.length > 3) return subcommandSyntaxError('acl', args[1]!.toString());
   if (args[2] === undefined) return categories;
   const category = lowerCase(args[2]);
   if (!categories.includes(category)) {
@@ -119,7 +112,7 @@ function shownDatabases({ databases }: UserGrant): (readonly [Reply, Reply])[] {
 
 /** Returns random bits as hexadecimal digits, 256 by default. */
 function genpass(_context: ServerContext, _session: Session, args: readonly Buffer[]): Reply {
-  if (args.length > 3) return tooManyArguments(args);
+  if (args.length > 3) return subcommandSyntaxError('acl', args[1]!.toString());
   const bits = args[2] === undefined ? 256 : parseCount(args[2]);
   if (bits === undefined) return errors.notInteger;
   if (bits < 1 || bits > passwordBitsMax) {
@@ -201,9 +194,6 @@ function findChecked(
   const row = findSubcommand(checkedRow(command), args);
   return row && { row, arity: subcommands[lowerCase(args[1])]!.arity, isAlwaysAllowed };
 }
-
-/** These block, so only a transaction would run them. */
-const neverInTransaction = (): Reply => null;
 
 const helpLines = [
   'CAT [<category>]',

@@ -13,6 +13,7 @@ import { isOutvoted, sizeOfCut } from '../../cluster/index.js';
 import { usersForBackup } from '../../users/index.js';
 import { noStateReply } from '../client-errors.js';
 import type { ServerContext } from '../server-context.js';
+import { withNewSnapshot } from './holt-snapshot.js';
 import { parseCount } from './numbers.js';
 import { type Blocking, lowerCase } from './table.js';
 import { whenSettled } from './when-settled.js';
@@ -35,7 +36,6 @@ export const backupHelp = [
   '    Return the users as JSON, or nil if there are neither users nor a password.',
 ];
 
-const goesOn = errorReply('ERR the snapshot is still being taken, in the background');
 const hasOtherData = errorReply('ERR the data of this replica differs from that of the others');
 const noLease = errorReply(
   'ERR no such backup: it was ended, or nothing was read of it for too long',
@@ -64,36 +64,20 @@ function differs({ troubles, topology }: ServerContext): boolean {
 
 function begin({ replica }: ServerContext): Reply | Blocking {
   if (replica === undefined) return noStateReply;
-  const { snapshots, leases } = replica;
-  let outcome: Reply | undefined;
-  const take = (): void =>
-    snapshots.take((error, snapshot) => {
-      if (snapshot === undefined) {
-        outcome = errorReply(`ERR ${error!.message}`);
-        return;
-      }
-      leases.begin(snapshot);
-      outcome = Buffer.from(JSON.stringify(snapshot.manifest));
-    });
-  // A snapshot that is already under way may lack the client's last writes.
-  if (snapshots.status().isTaking) snapshots.take(take);
-  else take();
-  return (
-    outcome ?? {
-      isDone: () => outcome !== undefined,
-      reply: () => outcome ?? goesOn,
-      timeoutMs: 0,
-      outlivesLeadership: true,
-    }
-  );
+  return withNewSnapshot(replica, (snapshot, answer) => {
+    replica.leases.begin(snapshot);
+    answer(manifestOf(snapshot));
+  });
+}
+
+function manifestOf({ manifest }: Snapshot): Reply {
+  return Buffer.from(JSON.stringify(manifest));
 }
 
 function beginAtCut(context: ServerContext, cut: string): Reply | Blocking {
   const leaseAtCut = context.replica?.snapshots.leaseAtCut;
   if (leaseAtCut === undefined || sizeOfCut(cut) === undefined) return errors.syntax;
-  return whenSettled(context, leaseAtCut(cut), ({ manifest }) =>
-    Buffer.from(JSON.stringify(manifest)),
-  );
+  return whenSettled(context, leaseAtCut(cut), manifestOf);
 }
 
 function read({ replica }: ServerContext, words: readonly Buffer[]): Reply {

@@ -79,18 +79,13 @@ function parseSwitch(arg: Buffer): boolean | undefined {
   return word === 'off' ? false : undefined;
 }
 
-function noEvict(_context: ServerContext, session: Session, args: readonly Buffer[]): Reply {
-  const isOn = parseSwitch(args[2]!);
-  if (isOn === undefined) return errors.syntax;
-  session.isNoEvict = isOn;
-  return okReply;
-}
-
-function noTouch(_context: ServerContext, session: Session, args: readonly Buffer[]): Reply {
-  const isOn = parseSwitch(args[2]!);
-  if (isOn === undefined) return errors.syntax;
-  session.isNoTouch = isOn;
-  return okReply;
+function setSwitch(field: 'isNoEvict' | 'isNoTouch'): Run {
+  return (_context, session, args) => {
+    const isOn = parseSwitch(args[2]!);
+    if (isOn === undefined) return errors.syntax;
+    session[field] = isOn;
+    return okReply;
+  };
 }
 
 // ------------------------------------------------------------------------------ tracking
@@ -245,7 +240,7 @@ function parseType(arg: Buffer): ClientType | undefined {
   return clientTypes.find((type) => type === word);
 }
 
-function unknownType(arg: Buffer): Reply {
+function unknownType(arg: Buffer): ErrorReply {
   return errorReply(`ERR Unknown client type '${arg.toString('latin1')}'`);
 }
 
@@ -311,7 +306,7 @@ function parseKillFilter(context: ServerContext, args: readonly Buffer[]): KillF
       }
       case 'type': {
         const type = parseType(value);
-        if (type === undefined) return errorReply(`ERR Unknown client type '${text}'`);
+        if (type === undefined) return unknownType(value);
         filter.type = type;
         break;
       }
@@ -424,19 +419,14 @@ export function answerStranger(context: ServerContext, args: readonly Buffer[]):
   return isKnown ? [runSubcommand('client', subcommands, context, stranger, args)] : [];
 }
 
-function listEverywhere(
-  context: ServerContext,
-  session: Session,
-  args: readonly Buffer[],
-  done: (reply: Reply) => void,
-): void {
+const listEverywhere: RunEverywhere = (context, session, args, done) => {
   const own = list(context, session, args);
   if (isErrorReply(own)) return done(own);
   context.subscriptions.askOthers(args, (answers) => {
     const replies = [own, ...(answers as readonly Reply[][]).flat()];
     done(verbatim(replies.map(textOf).join('')));
   });
-}
+};
 
 /** The others are only asked for a client by its id that is not here. */
 function everywhere(run: Run): RunEverywhere {
@@ -649,7 +639,7 @@ const subcommands: Subcommands = {
     since: '7.0.0',
     summary: 'Mark this client in CLIENT LIST: no client is ever evicted.',
     complexity: 'O(1)',
-    run: noEvict,
+    run: setSwitch('isNoEvict'),
   },
   'no-touch': {
     ...usual,
@@ -657,7 +647,7 @@ const subcommands: Subcommands = {
     arguments: [arg.oneOf('enabled', [arg.token('ON'), arg.token('OFF')])],
     since: '7.2.0',
     summary: 'Choose whether commands of this client count as uses of their keys.',
-    run: noTouch,
+    run: setSwitch('isNoTouch'),
   },
   pause: {
     ...administrative,

@@ -22,7 +22,7 @@ import { notMemberReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow } from './containers.js';
-import { setSlot } from './setslot.js';
+import { setSlot, shardOfNode } from './setslot.js';
 import type { Run, ServerCommand, Subcommand, Subcommands } from './table.js';
 
 /** Only members can answer commands about the map. */
@@ -150,15 +150,9 @@ function clusterReplicas(
   const id = args[2]!.toString('latin1');
   const shard = shards.find(({ master }) => master.replicaId === id);
   if (shard !== undefined) return shard.slaves.map((slave) => nodeText(context, shard, slave));
-  return isNode(shards, id)
+  return shardOfNode(shards, id) !== undefined
     ? errorReply('ERR The specified node is not a master')
     : errorReply(`ERR Unknown node ${id}`);
-}
-
-function isNode(shards: readonly Shard[], id: string): boolean {
-  return shards.some(({ master, slaves }) =>
-    [master, ...slaves].some(({ replicaId }) => replicaId === id),
-  );
 }
 
 /** Always empty: nodes do not report others as failed, because each group elects its own leader. */
@@ -168,7 +162,7 @@ function clusterCountFailureReports(
   args: readonly Buffer[],
 ): Reply {
   const id = args[2]!.toString('latin1');
-  return isNode(shards, id) ? 0 : errorReply(`ERR Unknown node ${id}`);
+  return shardOfNode(shards, id) !== undefined ? 0 : errorReply(`ERR Unknown node ${id}`);
 }
 
 function clusterCountKeysInSlot(
@@ -402,10 +396,9 @@ const subcommands: Subcommands = {
     block: setSlot,
   },
   shards: {
+    ...usual,
     arity: 2,
     flags: ['loading', 'stale'],
-    categories: ['@slow'],
-    tips: ['nondeterministic_output'],
     since: '7.0.0',
     summary: 'Describe each group, with its hash slots and replicas.',
     complexity: 'O(N) for N replicas in the cluster',
@@ -419,11 +412,9 @@ const subcommands: Subcommands = {
     run: ofMembers(clusterReplicas),
   },
   slots: {
+    ...usual,
     arity: 2,
     flags: ['loading', 'stale'],
-    categories: ['@slow'],
-    tips: ['nondeterministic_output'],
-    since: '3.0.0',
     summary: 'Return the replicas for each range of hash slots.',
     complexity: 'O(N) for N replicas in the cluster',
     run: ofMembers(clusterSlots),
@@ -446,18 +437,22 @@ function asking(): Reply {
   return okReply;
 }
 
+/** The columns that most of these commands have in common. */
+const ofConnection = {
+  categories: ['@fast', '@connection'],
+  tips: [],
+  group: 'cluster',
+  since: '3.0.0',
+  complexity: 'O(1)',
+} as const;
+
 export const clusterCommands = [
   {
+    ...ofConnection,
     name: 'asking',
     arity: 1,
     flags: ['fast'],
-    categories: ['@fast', '@connection'],
-    tips: [],
-    group: 'cluster',
-    since: '3.0.0',
     summary: 'Return OK: clients are redirected by MOVED alone.',
-    complexity: 'O(1)',
-    isBarrier: false,
     run: asking,
   },
   container({
@@ -469,29 +464,19 @@ export const clusterCommands = [
     subcommands,
   }),
   {
+    ...ofConnection,
     name: 'readonly',
     arity: 1,
     flags: ['loading', 'stale', 'fast'],
-    categories: ['@fast', '@connection'],
-    tips: [],
-    group: 'cluster',
-    since: '3.0.0',
     summary: 'Let followers answer what this client reads.',
-    complexity: 'O(1)',
-    isBarrier: false,
     run: readonly,
   },
   {
+    ...ofConnection,
     name: 'readwrite',
     arity: 1,
     flags: ['loading', 'stale', 'fast'],
-    categories: ['@fast', '@connection'],
-    tips: [],
-    group: 'cluster',
-    since: '3.0.0',
     summary: 'Let only leaders answer this client, as before READONLY.',
-    complexity: 'O(1)',
-    isBarrier: false,
     run: readwrite,
   },
 ] as const satisfies readonly ServerCommand[];

@@ -38,7 +38,6 @@ export function container(row: ContainerRow): ServerCommand {
     categories: ['@slow'],
     tips: [],
     complexity: 'That of the subcommand',
-    isBarrier: false,
     asksGroups: namesWith('asksGroups', subcommands),
     followsWrites: everywhere,
     run: (context, session, args) => runSubcommand(name, subcommands, context, session, args),
@@ -63,7 +62,7 @@ function namesWith(
   return names.length === 0 ? undefined : names;
 }
 
-function findSubcommand(subcommands: Subcommands, word: Buffer): Subcommand | undefined {
+export function findSubcommand(subcommands: Subcommands, word: Buffer): Subcommand | undefined {
   const name = lowerCase(word);
   return Object.hasOwn(subcommands, name) ? subcommands[name] : undefined;
 }
@@ -76,13 +75,25 @@ export function checkSubcommand(
 ): ErrorReply | undefined {
   const subcommand = findSubcommand(subcommands, args[1]!);
   if (subcommand === undefined) {
-    const shown = args[1]!.toString('utf8', 0, 128);
-    return errorReply(`ERR unknown subcommand '${shown}'. Try ${commandName.toUpperCase()} HELP.`);
+    return unknownSubcommand(commandName, args[1]!.toString('utf8', 0, 128));
   }
   return arityAllows(subcommand.arity, args.length)
     ? undefined
     : wrongArity(`${commandName}|${lowerCase(args[1]!)}`);
 }
+
+export function unknownSubcommand(commandName: string, given: string): ErrorReply {
+  return errorReply(`ERR unknown subcommand '${given}'. Try ${commandName.toUpperCase()} HELP.`);
+}
+
+/** Redis' text for a mistake that the arity of a subcommand does not catch. */
+export function subcommandSyntaxError(commandName: string, given: string): ErrorReply {
+  const help = `Try ${commandName.toUpperCase()} HELP.`;
+  return errorReply(`ERR unknown subcommand or wrong number of arguments for '${given}'. ${help}`);
+}
+
+/** `run` of a subcommand that `block` always answers: only a transaction would call it. */
+export const neverInTransaction = (): Reply => null;
 
 export function runSubcommand(
   commandName: string,

@@ -8,7 +8,7 @@ import { errorReply, okReply, type Reply } from '../../../resp/index.js';
 import { type Command, findCommand } from '../../../sqlite-sm/index.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
-import { checkSubcommand, helpReply, runSubcommand } from './containers.js';
+import { checkSubcommand, helpReply, runSubcommand, subcommandSyntaxError } from './containers.js';
 import { lowerCase, type ServerCommand, type Subcommands } from './table.js';
 
 const notAllowed = errorReply(
@@ -72,10 +72,7 @@ function findDigest(
 function debug(context: ServerContext, session: Session, args: readonly Buffer[]): Reply {
   if (!isAllowed(context, session)) return notAllowed;
   if (checkSubcommand('debug', subcommands, args) !== undefined) {
-    const name = args[1]!.toString('latin1');
-    return errorReply(
-      `ERR unknown subcommand or wrong number of arguments for '${name}'. Try DEBUG HELP.`,
-    );
+    return subcommandSyntaxError('debug', args[1]!.toString('latin1'));
   }
   return runSubcommand('debug', subcommands, context, session, args);
 }
@@ -91,7 +88,6 @@ export const debugCommands = [
     since: '1.0.0',
     summary: 'Compare data sets, and test a server that stalls.',
     complexity: 'That of the subcommand',
-    isBarrier: false,
     run: debug,
     findData: findDigest,
   },

@@ -6,80 +6,65 @@ import type { Answer, ClusterRequest } from '../../metadata/index.js';
 import { auditOf } from '../audit.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
+import { unknownSubcommand } from './containers.js';
 import { type Blocking, lowerCase } from './table.js';
+import { untilOutcome } from './when-settled.js';
 
-const verbs: Readonly<
-  Record<
-    string,
-    {
-      readonly words: number;
-      /** The least number among them. 1 if left out. */
-      readonly least?: number;
-      readonly read: (numbers: number[]) => ClusterRequest;
-    }
-  >
-> = {
+interface Verb {
+  readonly words: number;
+  /** The least number among them. 1 if left out. */
+  readonly least?: number;
+  readonly read: (...numbers: number[]) => ClusterRequest;
+}
+
+const verbs: Readonly<Record<string, Verb>> = {
   status: { words: 0, read: () => ({ kind: 'status' }) },
   create: {
     words: 2,
-    read: ([groups, replicas]) => ({ kind: 'create', groups: groups!, replicas: replicas! }),
+    read: (groups, replicas) => ({ kind: 'create', groups, replicas }),
   },
-  'add-group': { words: 1, read: ([replicas]) => ({ kind: 'addGroup', replicas: replicas! }) },
-  'remove-group': { words: 1, read: ([group]) => ({ kind: 'removeGroup', group: group! }) },
+  'add-group': { words: 1, read: (replicas) => ({ kind: 'addGroup', replicas }) },
+  'remove-group': { words: 1, read: (group) => ({ kind: 'removeGroup', group }) },
   'add-replica': {
     words: 2,
-    read: ([group, server]) => ({
-      kind: 'addReplica',
-      group: group!,
-      server: server!,
-      isLearner: false,
-    }),
+    read: (group, server) => ({ kind: 'addReplica', group, server, isLearner: false }),
   },
   'add-learner': {
     words: 2,
-    read: ([group, server]) => ({
-      kind: 'addReplica',
-      group: group!,
-      server: server!,
-      isLearner: true,
-    }),
+    read: (group, server) => ({ kind: 'addReplica', group, server, isLearner: true }),
   },
   'remove-replica': {
     words: 2,
-    read: ([group, server]) => ({ kind: 'removeReplica', group: group!, server: server! }),
+    read: (group, server) => ({ kind: 'removeReplica', group, server }),
   },
   'move-replica': {
     words: 3,
-    read: ([group, from, to]) => ({ kind: 'moveReplica', group: group!, from: from!, to: to! }),
+    read: (group, from, to) => ({ kind: 'moveReplica', group, from, to }),
   },
-  'remove-server': { words: 1, read: ([server]) => ({ kind: 'removeServer', server: server! }) },
+  'remove-server': { words: 1, read: (server) => ({ kind: 'removeServer', server }) },
   drain: {
     words: 1,
-    read: ([server]) => ({ kind: 'drainServer', server: server!, isDrained: true }),
+    read: (server) => ({ kind: 'drainServer', server, isDrained: true }),
   },
   undrain: {
     words: 1,
-    read: ([server]) => ({ kind: 'drainServer', server: server!, isDrained: false }),
+    read: (server) => ({ kind: 'drainServer', server, isDrained: false }),
   },
   'set-replicas': {
     words: 1,
     least: 0,
-    read: ([replicas]) => ({ kind: 'setReplicas', replicas: replicas! }),
+    read: (replicas) => ({ kind: 'setReplicas', replicas }),
   },
   rebalance: { words: 0, read: () => ({ kind: 'rebalance' }) },
   'move-slots': {
     words: 3,
     least: 0,
-    read: ([group, first, last]) => ({
-      kind: 'moveSlots',
-      group: group!,
-      slots: [[first!, last!]],
-    }),
+    read: (group, first, last) => ({ kind: 'moveSlots', group, slots: [[first, last]] }),
   },
   'spread-slots': { words: 0, read: () => ({ kind: 'spreadSlots' }) },
   'leave-out': {
     words: 2,
-    read: ([group, entry]) => ({ kind: 'leaveOut', group: group!, entry: entry! }),
+    read: (group, entry) => ({ kind: 'leaveOut', group, entry }),
   },
   'pause-moves': { words: 0, read: () => ({ kind: 'pauseMoves', arePaused: true }) },
   'resume-moves': { words: 0, read: () => ({ kind: 'pauseMoves', arePaused: false }) },
@@ -157,29 +142,19 @@ export function waitForAnswer(
     audit?.(reply);
     context.blocked.check();
   });
-  return {
-    isDone: () => reply !== undefined,
-    reply: () => reply ?? noAnswer,
-    timeoutMs: answerMs,
-    // It does not depend on the groups of this server.
-    outlivesLeadership: true,
-  };
+  // It does not depend on the groups of this server.
+  return { ...untilOutcome(() => reply, noAnswer), timeoutMs: answerMs };
 }
 
 /** `words`: what follows HOLT CLUSTER. */
-export function parseClusterRequest([verb, ...words]: readonly Buffer[]):
-  | ClusterRequest
-  | ErrorReply {
+function parseClusterRequest([verb, ...words]: readonly Buffer[]): ClusterRequest | ErrorReply {
   const name = lowerCase(verb!);
   if (name === 'dry-run' && words.length > 0) {
     const request = parseClusterRequest(words);
     return 'text' in request ? request : { kind: 'preview', request };
   }
   const known = Object.hasOwn(verbs, name) ? verbs[name]! : undefined;
-  if (known === undefined) {
-    const shown = verb!.toString('latin1', 0, 128);
-    return errorReply(`ERR unknown subcommand '${shown}'. Try HOLT HELP.`);
-  }
+  if (known === undefined) return unknownSubcommand('holt', verb!.toString('latin1', 0, 128));
   if (known.words !== words.length) return wrongArity(`holt|cluster|${name}`);
   const numbers = words.map((word) => Number(word.toString('latin1')));
   const { least = 1 } = known;
@@ -190,10 +165,10 @@ export function parseClusterRequest([verb, ...words]: readonly Buffer[]):
         : 'ERR groups, servers and counts are whole numbers from 1',
     );
   }
-  return known.read(numbers);
+  return known.read(...numbers);
 }
 
-export function clusterReply(answer: Answer): Reply {
+function clusterReply(answer: Answer): Reply {
   if (answer.kind === 'done') return JSON.stringify(answer.value ?? null);
   const { code, text } = answer;
   if (code === 'noLeader') return errorReply(`CLUSTERDOWN ${text}`);

@@ -3,8 +3,9 @@
 import { type Snapshot, snapshotBytes } from '../../../raft/index.js';
 import { errorReply, errors, mapReply, type Reply } from '../../../resp/index.js';
 import { noStateReply } from '../client-errors.js';
-import type { ServerContext } from '../server-context.js';
+import type { ReplicaContext, ServerContext } from '../server-context.js';
 import { type Blocking, lowerCase } from './table.js';
+import { untilOutcome } from './when-settled.js';
 
 export const snapshotHelp = [
   'SNAPSHOT [HOLD]',
@@ -29,26 +30,32 @@ export function blockOnSnapshot(context: ServerContext, args: readonly Buffer[])
   if (args.length > 3 || (option !== undefined && lowerCase(option) !== 'hold')) {
     return errors.syntax;
   }
-  if (context.replica === undefined) return noStateReply;
-  const { snapshots } = context.replica;
+  const { replica } = context;
+  if (replica === undefined) return noStateReply;
+  return withNewSnapshot(replica, (snapshot, answer) => {
+    if (option === undefined) return answer(described(snapshot));
+    replica.snapshots.hold(snapshot, (error) =>
+      answer(error === undefined ? described(snapshot) : errorReply(`ERR ${error.message}`)),
+    );
+  });
+}
+
+/** Takes a snapshot, and blocks until `use` has answered. */
+export function withNewSnapshot(
+  { snapshots }: ReplicaContext,
+  use: (snapshot: Snapshot, answer: (reply: Reply) => void) => void,
+): Blocking | Reply {
   let outcome: Reply | undefined;
-  const finish = (error: Error | undefined, snapshot: Snapshot | undefined): void => {
-    outcome = error === undefined ? described(snapshot!) : errorReply(`ERR ${error.message}`);
+  const answer = (reply: Reply): void => {
+    outcome = reply;
   };
   const take = (): void =>
     snapshots.take((error, snapshot) => {
-      if (error !== undefined || option === undefined) return finish(error, snapshot);
-      snapshots.hold(snapshot!, (holdError) => finish(holdError, snapshot));
+      if (error === undefined) use(snapshot!, answer);
+      else answer(errorReply(`ERR ${error.message}`));
     });
   // A snapshot that is already under way may lack the client's last writes.
   if (snapshots.status().isTaking) snapshots.take(take);
   else take();
-  return (
-    outcome ?? {
-      isDone: () => outcome !== undefined,
-      reply: () => outcome ?? goesOn,
-      timeoutMs: 0,
-      outlivesLeadership: true,
-    }
-  );
+  return outcome ?? untilOutcome(() => outcome, goesOn);
 }

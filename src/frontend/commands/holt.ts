@@ -11,11 +11,12 @@ import type { Session } from '../connection/session.js';
 import type { MemberRow } from '../member-administration.js';
 import type { ServerContext } from '../server-context.js';
 import { backupHelp, runBackup } from './backup.js';
-import { container, helpRow } from './containers.js';
+import { container, helpRow, neverInTransaction, unknownSubcommand } from './containers.js';
 import { blockOnCluster, clusterHelp } from './holt-cluster.js';
 import { loansHelp, runLoans } from './holt-loans.js';
 import { blockOnSnapshot, snapshotHelp } from './holt-snapshot.js';
 import { type Blocking, lowerCase, type ServerCommand, type Subcommands } from './table.js';
+import { untilOutcome } from './when-settled.js';
 
 const underWayReply = errorReply('UNCERTAIN The change is still under way: see HOLT MEMBERS LIST');
 
@@ -48,9 +49,7 @@ function members(context: ServerContext, _session: Session, args: readonly Buffe
       `ERR the cluster's metadata decides about members: use \`holt cluster ${elsewhere}\``,
     );
   }
-  if (lowerCase(args[2]!) !== 'list') {
-    return errorReply(`ERR unknown subcommand '${verb}'. Try HOLT HELP.`);
-  }
+  if (lowerCase(args[2]!) !== 'list') return unknownSubcommand('holt', verb);
   if (args.length !== 3) return wrongArity('holt|members|list');
   return context.replica?.members.list().map(row) ?? noGroupReply;
 }
@@ -65,14 +64,13 @@ function transferLeader(
   if (args.length > 4) return wrongArity('holt|members|transfer-leader');
   if (replica === undefined) return noGroupReply;
   auditOf(context, session, args)(okReply);
-  const underWay = replica.members.transferLeader(args[3]?.toString('latin1'));
-  return {
-    isDone: () => underWay.reply !== undefined,
-    reply: () => underWay.reply ?? underWayReply,
-    timeoutMs: 0,
-    // The leader may change as a part of it, and the other replicas name the next one.
-    outlivesLeadership: true,
-  };
+  let outcome: Reply | undefined;
+  // It rejects only because of a bug, which then crashes the process like any other.
+  replica.members.transferLeader(args[3]?.toString('latin1')).then((reply) => {
+    outcome = reply;
+  });
+  // The leader may change as a part of it, and the other replicas name the next one.
+  return untilOutcome(() => outcome, underWayReply);
 }
 
 function identity(context: ServerContext, _session: Session, args: readonly Buffer[]): Reply {
@@ -97,9 +95,6 @@ const helpLines = [
   'MEMBERS TRANSFER-LEADER [<member>]',
   '    Make another voter the leader.',
 ];
-
-/** For what `block` always answers: only transactions would run it. */
-const neverInTransaction = (): Reply => null;
 
 /** The columns that most subcommands have in common. */
 const usual = {

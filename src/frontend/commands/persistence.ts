@@ -14,7 +14,14 @@ import { noStateReply, saveInProgressReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow } from './containers.js';
-import { type Blocking, lowerCase, type ServerCommand, type Subcommands } from './table.js';
+import {
+  type Blocking,
+  lowerCase,
+  type RunEverywhere,
+  type ServerCommand,
+  type Subcommands,
+} from './table.js';
+import { untilOutcome } from './when-settled.js';
 
 const goesOn = errorReply('ERR the save is still under way, in the background');
 
@@ -73,10 +80,7 @@ function schedule({ groupSnapshots }: ServerContext, session: Session): ErrorRep
  * At a proxy. `started`: the reply when the groups go on in the background; `meanwhile`: when they
  * do so already.
  */
-function saveEverywhere(
-  started?: Reply,
-  meanwhile: Reply = saveInProgressReply,
-): NonNullable<ServerCommand['runEverywhere']> {
+function saveEverywhere(started?: Reply, meanwhile: Reply = saveInProgressReply): RunEverywhere {
   return ({ groupSnapshots }, session, args, done) => {
     if (!isBgsave(args)) return done(errors.syntax);
     groupSnapshots!.take(session, started !== undefined, (refusal) =>
@@ -101,13 +105,7 @@ function blockOnSave(context: ServerContext): Blocking | Reply {
   const refusal = save(context, (reply) => {
     outcome = reply;
   });
-  if (refusal !== undefined) return refusal;
-  return {
-    isDone: () => outcome !== undefined,
-    reply: () => outcome ?? goesOn,
-    timeoutMs: 0,
-    outlivesLeadership: true,
-  };
+  return refusal ?? untilOutcome(() => outcome, goesOn);
 }
 
 // ------------------------------------------------------------------------------ MODULE
@@ -148,7 +146,6 @@ export const persistenceCommands = [
     since: '1.0.0',
     summary: 'Begin to take a snapshot, after which the log is cut.',
     complexity: 'O(1)',
-    isBarrier: false,
     followsWrites: true,
     run: bgrewriteaof,
     runEverywhere: saveEverywhere(rewritingStarted, rewritingScheduled),
@@ -164,7 +161,6 @@ export const persistenceCommands = [
     since: '1.0.0',
     summary: 'Begin to take a snapshot.',
     complexity: 'O(1)',
-    isBarrier: false,
     followsWrites: true,
     run: bgsave,
     runEverywhere: saveEverywhere(savingStarted),
@@ -179,7 +175,6 @@ export const persistenceCommands = [
     since: '1.0.0',
     summary: 'Return the Unix time of the last snapshot.',
     complexity: 'O(1)',
-    isBarrier: false,
     asksGroups: true,
     run: lastSaveSeconds,
   },

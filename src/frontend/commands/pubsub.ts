@@ -11,7 +11,7 @@ import type { SubscriptionKind } from '../connection/client-subscriptions.js';
 import type { Session } from '../connection/session.js';
 import { finish, type Steps } from '../connection/steps.js';
 import type { ServerContext } from '../server-context.js';
-import { container, helpRow } from './containers.js';
+import { container, helpRow, subcommandSyntaxError } from './containers.js';
 import { refusalOfPattern } from './patterns.js';
 import { isOpenSubscription } from './sentinel-access.js';
 import type { RunEverywhere, ServerCommand, Subcommand, Subcommands } from './table.js';
@@ -91,7 +91,7 @@ const spublish = queued((context, args, done) => {
   else done(refusal);
 });
 
-function publishEverywhere(isSharded: boolean): NonNullable<ServerCommand['runEverywhere']> {
+function publishEverywhere(isSharded: boolean): RunEverywhere {
   return ({ subscriptions }, _session, args, done) =>
     subscriptions.publishAndCount(messageOf(args, isSharded), done);
 }
@@ -123,14 +123,8 @@ const namesHere = queued(({ subscriptions }, args, done) => {
 });
 
 function refusalOfNames(args: readonly Buffer[]): Reply | undefined {
-  return args.length > 3 ? tooMany(args) : args[2] && refusalOfPattern(args[2]);
-}
-
-function tooMany(args: readonly Buffer[]): Reply {
-  const shown = args[1]!.toString('utf8', 0, 128);
-  return errorReply(
-    `ERR unknown subcommand or wrong number of arguments for '${shown}'. Try PUBSUB HELP.`,
-  );
+  if (args.length > 3) return subcommandSyntaxError('pubsub', args[1]!.toString('utf8', 0, 128));
+  return args[2] && refusalOfPattern(args[2]);
 }
 
 function union(answers: readonly (readonly Reply[])[]): Reply[] {
@@ -249,7 +243,6 @@ const publishing = {
   categories: ['@pubsub', '@fast'],
   tips: [],
   group: 'pubsub',
-  isBarrier: false,
   followsWrites: true,
 } as const;
 

@@ -229,7 +229,6 @@ export const adminCommands = [
     since: '1.0.0',
     summary: 'Return what is measured and known about the server.',
     complexity: 'O(1)',
-    isBarrier: false,
     showsState: true,
     asksGroups: true,
     run: info,
@@ -245,7 +244,6 @@ export const adminCommands = [
     since: '5.0.0',
     summary: 'Show an otter, and the version.',
     complexity: 'O(1)',
-    isBarrier: false,
     run: lolwut,
   },
   {
@@ -258,7 +256,6 @@ export const adminCommands = [
     since: '1.0.0',
     summary: 'Show this client the commands of all clients.',
     complexity: 'O(N) for N watching clients, with each command',
-    isBarrier: false,
     run: monitor,
   },
   {
@@ -271,7 +268,6 @@ export const adminCommands = [
     since: '2.8.12',
     summary: 'Return whether this replica leads, and where the others are.',
     complexity: 'O(N) for N replicas in the group',
-    isBarrier: false,
     run: role,
   },
   {
@@ -284,7 +280,6 @@ export const adminCommands = [
     since: '2.6.0',
     summary: 'Return the time that the clock of the server shows.',
     complexity: 'O(1)',
-    isBarrier: false,
     run: time,
   },
 ] as const satisfies readonly ServerCommand[];

@@ -11,6 +11,7 @@
 
 import { errorReply, okReply, type Reply } from '../../../resp/index.js';
 import { slotCount } from '../../../sqlite-sm/index.js';
+import type { Shard } from '../../cluster/index.js';
 import { notMemberReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
@@ -42,9 +43,7 @@ export function setSlot(
   const shards = context.shards();
   if (shards.length === 0) return notMemberReply;
   const id = args[4]!.toString('latin1');
-  const shard = shards.find(({ master, slaves }) =>
-    [master, ...slaves].some(({ replicaId }) => replicaId === id),
-  );
+  const shard = shardOfNode(shards, id);
   if (shard === undefined) return errorReply(`ERR I don't know about node ${id}`);
   if (action === 'migrating') session.givenSlot = slot;
   if (action !== 'node') return okReply;
@@ -53,4 +52,10 @@ export function setSlot(
   if (group !== context.topology.group) return okReply;
   const request = { kind: 'moveSlots', group, slots: [[slot, slot]] } as const;
   return waitForAnswer(context, session, args, request, () => okReply);
+}
+
+export function shardOfNode(shards: readonly Shard[], id: string): Shard | undefined {
+  return shards.find(({ master, slaves }) =>
+    [master, ...slaves].some(({ replicaId }) => replicaId === id),
+  );
 }

@@ -4,7 +4,7 @@ import { errorReply, okReply, type Reply } from '../../../resp/index.js';
 import { arg } from '../../../sqlite-sm/index.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
-import { container, helpRow } from './containers.js';
+import { container, helpRow, subcommandSyntaxError } from './containers.js';
 import { parseCount } from './numbers.js';
 import type { ServerCommand, Subcommands } from './table.js';
 
@@ -14,12 +14,7 @@ const countDefault = 10;
  * For each entry: id, seconds since the epoch, microseconds, arguments, address and client name.
  */
 function get({ slowLog }: ServerContext, _session: Session, args: readonly Buffer[]): Reply {
-  if (args.length > 3) {
-    const given = args[1]!.toString('latin1');
-    return errorReply(
-      `ERR unknown subcommand or wrong number of arguments for '${given}'. Try SLOWLOG HELP.`,
-    );
-  }
+  if (args.length > 3) return subcommandSyntaxError('slowlog', args[1]!.toString('latin1'));
   const count = args[2] === undefined ? countDefault : parseCount(args[2]);
   if (count === undefined || count < -1) {
     return errorReply('ERR count should be greater than or equal to -1');

@@ -111,7 +111,6 @@ export const syncCommands = [
     since: '3.0.0',
     summary: 'Say what SYNC is to send.',
     complexity: 'O(1)',
-    isBarrier: false,
     run: replconf,
   },
   {

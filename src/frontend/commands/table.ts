@@ -45,7 +45,7 @@ export interface Blocking extends Wait {
 
 export interface ServerCommand extends CommandFacts {
   /** It changes the protocol or ends the connection, so it waits for all earlier replies. */
-  readonly isBarrier: boolean;
+  readonly isBarrier?: true;
   /** Whether these arguments prove by themselves that their sender may use it. */
   readonly needsNoUser?: (context: ServerContext, args: readonly Buffer[]) => boolean;
   /** It shows the state without being a read, so it waits until its client's writes are applied. */
@@ -90,11 +90,7 @@ export type Run = (context: ServerContext, session: Session, args: readonly Buff
 
 export type RunInSteps = (...call: Parameters<Run>) => Steps<Reply> | undefined;
 
-export type Block = (
-  context: ServerContext,
-  session: Session,
-  args: readonly Buffer[],
-) => Blocking | Reply | undefined;
+export type Block = (...call: Parameters<Run>) => Blocking | Reply | undefined;
 
 export type RunEverywhere = (
   context: ServerContext,

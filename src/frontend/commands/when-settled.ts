@@ -1,10 +1,26 @@
-// A command that is answered when a promise is settled.
+// Commands that are answered when their work in the background has ended.
 
 import { errorReply, type Reply } from '../../../resp/index.js';
 import type { ServerContext } from '../server-context.js';
 import type { Blocking } from './table.js';
 
 const goesOn = errorReply('UNCERTAIN The command is still under way');
+
+/**
+ * Blocks until there is an outcome, also if the replica loses its leadership meanwhile. `underWay`
+ * is the reply when the wait ends before that.
+ */
+export function untilOutcome(outcome: () => Reply | undefined, underWay: Reply): Blocking {
+  return {
+    isDone: () => outcome() !== undefined,
+    reply: () => {
+      const reply = outcome();
+      return reply === undefined ? underWay : reply;
+    },
+    timeoutMs: 0,
+    outlivesLeadership: true,
+  };
+}
 
 /** The message of a rejection becomes an error reply. */
 export function whenSettled<Value>(
@@ -19,10 +35,5 @@ export function whenSettled<Value>(
       outcome = reply;
       context.blocked.check();
     });
-  return {
-    isDone: () => outcome !== undefined,
-    reply: () => (outcome === undefined ? goesOn : outcome),
-    timeoutMs: 0,
-    outlivesLeadership: true,
-  };
+  return untilOutcome(() => outcome, goesOn);
 }
