@@ -17,27 +17,25 @@ const exceptions: ReadonlyMap<string, boolean> = new Map([
   ['script|load', false],
 ]);
 
+interface ClientPauseOptions {
+  readonly monotonicMs: () => number;
+  readonly onEnd: () => void;
+  /** Clients whose commands wait for the end. */
+  readonly waitingCount: () => number;
+}
+
 export class ClientPause {
-  readonly #monotonicMs: () => number;
-  readonly #onEnd: () => void;
-  readonly #waitingCount: () => number;
+  readonly #options: ClientPauseOptions;
   #mode: PauseMode = 'none';
   #until = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(options: {
-    readonly monotonicMs: () => number;
-    readonly onEnd: () => void;
-    /** Clients whose commands wait for the end. */
-    readonly waitingCount: () => number;
-  }) {
-    this.#monotonicMs = options.monotonicMs;
-    this.#onEnd = options.onEnd;
-    this.#waitingCount = options.waitingCount;
+  constructor(options: ClientPauseOptions) {
+    this.#options = options;
   }
 
   get waitingCount(): number {
-    return this.#waitingCount();
+    return this.#options.waitingCount();
   }
 
   /** Read for every command. */
@@ -48,7 +46,7 @@ export class ClientPause {
   /** A pause under way is neither shortened nor weakened. */
   start(mode: 'write' | 'all', milliseconds: number): void {
     if (this.#mode !== 'all') this.#mode = mode;
-    this.#until = Math.max(this.#until, this.#monotonicMs() + milliseconds);
+    this.#until = Math.max(this.#until, this.#options.monotonicMs() + milliseconds);
     this.#check();
   }
 
@@ -57,12 +55,12 @@ export class ClientPause {
     this.#until = 0;
     if (this.#mode === 'none') return;
     this.#mode = 'none';
-    this.#onEnd();
+    this.#options.onEnd();
   }
 
   #check(): void {
     clearTimeout(this.#timer);
-    const left = this.#until - this.#monotonicMs();
+    const left = this.#until - this.#options.monotonicMs();
     if (left <= 0) return this.end();
     this.#timer = setTimeout(() => this.#check(), Math.min(left, timerMsMax));
   }

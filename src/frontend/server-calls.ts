@@ -3,24 +3,16 @@
 
 import { errorReply, isErrorReply, packedReplyLength, type Reply } from '../../resp/index.js';
 import { limits } from '../options/index.js';
-import type {
-  CommandStatistics,
-  Executed,
-  ExecutionTimes,
-  Statistics,
-} from '../statistics/index.js';
+import type { CommandStatistics, Executed } from '../statistics/index.js';
 import type { ServerCommand } from './commands/table.js';
 import type { Connection } from './connection/connection.js';
 import { advance, type Steps, type Unfinished, unfinished } from './connection/steps.js';
-import type { ServerContext } from './server-context.js';
+import type { DispatcherOptions } from './dispatch-parts.js';
 
-export interface ServerCallsOptions {
-  readonly context: ServerContext;
-  readonly statistics: Statistics;
-  readonly times: ExecutionTimes;
-  /** A monotonic clock. */
-  readonly nowMicroseconds: () => number;
-}
+type ServerCallsOptions = Pick<
+  DispatcherOptions,
+  'context' | 'statistics' | 'times' | 'nowMicroseconds'
+>;
 
 /** Replies are encoded later, at about this speed if they have many short elements. */
 const replyBytesPerMicrosecond = 200;

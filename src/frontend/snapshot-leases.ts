@@ -6,14 +6,14 @@
 import type { Snapshot, Timers } from '../../raft/index.js';
 
 /** An unused lease ends after this long. Milliseconds. */
-export const leaseMs = 60_000;
+const leaseMs = 60_000;
 
 interface Lease {
   readonly snapshot: Snapshot;
   readonly release: () => void;
   /** Backups that read it. */
   readers: number;
-  cancelEnd: () => void;
+  cancelEnd?: () => void;
 }
 
 export class SnapshotLeases {
@@ -28,18 +28,11 @@ export class SnapshotLeases {
 
   begin(snapshot: Snapshot): void {
     const { snapshotId } = snapshot.manifest;
-    const known = this.#leases.get(snapshotId);
-    if (known !== undefined) {
-      known.readers += 1;
-      return this.#renew(known);
-    }
-    const lease = {
-      snapshot,
-      release: this.#acquire(snapshot),
-      readers: 1,
-      cancelEnd: this.#endLater(snapshotId),
-    };
+    let lease = this.#leases.get(snapshotId);
+    lease ??= { snapshot, release: this.#acquire(snapshot), readers: 0 };
     this.#leases.set(snapshotId, lease);
+    lease.readers += 1;
+    this.#renew(lease);
   }
 
   /** Returns the snapshot and renews its lease. Undefined when there is no lease any more. */
@@ -63,19 +56,12 @@ export class SnapshotLeases {
   }
 
   #renew(lease: Lease): void {
-    lease.cancelEnd();
-    lease.cancelEnd = this.#endLater(lease.snapshot.manifest.snapshotId);
-  }
-
-  #endLater(snapshotId: string): () => void {
-    return this.#timers.after(leaseMs, () => {
-      const lease = this.#leases.get(snapshotId);
-      if (lease !== undefined) this.#drop(lease);
-    });
+    lease.cancelEnd?.();
+    lease.cancelEnd = this.#timers.after(leaseMs, () => this.#drop(lease));
   }
 
   #drop(lease: Lease): void {
-    lease.cancelEnd();
+    lease.cancelEnd?.();
     lease.release();
     this.#leases.delete(lease.snapshot.manifest.snapshotId);
   }

@@ -57,7 +57,6 @@ export class ClusterProxy {
   readonly context: ServerContext;
   readonly #config: ClusterProxyConfig;
   readonly #settings: Settings;
-  readonly #measurements: Measurements;
   readonly #gate: ProxyGate;
   readonly #frontend: Frontend;
   readonly #sentinel: Sentinel;
@@ -95,9 +94,8 @@ export class ClusterProxy {
       publish: onSettings,
     });
     const settings = this.#settings.values;
-    this.#measurements = new Measurements(settings, nodeClock);
-    const { statistics, times } = this.#measurements;
-    const nowMs = (): number => nodeClock.wallMs();
+    const measurements = new Measurements(settings, nodeClock);
+    const { statistics, times } = measurements;
 
     // The groups, and the way to them.
     this.#gate = new ProxyGate({
@@ -110,7 +108,7 @@ export class ClusterProxy {
       times,
       timers: nodeTimers,
       random: () => nodeChance.random(),
-      nowMs,
+      nowMs: () => nodeClock.wallMs(),
       monotonicMs: () => nodeClock.monotonicMs(),
       onEvent,
     });
@@ -120,7 +118,7 @@ export class ClusterProxy {
       port: server.basePort,
       firstId: server.serverNumber * idsPerServer + 1,
       settings: this.#settings,
-      measurements: this.#measurements,
+      measurements,
       waiting: this.#gate.waiting,
       blocked: this.#gate.blocked,
       // Reads are executed and parked at the leaders, never here.
@@ -130,15 +128,12 @@ export class ClusterProxy {
     this.#gate.attach(this.#frontend.watch);
     this.#sentinel = attachSentinel(
       { ...config, serverNumber: server.serverNumber, settings, timers: nodeTimers },
-      {
-        subscriptions: this.#frontend.subscriptions,
-        clients: this.#frontend.connected,
-        blocked: this.#gate.blocked,
-      },
+      this.#frontend,
+      this.#gate.blocked,
     );
     this.#cancels = [
       () => this.#sentinel.stop(),
-      this.#measurements.start(nodeTimers),
+      measurements.start(nodeTimers),
       config.view.onChange(() => this.#onMap()),
     ];
     this.#onMap();

@@ -129,7 +129,12 @@ export class GroupKeyspaces {
     snapshots: SnapshotRequest | undefined,
     onAnswered: () => void,
   ): void {
-    const question = new KeyspaceRequest(session, onAnswered);
+    // The loop counts as one, because a group may answer before the next is asked.
+    let left = 1;
+    const countDown = (): void => {
+      left -= 1;
+      if (left === 0) onAnswered();
+    };
     for (const { group, slots } of this.#view.map.groups) {
       if (slots.length === 0 && !areMoving) {
         this.#counts.delete(group);
@@ -137,22 +142,26 @@ export class GroupKeyspaces {
         continue;
       }
       this.#silent.add(group);
-      question.ask(
-        (pending) => this.#request(group, pending, snapshots?.needs(group) === true),
-        (reply) => {
-          if (isErrorReply(reply)) return snapshots?.onTold(group, reply);
-          const told = unpackStatistics(reply);
-          if (told.activity !== undefined) this.#onActivity(group, told.activity);
-          this.#scripts.set(group, told.scripts);
-          this.#counts.set(group, told.databases);
-          this.#slots.set(group, told.slots);
-          this.#snapshots.set(group, told.snapshots);
-          this.#silent.delete(group);
-          snapshots?.onTold(group, told.snapshots);
-        },
-      );
+      left += 1;
+      const target = targetOf(session, (reply) => {
+        this.#onReply(group, reply, snapshots);
+        countDown();
+      });
+      this.#request(group, new PendingCommand(target), snapshots?.needs(group) === true);
     }
-    question.end();
+    countDown();
+  }
+
+  #onReply(group: number, reply: Reply, snapshots: SnapshotRequest | undefined): void {
+    if (isErrorReply(reply)) return snapshots?.onTold(group, reply);
+    const told = unpackStatistics(reply);
+    if (told.activity !== undefined) this.#onActivity(group, told.activity);
+    this.#scripts.set(group, told.scripts);
+    this.#counts.set(group, told.databases);
+    this.#slots.set(group, told.slots);
+    this.#snapshots.set(group, told.snapshots);
+    this.#silent.delete(group);
+    snapshots?.onTold(group, told.snapshots);
   }
 }
 
@@ -163,39 +172,14 @@ function countOf(slots: readonly SlotRange[]): number {
 const noKeys: KeyCounts = { keys: 0, expires: 0, averageTtlMs: 0 };
 
 /** Receives the answer in place of a client. */
-class KeyspaceRequest implements ReplyTarget {
-  readonly isClosed = false;
-  /** There is nothing to flush. */
-  isDirty = true;
-  readonly session: Caller;
-  readonly #open = new Map<PendingCommand, (reply: Reply) => void>();
-  readonly #onAnswered: () => void;
-  #hasEnded = false;
-
-  constructor(session: Caller, onAnswered: () => void) {
-    this.session = session;
-    this.#onAnswered = onAnswered;
-  }
-
-  /** All groups were asked. */
-  end(): void {
-    this.#hasEnded = true;
-    if (this.#open.size === 0) this.#onAnswered();
-  }
-
-  ask(request: (pending: PendingCommand) => void, onReply: (reply: Reply) => void): void {
-    const pending = new PendingCommand(this);
-    this.#open.set(pending, onReply);
-    request(pending);
-  }
-
-  settle(pending: PendingCommand, reply: Reply): void {
-    this.#open.get(pending)!(reply);
-    this.#open.delete(pending);
-    if (this.#hasEnded && this.#open.size === 0) this.#onAnswered();
-  }
-
-  flush(): void {}
-
-  destroy(): void {}
+function targetOf(session: Caller, onReply: (reply: Reply) => void): ReplyTarget {
+  return {
+    session,
+    isClosed: false,
+    // There is nothing to flush.
+    isDirty: true,
+    settle: (_pending, reply) => onReply(reply),
+    flush() {},
+    destroy() {},
+  };
 }

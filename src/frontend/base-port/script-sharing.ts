@@ -6,14 +6,9 @@
 
 import { createHash } from 'node:crypto';
 import { isErrorReply, type Reply } from '../../../resp/index.js';
-import {
-  commandByteLength,
-  encodeCommand,
-  keepScriptArgs,
-  writeKind,
-} from '../../../sqlite-sm/index.js';
+import { keepScriptArgs, writeKind } from '../../../sqlite-sm/index.js';
 import type { ClusterView } from '../../cluster/index.js';
-import { PendingCommand } from '../../link/index.js';
+import { encodedCommand, PendingCommand } from '../../link/index.js';
 import type { Connection } from '../connection/connection.js';
 import { StandIn } from './cross-group/stand-in.js';
 
@@ -108,8 +103,7 @@ export class ScriptSharing {
     this.#shared.set(id, share);
     const owners = view.map.groups.filter(({ slots }) => slots.length > 0);
     if (owners.length < 2) return share;
-    const record = Buffer.allocUnsafe(commandByteLength(args));
-    encodeCommand(record, 0, writeKind, 0, args);
+    const record = encodedCommand(writeKind, 0, args);
     for (const { group } of owners) {
       const target = new StandIn(connection, (reply) => this.#onReply(share, group, reply));
       const isSent = send(group, record, new PendingCommand(target));

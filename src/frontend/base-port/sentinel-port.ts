@@ -2,22 +2,16 @@
 
 import { clusterDownReply } from '../../link/index.js';
 import type { BlockedClients } from '../blocked/blocked-clients.js';
-import type { ConnectedClients } from '../connected-clients.js';
+import type { Frontend } from '../frontend.js';
 import { switchMasterChannel } from '../sentinel-view.js';
-import type { Subscriptions } from '../subscriptions/subscriptions.js';
 import { Sentinel, type SentinelOptions } from './sentinel.js';
-
-interface PortOfClients {
-  readonly subscriptions: Subscriptions;
-  readonly clients: ConnectedClients;
-  readonly blocked: BlockedClients;
-}
 
 const switchMaster = Buffer.from(switchMasterChannel);
 
 export function attachSentinel(
   options: Omit<SentinelOptions, 'onTick' | 'publish' | 'sendClientsAway' | 'tellOthers'>,
-  { subscriptions, clients, blocked }: PortOfClients,
+  { subscriptions, connected }: Frontend,
+  blocked: BlockedClients,
 ): Sentinel {
   const sentinel = new Sentinel({
     ...options,
@@ -31,7 +25,7 @@ export function attachSentinel(
     onTick: () => blocked.check(),
     sendClientsAway() {
       // A connection ends when the commands that were taken from it are answered.
-      for (const connection of [...clients]) {
+      for (const connection of [...connected]) {
         connection.session.isClosing = true;
         // Such as BLPOP, which might wait for ever.
         if (blocked.commandOf(connection)) blocked.refuse(connection, clusterDownReply);

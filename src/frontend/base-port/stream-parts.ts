@@ -2,11 +2,10 @@
 // group reads its own, and no stream has to be copied to another group.
 
 import { isErrorReply, nullArrayReply, pairMapReply, type Reply } from '../../../resp/index.js';
-import { commandByteLength, commandKeys, type DecodedCommand } from '../../../sqlite-sm/index.js';
+import { commandByteLength, commandKeys } from '../../../sqlite-sm/index.js';
 import { commandOf } from '../../link/index.js';
-import { withFewerKeys } from '../../transactions/index.js';
+import { type Call, withFewerKeys } from '../../transactions/index.js';
 
-type Call = Pick<DecodedCommand, 'kind' | 'db' | 'args'>;
 type Streams = readonly (readonly [name: Reply, entries: Reply])[];
 
 export interface StreamParts {

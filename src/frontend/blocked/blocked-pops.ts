@@ -47,7 +47,7 @@ import {
 import { withFewerKeys } from '../../transactions/index.js';
 import type { Connection } from '../connection/connection.js';
 import type { Session } from '../connection/session.js';
-import { BlockedRead } from './blocked-reads.js';
+import { BlockedRead, isNullArray } from './blocked-reads.js';
 import type { BlockedPopsOptions } from './key-queue.js';
 import { type Found, KeySearch } from './key-search.js';
 import { againMs, LeaderWait } from './leader-wait.js';
@@ -310,9 +310,7 @@ class BlockedPop implements ReplyTarget {
     if (isErrorReply(reply)) {
       return this.#leader.isOver && !this.isFirstAttemptDue && reply.text === errors.wrongType.text;
     }
-    return (
-      reply === null || (typeof reply === 'object' && 'kind' in reply && reply.kind === 'nullArray')
-    );
+    return isNullArray(reply);
   }
 
   /** The client is answered, or has gone. */

@@ -8,7 +8,7 @@
 
 import { Buffer } from 'node:buffer';
 import { errors, isErrorReply, nullArrayReply, type Reply } from '../../../resp/index.js';
-import { type Awaited, type Command, decodeRecord } from '../../../sqlite-sm/index.js';
+import { type Awaited, type Command, decodeCommand } from '../../../sqlite-sm/index.js';
 import {
   type KeyWaiter,
   type PendingCommand,
@@ -60,8 +60,7 @@ export class BlockedRead implements ReplyTarget {
     this.#awaited = awaited;
     this.#record = record;
     this.#leader = new LeaderWait(options, client, pending);
-    const decoded = decodeRecord(record, 0);
-    this.#args = 'args' in decoded ? [...decoded.args] : [];
+    this.#args = [...decodeCommand(record, 0).args];
   }
 
   get session(): Session {
@@ -197,7 +196,7 @@ export class BlockedRead implements ReplyTarget {
   destroy(): void {}
 }
 
-function isNullArray(reply: Reply): boolean {
+export function isNullArray(reply: Reply): boolean {
   if (reply === null || typeof reply !== 'object') return reply === null;
   return 'kind' in reply && reply.kind === 'nullArray';
 }

@@ -7,14 +7,12 @@ import { KeyNotifications } from './key-notifications.js';
 import { KeyTracking, type KeyTrackingOptions } from './key-tracking.js';
 import type { Subscriptions } from './subscriptions.js';
 
-export interface KeyWatchOptions extends Pick<KeyTrackingOptions, 'sessionOf'> {
+export interface KeyWatchOptions extends Pick<KeyTrackingOptions, 'sessionOf' | 'onUse'> {
   readonly settings: {
     readonly notifyKeyspaceEvents: string;
     readonly trackingTableMaxKeys: number;
   };
   readonly subscriptions: Subscriptions;
-  /** `isInUse` may have changed. */
-  readonly onUse: () => void;
 }
 
 export class KeyWatch {

@@ -67,7 +67,6 @@ export const crossGroupSlot = -1;
 export interface CrossGroupOptions
   extends Pick<
     GroupLinkOptions,
-    | 'view'
     | 'connect'
     | 'incarnation'
     | 'server'
@@ -88,7 +87,7 @@ export interface CrossGroupOptions
   readonly settleJob: (job: Job, reply: Reply) => void;
 }
 
-export class CrossGroupCounts {
+class CrossGroupCounts {
   /** Commands and transactions that were answered: by two-phase commit, and by lock-free reads. */
   inRounds = 0;
   readAtOnce = 0;

@@ -1,15 +1,10 @@
 // Commands over several groups whose parts are sent separately, without two-phase commit.
 
 import { type ErrorReply, isErrorReply, okReply, type Reply } from '../../../../resp/index.js';
-import {
-  commandByteLength,
-  type DecodedCommand,
-  encodeCommand,
-  readKind,
-  slotOf,
-} from '../../../../sqlite-sm/index.js';
+import { type DecodedCommand, readKind, slotOf } from '../../../../sqlite-sm/index.js';
 import {
   commandOf,
+  encodedCommand,
   frameKind,
   type GroupLink,
   PendingCommand,
@@ -36,17 +31,12 @@ export function sendParts(
   const whole = new PendingCommand(new StandIn(pending.connection, done));
   whole.isWrite = pending.isWrite;
   const gathering = spread.gather(whole);
+  const kind = command.kind === readKind ? frameKind.read : frameKind.command;
   for (const { slot, args } of spread.parts) {
     const part = new PendingCommand(gathering, pending.database, slot);
     part.tracked = pending.tracked;
     gathering.add(part);
-    const record = Buffer.allocUnsafe(commandByteLength(args));
-    encodeCommand(record, 0, command.kind, command.db, args);
-    linkTo(slot)!.send(
-      command.kind === readKind ? frameKind.read : frameKind.command,
-      record,
-      part,
-    );
+    linkTo(slot)!.send(kind, encodedCommand(command.kind, command.db, args), part);
   }
   return undefined;
 }

@@ -8,9 +8,9 @@ export class StandIn implements ReplyTarget {
   isDirty = true;
   readonly takesParts = true;
   readonly #client: ReplyTarget;
-  readonly #onReply: (reply: Reply) => void;
+  readonly #onReply: (reply: Reply, pending: PendingCommand) => void;
 
-  constructor(client: ReplyTarget, onReply: (reply: Reply) => void) {
+  constructor(client: ReplyTarget, onReply: (reply: Reply, pending: PendingCommand) => void) {
     this.#client = client;
     this.#onReply = onReply;
   }
@@ -25,7 +25,7 @@ export class StandIn implements ReplyTarget {
 
   settle(pending: PendingCommand, reply: Reply): void {
     pending.isSettled = true;
-    this.#onReply(reply);
+    this.#onReply(reply, pending);
   }
 
   flush(): void {}
