@@ -1,6 +1,6 @@
 // The data of the cluster as an RDB file, for Redis and Valkey. See README.md.
 
-export { type ExportRequest, Exports, type ExportsOptions, exportsMax } from './exports.js';
+export { type ExportRequest, Exports, exportsMax } from './exports.js';
 export { exportTopic } from './messages.js';
 export {
   counted,

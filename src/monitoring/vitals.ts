@@ -2,7 +2,7 @@
 // later release may add fields, and changes none.
 
 import type { HotKey } from '../statistics/index.js';
-import type { SlowCommand } from './metrics/index.js';
+import type { ReplicaDetails, SlowCommand } from './metrics/index.js';
 import type { Readiness } from './readiness.js';
 
 export interface Vitals {
@@ -62,29 +62,9 @@ export interface Vitals {
   readonly hotKeys: readonly HotKey[];
 }
 
-export interface ReplicaVitals {
+export interface ReplicaVitals extends Omit<ReplicaDetails, 'standing'> {
   readonly group: number;
-  readonly isLeader: boolean;
-  readonly term: number;
-  /** 0 while it knows a leader. */
-  readonly leaderlessMs: number;
   readonly isCaughtUp: boolean;
   /** It does not apply its log: see `RecordGuard`. */
   readonly isHeld: boolean;
-  readonly keys: number;
-  readonly hasSnapshotFailed: boolean;
-  /** At the leader, the other members, with the committed entries that each lacks. */
-  readonly members: readonly {
-    readonly server: number;
-    readonly isConnected: boolean;
-    readonly lagEntries: number;
-  }[];
-  /** Snapshots that it sends: this is how a replica on the move gets its data. */
-  readonly transfers: readonly {
-    readonly server: number;
-    readonly doneBytes: number;
-    readonly totalBytes: number;
-  }[];
 }
-
-export type { SlowCommand };

@@ -27,10 +27,7 @@ export function rangeText({ type, min, max, choices }: OptionRow): string {
 
 /** The value is not valid for the option. The message is the reason that Redis gives. */
 export class OptionValueError extends Error {
-  constructor(message: string) {
-    super(message);
-    this.name = 'OptionValueError';
-  }
+  override name = 'OptionValueError';
 }
 
 /**

@@ -1,4 +1,4 @@
 // Messages of clients to clients, between all ports of the cluster. See README.md.
 
 export type { ExchangeMember, ExchangePort, Message, MessageExchange } from './message-exchange.js';
-export { MessageHub, type MessageHubOptions } from './message-hub.js';
+export { MessageHub } from './message-hub.js';

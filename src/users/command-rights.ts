@@ -16,29 +16,25 @@ const rememberedMax = 1000;
 
 export class CommandRights {
   /** With their subcommands, which follow each rule on the container. */
-  readonly #families = new Map<string, readonly string[]>();
-  readonly #categories = new Map<string, readonly string[]>();
+  readonly #families = new Map<string, string[]>();
+  readonly #categories = new Map<string, string[]>();
   readonly #withOthers: ReadonlySet<string>;
   readonly #remembered = new Map<string, 'all' | ReadonlySet<string>>();
 
   constructor(commands: readonly NamedCommand[]) {
-    const families = new Map<string, string[]>();
-    for (const { name } of commands) families.set(name, [name]);
+    for (const { name } of commands) this.#families.set(name, [name]);
     for (const { name } of commands) {
       const [container, subcommand] = name.split('|') as [string, string?];
-      if (subcommand !== undefined) families.get(container)?.push(name);
+      if (subcommand !== undefined) this.#families.get(container)?.push(name);
     }
-    this.#families = families;
     this.#withOthers = new Set(commands.filter((each) => each.hasOthers).map(({ name }) => name));
-    const categories = new Map<string, string[]>();
     for (const command of commands) {
       for (const category of command.categories) {
-        const names = categories.get(category) ?? [];
+        const names = this.#categories.get(category) ?? [];
         names.push(command.name);
-        categories.set(category, names);
+        this.#categories.set(category, names);
       }
     }
-    this.#categories = categories;
   }
 
   /** Whether a rule may name it. A category begins with `@`. */

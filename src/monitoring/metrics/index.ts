@@ -5,8 +5,8 @@ export { metricFamilies } from './families/index.js';
 export type { Metric, MetricSection } from './metric.js';
 export {
   type MeasuredPort,
-  type PortDetails,
   type PortReadings,
+  type ReplicaDetails,
   readPort,
   type SlowCommand,
 } from './readings.js';

@@ -36,6 +36,7 @@ export interface SlowCommand {
   readonly words: readonly string[];
 }
 
+/** Other servers get it in `Vitals`, so a later release may add fields, and changes none. */
 export interface ReplicaDetails {
   readonly isLeader: boolean;
   readonly term: number;
@@ -44,6 +45,7 @@ export interface ReplicaDetails {
   readonly leaderlessMs: number;
   readonly keys: number;
   readonly hasSnapshotFailed: boolean;
+  /** At the leader, the other members. */
   readonly members: readonly MemberLag[];
   /** Snapshots that it sends: this is how a replica on the move gets its data. */
   readonly transfers: readonly {

@@ -1,27 +1,14 @@
 // Answers the requests of the page, and gathers what it shows.
 
-import type { Timers } from '../../../raft/index.js';
-import type { ClusterView } from '../../cluster/index.js';
-import type { ClusterAccess } from '../../frontend/index.js';
-import type { MessageExchange } from '../../pubsub/index.js';
 import type { HttpAnswer } from '../http-answer.js';
-import type { Vitals } from '../vitals.js';
 import { RecentVitals } from './activity.js';
 import { type Facts, factsOf } from './facts.js';
 import { fileAnswer } from './files.js';
 import { overviewOf } from './overview.js';
-import { StatusWatch } from './status-watch.js';
-import { VitalsExchange } from './vitals-exchange.js';
+import { type StatusSources, StatusWatch } from './status-watch.js';
+import { VitalsExchange, type VitalsSources } from './vitals-exchange.js';
 
-export interface PageSources {
-  readonly server: number;
-  readonly view: ClusterView;
-  readonly cluster: Pick<ClusterAccess, 'ask'>;
-  readonly messages: MessageExchange;
-  readonly vitals: () => Promise<Vitals>;
-  readonly monotonicMs: () => number;
-  readonly timers: Timers;
-}
+export type PageSources = StatusSources & VitalsSources;
 
 interface Gathering {
   readonly begunMs: number;
