@@ -79,7 +79,11 @@ class Rebalance {
     return moves;
   }
 
-  /** Where it shares its zone with no more replicas than now. */
+  /**
+   * Where it shares its zone with no more replicas than now. The moves of a chain are all checked
+   * against the state before it. That is safe because the chain is a shortest one: if two of its
+   * moves concerned the same group and zone, the first could have gone to the second one's target.
+   */
   *#targetsOf(item: Located): Iterable<number> {
     if (this.#moved.has(item)) return;
     const taken = this.#holders.get(item.group)!;
