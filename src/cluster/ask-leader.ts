@@ -21,7 +21,7 @@ export class AdminError extends Error {
 }
 
 /** The time a server has for an answer that it knows at once. */
-export const answerMs = 5000;
+const answerMs = 5000;
 /** An election ends within this time. */
 const leaderMs = 20_000;
 const retryMs = 250;
@@ -33,45 +33,40 @@ const pulseMs = 2000;
 const passingCodes = ['MOVED', 'CLUSTERDOWN', 'UNCERTAIN', 'TRYAGAIN', 'LOADING'];
 
 /** Asks one server, which must answer within `milliseconds`. Throws `AdminError`. */
-export async function ask(
+export function ask(
   address: Address,
   access: Access,
   words: readonly string[],
   milliseconds = answerMs,
 ): Promise<AdminReply> {
-  try {
-    const { host, port } = address;
-    const client = await AdminClient.connect(host, port, access, milliseconds);
-    try {
-      return await client.command(...words);
-    } finally {
-      client.close();
-    }
-  } catch (error) {
-    throw adminError(address, error as Error);
-  }
+  return withClient(address, access, milliseconds, (client) => client.command(...words));
 }
 
 /** Asks one server and waits as long as it is alive. Throws `AdminError`. */
-async function askAndWait(
+function askAndWait(
   address: Address,
   access: Access,
   words: readonly string[],
 ): Promise<AdminReply> {
-  try {
-    const { host, port } = address;
-    const client = await AdminClient.connect(host, port, access);
+  return withClient(address, access, 0, (client) => {
     // A process that hangs keeps its connections open, so the server is sent a command that it must
     // answer at once.
     const pulse = setInterval(() => {
       ask(address, access, ['PING']).catch(() => client.close());
     }, pulseMs);
-    try {
-      return await client.command(...words);
-    } finally {
-      clearInterval(pulse);
-      client.close();
-    }
+    return client.command(...words).finally(() => clearInterval(pulse));
+  });
+}
+
+async function withClient(
+  address: Address,
+  access: Access,
+  milliseconds: number,
+  use: (client: AdminClient) => Promise<AdminReply>,
+): Promise<AdminReply> {
+  try {
+    const client = await AdminClient.connect(address.host, address.port, access, milliseconds);
+    return await use(client).finally(() => client.close());
   } catch (error) {
     throw adminError(address, error as Error);
   }

@@ -108,6 +108,11 @@ export interface PlacedReplica extends GroupMember {
   readonly isBorn: boolean;
 }
 
+/** The replica as its group lists it. */
+export function asMember({ role, isFounder, isBorn, ...member }: PlacedReplica): GroupMember {
+  return member;
+}
+
 /**
  * Whether a server starts a replica that has never taken part. A replica that is leaving is needed
  * only if its group begins with it, because its successors wait for a leader that adds them.

@@ -10,6 +10,7 @@ export {
 export { announcedMembers } from './announced.js';
 export { AdminError, ask, askLeader } from './ask-leader.js';
 export {
+  asMember,
   busPortOffset,
   type ClusterMap,
   crossingGroupOf,

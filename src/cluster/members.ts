@@ -6,11 +6,7 @@
 import type { Member, Membership } from '../../raft/index.js';
 import type { GroupMember } from './cluster-map.js';
 
-interface Attributes {
-  readonly serverNumber: number;
-  readonly clientPort: number;
-  readonly announced?: NonNullable<GroupMember['announced']>;
-}
+type Attributes = Pick<GroupMember, 'serverNumber' | 'clientPort' | 'announced'>;
 
 export function memberOf(member: GroupMember): Member {
   const { replicaId, host, busPort, serverNumber, clientPort, announced } = member;
@@ -19,7 +15,7 @@ export function memberOf(member: GroupMember): Member {
     clientPort,
     ...(announced !== undefined && { announced }),
   };
-  return { replicaId, host, port: busPort, attributes: { ...attributes } };
+  return { replicaId, host, port: busPort, attributes };
 }
 
 export function groupMemberOf({ replicaId, host, port, attributes }: Member): GroupMember {

@@ -11,7 +11,13 @@
 // what became of its change sends it again.
 
 import { type RecordPlace, slotCount } from '../../sqlite-sm/index.js';
-import type { ClusterMap, GroupRecord, PlacedReplica, ServerRecord } from '../cluster/index.js';
+import {
+  asMember,
+  type ClusterMap,
+  type GroupRecord,
+  type PlacedReplica,
+  type ServerRecord,
+} from '../cluster/index.js';
 import { mayChangeUsers } from '../users/index.js';
 import type { MetadataState } from './metadata-state.js';
 import { type GroupSlots, withOwners, withSlotPlans } from './slot-plan.js';
@@ -358,7 +364,7 @@ function addGroups(state: MetadataState, groups: readonly GroupRecord[]): Metada
   }
   const founders = groups.map(({ group, replicas }) => ({
     group,
-    members: replicas.map(({ role, isFounder, isBorn, ...member }) => member),
+    members: replicas.map(asMember),
   }));
   return {
     ...state,
@@ -409,10 +415,7 @@ function leaveOut(state: MetadataState, group: number, record: RecordPlace): Met
   const { leftOut = [] } = findGroup(state, group);
   const { index, position } = record;
   if (leftOut.some((known) => known.index === index && known.position === position)) return state;
-  const groups = state.map.groups.map((each) =>
-    each.group === group ? { ...each, leftOut: [...leftOut, { index, position }] } : each,
-  );
-  return { ...state, map: { ...state.map, groups } };
+  return withGroup(state, group, { leftOut: [...leftOut, { index, position }] });
 }
 
 function pauseMoves(state: MetadataState, arePaused: boolean): MetadataState {
@@ -433,13 +436,13 @@ function findGroup({ map }: MetadataState, group: number): GroupRecord {
   throw new Refusal('unknownGroup', `there is no group ${group}`);
 }
 
-function withReplicas(
+function withGroup(
   state: MetadataState,
   group: number,
-  replicas: readonly PlacedReplica[],
+  change: Partial<GroupRecord>,
 ): MetadataState {
   const groups = state.map.groups.map((each) =>
-    each.group === group ? { ...each, replicas } : each,
+    each.group === group ? { ...each, ...change } : each,
   );
   return { ...state, map: { ...state.map, groups } };
 }
@@ -456,7 +459,7 @@ function place(state: MetadataState, group: number, replica: PlacedReplica): Met
     ),
   );
   checkPlace(state, group, replica, replicas, isPortTaken);
-  return withReplicas(state, group, [...replicas, replica]);
+  return withGroup(state, group, { replicas: [...replicas, replica] });
 }
 
 /** `others` are the other replicas of the group. */
@@ -504,11 +507,8 @@ function setRole(
   if (replica.role === 'leaving') {
     throw new Refusal('unknownReplica', `replica ${replicaId} is about to leave group ${group}`);
   }
-  return withReplicas(
-    state,
-    group,
-    replicas.map((each) => (each === replica ? { ...each, role } : each)),
-  );
+  const next = replicas.map((each) => (each === replica ? { ...each, role } : each));
+  return withGroup(state, group, { replicas: next });
 }
 
 function unplace(state: MetadataState, group: number, replicaId: string): MetadataState {
@@ -519,7 +519,10 @@ function unplace(state: MetadataState, group: number, replicaId: string): Metada
     throw new Refusal('stillMember', `replica ${replicaId} is to stay in group ${group}`);
   }
   const rest = replicas.filter((each) => each !== replica);
-  return { ...withReplicas(state, group, rest), births: withoutClaims(state, [replica]) };
+  return {
+    ...withGroup(state, group, { replicas: rest }),
+    births: withoutClaims(state, [replica]),
+  };
 }
 
 function markInitialized(
@@ -538,7 +541,7 @@ function markInitialized(
   }
   const next = replicas.map((each) => (each === replica ? { ...each, isBorn: true } : each));
   return {
-    ...withReplicas(state, group, next),
+    ...withGroup(state, group, { replicas: next }),
     births: { ...state.births, [replicaId]: claim },
   };
 }

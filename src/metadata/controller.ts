@@ -45,6 +45,7 @@ import {
   type ClusterRequest,
   clockErrorMsMax,
   planRequest,
+  refused,
   slotSteps,
   versionOf,
 } from './requests.js';
@@ -342,7 +343,7 @@ export class MetadataController {
     // The asking server repeats the request.
     if (this.#isAwaitingServers(awaited)) return done(noLeader);
     const trouble = this.#whyTooOld(needed);
-    if (trouble !== undefined) return done({ kind: 'refused', code: 'impossible', text: trouble });
+    if (trouble !== undefined) return done(refused('impossible', trouble));
     if (request.kind !== 'preview') return this.#plan(asked, done, 0);
     log.confirm((isLeading) => done(isLeading ? this.#preview(asked) : noLeader));
   }
@@ -362,7 +363,7 @@ export class MetadataController {
     const text =
       whyNotReplaceable(state, this.#observe(), old) ?? this.#whyTooOld(repairVersion, old);
     if (text === undefined) this.#plan(request, done, 0);
-    else done({ kind: 'refused', code: 'impossible', text });
+    else done(refused('impossible', text));
   }
 
   /**
@@ -381,7 +382,7 @@ export class MetadataController {
       const facts = { held, reports, knownVersion: (server: number) => hub.knownVersion(server) };
       const record = recordToLeaveOut(log.standing.state.map, facts, group, entry);
       if (typeof record === 'string') {
-        return done({ kind: 'refused', code: 'impossible', text: record });
+        return done(refused('impossible', record));
       }
       if (isPreview) return done({ kind: 'done', value: { slots: [], replicas: [], record } });
       this.#plan({ ...request, position: record.position }, done, 0);
@@ -393,7 +394,7 @@ export class MetadataController {
     const { state } = log.standing;
     const canMoveSlots = this.#whyTooOld(slotMovesVersion) === undefined;
     const planned = planRequest(state, request, newReplicaId, canMoveSlots);
-    if ('refusal' in planned) return { kind: 'refused', code: 'impossible', text: planned.refusal };
+    if ('refusal' in planned) return refused('impossible', planned.refusal);
     const { state: after, result } = applyChange(state, planned.change);
     if (result.kind === 'refused') return result;
     return { kind: 'done', value: previewOf(state, after, planned.change.steps, hub.reports) };
@@ -405,7 +406,7 @@ export class MetadataController {
     const { state } = log.standing;
     const planned = planRequest(state, request, newReplicaId, whyNoSlots === undefined);
     if ('refusal' in planned) {
-      return done({ kind: 'refused', code: 'impossible', text: planned.refusal });
+      return done(refused('impossible', planned.refusal));
     }
     log.replicate(planned.change, (result) => {
       if (result === 'noLeader') return done(noLeader);
@@ -492,20 +493,19 @@ export class MetadataController {
       .filter(({ directoryReplicaId }) => this.#isVoter(directoryReplicaId))
       .sort((a, b) => Number(b.directoryReplicaId === self) - Number(a.directoryReplicaId === self))
       .map(({ serverNumber }) => serverNumber);
+    const observed = this.#observe();
     const value = clusterStatus({
+      ...observed,
       state,
       isCurrent: true,
       directory: numbers,
-      reports: hub.reports,
       held: hub.held,
       differing: hub.differing,
-      isUp: (serverNumber) => hub.isUp(serverNumber),
       versionOf: (serverNumber) => hub.programVersion(serverNumber),
       leaderIdOf: () => undefined,
-      isDiskLow: (serverNumber) => hub.isDiskLow(serverNumber),
     });
     const voters = log.membership.voters.map(({ replicaId }) => replicaId);
-    const redundancy = redundancyOf(state.map, this.#observe(), voters);
+    const redundancy = redundancyOf(state.map, observed, voters);
     return { kind: 'done', value: { ...value, redundancy } };
   }
 }
@@ -514,17 +514,12 @@ function withoutSlots(reason: string): string {
   return `the new group has no slots yet: ${reason}, and then run \`holt cluster spread-slots\``;
 }
 
-const noLeader: Answer = {
-  kind: 'refused',
-  code: 'noLeader',
-  text: 'the leader of the metadata group has just changed: nothing was done, try again',
-};
+const noLeader = refused(
+  'noLeader',
+  'the leader of the metadata group has just changed: nothing was done, try again',
+);
 
-const noPreview: Answer = {
-  kind: 'refused',
-  code: 'impossible',
-  text: 'this command changes nothing, so it has no preview',
-};
+const noPreview = refused('impossible', 'this command changes nothing, so it has no preview');
 
 function tooOldToJoin(least: number): Answer {
   const reason = {
@@ -532,29 +527,24 @@ function tooOldToJoin(least: number): Answer {
     [usersVersion]: 'that has users',
     [repairVersion]: 'that repairs its groups',
   }[least];
-  return {
-    kind: 'refused',
-    code: 'impossible',
-    text: `the release of the new server cannot join a cluster ${reason}: upgrade the server`,
-  };
+  return refused(
+    'impossible',
+    `the release of the new server cannot join a cluster ${reason}: upgrade the server`,
+  );
 }
 
-const uncertain: Answer = {
-  kind: 'refused',
-  code: 'uncertain',
-  text:
-    'the metadata group lost its leader meanwhile: ' +
+const uncertain = refused(
+  'uncertain',
+  'the metadata group lost its leader meanwhile: ' +
     '`holt cluster status` shows whether the change was made',
-};
+);
 
 function wrongClock(errorMs: number): Answer {
   const direction = errorMs > 0 ? 'ahead of' : 'behind';
-  return {
-    kind: 'refused',
-    code: 'clock',
-    text:
-      `its clock is ${Math.round(Math.abs(errorMs) / 1000)} s ${direction} that of the cluster. ` +
+  return refused(
+    'clock',
+    `its clock is ${Math.round(Math.abs(errorMs) / 1000)} s ${direction} that of the cluster. ` +
       `Set it first: with more than ${clockErrorMsMax / 1000} s, ` +
       'keys would expire at the wrong time',
-  };
+  );
 }

@@ -16,7 +16,7 @@ export {
 export type { HandOver } from './hand-over.js';
 export type { HeldReplica, RecordSummary } from './held-replicas.js';
 export { askToJoin, type JoinRequest, type JoinValue } from './join-request.js';
-export { usersVersion } from './least-version.js';
+export { slotMovesVersion, usersVersion } from './least-version.js';
 export { readMap, writeMap } from './map-file.js';
 export { Metadata, metadataDirectory, setUpMetadata } from './metadata.js';
 export type { Preview } from './preview.js';

@@ -32,10 +32,26 @@ import {
   type ServerMessage,
   silenceMsMax,
 } from './messages.js';
-import { type Answer, type ClusterRequest, versionOf } from './requests.js';
+import { type Answer, type ClusterRequest, refused, versionOf } from './requests.js';
 import { type ReplicaSample, samplesInReport } from './state-comparison.js';
 
-export interface LinkOptions {
+/** What the link asks of its server, and tells it. */
+export interface LinkedServer {
+  /** The reports of the groups that this server leads. */
+  readonly reports: () => readonly GroupReport[];
+  /** The replicas of this server that do not apply their log. */
+  readonly held?: () => readonly HeldReplica[];
+  readonly isDiskLow?: () => boolean;
+  /** The last sample that each replica of this server took of its state. */
+  readonly samples?: () => readonly ReplicaSample[];
+  readonly onTroubles: (troubles: ClusterTroubles) => void;
+  /** Takes a step of a group that this server leads. `done` is called once. */
+  readonly takeStep: (step: GroupStep | SlotStep, done: GroupStepDone) => void;
+  /** The server was removed from the cluster. */
+  readonly onRemoved: () => void;
+}
+
+export interface LinkOptions extends LinkedServer {
   /** 0 for a server that is about to join. */
   readonly serverNumber: number;
   /** The version of the program, for people. */
@@ -52,19 +68,8 @@ export interface LinkOptions {
   readonly peers: () => readonly PeerAddress[];
   /** The newest map on this server. */
   readonly map: () => ClusterMap;
-  /** The reports of the groups that this server leads. */
-  readonly reports: () => readonly GroupReport[];
-  /** The replicas of this server that do not apply their log. */
-  readonly held?: () => readonly HeldReplica[];
-  readonly isDiskLow?: () => boolean;
-  /** The last sample that each replica of this server took of its state. */
-  readonly samples?: () => readonly ReplicaSample[];
   readonly onMap: (map: ClusterMap) => void;
   readonly onLeaderships: (leaderships: readonly GroupLeadership[]) => void;
-  readonly onTroubles: (troubles: ClusterTroubles) => void;
-  readonly takeStep: (step: GroupStep | SlotStep, done: GroupStepDone) => void;
-  /** The server was removed from the cluster. */
-  readonly onRemoved: () => void;
 }
 
 /** The pause between two attempts is between this and twice as long. */
@@ -122,11 +127,6 @@ export class MetadataLink {
       timers.every(reportMs, () => this.#report()),
     ];
     this.#dial();
-  }
-
-  /** This server is connected to the leader of the metadata group. */
-  get isConnected(): boolean {
-    return this.#isLeading;
   }
 
   /** The leader to which this server is connected. */
@@ -407,24 +407,19 @@ function isRepeatable({ kind }: ClusterRequest): boolean {
   return kind === 'status' || kind === 'preview' || kind === 'join' || kind === 'born';
 }
 
-const noLeader: Answer = {
-  kind: 'refused',
-  code: 'noLeader',
-  text:
-    'the cluster cannot be changed now: the metadata group has no leader, ' +
+const noLeader = refused(
+  'noLeader',
+  'the cluster cannot be changed now: the metadata group has no leader, ' +
     'or this server cannot reach it. A majority of its voters must be up. Data is served as before',
-};
+);
 
-const oldLeader: Answer = {
-  kind: 'refused',
-  code: 'impossible',
-  text: 'the leader of the metadata group runs a release without this command: upgrade all servers',
-};
+const oldLeader = refused(
+  'impossible',
+  'the leader of the metadata group runs a release without this command: upgrade all servers',
+);
 
-const uncertain: Answer = {
-  kind: 'refused',
-  code: 'uncertain',
-  text:
-    'the connection to the metadata group was lost: ' +
+const uncertain = refused(
+  'uncertain',
+  'the connection to the metadata group was lost: ' +
     '`holt cluster status` shows whether the change was made',
-};
+);

@@ -5,7 +5,8 @@
 // the maps that arrive while one is written, only the newest is kept.
 
 import { join } from 'node:path';
-import { type Done, type Files, readText, replaceText } from '../../raft/index.js';
+import { promisify } from 'node:util';
+import { type Files, readText, replaceText } from '../../raft/index.js';
 import type { ClusterMap } from '../cluster/index.js';
 import type { User } from '../users/index.js';
 
@@ -102,17 +103,11 @@ export class MapFile {
     if (this.#files.stat(temporary) !== undefined) this.#files.remove(temporary);
     const file = this.#files.open(temporary, 'create');
     try {
-      await promised((done) => file.write([bytes], 0, done));
-      await promised((done) => file.sync(done));
+      await promisify(file.write).call(file, [bytes], 0);
+      await promisify(file.sync).call(file);
     } finally {
       file.closeSync();
     }
     this.#files.rename(temporary, this.#path);
   }
-}
-
-function promised(start: (done: Done) => void): Promise<void> {
-  return new Promise((resolve, reject) => {
-    start((error) => (error === undefined ? resolve() : reject(error)));
-  });
 }

@@ -4,42 +4,30 @@
 // compare object identities. Maps that share nothing, for example after a restart, give an update
 // that contains everything. It is larger than necessary but correct.
 
-import type { ClusterMap, GroupRecord, ServerRecord } from '../cluster/index.js';
+import type { ClusterMap } from '../cluster/index.js';
 import { changeBetween, type ListChange, type User, withChange } from '../users/index.js';
 
-export interface MapUpdate {
-  readonly clusterId: string;
+/** Has only the servers, groups and users that have changed. The other fields are as in the map. */
+export interface MapUpdate extends ClusterMap {
   /** The revision of the map to which the update applies; 0 when it contains the whole map. */
   readonly base: number;
-  readonly revision: number;
-  readonly servers: readonly ServerRecord[];
-  readonly groups: readonly GroupRecord[];
   /** The numbers of servers that were removed. */
   readonly goneServers: readonly number[];
   readonly goneGroups: readonly number[];
-  /** Those that have changed. Left out when the cluster has no users. */
-  readonly users?: readonly User[];
   /** The names of users that were removed. */
   readonly goneUsers?: readonly string[];
-  /** As in the map. */
-  readonly isEncrypted?: true;
-  readonly desiredReplicas?: number;
-  readonly removedGroups?: readonly number[];
 }
 
 /** Without `base` the update contains the whole map. */
 export function updateBetween(base: ClusterMap | undefined, map: ClusterMap): MapUpdate {
-  const { clusterId, revision, servers, groups, users, isEncrypted, removedGroups } = map;
-  const { desiredReplicas } = map;
+  const { clusterId, revision, servers, groups, users } = map;
   const changed = {
     clusterId,
     base: base?.revision ?? 0,
     revision,
     goneServers: [],
     goneGroups: [],
-    ...(isEncrypted && { isEncrypted }),
-    ...(desiredReplicas !== undefined && { desiredReplicas }),
-    ...(removedGroups && { removedGroups }),
+    ...optionalFields(map),
   };
   if (base === undefined) return { ...changed, servers, groups, ...(users && { users }) };
   const knownServers = new Set(base.servers);
@@ -58,6 +46,15 @@ export function updateBetween(base: ClusterMap | undefined, map: ClusterMap): Ma
   };
 }
 
+/** Every update repeats them. */
+function optionalFields({ isEncrypted, desiredReplicas, removedGroups }: ClusterMap) {
+  return {
+    ...(isEncrypted && { isEncrypted }),
+    ...(desiredReplicas !== undefined && { desiredReplicas }),
+    ...(removedGroups && { removedGroups }),
+  };
+}
+
 function changesOfUsers(
   before: readonly User[],
   users: readonly User[],
@@ -69,15 +66,8 @@ function changesOfUsers(
 
 /** Undefined when the update applies to another map than this one. */
 export function updatedMap(map: ClusterMap, update: MapUpdate): ClusterMap | undefined {
-  const { clusterId, base, revision, goneServers, goneGroups, isEncrypted } = update;
-  const { users, goneUsers = [], removedGroups, desiredReplicas } = update;
-  const head = {
-    clusterId,
-    revision,
-    ...(isEncrypted && { isEncrypted }),
-    ...(desiredReplicas !== undefined && { desiredReplicas }),
-    ...(removedGroups && { removedGroups }),
-  };
+  const { clusterId, base, revision, goneServers, goneGroups, users, goneUsers = [] } = update;
+  const head = { clusterId, revision, ...optionalFields(update) };
   if (base === 0) {
     const { servers, groups } = update;
     return { ...head, servers, groups, ...(users && { users }) };

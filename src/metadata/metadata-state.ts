@@ -57,3 +57,9 @@ export function publishedMap({ map, nextGroup }: MetadataState): ClusterMap {
   const removedGroups = given.filter((group) => !present.has(group));
   return removedGroups.length === 0 ? map : { ...map, removedGroups };
 }
+
+/** The servers that may get replicas. */
+export function openServers(state: MetadataState): ServerRecord[] {
+  const closed = [...state.leavingServers, ...(state.drainedServers ?? [])];
+  return state.map.servers.filter(({ serverNumber }) => !closed.includes(serverNumber));
+}

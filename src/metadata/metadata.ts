@@ -12,7 +12,6 @@ import {
   type Connection,
   type Files,
   type Network,
-  nodeEffects,
   openRaft,
   type Raft,
   type RaftEffects,
@@ -20,27 +19,20 @@ import {
   type ReplicaId,
   setUpReplica,
 } from '../../raft/index.js';
-import type {
-  ClusterMap,
-  ClusterTroubles,
-  GroupLeadership,
-  ServerRecord,
-} from '../cluster/index.js';
+import type { ClusterMap, GroupLeadership, ServerRecord } from '../cluster/index.js';
 import { networkOn, parseBind } from '../options/index.js';
 import type { ChangeResult } from './changes.js';
 import { MetadataController } from './controller.js';
 import { backupTopic, dialMetadata, handOverTopic, mapTopic, messagesTopic } from './dial.js';
-import type { GroupReport, GroupStep, GroupStepDone, SlotStep } from './group-report.js';
+import type { GroupStepDone } from './group-report.js';
 import { acceptHandOver, askToHandOver, type HandOver } from './hand-over.js';
-import type { HeldReplica } from './held-replicas.js';
 import { MetadataHub, type MetadataStanding } from './hub.js';
-import { MetadataLink } from './link.js';
+import { type LinkedServer, MetadataLink } from './link.js';
 import { MapFile, readMap } from './map-file.js';
 import { MetadataMachine } from './metadata-machine.js';
 import { emptyState } from './metadata-state.js';
 import { ReplicatedLog } from './replicated-log.js';
 import type { Answer, ClusterRequest } from './requests.js';
-import type { ReplicaSample } from './state-comparison.js';
 import { type ClusterStatus, clusterStatus } from './status.js';
 import type { UsersChanged } from './users-step.js';
 import { firstVoters, metadataMember } from './voters.js';
@@ -66,34 +58,21 @@ export interface MetadataConfig {
   readonly raft: Partial<RaftOptions>;
   /** Milliseconds after which the replicas of a lost server are built elsewhere; 0: never. */
   readonly replaceAfterMs?: () => number;
-  /** For tests: files, sockets and clocks other than the real ones. */
-  readonly effects?: RaftEffects;
+  readonly effects: RaftEffects;
 }
 
-export interface MetadataEvents {
+export interface MetadataEvents extends LinkedServer {
   /** The process must end. */
   onFatal(error: Error): void;
   /** There is a newer map. */
   onMap(map: ClusterMap): void;
   onLeadership(leadership: GroupLeadership): void;
-  onTroubles(troubles: ClusterTroubles): void;
   /** Another server is busy with a long command. `from` is its id in the metadata group. */
   onBusy?(from: ReplicaId): void;
-  /** The server was removed from the cluster. */
-  onRemoved(): void;
   /** Another server wants to pass on messages. By default it is disconnected. */
   onMessages?(from: ReplicaId, connection: Connection): void;
   /** A scheduled backup wants a snapshot. By default it is disconnected. */
   onBackup?(connection: Connection): void;
-  /** The reports of the groups that this server leads. */
-  reports(): readonly GroupReport[];
-  /** The replicas of this server that do not apply their log. */
-  held?(): readonly HeldReplica[];
-  isDiskLow?(): boolean;
-  /** The last sample that each replica of this server took of its state. */
-  samples?(): readonly ReplicaSample[];
-  /** Takes a step of a group that this server leads. `done` is called once. */
-  takeStep(step: GroupStep | SlotStep, done: GroupStepDone): void;
 }
 
 /** How long an answer waits for the map of which it speaks. */
@@ -172,7 +151,7 @@ export class Metadata {
 
   private constructor(config: MetadataConfig, events: MetadataEvents, log: MetadataLogger) {
     this.#config = config;
-    const { effects = nodeEffects } = config;
+    const { effects } = config;
     this.#effects = effects;
     this.#events = events;
     this.#log = log;
@@ -316,6 +295,7 @@ export class Metadata {
     const { self, version } = this.#config;
     const { timers, clock, chance } = this.#effects;
     return new MetadataLink({
+      ...this.#events,
       serverNumber: self.serverNumber,
       ...(version !== undefined && { version }),
       timers,
@@ -324,17 +304,10 @@ export class Metadata {
       dial: this.#dial(mapTopic, network),
       peers: () => this.#map.servers.map(metadataMember),
       map: () => this.#map,
-      reports: () => this.#events.reports(),
-      held: () => this.#events.held?.() ?? [],
-      isDiskLow: () => this.#events.isDiskLow?.() ?? false,
-      samples: () => this.#events.samples?.() ?? [],
       onMap: (map) => this.#onMap(map),
       onLeaderships: (leaderships) => {
         for (const leadership of leaderships) this.#onLeadership(leadership);
       },
-      onTroubles: (troubles) => this.#events.onTroubles(troubles),
-      takeStep: (step, done) => this.#events.takeStep(step, done),
-      onRemoved: () => this.#events.onRemoved(),
     });
   }
 

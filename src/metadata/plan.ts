@@ -7,7 +7,7 @@
 //
 // Leaders are balanced only in a healthy cluster, so that a transfer never adds to a failure.
 
-import type { GroupRecord, PlacedReplica } from '../cluster/index.js';
+import { asMember, type GroupRecord, type PlacedReplica } from '../cluster/index.js';
 import type { MetadataStep } from './changes.js';
 import type { GroupReport, GroupStep } from './group-report.js';
 import { levelOut } from './level-out.js';
@@ -38,8 +38,7 @@ function groupStep({ group, replicas }: GroupRecord, report: GroupReport): Group
   const staying = replicas.filter(({ role }) => role !== 'leaving');
   const missing = staying.find((replica) => replica.isBorn && !isIn(replica));
   if (missing !== undefined) {
-    const { role, isFounder, isBorn, ...member } = missing;
-    return { group, kind: 'addLearner', member, expectedIndex };
+    return { group, kind: 'addLearner', member: asMember(missing), expectedIndex };
   }
   const ready = staying.find(
     ({ replicaId, role }) =>

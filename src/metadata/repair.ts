@@ -3,7 +3,7 @@
 import type { GroupRecord, PlacedReplica } from '../cluster/index.js';
 import type { MetadataStep } from './changes.js';
 import type { GroupReport } from './group-report.js';
-import type { MetadataState } from './metadata-state.js';
+import { type MetadataState, openServers } from './metadata-state.js';
 import { Placement } from './placement.js';
 import type { Observed } from './plan.js';
 
@@ -66,13 +66,7 @@ function canVote({ replicaId }: PlacedReplica, { current, unfit = [] }: GroupRep
   return current.includes(replicaId) && unfit.every((member) => member.replicaId !== replicaId);
 }
 
-function placementOf(
-  { map, leavingServers, drainedServers = [] }: MetadataState,
-  isUp: Observed['isUp'],
-): Placement {
-  const closed = [...leavingServers, ...drainedServers];
-  const open = map.servers.filter(({ serverNumber }) => {
-    return isUp(serverNumber) && !closed.includes(serverNumber);
-  });
-  return new Placement(open, map.groups);
+function placementOf(state: MetadataState, isUp: Observed['isUp']): Placement {
+  const servers = openServers(state).filter(({ serverNumber }) => isUp(serverNumber));
+  return new Placement(servers, state.map.groups);
 }

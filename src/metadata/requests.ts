@@ -5,12 +5,17 @@
 // revision from which it was planned. If another change came first, it is planned again.
 
 import { type SlotRange, slotCount } from '../../sqlite-sm/index.js';
-import type { GroupRecord, ServerRecord } from '../cluster/index.js';
-import { replicasPerServerMax, slotsOf } from '../cluster/index.js';
+import {
+  type GroupRecord,
+  type PlacedReplica,
+  replicasPerServerMax,
+  type ServerRecord,
+  slotsOf,
+} from '../cluster/index.js';
 import type { MetadataChange, MetadataStep, RefusalCode } from './changes.js';
 import { fitsMessage } from './channel.js';
 import { repairVersion, slotMovesVersion, usersVersion } from './least-version.js';
-import { type MetadataState, publishedMap } from './metadata-state.js';
+import { type MetadataState, openServers, publishedMap } from './metadata-state.js';
 import { Placement } from './placement.js';
 import { evenMoves } from './rebalance.js';
 import { planReplacement } from './replace-server.js';
@@ -92,6 +97,10 @@ export type Answer =
   | { readonly kind: 'done'; readonly value?: unknown }
   | { readonly kind: 'refused'; readonly code: AnswerCode; readonly text: string };
 
+export function refused(code: AnswerCode, text: string): Answer {
+  return { kind: 'refused', code, text };
+}
+
 /** The requests that change the cluster. */
 export type ChangeRequest = Exclude<ClusterRequest, { kind: 'status' | 'preview' }>;
 
@@ -169,11 +178,8 @@ class RequestPlanner {
     this.#state = state;
     this.#newReplicaId = newReplicaId;
     this.#canMoveSlots = canMoveSlots;
-    const { servers, groups } = state.map;
-    const { leavingServers, drainedServers = [] } = state;
-    const closed = [...leavingServers, ...drainedServers];
-    this.#servers = servers.filter(({ serverNumber }) => !closed.includes(serverNumber));
-    this.#placement = new Placement(this.#servers, groups);
+    this.#servers = openServers(state);
+    this.#placement = new Placement(this.#servers, state.map.groups);
   }
 
   /** Returns the steps, or a sentence that says why it cannot be done. */
@@ -326,7 +332,7 @@ class RequestPlanner {
   }
 
   /** Returns no steps when there is no room. */
-  #move(group: number, { replicaId, role }: GroupRecord['replicas'][number], to: number) {
+  #move(group: number, { replicaId, role }: PlacedReplica, to: number) {
     const successor = this.#place(group, to, role === 'learner' ? 'learner' : 'voter', false);
     if (successor === undefined) return [];
     return [
@@ -366,7 +372,7 @@ class RequestPlanner {
     return this.#state.map.groups.find((each) => each.group === group);
   }
 
-  #find(group: number, server: number): GroupRecord['replicas'][number] | string {
+  #find(group: number, server: number): PlacedReplica | string {
     const record = this.#group(group);
     if (record === undefined) return `there is no group ${group}`;
     return (

@@ -1,10 +1,11 @@
 // The state of the cluster for operators: what should be, beside what is.
 
 import type { SlotRange } from '../../sqlite-sm/index.js';
-import type { GroupRecord, Redundancy, StateDifference } from '../cluster/index.js';
+import type { GroupRecord, PlacedReplica, Redundancy, StateDifference } from '../cluster/index.js';
 import type { GroupReport, LongLoan, SlotProgress } from './group-report.js';
 import type { HeldReplica } from './held-replicas.js';
 import type { MetadataState } from './metadata-state.js';
+import type { Observed } from './plan.js';
 import { type SlotMove, slotMoves } from './slot-plan.js';
 
 /** The structure that `holt cluster status --json` prints. */
@@ -85,19 +86,16 @@ export interface ReplicaStatus {
   readonly differsAt?: number;
 }
 
-export interface StatusFacts {
+export interface StatusFacts extends Observed {
   readonly state: Pick<
     MetadataState,
     'map' | 'leavingServers' | 'leavingGroups' | 'drainedServers' | 'slotPlans' | 'areMovesPaused'
   >;
   readonly isCurrent: boolean;
   readonly directory: readonly number[];
-  readonly reports: ReadonlyMap<number, GroupReport>;
   readonly held: readonly HeldReplica[];
   /** Left out: none are known. */
   readonly differing?: readonly StateDifference[];
-  readonly isUp: (serverNumber: number) => boolean;
-  readonly isDiskLow?: (serverNumber: number) => boolean;
   /** The version of the program that the server runs, as far as it is known. */
   readonly versionOf: (serverNumber: number) => string | undefined;
   /** The leader of a group without a report; undefined when none is known. */
@@ -168,11 +166,11 @@ function serverState(
 function groupStatus({ group, slots, replicas }: GroupRecord, facts: StatusFacts): GroupStatus {
   const report = facts.reports.get(group);
   const leaderId = report?.leaderId ?? facts.leaderIdOf(group);
-  const isLost = ({ serverNumber }: GroupRecord['replicas'][number]): boolean =>
+  const isLost = ({ serverNumber }: PlacedReplica): boolean =>
     facts.isCurrent && !facts.isUp(serverNumber);
   const leader = replicas.find((replica) => replica.replicaId === leaderId && !isLost(replica));
   const isGroupLeaving = facts.state.leavingGroups?.includes(group) === true;
-  const stateOf = (replica: GroupRecord['replicas'][number]): ReplicaStatus['state'] => {
+  const stateOf = (replica: PlacedReplica): ReplicaStatus['state'] => {
     // A replica that is leaving may lead until the others have taken over. The field `leader` shows
     // that.
     if (isGroupLeaving || replica.role === 'leaving') return 'leaving';
@@ -196,17 +194,14 @@ function groupStatus({ group, slots, replicas }: GroupRecord, facts: StatusFacts
 }
 
 function troubleOf(
-  { replicaId, role }: GroupRecord['replicas'][number],
+  { replicaId, role }: PlacedReplica,
   report: GroupReport | undefined,
 ): { readonly trouble?: string } {
   const unfit = report?.unfit?.find((learner) => learner.replicaId === replicaId);
   return role === 'voter' && unfit !== undefined ? { trouble: unfit.reason } : {};
 }
 
-function heldOf(
-  { replicaId }: GroupRecord['replicas'][number],
-  { held }: StatusFacts,
-): Pick<ReplicaStatus, 'held'> {
+function heldOf({ replicaId }: PlacedReplica, { held }: StatusFacts): Pick<ReplicaStatus, 'held'> {
   const found = held.find((replica) => replica.replicaId === replicaId);
   if (found === undefined) return {};
   const { group, replicaId: _, ...place } = found;
@@ -214,7 +209,7 @@ function heldOf(
 }
 
 function differenceOf(
-  { replicaId }: GroupRecord['replicas'][number],
+  { replicaId }: PlacedReplica,
   { differing = [] }: StatusFacts,
 ): Pick<ReplicaStatus, 'differsAt'> {
   const found = differing.find(({ replicaIds }) => replicaIds.includes(replicaId));
@@ -222,7 +217,7 @@ function differenceOf(
 }
 
 function replicaState(
-  { replicaId, role, isBorn }: GroupRecord['replicas'][number],
+  { replicaId, role, isBorn }: PlacedReplica,
   report: GroupReport | undefined,
 ): ReplicaStatus['state'] {
   if (!isBorn) return 'starting';
