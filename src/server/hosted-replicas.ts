@@ -11,15 +11,9 @@
 // have forgotten its votes.
 
 import fs from 'node:fs';
+import { createStorage, nodeChance, nodeDescriptors, nodeFiles } from '../../raft/index.js';
 import {
-  createStorage,
-  type Network,
-  nodeChance,
-  nodeDescriptors,
-  nodeFiles,
-  type Watchdog,
-} from '../../raft/index.js';
-import {
+  asMember,
   type ClusterMap,
   type ClusterTroubles,
   type ClusterView,
@@ -29,9 +23,7 @@ import {
   type PlacedReplica,
   type Standing,
 } from '../cluster/index.js';
-import type { ClusterAccess } from '../frontend/index.js';
 import type { Logger } from '../group/index.js';
-import type { Connect } from '../link/index.js';
 import type {
   Answer,
   GroupReport,
@@ -43,7 +35,6 @@ import type {
 } from '../metadata/index.js';
 import type { MeasuredPort } from '../monitoring/index.js';
 import type { ServerOptions, SettingsChange } from '../options/index.js';
-import type { MessageExchange } from '../pubsub/index.js';
 import { FirstPort } from './first-port.js';
 import {
   type HostedReplica,
@@ -55,29 +46,19 @@ import {
   writeIdentity,
 } from './identity.js';
 import type { Replica } from './replica/replica.js';
-import type { ReplicaConfig } from './replica/replica-config.js';
+import type { ReplicaConfig, ReplicaEvents } from './replica/replica-config.js';
 import { startReplica } from './replica/start-replica.js';
 
-export interface HostedReplicasOptions {
+export interface HostedReplicasOptions extends Omit<ReplicaEvents, 'onFailed'> {
   readonly options: ServerOptions;
   readonly identity: Identity;
   readonly log: Logger;
   readonly configOf: (identity: Identity, hosted: HostedReplica, map: ClusterMap) => ReplicaConfig;
   readonly directoryOf: (group: number) => string;
-  readonly cluster: ClusterAccess;
-  readonly network: Network;
-  readonly watchdog: Watchdog;
-  readonly connect: Connect;
-  readonly messages: MessageExchange;
   /** The news that the server has heard about the cluster. */
   readonly view: Pick<ClusterView, 'leaderships' | 'troubles'>;
-  readonly onFatal: (error: Error) => void;
-  /** Called when options were set at a replica. */
-  readonly onSettings: (change: SettingsChange) => void;
   /** The present options. */
   readonly settings: () => SettingsChange;
-  /** The leader of a group with a replica here has changed. */
-  readonly onLeadership: (leadership: GroupLeadership) => void;
 }
 
 const retryMs = 1000;
@@ -319,15 +300,14 @@ export class HostedReplicas {
   /** Creates the files of the replica and adds it to the identity. */
   #prepare(group: number, placed: PlacedReplica, { revision, groups }: ClusterMap): void {
     const { directoryOf } = this.#options;
-    const { role, isFounder, isBorn, ...member } = placed;
-    const { replicaId } = member;
+    const { replicaId } = placed;
     fs.rmSync(directoryOf(group), { recursive: true, force: true });
     const voteFile = this.#createFiles(group, replicaId);
     const hosted: HostedReplica = {
       group,
       replicaId,
       born: voteFile,
-      joinsAs: member,
+      joinsAs: asMember(placed),
       isUnclaimed: true,
       placedAt: revision,
     };
@@ -375,24 +355,17 @@ export class HostedReplicas {
     if (!nodeDescriptors.hasRoomFor('replica')) {
       return this.#wait(group, 'until clients disconnect: the limit of open files is too low');
     }
-    const { configOf, log, onFatal, onSettings, settings, onLeadership, view } = this.#options;
-    const { cluster, messages } = this.#options;
+    const { configOf, log, settings, onLeadership, view } = this.#options;
     const config = configOf(this.#identity, hostedReplica(this.#identity, group), this.#map);
     this.#firstPort.giveBack(config.self.clientPort);
     try {
       const replica = await startReplica(config, log.child({ group }), {
-        onFatal,
+        ...this.#options,
         onFailed: (error) => this.#onFailed(group, error),
-        onSettings,
         onLeadership: (leadership) => {
           this.hear(leadership);
           onLeadership(leadership);
         },
-        cluster,
-        network: this.#options.network,
-        watchdog: this.#options.watchdog,
-        connect: this.#options.connect,
-        messages,
       });
       this.#replicas.set(group, replica);
       nodeDescriptors.count(descriptorsOfReplica);

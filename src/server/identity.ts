@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import type { FileIdentity, Membership, ReplicaId } from '../../raft/index.js';
 import { type SlotRange, slotCount } from '../../sqlite-sm/index.js';
 import {
+  asMember,
   busPortOffset,
   type ClusterMap,
   firstGroups,
@@ -92,7 +93,7 @@ export function newIdentities(
   const records = firstGroups(servers, { ...more, groups, replicas });
   const firsts = records.map(({ group, slots, replicas: placed }) => ({
     group,
-    members: placed.map(({ role, isFounder, isBorn, ...member }) => member),
+    members: placed.map(asMember),
     slots,
   }));
   return servers.map(({ serverNumber, serverId, directoryReplicaId }) => ({
@@ -156,7 +157,7 @@ export function serverOf({ servers, serverNumber, joinedAs }: Identity): ServerR
 }
 
 /** Throws `DirectoryError`. */
-export function membersOf(identity: Identity, group: number): readonly GroupMember[] {
+function membersOf(identity: Identity, group: number): readonly GroupMember[] {
   const found = identity.groups.find((candidate) => candidate.group === group);
   if (found === undefined) throw new DirectoryError(`No members are recorded for group ${group}`);
   return found.members;

@@ -51,21 +51,12 @@ interface JoinLog {
   warn(text: string): void;
 }
 
-export type JoinOptions = Pick<
-  ServerOptions,
-  | 'dir'
-  | 'join'
-  | 'joinAs'
-  | 'joinWait'
-  | 'replace'
-  | 'zone'
-  | 'announceHost'
-  | 'announceBasePort'
-  | 'requirepass'
-  | 'tlsCertFile'
-  | 'tlsKeyFile'
-  | 'tlsKeyFilePass'
-> & { readonly busSecrets: readonly string[]; readonly network?: EncryptedNetwork };
+export type JoinOptions = OwnOptions &
+  Pick<ServerOptions, 'join' | 'joinWait' | 'replace' | 'requirepass'> &
+  Pick<ServerOptions, 'tlsCertFile' | 'tlsKeyFile' | 'tlsKeyFilePass'> & {
+    readonly busSecrets: readonly string[];
+    readonly network?: EncryptedNetwork;
+  };
 
 type OwnOptions = Pick<
   ServerOptions,

@@ -1,67 +1,96 @@
-// The connections of a server's proxy and of its hub of messages to other servers.
+// The connections of a server's proxy, exports and hub of messages to other servers.
 
-import { dialOwner, type Network, nodeChance, nodeClock, nodeTimers } from '../../raft/index.js';
+import {
+  type Connection,
+  dialOwner,
+  type Network,
+  nodeClock,
+  nodeEffects,
+  nodeTimers,
+} from '../../raft/index.js';
 import type { ClusterView, ServerRecord } from '../cluster/index.js';
+import { Exports, exportTopic } from '../export/index.js';
 import type { Logger } from '../group/index.js';
 import { type Connect, connectInProcess } from '../link/index.js';
 import { dialMetadata, messagesTopic, metadataMember } from '../metadata/index.js';
-import type { ServerOptions } from '../options/index.js';
 import { MessageHub } from '../pubsub/index.js';
-import type { HostedReplicas } from './hosted-replicas.js';
+import type { Replica } from './replica/replica.js';
+
+/** The server that opens the connections. */
+export interface Caller {
+  readonly clusterId: string;
+  readonly self: ServerRecord;
+  readonly view: ClusterView;
+  readonly findReplica: (replicaId: string) => Replica | undefined;
+  readonly secret: string;
+  readonly network: Network;
+  readonly log: Logger;
+}
+
+type Connected = Parameters<Connect>[1];
 
 /** How the proxy connects to the leader of a group: within the process, or over the bus. */
-export function connectTo(
-  clusterId: string,
-  { directoryReplicaId }: ServerRecord,
-  view: ClusterView,
-  replicas: HostedReplicas,
-  options: ServerOptions,
-  network: Network,
-): Connect {
+export function connectTo(caller: Caller): Connect {
+  const { self, view, findReplica } = caller;
   return (to, done) => {
-    const own = replicas.find(to.replicaId);
+    const own = findReplica(to.replicaId);
     if (own !== undefined) {
-      const [proxyEnd, groupEnd] = connectInProcess((callback) => nodeTimers.atTurnEnd(callback));
-      own.acceptProxy(directoryReplicaId, groupEnd);
-      return done(undefined, proxyEnd);
+      return connectLocally((end) => own.acceptProxy(self.directoryReplicaId, end), done);
     }
-    const found = view.map.groups.find(({ replicas: placed }) =>
-      placed.some((each) => each === to),
-    );
+    const found = view.map.groups.find(({ replicas }) => replicas.some((each) => each === to));
     if (found === undefined) return done(new Error('the group is gone'), undefined);
-    dialOwner(
-      {
-        identity: { clusterId, group: found.group, replicaId: directoryReplicaId },
-        secret: Buffer.from(options.busSecret),
-        network,
-        timers: nodeTimers,
-        chance: nodeChance,
-      },
-      { replicaId: to.replicaId, host: to.host, port: to.busPort },
-      done,
-    );
+    dialReplica(caller, found.group, to, done);
   };
+}
+
+export function serverExports(caller: Caller): Exports {
+  const { self, view, findReplica, log } = caller;
+  return new Exports({
+    serverNumber: self.serverNumber,
+    view,
+    connect(group, to, done) {
+      const own = findReplica(to.replicaId);
+      if (own !== undefined) connectLocally((end) => own.acceptExport(end), done);
+      else dialReplica(caller, group, to, done, exportTopic);
+    },
+    timers: nodeTimers,
+    nowMs: () => nodeClock.wallMs(),
+    monotonicMs: () => nodeClock.monotonicMs(),
+    onEvent: (level, text, fields) => log[level](fields, text),
+  });
 }
 
 /**
  * Messages of clients between all servers, which connect through the port of the metadata group.
  */
-export function messagesBetween(
-  clusterId: string,
-  { serverNumber, directoryReplicaId: replicaId }: ServerRecord,
-  view: ClusterView,
-  { busSecret: secret }: ServerOptions,
-  network: Network,
-  log: Logger,
-): MessageHub {
-  const effects = { network, timers: nodeTimers, chance: nodeChance };
-  const dial = dialMetadata({ clusterId, replicaId, secret }, effects, messagesTopic);
+export function messagesBetween(caller: Caller): MessageHub {
+  const { clusterId, self, view, secret, network, log } = caller;
+  const identity = { clusterId, replicaId: self.directoryReplicaId, secret };
+  const dial = dialMetadata(identity, { ...nodeEffects, network }, messagesTopic);
   return new MessageHub({
-    serverNumber,
+    serverNumber: self.serverNumber,
     view,
     dial: (server, done) => dial(metadataMember(server), done),
     timers: nodeTimers,
     monotonicMs: () => nodeClock.monotonicMs(),
     onEvent: (level, text, fields) => log[level](fields, text),
   });
+}
+
+function connectLocally(accept: (connection: Connection) => void, done: Connected): void {
+  const [callerEnd, replicaEnd] = connectInProcess((callback) => nodeTimers.atTurnEnd(callback));
+  accept(replicaEnd);
+  done(undefined, callerEnd);
+}
+
+function dialReplica(
+  { clusterId, self, secret, network }: Caller,
+  group: number,
+  { replicaId, host, busPort: port }: Parameters<Connect>[0],
+  done: Connected,
+  topic = 0,
+): void {
+  const identity = { clusterId, group, replicaId: self.directoryReplicaId };
+  const dialling = { ...nodeEffects, network, identity, secret: Buffer.from(secret), topic };
+  dialOwner(dialling, { replicaId, host, port }, done);
 }

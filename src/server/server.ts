@@ -63,9 +63,8 @@ import { clientsMaxOf, serverProcess } from './process-facts.js';
 import { checkProtection, openCertificates } from './protection.js';
 import { metadataOptions, replicaConfig } from './raft-configs.js';
 import { groupDirectory } from './server-directory.js';
-import { serverExports } from './server-exports.js';
 import { limitMemory, warnOfLimit } from './server-limits.js';
-import { connectTo, messagesBetween } from './server-links.js';
+import { type Caller, connectTo, messagesBetween, serverExports } from './server-links.js';
 import { sizeThreadPool } from './thread-pool.js';
 import { aliveWhileWaiting } from './while-waiting.js';
 
@@ -186,13 +185,22 @@ export class Server {
     warnOfAddresses(self, portsOf(identity), parseBind(options.bind), (text) => log.warn(text));
     const view = new ClusterView(map);
     this.#view = view;
-    this.#access = this.#clusterAccess();
+    const caller: Caller = {
+      clusterId: identity.clusterId,
+      self,
+      view,
+      findReplica: (replicaId) => this.#replicas.find(replicaId),
+      secret: options.busSecret,
+      network,
+      log,
+    };
+    this.#access = this.#clusterAccess(caller);
     if (map.isEncrypted) network.refusePlain();
     network.introduceWith(this.#access.introduce);
     this.#watchdog = new NodeWatchdog(options.electionTimeoutMs);
-    this.#messages = messagesBetween(identity.clusterId, self, view, options, network, log);
+    this.#messages = messagesBetween(caller);
+    this.#connect = connectTo(caller);
     this.#replicas = this.#hostReplicas();
-    this.#connect = connectTo(identity.clusterId, self, view, this.#replicas, options, network);
   }
 
   async #run(): Promise<void> {
@@ -223,8 +231,8 @@ export class Server {
     this.#monitor.attach({ proxy, replicas, metadata: cluster, view, messages });
   }
 
-  #clusterAccess(): ClusterAccess {
-    const { options, log, secrets, network, firstUsers } = this.#opened;
+  #clusterAccess(caller: Caller): ClusterAccess {
+    const { log, secrets, firstUsers } = this.#opened;
     const auditLog = log.child({}, { level: 'info' });
     return {
       introduce: (nonce) => introduce(this.#opened, nonce),
@@ -239,14 +247,7 @@ export class Server {
         if (this.#cluster === undefined) done('this server is still starting');
         else this.#cluster.handOver(server, request, done);
       },
-      exports: serverExports({
-        self: this.#self,
-        view: this.#view,
-        network,
-        log,
-        busSecret: options.busSecret,
-        findReplica: (replicaId) => this.#replicas.find(replicaId),
-      }),
+      exports: serverExports(caller),
       audit: (record) => auditLog.info(record, 'a change was asked for'),
       warn: (text) => log.warn(text),
     };
@@ -265,7 +266,7 @@ export class Server {
         cluster: this.#access,
         network,
         watchdog: this.#watchdog,
-        connect: (to, done) => this.#connect(to, done),
+        connect: this.#connect,
         messages: this.#messages,
         view: this.#view,
         onFatal,

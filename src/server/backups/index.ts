@@ -11,7 +11,6 @@ export {
   type BackupRecord,
   backupName,
   filesOf,
-  type HookOutcome,
   isWhole,
   listBackups,
   missingFiles,

@@ -40,13 +40,12 @@ import {
   type StateRepair,
   TwoPhaseCommit,
 } from '../../group/index.js';
+import { slotMovesVersion } from '../../metadata/index.js';
 import type { Settings } from '../../options/index.js';
 import type { Measurements } from '../../statistics/index.js';
 import { GroupView, type PeerNames } from './group-view.js';
 import { RaftObserver } from './raft-observer.js';
-import { Replica } from './replica.js';
 import { identityOf, type ReplicaConfig, type ReplicaEvents } from './replica-config.js';
-import { replicaContext } from './replica-context.js';
 
 /** What `startReplica` has opened. */
 export interface Opened {
@@ -61,23 +60,18 @@ export interface Opened {
   readonly repair: StateRepair;
 }
 
-/** The apply version that has the steps by which slots move. */
-const slotMovesVersion = 3;
+export type ReplicaParts = ReturnType<typeof withBackgroundWork>;
 
-export function assemble(opened: Opened): Replica {
+export function assemble(opened: Opened): ReplicaParts {
   const state = withRecovery(withState(opened));
   const port = withPort(state, () => parts);
-  const parts: WithBackgroundWork = withBackgroundWork(withAdmission(withRaft(port)));
+  const parts: ReplicaParts = withBackgroundWork(withAdmission(withRaft(port)));
   const { node, gate, frontend } = parts;
-  const context = replicaContext(parts);
-  const dispatcher = parts.port.dispatcher(node, gate, context);
   parts.keyChanges.attach({ watch: frontend.watch, links: gate.links, scripts: gate.scripts });
   parts.replicated.attach(node, gate.replies);
   parts.observer.attach(parts);
-  return new Replica({ ...parts, context, dispatcher });
+  return parts;
 }
-
-type WithBackgroundWork = ReturnType<typeof withBackgroundWork>;
 
 /** The state machine, its slots and members, and the space that it has. */
 function withState(parts: Opened) {

@@ -1,37 +1,13 @@
 // The facts that server commands use, at a replica.
 
-import { type Bus, nodeClock, nodeTimers, type SnapshotStore } from '../../../raft/index.js';
+import { nodeClock, nodeTimers } from '../../../raft/index.js';
 import { allMembers, ask, groupMemberOf } from '../../cluster/index.js';
 import { MemberAdministration, type ServerContext } from '../../frontend/index.js';
 import { infoText } from '../../monitoring/index.js';
-import type { ReplicaParts } from './replica.js';
+import type { ReplicaParts } from './assemble.js';
 import { snapshotOffer } from './snapshot-offer.js';
 
-export interface ContextParts
-  extends Pick<
-    ReplicaParts,
-    | 'frontend'
-    | 'config'
-    | 'events'
-    | 'gate'
-    | 'group'
-    | 'leases'
-    | 'log'
-    | 'machine'
-    | 'measurements'
-    | 'node'
-    | 'ownRoom'
-    | 'rounds'
-    | 'settings'
-    | 'slots'
-    | 'standing'
-    | 'versions'
-  > {
-  readonly bus: Bus;
-  readonly snapshots: SnapshotStore;
-}
-
-export function replicaContext(parts: ContextParts): ServerContext {
+export function replicaContext(parts: ReplicaParts): ServerContext {
   const { config, events, node, machine, group, gate, bus, snapshots } = parts;
   return {
     ...parts.frontend.context,
@@ -94,7 +70,7 @@ export function replicaContext(parts: ContextParts): ServerContext {
 const handOverVersion = 5;
 
 /** CLUSTER FAILOVER is answered before it is known whether it succeeds. */
-function takeOver({ config, events, log, node, settings, versions }: ContextParts): void {
+function takeOver({ config, events, log, node, settings, versions }: ReplicaParts): void {
   const { leaderId, membership } = node;
   const leader = allMembers(membership).find(({ replicaId }) => replicaId === leaderId);
   if (leader === undefined) return;
@@ -114,7 +90,7 @@ function takeOver({ config, events, log, node, settings, versions }: ContextPart
   ask({ host, port }, { password }, words).catch(({ message }: Error) => warn(message));
 }
 
-function memberAdministration({ config, node, group }: ContextParts): MemberAdministration {
+function memberAdministration({ config, node, group }: ReplicaParts): MemberAdministration {
   const { electionTimeoutMs, electionHoldMs } = config.options;
   return new MemberAdministration({
     log: node,

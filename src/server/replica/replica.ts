@@ -1,40 +1,16 @@
 // A running replica: what its server asks of it, and what it does when something has changed.
 // `start-replica.ts` puts it together.
 
-import {
-  type Connection,
-  nodeClock,
-  nodeTimers,
-  type RaftNode,
-  type ReplicaId,
-} from '../../../raft/index.js';
-import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import { type Connection, nodeClock, nodeTimers, type ReplicaId } from '../../../raft/index.js';
 import type {
   ClusterMap,
   ClusterTroubles,
   GroupLeadership,
   Standing,
-  StandingWatch,
 } from '../../cluster/index.js';
 import { servePart } from '../../export/index.js';
-import type { Dispatcher, Frontend, ServerContext, SnapshotLeases } from '../../frontend/index.js';
-import {
-  type GroupVersion,
-  guardedTimers,
-  type Housekeeping,
-  type KeyChanges,
-  type LeftOut,
-  type Logger,
-  type MovingSlots,
-  type OwnRoom,
-  type RecordGuard,
-  type ReplicaGate,
-  type RoomWatch,
-  StateChecks,
-  stateCheckMs,
-  summaryOf,
-  type TwoPhaseCommit,
-} from '../../group/index.js';
+import type { ServerContext } from '../../frontend/index.js';
+import { guardedTimers, StateChecks, stateCheckMs, summaryOf } from '../../group/index.js';
 import {
   type GroupReport,
   type GroupStep,
@@ -48,38 +24,11 @@ import {
   usersVersion,
 } from '../../metadata/index.js';
 import { type PortReadings, readPort } from '../../monitoring/index.js';
-import type { Settings, SettingsChange } from '../../options/index.js';
-import type { Measurements } from '../../statistics/index.js';
+import type { SettingsChange } from '../../options/index.js';
+import type { ReplicaParts } from './assemble.js';
 import { snapshotsForExports } from './export-snapshots.js';
-import type { GroupView } from './group-view.js';
-import type { ReplicaConfig, ReplicaEvents } from './replica-config.js';
+import { replicaContext } from './replica-context.js';
 import { type SnapshotOffer, snapshotOffer } from './snapshot-offer.js';
-
-export interface ReplicaParts {
-  readonly config: ReplicaConfig;
-  readonly log: Logger;
-  readonly events: ReplicaEvents;
-  readonly node: RaftNode;
-  readonly machine: SqliteStateMachine;
-  readonly guard: RecordGuard;
-  readonly leftOut: LeftOut;
-  readonly group: GroupView;
-  readonly versions: GroupVersion;
-  readonly gate: ReplicaGate;
-  readonly frontend: Frontend;
-  readonly dispatcher: Dispatcher;
-  readonly keyChanges: KeyChanges;
-  readonly settings: Settings;
-  readonly measurements: Measurements;
-  readonly ownRoom: OwnRoom;
-  readonly roomWatch: RoomWatch;
-  readonly housekeeping: Housekeeping;
-  readonly leases: SnapshotLeases;
-  readonly slots: MovingSlots;
-  readonly rounds: TwoPhaseCommit;
-  readonly standing: StandingWatch;
-  readonly context: ServerContext;
-}
 
 /** The event loop is late when this timer is. */
 const loopCheckMs = 100;
@@ -94,6 +43,7 @@ const differenceSentence =
 
 export class Replica {
   readonly #parts: ReplicaParts;
+  readonly #context: ServerContext;
   #cancels: readonly (() => void)[] = [];
   #loopCheckedMs = 0;
   readonly #checks: StateChecks;
@@ -104,6 +54,7 @@ export class Replica {
 
   constructor(parts: ReplicaParts) {
     this.#parts = parts;
+    this.#context = replicaContext(parts);
     const { config, machine, log } = parts;
     this.#checks = new StateChecks({
       group: config.group,
@@ -117,10 +68,10 @@ export class Replica {
 
   /** Takes part in the group, and accepts clients. */
   async start(): Promise<void> {
-    const { config, log, node, machine, leftOut, group, gate, frontend, dispatcher } = this.#parts;
+    const { config, log, node, machine, leftOut, group, gate, frontend, port } = this.#parts;
     const { measurements, housekeeping, roomWatch, slots } = this.#parts;
     this.#measureUses();
-    await frontend.clients.listen(dispatcher);
+    await frontend.clients.listen(port.dispatcher(node, gate, this.#context));
     leftOut.onMap(config.map);
     node.start();
     housekeeping.start();
@@ -246,7 +197,7 @@ export class Replica {
 
   /** See `MeasuredPort`. */
   read(wantsDetails: boolean, send: (readings: PortReadings) => void): void {
-    send(readPort(this.#parts.context, wantsDetails, nodeClock.monotonicMs()));
+    send(readPort(this.#context, wantsDetails, nodeClock.monotonicMs()));
   }
 
   /** It knows a leader of its group. */

@@ -17,7 +17,7 @@ import { checkFor, networkOn, parseBind, Settings } from '../../options/index.js
 import { Measurements } from '../../statistics/index.js';
 import { assemble } from './assemble.js';
 import type { PeerNames } from './group-view.js';
-import type { Replica } from './replica.js';
+import { Replica } from './replica.js';
 import { identityOf, type ReplicaConfig, type ReplicaEvents } from './replica-config.js';
 
 /** Opens the replica's files and connects it to its peers and to clients. */
@@ -60,17 +60,8 @@ export async function startReplica(
       log,
       onFatal: (error) => events.onFatal(error),
     });
-    replica = assemble({
-      config,
-      log,
-      events,
-      bus,
-      peerNames,
-      settings,
-      measurements,
-      state,
-      repair,
-    });
+    const opened = { config, log, events, bus, peerNames, settings, measurements, state, repair };
+    replica = new Replica(assemble(opened));
     await replica.start();
     return replica;
   } catch (error) {
