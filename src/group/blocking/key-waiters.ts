@@ -62,9 +62,7 @@ export class KeyWaiters {
   join(wait: KeyWait, onCall: () => void): KeyWaiter {
     const { database, names, type, stream } = wait;
     const keys = [...new Set(names.map((name) => keyOf(database, name)))];
-    if (stream !== undefined) {
-      return this.#joinStreams(keys, stream.group, database, names, onCall);
-    }
+    if (stream !== undefined) return this.#joinStreams(keys, wait, onCall);
     const waiter: Waiter = { keys, type, onCall, isCalled: false };
     for (const name of names) this.#queueOf(database, name).waiters.add(waiter);
     this.#look(keys);
@@ -84,14 +82,9 @@ export class KeyWaiters {
     };
   }
 
-  #joinStreams(
-    keys: readonly string[],
-    group: string | undefined,
-    database: number,
-    names: readonly Buffer[],
-    onCall: () => void,
-  ): KeyWaiter {
-    const { waitOn, leave } = this.#streams.join(keys, group, onCall);
+  #joinStreams(keys: readonly string[], wait: KeyWait, onCall: () => void): KeyWaiter {
+    const { database, names, stream } = wait;
+    const { waitOn, leave } = this.#streams.join(keys, stream?.group, onCall);
     return {
       waitOn: () => {
         waitOn();

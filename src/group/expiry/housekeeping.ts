@@ -32,6 +32,28 @@ export interface KeptMachine {
   readonly incomingMoves: readonly IncomingMove[];
 }
 
+export interface HousekeepingOptions {
+  readonly machine: KeptMachine;
+  readonly log: ProposalLog;
+  readonly timers: Timers;
+  /** The slots that the cluster map has for a group that owns none yet. */
+  readonly firstSlots: () => readonly SlotRange[];
+  /**
+   * For a new group, before it takes its slots. Returns false until all members have been heard.
+   */
+  readonly beginVersion?: () => boolean;
+  /** Called once a minute, also while this replica does not lead. */
+  readonly onMinute?: () => void;
+  readonly onSlotsTaken: () => void;
+  /** Whether commands of the session may still arrive. */
+  readonly isSessionInUse: (session: ProxySession) => boolean;
+  /**
+   * Clients are paused and were promised that the data does not change: no key is deleted because
+   * it has expired.
+   */
+  readonly isPaused: () => boolean;
+}
+
 /** How often the leader looks for expired keys, and so how long one may stay when there are few. */
 const lookMs = 100;
 /** Some things are looked at once a minute, such as the sessions of proxies. */
@@ -44,15 +66,7 @@ const pauseMs = 5;
 const expireDueArgs = [Buffer.from(expireDueCommand.name)];
 
 export class Housekeeping {
-  readonly #machine: KeptMachine;
-  readonly #log: ProposalLog;
-  readonly #timers: Timers;
-  readonly #firstSlots: () => readonly SlotRange[];
-  readonly #beginVersion: () => boolean;
-  readonly #onMinute: () => void;
-  readonly #onSlotsTaken: () => void;
-  readonly #isSessionInUse: (session: ProxySession) => boolean;
-  readonly #isPaused: () => boolean;
+  readonly #options: HousekeepingOptions;
   #looks = 0;
   /** Sessions of proxies that were not in use at the last look. */
   #unusedSessions = new Set<number>();
@@ -68,36 +82,8 @@ export class Housekeeping {
   /** Cancel the timers that are running. */
   readonly #cancels = new Set<() => void>();
 
-  constructor(options: {
-    readonly machine: KeptMachine;
-    readonly log: ProposalLog;
-    readonly timers: Timers;
-    /** The slots that the cluster map has for a group that owns none yet. */
-    readonly firstSlots: () => readonly SlotRange[];
-    /**
-     * For a new group, before it takes its slots. Returns false until all members have been heard.
-     */
-    readonly beginVersion?: () => boolean;
-    /** Called once a minute, also while this replica does not lead. */
-    readonly onMinute?: () => void;
-    readonly onSlotsTaken: () => void;
-    /** Whether commands of the session may still arrive. */
-    readonly isSessionInUse: (session: ProxySession) => boolean;
-    /**
-     * Clients are paused and were promised that the data does not change: no key is deleted because
-     * it has expired.
-     */
-    readonly isPaused: () => boolean;
-  }) {
-    this.#machine = options.machine;
-    this.#log = options.log;
-    this.#timers = options.timers;
-    this.#firstSlots = options.firstSlots;
-    this.#beginVersion = options.beginVersion ?? (() => true);
-    this.#onMinute = options.onMinute ?? (() => {});
-    this.#onSlotsTaken = options.onSlotsTaken;
-    this.#isSessionInUse = options.isSessionInUse;
-    this.#isPaused = options.isPaused;
+  constructor(options: HousekeepingOptions) {
+    this.#options = options;
   }
 
   start(): void {
@@ -107,11 +93,11 @@ export class Housekeeping {
       if (!this.#isPurging) this.#purge();
       this.#looks += 1;
       if (this.#looks % looksPerMinute !== 0) return;
-      this.#onMinute();
+      this.#options.onMinute?.();
       this.#closeUnusedSessions();
       this.#abortSilentMoves();
     };
-    this.#cancels.add(this.#timers.every(lookMs, look));
+    this.#cancels.add(this.#options.timers.every(lookMs, look));
   }
 
   /**
@@ -135,16 +121,16 @@ export class Housekeeping {
 
   #takeSlots(): void {
     if (this.#isTakingSlots) return;
-    const { ownedSlots, hasMovedSlots } = this.#machine;
-    if (ownedSlots.length > 0 || hasMovedSlots || !this.#log.isServing) return;
-    const slots = this.#firstSlots();
+    const { ownedSlots, hasMovedSlots } = this.#options.machine;
+    if (ownedSlots.length > 0 || hasMovedSlots || !this.#options.log.isServing) return;
+    const slots = this.#options.firstSlots();
     if (slots.length === 0) return;
     this.#slotLooks += 1;
-    if (!this.#beginVersion() && this.#slotLooks < slotLooksMax) return;
+    if (this.#options.beginVersion?.() === false && this.#slotLooks < slotLooksMax) return;
     this.#isTakingSlots = true;
     this.#propose(takeSlotsArgs(slots), () => {
       this.#isTakingSlots = false;
-      this.#onSlotsTaken();
+      this.#options.onSlotsTaken();
     });
   }
 
@@ -155,23 +141,23 @@ export class Housekeeping {
   #closeUnusedSessions(): void {
     const before = this.#unusedSessions;
     this.#unusedSessions = new Set();
-    if (!this.#log.isServing) return;
-    for (const session of this.#machine.proxySessions) {
-      if (this.#isSessionInUse(session)) continue;
+    if (!this.#options.log.isServing) return;
+    for (const session of this.#options.machine.proxySessions) {
+      if (this.#options.isSessionInUse(session)) continue;
       this.#unusedSessions.add(session.session);
       if (before.has(session.session)) this.#propose(closeSessionArgs(session.session), () => {});
     }
   }
 
   #expire(): void {
-    const log = this.#log;
-    this.#isExpiring = log.isServing && !this.#isPaused() && this.#machine.hasDueKeys(log.nowMs());
+    const { log, machine, isPaused } = this.#options;
+    this.#isExpiring = log.isServing && !isPaused() && machine.hasDueKeys(log.nowMs());
     if (!this.#isExpiring) return;
     this.#propose(expireDueArgs, () => this.#afterPause(() => this.#expire()));
   }
 
   #purge(): void {
-    this.#isPurging = this.#log.isServing && this.#machine.hasKeysToPurge;
+    this.#isPurging = this.#options.log.isServing && this.#options.machine.hasKeysToPurge;
     if (!this.#isPurging) return;
     this.#propose(slotMoveArgs.purge(), () => this.#afterPause(() => this.#purge()));
   }
@@ -183,8 +169,8 @@ export class Housekeeping {
   #abortSilentMoves(): void {
     const before = this.#movesBefore;
     this.#movesBefore = new Map();
-    if (!this.#log.isServing) return;
-    for (const { number, batches, isDone } of this.#machine.incomingMoves) {
+    if (!this.#options.log.isServing) return;
+    for (const { number, batches, isDone } of this.#options.machine.incomingMoves) {
       if (isDone) continue;
       this.#movesBefore.set(number, batches);
       if (before.get(number) === batches) this.#propose(slotMoveArgs.abort(number), () => {});
@@ -192,12 +178,11 @@ export class Housekeeping {
   }
 
   #propose(args: readonly Buffer[], done: () => void): void {
-    const log = this.#log;
-    propose(log, args, new InternalCommand(done));
+    propose(this.#options.log, args, new InternalCommand(done));
   }
 
   #afterPause(callback: () => void): void {
-    const cancel = this.#timers.after(pauseMs, () => {
+    const cancel = this.#options.timers.after(pauseMs, () => {
       this.#cancels.delete(cancel);
       callback();
     });
