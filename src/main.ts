@@ -36,11 +36,52 @@ const isServer = process.argv[2] === 'server' || process.argv[2] === 'start';
 // A server keeps running when its output is lost.
 if (!isServer) endWithReader();
 
-const directoryOption = {
+const requiredDirectory = {
   type: 'string',
   demandOption: true,
   describe: "The server's directory",
+} as const;
+
+const directoryOption = {
+  ...requiredDirectory,
   ...(hasServer(defaultDirectory) && { default: defaultDirectory }),
+} as const;
+
+const newServerOptions = {
+  dir: {
+    type: 'string',
+    demandOption: true,
+    describe: 'Where to make the directories server-1, server-2, …',
+  },
+  server: {
+    type: 'string',
+    array: true,
+    demandOption: true,
+    describe: 'host:port of a server (its base port), once per server',
+  },
+} as const;
+
+const placementOptions = {
+  replicas: {
+    type: 'number',
+    describe: 'Replicas of each group; by default one on each server, and three at most',
+  },
+  announce: {
+    type: 'string',
+    array: true,
+    describe: 'host:port to announce to clients instead, once per server in the same order',
+  },
+  zone: {
+    type: 'string',
+    array: true,
+    describe: 'Zone of a server, such as its rack, once per server in the same order',
+  },
+} as const;
+
+const replicaOption = {
+  type: 'string',
+  demandOption: true,
+  describe: 'host:port where clients reach the replica',
 } as const;
 
 const program = yargs(hideBin(process.argv))
@@ -102,47 +143,19 @@ const program = yargs(hideBin(process.argv))
     'Create the directories of a new cluster, one per server',
     (command) =>
       command
-        .option('dir', {
-          type: 'string',
-          demandOption: true,
-          describe: 'Where to make the directories server-1, server-2, …',
-        })
-        .option('server', {
-          type: 'string',
-          array: true,
-          demandOption: true,
-          describe: 'host:port of a server (its base port), once per server',
-        })
+        .options(newServerOptions)
         .option('groups', {
           type: 'number',
           default: 1,
           describe: 'How many Raft groups share the hash slots',
         })
-        .option('replicas', {
-          type: 'number',
-          describe: 'Replicas of each group; by default one on each server, and three at most',
-        })
-        .option('announce', {
-          type: 'string',
-          array: true,
-          describe: 'host:port to announce to clients instead, once per server in the same order',
-        })
-        .option('zone', {
-          type: 'string',
-          array: true,
-          describe: 'Zone of a server, such as its rack, once per server in the same order',
-        }),
+        .options(placementOptions),
     (args) => runInit(args),
   )
   .command(
     'adopt',
     'Confirm that a directory was moved to another disk, and that no other copy of it has run',
-    (command) =>
-      command.option('dir', {
-        type: 'string',
-        demandOption: true,
-        describe: "The server's directory",
-      }),
+    (command) => command.option('dir', requiredDirectory),
     (args) => runAdopt(args),
   )
   .command(
@@ -172,11 +185,7 @@ const program = yargs(hideBin(process.argv))
     'Take a snapshot of a replica now',
     (command) =>
       command
-        .option('connect', {
-          type: 'string',
-          demandOption: true,
-          describe: 'host:port where clients reach the replica',
-        })
+        .option('connect', replicaOption)
         .option('hold', {
           type: 'boolean',
           default: false,
@@ -190,11 +199,7 @@ const program = yargs(hideBin(process.argv))
     'Copy all data of a running cluster into a new directory',
     (command) =>
       command
-        .option('connect', {
-          type: 'string',
-          demandOption: true,
-          describe: 'host:port where clients reach the replica',
-        })
+        .option('connect', replicaOption)
         .option('to', {
           type: 'string',
           demandOption: true,
@@ -220,31 +225,8 @@ const program = yargs(hideBin(process.argv))
             'Leave out what is later: ' +
             'the index of an entry, or a time such as 2026-03-01T12:00:00Z',
         })
-        .option('dir', {
-          type: 'string',
-          demandOption: true,
-          describe: 'Where to make the directories server-1, server-2, …',
-        })
-        .option('server', {
-          type: 'string',
-          array: true,
-          demandOption: true,
-          describe: 'host:port of a server (its base port), once per server',
-        })
-        .option('replicas', {
-          type: 'number',
-          describe: 'Replicas of each group; by default one on each server, and three at most',
-        })
-        .option('announce', {
-          type: 'string',
-          array: true,
-          describe: 'host:port to announce to clients instead, once per server in the same order',
-        })
-        .option('zone', {
-          type: 'string',
-          array: true,
-          describe: 'Zone of a server, such as its rack, once per server in the same order',
-        }),
+        .options(newServerOptions)
+        .options(placementOptions),
     (args) => runRestore(args),
   )
   .command(
@@ -284,17 +266,11 @@ const program = yargs(hideBin(process.argv))
     'recover',
     'Turn the only surviving server into a new cluster',
     (command) =>
-      command
-        .option('dir', {
-          type: 'string',
-          demandOption: true,
-          describe: "The server's directory",
-        })
-        .option('yes', {
-          type: 'boolean',
-          default: false,
-          describe: 'Do not ask for confirmation',
-        }),
+      command.option('dir', requiredDirectory).option('yes', {
+        type: 'boolean',
+        default: false,
+        describe: 'Do not ask for confirmation',
+      }),
     (args) => runRecover(args),
   )
   .demandCommand(1, 'Give a command')

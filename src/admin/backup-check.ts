@@ -21,16 +21,17 @@ export function checkBackup(backup: string, users: string | undefined): void {
     group,
     at: readSnapshotSlots(join(backup, `group-${group}`)),
   }));
-  const [missing] = missingSlots(groups);
-  if (missing !== undefined) throw new DirectoryError(noOwner(missing));
+  checkAllSlots(groups);
   const wanted: unknown = users === undefined ? undefined : JSON.parse(users).users;
   if (JSON.stringify(storedUsers(backup)) !== JSON.stringify(wanted)) {
     throw new DirectoryError('The users on the disk are not those of the cluster');
   }
 }
 
-function noOwner([first, last]: readonly [number, number]): string {
-  return `No group has the hash slots ${first} to ${last}`;
+function checkAllSlots(groups: Parameters<typeof missingSlots>[0]): void {
+  const [missing] = missingSlots(groups);
+  if (missing === undefined) return;
+  throw new DirectoryError(`No group has the hash slots ${missing[0]} to ${missing[1]}`);
 }
 
 /** Nothing is known about the database, for example because a newer release wrote it. */
@@ -98,8 +99,7 @@ export async function verifyBackup(backup: string): Promise<Finding[]> {
   if (groups.length === directories.length) {
     await check('hash slots', () => {
       if (clusters.size > 1) throw new DirectoryError('The groups belong to different clusters');
-      const [missing] = missingSlots(groups);
-      if (missing !== undefined) throw new DirectoryError(noOwner(missing));
+      checkAllSlots(groups);
       return 'all are there';
     });
   }

@@ -25,5 +25,5 @@ export { missingSlots } from './past-moves.js';
 export { parseBound } from './past-state.js';
 export { keepUsers, localUsersIn, usersIn } from './past-users.js';
 export { newestMembership, type OpenSource, openOwnSources, openSources } from './source.js';
-export { stepsOf } from './steps.js';
+export { type StepListener, stepsOf, unheard } from './steps.js';
 export { type Finding, verifyMetadataReplica, verifyReplica } from './verification.js';

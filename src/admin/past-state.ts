@@ -6,6 +6,7 @@
 // The sources are only read, so a mistake in the bound can be corrected by trying again.
 
 import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import {
   type Files,
   type LogIndex,
@@ -243,7 +244,7 @@ async function applyWithin(machine: SqliteStateMachine, log: Log, bound: Bound):
     machine.apply({ index, term, stamp, kind, payload });
     if (nodeClock.monotonicMs() - pausedMs < sliceMs) continue;
     // Signals are handled only between two turns of the loop.
-    await new Promise((resolve) => setImmediate(resolve));
+    await nextTurn();
     pausedMs = nodeClock.monotonicMs();
   }
 }

@@ -24,6 +24,7 @@ import {
 } from '../../raft/index.js';
 import { checkDatabaseCopy, checkSnapshotDatabase, inspectMarker } from '../../sqlite-sm/index.js';
 import { machineFiles, makeScratch } from '../disk/index.js';
+import { counted } from '../export/index.js';
 import { metadataDirectory } from '../metadata/index.js';
 import type { HostedReplica, Identity } from '../server/index.js';
 import { bootId, groupDirectory } from '../server/index.js';
@@ -148,8 +149,8 @@ function verifyLog(log: LogContents | RaftError): Finding[] {
   const findings = [
     whole(
       about,
-      `${plural(segmentCount, 'segment')} of ${byteLength} bytes, ` +
-        `${plural(frameCount, 'frame')}, ${entries}`,
+      `${counted(segmentCount, 'segment')} of ${byteLength} bytes, ` +
+        `${counted(frameCount, 'frame')}, ${entries}`,
     ),
   ];
   if (log.tornFrame !== undefined) {
@@ -162,7 +163,7 @@ function verifyLog(log: LogContents | RaftError): Finding[] {
     );
   }
   if (log.spareCount > 0) {
-    findings.push(note(about, `${plural(log.spareCount, 'file')} that hold nothing yet`));
+    findings.push(note(about, `${counted(log.spareCount, 'file')} that hold nothing yet`));
   }
   return findings;
 }
@@ -171,7 +172,7 @@ function verifySnapshots({ whole: all, problems }: SnapshotsContents): Finding[]
   const about = 'snapshots';
   const findings = all.map((manifest) => {
     const { index, term, files } = manifest;
-    const size = `${snapshotBytes(manifest)} bytes in ${plural(files.length, 'file')}`;
+    const size = `${snapshotBytes(manifest)} bytes in ${counted(files.length, 'file')}`;
     return whole(about, `one of entry ${index} of term ${term}, ${size}`);
   });
   for (const problem of problems) findings.push(damaged(about, problem));
@@ -266,10 +267,6 @@ function verifyJoin(
 }
 
 const neverInitialized = note('replica', 'it has never run');
-
-function plural(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
-}
 
 function whole(about: string, text: string): Finding {
   return { verdict: 'whole', about, text };

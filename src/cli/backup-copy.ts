@@ -8,6 +8,7 @@
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { nodeFiles, type SnapshotManifest, snapshotBytes } from '../../raft/index.js';
 import {
@@ -16,11 +17,10 @@ import {
   type SlotRange,
   type SnapshotSlots,
 } from '../../sqlite-sm/index.js';
-import { checkDatabase, missingSlots } from '../admin/index.js';
+import { checkDatabase, missingSlots, type StepListener } from '../admin/index.js';
 import { cutName, cutsMax, haveCommonSlots, isNoCut, noCut } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { DiskError, onDisk } from './disk-error.js';
-import type { Progress } from './progress.js';
 
 /** The cluster that is copied. */
 export interface BackupSource {
@@ -62,8 +62,6 @@ export interface CopyPlace {
   readonly onPassedOver?: (replica: string, reason: string) => void;
 }
 
-export type CopyProgress = Pick<Progress, 'begin' | 'report'>;
-
 export interface CopiedCluster {
   /** By group. */
   readonly manifests: readonly SnapshotManifest[];
@@ -91,7 +89,7 @@ const roundPauseMs = 1000;
 export async function copyAll(
   source: BackupSource,
   place: CopyPlace,
-  progress: CopyProgress,
+  progress: StepListener,
 ): Promise<CopiedCluster> {
   let trouble: Error = new Error(`${noCut}: a group was added`);
   let shards = await source.shards();
@@ -109,7 +107,7 @@ export async function copyAll(
       // A copy is found damaged only after its cut, so the next replica needs another one.
       if (!isNoCut(error) || (count >= cutsMax && failed.size === failedBefore)) break;
     }
-    await new Promise((resolve) => setTimeout(resolve, roundPauseMs));
+    await sleep(roundPauseMs);
     shards = await source.shards();
   }
   // Servers of earlier releases know no cuts, and a group without a leader can still be copied.
@@ -137,7 +135,7 @@ async function copyCut(
   shards: readonly Shard[],
   failed: Set<string>,
   place: CopyPlace,
-  progress: CopyProgress,
+  progress: StepListener,
 ): Promise<SnapshotManifest[]> {
   const cut = cutName(randomBytes(16).toString('hex'), shards.length);
   const bytes = shards.map(() => ({ done: 0, total: 0, left: 0 }));
@@ -183,7 +181,7 @@ async function copyInTurn(
   source: BackupSource,
   firstShards: readonly Shard[],
   place: CopyPlace,
-  progress: CopyProgress,
+  progress: StepListener,
 ): Promise<SnapshotManifest[]> {
   let copies: Copy[] = [];
   for (let round = 1; round <= roundsMax; round += 1) {
@@ -194,7 +192,7 @@ async function copyInTurn(
     }
     if (round > 1) {
       progress.begin('slots have moved: some groups are copied again');
-      await new Promise((resolve) => setTimeout(resolve, roundPauseMs));
+      await sleep(roundPauseMs);
     }
     const shards = round === 1 ? firstShards : await source.shards();
     for (const [at, shard] of shards.entries()) {
@@ -241,7 +239,7 @@ async function copyGroup(
   source: BackupSource,
   { title, replicas, cut, failed }: GroupToCopy,
   place: CopyPlace,
-  progress: CopyProgress,
+  progress: StepListener,
 ): Promise<SnapshotManifest> {
   const { directory, disk } = place;
   const underWay = join(directory, `under-way-${randomBytes(4).toString('hex')}`);
@@ -281,7 +279,7 @@ async function copyGroup(
 async function copySnapshot(
   snapshot: SnapshotReader,
   { directory, disk, checkRoom }: CopyPlace,
-  progress: CopyProgress,
+  progress: StepListener,
 ): Promise<void> {
   const totalBytes = snapshotBytes(snapshot.manifest);
   onDisk(disk, () => fs.mkdirSync(directory));

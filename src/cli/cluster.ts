@@ -9,12 +9,12 @@ import type { Argv } from 'yargs';
 import { AdminError, ask } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { ClusterStatus, Preview } from '../metadata/index.js';
-import { parseAddress } from '../options/index.js';
 import { type AccessArguments, accessOf, accessOptions } from './access.js';
 import { movesText, previewText, statusText, troubles } from './cluster-text.js';
 import { defaultConnection } from './data-directory.js';
 import { freedText, freeSlots } from './free-slots.js';
 import { initFirstServer, initOwnServer } from './init.js';
+import { requireAddress } from './members.js';
 import { resolveOptions } from './resolve-options.js';
 
 interface ConnectArguments extends AccessArguments {
@@ -278,10 +278,8 @@ async function askCluster(
 ): Promise<unknown> {
   const { connect } = args;
   if (connect === undefined) throw new AdminError('Give --connect host:port of any server');
-  const address = parseAddress(connect);
-  if (address === undefined) throw new AdminError(`"${connect}" is not host:port`);
   const text = await ask(
-    address,
+    requireAddress(connect),
     accessOf(args),
     ['HOLT', 'CLUSTER', ...words.map(String)],
     requestMs,

@@ -1,6 +1,7 @@
 // `holt health`: asks a server's HTTP port whether it is ready, for scripts and containers.
 
 import http from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Address, addressText, parseAddress, parseBind } from '../options/index.js';
 
 export interface HealthArguments {
@@ -27,7 +28,7 @@ export async function runHealth({ connect, live, wait }: HealthArguments): Promi
   const endMs = performance.now() + wait * 1000;
   let outcome = await ask(address, live ? '/livez' : '/readyz');
   while (!outcome.isGood && performance.now() < endMs) {
-    await new Promise((resolve) => setTimeout(resolve, askAgainMs));
+    await sleep(askAgainMs);
     outcome = await ask(address, live ? '/livez' : '/readyz');
   }
   process.stdout.write(`${outcome.word}\n`);

@@ -53,19 +53,19 @@ export async function runImport(args: ImportArguments): Promise<void> {
   }
 }
 
-interface ImportResult {
-  readonly restored: number;
+class ImportResult {
+  restored = 0;
   /** Keys that were there already. */
-  readonly kept: number;
-  readonly emptyCount: number;
+  kept = 0;
+  emptyCount = 0;
   /** Records that belong to a module and not to a key. */
-  readonly moduleCount: number;
+  moduleCount = 0;
   /** The reasons, one for each key. */
-  readonly refusedKeys: readonly string[];
-  readonly libraries: number;
-  readonly keptLibraries: number;
+  readonly refusedKeys: string[] = [];
+  libraries = 0;
+  keptLibraries = 0;
   /** The reasons, one for each library. */
-  readonly refusedLibraries: readonly string[];
+  readonly refusedLibraries: string[] = [];
 }
 
 class Import {
@@ -73,14 +73,7 @@ class Import {
   readonly #args: ImportArguments;
   readonly #progress: Progress;
   #db = 0;
-  #restored = 0;
-  #kept = 0;
-  #emptyCount = 0;
-  #moduleCount = 0;
-  readonly #refusedKeys: string[] = [];
-  #libraries = 0;
-  #keptLibraries = 0;
-  readonly #refusedLibraries: string[] = [];
+  readonly #result = new ImportResult();
   /** Keys and bytes that were sent and have no reply yet. */
   #keys = 0;
   #bytes = 0;
@@ -100,36 +93,27 @@ class Import {
     for await (const record of recordsOf(this.#args.file, (length) => progress.add(length))) {
       if (record.kind === 'key') await this.#add(record);
       else if (record.kind === 'functions') await this.#load(record.source);
-      else if (record.key === undefined) this.#moduleCount++;
+      else if (record.key === undefined) this.#result.moduleCount++;
       else this.#refuse(record.key, 'Values of modules are not supported');
     }
     await this.#untilBelow(1, 0);
-    return {
-      restored: this.#restored,
-      kept: this.#kept,
-      emptyCount: this.#emptyCount,
-      moduleCount: this.#moduleCount,
-      refusedKeys: this.#refusedKeys,
-      libraries: this.#libraries,
-      keptLibraries: this.#keptLibraries,
-      refusedLibraries: this.#refusedLibraries,
-    };
+    return this.#result;
   }
 
   async #load(source: Buffer): Promise<void> {
     const [name = ''] = /(?<=^#!.*\bname=)\w+/.exec(source.toString('latin1')) ?? [];
     const found = await this.#command('FUNCTION', 'LIST', 'LIBRARYNAME', name);
     if ((found as readonly unknown[]).length > 0 && !this.#args.replace) {
-      this.#keptLibraries++;
+      this.#result.keptLibraries++;
       return;
     }
     try {
       // When it is sent again, some of the groups may have it.
       await this.#command('FUNCTION', 'LOAD', 'REPLACE', source);
-      this.#libraries++;
+      this.#result.libraries++;
     } catch (error) {
       if (!(error instanceof AdminReplyError)) throw error;
-      this.#refusedLibraries.push(`"${name}": ${reasonOf(error)}`);
+      this.#result.refusedLibraries.push(`"${name}": ${reasonOf(error)}`);
     }
   }
 
@@ -182,13 +166,13 @@ class Import {
     if (frequency !== undefined) command.push('FREQ', String(frequency));
     try {
       await this.#command(...command);
-      this.#restored++;
+      this.#result.restored++;
     } catch (error) {
       if (!(error instanceof AdminReplyError)) throw error;
-      if (error.code === 'BUSYKEY') this.#kept++;
+      if (error.code === 'BUSYKEY') this.#result.kept++;
       // Anything else is about all keys.
       else if (error.code !== 'ERR') throw refusal(key, error);
-      else if (isEmptyCollection(contents)) this.#emptyCount++;
+      else if (isEmptyCollection(contents)) this.#result.emptyCount++;
       else this.#refuse(key, reasonOf(error));
     }
   }
@@ -196,7 +180,7 @@ class Import {
   #refuse({ name, db }: Pick<RdbKey, 'name' | 'db'>, reason: string): void {
     const shown =
       name.length > shownBytesMax ? `${name.toString('utf8', 0, shownBytesMax)}…` : name;
-    this.#refusedKeys.push(`"${shown}" of database ${db}: ${reason}`);
+    this.#result.refusedKeys.push(`"${shown}" of database ${db}: ${reason}`);
   }
 
   /** Sends the command again while its group has no leader. */

@@ -8,6 +8,7 @@ import type { Access, AdminReply } from '../cluster/index.js';
 import { AdminError, ask, askLeader } from '../cluster/index.js';
 import { type Address, parseAddress } from '../options/index.js';
 import { type AccessArguments, accessOf, accessOptions } from './access.js';
+import { table } from './cluster-text.js';
 import { fieldsOf } from './reply-fields.js';
 
 interface ConnectArguments extends AccessArguments {
@@ -28,11 +29,6 @@ export interface ListedMember {
   readonly linked: boolean;
 }
 
-const oneMember = {
-  type: 'string',
-  demandOption: true,
-  describe: 'Id of the replica, or number of its server',
-} as const;
 export function membersCommands(command: Argv): Argv {
   return command
     .option('connect', {
@@ -46,24 +42,19 @@ export function membersCommands(command: Argv): Argv {
       'list',
       'Show the members, and how much of the log each has',
       (list) => list,
-      (args) => listMembers(connectArguments(args)),
+      listMembers,
     )
     .command(
       'transfer-leader [member]',
       'Make another voter the leader: by default the most up-to-date one',
-      (transfer) => transfer.positional('member', { type: 'string', describe: oneMember.describe }),
-      (args) =>
-        changeMembers(connectArguments(args), [
-          'TRANSFER-LEADER',
-          ...(args.member === undefined ? [] : [args.member]),
-        ]),
+      (transfer) =>
+        transfer.positional('member', {
+          type: 'string',
+          describe: 'Id of the replica, or number of its server',
+        }),
+      (args) => transferLeader(args, args.member),
     )
     .demandCommand(1, 'Give a command: list or transfer-leader');
-}
-
-/** The options of `members` itself, as yargs returns them. */
-function connectArguments(args: Readonly<Record<string, unknown>>): ConnectArguments {
-  return args as unknown as ConnectArguments;
 }
 
 // ------------------------------------------------------------------------------ list
@@ -107,7 +98,7 @@ export function readMembers(reply: AdminReply): ListedMember[] {
 }
 
 export function memberLines(members: readonly ListedMember[]): string[] {
-  const rows = [
+  return table([
     ['server', 'role', 'address', 'match', 'lag', 'linked', 'id'],
     ...members.map(({ server, role, address, match, lag, linked, id }) => [
       String(server),
@@ -118,19 +109,12 @@ export function memberLines(members: readonly ListedMember[]): string[] {
       linked ? 'yes' : 'no',
       id,
     ]),
-  ];
-  const widths = rows[0]!.map((_, at) => Math.max(...rows.map((row) => row[at]!.length)));
-  return rows.map((row) =>
-    row
-      .map((text, at) => text.padEnd(widths[at]!))
-      .join('  ')
-      .trimEnd(),
-  );
+  ]);
 }
 
 // ------------------------------------------------------------------------------ changes
 
-async function changeMembers(args: ConnectArguments, words: readonly string[]): Promise<void> {
+async function transferLeader(args: ConnectArguments, successor?: string): Promise<void> {
   const address = requireAddress(args.connect);
   const access = accessOf(args);
   const { members } = await askForMembers(address, access);
@@ -139,7 +123,9 @@ async function changeMembers(args: ConnectArguments, words: readonly string[]): 
   const addresses = [leader?.address, args.connect, ...others].flatMap((text) =>
     text === undefined ? [] : [requireAddress(text)],
   );
-  const answer = await askLeader(addresses, access, ['HOLT', 'MEMBERS', ...words]);
+  const words = ['HOLT', 'MEMBERS', 'TRANSFER-LEADER'];
+  if (successor !== undefined) words.push(successor);
+  const answer = await askLeader(addresses, access, words);
   if ('refusal' in answer) throw answer.refusal;
   const fields = fieldsOf(answer.reply);
   process.stdout.write(`${args.json ? JSON.stringify(fields) : changeLine(fields)}\n`);
@@ -151,7 +137,7 @@ function changeLine({ server, id }: Record<string, AdminReply>): string {
 
 // ------------------------------------------------------------------------------ arguments
 
-function requireAddress(text: string): Address {
+export function requireAddress(text: string): Address {
   const address = parseAddress(text);
   if (address !== undefined) return address;
   throw new AdminError(`"${text}" is not host:port`);

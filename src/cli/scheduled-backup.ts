@@ -9,7 +9,7 @@ import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { type Clock, nodeFiles } from '../../raft/index.js';
-import { checkBackup, keepUsers } from '../admin/index.js';
+import { checkBackup, keepUsers, unheard } from '../admin/index.js';
 import { DirectoryError, lockDirectory } from '../disk/index.js';
 import {
   type BackupJob,
@@ -138,8 +138,7 @@ async function takeBackup(
     };
     // Before any replica has the work of a snapshot.
     check(0, 0);
-    const progress = { begin: () => {}, report: () => {} };
-    const { doubt } = await copyAll(source, { directory, disk, checkRoom: check }, progress);
+    const { doubt } = await copyAll(source, { directory, disk, checkRoom: check }, unheard);
     // A better backup would be removed for this one.
     if (doubt !== undefined) throw new DirectoryError(`Cannot back up: ${doubt}`);
     const users = await askUsers();

@@ -4,6 +4,7 @@
 // them instead, so the unit needs `NotifyAccess=all`.
 
 import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 
 /** `systemd-notify` waits until its message is read, for five seconds at most. */
 const notifyTimeoutMs = 10_000;
@@ -42,11 +43,7 @@ export class ServiceManager {
 
   async #notify(assignments: readonly string[]): Promise<void> {
     try {
-      await new Promise<void>((resolve, reject) => {
-        execFile('systemd-notify', assignments, { timeout: notifyTimeoutMs }, (error) =>
-          error === null ? resolve() : reject(error),
-        );
-      });
+      await promisify(execFile)('systemd-notify', assignments, { timeout: notifyTimeoutMs });
     } catch (error) {
       const reason = (error as Error).message.trim();
       this.#warn(`cannot tell the service manager ${assignments[0]}: ${reason}`);

@@ -20,7 +20,6 @@ export interface Secrets {
 }
 
 export const noSecrets: Secrets = { busSecret: '', requirepass: '' };
-const answerMs = 5000;
 
 function pathsIn(directory: string): Secrets {
   return { busSecret: join(directory, 'bus-secret'), requirepass: passwordPath(directory) };
@@ -82,7 +81,7 @@ export function runToken(args: { readonly dir: string }): void {
 /** A user who can read the directory of a server on this machine needs no token to join it. */
 export async function secretsOfNeighbour(address: Address, password: string): Promise<Secrets> {
   try {
-    const reply = await ask(address, { password }, ['CONFIG', 'GET', 'dir'], answerMs);
+    const reply = await ask(address, { password }, ['CONFIG', 'GET', 'dir']);
     const directory = Array.isArray(reply) ? String(reply[1]) : '';
     // The reply is untrusted, so check that the directory belongs to the server on this port.
     const isItsOwn = isAbsolute(directory) && serverIn(directory)?.basePort === address.port;
