@@ -106,7 +106,9 @@ export function setDefaultPassword(
   password: string,
   onDone: () => void,
 ): Blocking {
-  const rules = password === '' ? ['nopass'] : ['resetpass', `>${password}`];
+  // Options are decoded as UTF-8, but rules have one character per byte.
+  const bytes = Buffer.from(password).toString('latin1');
+  const rules = password === '' ? ['nopass'] : ['resetpass', `>${bytes}`];
   const step = {
     kind: 'changeUsers',
     first: firstUser(context),

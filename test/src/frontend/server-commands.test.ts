@@ -28,6 +28,7 @@ import type { AuditRecord, ServerContext } from '../../../src/frontend/server-co
 import { SnapshotLeases } from '../../../src/frontend/snapshot-leases.js';
 import { KeyTracking } from '../../../src/frontend/subscriptions/key-tracking.js';
 import { Subscriptions } from '../../../src/frontend/subscriptions/subscriptions.js';
+import type { UsersStep } from '../../../src/metadata/index.js';
 import type { Answer, ClusterRequest } from '../../../src/metadata/requests.js';
 import { metricFamilies, metricSections, readPort } from '../../../src/monitoring/metrics/index.js';
 import { infoText } from '../../../src/monitoring/metrics/info.js';
@@ -411,6 +412,17 @@ describe('Server commands', () => {
     await new Promise((resolve) => setImmediate(resolve));
     assert.equal(blocking.isDone(), true);
     assert.equal((blocking.reply() as { text: string }).text, 'MOVED 0 127.0.0.1:7001');
+  });
+
+  it('CONFIG SET requirepass gives the default user a non-ASCII password', () => {
+    const users = new Users(commandRights);
+    users.replace([defaultUser('old')]);
+    const ask = (request: ClusterRequest): void => {
+      const { rules } = (request as UsersStep).changes[0]!;
+      users.replace([changeUser(users.default.user, rules!)]);
+    };
+    block('config set requirepass pä€', { users, cluster: { ...context().cluster, ask } });
+    assert(users.default.accepts(Buffer.from('pä€')));
   });
 
   it('HOLT CLUSTER asks the directory, and blocks until it answers', () => {
