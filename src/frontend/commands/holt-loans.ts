@@ -40,10 +40,8 @@ export function runLoans(
     const loan = parseCount(args[3]!);
     if (loan === undefined) return errors.notInteger;
     const audit = auditOf(context, session, args.slice(0, 4));
-    return whenSettled(context, loans.release(loan, args[4] && Buffer.from(args[4])), () => {
-      audit(okReply);
-      return okReply;
-    });
+    const released = loans.release(loan, args[4] && Buffer.from(args[4]));
+    return whenSettled(context, released, () => okReply, audit);
   }
   return errors.syntax;
 }

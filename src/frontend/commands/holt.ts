@@ -3,7 +3,7 @@
 //
 // A change is answered when it is complete, or cannot be made.
 
-import { errorReply, mapReply, okReply, type Reply, wrongArity } from '../../../resp/index.js';
+import { errorReply, mapReply, type Reply, wrongArity } from '../../../resp/index.js';
 import { isNonce } from '../../cluster/index.js';
 import { auditOf } from '../audit.js';
 import { noGroupReply } from '../client-errors.js';
@@ -63,11 +63,12 @@ function transferLeader(
   if (lowerCase(args[2]!) !== 'transfer-leader') return undefined;
   if (args.length > 4) return wrongArity('holt|members|transfer-leader');
   if (replica === undefined) return noGroupReply;
-  auditOf(context, session, args)(okReply);
+  const audit = auditOf(context, session, args);
   let outcome: Reply | undefined;
   // It rejects only because of a bug, which then crashes the process like any other.
   replica.members.transferLeader(args[3]?.toString('latin1')).then((reply) => {
     outcome = reply;
+    audit(reply);
   });
   // The leader may change as a part of it, and the other replicas name the next one.
   return untilOutcome(() => outcome, underWayReply);

@@ -27,12 +27,14 @@ export function whenSettled<Value>(
   context: Pick<ServerContext, 'blocked'>,
   promise: Promise<Value>,
   replyTo: (value: Value) => Reply,
+  onOutcome?: (reply: Reply) => void,
 ): Blocking {
   let outcome: Reply | undefined;
   void promise
     .then(replyTo, ({ message }: Error) => errorReply(`ERR ${message}`))
     .then((reply) => {
       outcome = reply;
+      onOutcome?.(reply);
       context.blocked.check();
     });
   return untilOutcome(() => outcome, goesOn);

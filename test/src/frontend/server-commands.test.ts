@@ -425,6 +425,27 @@ describe('Server commands', () => {
     assert(users.default.accepts(Buffer.from('pä€')));
   });
 
+  for (const [line, outcome] of [
+    ['HOLT MEMBERS TRANSFER-LEADER 2', 'MOVED 0 127.0.0.1:7001'],
+    ['HOLT LOANS RELEASE 7', 'OK'],
+    ['HOLT LOANS RELEASE 8', 'ERR no such loan'],
+  ] as const) {
+    it(`${line} is audited with its outcome`, async () => {
+      const outcomes: string[] = [];
+      const { cluster, replica, blocked } = context();
+      const release = async (loan: number): Promise<void> => {
+        if (loan !== 7) throw new Error('no such loan');
+      };
+      block(line, {
+        cluster: { ...cluster, audit: (record: AuditRecord) => outcomes.push(record.outcome) },
+        replica: { ...replica, loans: { release } },
+        blocked: { ...blocked, check: () => {} },
+      } as unknown as ServerContext);
+      await new Promise((resolve) => setImmediate(resolve));
+      assert.deepEqual(outcomes, [outcome]);
+    });
+  }
+
   it('HOLT CLUSTER asks the directory, and blocks until it answers', () => {
     const asked: ClusterRequest[] = [];
     const records: AuditRecord[] = [];
