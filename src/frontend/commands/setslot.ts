@@ -16,6 +16,7 @@ import { notMemberReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import { waitForAnswer } from './holt-cluster.js';
+import { parseCount } from './numbers.js';
 import { type Blocking, lowerCase } from './table.js';
 
 const invalidAction = errorReply(
@@ -28,8 +29,8 @@ export function setSlot(
   session: Session,
   args: readonly Buffer[],
 ): Blocking | Reply {
-  const slot = Number(args[2]!.toString('latin1'));
-  if (!Number.isInteger(slot) || slot < 0 || slot >= slotCount) {
+  const slot = parseCount(args[2]!);
+  if (slot === undefined || slot < 0 || slot >= slotCount) {
     return errorReply('ERR Invalid or out of range slot');
   }
   const action = lowerCase(args[3]!);
