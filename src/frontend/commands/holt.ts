@@ -43,13 +43,14 @@ const changesElsewhere: Readonly<Record<string, string>> = {
 /** The subcommands that change nothing. */
 function members(context: ServerContext, _session: Session, args: readonly Buffer[]): Reply {
   const verb = args[2]!.toString('latin1', 0, 128);
-  const elsewhere = changesElsewhere[lowerCase(args[2]!)];
+  const name = lowerCase(args[2]!);
+  const elsewhere = Object.hasOwn(changesElsewhere, name) ? changesElsewhere[name] : undefined;
   if (elsewhere !== undefined) {
     return errorReply(
       `ERR the cluster's metadata decides about members: use \`holt cluster ${elsewhere}\``,
     );
   }
-  if (lowerCase(args[2]!) !== 'list') return unknownSubcommand('holt', verb);
+  if (name !== 'list') return unknownSubcommand('holt', verb);
   if (args.length !== 3) return wrongArity('holt|members|list');
   return context.replica?.members.list().map(row) ?? noGroupReply;
 }

@@ -394,6 +394,7 @@ describe('Server commands', () => {
     const refusals: readonly (readonly [string, RegExp])[] = [
       ['holt members', /^ERR wrong number of arguments for 'holt\|members' command/],
       ['holt members frobnicate', /^ERR unknown subcommand 'frobnicate'\. Try HOLT HELP\./],
+      ['holt members constructor', /^ERR unknown subcommand 'constructor'/],
       ['holt members list all', /^ERR wrong number of arguments for 'holt\|members\|list'/],
       ['holt members add h:1', /^ERR .* use `holt cluster add-replica GROUP SERVER`/],
       ['holt members promote 2', /^ERR .* use `holt cluster add-replica GROUP SERVER`/],
