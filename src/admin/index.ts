@@ -24,6 +24,12 @@ export {
 export { missingSlots } from './past-moves.js';
 export { parseBound } from './past-state.js';
 export { keepUsers, localUsersIn, usersIn } from './past-users.js';
-export { newestMembership, type OpenSource, openOwnSources, openSources } from './source.js';
+export {
+  checkOneCluster,
+  newestMembership,
+  type OpenSource,
+  openOwnSources,
+  openSources,
+} from './source.js';
 export { type StepListener, stepsOf, unheard } from './steps.js';
 export { type Finding, verifyMetadataReplica, verifyReplica } from './verification.js';

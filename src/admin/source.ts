@@ -22,6 +22,7 @@ import {
 import { logOf, type Source } from './past-state.js';
 
 export interface OpenSource extends Source {
+  readonly clusterId: string;
   readonly group: number;
   /** A name for messages: `backup of index 12` or `server 2`. */
   readonly title: string;
@@ -46,6 +47,13 @@ export function openSources(from: string, files: Files = nodeFiles): OpenSource[
     `Cannot restore from "${from}": it is neither a backup (with directories group-1, …) ` +
       'nor a snapshot (with a manifest.json) nor the directory of a server (with an identity.json)',
   );
+}
+
+/** Throws `DirectoryError`. */
+export function checkOneCluster(sources: readonly OpenSource[], verb: 'restore' | 'export'): void {
+  if (new Set(sources.map(({ clusterId }) => clusterId)).size > 1) {
+    throw new DirectoryError(`Cannot ${verb}: the sources belong to different clusters`);
+  }
 }
 
 function entriesOf(directory: string): string[] {
@@ -125,6 +133,7 @@ function openReplica(
   });
   const log = logOf(path, replica, files);
   return {
+    clusterId,
     group,
     title: `server ${serverNumber}`,
     snapshots,
@@ -139,6 +148,7 @@ function openSnapshot(directory: string, files: Files): OpenSource {
   const snapshot = openLoneSnapshot(files, path);
   const { manifest } = snapshot;
   return {
+    clusterId: manifest.clusterId,
     group: manifest.group,
     title: `"${basename(path)}"`,
     snapshots: [snapshot],

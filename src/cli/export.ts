@@ -16,6 +16,7 @@ import {
   slotCount,
 } from '../../sqlite-sm/index.js';
 import {
+  checkOneCluster,
   endRounds,
   furthestOfEach,
   type OpenSource,
@@ -150,7 +151,7 @@ async function exportSources(
       progress.begin(`reading "${path}"`, bytesToRead(path));
       opened.push(...openForExport(path, progress));
     }
-    checkOneCluster(opened);
+    checkOneCluster(opened, 'export');
     const options = { format, nowMs: Date.now(), isOnlyLibraries: false };
     const sources = furthestOfEach(opened);
     const states: PastGroup[] = [];
@@ -175,15 +176,6 @@ function openForExport(path: string, progress: Progress): OpenSource[] {
   } catch (cause) {
     if (!(cause instanceof DirectoryError)) throw cause;
     throw new DirectoryError(cause.message.replace(/^Cannot restore/, 'Cannot export'), { cause });
-  }
-}
-
-function checkOneCluster(sources: readonly OpenSource[]): void {
-  const ids = sources.flatMap(({ snapshots }) =>
-    snapshots.map(({ manifest }) => manifest.clusterId),
-  );
-  if (new Set(ids).size > 1) {
-    throw new DirectoryError('Cannot export: the sources belong to different clusters');
   }
 }
 

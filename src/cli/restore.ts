@@ -11,6 +11,7 @@ import { nodeFiles, type Snapshot } from '../../raft/index.js';
 import {
   checkDatabase,
   checkListedFiles,
+  checkOneCluster,
   checkTime,
   checkWhole,
   furthestOfEach,
@@ -63,6 +64,7 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
       opened.push(...openSources(from, progress.reading(nodeFiles)));
       await checkListedFiles(from);
     }
+    checkOneCluster(opened, 'restore');
     const users = usersIn(args.from);
     const localUsers = users === undefined ? localUsersIn(args.from) : undefined;
     const sources = furthestOfEach(await intactSources(opened, progress));
