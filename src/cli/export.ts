@@ -36,6 +36,7 @@ import {
 } from '../export/index.js';
 import type { AccessArguments } from './access.js';
 import { fullDiskError, onDisk } from './disk-error.js';
+import { intactSources } from './intact-sources.js';
 import { bytesToRead, inMebibytes, Progress } from './progress.js';
 import { receiveRdbFile } from './rdb-receiver.js';
 import { withReplica } from './snapshot.js';
@@ -153,7 +154,7 @@ async function exportSources(
     }
     checkOneCluster(opened, 'export');
     const options = { format, nowMs: Date.now(), isOnlyLibraries: false };
-    const sources = furthestOfEach(opened);
+    const sources = furthestOfEach(await intactSources(opened, 'export', progress));
     const states: PastGroup[] = [];
     for (const source of sources) states.push(await stateOf(source, scratch, progress));
     const groups = await endRounds(sources, states, scratch, progress);

@@ -7,9 +7,8 @@
 
 import fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { nodeFiles, type Snapshot } from '../../raft/index.js';
+import { nodeFiles } from '../../raft/index.js';
 import {
-  checkDatabase,
   checkListedFiles,
   checkOneCluster,
   checkTime,
@@ -39,6 +38,7 @@ import {
   planCluster,
   serverAddresses,
 } from './init.js';
+import { intactSources } from './intact-sources.js';
 import { bytesToRead, Progress } from './progress.js';
 
 export interface RestoreArguments extends Omit<InitArguments, 'groups'> {
@@ -67,7 +67,7 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
     checkOneCluster(opened, 'restore');
     const users = usersIn(args.from);
     const localUsers = users === undefined ? localUsersIn(args.from) : undefined;
-    const sources = furthestOfEach(await intactSources(opened, progress));
+    const sources = furthestOfEach(await intactSources(opened, 'restore', progress));
     if (bound.kind === 'index' && sources.length > 1) {
       throw new DirectoryError(
         `Cannot go to index ${bound.index}: each of the ${sources.length} groups has its ` +
@@ -104,41 +104,6 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
 const noUsersWarning =
   'warning: the source has no users and no password, so the new cluster accepts every client ' +
   'unless its servers are started with requirepass or aclfile\n';
-
-/**
- * Leaves out damaged snapshots, and the sources that cannot do without them. Throws
- * `DirectoryError` if no source of a group is left.
- */
-async function intactSources(
-  opened: readonly OpenSource[],
-  progress: Progress,
-): Promise<OpenSource[]> {
-  const intact: OpenSource[] = [];
-  const lost = new Map<number, Error>();
-  for (const source of opened) {
-    const { group, title, log } = source;
-    progress.begin(`group ${group}: checking ${title}`);
-    const snapshots: Snapshot[] = [];
-    const errors: Error[] = [];
-    for (const snapshot of source.snapshots) {
-      await checkDatabase(snapshot.path, `"${snapshot.path}"`).then(
-        () => snapshots.push(snapshot),
-        (error: Error) => errors.push(error),
-      );
-    }
-    const base = log?.baseIndex ?? Number.POSITIVE_INFINITY;
-    const isUsable = base === 0 || snapshots.some(({ manifest }) => manifest.index >= base);
-    if (errors.length === 0 || isUsable) intact.push({ ...source, snapshots });
-    else lost.set(group, errors[0]!);
-    if (errors.length > 0) progress.end();
-    for (const { message } of errors) process.stderr.write(`left out: ${message}\n`);
-  }
-  for (const [group, cause] of lost) {
-    if (intact.some((source) => source.group === group)) continue;
-    throw new DirectoryError(`Cannot restore: no source has an intact group ${group}`, { cause });
-  }
-  return intact;
-}
 
 /** No server becomes visible before all have their snapshots. */
 async function makeRestoredServers(

@@ -37,4 +37,17 @@ describe('Offline commands', () => {
       assert(!fs.existsSync(target));
     });
   }
+
+  it('export refuses a damaged database, unless another source has the group', async () => {
+    // A leaf page loses its last row, which a plain scan does not notice.
+    const damaged = Buffer.from(data);
+    const row = data.lastIndexOf('x'.repeat(1000));
+    const cellCountAt = row - (row % data.readUInt16BE(16)) + 3;
+    damaged.writeUInt16BE(data.readUInt16BE(cellCountAt) - 1, cellCountAt);
+    const other = makeDirectory();
+    writeGroup(other, 1, damaged);
+    await assert.rejects(exportFrom(other), /Cannot export: no source has an intact group 1/);
+    await exportFrom(other, backup);
+    assert.equal(fs.readFileSync(target, 'latin1').match(/\{b\}\d/g)?.length, 200);
+  });
 });
