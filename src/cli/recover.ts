@@ -64,11 +64,10 @@ export async function runRecover(args: RecoverArguments): Promise<void> {
     if (!args.yes && !(await isConfirmed())) {
       throw new DirectoryError('Not recovered: not confirmed');
     }
-    const { host, basePort } = serverOf(identity);
     const { successor, indexes, kept } = await replaceReplicas(
       args.dir,
       identity,
-      { host, basePort },
+      serverOf(identity),
       sources,
       progress,
     );

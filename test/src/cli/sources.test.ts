@@ -5,7 +5,9 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { runExport } from '../../../src/cli/export.js';
 import { initCluster, serverAddresses } from '../../../src/cli/init.js';
+import { runRecover } from '../../../src/cli/recover.js';
 import { runRestore } from '../../../src/cli/restore.js';
+import { readIdentity, serverOf } from '../../../src/server/index.js';
 import { makeDirectory, removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { databaseOf, writeGroup } from './backup-fixture.js';
 
@@ -49,5 +51,16 @@ describe('Offline commands', () => {
     await assert.rejects(exportFrom(other), /Cannot export: no source has an intact group 1/);
     await exportFrom(other, backup);
     assert.equal(fs.readFileSync(target, 'latin1').match(/\{b\}\d/g)?.length, 200);
+  });
+
+  it('recover keeps the zone and the announced address', async () => {
+    const announce = ['one.example:31000'];
+    await runRestore({ from: [backup], dir: target, server, announce, zone: ['a'] });
+    const dir = join(target, 'server-1');
+    const old = serverOf(readIdentity(dir));
+    await runRecover({ dir, yes: true });
+    const { zone, announced, serverId } = serverOf(readIdentity(dir));
+    assert.deepEqual([zone, announced], ['a', { host: 'one.example', basePort: 31_000 }]);
+    assert.notEqual(serverId, old.serverId);
   });
 });
