@@ -11,8 +11,8 @@ export interface Located {
 }
 
 /**
- * The moves after which the replicas of each group are in different zones, as far as there are
- * some, and all servers have the same number of replicas, as far as zones allow. Replicas that are
+ * The moves after which the replicas of each group are spread over the zones as evenly as they can
+ * be, and all servers have the same number of replicas, as far as zones allow. Replicas that are
  * leaving do not count. No replica moves twice.
  */
 export function evenMoves(
@@ -56,18 +56,21 @@ class Rebalance {
     return [...moves, ...levelOut(this.#loads, targetsOf, (move) => this.#onMoved(move))];
   }
 
-  /** A replica that shares its zone with another one of the group goes to a zone without one. */
+  /** A replica goes to the zone with the fewest others of its group, if its own has more. */
   #leaveSharedZones(): Move<Located>[] {
     const moves: Move<Located>[] = [];
     for (const [source, items] of this.#loads) {
       for (const item of [...items]) {
         const others = this.#others(item);
-        if (countInZone(this.#servers.get(source)!, others) === 0) continue;
-        const [target] = [...this.#servers.values()]
-          .filter((server) => countInZone(server, others) === 0)
-          .map(({ serverNumber }) => serverNumber)
-          .filter((serverNumber) => !this.#holders.get(item.group)!.has(serverNumber))
-          .sort((a, b) => this.#loads.get(a)!.length - this.#loads.get(b)!.length);
+        const inZoneOf = (server: number): number =>
+          countInZone(this.#servers.get(server)!, others);
+        const loadOf = (server: number): number => this.#loads.get(server)!.length;
+        const here = inZoneOf(source);
+        if (here === 0) continue;
+        const [target] = [...this.#servers.keys()]
+          .filter((server) => inZoneOf(server) < here)
+          .filter((server) => !this.#holders.get(item.group)!.has(server))
+          .sort((a, b) => inZoneOf(a) - inZoneOf(b) || loadOf(a) - loadOf(b));
         if (target === undefined) continue;
         items.splice(items.indexOf(item), 1);
         this.#loads.get(target)!.push(item);

@@ -105,6 +105,19 @@ describe('Placement', () => {
     });
   }
 
+  for (const zones of ['aaabcb', 'aaaabbbc', 'aaaaabbbcc']) {
+    it(`five replicas are rebalanced to 2+2+1 (${zones})`, () => {
+      const servers = [...zones].map((zone, at) => ({ ...serverRecord(at + 1), zone }));
+      const before = firstGroups(servers.slice(0, 5), { groups: 1, replicas: 5 });
+      const moves = evenMoves(servers, before);
+      const after = moved(before, moves);
+      const used = after[0]!.replicas.map(({ serverNumber }) => zones[serverNumber - 1]);
+      assert.equal(used.sort().join(''), 'aabbc');
+      assert.equal(new Set(moves.map(({ item }) => item)).size, moves.length, 'one move each');
+      assert.deepEqual(evenMoves(servers, after), []);
+    });
+  }
+
   it('a port that a replica left is given to the next one', () => {
     const [server] = serversUpTo(1);
     const groups = [1, 2, 3].map((group): GroupRecord => {
