@@ -16,7 +16,6 @@ import { notMemberReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import { waitForAnswer } from './holt-cluster.js';
-import { parseCount } from './numbers.js';
 import { type Blocking, lowerCase } from './table.js';
 
 const invalidAction = errorReply(
@@ -29,8 +28,9 @@ export function setSlot(
   session: Session,
   args: readonly Buffer[],
 ): Blocking | Reply {
-  const slot = parseCount(args[2]!);
-  if (slot === undefined || slot < 0 || slot >= slotCount) {
+  const digits = args[2]!.toString('latin1');
+  const slot = Number(digits);
+  if (!/^\d+$/.test(digits) || slot >= slotCount) {
     return errorReply('ERR Invalid or out of range slot');
   }
   const action = lowerCase(args[3]!);

@@ -448,11 +448,12 @@ describe('Server commands', () => {
   }
 
   it('CLUSTER SETSLOT takes only a decimal slot', () => {
-    for (const slot of ['', '0x10', '1e2', '1.0', '+1', '01', '-1', '16384']) {
+    for (const slot of ['', '0x10', '1e2', '1.0', '+1', '-1', '16384']) {
       const reply = block(`cluster setslot ${slot} stable`) as ErrorReply;
       assert.equal(reply.text, 'ERR Invalid or out of range slot', slot);
     }
-    for (const slot of [0, 16383]) assert.equal(block(`cluster setslot ${slot} stable`), okReply);
+    for (const slot of [0, '01', 16383])
+      assert.equal(block(`cluster setslot ${slot} stable`), okReply);
   });
 
   it('HOLT CLUSTER asks the directory, and blocks until it answers', () => {
