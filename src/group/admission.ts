@@ -9,25 +9,29 @@
 import type { ErrorReply } from '../../resp/index.js';
 import {
   type Command,
+  commandByteLength,
   type DecodedCommand,
-  shortages,
+  encodeCommand,
+  readKind,
+  setShortage,
   usersApplyVersion,
   versionOfCommand,
+  writeKind,
 } from '../../sqlite-sm/index.js';
-import {
-  type Delay,
-  type LocalReplica,
-  type OutgoingRecord,
-  type PendingCommand,
-  type PendingRead,
-  type RecordBuffer,
-  RecordWriter,
+import type {
+  Delay,
+  LocalReplica,
+  OutgoingRecord,
+  PendingCommand,
+  PendingRead,
 } from '../link/index.js';
 import { limits } from '../options/index.js';
 import type { Room } from './capacity/room.js';
 import type { GroupVersion } from './group-version.js';
+import { type RecordBuffer, SharedPermissions } from './shared-permissions.js';
 
 export interface AdmissionOptions {
+  /** The Raft node. `reserve` returns the place of a new record in its open entry. */
   readonly log: RecordBuffer & {
     readonly isServing: boolean;
     readonly appliedIndex: number;
@@ -43,13 +47,13 @@ export class Admission implements LocalReplica {
   readonly #log: AdmissionOptions['log'];
   readonly #versions: AdmissionOptions['versions'];
   readonly #room: Room;
-  readonly #writer: RecordWriter;
+  readonly #permissions: SharedPermissions;
 
   constructor({ log, versions, room }: AdmissionOptions) {
     this.#log = log;
     this.#versions = versions;
     this.#room = room;
-    this.#writer = new RecordWriter(log);
+    this.#permissions = new SharedPermissions(log);
   }
 
   get isServing(): boolean {
@@ -99,15 +103,34 @@ export class Admission implements LocalReplica {
     permissions: Buffer | undefined,
   ): void {
     if (command.applyVersion !== undefined) this.useVersion(versionOfCommand(command, 0, args));
-    if (permissions !== undefined) this.useVersion(usersApplyVersion);
-    const shortage = command.isLogged ? this.#room.shortage : shortages.none;
-    this.#writer.writeCommand(pending, command, args, permissions, shortage);
+    const byteLength = commandByteLength(args);
+    const { database } = pending;
+    if (permissions === undefined) {
+      return this.#encode(this.#log.reserve(byteLength, pending), command, database, args);
+    }
+    this.useVersion(usersApplyVersion);
+    this.#permissions.append(byteLength, permissions, pending, (offset) =>
+      this.#encode(offset, command, database, args),
+    );
+  }
+
+  #encode(offset: number, command: Command, database: number, args: readonly Buffer[]): void {
+    const { batchBuffer } = this.#log;
+    encodeCommand(batchBuffer, offset, command.isWrite ? writeKind : readKind, database, args);
+    if (command.isLogged) setShortage(batchBuffer, offset, this.#room.shortage);
   }
 
   appendRecord(pending: PendingCommand, record: OutgoingRecord): void {
-    this.useVersion(record.applyVersion);
-    if (record.permissions !== undefined) this.useVersion(usersApplyVersion);
-    this.#writer.writeRecord(pending, record, this.#room.shortage);
+    const { applyVersion, byteLength, permissions } = record;
+    this.useVersion(applyVersion);
+    if (permissions === undefined) {
+      const offset = this.#log.reserve(byteLength, pending);
+      return record.write(this.#log.batchBuffer, offset, this.#room.shortage);
+    }
+    this.useVersion(usersApplyVersion);
+    this.#permissions.append(byteLength, permissions, pending, (offset) =>
+      record.write(this.#log.batchBuffer, offset, this.#room.shortage),
+    );
   }
 
   requestRead(pending: PendingRead): void {

@@ -299,8 +299,13 @@ export class GroupLink {
   }
 
   /** The record that was reserved last is this command, which the dispatcher has checked. */
-  onCommand({ database, slot }: PendingCommand, command: Command, args: readonly Buffer[]): void {
-    if (!this.isLocal || !isDescribable(command, commandByteLength(args))) return;
+  onCommand(
+    { database, slot }: PendingCommand,
+    command: Command,
+    args: readonly Buffer[],
+    recordBytes: number,
+  ): void {
+    if (!this.isLocal || !isDescribable(command, recordBytes)) return;
     this.#sent.markSimple(describe(frameKind.command, command, database, slot, args));
   }
 
@@ -373,6 +378,7 @@ export class GroupLink {
       frames.unshift(confirmFrame(confirmed));
     }
     const { connection } = state;
+    // In this process or over the bus, they arrive at `ProxyLink.#onInput`.
     if (connection.requests !== undefined) connection.requests.pass(frames, commands);
     else connection.write([...frames, ...framesOf(commands)], ignore);
   }

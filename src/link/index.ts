@@ -82,7 +82,6 @@ export {
   WatchedKey,
   WatchRead,
 } from './pending-command.js';
-export { type RecordBuffer, RecordWriter } from './record-writer.js';
 export {
   commandOf,
   concernsAllKeys,

@@ -2,11 +2,16 @@
 
 import type { Reply } from '../../../resp/index.js';
 import {
+  addPermissions,
   type Command,
+  commandByteLength,
+  encodeCommand,
   keySlot,
+  readKind,
   shortages,
   slotCount,
   undividedSlot,
+  writeKind,
 } from '../../../sqlite-sm/index.js';
 import type { ClusterView, Route, Router } from '../../cluster/index.js';
 import {
@@ -18,7 +23,6 @@ import {
   type OutgoingRecord,
   type PendingCommand,
   type PendingRead,
-  RecordWriter,
   savingDetail,
   statisticsRequest,
 } from '../../link/index.js';
@@ -52,7 +56,6 @@ export interface GroupLinksOptions
 
 export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
   readonly spreadOf: SpreadOf;
-  readonly #writer = new RecordWriter(this);
   readonly #options: Omit<GroupLinkOptions, 'group' | 'view'> & { readonly view: ClusterView };
   readonly #links = new Map<number, GroupLink>();
   readonly #redirects: Redirects;
@@ -64,8 +67,6 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
   #isGoingOnSoon = false;
   /** The value that the groups were last told. */
   #isPaused = false;
-  /** The link at which room was last reserved. */
-  #reserved: GroupLink | CrossGroupCommands | undefined;
 
   constructor(options: GroupLinksOptions) {
     this.spreadOf = options.spreadOf;
@@ -318,29 +319,28 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
     return slot === crossGroupSlot || this.#linkTo(slot)!.knows(version);
   }
 
-  /** The leader fills in the shortage. */
+  /** The link sends what is reserved at the end of the turn. The leader fills in the shortage. */
   appendCommand(
     pending: PendingCommand,
     command: Command,
     args: readonly Buffer[],
     permissions: Buffer | undefined,
   ): void {
-    this.#writer.writeCommand(pending, command, args, permissions, shortages.none);
-    if (this.#reserved instanceof GroupLink) this.#reserved.onCommand(pending, command, args);
+    const link = this.#wayOf(pending);
+    const byteLength = commandByteLength(args) + (permissions?.length ?? 0);
+    const offset = link.reserve(byteLength, pending);
+    const kind = command.isWrite ? writeKind : readKind;
+    encodeCommand(link.buffer, offset, kind, pending.database, args);
+    if (permissions !== undefined) addPermissions(link.buffer, offset, permissions);
+    if (link instanceof GroupLink) link.onCommand(pending, command, args, byteLength);
   }
 
   appendRecord(pending: PendingCommand, record: OutgoingRecord): void {
-    this.#writer.writeRecord(pending, record, shortages.none);
-  }
-
-  /** For `#writer`: reserves space in the output of the slot's link. */
-  reserve(byteLength: number, pending: PendingCommand): number {
-    this.#reserved = this.#wayOf(pending);
-    return this.#reserved.reserve(byteLength, pending);
-  }
-
-  get batchBuffer(): Buffer {
-    return this.#reserved!.buffer;
+    const { byteLength, permissions } = record;
+    const link = this.#wayOf(pending);
+    const offset = link.reserve(byteLength + (permissions?.length ?? 0), pending);
+    record.write(link.buffer, offset, shortages.none);
+    if (permissions !== undefined) addPermissions(link.buffer, offset, permissions);
   }
 
   requestRead(pending: PendingRead): void {

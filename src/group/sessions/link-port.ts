@@ -22,9 +22,9 @@ import {
   notLeaderFrame,
   type OpenBody,
   PendingCommand,
-  type RecordBuffer,
 } from '../../link/index.js';
 import { propose } from '../proposals.js';
+import type { RecordBuffer } from '../shared-permissions.js';
 import { type LinkGroup, ProxyLink } from './proxy-link.js';
 
 export interface LinkPortOptions extends LinkGroup {

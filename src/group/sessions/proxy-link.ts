@@ -2,7 +2,8 @@
 // sends the replies.
 //
 // It validates each record again, because an invalid one would crash every replica that applies it.
-// Only the syntax of simple commands from this process is trusted.
+// Simple commands from any peer have a short path (`#takeSimple`). Their syntax is trusted only if
+// they come from this process.
 
 import assert from 'node:assert/strict';
 import type { RaftNode, ReplicaId } from '../../../raft/index.js';

@@ -1,4 +1,4 @@
-// Encodes records into the open entry of a log, or into the output of a link.
+// Writes the permissions of scripts into the open entry.
 //
 // The record of a script carries its user's permissions, which may be longer than the rest. Most
 // scripts of an entry have the same few users, so later records refer to the first copy.
@@ -6,22 +6,10 @@
 //   entry   EVALSHA … [permissions] │ SET … │ EVALSHA … [place] │ EVALSHA … [place]
 //                           ▲───────────────────────────┴──────────────────┘
 
-import {
-  addPermissions,
-  type Command,
-  commandByteLength,
-  encodeCommand,
-  readKind,
-  type Shortage,
-  setShortage,
-  sharedPermissionsBytes,
-  sharePermissions,
-  writeKind,
-} from '../../sqlite-sm/index.js';
-import type { OutgoingRecord } from './command-log.js';
-import type { PendingCommand } from './pending-command.js';
+import { addPermissions, sharedPermissionsBytes, sharePermissions } from '../../sqlite-sm/index.js';
+import type { PendingCommand } from '../link/index.js';
 
-/** The open entry of a log, or the output of a link. */
+/** The open entry of the Raft log. */
 export interface RecordBuffer {
   /** Returns the offset in `batchBuffer`. */
   reserve(byteLength: number, context: PendingCommand): number;
@@ -39,7 +27,7 @@ interface Place {
   readonly end: number;
 }
 
-export class RecordWriter {
+export class SharedPermissions {
   readonly #log: RecordBuffer;
   /** Where permissions were written, the last first. */
   #places: readonly Place[] = [];
@@ -48,48 +36,8 @@ export class RecordWriter {
     this.#log = log;
   }
 
-  writeCommand(
-    pending: PendingCommand,
-    command: Command,
-    args: readonly Buffer[],
-    permissions: Buffer | undefined,
-    shortage: Shortage,
-  ): void {
-    const byteLength = commandByteLength(args);
-    if (permissions === undefined) {
-      this.#encode(this.#log.reserve(byteLength, pending), pending, command, args, shortage);
-      return;
-    }
-    this.writeWithPermissions(byteLength, permissions, pending, (offset) =>
-      this.#encode(offset, pending, command, args, shortage),
-    );
-  }
-
-  #encode(
-    offset: number,
-    { database }: PendingCommand,
-    command: Command,
-    args: readonly Buffer[],
-    shortage: Shortage,
-  ): void {
-    const { batchBuffer } = this.#log;
-    encodeCommand(batchBuffer, offset, command.isWrite ? writeKind : readKind, database, args);
-    if (command.isLogged) setShortage(batchBuffer, offset, shortage);
-  }
-
-  writeRecord(pending: PendingCommand, record: OutgoingRecord, shortage: Shortage): void {
-    const { byteLength, permissions } = record;
-    if (permissions === undefined) {
-      const offset = this.#log.reserve(byteLength, pending);
-      return record.write(this.#log.batchBuffer, offset, shortage);
-    }
-    this.writeWithPermissions(byteLength, permissions, pending, (offset) =>
-      record.write(this.#log.batchBuffer, offset, shortage),
-    );
-  }
-
   /** `write` writes the record at an offset, without the permissions. */
-  writeWithPermissions(
+  append(
     recordBytes: number,
     permissions: Buffer,
     pending: PendingCommand,

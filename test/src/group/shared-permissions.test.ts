@@ -11,8 +11,8 @@ import {
   writeKind,
 } from '../../../sqlite-sm/index.js';
 import { Session } from '../../../src/frontend/connection/session.js';
+import { SharedPermissions } from '../../../src/group/shared-permissions.js';
 import { PendingCommand } from '../../../src/link/pending-command.js';
-import { RecordWriter } from '../../../src/link/record-writer.js';
 import { SeededRandom } from '../../sqlite-sm/machine-fixture.js';
 
 const entryBytes = 2000;
@@ -68,7 +68,7 @@ function permissionsOf(name: string, channelCount = 10): Buffer {
 describe('The permissions of scripts in an entry', () => {
   it('are there once for each user, and every record has its own', () => {
     const log = new EntryLog();
-    const writers = [new RecordWriter(log), new RecordWriter(log)];
+    const writers = [new SharedPermissions(log), new SharedPermissions(log)];
     const random = new SeededRandom(5);
     const users = ['ada', 'bob', 'eve'].map((name) => permissionsOf(name));
     const expected: string[] = [];
@@ -88,14 +88,11 @@ describe('The permissions of scripts in an entry', () => {
         record[7] = 1;
         record.writeUInt32LE(record.length, 0);
         const numbers = { session: 1, number, confirmed: 0 };
-        writer.writeWithPermissions(
-          numberedByteLength(byteLength),
-          permissions,
-          pending,
-          (offset) => encodeNumbered(log.batchBuffer, offset, numbers, record, permissions.length),
+        writer.append(numberedByteLength(byteLength), permissions, pending, (offset) =>
+          encodeNumbered(log.batchBuffer, offset, numbers, record, permissions.length),
         );
       } else {
-        writer.writeWithPermissions(byteLength, permissions, pending, (offset) =>
+        writer.append(byteLength, permissions, pending, (offset) =>
           encodeCommand(log.batchBuffer, offset, writeKind, 0, args),
         );
       }
@@ -126,14 +123,11 @@ describe('The permissions of scripts in an entry', () => {
   it('are in every record where records do not stay together', () => {
     const log = new EntryLog();
     const alone = { batchBuffer: log.batchBuffer, reserve: () => log.reserve(500) };
-    const writer = new RecordWriter(alone);
+    const writer = new SharedPermissions(alone);
     const ada = permissionsOf('ada');
     for (let at = 0; at < 3; at++) {
-      writer.writeWithPermissions(
-        commandByteLength([ada]),
-        ada,
-        new PendingCommand(target),
-        (offset) => encodeCommand(log.batchBuffer, offset, writeKind, 0, [ada]),
+      writer.append(commandByteLength([ada]), ada, new PendingCommand(target), (offset) =>
+        encodeCommand(log.batchBuffer, offset, writeKind, 0, [ada]),
       );
     }
     log.seal();
