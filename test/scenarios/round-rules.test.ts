@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { Reply } from '../../resp/index.js';
-import { evictArgs, slotCount, slotMoveArgs } from '../../sqlite-sm/index.js';
+import { evictArgs, packRelease, slotCount, slotMoveArgs } from '../../sqlite-sm/index.js';
 import { never, packMessage } from '../../src/group/two-phase-commit/messages.js';
 import type { SimServer } from '../simulation/sim-server.js';
 import { playingWith, type SeveralGroups } from './several-groups.js';
@@ -38,6 +38,58 @@ describe('A round [slow]', () => {
     groups.world.run(700);
     releases.deliver();
     for (const read of reads) assert.equal(groups.replyTo(read), '1');
+  });
+
+  scenario('overlaps the commits of the one before, unless it needs their slots', (groups) => {
+    const client = groups.client();
+    const commits = groups.holdBack('release', 2);
+    groups.replyTo(client.transact(...increments));
+    const disjoint = client.transact(['INCR', '{c}key'], ['INCR', '{d}key']);
+    assert.deepEqual(groups.replyTo(disjoint), [1, 1]);
+    const prepares = groups.holdBack('hold', 2);
+    const conflicting = client.transact(...increments);
+    const single = groups.client(groups.leaderOf(2), 'replica').ask('INCR', b);
+    groups.world.run(100);
+    assert.equal(prepares.count, 0);
+    prepares.deliver();
+    commits.deliver();
+    assert.deepEqual([groups.replyTo(single), groups.replyTo(conflicting)], [2, [2, 3]]);
+  });
+
+  scenario('leaves a moment without locks, although no two batches conflict', (groups) => {
+    const loops = ['ba', 'cd'].map((tags) => {
+      const client = groups.client(groups.leaderOf(1));
+      return { client, writes: [...tags].map((tag) => ['INCR', `{${tag}}key`]) };
+    });
+    const holds = groups.holdBack('hold', 2);
+    const asked = loops.map(({ client, writes }) => {
+      const first = client.transact(...writes);
+      groups.world.run(100);
+      return first;
+    });
+    holds.deliver();
+    groups.until('a lock', () => loansOf(groups.leaderOf(2)) > 0);
+    const single = groups.client().ask('MSET', '{a}other', '1', '{d}other', '1');
+    for (let count = 0; count < 20; count++) {
+      const { client, writes } = loops[count % 2]!;
+      groups.replyTo(asked[count % 2]!);
+      asked[count % 2] = client.transact(...writes);
+    }
+    assert.equal(single.reply, 'OK');
+  });
+
+  scenario('does not log a malformed commit', (groups) => {
+    const garbage = Buffer.from('garbage');
+    const corrected = new Map([[0, garbage]]);
+    for (const release of [garbage, packRelease({ loan: 1, parts: [0], corrected })]) {
+      const call = {
+        body: packMessage({ kind: 'release', stampMs: 0, release }),
+        link: { isClosed: false, destroy: assert.fail },
+        numbers: assert.fail,
+        answer: () => assert.fail(),
+      };
+      assert.throws(() => groups.leaderOf(2).process.rounds.onMessage(call), /commit is malformed/);
+    }
   });
 
   scenario('is seen by DBSIZE at a replica, in a transaction of another slot', (groups) => {

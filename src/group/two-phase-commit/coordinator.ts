@@ -1,6 +1,7 @@
 // The coordinator of two-phase commit, active while this replica leads its group (README.md).
 //
-//   collect requests ─▶ prepare ─▶ decide ─▶ answer the proxies, commit or abort ─▶ next batch
+//   collect requests ─▶ prepare ─▶ decide ─▶ answer the proxies ─▶ commit or abort
+//   the next batch overlaps the commits, unless it needs their slots
 //   commits decided by an earlier leader are resent until they are acknowledged
 //
 // The in-memory state of a batch is valid for one term. Only the log says that a batch commits.
@@ -42,6 +43,7 @@ import {
   readRetried,
   underWay,
 } from './messages.js';
+import { UnlockingSlots } from './unlocking-slots.js';
 
 export interface CoordinatorOptions {
   readonly group: number;
@@ -80,6 +82,7 @@ export class Coordinator {
   /** Commits in flight, and acknowledged ones that the next decision forgets; by `idOf`. */
   readonly #inFlight = new Set<string>();
   readonly #acknowledged = new Map<string, Pick<Debt, 'group' | 'loan'>>();
+  readonly #unlocking = new UnlockingSlots(() => this.#wake());
 
   constructor(options: CoordinatorOptions) {
     this.#options = options;
@@ -87,13 +90,21 @@ export class Coordinator {
 
   /** A batch is in progress, or the state has unacknowledged commits. */
   get hasOpenBatches(): boolean {
-    return this.#isWorking || this.#options.machine.rounds.debts.length > 0;
+    return this.#isBusy || this.#options.machine.rounds.debts.length > 0;
+  }
+
+  get #isBusy(): boolean {
+    return this.#isWorking || !this.#unlocking.isEmpty;
   }
 
   onRequest(call: CrossGroupCall): void {
     const request = readRequest(call.body);
     this.#waiting.push({ ...request, call });
-    if (this.#isWorking) return;
+    this.#wake();
+  }
+
+  #wake(): void {
+    if (this.#isWorking || this.#waiting.length === 0) return;
     this.#isWorking = true;
     const { log } = this.#options;
     log.atTurnEnd(() =>
@@ -128,14 +139,16 @@ export class Coordinator {
     const awaited = [...(this.#awaited?.groups ?? [])];
     // A batch must not wait for an election while it holds locks in other groups.
     for (const group of awaited) if (!log.reaches(group)) this.#onAnswered(group);
+    this.#unlocking.keep((group) => log.reaches(group));
     this.#resendCommits();
-    if (this.#isWorking || this.#acknowledged.size === 0) return;
+    if (this.#isBusy || this.#acknowledged.size === 0) return;
     log.propose(roundArgs.decide({ ...noDecision, paid: this.#takeAcknowledged() }), () => {});
   }
 
   /** This replica has stopped serving. The proxies' links are already closed. */
   onDemoted(): void {
     this.#waiting = [];
+    this.#unlocking.keep(() => false);
     this.#acknowledged.clear();
     for (const group of [...(this.#awaited?.groups ?? [])]) this.#onAnswered(group);
   }
@@ -145,6 +158,7 @@ export class Coordinator {
   *#work(): Procedure {
     const { log, machine, versions } = this.#options;
     while (this.#waiting.length > 0 && log.isServing) {
+      if (this.#unlocking.blocks(this.#waiting)) return;
       if (!versions.has(roundsApplyVersion)) {
         for (const { call } of this.#waiting.splice(0)) call.answer(notKnown);
       } else if (machine.applyVersion < roundsApplyVersion) {
@@ -197,6 +211,7 @@ export class Coordinator {
 
   *#runBatch(requests: readonly BatchRequest[], placeholders: Placeholders): Procedure {
     assert(this.#undecided === undefined, 'only one batch is undecided at a time');
+    this.#unlocking.onBatchStarted();
     const batch = new Batch(requests, this.#options.log.nowMs(), placeholders);
     const { log, machine, monotonicMs, newBatchId } = this.#options;
     const { term } = log;
@@ -231,14 +246,12 @@ export class Coordinator {
     outcome.answer();
     for (const message of outcome.messages) machine.onScriptMessage?.(message);
     if (!log.isServing) return;
-    // Commands that have waited for the slots come before the next batch.
-    const reached = releases.map(({ group }) => group).filter((group) => log.reaches(group));
-    yield* this.#await(reached, (onAnswered) => {
-      for (const release of releases) {
-        const { group } = release;
-        this.#sendDecision(release, () => onAnswered(group), authorsIn(group, requests));
-      }
-    });
+    for (const release of releases) {
+      const { group } = release;
+      const slots = requests.flatMap(({ division }) => division.parts.get(group)?.slots ?? []);
+      const done = log.reaches(group) ? this.#unlocking.add(group, slots) : undefined;
+      this.#sendDecision(release, done, authorsIn(group, requests));
+    }
   }
 
   #prepare(batch: Batch, name: string): Procedure {

@@ -12,6 +12,7 @@ import {
   type Loan,
   type PartOutcome,
   packRelease,
+  readRelease,
   recordBudgetApplyVersion,
   roundArgs,
   roundsApplyVersion,
@@ -165,8 +166,9 @@ export class Participant {
   /** Logged even for an unknown lock: only an entry proves that no newer leader has it. */
   commitOrAbort(call: CrossGroupCall, { stampMs, release, authors }: CommitMessage): void {
     const { log, machine, versions } = this.#options;
+    checkCommit(release);
     if (!versions.has(roundsApplyVersion)) return call.answer(uncertainReply);
-    // The coordinator runs one batch at a time, so no further dry run follows.
+    // A commit precedes the next prepare on its link, so no further dry run follows.
     for (const report of this.#reports.values()) report();
     this.#reports.clear();
     versions.use(roundsApplyVersion);
@@ -195,5 +197,14 @@ export class Participant {
     // A group is removed only when all its commits are acknowledged.
     if (cluster.wasRemoved(crossingGroup)) onAnswer(never);
     else log.send(crossingGroup, { kind: 'ask', round, group, loan: number }, onAnswer);
+  }
+}
+
+/** Throws `FrameError`: corrected parts are executed like prepared ones. */
+function checkCommit(packed: Buffer): void {
+  try {
+    for (const record of readRelease(packed).corrected.values()) slotsOf(readTransaction(record));
+  } catch {
+    throw new FrameError('a commit is malformed');
   }
 }
