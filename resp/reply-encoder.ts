@@ -81,6 +81,7 @@ const headerBytesMax = 1 + 20 + 2;
 
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
+const digitZero = 0x30;
 
 const type = Object.freeze({
   simple: byteOf('+'),
@@ -380,9 +381,18 @@ export class ReplyBuffer {
     const chunk = this.#chunk;
     let end = this.#end;
     chunk[end++] = kind;
-    // Digit by digit: for so few characters a call into native code costs more than the loop.
-    const digits = String(value);
-    for (let i = 0; i < digits.length; i += 1) chunk[end++] = digits.charCodeAt(i);
+    if (typeof value === 'number' && value >= 0 && value < 2 ** 31) {
+      // V8 caches the strings of numbers, so each would survive a garbage collection.
+      const start = end++;
+      for (let rest = value; rest >= 10; rest = (rest / 10) | 0) end++;
+      for (let at = end, rest = value; at > start; rest = (rest / 10) | 0) {
+        chunk[--at] = digitZero + (rest % 10);
+      }
+    } else {
+      // For so few characters a call into native code costs more than the loop.
+      const digits = String(value);
+      for (let i = 0; i < digits.length; i += 1) chunk[end++] = digits.charCodeAt(i);
+    }
     this.#end = end;
     this.#endLine();
   }

@@ -87,12 +87,14 @@ export class RepeatedRequests {
 export class InPlaceParser {
   readonly #bytes: Buffer;
   readonly #memory: ArrayBufferLike;
+  readonly #byteOffset: number;
   #start = 0;
   #end = -1;
 
   constructor(bytes: Buffer) {
     this.#bytes = bytes;
     this.#memory = bytes.buffer;
+    this.#byteOffset = bytes.byteOffset;
   }
 
   /** The name of the command at `start`; undefined if no such request ends by `limit`. */
@@ -113,7 +115,7 @@ export class InPlaceParser {
   /** Its name and arguments. They are views, which change when the memory is reused. */
   split(): Buffer[] {
     assert(this.#end >= 0, 'Only a request that was found is split');
-    return argumentsAt(this.#bytes, this.#start, this.#memory, this.#bytes.byteOffset);
+    return argumentsAt(this.#bytes, this.#start, this.#memory, this.#byteOffset);
   }
 }
 

@@ -26,7 +26,7 @@ const shortRecordBytes = 16 * 1024;
 
 export class RecordsAhead {
   readonly #keyspace: Keyspace;
-  readonly #records: DecodedRecord[] = [];
+  #records: DecodedRecord[] = [];
   #taken = 0;
   /** Where the first record that was not taken begins. */
   #offset = 0;
@@ -37,7 +37,7 @@ export class RecordsAhead {
 
   /** Another payload follows. Records and names are views of the last one. */
   clear(): void {
-    this.#records.length = 0;
+    this.#records = [];
     this.#taken = 0;
     this.#keyspace.databases.prefetch(0, []);
   }

@@ -106,13 +106,14 @@ export class Strings {
     keys.insert(name, value, stringType, expiresMs, numbers.draw());
   }
 
-  /** A new value; the expiry stays. */
-  set(head: KeyHead, value: Buffer): void {
+  /** A new value; the expiry stays. `isFinal`: as in `putPlain`. */
+  set(head: KeyHead, value: Buffer, isFinal = false): void {
     const { keys, numbers, budget } = this.#finder;
     const entry = head[entryColumn];
     if (head[typeColumn] !== stringType) return this.replace(head, value, keys.expiry(entry));
     budget.write(value.length);
-    keys.setValue(entry, value, numbers.draw());
+    if (isFinal) keys.overwriteValue(entry, value, numbers.draw());
+    else keys.setValue(entry, value, numbers.draw());
   }
 
   /** A new value and a new expiry for an existing key. A string keeps its id. */

@@ -438,6 +438,8 @@ export function keyPlaces(spec: KeySpec, args: readonly Buffer[]): readonly numb
 export class CommandTable {
   readonly commands: readonly Command[];
   readonly #buckets: (readonly Command[] | undefined)[];
+  /** Pipelines and log entries often repeat a command. */
+  #last: Command | undefined;
 
   /** Throws on a duplicate name or an inconsistent row, when the program is loaded. */
   constructor(rows: readonly DataCommand[]) {
@@ -457,9 +459,14 @@ export class CommandTable {
   }
 
   find(name: Uint8Array): Command | undefined {
+    if (this.#last !== undefined && isWord(name, this.#last.name)) return this.#last;
     const bucket = this.#buckets[hashName(name)];
     if (bucket === undefined) return undefined;
-    for (const command of bucket) if (isWord(name, command.name)) return command;
+    for (const command of bucket) {
+      if (!isWord(name, command.name)) continue;
+      this.#last = command;
+      return command;
+    }
     return undefined;
   }
 }

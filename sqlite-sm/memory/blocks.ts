@@ -5,7 +5,7 @@
 // A block is written once. A new value gets a new block, and the old one is kept until the command
 // is done, so an undo copies nothing; one that the same command has made is not kept. Only large
 // blocks are changed in place, because otherwise appending a byte to 500 MB would copy all of it.
-// So is a block that a lone SET replaces, which needs no undo (`Keys.overwriteValue`).
+// So is a block that a lone SET or INCR replaces, which needs no undo (`Keys.overwriteValue`).
 //
 // A long value may leave memory when live.db has it. It is back when it is read. The same holds for
 // the packed elements of a small collection, whose number stays in the block.

@@ -15,7 +15,7 @@ export function copyBytes(
   targetStart: number,
   length: number,
 ): void {
-  if (length > 64) source.copy(target, targetStart, start, start + length);
+  if (length > 32) source.copy(target, targetStart, start, start + length);
   else for (let i = 0; i < length; i++) target[targetStart + i] = source[start + i] as number;
 }
 

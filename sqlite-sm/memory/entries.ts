@@ -181,6 +181,25 @@ export class Entries {
     return this.#words[entry >>> chunkShift]![(entry & chunkMask) * wordsPerHead]!;
   }
 
+  /**
+   * Replaces entries (+ 1; 0 is none) by a list of their blocks, without the large ones, and
+   * returns its length. As in `Slabs.prefetch`, the loop has to be short.
+   */
+  toBlocks(found: Uint32Array, count: number): number {
+    const chunks = this.#words;
+    let blocks = 0;
+    for (let at = 0; at < count; at++) {
+      const entry = found[at]! - 1;
+      if (entry < 0) continue;
+      const words = chunks[entry >>> chunkShift]!;
+      const head = (entry & chunkMask) * wordsPerHead;
+      // A head may span two cache lines.
+      found[at] = words[head + wordsPerHead - 1]!;
+      if (!(words[head + 2]! & largeFlag)) found[blocks++] = words[head]!;
+    }
+    return blocks;
+  }
+
   valueLength(entry: number): number {
     return this.#words[entry >>> chunkShift]![(entry & chunkMask) * wordsPerHead + 1]!;
   }

@@ -292,16 +292,19 @@ export class Keys {
     const block = entries.block(entry);
     const { memory, start, nameLength } = blocks.view(entry);
     const isInSlab = !(entries.info(entry) & (largeFlag | valueInFileFlag));
-    if (!isInSlab || !slabs.isSizeFor(block, nameLengthBytes + nameLength + value.length)) {
+    const oldLength = entries.valueLength(entry);
+    const byteLength = nameLengthBytes + nameLength + value.length;
+    if (!isInSlab || (value.length !== oldLength && !slabs.isSizeFor(block, byteLength))) {
       return this.setValue(entry, value, version);
     }
     this.#options.changes.onChange(this, entry);
     const info = entries.info(entry);
     putBytes(memory.bytes, start + nameLength, value);
-    blocks.discount(info, entries.valueLength(entry));
     entries.setInfo(entry, (info & ~formFlags) | valueChangedFlag);
-    entries.setValueLength(entry, value.length);
     entries.setVersion(entry, version);
+    if (value.length === oldLength) return;
+    blocks.discount(info, oldLength);
+    entries.setValueLength(entry, value.length);
     blocks.count(entry);
   }
 

@@ -12,6 +12,8 @@
 
 import { Buffer } from 'node:buffer';
 import { type Integer, narrow, parseInteger } from '../values/integers.js';
+import { copyBytes } from './copies.js';
+import { putBytes } from './name-hash.js';
 
 /** Redis adds these bytes to the elements: their length, their number and an end. */
 export const listpackFrameBytes = 7;
@@ -71,9 +73,7 @@ export function readElement(bytes: Buffer, start: number): Buffer {
   const end = start + bodyBytes(bytes, start);
   const dataStart = start + (head < integer13 ? 1 : head < string32 ? 2 : 5);
   const copy = Buffer.allocUnsafe(end - dataStart);
-  // A call of native code costs more than a few bytes.
-  if (copy.length > 64) bytes.copy(copy, 0, dataStart, end);
-  else for (let i = 0; i < copy.length; i++) copy[i] = bytes[dataStart + i] as number;
+  copyBytes(bytes, dataStart, copy, 0, copy.length);
   return copy;
 }
 
@@ -292,8 +292,7 @@ function writeString(target: Buffer, start: number, value: Uint8Array): number {
     target[at++] = string32;
     at = target.writeUInt32LE(length, at);
   }
-  if (length > 64) target.set(value, at);
-  else for (let i = 0; i < length; i++) target[at + i] = value[i] as number;
+  putBytes(target, at, value);
   return at + length;
 }
 

@@ -74,13 +74,23 @@ export function halfSipHash(key0: number, key1: number): NameHash {
 export function isSameName(name: Uint8Array, bytes: Buffer, offset: number): boolean {
   const { length } = name;
   if (length > 64) return bytes.compare(name, 0, length, offset, offset + length) === 0;
-  for (let i = 0; i < length; i++) if (name[i] !== bytes[offset + i]) return false;
+  let i = 0;
+  // V8 checks both arrays again in each iteration, which costs more than comparing a byte.
+  for (; i + 4 <= length; i += 4) {
+    const at = offset + i;
+    if (name[i] !== bytes[at] || name[i + 1] !== bytes[at + 1]) return false;
+    if (name[i + 2] !== bytes[at + 2] || name[i + 3] !== bytes[at + 3]) return false;
+  }
+  for (; i < length; i++) if (name[i] !== bytes[offset + i]) return false;
   return true;
 }
 
-/** As `bytes.set(source, offset)`, which costs as much as a loop over some twenty bytes. */
+/** Node.js 20 looks up a method of a typed array at each call, even in optimized code. */
+const setBytes = Uint8Array.prototype.set;
+
+/** As `bytes.set(source, offset)`, which costs as much as a loop over some ten bytes. */
 export function putBytes(bytes: Buffer, offset: number, source: Uint8Array): void {
   const { length } = source;
-  if (length > 20) bytes.set(source, offset);
+  if (length > 10) setBytes.call(bytes, source, offset);
   else for (let i = 0; i < length; i++) bytes[offset + i] = source[i] as number;
 }

@@ -31,9 +31,6 @@ const slotWords = 2;
 /** Shared by databases that never had a key, which are most of them. Never written. */
 const noSlots = new Uint32Array(slotWords * slotCount);
 
-/** What is read has to be written somewhere, or the compiler would leave out the reading. */
-const touched = new Int32Array(1);
-
 export class NameTable {
   readonly #slabs: Slabs;
   readonly #slotCount: number;
@@ -98,18 +95,21 @@ export class NameTable {
    */
   findLikely(slots: Uint32Array, hashes: Uint32Array, count: number, found: Uint32Array): void {
     const slabs = this.#slabs;
+    const table = this.#slots;
+    for (let at = 0; at < count; at++) found[at] = table[slotWords * slots[at]!]!;
+    let segments = 0;
     for (let at = 0; at < count; at++) {
-      const slot = slots[at]!;
-      found[at] = this.count(slot) === 0 ? 0 : this.#segmentOf(slot, hashes[at]!);
+      if (found[at] !== 0) found[segments++] = this.#segmentOf(slots[at]!, hashes[at]!);
     }
-    // A loop of its own: a search that branches on what it reads waits for each segment in turn.
-    for (let at = 0; at < count; at++) {
-      if (this.count(slots[at]!) !== 0) touched[0] = touched[0]! ^ slabs.touch(found[at]!);
-    }
-    for (let at = 0; at < count; at++) {
-      if (this.count(slots[at]!) === 0) continue;
+    slabs.prefetch(found, segments);
+    // Backwards, because the results replace the list of segments.
+    for (let at = count - 1; at >= 0; at--) {
+      if (this.count(slots[at]!) === 0) {
+        found[at] = 0;
+        continue;
+      }
       const hash = hashes[at]!;
-      const { words } = slabs.locate(found[at]!, false);
+      const { words } = slabs.locate(found[--segments]!, false);
       const base = slabs.offset >>> 2;
       const first = base + headWords;
       const head = words[base]!;

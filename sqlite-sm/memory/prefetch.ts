@@ -8,7 +8,7 @@
 // No result depends on what is found here: a key may be another one with the same hash, or be gone
 // when its command runs. Only slots and hashes are kept, since they depend on the name alone.
 
-import { type Entries, largeFlag } from './entries.js';
+import type { Entries } from './entries.js';
 import type { NameHash } from './name-hash.js';
 import type { NameTable } from './name-table.js';
 import type { Slabs } from './slabs.js';
@@ -25,7 +25,6 @@ export interface PrefetchOptions {
 }
 
 const found = new Uint32Array(prefetchedMax);
-const read = new Int32Array(prefetchedMax);
 
 export class Prefetch {
   readonly #options: PrefetchOptions;
@@ -45,18 +44,13 @@ export class Prefetch {
     this.#names = names;
     this.#at = 0;
     const { length } = names;
+    if (length === 0) return;
     for (let at = 0; at < length; at++) {
       this.#slots[at] = slotOf(names[at]!);
       this.#hashes[at] = hash(names[at]!);
     }
     table.findLikely(this.#slots, this.#hashes, length, found);
-    // What is read has to be written somewhere, or the compiler would leave out the reading.
-    for (let at = 0; at < length; at++) {
-      read[at] = found[at] === 0 ? largeFlag : entries.info(found[at]! - 1);
-    }
-    for (let at = 0; at < length; at++) {
-      if (!(read[at]! & largeFlag)) read[at] = slabs.touch(entries.block(found[at]! - 1));
-    }
+    slabs.prefetch(found, entries.toBlocks(found, length));
   }
 
   /** Whether `slot` and `hash` are those of this name: it is one of the objects of `load`. */

@@ -87,6 +87,9 @@ const ofDatabase: SlabsOptions = {
   keepsLast: true,
 };
 
+/** What is read has to be written somewhere, or the compiler would leave out the reading. */
+const prefetched = new Int32Array(1);
+
 export class Slabs {
   readonly #options: SlabsOptions;
   /** By size class: bytes of the next slab. */
@@ -154,13 +157,19 @@ export class Slabs {
   }
 
   /**
-   * Reads the beginning of a block, as far as the next line of the processor's cache, and returns a
-   * number without meaning.
+   * Loads the first two cache lines of these blocks. The loop has to be short, so that the
+   * processor waits for several blocks at once.
    */
-  touch(reference: number): number {
-    const { words, blockBytes } = this.#slabs[reference >>> placeBits]!;
-    const first = ((reference & placeMask) * unitBytes) >>> 2;
-    return words[first]! ^ words[first + (Math.min(blockBytes - 4, cacheLineBytes) >>> 2)]!;
+  prefetch(references: Uint32Array, count: number): void {
+    const slabs = this.#slabs;
+    let sum = 0;
+    for (let at = 0; at < count; at++) {
+      const reference = references[at]!;
+      const { words, blockBytes } = slabs[reference >>> placeBits]!;
+      const first = ((reference & placeMask) * unitBytes) >>> 2;
+      sum ^= words[first]! ^ words[first + (Math.min(blockBytes - 4, cacheLineBytes) >>> 2)]!;
+    }
+    prefetched[0] = sum;
   }
 
   /** Whether `allocate` would return a block of the same size as this one. */

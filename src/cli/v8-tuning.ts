@@ -45,6 +45,11 @@ export function tuneV8WhenBusy(): void {
 
 function tune(): void {
   v8.setFlagsFromString(`--heap-growing-percent=${heapGrowthPercent}`);
+  // Waiting commands survive a collection. V8 would conclude that all of them live long, and create
+  // them in the old generation, where they keep their arguments alive until a full collection.
+  v8.setFlagsFromString('--no-allocation-site-pretenuring');
+  // Little survives in the young generation, so helper threads mostly wait for each other.
+  v8.setFlagsFromString('--no-parallel-scavenge');
   // V8 11 is that of Node.js 20. Later ones count calls instead, and complain about the flag.
   if (process.versions.v8.startsWith('11.')) {
     v8.setFlagsFromString(`--interrupt-budget=${interruptBudget}`);

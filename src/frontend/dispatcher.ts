@@ -14,6 +14,8 @@
 //   7. Does it have to wait for earlier commands of its client?
 //   8. It is sent: to `base-port/group-links.ts`, or at a replica port to `src/group/admission.ts`.
 //
+// Repetitions of a write in a pipeline skip the checks that cannot differ (`write-batch.ts`).
+//
 // Writes become part of the open entry. Reads are confirmed, by a majority or at a follower by the
 // leader, and then answered from the state. On one connection, a read that follows an unfinished
 // write is put into an entry as well, and a write that follows an unfinished read waits for it:
@@ -69,6 +71,7 @@ import {
 import { fullName, isAdministrative, ServerCommandSteps } from './server-command-steps.js';
 import { Monitors } from './subscriptions/monitors.js';
 import { Transactions } from './transactions.js';
+import { WriteBatch } from './write-batch.js';
 
 export class Dispatcher {
   readonly #parts: DispatchParts;
@@ -78,6 +81,7 @@ export class Dispatcher {
   readonly #serverCommands: ServerCommandSteps;
   readonly #transactions: Transactions;
   readonly #monitors: Monitors;
+  readonly #writes: WriteBatch;
 
   constructor(options: DispatcherOptions) {
     const { policy, scripts, keys, holds, blocked, timers } = options;
@@ -90,6 +94,7 @@ export class Dispatcher {
     this.#pops = keys && new BlockedPops({ ...policy, keys, blocked, isPaused, timers });
     this.#serverCommands = new ServerCommandSteps(this.#parts);
     this.#transactions = new Transactions(this.#parts);
+    this.#writes = new WriteBatch(this.#parts);
     const showScriptCall = (database: number, args: readonly Buffer[]): void => {
       // Followers apply what another replica has taken.
       if (policy.replica?.isServing !== false) this.#monitors.show(database, 'lua', args);
@@ -109,6 +114,8 @@ export class Dispatcher {
 
   /** False when the command has to be dispatched again later (see `Holds`). */
   dispatch(connection: Connection, args: Buffer[]): boolean {
+    if (connection.isMidPipeline && this.#writes.take(connection, args)) return true;
+    this.#writes.end();
     // One look at the clock serves all commands that have arrived together.
     if (connection.hasNewInput) connection.session.lastCommandAtMs = this.#parts.nowMs();
     connection.hasNewInput = false;
@@ -282,6 +289,7 @@ export class Dispatcher {
       return outcomes.hold(connection, 'order');
     }
     this.#parts.statistics.hotKeys.see(session.database, keys);
+    if (!this.#monitors.isWatched) this.#writes.begin(connection, command, args);
     this.#accept(connection, command, route, args);
     return true;
   }
@@ -343,6 +351,7 @@ export class Dispatcher {
     this.#send(connection.session, pending, command, args);
   }
 
+  /** `log` is `GroupLinks` at a base port, and `Admission` at a replica port. */
   #send(
     session: Session,
     pending: PendingCommand,

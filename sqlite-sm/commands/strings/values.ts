@@ -218,30 +218,30 @@ export function isError(value: Integer | ErrorReply): value is ErrorReply {
   return typeof value === 'object';
 }
 
-function incr(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  return increase(keyspace, args[1] as Buffer, 1);
+function incr(keyspace: Keyspace, args: readonly Buffer[], isFinal = false): Reply {
+  return increase(keyspace, args[1] as Buffer, 1, isFinal);
 }
 
-function decr(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  return increase(keyspace, args[1] as Buffer, -1);
+function decr(keyspace: Keyspace, args: readonly Buffer[], isFinal = false): Reply {
+  return increase(keyspace, args[1] as Buffer, -1, isFinal);
 }
 
-function incrby(keyspace: Keyspace, args: readonly Buffer[]): Reply {
+function incrby(keyspace: Keyspace, args: readonly Buffer[], isFinal = false): Reply {
   const amount = parseInteger(args[2] as Buffer);
   if (amount === undefined) return errors.notInteger;
-  return increase(keyspace, args[1] as Buffer, amount);
+  return increase(keyspace, args[1] as Buffer, amount, isFinal);
 }
 
-function decrby(keyspace: Keyspace, args: readonly Buffer[]): Reply {
+function decrby(keyspace: Keyspace, args: readonly Buffer[], isFinal = false): Reply {
   const amount = parseInteger(args[2] as Buffer);
   if (amount === undefined) return errors.notInteger;
   const opposite = negate(amount);
   if (opposite === undefined) return decrementOverflow;
-  return increase(keyspace, args[1] as Buffer, opposite);
+  return increase(keyspace, args[1] as Buffer, opposite, isFinal);
 }
 
 /** The expiry stays. */
-function increase(keyspace: Keyspace, name: Buffer, amount: Integer): Reply {
+function increase(keyspace: Keyspace, name: Buffer, amount: Integer, isFinal: boolean): Reply {
   const head = keyspace.strings.findLength(name);
   if (head !== undefined && head[typeColumn] !== stringType) return errors.wrongType;
   const old = head === undefined ? 0 : parseInteger(keyspace.strings.viewOf(head));
@@ -249,7 +249,7 @@ function increase(keyspace: Keyspace, name: Buffer, amount: Integer): Reply {
   const sum = add(old, amount);
   if (sum === undefined) return overflow;
   if (head === undefined) keyspace.strings.insert(name, formatInteger(sum), null);
-  else keyspace.strings.set(head, formatInteger(sum));
+  else keyspace.strings.set(head, formatInteger(sum), isFinal);
   return sum;
 }
 
@@ -299,6 +299,7 @@ export const stringValueCommands = [
     summary: 'Subtract 1 from an integer.',
     complexity: 'O(1)',
     run: decr,
+    runAlone: (keyspace, args) => decr(keyspace, args, true),
     keyEvents: ['incrby'],
   },
   {
@@ -314,6 +315,7 @@ export const stringValueCommands = [
     summary: 'Subtract an amount from an integer.',
     complexity: 'O(1)',
     run: decrby,
+    runAlone: (keyspace, args) => decrby(keyspace, args, true),
     keyEvents: ['incrby'],
   },
   {
@@ -343,6 +345,7 @@ export const stringValueCommands = [
     summary: 'Add 1 to an integer.',
     complexity: 'O(1)',
     run: incr,
+    runAlone: (keyspace, args) => incr(keyspace, args, true),
     keyEvents: ['incrby'],
   },
   {
@@ -358,6 +361,7 @@ export const stringValueCommands = [
     summary: 'Add an amount to an integer.',
     complexity: 'O(1)',
     run: incrby,
+    runAlone: (keyspace, args) => incrby(keyspace, args, true),
   },
   {
     name: 'mget',

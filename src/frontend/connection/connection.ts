@@ -3,6 +3,8 @@
 //   socket ─▶ RequestParser ─▶ process() ─▶ dispatcher ─▶ a reply at once, or a PendingCommand
 //   socket ◀─ ReplyBuffer   ◀─ settled commands at the head of the queue ◀─ … later, from anywhere
 //
+// Without TLS, simple commands such as SET are dispatched straight from the read buffer (`onRead`).
+//
 // Commands also take effect in order. Most may follow each other while earlier ones are under way.
 // One that may not is *held*: it waits, together with all commands after it, and `resume` tries it
 // again. The socket pauses when much piles up in either direction: a client that never reads its
@@ -63,8 +65,8 @@ export interface ConnectionOwner {
    */
   takeFirst?(connection: Connection, socket: Socket, first: Buffer): boolean;
   /**
-   * Runs the command or queues it. False when it must be held. It must not keep the arguments of a
-   * simple write (`in-place-commands.ts`).
+   * `Dispatcher.dispatch` in `../dispatcher.ts`: runs the command or queues it. False when it must
+   * be held. It must not keep the arguments of a simple write, whose memory is reused.
    */
   dispatch(connection: Connection, args: Buffer[]): boolean;
   /** Undefined if the client's reads have to be dispatched one by one. */
@@ -150,6 +152,8 @@ export class Connection implements ReplyTarget, InPlaceReader {
   idleChecks = 0;
   /** Bytes have arrived since a command was dispatched. */
   hasNewInput = false;
+  /** The command being dispatched directly follows another, with nothing in between. */
+  isMidPipeline = false;
   /** In the owner's list of connections to be flushed. */
   isDirty = false;
 
@@ -587,9 +591,11 @@ export class Connection implements ReplyTarget, InPlaceReader {
       const args = commandInPlace(end, length);
       if (args === undefined || !this.#owner.dispatch(this, args)) break;
       end = endInPlace();
+      this.isMidPipeline = true;
       this.#addPushes();
     }
     this.#isProcessing = false;
+    this.isMidPipeline = false;
     return end;
   }
 
@@ -652,10 +658,12 @@ export class Connection implements ReplyTarget, InPlaceReader {
         break;
       }
       this.heldSince = 0;
+      this.isMidPipeline = true;
       this.#addPushes();
       if (this.#output.byteLength > limits.outputPauseBytes) this.#write();
     }
     this.#isProcessing = false;
+    this.isMidPipeline = false;
     this.#addPushes();
     this.#pauseOrResume();
   }

@@ -14,6 +14,8 @@ import type { Session } from './session.js';
 /** A longer read is copied as a whole, and not argument by argument. */
 const readBytesMax = 256;
 const parser = new InPlaceParser(readBuffer);
+/** The name of the last simple write. The parser returns the same buffer for the same name. */
+let writeName: Buffer = Buffer.alloc(0);
 
 /** A transaction keeps the arguments of its commands, and so may a check of permissions. */
 export function mayDispatchInPlace(session: Session): boolean {
@@ -24,9 +26,13 @@ export function mayDispatchInPlace(session: Session): boolean {
 /** The command at `start` of the `length` bytes that were read, if it is one of these. */
 export function commandInPlace(start: number, length: number): Buffer[] | undefined {
   const name = parser.find(start, length);
+  if (name === writeName) return parser.split();
   const command = name && findCommand(name);
   if (command === undefined || !isSimple(command)) return undefined;
-  if (command.isWrite) return parser.split();
+  if (command.isWrite) {
+    writeName = name!;
+    return parser.split();
+  }
   if (parser.end < length || length - start > readBytesMax) return undefined;
   const args = parser.split();
   for (let at = 1; at < args.length; at++) args[at] = copyOf(args[at]!);
@@ -40,6 +46,6 @@ export function endInPlace(): number {
 
 function copyOf(view: Buffer): Buffer {
   const copy = Buffer.allocUnsafe(view.length);
-  for (let at = 0; at < view.length; at++) copy[at] = view[at]!;
+  copy.set(view);
   return copy;
 }

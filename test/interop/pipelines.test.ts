@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { ClusterUnderTest } from './cluster-under-test.js';
 import { RespConnection } from './resp-connection.js';
 
-describe('A pipeline that repeats a read', () => {
+describe('A pipeline that repeats a command', () => {
   let cluster: ClusterUnderTest;
   let base: RespConnection;
   let replica: RespConnection;
@@ -28,6 +28,27 @@ describe('A pipeline that repeats a read', () => {
     assert.deepEqual([b, c, again].map(String), [...'bcb']);
     assert.match(JSON.stringify(a), /MOVED 15495 /);
     assert.deepEqual((await getAll(base, [...'bcab'])).map(String), [...'bcab']);
+  });
+
+  it('writes each key in its own group', async () => {
+    const increments = [...'bcab'].map((tag) => ['INCR', `{${tag}}count`]);
+    const [b, c, a, again] = await replica.pipeline(increments);
+    assert.deepEqual([b, c, again], [1, 1, 2]);
+    assert.match(JSON.stringify(a), /MOVED 15495 /);
+    assert.deepEqual(await base.pipeline(increments), [3, 2, 1, 4]);
+  });
+
+  it('has each key checked for a restricted user', async () => {
+    await base.call('ACL', 'SETUSER', 'limited', 'on', '>secret', '~own', '+@all');
+    const client = await RespConnection.open(cluster.server(1).basePort);
+    try {
+      await client.call('AUTH', 'limited', 'secret');
+      const [own, other] = await client.pipeline(['own', 'other'].map((name) => ['INCR', name]));
+      assert.equal(own, 1);
+      assert.match(JSON.stringify(other), /NOPERM/);
+    } finally {
+      client.close();
+    }
   });
 
   it('is counted read by read', async () => {
