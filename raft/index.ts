@@ -89,6 +89,7 @@ export {
   Silence,
 } from './net/index.js';
 export {
+  BatchPace,
   type Fate,
   type MembershipChange,
   type MembershipChangeResult,

@@ -7,7 +7,7 @@
 // another.
 
 import assert from 'node:assert/strict';
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 import { commandName } from './command-name.js';
 import type { Fifo } from './fifo.js';
 import { defaultRequestLimits, plainRequestEnd } from './request-scanner.js';
@@ -34,8 +34,7 @@ export function takeRequests(bytes: Buffer, count: number, ready: Fifo<Buffer[]>
  * The number of requests in `bytes`, if it consists of complete, ordinary requests with the same
  * command name and the same number of arguments. Otherwise 0.
  */
-function countRepeats(bytes: Buffer): number {
-  const { length } = bytes;
+function countRepeats(bytes: Buffer, length: number): number {
   let at = plainRequestEnd(bytes, 0, length, defaultRequestLimits);
   if (at < 0) return 0;
   lengthAt(bytes, 0);
@@ -50,32 +49,89 @@ function countRepeats(bytes: Buffer): number {
   return count;
 }
 
+/** Copies share memory, which is written once. */
+const slabBytes = 64 * 1024;
+let slab = Buffer.alloc(0);
+let slabMemory = slab.buffer;
+let slabUsed = 0;
+/** Up to this length, a loop is faster than a call into C++. */
+const loopBytesMax = 64;
+
 /** A pipeline that repeats one command. Its requests are split one at a time. */
 export class RepeatedRequests {
   readonly count: number;
+  /** Starts at the beginning of `#memory`. */
   readonly #bytes: Buffer;
   readonly #memory: ArrayBufferLike;
-  readonly #byteOffset: number;
-  #at = 0;
+  readonly #start: number;
+  readonly #end: number;
+  #at: number;
 
   /** Undefined if the bytes are anything else, or a single request. They must not change. */
   static of(bytes: Buffer): RepeatedRequests | undefined {
-    const count = countRepeats(bytes);
-    return count < 2 ? undefined : new RepeatedRequests(bytes, count);
+    const { buffer, byteOffset, length } = bytes;
+    const count = countRepeats(bytes, length);
+    if (count < 2) return undefined;
+    return new RepeatedRequests(Buffer.from(buffer), buffer, byteOffset, length, count);
   }
 
-  private constructor(bytes: Buffer, count: number) {
+  /** As `of`, for the first `length` bytes of memory that is reused. */
+  static copyOf(bytes: Buffer, length: number, countMin: number): RepeatedRequests | undefined {
+    const count = countRepeats(bytes, length);
+    if (count === 0 || count < countMin) return undefined;
+    if (slabUsed + length > slab.length) {
+      slab = Buffer.allocUnsafeSlow(Math.max(slabBytes, length));
+      slabMemory = slab.buffer;
+      slabUsed = 0;
+    }
+    const target = slab;
+    const start = slabUsed;
+    slabUsed += length;
+    if (length > loopBytesMax) bytes.copy(target, start, 0, length);
+    else for (let at = 0; at < length; at++) target[start + at] = bytes[at]!;
+    return new RepeatedRequests(target, slabMemory, start, length, count);
+  }
+
+  /** Undefined unless a complete, ordinary request ends by `length`. */
+  static firstName(bytes: Buffer, length: number): Buffer | undefined {
+    const end = plainRequestEnd(bytes, 0, length, defaultRequestLimits);
+    return end < 0 ? undefined : nameAt(bytes, 0);
+  }
+
+  private constructor(
+    bytes: Buffer,
+    memory: ArrayBufferLike,
+    start: number,
+    length: number,
+    count: number,
+  ) {
     this.count = count;
     this.#bytes = bytes;
-    this.#memory = bytes.buffer;
-    this.#byteOffset = bytes.byteOffset;
+    this.#memory = memory;
+    this.#start = start;
+    this.#end = start + length;
+    this.#at = start;
+  }
+
+  /** Of each request, including its name. */
+  get argumentCount(): number {
+    return lengthAt(this.#bytes, this.#start);
   }
 
   next(): Buffer[] | undefined {
-    if (this.#at === this.#bytes.length) return undefined;
-    const args = argumentsAt(this.#bytes, this.#at, this.#memory, this.#byteOffset);
+    if (this.#at === this.#end) return undefined;
+    const args = argumentsAt(this.#bytes, this.#at, this.#memory, 0);
     this.#at = headerEnd;
     return args;
+  }
+
+  /** The requests after the first `count`, whether `next` has returned them or not. */
+  bytesAfter(count: number): Buffer {
+    let at = this.#start;
+    for (let left = count; left > 0 && at < this.#end; left--) {
+      at = plainRequestEnd(this.#bytes, at, this.#end, defaultRequestLimits);
+    }
+    return this.#bytes.subarray(at, this.#end);
   }
 }
 
@@ -101,10 +157,7 @@ export class InPlaceParser {
   find(start: number, limit: number): Buffer | undefined {
     this.#start = start;
     this.#end = plainRequestEnd(this.#bytes, start, limit, defaultRequestLimits);
-    if (this.#end < 0) return undefined;
-    lengthAt(this.#bytes, start);
-    const length = lengthAt(this.#bytes, headerEnd);
-    return commandName(this.#bytes, headerEnd, headerEnd + length);
+    return this.#end < 0 ? undefined : nameAt(this.#bytes, start);
   }
 
   /** The end of the request that was found. */
@@ -117,6 +170,12 @@ export class InPlaceParser {
     assert(this.#end >= 0, 'Only a request that was found is split');
     return argumentsAt(this.#bytes, this.#start, this.#memory, this.#byteOffset);
   }
+}
+
+function nameAt(bytes: Buffer, start: number): Buffer {
+  lengthAt(bytes, start);
+  const length = lengthAt(bytes, headerEnd);
+  return commandName(bytes, headerEnd, headerEnd + length);
 }
 
 /** Leaves the end of the request in `headerEnd`. */

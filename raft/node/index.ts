@@ -1,6 +1,7 @@
 // One Raft node: the loop that connects the core with log, peers, clients and state machine. Other
 // folders import this file only.
 
+export { BatchPace } from './batch-pace.js';
 export type { Fate, RaftNodeEvents } from './events.js';
 export type {
   MembershipChange,

@@ -233,13 +233,14 @@ export class ClientPort {
         return takeFirstBytes({ settings, certificates, users, onRefused }, from, raw, first);
       },
       dispatch: (from, args) => this.#dispatcher!.dispatch(from, args),
-      admitBatch: (from, command) => this.#dispatcher!.admitBatch(from, command),
+      batchReads: (from, bytes, length) => this.#dispatcher!.batchReads(from, bytes, length),
       runQueued: (from, args) => this.#dispatcher!.runQueued(from, args),
       runReads: this.#options.runReads,
       onSubscriberFlushed: (subscriber) => this.#limitBacklog(subscriber),
       onClosed: (closed) => {
         ClientPort.#clientCount -= 1;
         this.#options.clients.remove(closed);
+        this.#dispatcher!.forget(closed);
         this.#options.waiting.forget(closed);
         this.#options.blocked.forget(closed);
         this.#options.subscriptions.forget(closed.session);

@@ -31,7 +31,7 @@ export interface DispatcherOptions {
   readonly context: ServerContext;
   readonly statistics: Statistics;
   readonly times: ExecutionTimes;
-  readonly timers: Pick<Timers, 'after'>;
+  readonly timers: Pick<Timers, 'after' | 'atTurnEnd'>;
   readonly nowMs: () => number;
   /** A monotonic clock. */
   readonly nowMicroseconds: () => number;

@@ -15,6 +15,7 @@
 //   8. It is sent: to `base-port/group-links.ts`, or at a replica port to `src/group/admission.ts`.
 //
 // Repetitions of a write in a pipeline skip the checks that cannot differ (`write-batch.ts`).
+// Simple reads of idle clients share their checks and their confirmation (`read-batcher.ts`).
 //
 // Writes become part of the open entry. Reads are confirmed, by a majority or at a follower by the
 // leader, and then answered from the state. On one connection, a read that follows an unfinished
@@ -54,14 +55,15 @@ import { isListening } from './commands/connection.js';
 import { findServerCommand } from './commands/index.js';
 import { refusalOf } from './commands/refused.js';
 import { arityAllows, lowerCase, type ServerCommand } from './commands/table.js';
+import type { BatchedReads } from './connection/batched-reads.js';
 import { mayBeKept, readNamesOf } from './connection/client-tracking.js';
 import type { Connection } from './connection/connection.js';
-import type { CountRead } from './connection/pipelined-reads.js';
 import { Session, sessionOf } from './connection/session.js';
 import { type Unfinished, unfinished } from './connection/steps.js';
 import { isQueuedInMulti } from './connection/transaction.js';
 import type { DispatcherOptions, DispatchParts } from './dispatch-parts.js';
 import { Outcomes } from './outcomes.js';
+import { ReadBatcher } from './read-batcher.js';
 import {
   type RoutingPolicy,
   routeOfCommand,
@@ -82,6 +84,8 @@ export class Dispatcher {
   readonly #transactions: Transactions;
   readonly #monitors: Monitors;
   readonly #writes: WriteBatch;
+  /** By database. */
+  readonly #reads: (ReadBatcher | undefined)[] = [];
 
   constructor(options: DispatcherOptions) {
     const { policy, scripts, keys, holds, blocked, timers } = options;
@@ -128,13 +132,15 @@ export class Dispatcher {
   }
 
   /** Reads can skip `dispatch` if nothing but their number and their keys is of interest. */
-  admitBatch(connection: Connection, { name }: Command): CountRead | undefined {
-    const { session } = connection;
-    const { replica, groups } = this.#policy;
-    if (this.#monitors.isWatched || session.tracking !== undefined) return undefined;
-    if (session.silentReplies > 0 || session.subscriptions !== undefined) return undefined;
-    const isLocal = replica?.isServing ?? groups?.isLocal(session.database);
-    return isLocal === true ? this.#outcomes.batchCounter(connection, name) : undefined;
+  batchReads(connection: Connection, bytes: Buffer, length: number): BatchedReads | undefined {
+    if (this.#monitors.isWatched) return undefined;
+    const { database } = connection.session;
+    this.#reads[database] ??= new ReadBatcher(this.#parts, database);
+    return this.#reads[database].add(connection, bytes, length);
+  }
+
+  forget(closed: Connection): void {
+    for (const batcher of this.#reads) batcher?.forget(closed);
   }
 
   /** CLIENT CACHING is about one command, or about a whole transaction. */

@@ -8,7 +8,6 @@ import type { CommandStatistics, Executed, Statistics } from '../statistics/inde
 import { notMemberReply } from './client-errors.js';
 import type { ClientPause } from './client-pause.js';
 import type { Connection, HoldReason } from './connection/connection.js';
-import type { CountRead } from './connection/pipelined-reads.js';
 
 export interface Holds {
   readonly pause: ClientPause;
@@ -76,26 +75,12 @@ export class Outcomes {
     pending.onAnswered = this.#statistics.requestTimes.begin(this.#nowMicroseconds, held);
   }
 
-  /** As `timeLater` and `timeWait`, for the reads of a batch that arrives now. */
-  batchCounter(connection: Connection, name: string): CountRead {
-    const { hotKeys, requestTimes } = this.#statistics;
-    const now = this.#nowMicroseconds;
-    const arrivedAt = now();
-    let waited: number | undefined;
-    return (args) => {
-      waited ??= now() - arrivedAt;
-      this.count(connection, name).passedCalls += 1;
-      hotKeys.see(connection.session.database, [args[1]!]);
-      requestTimes.begin(now, waited)?.();
-    };
-  }
-
-  count({ session }: Connection, name: string): CommandStatistics {
-    session.commandCount += 1;
+  count({ session }: Connection, name: string, calls = 1): CommandStatistics {
+    session.commandCount += calls;
     session.lastCommand = name;
-    this.#statistics.commandsProcessed += 1;
+    this.#statistics.commandsProcessed += calls;
     const counts = this.#statistics.of(name);
-    counts.calls += 1;
+    counts.calls += calls;
     return counts;
   }
 }

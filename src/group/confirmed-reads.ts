@@ -13,7 +13,7 @@
 //
 // A read may run later than necessary. It then sees newer state, which is allowed.
 
-import { isErrorReply, okReply, type Reply } from '../../resp/index.js';
+import { okReply, type Reply } from '../../resp/index.js';
 import {
   isDamage,
   needsNewerStamp,
@@ -21,12 +21,11 @@ import {
   releaseReply,
   SlicedRead,
   type SqliteStateMachine,
-  slotCount,
-  slotOf,
 } from '../../sqlite-sm/index.js';
-import { type PendingRead, type ReadBatch, TransactionRead, WatchRead } from '../link/index.js';
+import { type PendingRead, ReadBatch, TransactionRead, WatchRead } from '../link/index.js';
 import type { ExecutionTimes, Statistics } from '../statistics/index.js';
 import { reportSlow, reportTime } from './command-times.js';
+import { ReadBatchRunner } from './read-batch-runner.js';
 
 export interface ConfirmedReadsOptions {
   readonly machine: Pick<
@@ -55,9 +54,6 @@ export interface ConfirmedReadsOptions {
   /** Sends the replies that are ready. */
   readonly flush: () => void;
 }
-
-/** Other clients wait while a batch runs. */
-const batchMicrosecondsMax = 4000;
 
 export class ConfirmedReads {
   readonly #options: ConfirmedReadsOptions;
@@ -111,6 +107,7 @@ export class ConfirmedReads {
     if (!connection.isClosed && flow?.hasRoom === false) return flow.park(pending);
     // The read was parked, or is between two slices.
     if (!this.#options.isReadable()) return this.#options.redirect(pending);
+    if (pending instanceof ReadBatch) return this.#runBatch(pending);
     if (this.#options.holdsBack?.(pending) === true) return;
     if (pending.isSlotOpen && !this.#options.machine.ownsSlot(pending.slot)) {
       return this.#options.redirect(pending);
@@ -136,69 +133,19 @@ export class ConfirmedReads {
     if (reply === needsNewerStamp) return requestNewerStamp(pending);
     statistics.keyspaceReads += 1;
     this.#time(pending, microseconds, pending.args);
-    if (pending.batch !== undefined && !isErrorReply(reply) && pending.batch.begin(reply)) {
-      return settle(pending, this.#runBatch(pending, pending.batch));
-    }
     settle(pending, reply);
     if (connection.keepsNoReply === true) releaseReply(reply);
   }
 
-  /** An error reply ends the batch. It is returned, so that settling the first read counts it. */
-  #runBatch(first: PendingRead, batch: ReadBatch): Reply {
-    const { machine, onDamage } = this.#options;
+  #runBatch(batch: ReadBatch): void {
+    const { onDamage, settle } = this.#options;
     try {
-      for (;;) {
-        const reads = nextReads(batch);
-        if (reads.length === 0) return null;
-        machine.reader.prefetch(
-          first.database,
-          reads.map((args) => args[1]!),
-        );
-        const end = this.#answerEach(first, batch, reads);
-        if (end !== undefined) return end;
-      }
+      new ReadBatchRunner(this.#options, batch).run();
     } catch (error) {
       if (onDamage === undefined || !isDamage(error)) throw error;
       onDamage(error as Error);
-      return null;
-    } finally {
-      machine.reader.prefetch(first.database, []);
     }
-  }
-
-  /** Undefined: the batch continues. Otherwise the result of `#runBatch`. */
-  #answerEach(
-    first: PendingRead,
-    batch: ReadBatch,
-    reads: readonly (readonly Buffer[])[],
-  ): Reply | undefined {
-    const { machine, statistics, nowMicroseconds } = this.#options;
-    const { database, clockMs, isNoTouch } = first;
-    const [from, to] = machine.ownedSlots[0] ?? [];
-    const servesAll = from === 0 && to === slotCount - 1 && machine.rounds.loans.length === 0;
-    let startedAt = nowMicroseconds();
-    for (const args of reads) {
-      if (!servesAll && !this.#serves(slotOf(database, args[1]!))) return null;
-      const reply = machine.reader.read(database, args, clockMs, isNoTouch);
-      if (reply === needsNewerStamp || reply instanceof SlicedRead) return null;
-      const hasRoom = batch.answer(args, reply);
-      releaseReply(reply);
-      statistics.keyspaceReads += 1;
-      // A base port counts in its own statistics.
-      if (first.connection.asksAgain === true) first.statistics!.calls += 1;
-      const now = nowMicroseconds();
-      this.#time(first, now - startedAt, args);
-      first.microseconds += now - startedAt;
-      startedAt = now;
-      if (isErrorReply(reply)) return reply;
-      if (!hasRoom || first.microseconds > batchMicrosecondsMax) return null;
-    }
-    return undefined;
-  }
-
-  #serves(slot: number): boolean {
-    const { machine } = this.#options;
-    return machine.ownsSlot(slot) && !machine.rounds.isHeld(slot);
+    settle(batch, null);
   }
 
   /** A slot may have moved since the read was taken, and been written to elsewhere. */
@@ -235,14 +182,4 @@ export class ConfirmedReads {
     for (const [at, key] of watched.entries()) key.version = versions[at]!;
     return okReply;
   }
-}
-
-function nextReads(batch: ReadBatch): (readonly Buffer[])[] {
-  const reads = [];
-  while (reads.length < prefetchedMax) {
-    const args = batch.next();
-    if (args === undefined) break;
-    reads.push(args);
-  }
-  return reads;
 }

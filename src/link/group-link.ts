@@ -18,6 +18,7 @@
 // long, the client is told that a read, or a command that was never sent, had no effect, and that
 // the outcome of a write is unknown.
 
+import assert from 'node:assert/strict';
 import {
   type ErrorReply,
   okReply,
@@ -82,6 +83,7 @@ import {
   type ScriptListener,
   WatchRead,
 } from './pending-command.js';
+import { ReadBatch } from './read-batch.js';
 import { unknownReply, versionOf } from './records.js';
 import { framesOf, type SentCommand } from './sent-command.js';
 import { SentCommands } from './sent-commands.js';
@@ -143,6 +145,8 @@ export class GroupLink {
   readonly #options: GroupLinkOptions;
   readonly #leader: LeaderConnection;
   readonly #sent = new SentCommands();
+  /** Includes all that have not ended. */
+  #batches: ReadBatch[] = [];
   #session = 0;
   #lost: LostLink | undefined;
   /** See `readTermEnd`. */
@@ -231,6 +235,12 @@ export class GroupLink {
     return this.#sent.count;
   }
 
+  /** Unanswered reads in batches, which `unansweredCount` leaves out. */
+  get batchedCount(): number {
+    const waiting = this.#batches.flatMap(({ clients }) => clients);
+    return waiting.reduce((sum, each) => sum + (each.isStopped ? 0 : each.unansweredCount), 0);
+  }
+
   /** The number of the last command. */
   get lastNumber(): number {
     return this.#sent.lastNumber;
@@ -311,6 +321,7 @@ export class GroupLink {
 
   /** Sends a read. Only while `isOpen`. */
   requestRead(pending: PendingRead): void {
+    if (pending instanceof ReadBatch) return this.#passBatch(pending);
     const isWatch = pending instanceof WatchRead;
     const kind = isWatch ? frameKind.versions : frameKind.read;
     const args = isWatch ? [existsName, ...pending.watched.map(({ name }) => name)] : pending.args;
@@ -325,6 +336,14 @@ export class GroupLink {
     } else encodeCommand(this.#sent.buffer, offset, readKind, database, args);
     if (permissions !== undefined) addPermissions(this.#sent.buffer, offset, permissions);
     this.#scheduleFlush();
+  }
+
+  /** It needs no number, because it is never resent and its clients have no other commands. */
+  #passBatch(batch: ReadBatch): void {
+    const { state } = this.#leader;
+    assert(state.kind === 'open' && state.connection.reads, 'A read batch needs a local leader');
+    this.#batches = [...this.#batches.filter(({ connection }) => !connection.isClosed), batch];
+    state.connection.reads.pass([], [batch]);
   }
 
   /** Sends a record that exists already, as soon as the link is open. */
@@ -385,6 +404,7 @@ export class GroupLink {
 
   #onLost(leader: Peer | undefined, how: Loss, reason: string): void {
     const { onEvent, group } = this.#options;
+    for (const { connection } of this.#batches.splice(0)) connection.destroy();
     const wasOpen = leader !== undefined;
     if (wasOpen) {
       const [from, termEnd] = [leader.replicaId, this.#termEnd];

@@ -5,6 +5,7 @@
 
 import type { Connection } from '../../raft/index.js';
 import type { Reply } from '../../resp/index.js';
+import type { ReadBatch } from './read-batch.js';
 import type { SentCommand } from './sent-command.js';
 
 export interface NumberedReply {
@@ -25,6 +26,7 @@ interface Channel<Item> {
 /** Only the direct transport has the channels. */
 export interface LinkConnection extends Connection {
   readonly requests?: Channel<SentCommand>;
+  readonly reads?: Channel<ReadBatch>;
   /** A buffer among the replies is a frame. */
   readonly replies?: Channel<NumberedReply | Buffer>;
 }
@@ -32,6 +34,7 @@ export interface LinkConnection extends Connection {
 class End implements LinkConnection {
   other!: End;
   readonly requests: Channel<SentCommand> = this.#channelTo(() => this.other.requests);
+  readonly reads: Channel<ReadBatch> = this.#channelTo(() => this.other.reads);
   readonly replies: Channel<NumberedReply | Buffer> = this.#channelTo(() => this.other.replies);
   #onData: (chunk: Buffer) => void = ignore;
   #onClose: (reason: string) => void = ignore;

@@ -73,7 +73,6 @@ export {
   noArguments,
   PendingCommand,
   PendingRead,
-  type ReadBatch,
   type ReplyTarget,
   type ScriptActions,
   type ScriptListener,
@@ -82,6 +81,7 @@ export {
   WatchedKey,
   WatchRead,
 } from './pending-command.js';
+export { type ClientReads, ReadBatch } from './read-batch.js';
 export {
   commandOf,
   concernsAllKeys,

@@ -2,6 +2,7 @@
 //
 //   PendingCommand        in an entry, or waiting for a condition
 //   └ PendingRead         answered from the state, when the leader has confirmed it
+//     ├ ReadBatch         simple reads of many clients (`read-batch.ts`)
 //     ├ WatchRead         WATCH: reads the versions of keys
 //     └ TransactionRead   EXEC at a follower: reads several keys without interruption
 //
@@ -158,19 +159,6 @@ export class PendingCommand {
   }
 }
 
-/**
- * Repetitions of a simple read with other arguments, which arrived together with it and so share
- * its confirmation. The group answers a prefix of them. The frontend dispatches the rest as usual.
- */
-export interface ReadBatch {
-  /** Takes the reply to the first read. Returns whether the batch continues. */
-  begin(reply: Reply): boolean;
-  /** The arguments of the next read. */
-  next(): readonly Buffer[] | undefined;
-  /** Encodes the reply to the oldest unanswered read. Returns whether there is room for more. */
-  answer(args: readonly Buffer[], reply: Reply): boolean;
-}
-
 export class PendingRead extends PendingCommand {
   /** Views of the received bytes. */
   readonly args: readonly Buffer[];
@@ -182,7 +170,6 @@ export class PendingRead extends PendingCommand {
   microseconds = 0;
   /** What its script may do (`encodePermissions`). Undefined: everything, or it runs none. */
   permissions: Buffer | undefined = undefined;
-  batch: ReadBatch | undefined = undefined;
 
   constructor(connection: ReplyTarget, database: number, slot: number, args: readonly Buffer[]) {
     super(connection, database, slot);

@@ -23,6 +23,12 @@ export class RequestTimes {
     return () => this.durations.add((nowMicroseconds() - beganAt) / 1000, weight);
   }
 
+  /** For a request that is answered now. */
+  add(nowMicroseconds: () => number, beganAt: number): void {
+    const weight = this.#sampler.pick();
+    if (weight > 0) this.durations.add((nowMicroseconds() - beganAt) / 1000, weight);
+  }
+
   /** Called about once a second. */
   endPeriod(): void {
     this.#sampler.endPeriod();

@@ -104,7 +104,7 @@ export class Gate extends ReplicaGate {
     });
     socket.reader = new Connection(socket as unknown as Socket, session, {
       dispatch: (from, args) => this.#dispatcher.dispatch(from, args),
-      admitBatch: (from, command) => this.#dispatcher.admitBatch(from, command),
+      batchReads: (from, bytes, length) => this.#dispatcher.batchReads(from, bytes, length),
       runQueued: (from, args) => this.#dispatcher.runQueued(from, args),
       runReads: (reads) => this.runReads(reads),
       onClosed: (closed) => {

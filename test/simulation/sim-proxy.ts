@@ -93,7 +93,7 @@ export class SimProxy {
     const { waiting, blocked } = this.#gate!;
     socket.reader = new Connection(socket as unknown as Socket, session, {
       dispatch: (from, args) => this.#dispatcher!.dispatch(from, args),
-      admitBatch: (from, command) => this.#dispatcher!.admitBatch(from, command),
+      batchReads: (from, bytes, length) => this.#dispatcher!.batchReads(from, bytes, length),
       runQueued: (from, args) => this.#dispatcher!.runQueued(from, args),
       runReads: () => {},
       onClosed: (closed) => {

@@ -133,7 +133,7 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
   /** Commands that are sent and not answered. */
   get unansweredCount(): number {
     let count = 0;
-    for (const link of this.#links.values()) count += link.unansweredCount;
+    for (const link of this.#links.values()) count += link.unansweredCount + link.batchedCount;
     return count;
   }
 

@@ -19,7 +19,6 @@ import {
   ReplyBuffer,
   RequestParser,
 } from '../../../resp/index.js';
-import type { Command } from '../../../sqlite-sm/index.js';
 import {
   ParkedReads,
   PendingCommand,
@@ -30,13 +29,13 @@ import {
 } from '../../link/index.js';
 import { limits, memoryShares } from '../../options/index.js';
 import type { ByteStream } from '../rdb-transfer.js';
+import type { BatchedReads } from './batched-reads.js';
 import { invalidationOf } from './client-tracking.js';
 import { DirectWrite } from './direct-write.js';
 import { type Claim, ExecReply } from './exec-reply.js';
 import { commandInPlace, endInPlace, mayDispatchInPlace } from './in-place-commands.js';
 import { InputBudget, unreservedBytes } from './input-budget.js';
-import { type CountRead, PipelinedReads } from './pipelined-reads.js';
-import { copyOfRead, type InPlaceReader, readInPlace } from './read-buffer.js';
+import { copyOfRead, type InPlaceReader, readBuffer, readInPlace } from './read-buffer.js';
 import type { Session } from './session.js';
 import type { SharedReply } from './shared-reply.js';
 import type { Unfinished } from './steps.js';
@@ -69,8 +68,8 @@ export interface ConnectionOwner {
    * be held. It must not keep the arguments of a simple write, whose memory is reused.
    */
   dispatch(connection: Connection, args: Buffer[]): boolean;
-  /** Undefined if the client's reads have to be dispatched one by one. */
-  admitBatch(connection: Connection, command: Command): CountRead | undefined;
+  /** Offers the input of an idle client to a read batch. Undefined if it has to be dispatched. */
+  batchReads(connection: Connection, bytes: Buffer, length: number): BatchedReads | undefined;
   /** Runs a server command of a transaction, or a part of it. */
   runQueued(connection: Connection, args: readonly Buffer[]): Reply | Unfinished;
   /** Runs parked reads, oldest first: there is room for replies again. */
@@ -127,8 +126,10 @@ export class Connection implements ReplyTarget, InPlaceReader {
   /** Undefined until a tracked read has had to wait for earlier replies. */
   #unsentReads: UnsentReads | undefined;
   #held: Buffer[] | undefined;
-  /** Reads behind the only unanswered command. */
-  #batch: PipelinedReads | undefined;
+  /** Its only unanswered commands, while they are in a read batch. */
+  #batch: BatchedReads | undefined;
+  /** The next commands come from a batch. They were accepted, so they run even when closing. */
+  #owedReads = 0;
   #isBlocked = false;
   #isBlockedBriefly = false;
   /** The command that blocks has its reply, which `unblock` brings: messages follow it. */
@@ -154,6 +155,8 @@ export class Connection implements ReplyTarget, InPlaceReader {
   hasNewInput = false;
   /** The command being dispatched directly follows another, with nothing in between. */
   isMidPipeline = false;
+  /** It has left a read batch because more input arrived, and is likely to do so again. */
+  isMultiplexed = false;
   /** In the owner's list of connections to be flushed. */
   isDirty = false;
 
@@ -227,7 +230,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
 
   /** One of its commands is under way or held. */
   get isWaiting(): boolean {
-    return this.hasPending || this.#held !== undefined;
+    return this.hasPending || this.#held !== undefined || this.#batch !== undefined;
   }
 
   /** An EXEC is under way whose server commands may change the meaning of later commands. */
@@ -252,7 +255,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
   }
 
   get pendingCount(): number {
-    return this.#queue.length - this.#head;
+    return this.#batch?.unansweredCount ?? this.#queue.length - this.#head;
   }
 
   get outputBytes(): number {
@@ -418,7 +421,6 @@ export class Connection implements ReplyTarget, InPlaceReader {
     pending.isSettled = true;
     pending.reply = reply;
     pending.onAnswered?.();
-    if (this.#batch !== undefined) this.#endBatch();
     if (pending instanceof PendingRead) this.#pendingReads -= 1;
     this.#loggedReads -= pending.loggedReads;
     if (pending instanceof WatchRead && reply !== okReply) {
@@ -533,14 +535,14 @@ export class Connection implements ReplyTarget, InPlaceReader {
   // ---------------------------------------------------------------------------- commands
 
   onRead(length: number): void {
-    if (!this.#onInput(length)) return;
+    if (!this.#onInput(length) || this.#joinBatch(readBuffer, length)) return;
     const end = this.#dispatchInPlace(length);
     if (end < length) this.#parse(copyOfRead(end, length));
     this.flush();
   }
 
   #onData(chunk: Buffer): void {
-    if (!this.#onInput(chunk.length)) return;
+    if (!this.#onInput(chunk.length) || this.#joinBatch(chunk, chunk.length)) return;
     this.#parse(chunk);
     this.flush();
   }
@@ -550,35 +552,50 @@ export class Connection implements ReplyTarget, InPlaceReader {
     this.#owner.onBytesIn(length);
     this.idleChecks = 0;
     this.hasNewInput = true;
-    if (this.#batch !== undefined) this.#endBatch();
-    return !this.session.isClosing;
-  }
-
-  #parse(chunk: Buffer): void {
-    if (!this.#beginBatch(chunk)) this.parser.feed(chunk);
-    this.#process();
-  }
-
-  /** Returns whether the chunk was taken. */
-  #beginBatch(chunk: Buffer): boolean {
-    if (this.isWaiting || this.parser.bufferedBytes > 0 || !this.#mayDispatch()) return false;
-    if (!mayDispatchInPlace(this.session)) return false;
-    const batch = PipelinedReads.of(chunk, this.#output, this.session.protocol);
-    if (batch === undefined) return false;
-    const count = this.#owner.admitBatch(this, batch.command);
-    if (count === undefined || !this.#owner.dispatch(this, batch.first)) return false;
-    this.#batch = batch;
-    const read = this.#queue[this.#head];
-    if (read instanceof PendingRead) batch.follow(read, count);
-    else this.#endBatch();
+    if (this.session.isClosing) return false;
+    if (this.#batch !== undefined) {
+      this.isMultiplexed = true;
+      this.#leaveBatch();
+    }
     return true;
   }
 
+  #parse(chunk: Buffer): void {
+    this.parser.feed(chunk);
+    this.#process();
+  }
+
+  /** Returns whether the bytes were taken. */
+  #joinBatch(bytes: Buffer, length: number): boolean {
+    if (this.isWaiting || this.parser.bufferedBytes > 0 || !this.#mayDispatch()) return false;
+    if (!mayDispatchInPlace(this.session)) return false;
+    this.#batch = this.#owner.batchReads(this, bytes, length);
+    return this.#batch !== undefined;
+  }
+
+  /** Returns whether there is room for more replies. */
+  appendBatched(reply: Reply): boolean {
+    this.#output.append(reply, this.session.protocol);
+    return this.#output.byteLength <= limits.outputPauseBytes;
+  }
+
+  /** The connection may have left that batch already. */
+  onBatchEnd(reads: BatchedReads): void {
+    if (reads !== this.#batch) return;
+    this.#leaveBatch();
+    this.flush();
+  }
+
   /** The next `flush` dispatches the reads that the batch has not answered. */
-  #endBatch(): void {
-    this.#held = this.#batch!.end(this.parser);
-    this.holdReason = 'order';
+  #leaveBatch(): void {
+    const batch = this.#batch;
     this.#batch = undefined;
+    const rest = batch?.end();
+    if (rest === undefined) return;
+    this.#owedReads = batch!.unansweredCount;
+    this.parser.feed(rest);
+    this.#held = this.parser.next();
+    this.holdReason = 'order';
   }
 
   /** Returns how many bytes were used. A command that must be held is left to the parser. */
@@ -601,7 +618,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
 
   #mayDispatch(): boolean {
     const isWaiting = this.#isOutputFull || this.#isBlocked || this.#isGivingWay;
-    return !this.#isClosed && !isWaiting && !this.session.isClosing;
+    return !this.#isClosed && !isWaiting && (!this.session.isClosing || this.#owedReads > 0);
   }
 
   /**
@@ -657,7 +674,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
         if (this.#hasEnded && !this.#waitsBriefly) this.#drop();
         break;
       }
-      this.heldSince = 0;
+      this.#onTaken();
       this.isMidPipeline = true;
       this.#addPushes();
       if (this.#output.byteLength > limits.outputPauseBytes) this.#write();
@@ -666,6 +683,11 @@ export class Connection implements ReplyTarget, InPlaceReader {
     this.isMidPipeline = false;
     this.#addPushes();
     this.#pauseOrResume();
+  }
+
+  #onTaken(): void {
+    this.heldSince = 0;
+    if (this.#owedReads > 0) this.#owedReads -= 1;
   }
 
   /** Tries the held command again, and continues with later ones. */
@@ -680,7 +702,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
   rejectHeld(reply: Reply): void {
     if (this.#held === undefined || this.#isClosed) return;
     this.#held = undefined;
-    this.heldSince = 0;
+    this.#onTaken();
     // In a transaction only EXEC can be held, and this ends the transaction.
     if (this.session.transaction !== undefined) this.session.endTransaction();
     this.reply(reply);
@@ -748,7 +770,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
    */
   #onEnd(): void {
     this.#hasEnded = true;
-    if (this.#batch !== undefined) this.#endBatch();
+    this.#leaveBatch();
     this.#endIfNobodyWaits();
     this.#process();
     if (this.#held !== undefined && !this.#waitsBriefly) this.#drop();
@@ -761,12 +783,14 @@ export class Connection implements ReplyTarget, InPlaceReader {
   }
 
   #drop(): void {
+    if (this.#owedReads > 0) return;
     this.#held = undefined;
     this.session.isClosing = true;
   }
 
   #maybeEnd(): void {
     if (!this.session.isClosing || this.hasPending || this.#isClosed) return;
+    if (this.#batch !== undefined || this.#owedReads > 0) return;
     if (this.#output.byteLength > 0) this.#write();
     this.#socket.destroySoon();
   }
@@ -779,7 +803,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
   #onClose(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    if (this.#batch !== undefined) this.#endBatch();
+    this.#leaveBatch();
     this.#held = undefined;
     this.flow.drop();
     if (this.#hasMuchInput) inputBudget.release(this);

@@ -54,12 +54,13 @@ import {
   type PendingRead,
   packStatistics,
   pongFrame,
+  type ReadBatch,
   type ReplyTarget,
   readOpen,
   readPing,
   replyFrameLength,
   type ScriptActions,
-  SentCommand,
+  type SentCommand,
   type SimpleCommand,
   savingDetail,
   scriptsFrame,
@@ -186,6 +187,7 @@ export class ProxyLink implements ReplyTarget {
     connection.onData((chunk) => this.#onInput([chunk], []));
     if (connection.requests !== undefined) {
       connection.requests.onBatch = (frames, requests) => this.#onInput(frames, requests);
+      connection.reads!.onBatch = (_frames, [batch]) => this.#takeBatch(batch!);
     }
   }
 
@@ -258,6 +260,15 @@ export class ProxyLink implements ReplyTarget {
     this.flush();
   }
 
+  /** Slots and locks are checked when its reads run. */
+  #takeBatch(batch: ReadBatch): void {
+    const { log, admission } = this.#owner;
+    const isDelayed = admission.delayOf(false, false) !== undefined;
+    if (this.#isClosed || !log.isServing || isDelayed) return batch.connection.destroy();
+    batch.link = this;
+    admission.requestRead(batch);
+  }
+
   /** Returns false, without any effect, if `#take` has to delay, return or refuse the command. */
   #takeSimple(frame: Frame, simple: SimpleCommand, hasRoom: boolean): boolean {
     const { admission, rounds } = this.#owner;
@@ -273,7 +284,6 @@ export class ProxyLink implements ReplyTarget {
       this.#append(pending, frame.body, applyVersion);
     } else {
       const read = numbered(new LinkRead(this, database, 0, simple.args), frame);
-      if (frame instanceof SentCommand) read.batch = (frame.pending as PendingRead).batch;
       this.#timeLater(read, command);
       admission.requestRead(read);
     }

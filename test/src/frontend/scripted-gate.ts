@@ -93,7 +93,8 @@ export class Client {
     });
     this.connection = new Connection(this.socket as unknown as Socket, session, {
       dispatch: (connection, args) => gate.dispatcher.dispatch(connection, args),
-      admitBatch: (connection, command) => gate.dispatcher.admitBatch(connection, command),
+      // Batches are tested with the reads of a real group, in `direct-transport.test.ts`.
+      batchReads: () => undefined,
       runQueued: (connection, args) => gate.dispatcher.runQueued(connection, args),
       runReads: () => {},
       onSubscriberFlushed: () => {},
@@ -189,7 +190,7 @@ export class Gate {
           connection.holdReason = reason;
         },
       },
-      timers: { after: () => () => {} },
+      timers: { after: () => () => {}, atTurnEnd: setImmediate },
       context: {
         topology: this.topology,
         settings,

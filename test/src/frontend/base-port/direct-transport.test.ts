@@ -79,6 +79,93 @@ describe('A base port with the leader in its process', () => {
     assert.equal(later(), ':2 :3');
   });
 
+  describe('and reads of several clients', () => {
+    let clients: PlainClient[];
+
+    beforeEach(() => {
+      clients = Array.from({ length: 40 }, () => proxy.client());
+    });
+
+    /** One line for each client, while another read is waiting. */
+    function send(...lines: string[]): void {
+      client.send('STRLEN a');
+      for (const [at, line] of lines.entries()) clients[at]!.send(line);
+    }
+
+    function replies(milliseconds = 1000): string[] {
+      proxy.world.run(milliseconds);
+      return clients.map((each) => each.take()).filter((text) => text !== '');
+    }
+
+    it('confirms them together, and answers each client', () => {
+      send(...clients.map((_, at) => ['GET b', 'LLEN list', 'GET d', 'GET c'][at % 4]!));
+      assert.deepEqual(replies(), Array(10).fill(['$1 2', ':1', '$-1', '$1 3']).flat());
+      assert.equal(group.leader!.readCount, 2);
+      assert.equal(proxy.statistics.of('get').calls, 30);
+      assert.equal(proxy.statistics.of('llen').calls, 10);
+    });
+
+    it('does not add a read to a batch whose confirmation is under way', () => {
+      send('GET a');
+      proxy.world.run(1);
+      clients[1]!.send('GET b');
+      assert.deepEqual(replies(), ['$1 1', '$1 2']);
+      assert.equal(group.leader!.readCount, 3);
+    });
+
+    it('keeps the database and the protocol of each client', () => {
+      clients[0]!.ask('SELECT 1');
+      clients[1]!.session.protocol = 3;
+      send('GET a', 'GET d', 'GET a');
+      assert.deepEqual(replies(), ['$-1', '_', '$1 1']);
+    });
+
+    it('answers the others while one waits for a lock, or has left', () => {
+      const unlock = lock('b');
+      send('GET b', 'GET a', 'GET c');
+      clients[1]!.socket.emit('close');
+      assert.deepEqual(replies(100), ['$1 3']);
+      unlock();
+      assert.deepEqual(replies(), ['$1 2']);
+    });
+
+    it('answers them before it closes their connections, even if they have to wait', () => {
+      const unlock = lock('b');
+      send('GET b', 'GET c');
+      for (const { session } of clients) session.isClosing = true;
+      clients[0]!.send('GET a');
+      assert.deepEqual(replies(100), ['$1 3']);
+      unlock();
+      assert.deepEqual(replies(), ['$1 2']);
+      assert(clients[0]!.socket.isDestroyed && clients[1]!.socket.isDestroyed);
+    });
+
+    for (const isSent of [false, true]) {
+      it(`asks the next leader ${isSent ? 'after' : 'before'} the batch is sent`, () => {
+        send('GET b', 'GET c');
+        if (isSent) proxy.world.run(0);
+        proxy.isLocal = false;
+        group.lead(1);
+        assert.deepEqual(replies(), ['$1 2', '$1 3']);
+      });
+    }
+
+    it('reads nothing for a client that is not authenticated', () => {
+      clients[1]!.session.isAuthenticated = false;
+      send('GET a', 'GET a');
+      assert.match(replies().join(), /^\$1 1,-NOAUTH/);
+    });
+
+    it('names the client of a slow read', () => {
+      group.leader!.readMicroseconds = 20_000;
+      clients[1]!.session.name = 'second';
+      send('GET b', 'GET c');
+      replies();
+      const { clientName, args } = proxy.slowLog.latest(1)[0]!;
+      assert.deepEqual([clientName, args.join(' ')], ['second', 'GET c']);
+    });
+  });
+
   describe('and a pipeline that repeats a read', () => {
     it('confirms it once, and counts every read', () => {
       const lines = Array.from({ length: 40 }, (_, at) => `GET ${'abcd'[at % 4]}`);
@@ -144,8 +231,8 @@ describe('A base port with the leader in its process', () => {
       assert.equal(group.leader!.readCount, 2);
     });
 
-    it('ends the batch after a slow read', () => {
-      group.leader!.readMicroseconds = 5000;
+    it('ends the batch after 4 ms of reads', () => {
+      group.leader!.readMicroseconds = 3000;
       assert.equal(client.ask('GET a', 'GET b', 'GET c'), '$1 1 $1 2 $1 3');
       assert.equal(group.leader!.readCount, 2);
     });

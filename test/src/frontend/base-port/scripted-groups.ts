@@ -429,7 +429,7 @@ export class PlainClient {
     this.#world = world;
     new Connection(this.socket as unknown as Socket, this.session, {
       dispatch: (from, args) => dispatcher.dispatch(from, args),
-      admitBatch: (from, command) => dispatcher.admitBatch(from, command),
+      batchReads: (from, bytes, length) => dispatcher.batchReads(from, bytes, length),
       runQueued: (from, args) => dispatcher.runQueued(from, args),
       runReads: () => {},
       onClosed: () => {},

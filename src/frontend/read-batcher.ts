@@ -1,0 +1,164 @@
+// Collects the simple reads of idle connections into batches, for one database (decision 73).
+//
+//   client 1   GET a ─────────────┐
+//   client 2   GET b │ GET c ─────┼─▶ one ReadBatch ─▶ confirmed ─▶ group/read-batch-runner.ts
+//   client 3   HGET d field ──────┘
+//
+// A batch is closed before its confirmation is requested, so every read in it sees all writes that
+// were acknowledged before it arrived. A read that fails a check here is left to the dispatcher.
+
+import { BatchPace } from '../../raft/index.js';
+import { RepeatedRequests } from '../../resp/index.js';
+import {
+  arityFits,
+  type Command,
+  findCommand,
+  undividedSlot,
+  versionOfCommand,
+} from '../../sqlite-sm/index.js';
+import { internalCaller, isSimple, ReadBatch, type ReplyTarget } from '../link/index.js';
+import { limits } from '../options/index.js';
+import { BatchedReads } from './connection/batched-reads.js';
+import type { Connection } from './connection/connection.js';
+import type { DispatchParts } from './dispatch-parts.js';
+
+export class ReadBatcher {
+  readonly #parts: DispatchParts;
+  readonly #database: number;
+  readonly #slot: number;
+  readonly #pace: BatchPace;
+  #open: BatchedReads[] = [];
+  /** Clients in batches that were sent and have not ended. */
+  #sentCount = 0;
+  #isScheduled = false;
+  /** The clocks are read once per turn. */
+  #nowMs = 0;
+  #nowMicroseconds = 0;
+  /** The last command name, and its command if that can be batched. */
+  #name: Buffer | undefined;
+  #command: Command | undefined;
+  /** The last client whose read was left to the dispatcher for want of other reads. */
+  #lastAlone: Connection | undefined;
+
+  constructor(parts: DispatchParts, database: number) {
+    this.#parts = parts;
+    this.#database = database;
+    this.#slot = undividedSlot(database) ?? 0;
+    this.#pace = new BatchPace(parts.timers, () => this.#sendIfDue());
+  }
+
+  /** Takes a copy of all `length` bytes, or none of them. */
+  add(connection: Connection, bytes: Buffer, length: number): BatchedReads | undefined {
+    // Then no key is too long.
+    if (length > limits.keyBytesMax) return undefined;
+    const command = this.#commandOf(RepeatedRequests.firstName(bytes, length));
+    if (command === undefined || !this.#admits(connection, command)) return undefined;
+    const requests = RepeatedRequests.copyOf(bytes, length, this.#countMin(connection));
+    if (requests === undefined || requests.count > limits.pendingCommandsMax) return undefined;
+    if (!arityFits(command, requests.argumentCount)) return undefined;
+    this.#schedule();
+    connection.session.lastCommandAtMs = this.#nowMs;
+    const reads = new BatchedReads(
+      this.#parts,
+      connection,
+      command,
+      requests,
+      this.#nowMicroseconds,
+    );
+    this.#open.push(reads);
+    return reads;
+  }
+
+  forget(closed: Connection): void {
+    if (this.#lastAlone === closed) this.#lastAlone = undefined;
+  }
+
+  #commandOf(name: Buffer | undefined): Command | undefined {
+    if (name === this.#name) return this.#command;
+    const command = name && findCommand(name);
+    const isRead = command !== undefined && !command.isWrite && isSimple(command);
+    this.#name = name;
+    this.#command = isRead && command.applyVersionFor === undefined ? command : undefined;
+    return this.#command;
+  }
+
+  #admits({ session }: Connection, command: Command): boolean {
+    const { holds, policy } = this.#parts;
+    if (holds.pause.mode === 'all' || session.silentReplies > 0) return false;
+    if (session.tracking !== undefined || session.subscriptions !== undefined) return false;
+    const version = versionOfCommand(command, this.#database);
+    if (version === 1) return this.#open.length > 0 || this.#isLedHere();
+    return this.#isLedHere() && policy.log.hasVersion(version, this.#slot);
+  }
+
+  #isLedHere(): boolean {
+    const { replica, groups } = this.#parts.policy;
+    if (replica === undefined) return groups!.isLocal(this.#database);
+    return replica.isServing && replica.delayOf(false, false) === undefined;
+  }
+
+  /** A single read gains from a batch only while it overlaps with those of other clients. */
+  #countMin(connection: Connection): number {
+    if (connection.isMultiplexed) return 2;
+    if (this.#open.length + this.#sentCount > 0 || this.#lastAlone?.hasPendingRead) return 1;
+    this.#lastAlone = connection;
+    return 2;
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#lastAlone = undefined;
+    this.#nowMs = this.#parts.nowMs();
+    this.#nowMicroseconds = this.#parts.nowMicroseconds();
+    this.#parts.timers.atTurnEnd(() => {
+      this.#isScheduled = false;
+      this.#sendIfDue();
+    });
+  }
+
+  #sendIfDue(): void {
+    const clients = this.#open;
+    if (clients.length === 0 || this.#pace.waits(clients.length, this.#sentCount)) return;
+    this.#pace.onClosed(clients.length);
+    this.#open = [];
+    this.#sentCount += clients.length;
+    const target = new BatchTarget(this.#parts.timers, () => {
+      this.#sentCount -= clients.length;
+      for (const reads of clients) reads.connection.onBatchEnd(reads);
+      // A link may keep the batch for longer.
+      clients.length = 0;
+    });
+    if (clients.every(({ isStopped }) => isStopped) || !this.#isLedHere()) return target.flush();
+    this.#parts.policy.log.requestRead(new ReadBatch(target, this.#database, this.#slot, clients));
+  }
+}
+
+/** Ends a batch once, whether it has run or not. */
+class BatchTarget implements ReplyTarget {
+  readonly session = internalCaller();
+  readonly asksAgain = true;
+  isClosed = false;
+  isDirty = false;
+  readonly #timers: DispatchParts['timers'];
+  readonly #onEnd: () => void;
+
+  constructor(timers: DispatchParts['timers'], onEnd: () => void) {
+    this.#timers = timers;
+    this.#onEnd = onEnd;
+  }
+
+  /** The clients have their replies already. */
+  settle(): void {}
+
+  flush(): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    this.#onEnd();
+  }
+
+  /** The caller is in the middle of losing its leader, and cannot take the reads yet. */
+  destroy(): void {
+    this.#timers.atTurnEnd(() => this.flush());
+  }
+}
