@@ -10,7 +10,6 @@ import {
   endWithReader,
   exitWith,
   exportOptions,
-  hasServer,
   membersCommands,
   runAdopt,
   runBackup,
@@ -27,8 +26,9 @@ import {
   runToken,
   runVerify,
   startOptions,
-  suggestion,
 } from './cli/index.js';
+import { suggestion } from './config/index.js';
+import { hasServer } from './datadir/index.js';
 import { fieldOf } from './options/index.js';
 import { holtVersion } from './server/index.js';
 

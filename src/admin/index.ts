@@ -1,4 +1,4 @@
-// Work on backups, and on the directories of stopped servers.
+// Work on backups, and on the directories of new or stopped servers.
 
 export {
   checkBackup,
@@ -8,6 +8,16 @@ export {
   UncheckedError,
   verifyBackup,
 } from './backup-check.js';
+export {
+  checkNoServers,
+  initCluster,
+  makeServer,
+  makeServers,
+  newSecret,
+  type PlannedServer,
+  planCluster,
+  warnOfPorts,
+} from './init.js';
 export { giveSnapshot } from './new-cluster.js';
 export {
   checkTime,

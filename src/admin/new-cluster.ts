@@ -14,8 +14,8 @@ import {
   SnapshotStore,
 } from '../../raft/index.js';
 import type { CopyProgress } from '../../sqlite-sm/index.js';
+import { hostedReplica, type Identity, initialMembership } from '../datadir/index.js';
 import { copyFile } from '../disk/index.js';
-import { hostedReplica, type Identity, initialMembership } from '../server/index.js';
 import type { PastState } from './past-state.js';
 
 /**

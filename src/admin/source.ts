@@ -9,8 +9,6 @@ import {
   openLoneSnapshot,
   openSnapshotsToRead,
 } from '../../raft/index.js';
-import { DirectoryError, lockDirectory, lockForReading } from '../disk/index.js';
-import { readLeftOut } from '../group/index.js';
 import {
   groupDirectory,
   type HostedReplica,
@@ -18,7 +16,9 @@ import {
   identityPath,
   initialMembership,
   readIdentity,
-} from '../server/index.js';
+} from '../datadir/index.js';
+import { DirectoryError, lockDirectory, lockForReading } from '../disk/index.js';
+import { readLeftOut } from '../group/index.js';
 import { logOf, type Source } from './past-state.js';
 
 export interface OpenSource extends Source {

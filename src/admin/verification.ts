@@ -23,11 +23,10 @@ import {
   type VoteFileContents,
 } from '../../raft/index.js';
 import { checkDatabaseCopy, checkSnapshotDatabase, inspectMarker } from '../../sqlite-sm/index.js';
-import { machineFiles, makeScratch } from '../disk/index.js';
+import { groupDirectory, type HostedReplica, type Identity } from '../datadir/index.js';
+import { bootId, machineFiles, makeScratch } from '../disk/index.js';
 import { counted } from '../export/index.js';
 import { metadataDirectory } from '../metadata/index.js';
-import type { HostedReplica, Identity } from '../server/index.js';
-import { bootId, groupDirectory } from '../server/index.js';
 import { type StepListener, unheard } from './steps.js';
 
 export interface Finding {

@@ -13,9 +13,9 @@ import {
   nodeFiles,
   voteFileIdentity,
 } from '../../raft/index.js';
+import { groupDirectory, readIdentity, recordInitialized } from '../datadir/index.js';
 import { DirectoryError, lockDirectory } from '../disk/index.js';
 import { metadataDirectory } from '../metadata/index.js';
-import { groupDirectory, readIdentity, recordInitialized } from '../server/index.js';
 
 export function runAdopt(args: { readonly dir: string }): void {
   let identity = readIdentity(args.dir);

@@ -1,7 +1,7 @@
-// The process of one job of a server's schedule (`src/server/backups/launcher-process.ts`).
+// The process of one job of a server's schedule (`src/backups/launcher-process.ts`).
 
 import { nodeClock } from '../../raft/index.js';
-import type { BackupJob, BackupLayout, JobMessage, ParentMessage } from '../server/index.js';
+import type { BackupJob, BackupLayout, JobMessage, ParentMessage } from '../backups/index.js';
 import { busSource } from './bus-source.js';
 import { runBackupJob } from './scheduled-backup.js';
 

@@ -8,9 +8,9 @@ import {
   nodeTimers,
   type PeerAddress,
 } from '../../raft/index.js';
+import { type BackupLayout, SnapshotLink } from '../backups/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { backupTopic, dialMetadata } from '../metadata/index.js';
-import { type BackupLayout, SnapshotLink } from '../server/index.js';
 import type { BackupSource } from './backup-copy.js';
 
 type Replica = BackupLayout['groups'][number]['replicas'][number] & { readonly group: number };

@@ -7,6 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Argv } from 'yargs';
 import { AdminError, ask } from '../cluster/index.js';
+import { resolveOptions } from '../config/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { ClusterStatus, Preview } from '../metadata/index.js';
 import { type AccessArguments, accessOf, accessOptions } from './access.js';
@@ -15,7 +16,6 @@ import { defaultConnection } from './data-directory.js';
 import { freedText, freeSlots } from './free-slots.js';
 import { initFirstServer, initOwnServer } from './init.js';
 import { requireAddress } from './members.js';
-import { resolveOptions } from './resolve-options.js';
 
 interface ConnectArguments extends AccessArguments {
   readonly connect?: string | undefined;

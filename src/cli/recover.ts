@@ -24,9 +24,6 @@ import {
   writeGroups,
 } from '../admin/index.js';
 import { allMembers, groupMemberOf, type ServerAddress } from '../cluster/index.js';
-import { DirectoryError, makeScratch } from '../disk/index.js';
-import { readMap, setUpMetadata, writeMap } from '../metadata/index.js';
-import { addressText } from '../options/index.js';
 import {
   firstMap,
   groupDirectory,
@@ -36,7 +33,10 @@ import {
   readIdentity,
   serverOf,
   writeIdentity,
-} from '../server/index.js';
+} from '../datadir/index.js';
+import { DirectoryError, makeScratch } from '../disk/index.js';
+import { readMap, setUpMetadata, writeMap } from '../metadata/index.js';
+import { addressText } from '../options/index.js';
 import { fullDiskError } from './disk-error.js';
 import { bytesToRead, Progress } from './progress.js';
 

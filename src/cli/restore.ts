@@ -10,6 +10,7 @@ import { basename, dirname, join } from 'node:path';
 import { nodeFiles } from '../../raft/index.js';
 import {
   checkListedFiles,
+  checkNoServers,
   checkOneCluster,
   checkTime,
   checkWhole,
@@ -17,27 +18,22 @@ import {
   giveSnapshot,
   leftOut,
   localUsersIn,
+  makeServers,
   type OpenSource,
   openSources,
   type PastGroup,
+  type PlannedServer,
   parseBound,
+  planCluster,
   usersIn,
   warningsOf,
   writeGroups,
 } from '../admin/index.js';
+import { groupDirectory } from '../datadir/index.js';
 import { DirectoryError, makeScratch, type Scratch, writeFileDurably } from '../disk/index.js';
-import { groupDirectory } from '../server/index.js';
 import { restoredUsersName, type User } from '../users/index.js';
 import { fullDiskError } from './disk-error.js';
-import {
-  checkNoServers,
-  type InitArguments,
-  layoutSize,
-  makeServers,
-  type PlannedServer,
-  planCluster,
-  serverAddresses,
-} from './init.js';
+import { type InitArguments, layoutSize, serverAddresses } from './init.js';
 import { intactSources } from './intact-sources.js';
 import { bytesToRead, Progress } from './progress.js';
 

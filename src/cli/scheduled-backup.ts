@@ -10,7 +10,6 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { type Clock, nodeFiles } from '../../raft/index.js';
 import { checkBackup, keepUsers, unheard } from '../admin/index.js';
-import { DirectoryError, lockDirectory } from '../disk/index.js';
 import {
   type BackupJob,
   type BackupRecord,
@@ -28,7 +27,8 @@ import {
   workDirectory,
   writeHookOutcome,
   writeRecord,
-} from '../server/index.js';
+} from '../backups/index.js';
+import { DirectoryError, lockDirectory } from '../disk/index.js';
 import { type BackupSource, copyAll } from './backup-copy.js';
 import { runHook } from './backup-hook.js';
 import { checkRoom, fullDiskError, onDisk } from './disk-error.js';

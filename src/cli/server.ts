@@ -1,18 +1,11 @@
 // `holt server`: runs a server until it is told to stop.
 
 import { isIP } from 'node:net';
-import { isatty } from 'node:tty';
-import { type DestinationStream, pino } from 'pino';
-import { RaftError } from '../../raft/index.js';
-import { DirectoryError } from '../disk/index.js';
-import { isLoopback, type ServerOptions } from '../options/index.js';
-import { Server, startMemoryRelease } from '../server/index.js';
-import { serverIn } from './data-directory.js';
-import { watchNpmParent } from './npm-parent.js';
-import { hasColours, readableLine } from './readable-log.js';
-import { givenText, optionSources, optionsFrom, unknownVariables } from './resolve-options.js';
-import { ServiceManager } from './service-manager.js';
-import { tuneV8WhenBusy } from './v8-tuning.js';
+import type { Options as YargsOption } from 'yargs';
+import { givenText, optionSources, optionsFrom } from '../config/index.js';
+import { serverIn } from '../datadir/index.js';
+import { defaultText, isLoopback, type OptionRow, optionRows, topicOf } from '../options/index.js';
+import { serve } from '../server/index.js';
 
 /** `args`: the command line as yargs returns it. */
 export async function runServer(args: Readonly<Record<string, unknown>>): Promise<void> {
@@ -33,57 +26,25 @@ function ownLoopback(directory: string): string | undefined {
   }
 }
 
-/** Resolves when the server listens. Exits the process when the server fails or has stopped. */
-export async function serve(options: ServerOptions): Promise<Server> {
-  watchNpmParent(() => process.kill(process.pid, 'SIGTERM'));
-  const log = pino(
-    { level: options.logLevel, base: null, timestamp: pino.stdTimeFunctions.isoTime },
-    logDestination(),
-  );
-
-  for (const [variable, text] of unknownVariables(process.env)) log.warn({ variable }, text);
-
-  function die(error: unknown, text: string): never {
-    // The messages of these errors are for the operator; a stack trace is not.
-    const isExplained = error instanceof DirectoryError || error instanceof RaftError;
-    log.fatal(isExplained ? { code: (error as Partial<RaftError>).code } : { err: error }, text);
-    process.exit(1);
-  }
-  process.on('uncaughtException', (error) => die(error, 'exiting: internal error'));
-  process.on('unhandledRejection', (error) => die(error, 'exiting: internal error'));
-
-  const manager = new ServiceManager((text) => log.warn(text));
-  manager.starting();
-  startMemoryRelease(log);
-  let server: Server;
-  try {
-    server = await Server.start(options, log, (error) => die(error, `exiting: ${error.message}`));
-  } catch (error) {
-    die(error, `cannot start: ${(error as Error).message}`);
-  }
-
-  let isStopping = false;
-  function stop(signal: NodeJS.Signals): void {
-    if (isStopping) return;
-    isStopping = true;
-    log.info({ signal }, 'stopping');
-    Promise.all([server.stop(), manager.stopping()]).then(
-      () => process.exit(0),
-      (error) => die(error, 'could not stop cleanly'),
-    );
-  }
-  process.on('SIGTERM', stop);
-  process.on('SIGINT', stop);
-  manager.ready();
-  tuneV8WhenBusy();
-  return server;
+/**
+ * The options for yargs. All are texts without defaults, because options that were given must be
+ * distinguished from others, and the values of all sources are parsed in the same way.
+ */
+export function commandLineOptions({ hidden = false } = {}): Record<string, YargsOption> {
+  const rows = [...optionRows].filter(([, { isSecret }]) => isSecret !== true);
+  const common = { type: 'string', requiresArg: true, hidden } as const;
+  return {
+    config: { ...common, describe: 'File with a line `name value` for each option' },
+    ...Object.fromEntries(
+      rows.map(([name, row]) => [
+        name,
+        { ...common, describe: help(row), group: `${topicOf(name)}:` },
+      ]),
+    ),
+  };
 }
 
-/** Standard output: text for a person at a terminal, and JSON for everything else. */
-function logDestination(): DestinationStream {
-  // Synchronous, because the last line before the process ends is the most important one.
-  const output = pino.destination({ fd: 1, sync: true });
-  if (!isatty(1)) return output;
-  const isColoured = hasColours(process.env);
-  return { write: (json) => output.write(readableLine(json, isColoured)) };
+function help(row: OptionRow): string {
+  const preset = row.default === '' ? '' : ` [${defaultText(row)}]`;
+  return `${row.meaning}${preset}`;
 }

@@ -4,8 +4,8 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { readIdentity } from '../datadir/index.js';
 import { DirectoryError, lockForReading, readFileIfExists } from '../disk/index.js';
-import { readIdentity } from '../server/index.js';
 
 /** A leader hands over within an election timeout; then the files are closed. */
 const stopTimeoutMs = 60_000;

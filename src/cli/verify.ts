@@ -18,8 +18,8 @@ import {
   verifyMetadataReplica,
   verifyReplica,
 } from '../admin/index.js';
+import { groupDirectory, identityPath, readIdentity } from '../datadir/index.js';
 import { DirectoryError, lockForReading } from '../disk/index.js';
-import { groupDirectory, identityPath, readIdentity } from '../server/index.js';
 import { bytesToRead, Progress } from './progress.js';
 
 const exitCodes = { whole: 0, damaged: 1, unusable: 2 } as const;

@@ -47,6 +47,7 @@ export {
   isProofOfAsking,
   newBusSecret,
 } from './introduction.js';
+export { lentPortsWarning } from './lent-ports.js';
 export { allMembers, groupMemberOf, memberOf } from './members.js';
 export { type LockedSlots, ReplicaRouter, type Route, type Router } from './route.js';
 export { parseServerAddress } from './server-address.js';

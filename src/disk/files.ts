@@ -175,3 +175,12 @@ function copyInSlicesSync(source: string, target: string, onProgress: CopyProgre
     fs.closeSync(from);
   }
 }
+
+/** Undefined where the system does not tell it, or not to this process. */
+export function unlessHidden<Value>(read: () => Value): Value | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}

@@ -1,5 +1,6 @@
 // Files, locks and free space of a server, and the thread that has the databases of its replicas.
 
+export { bootId } from './boot-id.js';
 export { checkInThread } from './check-thread.js';
 export { DirectoryError } from './directory-error.js';
 export { lockDirectory, lockForReading } from './directory-lock.js';
@@ -13,6 +14,7 @@ export {
   linesOf,
   machineFiles,
   readFileIfExists,
+  unlessHidden,
   writeFileDurably,
 } from './files.js';
 export { collectGarbage } from './garbage.js';

@@ -2,10 +2,11 @@
 // is a line in the server's log, whatever `log-level` is. Refused ones are there, too.
 
 import { isErrorReply, type Reply } from '../../resp/index.js';
-import { shownWords } from '../statistics/index.js';
+import { cutArguments } from '../statistics/index.js';
 import { textOf } from './access.js';
 import { lowerCase } from './commands/table.js';
 import type { Session } from './connection/session.js';
+import { shownArguments } from './redaction.js';
 import type { ServerContext } from './server-context.js';
 
 /**
@@ -18,7 +19,9 @@ export function auditOf(
   args: readonly Buffer[],
 ): (reply: Reply) => void {
   const isSetuser = isOfUser(args);
-  const words = isSetuser ? ['ACL', 'SETUSER', ...shownRules(args)] : shownWords(args);
+  const words = isSetuser
+    ? ['ACL', 'SETUSER', ...shownRules(args)]
+    : cutArguments(shownArguments(args)).map(String);
   const commandLength = words[0]!.toLowerCase() === 'holt' ? 3 : 2;
   const command = words.slice(0, commandLength).join(' ').toUpperCase();
   const given = words.slice(commandLength);

@@ -13,6 +13,7 @@ import {
 } from '../options/index.js';
 import type { AccessLog, Statistics } from '../statistics/index.js';
 import type { Users } from '../users/index.js';
+import { takeUser } from './acl/user-changes.js';
 import type { BlockedClients } from './blocked/blocked-clients.js';
 import type { ConnectedClients } from './connected-clients.js';
 import { Connection, type ConnectionOwner } from './connection/connection.js';
@@ -22,7 +23,6 @@ import type { Dispatcher } from './dispatcher.js';
 import type { KeyTracking } from './subscriptions/key-tracking.js';
 import type { Subscriptions } from './subscriptions/subscriptions.js';
 import { type PresentCertificates, type TlsSettings, takeFirstBytes } from './tls/first-bytes.js';
-import { takeUser } from './user-changes.js';
 import type { WaitingConnections } from './waiting-connections.js';
 
 export interface ClientPortOptions {

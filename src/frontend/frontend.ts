@@ -7,8 +7,8 @@ import { parseBind, type Settings, type SettingsChange } from '../options/index.
 import type { MessageExchange } from '../pubsub/index.js';
 import type { Measurements } from '../statistics/index.js';
 import { Users } from '../users/index.js';
+import { commandRights } from './acl/command-rights.js';
 import { ClientPort, type ClientPortOptions } from './client-port.js';
-import { commandRights } from './command-rights.js';
 import { serverCommands } from './commands/index.js';
 import { ConnectedClients } from './connected-clients.js';
 import type { ProcessFacts, ServerContext } from './server-context.js';

@@ -1,9 +1,9 @@
 // Everything that knows a client: connections, the dispatcher and routing. See README.md.
 
-export type { BackupFacts } from './backup-facts.js';
+export { commandRights } from './acl/command-rights.js';
+export { readUserFile } from './acl/user-file.js';
 export { ClusterProxy } from './base-port/cluster-proxy.js';
 export { checkPort } from './client-port.js';
-export { commandRights } from './command-rights.js';
 export { clientBytes, overheadBytes } from './commands/memory.js';
 export { lastSaveSeconds } from './commands/persistence.js';
 export { Dispatcher } from './dispatcher.js';

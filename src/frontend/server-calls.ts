@@ -8,6 +8,7 @@ import type { ServerCommand } from './commands/table.js';
 import type { Connection } from './connection/connection.js';
 import { advance, type Steps, type Unfinished, unfinished } from './connection/steps.js';
 import type { DispatcherOptions } from './dispatch-parts.js';
+import { shownArguments } from './redaction.js';
 
 type ServerCallsOptions = Pick<
   DispatcherOptions,
@@ -98,7 +99,7 @@ export class ServerCalls {
     const microseconds = nowMicroseconds() - startedAt;
     connection.spend(microseconds);
     if (times.add(counts, microseconds)) {
-      times.addSlow(command, microseconds, connection.session, args);
+      times.addSlow(command, microseconds, connection.session, shownArguments(args));
     }
   }
 
@@ -118,7 +119,9 @@ export class ServerCalls {
   ): Reply {
     const { session } = connection;
     const { times } = this.#options;
-    if (times.add(counts, microseconds)) times.addSlow(command, microseconds, session, args);
+    if (times.add(counts, microseconds)) {
+      times.addSlow(command, microseconds, session, shownArguments(args));
+    }
     connection.parser.authenticated = session.isAuthenticated;
     const byteLength = packedReplyLength(result);
     if (byteLength >= chargedReplyBytesMin) connection.spend(byteLength / replyBytesPerMicrosecond);

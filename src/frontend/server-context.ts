@@ -10,6 +10,7 @@ import type {
 } from '../../raft/index.js';
 import type { ErrorReply } from '../../resp/index.js';
 import type { ScriptCounts } from '../../sqlite-sm/index.js';
+import type { BackupFacts } from '../backups/index.js';
 import type { ClusterTroubles, Shard, Standing, Topology } from '../cluster/index.js';
 import type { DiskWatch } from '../disk/index.js';
 import type { Exports } from '../export/index.js';
@@ -31,7 +32,6 @@ import type {
 } from '../statistics/index.js';
 import type { LockAdministration } from '../transactions/index.js';
 import type { User, Users } from '../users/index.js';
-import type { BackupFacts } from './backup-facts.js';
 import type { ClientPause } from './client-pause.js';
 import type { CommandFacts } from './command-facts.js';
 import type { Session } from './connection/session.js';

@@ -2,9 +2,8 @@
 // where others use them.
 
 import dns from 'node:dns';
-import type { ServerAddress } from '../cluster/index.js';
+import { lentPortsWarning, type ServerAddress } from '../cluster/index.js';
 import { addressText, type BindAddress, exposedHost, isLoopback } from '../options/index.js';
-import { lentPortsWarning } from './lent-ports.js';
 
 /**
  * `ports` are all on which the server listens. `warn` may be called later, when a name was looked

@@ -9,7 +9,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Timers } from '../../raft/index.js';
 import type { ClusterMap } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
-import { type ClusterAccess, commandRights } from '../frontend/index.js';
+import { type ClusterAccess, commandRights, readUserFile } from '../frontend/index.js';
 import { replacingUsers, type UsersStep } from '../metadata/index.js';
 import type { ServerOptions } from '../options/index.js';
 import {
@@ -18,7 +18,6 @@ import {
   isOfRequirepass,
   type ListedUser,
   newUser,
-  readUserFile,
   restoredUsersName,
   type User,
 } from '../users/index.js';

@@ -23,6 +23,15 @@ import {
   type PlacedReplica,
   type Standing,
 } from '../cluster/index.js';
+import {
+  type HostedReplica,
+  hostedReplica,
+  type Identity,
+  portsOf,
+  recordInitialized,
+  serverOf,
+  writeIdentity,
+} from '../datadir/index.js';
 import type { Logger } from '../group/index.js';
 import type {
   Answer,
@@ -36,15 +45,6 @@ import type {
 import type { MeasuredPort } from '../monitoring/index.js';
 import type { ServerOptions, SettingsChange } from '../options/index.js';
 import { FirstPort } from './first-port.js';
-import {
-  type HostedReplica,
-  hostedReplica,
-  type Identity,
-  portsOf,
-  recordInitialized,
-  serverOf,
-  writeIdentity,
-} from './identity.js';
 import type { Replica } from './replica/replica.js';
 import type { ReplicaConfig, ReplicaEvents } from './replica/replica-config.js';
 import { startReplica } from './replica/start-replica.js';

@@ -21,6 +21,13 @@ import {
   type ServerAddress,
   type ServerRecord,
 } from '../cluster/index.js';
+import {
+  type Identity,
+  identityPath,
+  joinedIdentity,
+  readIdentity,
+  writeIdentity,
+} from '../datadir/index.js';
 import { DirectoryError, readFileIfExists, writeFileDurably } from '../disk/index.js';
 import {
   type Answer,
@@ -31,13 +38,6 @@ import {
   writeMap,
 } from '../metadata/index.js';
 import { parseAddress, type ServerOptions } from '../options/index.js';
-import {
-  type Identity,
-  identityPath,
-  joinedIdentity,
-  readIdentity,
-  writeIdentity,
-} from './identity.js';
 
 const idsName = 'joining.json';
 const retryMs = 1000;

@@ -8,6 +8,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import { nodeClock } from '../../raft/index.js';
 import type { MemoryBudget } from '../../sqlite-sm/index.js';
+import { unlessHidden } from '../disk/index.js';
 import type { ProcessFacts } from '../frontend/index.js';
 import { cgroupMemoryBytes } from './cgroup-memory.js';
 
@@ -36,15 +37,6 @@ export function memoryBytes(sources: MemorySources): number {
 
 export function residentBytes(sources: Omit<MemorySources, 'status'>): number {
   return unlessHidden(sources.residentBytes) ?? sources.peakBytes();
-}
-
-/** Undefined where the system does not tell it, or not to this process. */
-export function unlessHidden<Value>(read: () => Value): Value | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
 }
 
 /** The memory that this process may use. */

@@ -3,18 +3,19 @@
 import { getHeapStatistics } from 'node:v8';
 import { type RaftOptions, resolveRaftOptions } from '../../raft/index.js';
 import type { ClusterMap } from '../cluster/index.js';
-import type { ProcessFacts } from '../frontend/index.js';
-import type { ServerOptions } from '../options/index.js';
 import {
+  groupDirectory,
   type HostedReplica,
   type Identity,
   initialMembership,
   ownMember,
   serverOf,
-} from './identity.js';
+} from '../datadir/index.js';
+import { bootId } from '../disk/index.js';
+import type { ProcessFacts } from '../frontend/index.js';
+import type { ServerOptions } from '../options/index.js';
 import { availableMemoryBytes } from './process-facts.js';
 import type { ReplicaConfig } from './replica/replica-config.js';
-import { bootId, groupDirectory } from './server-directory.js';
 
 /** The metadata is small and seldom written, so its log can be shorter than that of a group. */
 export function metadataOptions(options: ServerOptions): Partial<RaftOptions> {

@@ -24,6 +24,15 @@ import {
   type Redundancy,
   type ServerRecord,
 } from '../cluster/index.js';
+import {
+  firstMap,
+  groupDirectory,
+  type Identity,
+  identityPath,
+  portsOf,
+  readIdentity,
+  serverOf,
+} from '../datadir/index.js';
 import { lockDirectory } from '../disk/index.js';
 import {
   type ClusterAccess,
@@ -46,23 +55,14 @@ import { parseBind, type ServerOptions, type SettingsChange } from '../options/i
 import type { MessageHub } from '../pubsub/index.js';
 import { defaultUser } from '../users/index.js';
 import { warnOfAddresses } from './address-warnings.js';
-import { ServerBackups } from './backups/index.js';
 import { BusSecrets } from './bus-secrets.js';
 import { askAfterFirstUsers, bringFirstUsers, readFirstUsers } from './first-users.js';
 import { HostedReplicas } from './hosted-replicas.js';
-import {
-  firstMap,
-  type Identity,
-  identityPath,
-  portsOf,
-  readIdentity,
-  serverOf,
-} from './identity.js';
 import { joinCluster } from './join.js';
 import { clientsMaxOf, serverProcess } from './process-facts.js';
 import { checkProtection, openCertificates } from './protection.js';
 import { metadataOptions, replicaConfig } from './raft-configs.js';
-import { groupDirectory } from './server-directory.js';
+import { ServerBackups } from './server-backups.js';
 import { limitMemory, warnOfLimit } from './server-limits.js';
 import { type Caller, connectTo, messagesBetween, serverExports } from './server-links.js';
 import { sizeThreadPool } from './thread-pool.js';

@@ -2,11 +2,11 @@
 // would take it for dead, and start it again and again.
 
 import fs from 'node:fs';
+import { type Identity, identityPath } from '../datadir/index.js';
 import type { ServerCertificates } from '../frontend/index.js';
 import type { Logger } from '../group/index.js';
 import { Monitor } from '../monitoring/index.js';
 import type { ServerOptions } from '../options/index.js';
-import { type Identity, identityPath } from './identity.js';
 
 /** The port is closed again when `join` has ended, for the server to open it. */
 export async function aliveWhileWaiting(

@@ -2,12 +2,14 @@
 // measured once. The statistics (INFO, LATENCY HISTOGRAM), SLOWLOG and the latency monitor use that
 // time.
 
-import type { ServerOptions } from '../options/index.js';
 import type { LatencyMonitor } from './latency-monitor.js';
 import type { SlowLog, SlowLogEntry } from './slow-log.js';
 import type { CommandStatistics, Executed } from './statistics.js';
 
-type Thresholds = Pick<ServerOptions, 'slowlogLogSlowerThan' | 'latencyMonitorThreshold'>;
+export interface Thresholds {
+  readonly slowlogLogSlowerThan: number;
+  readonly latencyMonitorThreshold: number;
+}
 
 export class ExecutionTimes {
   readonly #settings: Thresholds;

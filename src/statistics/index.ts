@@ -8,6 +8,6 @@ export { type LatencyEvent, LatencyMonitor } from './latency-monitor.js';
 export { Measurements } from './measurements.js';
 export { quoted } from './quoted.js';
 export { RaftStatistics } from './raft-statistics.js';
-export { SlowLog, type SlowLogEntry, shownArguments, shownWords } from './slow-log.js';
+export { asSent, cutArguments, SlowLog, type SlowLogEntry } from './slow-log.js';
 export { CommandStatistics, type Executed, Statistics } from './statistics.js';
 export { timeBoundsMicroseconds } from './time-histogram.js';

@@ -1,9 +1,8 @@
 // The measurements of a port's commands. INFO, LATENCY and SLOWLOG show them.
 
 import type { Clock, Timers } from '../../raft/index.js';
-import type { ServerOptions } from '../options/index.js';
 import { AccessLog } from './access-log.js';
-import { ExecutionTimes } from './execution-times.js';
+import { ExecutionTimes, type Thresholds } from './execution-times.js';
 import { type LatencyEventName, LatencyMonitor } from './latency-monitor.js';
 import { RaftStatistics } from './raft-statistics.js';
 import { SlowLog } from './slow-log.js';
@@ -25,12 +24,7 @@ export class Measurements {
 
   constructor(
     /** Read for each use, because CONFIG SET changes them. */
-    settings: Readonly<
-      Pick<
-        ServerOptions,
-        'acllogMaxLen' | 'latencyMonitorThreshold' | 'slowlogLogSlowerThan' | 'slowlogMaxLen'
-      >
-    >,
+    settings: Thresholds & { readonly acllogMaxLen: number; readonly slowlogMaxLen: number },
     clock: Clock,
   ) {
     this.#clock = clock;

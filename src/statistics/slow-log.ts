@@ -1,7 +1,6 @@
 // The slowest commands on this server, newest first, for SLOWLOG.
 
 import type { Reply } from '../../resp/index.js';
-import { optionRows } from '../options/index.js';
 
 export interface SlowLogEntry {
   readonly id: number;
@@ -40,6 +39,7 @@ export class SlowLog {
     return count < 0 ? newestFirst : newestFirst.slice(0, count);
   }
 
+  /** The caller has redacted the passwords in `args`. */
   add(entry: Omit<SlowLogEntry, 'id' | 'args'>, args: readonly Buffer[]): void {
     this.#own.add(this.addCut({ ...entry, args: cutArguments(args) }));
     this.#ownCount += 1;
@@ -72,22 +72,12 @@ export class SlowLog {
 }
 
 /** Copies them, so that the entry does not keep received chunks in memory. */
-function cutArguments(args: readonly Buffer[]): Reply[] {
-  const shown = shownArguments(args).slice(0, argumentsMax).map(cutArgument);
+export function cutArguments(args: readonly Buffer[]): Reply[] {
+  const shown = asSent(args).slice(0, argumentsMax).map(cutArgument);
   if (args.length > argumentsMax) {
     shown[argumentsMax - 1] = `... (${args.length - argumentsMax + 1} more arguments)`;
   }
   return shown;
-}
-
-/** The same as text, for the log. */
-export function shownWords(args: readonly Buffer[]): string[] {
-  return cutArguments(args).map(String);
-}
-
-/** The arguments as they were sent, without passwords. */
-export function shownArguments(args: readonly Buffer[]): readonly Buffer[] {
-  return redacted(asSent(args));
 }
 
 function cutArgument(arg: Buffer): Reply {
@@ -97,27 +87,7 @@ function cutArgument(arg: Buffer): Reply {
 }
 
 /** Internally the command is called `memory|usage`, but it was sent as two words. */
-function asSent(args: readonly Buffer[]): readonly Buffer[] {
+export function asSent(args: readonly Buffer[]): readonly Buffer[] {
   const bar = args[0]!.indexOf('|');
   return bar < 0 ? args : [args[0]!.subarray(0, bar), ...args.slice(1)];
-}
-
-const redaction = Buffer.from('(redacted)');
-
-/** Replaces passwords. */
-function redacted(args: readonly Buffer[]): readonly Buffer[] {
-  const name = args[0]!.toString('latin1').toLowerCase();
-  if (name === 'auth') return args.map((arg, at) => (at === 0 ? arg : redaction));
-  if (name === 'hello') return args.map((arg, at) => (at < 2 ? arg : redaction));
-  if (name === 'acl' && args[1]?.toString('latin1').toLowerCase() === 'setuser') {
-    return args.map((arg, at) => (at < 2 ? arg : redaction));
-  }
-  if (name === 'config') {
-    return args.map((arg, at) => (at > 2 && isSecret(args[at - 1]!) ? redaction : arg));
-  }
-  return args;
-}
-
-function isSecret(option: Buffer): boolean {
-  return optionRows.get(option.toString('latin1').toLowerCase())?.isSecret === true;
 }

@@ -1,8 +1,9 @@
 // The program of a server that `start()` runs. It does not outlive its parent.
 
-import { initCluster, resolveOptions, serve, suggestion } from '../cli/index.js';
+import { initCluster } from '../admin/index.js';
+import { resolveOptions, suggestion } from '../config/index.js';
 import { optionRows } from '../options/index.js';
-import type { Server } from '../server/index.js';
+import { type Server, serve } from '../server/index.js';
 import type { Answer, Request } from './messages.js';
 
 const replicasMax = 3;

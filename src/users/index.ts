@@ -2,7 +2,6 @@
 
 export { mayChangeUsers } from './administrators.js';
 export { CommandRights, type NamedCommand } from './command-rights.js';
-export { exposureTrouble } from './exposure.js';
 export { hashedRules, nameTrouble, rulesTrouble, userLimits } from './rules.js';
 export {
   changeUser,
@@ -14,7 +13,13 @@ export {
   type UserGrant,
 } from './user.js';
 export { isOfRequirepass, restoredUsersName, usersForBackup } from './user-backup.js';
-export { type ListedUser, readUserFile } from './user-file.js';
-export { byName, changeBetween, findUser, type ListChange, withChange } from './user-list.js';
+export {
+  byName,
+  changeBetween,
+  findUser,
+  type ListChange,
+  type ListedUser,
+  withChange,
+} from './user-list.js';
 export { databasesText, userFlags, userText } from './user-text.js';
 export { KnownUser, permissionsOf, Users } from './users.js';

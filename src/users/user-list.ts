@@ -54,3 +54,9 @@ export function findUser(users: readonly User[], name: string): User | undefined
 export function byName(one: User, other: User): number {
   return one.name < other.name ? -1 : 1;
 }
+
+export interface ListedUser {
+  readonly name: string;
+  /** From nothing on, with passwords as hashes. */
+  readonly rules: readonly string[];
+}

@@ -12,7 +12,7 @@ import {
   recognisedServers,
 } from '../../cluster-scripts/local-cluster.js';
 import { Trouble, UsageError } from '../../cluster-scripts/trouble.js';
-import { joinedIdentity, writeIdentity } from '../../src/server/identity.js';
+import { joinedIdentity, writeIdentity } from '../../src/datadir/identity.js';
 
 /** The numbers of a server in a cluster of one group. */
 function portsOf({ number, basePort, replicas }: LocalServer): number[] {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { commandLineOptions } from '../../src/cli/resolve-options.js';
+import { commandLineOptions } from '../../src/cli/server.js';
 import { ClusterUnderTest, runHolt, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually } from './eventually.js';
 import { freeBasePorts } from './free-ports.js';

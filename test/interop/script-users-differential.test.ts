@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict';
 import { encodePermissions } from '../../sqlite-sm/index.js';
-import { commandRights } from '../../src/frontend/command-rights.js';
+import { commandRights } from '../../src/frontend/acl/command-rights.js';
 import { changeUser, newUser, permissionsOf, rulesTrouble } from '../../src/users/index.js';
 import { MachineHarness, removeDirectories, SeededRandom } from '../sqlite-sm/machine-fixture.js';
 import { RedisOracle } from './redis-oracle.js';

@@ -9,7 +9,7 @@ import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { type CheckedCommand, findCommand, refusalOf } from '../../sqlite-sm/index.js';
 import { checkedRow, sentenceOf } from '../../src/frontend/access.js';
-import { commandRights } from '../../src/frontend/command-rights.js';
+import { commandRights } from '../../src/frontend/acl/command-rights.js';
 import { findServerCommand } from '../../src/frontend/commands/index.js';
 import { isForeignCommand } from '../../src/users/foreign-commands.js';
 import {

@@ -1,7 +1,7 @@
 // A user of simulated clients who may only use every other key: those whose names end in 1. Some
 // scripts are his (`scripts.ts`).
 
-import { commandRights } from '../../src/frontend/command-rights.js';
+import { commandRights } from '../../src/frontend/acl/command-rights.js';
 import { changeUser, defaultUser, newUser, Users } from '../../src/users/index.js';
 
 const name = 'half';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import yargs from 'yargs';
-import { commandLineOptions, startOptions } from '../../src/cli/index.js';
+import { startOptions } from '../../src/cli/index.js';
+import { commandLineOptions } from '../../src/cli/server.js';
 import { simpleOptions } from '../../src/quick-start.js';
 
 describe('A simple command line', () => {

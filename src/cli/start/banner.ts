@@ -2,6 +2,7 @@
 
 import { relative } from 'node:path';
 import { toleranceText } from '../../cluster/index.js';
+import { serverIn } from '../../datadir/index.js';
 import {
   type Address,
   addressText,
@@ -11,7 +12,7 @@ import {
   type ServerOptions,
 } from '../../options/index.js';
 import { holtVersion, type Server } from '../../server/index.js';
-import { defaultDirectory, passwordPath, serverIn } from '../data-directory.js';
+import { defaultDirectory, passwordPath } from '../data-directory.js';
 import { serverPortStep } from './ports.js';
 import { storedSecrets } from './secrets.js';
 

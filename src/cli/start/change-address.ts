@@ -7,10 +7,10 @@ import fs from 'node:fs';
 import { nodeFiles } from '../../../raft/index.js';
 import { newestMembership, openOwnSources } from '../../admin/index.js';
 import { allMembers, type ServerAddress } from '../../cluster/index.js';
+import { type Identity, readIdentity, serverOf } from '../../datadir/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { readMap } from '../../metadata/index.js';
 import { addressText } from '../../options/index.js';
-import { type Identity, readIdentity, serverOf } from '../../server/index.js';
 import { Progress } from '../progress.js';
 import { replaceReplicas } from '../recover.js';
 

@@ -3,10 +3,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import { givenText, type Source } from '../../config/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { optionRows, variableOf } from '../../options/index.js';
-import { watchNpmParent } from '../npm-parent.js';
-import { givenText, type Source } from '../resolve-options.js';
+import { watchNpmParent } from '../../server/index.js';
 import { defaultPort } from './address.js';
 
 const script = fileURLToPath(new URL('../../../../cluster-scripts/cluster', import.meta.url));

@@ -6,13 +6,14 @@
 import fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { nodeFiles } from '../../../raft/index.js';
+import { makeServer } from '../../admin/index.js';
 import { busPortOffset, type ServerAddress } from '../../cluster/index.js';
+import { hasServer, newIdentities, readIdentity } from '../../datadir/index.js';
 import { DirectoryError, lockDirectory } from '../../disk/index.js';
 import { metadataDirectory, readMap } from '../../metadata/index.js';
 import type { ServerOptions } from '../../options/index.js';
-import { founderAddress, newIdentities, readIdentity } from '../../server/index.js';
-import { defaultDirectory, hasServer } from '../data-directory.js';
-import { makeServer } from '../init.js';
+import { founderAddress } from '../../server/index.js';
+import { defaultDirectory } from '../data-directory.js';
 import { tryListening } from './ports.js';
 import { storedSecrets } from './secrets.js';
 

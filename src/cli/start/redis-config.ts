@@ -3,10 +3,10 @@
 import fs from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { matchesGlob } from '../../../sqlite-sm/index.js';
+import { addOption, type ConfigLine, configLines, readConfigText } from '../../config/index.js';
+import { identityPath } from '../../datadir/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { optionRows, parseOption, rangeText, redisLogLevels } from '../../options/index.js';
-import { identityPath } from '../../server/index.js';
-import { addOption, type ConfigLine, configLines, readConfigText } from '../config-file.js';
 import { defaultDirectory } from '../data-directory.js';
 import { verdictOn } from './redis-directives.js';
 

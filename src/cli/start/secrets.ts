@@ -8,10 +8,10 @@ import fs from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { nodeFiles } from '../../../raft/index.js';
 import { ask, newBusSecret } from '../../cluster/index.js';
+import { readIdentity, serverDirectory, serverIn } from '../../datadir/index.js';
 import { DirectoryError, firstLine, readFileIfExists } from '../../disk/index.js';
 import type { Address } from '../../options/index.js';
-import { readIdentity } from '../../server/index.js';
-import { passwordPath, serverDirectory, serverIn } from '../data-directory.js';
+import { passwordPath } from '../data-directory.js';
 
 /** Each is empty when there is none. */
 export interface Secrets {

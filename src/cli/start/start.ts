@@ -7,6 +7,14 @@
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import {
+  givenText,
+  optionSources,
+  optionsFrom,
+  type Source,
+  sourceOf,
+} from '../../config/index.js';
+import { hasServer, readIdentity, serverDirectory, serverOf } from '../../datadir/index.js';
 import { DirectoryError, lockForReading, startDiskThread } from '../../disk/index.js';
 import {
   type Address,
@@ -17,24 +25,10 @@ import {
   parseBind,
   type ServerOptions,
 } from '../../options/index.js';
-import {
-  assertUnused,
-  ownAddress,
-  readIdentity,
-  serverOf,
-  sizeThreadPool,
-} from '../../server/index.js';
-import { defaultDirectory, hasServer, passwordPath, serverDirectory } from '../data-directory.js';
+import { assertUnused, ownAddress, serve, sizeThreadPool } from '../../server/index.js';
+import { defaultDirectory, passwordPath } from '../data-directory.js';
 import { layoutSize } from '../init.js';
 import { checkNotCutShort } from '../recover.js';
-import {
-  givenText,
-  optionSources,
-  optionsFrom,
-  type Source,
-  sourceOf,
-} from '../resolve-options.js';
-import { serve } from '../server.js';
 import { chooseAddress, defaultPort } from './address.js';
 import { bannerText, reportRedundancy, say } from './banner.js';
 import { changeAddress } from './change-address.js';

@@ -11,14 +11,14 @@ import {
 } from '../../metadata/index.js';
 import {
   changeUser,
-  exposureTrouble,
   hashedRules,
   nameTrouble,
   newUser,
-  readUserFile,
   rulesTrouble,
   type User,
 } from '../../users/index.js';
+import { exposureTrouble } from '../acl/exposure.js';
+import { readUserFile } from '../acl/user-file.js';
 import { auditOf } from '../audit.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';

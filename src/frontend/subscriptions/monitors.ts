@@ -8,8 +8,9 @@
 // Commands of scripts follow the one that runs the script, and have `lua` for an address.
 
 import { simpleString } from '../../../resp/index.js';
-import { quoted, shownArguments } from '../../statistics/index.js';
+import { quoted } from '../../statistics/index.js';
 import type { Connection } from '../connection/connection.js';
+import { shownArguments } from '../redaction.js';
 
 export class Monitors {
   readonly #connections = new Set<Connection>();

@@ -2,9 +2,9 @@
 // write that was acknowledged before. A replica that is cut off takes none.
 
 import type { RaftNode, Snapshot } from '../../../raft/index.js';
+import type { SnapshotOffer } from '../../backups/index.js';
 import type { DiskWatch } from '../../disk/index.js';
 import type { KeptSnapshot, TakeSnapshot } from '../../export/index.js';
-import type { SnapshotOffer } from './snapshot-offer.js';
 
 export interface ExportingReplica {
   readonly node: Pick<RaftNode, 'snapshotStatus'>;

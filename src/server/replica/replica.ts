@@ -2,6 +2,7 @@
 // `start-replica.ts` puts it together.
 
 import { type Connection, nodeClock, nodeTimers, type ReplicaId } from '../../../raft/index.js';
+import type { SnapshotOffer } from '../../backups/index.js';
 import type {
   ClusterMap,
   ClusterTroubles,
@@ -28,7 +29,7 @@ import type { SettingsChange } from '../../options/index.js';
 import type { ReplicaParts } from './assemble.js';
 import { snapshotsForExports } from './export-snapshots.js';
 import { replicaContext } from './replica-context.js';
-import { type SnapshotOffer, snapshotOffer } from './snapshot-offer.js';
+import { snapshotOffer } from './snapshot-offer.js';
 
 /** The event loop is late when this timer is. */
 const loopCheckMs = 100;

@@ -1,16 +1,9 @@
 // What a replica offers to backups and exports.
 
 import type { RaftNode, Snapshot } from '../../../raft/index.js';
+import type { SnapshotOffer } from '../../backups/index.js';
 import type { SnapshotLeases } from '../../frontend/index.js';
 import { confirmState, type TwoPhaseCommit } from '../../group/index.js';
-
-export interface SnapshotOffer {
-  readonly leases: Pick<SnapshotLeases, 'use' | 'end'>;
-  /** Whether the state has all writes that were acknowledged before the call. */
-  confirmState(): Promise<boolean>;
-  /** Takes a snapshot of the present state, or as part of a cut, and begins a lease of it. */
-  leaseSnapshot(cut?: string): Promise<Snapshot>;
-}
 
 export function snapshotOffer(
   node: RaftNode,

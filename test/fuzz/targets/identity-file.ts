@@ -5,7 +5,6 @@
 
 import assert from 'node:assert/strict';
 import type { GroupMember, ServerAddress } from '../../../src/cluster/cluster-map.js';
-import { DirectoryError } from '../../../src/disk/directory-error.js';
 import {
   decodeIdentity,
   hostedReplica,
@@ -13,7 +12,8 @@ import {
   joinedIdentity,
   newIdentities,
   ownMember,
-} from '../../../src/server/identity.js';
+} from '../../../src/datadir/identity.js';
+import { DirectoryError } from '../../../src/disk/directory-error.js';
 import { changedJson, jsonText } from '../json.js';
 import { mutated, pick, type Random } from '../mutate.js';
 import type { FuzzTarget, Verdict } from '../target.js';

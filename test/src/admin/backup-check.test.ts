@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { isBackup, keepUsers, verifyBackup } from '../../../src/admin/index.js';
-import { filesOf, writeRecord } from '../../../src/server/backups/kept-backups.js';
+import { filesOf, writeRecord } from '../../../src/backups/kept-backups.js';
 import { defaultUser, usersForBackup } from '../../../src/users/index.js';
 import { makeDirectory, removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { damagedCopy, databaseOf, writeGroup } from '../cli/backup-fixture.js';

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
-import { initCluster, initOwnServer, layoutSize, serverAddresses } from '../../../src/cli/init.js';
-import { resolveOptions } from '../../../src/cli/resolve-options.js';
-import { readIdentity } from '../../../src/server/identity.js';
+import { initCluster } from '../../../src/admin/init.js';
+import { initOwnServer, layoutSize, serverAddresses } from '../../../src/cli/init.js';
+import { resolveOptions } from '../../../src/config/resolve-options.js';
+import { readIdentity } from '../../../src/datadir/identity.js';
 
 describe('holt init', () => {
   let dir: string;

@@ -7,10 +7,10 @@ import { crc32 } from 'node:zlib';
 import type { SnapshotManifest } from '../../../raft/index.js';
 import { encodeManifest } from '../../../raft/snapshot/manifest.js';
 import { takeSlotsArgs } from '../../../sqlite-sm/index.js';
+import type { BackupJob, Report } from '../../../src/backups/job.js';
+import { workDirectory } from '../../../src/backups/kept-backups.js';
 import { type JobEffects, runBackupJob } from '../../../src/cli/scheduled-backup.js';
 import { lockDirectory } from '../../../src/disk/index.js';
-import type { BackupJob, Report } from '../../../src/server/backups/job.js';
-import { workDirectory } from '../../../src/server/backups/kept-backups.js';
 import {
   MachineHarness,
   makeDirectory,

@@ -3,11 +3,12 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { initCluster } from '../../../src/admin/init.js';
 import { runExport } from '../../../src/cli/export.js';
-import { initCluster, serverAddresses } from '../../../src/cli/init.js';
+import { serverAddresses } from '../../../src/cli/init.js';
 import { runRecover } from '../../../src/cli/recover.js';
 import { runRestore } from '../../../src/cli/restore.js';
-import { readIdentity, serverOf } from '../../../src/server/index.js';
+import { readIdentity, serverOf } from '../../../src/datadir/identity.js';
 import { makeDirectory, removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { databaseOf, writeGroup } from './backup-fixture.js';
 

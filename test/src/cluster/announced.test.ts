@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { announcedMembers } from '../../../src/cluster/announced.js';
-import { newIdentities } from '../../../src/server/identity.js';
+import { newIdentities } from '../../../src/datadir/identity.js';
 
 function told(
   announced: readonly ({ host: string; basePort: number } | undefined)[],

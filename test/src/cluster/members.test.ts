@@ -5,7 +5,7 @@ import {
   joinedIdentity,
   newIdentities,
   ownMember,
-} from '../../../src/server/identity.js';
+} from '../../../src/datadir/identity.js';
 
 const group = 1;
 

@@ -1,7 +1,7 @@
 // What users may not do at a port, and what happens to their connections when that changes.
 
 import assert from 'node:assert/strict';
-import { takeUser } from '../../../src/frontend/user-changes.js';
+import { takeUser } from '../../../src/frontend/acl/user-changes.js';
 import { changeUser, defaultUser, hashedRules, newUser } from '../../../src/users/index.js';
 import { type Client, Gate } from './scripted-gate.js';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { commandRights } from '../../../src/frontend/command-rights.js';
+import { commandRights } from '../../../src/frontend/acl/command-rights.js';
 import { removeUsers } from '../../../src/frontend/commands/acl-changes.js';
 import { Session } from '../../../src/frontend/connection/session.js';
 import type { ServerContext } from '../../../src/frontend/server-context.js';

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { Session } from '../../../src/frontend/connection/session.js';
+import { shownArguments } from '../../../src/frontend/redaction.js';
 import { ExecutionTimes } from '../../../src/statistics/execution-times.js';
 import { LatencyMonitor } from '../../../src/statistics/latency-monitor.js';
 import { SlowLog } from '../../../src/statistics/slow-log.js';
@@ -52,13 +53,16 @@ describe('The slow log', () => {
 
   it('shows no password', () => {
     const log = new SlowLog(() => 10);
-    log.add(entry, buffers('AUTH', 'default', 'secret'));
+    log.add(entry, shownArguments(buffers('AUTH', 'default', 'secret')));
     assert.deepEqual(shown(log), ['AUTH', '(redacted)', '(redacted)']);
-    log.add(entry, buffers('hello', '3', 'AUTH', 'default', 'secret'));
+    log.add(entry, shownArguments(buffers('hello', '3', 'AUTH', 'default', 'secret')));
     assert.equal(shown(log).includes('secret'), false);
-    log.add(entry, buffers('config', 'SET', 'timeout', '5', 'RequirePass', 'secret'));
+    log.add(
+      entry,
+      shownArguments(buffers('config', 'SET', 'timeout', '5', 'RequirePass', 'secret')),
+    );
     assert.deepEqual(shown(log).slice(2), ['timeout', '5', 'RequirePass', '(redacted)']);
-    log.add(entry, buffers('Acl', 'SetUser', 'ada', '>secret'));
+    log.add(entry, shownArguments(buffers('Acl', 'SetUser', 'ada', '>secret')));
     assert.deepEqual(shown(log), ['Acl', 'SetUser', '(redacted)', '(redacted)']);
   });
 });

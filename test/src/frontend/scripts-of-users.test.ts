@@ -1,7 +1,7 @@
 // Scripts of users who may not do everything, from the client's port into the log.
 
 import assert from 'node:assert/strict';
-import { commandRights } from '../../../src/frontend/command-rights.js';
+import { commandRights } from '../../../src/frontend/acl/command-rights.js';
 import type { Session } from '../../../src/frontend/connection/session.js';
 import { changeUser, KnownUser, newUser } from '../../../src/users/index.js';
 import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';

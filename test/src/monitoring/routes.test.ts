@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { commandRights } from '../../../src/frontend/command-rights.js';
+import { commandRights } from '../../../src/frontend/acl/command-rights.js';
 import type { AccessRules, Sender } from '../../../src/monitoring/http-access.js';
 import { textAnswer } from '../../../src/monitoring/http-answer.js';
 import { answerRequest, type Routes } from '../../../src/monitoring/routes.js';

@@ -10,15 +10,15 @@ import { setImmediate } from 'node:timers/promises';
 import { nodeNetwork } from '../../../raft/effects/nodejs-network.js';
 import type { ClusterMap, GroupMember } from '../../../src/cluster/cluster-map.js';
 import { noTroubles } from '../../../src/cluster/health.js';
-import type { Logger } from '../../../src/group/recovery/replica-state.js';
-import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
-import { HostedReplicas } from '../../../src/server/hosted-replicas.js';
 import {
   type Identity,
   joinedIdentity,
   readIdentity,
   writeIdentity,
-} from '../../../src/server/identity.js';
+} from '../../../src/datadir/identity.js';
+import type { Logger } from '../../../src/group/recovery/replica-state.js';
+import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
+import { HostedReplicas } from '../../../src/server/hosted-replicas.js';
 import type { ReplicaConfig } from '../../../src/server/replica/replica-config.js';
 import { defaultOptions } from '../options/default-options.js';
 

@@ -8,23 +8,23 @@ import os from 'node:os';
 import { join } from 'node:path';
 import { nodeFiles } from '../../../raft/index.js';
 import { initOwnServer } from '../../../src/cli/init.js';
-import { resolveOptions } from '../../../src/cli/resolve-options.js';
 import type { ServerRecord } from '../../../src/cluster/cluster-map.js';
 import {
   type Introduction,
   introductionText,
   isProofOfAsking,
 } from '../../../src/cluster/introduction.js';
-import { DirectoryError } from '../../../src/disk/directory-error.js';
-import { readMap } from '../../../src/metadata/map-file.js';
-import { metadataMember } from '../../../src/metadata/voters.js';
+import { resolveOptions } from '../../../src/config/resolve-options.js';
 import {
   firstMap,
   type Identity,
   newIdentities,
   readIdentity,
   serverOf,
-} from '../../../src/server/identity.js';
+} from '../../../src/datadir/identity.js';
+import { DirectoryError } from '../../../src/disk/directory-error.js';
+import { readMap } from '../../../src/metadata/map-file.js';
+import { metadataMember } from '../../../src/metadata/voters.js';
 import { type JoinOptions, joinCluster } from '../../../src/server/join.js';
 import { eventually } from '../../interop/eventually.js';
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { MemoryBudget } from '../../../sqlite-sm/index.js';
+import { bootId } from '../../../src/disk/boot-id.js';
 import {
   clientsMaxOf,
   type MemorySources,
@@ -7,7 +8,6 @@ import {
   residentBytes,
   serverProcess,
 } from '../../../src/server/process-facts.js';
-import { bootId } from '../../../src/server/server-directory.js';
 
 const hidden = (): never => {
   throw new Error('ENOENT: no such file or directory');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { refusalOf } from '../../../sqlite-sm/index.js';
-import { commandRights } from '../../../src/frontend/command-rights.js';
+import { commandRights } from '../../../src/frontend/acl/command-rights.js';
 import {
   CommandRights,
   changeUser,

@@ -499,6 +499,15 @@ describe('A transaction at the gate', () => {
     assert.equal(slow().length, 2);
   });
 
+  it('keeps passwords out of the slow log, like a command outside it', () => {
+    gate.settings.set(['slowlog-log-slower-than', '0']);
+    client.send('AUTH ada secret', 'MULTI', 'AUTH secret', 'EXEC');
+    assert.deepEqual(
+      gate.slowLog.latest(-1).map(({ args }) => args.join(' ')),
+      ['AUTH (redacted)', 'MULTI', 'AUTH (redacted) (redacted)'],
+    );
+  });
+
   it('of a client that is gone still takes place, without its server commands', () => {
     client.send('MULTI', 'SET a 1', 'CLIENT SETNAME me', 'EXEC');
     client.socket.destroy();

@@ -1,0 +1,29 @@
+// Backups that a server takes by itself (docs/backup.md, decision 36).
+//
+//   server        launcher        a process for one job (`src/cli/backup-process.ts`)
+//   schedule.ts ── job ─▶ ──────▶ copies, verifies, removes old backups, runs the hook
+//   says when   ◀─ reports ◀─────      │ snapshot-link.ts
+//                                      ▼
+//                                 snapshot-port.ts of any server
+
+export type { BackupFacts } from './backup-facts.js';
+export type { BackupJob, BackupLayout, JobMessage, ParentMessage, Report } from './job.js';
+export {
+  type BackupPlace,
+  type BackupRecord,
+  backupName,
+  filesOf,
+  isWhole,
+  listBackups,
+  missingFiles,
+  newestWhole,
+  readHookOutcome,
+  workDirectory,
+  writeHookOutcome,
+  writeRecord,
+} from './kept-backups.js';
+export { Launcher } from './launcher.js';
+export { isHookOwed, isWanted, outdated, reserveBytes } from './rules.js';
+export { BackupSchedule } from './schedule.js';
+export { SnapshotLink } from './snapshot-link.js';
+export { type SnapshotOffer, SnapshotPort } from './snapshot-port.js';

@@ -1,0 +1,19 @@
+// A server's data directory: its layout and `identity.json`.
+
+export {
+  firstMap,
+  type HostedReplica,
+  hostedReplica,
+  type Identity,
+  identityPath,
+  initialMembership,
+  joinedIdentity,
+  newIdentities,
+  ownMember,
+  portsOf,
+  readIdentity,
+  recordInitialized,
+  serverOf,
+  writeIdentity,
+} from './identity.js';
+export { groupDirectory, hasServer, serverDirectory, serverIn } from './server-directory.js';

@@ -1,0 +1,34 @@
+// Finds the directories of servers and of their replicas.
+
+import fs from 'node:fs';
+import { join } from 'node:path';
+import type { ServerRecord } from '../cluster/index.js';
+import { DirectoryError } from '../disk/index.js';
+import { identityPath, readIdentity, serverOf } from './identity.js';
+
+export function groupDirectory(directory: string, group: number): string {
+  return join(directory, `group-${group}`);
+}
+
+export function hasServer(directory: string): boolean {
+  return fs.existsSync(identityPath(directory));
+}
+
+/** Throws `DirectoryError` when the identity is damaged. */
+export function serverIn(directory: string): ServerRecord | undefined {
+  return hasServer(directory) ? serverOf(readIdentity(directory)) : undefined;
+}
+
+/** Accepts the `--dir` of `holt init` in place of its only server. Throws `DirectoryError`. */
+export function serverDirectory(given: string): string {
+  if (hasServer(given) || !fs.existsSync(`${given}/.`)) return given;
+  const servers = fs
+    .readdirSync(given)
+    .filter((name) => /^server-\d+$/.test(name))
+    .map((name) => join(given, name))
+    .filter(hasServer);
+  if (servers.length <= 1) return servers[0] ?? given;
+  throw new DirectoryError(
+    `"${given}" holds ${servers.length} servers: choose one, as in --dir ${servers[0]}`,
+  );
+}

@@ -1,0 +1,57 @@
+// Settings of V8 for a server under load.
+//
+// They wait for the first load. With them, a start would optimize the module loader of each thread,
+// and an idle server all of its timers.
+
+import { performance } from 'node:perf_hooks';
+import v8 from 'node:v8';
+import { nodeTimers } from '../../../raft/index.js';
+
+/**
+ * How much V8's heap may grow beyond the live objects before all of it is scanned again, in
+ * percent. By default V8 allows some tens of megabytes, and counts the buffers of sockets: a busy
+ * server reached that several times a second, and spent a quarter of its processor time on scanning
+ * a heap of 12 MB. There are few live objects, because values and entries are in buffers outside
+ * the heap.
+ */
+const heapGrowthPercent = 400;
+
+/**
+ * How many bytes of its bytecode a function runs before V8 considers optimising it; an eighth of
+ * the default. Most of Raft runs once for hundreds of commands, so the default leaves it
+ * unoptimised long after the code of the commands is fast.
+ */
+const interruptBudget = 8000;
+
+const checkMs = 1000;
+/** The server is under load when its event loop has worked for so long between two checks. */
+const busyMsMin = 50;
+
+export function tuneV8WhenBusy(): void {
+  let before = performance.eventLoopUtilization().active;
+  let wasBusy = false;
+  const cancel = nodeTimers.every(checkMs, () => {
+    const { active } = performance.eventLoopUtilization();
+    const isBusy = active - before >= busyMsMin;
+    before = active;
+    // A single busy period may be the first election.
+    if (isBusy && wasBusy) {
+      cancel();
+      tune();
+    }
+    wasBusy = isBusy;
+  });
+}
+
+function tune(): void {
+  v8.setFlagsFromString(`--heap-growing-percent=${heapGrowthPercent}`);
+  // Waiting commands survive a collection. V8 would conclude that all of them live long, and create
+  // them in the old generation, where they keep their arguments alive until a full collection.
+  v8.setFlagsFromString('--no-allocation-site-pretenuring');
+  // Little survives in the young generation, so helper threads mostly wait for each other.
+  v8.setFlagsFromString('--no-parallel-scavenge');
+  // V8 11 is that of Node.js 20. Later ones count calls instead, and complain about the flag.
+  if (process.versions.v8.startsWith('11.')) {
+    v8.setFlagsFromString(`--interrupt-budget=${interruptBudget}`);
+  }
+}

@@ -1,0 +1,177 @@
+// A server's part in scheduled backups: its own schedule, if it has one, and the snapshots that it
+// offers to the backups of all servers.
+
+import { resolve } from 'node:path';
+import { type Connection, nodeClock, nodeTimers } from '../../raft/index.js';
+import {
+  type BackupFacts,
+  type BackupJob,
+  type BackupLayout,
+  type BackupPlace,
+  BackupSchedule,
+  Launcher,
+  listBackups,
+  newestWhole,
+  readHookOutcome,
+  SnapshotPort,
+} from '../backups/index.js';
+import type { ClusterView, ServerRecord } from '../cluster/index.js';
+import { DirectoryError } from '../disk/index.js';
+import type { Logger } from '../group/index.js';
+import type { ServerOptions } from '../options/index.js';
+import { type User, usersForBackup } from '../users/index.js';
+import { groupsToCopy } from './backup-layout.js';
+import type { Replica } from './replica/replica.js';
+
+type BackupOptions = Pick<
+  ServerOptions,
+  'dir' | 'backupDir' | 'backupEvery' | 'backupKeep' | 'backupHook' | 'backupHookTimeout'
+>;
+
+/** The parts of the server that backups need. */
+export interface BackupHost {
+  readonly self: ServerRecord;
+  readonly view: ClusterView;
+  readonly secrets: { readonly values: readonly string[] };
+  readonly replicas: { find(replicaId: string): Pick<Replica, 'snapshotOffer'> | undefined };
+  /** Read for each use, because CONFIG SET changes it. */
+  readonly minFreeDisk: () => number;
+  /** From `aclfile` or `requirepass`. They apply while the cluster has no users. */
+  readonly localUsers: () => readonly User[];
+}
+
+/** A disk for backups that hangs keeps the server from its clients no longer than this. */
+const lookMsMax = 2000;
+
+export class ServerBackups {
+  readonly #options: BackupOptions;
+  readonly #place: BackupPlace;
+  readonly #schedule: BackupSchedule | undefined;
+  readonly #launcher: Launcher | undefined;
+  readonly #connections = new Set<Connection>();
+  #host: BackupHost | undefined;
+  #isStopped = false;
+
+  /**
+   * To be called before the data is loaded. Resolves when `facts` has the newest backup. Throws
+   * `DirectoryError` for wrong options.
+   */
+  static async open(
+    options: BackupOptions,
+    clusterId: string,
+    log: Pick<Logger, 'info' | 'warn' | 'error'>,
+  ): Promise<ServerBackups> {
+    const { backupDir, backupEvery, backupHook } = options;
+    if (backupEvery > 0 && backupDir === '') {
+      throw new DirectoryError('Option backup-every needs a directory: give one by --backup-dir');
+    }
+    if (backupEvery === 0 && (backupDir !== '' || backupHook !== '')) {
+      log.warn('no backups are taken: set the option backup-every');
+    }
+    const backups = new ServerBackups(options, clusterId, log);
+    const trouble = await backups.#look();
+    if (trouble !== undefined) log.warn({ backupDir, reason: trouble }, 'cannot read the backups');
+    return backups;
+  }
+
+  private constructor(
+    options: BackupOptions,
+    clusterId: string,
+    log: Pick<Logger, 'info' | 'error'>,
+  ) {
+    this.#options = options;
+    this.#place = { directory: resolve(options.backupDir), clusterId };
+    if (options.backupEvery === 0) return;
+    const launcher = new Launcher(() => this.#layout());
+    this.#launcher = launcher;
+    this.#schedule = new BackupSchedule({
+      everyMs: options.backupEvery * 1000,
+      hasHook: options.backupHook !== '',
+      clock: nodeClock,
+      timers: nodeTimers,
+      isClusterReady: () => {
+        const { view } = this.#host!;
+        return (
+          view.map.groups.length > 0 && view.map.groups.every(({ group }) => view.isLed(group))
+        );
+      },
+      startJob: (decision, events) => launcher.run(this.#job(decision), events),
+      onEvent: (level, text, fields) => log[level](fields, text),
+    });
+  }
+
+  /** Undefined without a schedule. */
+  get facts(): BackupFacts | undefined {
+    return this.#schedule?.facts;
+  }
+
+  start(host: BackupHost): void {
+    if (this.#isStopped) return;
+    this.#host = host;
+    this.#schedule?.start();
+  }
+
+  /** The backup of a server, which may be this one, has connected. */
+  accept(connection: Connection): void {
+    if (this.#isStopped) return connection.destroy();
+    this.#connections.add(connection);
+    new SnapshotPort(connection, {
+      find: (replicaId) => this.#host?.replicas.find(replicaId)?.snapshotOffer,
+      timers: nodeTimers,
+      onClosed: () => this.#connections.delete(connection),
+    });
+  }
+
+  /** Does not wait for anything. The next job removes what this one leaves. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#schedule?.stop();
+    this.#launcher?.stop();
+    for (const connection of this.#connections) connection.destroy();
+  }
+
+  /** Returns what went wrong. Then the first job looks again. */
+  async #look(): Promise<string | undefined> {
+    if (this.#schedule === undefined) return undefined;
+    const place = this.#place;
+    const reading = Promise.all([
+      listBackups(place).then((records) => newestWhole(place.directory, records)),
+      readHookOutcome(place),
+    ]).catch(({ message }: Error) => message);
+    let cancel = (): void => {};
+    const late = new Promise<string>((done) => {
+      cancel = nodeTimers.after(lookMsMax, () => done('its disk does not answer'));
+    });
+    const found = await Promise.race([reading, late]);
+    cancel();
+    if (typeof found === 'string') return found;
+    this.#schedule.onFound(...found);
+    return undefined;
+  }
+
+  #job(decision: Pick<BackupJob, 'knownName' | 'isDue'>): BackupJob {
+    const { dir, backupEvery, backupKeep, backupHook, backupHookTimeout } = this.#options;
+    return {
+      ...this.#place,
+      ...decision,
+      everyMs: backupEvery * 1000,
+      keep: backupKeep,
+      hook: backupHook,
+      hookTimeoutMs: backupHookTimeout * 1000,
+      dataDirectory: dir,
+      minFreeBytes: this.#host!.minFreeDisk(),
+    };
+  }
+
+  #layout(): BackupLayout {
+    const { self, view, secrets, localUsers } = this.#host!;
+    const { users, isEncrypted } = view.map;
+    return {
+      groups: groupsToCopy(view, self.serverNumber),
+      users: usersForBackup(users ?? localUsers(), users === undefined),
+      replicaId: self.directoryReplicaId,
+      secret: secrets.values[0]!,
+      isEncrypted: isEncrypted === true,
+    };
+  }
+}
