@@ -8,7 +8,7 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { crc32 } from 'node:zlib';
-import { DirectoryError, writeFileDurably } from '../disk/index.js';
+import { DirectoryError, isObject, writeFileDurably } from '../disk/index.js';
 import {
   defaultUser,
   isHash,
@@ -132,8 +132,4 @@ function isGrant(value: unknown): boolean {
 
 function isTexts(value: unknown): value is string[] {
   return Array.isArray(value) && value.every((each) => typeof each === 'string');
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null;
 }

@@ -8,7 +8,7 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { writeFileDurably } from '../disk/index.js';
+import { isObject, writeFileDurably } from '../disk/index.js';
 
 export interface BackupRecord {
   readonly format: 1;
@@ -162,8 +162,4 @@ function isRecord(found: Fields | undefined): found is Fields & BackupRecord {
   if (found?.format !== 1 || !isObject(found.files)) return false;
   const numbers = [found.sequence, found.begunMs, found.durationMs, ...Object.values(found.files)];
   return numbers.every((each) => Number.isSafeInteger(each) && (each as number) >= 0);
-}
-
-function isObject(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null;
 }

@@ -1,9 +1,8 @@
 // As whom the `holt` program connects to a server, and how. What is not given on the command line
 // comes from the same variables as for the servers.
 
-import fs from 'node:fs';
 import { type Access, onlyTls } from '../cluster/index.js';
-import { DirectoryError, firstLine } from '../disk/index.js';
+import { DirectoryError, firstLine, readRequiredFile } from '../disk/index.js';
 
 /** For yargs. The names are those of redis-cli where it has the option. */
 export const accessOptions = {
@@ -69,7 +68,7 @@ const hints: readonly (readonly [RegExp, string])[] = [
 function passwordOf(passwordFile: string | undefined): string {
   const { HOLT_REQUIREPASS: given, HOLT_REQUIREPASS_FILE: file } = process.env;
   const path = passwordFile ?? (isGiven(given) || !isGiven(file) ? undefined : file);
-  return path === undefined ? (given ?? '') : firstLine(read(path));
+  return path === undefined ? (given ?? '') : firstLine(readRequiredFile(path));
 }
 
 function tlsOf(args: AccessArguments): Access['tls'] {
@@ -89,7 +88,7 @@ function tlsOf(args: AccessArguments): Access['tls'] {
   const passphrase = process.env.HOLT_TLS_KEY_FILE_PASS;
   const files = { ca: args.cacert ?? HOLT_TLS_CA_CERT_FILE, cert, key };
   const contents = Object.entries(files).flatMap(([name, path]) =>
-    isGiven(path) ? [[name, read(path)] as const] : [],
+    isGiven(path) ? [[name, readRequiredFile(path)] as const] : [],
   );
   return { ...Object.fromEntries(contents), ...(passphrase !== undefined && { passphrase }) };
 }
@@ -97,12 +96,4 @@ function tlsOf(args: AccessArguments): Access['tls'] {
 /** An empty variable is none, as for a server. */
 function isGiven(path: string | undefined): path is string {
   return path !== undefined && path !== '';
-}
-
-function read(path: string): Buffer {
-  try {
-    return fs.readFileSync(path);
-  } catch (cause) {
-    throw new DirectoryError(`Cannot read "${path}": ${(cause as Error).message}`, { cause });
-  }
 }

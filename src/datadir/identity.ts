@@ -23,7 +23,7 @@ import {
   type ServerAddress,
   type ServerRecord,
 } from '../cluster/index.js';
-import { DirectoryError, writeFileDurably } from '../disk/index.js';
+import { DirectoryError, isObject, writeFileDurably } from '../disk/index.js';
 
 export interface HostedReplica {
   readonly group: number;
@@ -297,10 +297,6 @@ function isMember(value: unknown): value is GroupMember {
 
 function isAddress(value: unknown): boolean {
   return isObject(value) && typeof value.host === 'string' && isCount(value.clientPort);
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null;
 }
 
 function isId(value: unknown, digits: number): value is string {

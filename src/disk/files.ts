@@ -7,6 +7,7 @@ import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { nodeFiles } from '../../raft/effects/index.js';
 import type { CopyProgress, MachineFiles } from '../../sqlite-sm/disk/index.js';
+import { DirectoryError } from './directory-error.js';
 import type { FreeBytes } from './disk-watch.js';
 
 /** The order: bytes durable under another name, rename, directory durable. */
@@ -183,4 +184,18 @@ export function unlessHidden<Value>(read: () => Value): Value | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** Throws `DirectoryError`. */
+export function readRequiredFile(path: string): Buffer {
+  try {
+    return fs.readFileSync(path);
+  } catch (cause) {
+    throw new DirectoryError(`Cannot read "${path}": ${(cause as Error).message}`, { cause });
+  }
+}
+
+/** For checking the parsed contents of a JSON file. */
+export function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null;
 }

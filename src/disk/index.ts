@@ -11,9 +11,11 @@ export {
   decodeText,
   firstLine,
   freeBytes,
+  isObject,
   linesOf,
   machineFiles,
   readFileIfExists,
+  readRequiredFile,
   unlessHidden,
   writeFileDurably,
 } from './files.js';

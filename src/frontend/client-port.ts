@@ -11,21 +11,16 @@ import {
   outputLimitsOf,
   type ServerOptions,
 } from '../options/index.js';
-import type { AccessLog, Statistics } from '../statistics/index.js';
-import type { Users } from '../users/index.js';
-import { takeUser } from './acl/user-changes.js';
-import type { BlockedClients } from './blocked/blocked-clients.js';
+import { type PortOfClients, takeUser } from './acl/user-changes.js';
 import type { ConnectedClients } from './connected-clients.js';
 import { Connection, type ConnectionOwner } from './connection/connection.js';
 import { readThroughBuffer } from './connection/read-buffer.js';
 import { Session } from './connection/session.js';
 import type { Dispatcher } from './dispatcher.js';
-import type { KeyTracking } from './subscriptions/key-tracking.js';
-import type { Subscriptions } from './subscriptions/subscriptions.js';
 import { type PresentCertificates, type TlsSettings, takeFirstBytes } from './tls/first-bytes.js';
 import type { WaitingConnections } from './waiting-connections.js';
 
-export interface ClientPortOptions {
+export interface ClientPortOptions extends PortOfClients {
   readonly addresses: readonly BindAddress[];
   readonly port: number;
   /** The ids of clients rise from here. Omitted: from 1. */
@@ -37,19 +32,11 @@ export interface ClientPortOptions {
       'clientOutputBufferLimit' | 'maxclients' | 'timeout' | 'tcpKeepalive' | keyof TlsSettings
     >
   >;
-  readonly users: Users;
   /** Undefined when the server has no certificate, and so no TLS. */
   readonly certificates: PresentCertificates | undefined;
   /** Kept up to date here. */
   readonly clients: ConnectedClients;
-  readonly statistics: Statistics;
-  readonly accessLog: AccessLog;
-  readonly subscriptions: Subscriptions;
-  readonly tracking: KeyTracking;
-  readonly blocked: BlockedClients;
   readonly waiting: WaitingConnections;
-  /** Wall clock, as CLIENT LIST shows it. */
-  readonly nowMs: () => number;
   /** Runs reads that had waited until their client took earlier replies. */
   readonly runReads: (reads: readonly PendingRead[]) => void;
   readonly onEvent: (level: 'info' | 'warn', text: string, fields: object) => void;

@@ -34,7 +34,7 @@ export interface CommandFacts {
   readonly keys?: CommandKeys;
   /** The channels among its arguments; omitted when it has none. */
   readonly channels?: ChannelArguments;
-  readonly tips: readonly string[];
+  readonly tips?: readonly string[];
   readonly group:
     | 'connection'
     | 'cluster'

@@ -34,12 +34,3 @@ export interface ExchangeMember {
 export interface MessageExchange {
   join(port: ExchangePort): ExchangeMember;
 }
-
-/** For a port that stands alone. */
-export const noOtherPorts: MessageExchange = {
-  join: () => ({
-    publish: (_message, done) => done?.(0),
-    ask: (_question, done) => done([]),
-    leave: () => {},
-  }),
-};

@@ -3,8 +3,8 @@
 import type { Timers } from '../../raft/index.js';
 import { KeyWatch } from '../../src/frontend/subscriptions/key-watch.js';
 import { Subscriptions } from '../../src/frontend/subscriptions/subscriptions.js';
-import { noOtherPorts } from '../../src/pubsub/message-exchange.js';
 import { defaultOptions } from '../src/options/default-options.js';
+import { noOtherPorts } from '../src/pubsub/no-other-ports.js';
 
 export function simulatedKeyWatch(timers: Timers, onUse: () => void): KeyWatch {
   return new KeyWatch({

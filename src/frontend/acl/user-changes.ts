@@ -15,13 +15,14 @@ import type { Session } from '../connection/session.js';
 import type { KeyTracking } from '../subscriptions/key-tracking.js';
 import type { Subscriptions } from '../subscriptions/subscriptions.js';
 
-interface PortOfClients {
+export interface PortOfClients {
   readonly users: Users;
   readonly blocked: BlockedClients;
   readonly subscriptions: Subscriptions;
   readonly tracking: KeyTracking;
   readonly statistics: Statistics;
   readonly accessLog: AccessLog;
+  /** Wall clock, as CLIENT LIST shows it. */
   readonly nowMs: () => number;
 }
 

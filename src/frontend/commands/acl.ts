@@ -226,7 +226,6 @@ const helpLines = [
 const administrative = {
   flags: ['admin', 'noscript', 'loading', 'stale'],
   categories: ['@admin', '@slow', '@dangerous'],
-  tips: [],
   since: '6.0.0',
   complexity: 'O(1)',
 } as const;
@@ -241,7 +240,6 @@ const changing = {
 const usual = {
   flags: ['noscript', 'loading', 'stale'],
   categories: ['@slow'],
-  tips: [],
   since: '6.0.0',
   complexity: 'O(1)',
 } as const;

@@ -517,14 +517,12 @@ const helpLines = [
 const usual = {
   flags: ['noscript', 'loading', 'stale'],
   categories: ['@slow', '@connection'],
-  tips: [],
   complexity: 'O(1)',
 } as const;
 
 const administrative = {
   flags: ['admin', 'noscript', 'loading', 'stale'],
   categories: ['@admin', '@slow', '@dangerous', '@connection'],
-  tips: [],
   complexity: 'O(N) for N clients',
 } as const;
 

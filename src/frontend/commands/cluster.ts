@@ -301,7 +301,6 @@ const subcommands: Subcommands = {
     arguments: [arg.oneOf('options', [arg.token('FORCE'), arg.token('TAKEOVER')], arg.optional)],
     flags: ['no_async_loading', 'admin', 'stale'],
     categories: ['@admin', '@slow', '@dangerous'],
-    tips: [],
     since: '3.0.0',
     summary: 'Let this replica lead its group.',
     complexity: 'O(1)',
@@ -383,7 +382,6 @@ const subcommands: Subcommands = {
     arity: 2,
     flags: ['no_async_loading', 'admin', 'stale'],
     categories: ['@admin', '@slow', '@dangerous'],
-    tips: [],
     since: '3.0.0',
     summary: 'Return OK: the map of the cluster is always on disk.',
     complexity: 'O(1)',
@@ -440,7 +438,6 @@ function asking(): Reply {
 /** The columns that most of these commands have in common. */
 const ofConnection = {
   categories: ['@fast', '@connection'],
-  tips: [],
   group: 'cluster',
   since: '3.0.0',
   complexity: 'O(1)',

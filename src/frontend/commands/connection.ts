@@ -194,7 +194,6 @@ export function isPrintable(text: string): boolean {
 /** The columns that most of these commands have in common. */
 const usual = {
   categories: ['@fast', '@connection'],
-  tips: [],
   group: 'connection',
   complexity: 'O(1)',
 } as const;

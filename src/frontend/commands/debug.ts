@@ -83,7 +83,6 @@ export const debugCommands = [
     arity: -2,
     flags: ['admin', 'noscript', 'loading', 'stale'],
     categories: ['@admin', '@slow', '@dangerous'],
-    tips: [],
     group: 'server',
     since: '1.0.0',
     summary: 'Compare data sets, and test a server that stalls.',

@@ -29,11 +29,11 @@ function describe(command: CommandFacts): DescribedCommand {
   const subcommands: DescribedCommand[] = [];
   for (const [name, row] of Object.entries(command.subcommands ?? {})) {
     if (row.summary === undefined) continue;
-    subcommands.push({ ...row, name: `${command.name}|${name}`, group: command.group });
+    subcommands.push({ tips: [], ...row, name: `${command.name}|${name}`, group: command.group });
   }
   // Data commands that are subcommands of a server command, such as MEMORY USAGE.
   subcommands.push(...described.filter(({ name }) => name.startsWith(`${command.name}|`)));
-  return { ...command, subcommands };
+  return { tips: [], ...command, subcommands };
 }
 
 /** By the table of server commands: a proxy has another one than a replica. */
@@ -99,7 +99,6 @@ const subcommands: Subcommands = {
   count: {
     ...usual,
     ...answered('count'),
-    tips: [],
     since: '2.8.13',
     summary: 'Count the commands.',
     complexity: 'O(1)',
@@ -119,7 +118,6 @@ const subcommands: Subcommands = {
     ...usual,
     ...answered('getkeys'),
     arguments: [arg.string('command'), arg.string('arg', arg.optionalMultiple)],
-    tips: [],
     since: '2.8.13',
     summary: 'Return the keys among the arguments of a command.',
     complexity: 'O(N) for N arguments',
@@ -128,7 +126,6 @@ const subcommands: Subcommands = {
     ...usual,
     ...answered('getkeysandflags'),
     arguments: [arg.string('command'), arg.string('arg', arg.optionalMultiple)],
-    tips: [],
     since: '7.0.0',
     summary: 'Return the keys among the arguments of a command, and how it uses them.',
     complexity: 'O(N) for N arguments',

@@ -161,7 +161,6 @@ const namesEverywhere: RunEverywhere = ({ subscriptions }, _session, args, done)
 const usual = {
   flags: ['pubsub', 'loading', 'stale'],
   categories: ['@pubsub', '@slow'],
-  tips: [],
   since: '2.8.0',
   complexity: 'O(N) for N channels',
 } as const;
@@ -230,7 +229,6 @@ function shardChannels(lastKey: number): CommandKeys {
 const subscribing = {
   flags: ['pubsub', 'noscript', 'loading', 'stale'],
   categories: ['@pubsub', '@slow'],
-  tips: [],
   group: 'pubsub',
   // Messages may follow at once, and must not come between earlier replies.
   isBarrier: true,
@@ -241,7 +239,6 @@ const publishing = {
   channels: { areMany: false, arePatterns: false },
   flags: ['pubsub', 'loading', 'stale', 'fast'],
   categories: ['@pubsub', '@fast'],
-  tips: [],
   group: 'pubsub',
   followsWrites: true,
 } as const;

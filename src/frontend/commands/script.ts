@@ -33,7 +33,6 @@ const subcommands: Subcommands = {
     arguments: [arg.oneOf('mode', [arg.token('YES'), arg.token('SYNC'), arg.token('NO')])],
     flags: ['noscript'],
     categories: ['@slow', '@scripting'],
-    tips: [],
     since: '3.2.0',
     summary: 'Return an error: scripts cannot be debugged.',
     complexity: 'O(1)',

@@ -38,7 +38,6 @@ function byDispatcher(): Reply {
 const usual = {
   flags: ['noscript', 'loading', 'stale', 'fast', 'allow_busy'],
   categories: ['@fast', '@transaction'],
-  tips: [],
   group: 'transactions',
 } as const;
 

@@ -3,9 +3,8 @@
 //
 // Files that cannot be used change nothing: the certificates from before go on.
 
-import fs from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { DirectoryError } from '../../disk/index.js';
+import { DirectoryError, readRequiredFile } from '../../disk/index.js';
 import {
   type CertificateFiles,
   type CertificateOptions,
@@ -46,9 +45,9 @@ export class ServerCertificates {
       if (value === '') throw new DirectoryError(`Option ${name} is missing next to ${other}`);
     }
     const files = {
-      certificate: readNow(tlsCertFile),
-      key: readNow(tlsKeyFile),
-      authorities: tlsCaCertFile === '' ? undefined : readNow(tlsCaCertFile),
+      certificate: readRequiredFile(tlsCertFile),
+      key: readRequiredFile(tlsKeyFile),
+      authorities: tlsCaCertFile === '' ? undefined : readRequiredFile(tlsCaCertFile),
     };
     return new ServerCertificates(options, files, onEvent, nowMs, readPeriodMs);
   }
@@ -145,14 +144,6 @@ export class ServerCertificates {
       this.#onEvent('warn', `${subject} ${verb}`, { until: new Date(each.toMs).toISOString() });
       this.#warnedAtMs = nowMs;
     }
-  }
-}
-
-function readNow(path: string): Buffer {
-  try {
-    return fs.readFileSync(path);
-  } catch (cause) {
-    throw new DirectoryError(`Cannot read "${path}": ${(cause as Error).message}`, { cause });
   }
 }
 

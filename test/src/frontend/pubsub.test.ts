@@ -8,8 +8,8 @@ import type { Session } from '../../../src/frontend/connection/session.js';
 import { SharedReply } from '../../../src/frontend/connection/shared-reply.js';
 import { Subscriptions } from '../../../src/frontend/subscriptions/subscriptions.js';
 import { limits } from '../../../src/options/limits.js';
-import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
 import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';
+import { noOtherPorts } from '../pubsub/no-other-ports.js';
 import { type Client, Gate } from './scripted-gate.js';
 
 describe('Messages of clients to clients', () => {

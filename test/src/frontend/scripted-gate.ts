@@ -28,18 +28,18 @@ import {
 } from '../../../src/link/pending-command.js';
 import { infoText } from '../../../src/monitoring/metrics/info.js';
 import { Settings } from '../../../src/options/settings.js';
-import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
 import { AccessLog } from '../../../src/statistics/access-log.js';
 import { ExecutionTimes } from '../../../src/statistics/execution-times.js';
 import { LatencyMonitor } from '../../../src/statistics/latency-monitor.js';
 import { SlowLog } from '../../../src/statistics/slow-log.js';
 import { Statistics } from '../../../src/statistics/statistics.js';
-import { Users } from '../../../src/users/index.js';
+import { Users } from '../../../src/users/users.js';
 import { encodeRequest } from '../../interop/resp-connection.js';
 import { MachineHarness } from '../../sqlite-sm/machine-fixture.js';
 import { allSlots } from '../cluster/all-slots.js';
 import { admissionTo } from '../group/open-admission.js';
 import { defaultOptions } from '../options/default-options.js';
+import { noOtherPorts } from '../pubsub/no-other-ports.js';
 
 export const ids = ['a', 'b'].map((letter) => letter.repeat(40));
 const members = ids.map((replicaId, at) => ({

@@ -28,12 +28,11 @@ import type { AuditRecord, ServerContext } from '../../../src/frontend/server-co
 import { SnapshotLeases } from '../../../src/frontend/snapshot-leases.js';
 import { KeyTracking } from '../../../src/frontend/subscriptions/key-tracking.js';
 import { Subscriptions } from '../../../src/frontend/subscriptions/subscriptions.js';
-import type { UsersStep } from '../../../src/metadata/index.js';
 import type { Answer, ClusterRequest } from '../../../src/metadata/requests.js';
+import type { UsersStep } from '../../../src/metadata/users-step.js';
 import { metricFamilies, metricSections, readPort } from '../../../src/monitoring/metrics/index.js';
 import { infoText } from '../../../src/monitoring/metrics/info.js';
 import { Settings } from '../../../src/options/settings.js';
-import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
 import { AccessLog } from '../../../src/statistics/access-log.js';
 import { LatencyMonitor } from '../../../src/statistics/latency-monitor.js';
 import { RaftStatistics } from '../../../src/statistics/raft-statistics.js';
@@ -41,6 +40,7 @@ import { SlowLog } from '../../../src/statistics/slow-log.js';
 import { Statistics } from '../../../src/statistics/statistics.js';
 import { allSlots } from '../cluster/all-slots.js';
 import { defaultOptions } from '../options/default-options.js';
+import { noOtherPorts } from '../pubsub/no-other-ports.js';
 
 const ids = ['a', 'b', 'c'].map((letter) => letter.repeat(40));
 const members = ids.map((replicaId, at) => ({

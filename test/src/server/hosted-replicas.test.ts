@@ -17,10 +17,10 @@ import {
   writeIdentity,
 } from '../../../src/datadir/identity.js';
 import type { Logger } from '../../../src/group/recovery/replica-state.js';
-import { noOtherPorts } from '../../../src/pubsub/message-exchange.js';
 import { HostedReplicas } from '../../../src/server/hosted-replicas.js';
 import type { ReplicaConfig } from '../../../src/server/replica/replica-config.js';
 import { defaultOptions } from '../options/default-options.js';
+import { noOtherPorts } from '../pubsub/no-other-ports.js';
 
 const group = 7;
 const clusterId = 'c'.repeat(32);

@@ -40,7 +40,6 @@ import type { Connect } from '../../../../src/link/leader-view.js';
 import type { PendingCommand, PendingRead } from '../../../../src/link/pending-command.js';
 import { infoText } from '../../../../src/monitoring/metrics/info.js';
 import { Settings } from '../../../../src/options/settings.js';
-import { noOtherPorts } from '../../../../src/pubsub/message-exchange.js';
 import { AccessLog } from '../../../../src/statistics/access-log.js';
 import { ExecutionTimes } from '../../../../src/statistics/execution-times.js';
 import { LatencyMonitor } from '../../../../src/statistics/latency-monitor.js';
@@ -51,6 +50,7 @@ import { SimWorld } from '../../../faults/sim-world.js';
 import { encodeRequest } from '../../../interop/resp-connection.js';
 import { MachineHarness } from '../../../sqlite-sm/machine-fixture.js';
 import { defaultOptions } from '../../options/default-options.js';
+import { noOtherPorts } from '../../pubsub/no-other-ports.js';
 import { FakeSocket } from '../scripted-gate.js';
 
 interface Taken {
