@@ -24,13 +24,16 @@ import { readExpiry } from './row-unpacker.js';
  * help where keys were deleted and made anew in between.
  */
 const runBytesMax = 8 * 1024 * 1024;
+/** So steep that a large write-back copies few rows twice. */
+const runGrowth = 8;
 /** Long rows share few pages with their neighbours, so gathering them is not worth the copy. */
 const longRowBytesMin = 2048;
+const noBytes = Buffer.alloc(0);
 
 export class RowWriter {
   readonly #statements: Statements;
   /** The rows that are gathered, up to #end. */
-  #run: Buffer | undefined;
+  #run = noBytes;
   #end = 0;
 
   constructor(database: Database) {
@@ -54,7 +57,7 @@ export class RowWriter {
     if (areLong(rows)) return this.#writeRows(rows);
     if (this.#end + rows.length > runBytesMax) this.#writeRun();
     if (rows.length > runBytesMax) return this.#writeRows(rows);
-    this.#run ??= Buffer.allocUnsafeSlow(runBytesMax);
+    if (this.#end + rows.length > this.#run.length) this.#grow(this.#end + rows.length);
     rows.copy(this.#run, this.#end);
     this.#end += rows.length;
   }
@@ -65,11 +68,18 @@ export class RowWriter {
 
   flush(): void {
     this.#writeRun();
-    this.#run = undefined;
+    this.#run = noBytes;
+  }
+
+  /** V8 counts the whole buffer towards its next full collection, however little is used. */
+  #grow(byteLength: number): void {
+    const run = Buffer.allocUnsafeSlow(Math.min(runBytesMax, runGrowth * byteLength));
+    this.#run.copy(run, 0, 0, this.#end);
+    this.#run = run;
   }
 
   #writeRun(): void {
-    if (this.#run !== undefined) this.#writeRows(this.#run.subarray(0, this.#end));
+    if (this.#end > 0) this.#writeRows(this.#run.subarray(0, this.#end));
     this.#end = 0;
   }
 
