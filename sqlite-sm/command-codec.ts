@@ -89,7 +89,7 @@ const headBytes = 12;
 const argumentLengthBytes = 4;
 const transactionHeadBytes = 16;
 const watchedHeadBytes = 13;
-const numberedHeadBytes = 32;
+export const numberedHeadBytes = 32;
 const shortageAt = 6;
 const userAt = 7;
 /** Values of `user`. */
@@ -235,7 +235,7 @@ function extend(target: Buffer, offset: number, user: number, end: number): numb
 }
 
 /** Where the command or transaction begins that the record is or has. */
-function plainOffset(payload: Buffer, offset: number): number {
+export function plainOffset(payload: Buffer, offset: number): number {
   return payload[offset + 4] === numberedKind ? offset + numberedHeadBytes : offset;
 }
 

@@ -8,6 +8,9 @@
 // also of a transaction. The reads of an entry run only on the replica that answers them, and the
 // other replicas must go on hearing from it.
 //
+// Records that repeat the one before them form a run, which shares its checks and lookups
+// (commands/runs.ts). Each still has its own budget, undo log, reply and chance of a pause.
+//
 // A command that throws is undone alone, and answers with an error. The error is a mistake in its
 // code, and happens on every replica, so the process must not end: the entry would end it again
 // after each restart. An error that other replicas may not have, such as a lack of memory, ends
@@ -40,6 +43,7 @@ import {
   writeKind,
 } from './command-codec.js';
 import { expireDueCommand } from './commands/internal/expire-due.js';
+import type { Run } from './commands/runs.js';
 import { arityFits, type Command, type CommandTable } from './commands/table.js';
 import { isFatal } from './error-kinds.js';
 import { FatalMachineError } from './errors.js';
@@ -52,6 +56,7 @@ import { keptReplyBytesMax, takenBefore } from './proxy-sessions.js';
 import { RecordsAhead } from './records-ahead.js';
 import { HeldSlotError, heldSlot } from './rounds/open-rounds.js';
 import { RowTooLongError, rowTooLong } from './row-limit.js';
+import { RunDecoder } from './run-decoder.js';
 import { correctedApplyVersion, lateChangesApplyVersion } from './schema.js';
 import { TransactionAllowances } from './transaction-allowances.js';
 
@@ -179,8 +184,10 @@ export class EntryRunner {
     const { payload } = underWay;
     const { budget } = this.#keyspace;
     while (underWay.transaction !== undefined || underWay.offset < payload.length) {
+      const { offset } = underWay;
       if (!this.#runNext(underWay, isPauseDue)) return false;
       if (isPauseDue?.(budget.lastSteps) === true && underWay.offset < payload.length) return false;
+      if (!this.#continueRun(underWay, offset, isPauseDue)) return false;
     }
     this.#underWay = undefined;
     budget.abortedScripts = 0;
@@ -224,6 +231,88 @@ export class EntryRunner {
     const reply = this.#runSingle(record as DecodedCommand | DecodedNumbered, entry.stamp);
     budget.end();
     if (!isSilent) this.#answer(sink, position, reply);
+    return true;
+  }
+
+  /** Executes the records that repeat the last one, at `first`. Returns false for a pause. */
+  #continueRun(
+    underWay: EntryUnderWay,
+    first: number,
+    isPauseDue: IsPauseDue | undefined,
+  ): boolean {
+    const record = this.#ahead.repeatedCommand();
+    const { entry, payload } = underWay;
+    if (record === undefined || underWay.offset === payload.length) return true;
+    const keyspace = this.#keyspace;
+    if (record.kind !== writeKind || record.permissions !== undefined) return true;
+    if (keyspace.applyVersion < correctedApplyVersion) return true;
+    if (this.#options.onKeyChanges() !== undefined || keyspace.leftOut.concerns(entry.index))
+      return true;
+    const { db, args } = record;
+    const command = this.#options.commands.find(args[0]!);
+    if (command?.beginRun === undefined || (command.applyVersion ?? 1) > keyspace.applyVersion)
+      return true;
+    keyspace.enter(db, entry.stamp, entry.stamp);
+    const run = command.beginRun(keyspace, args);
+    if (run === undefined) return true;
+    const decoder = new RunDecoder(payload, first, args, run.prefetch !== undefined);
+    try {
+      for (;;) {
+        const count = decoder.decode(underWay.offset);
+        if (count === 0) return true;
+        run.prefetch?.(decoder.names);
+        for (let at = 0; at < count; at++) {
+          if (!this.#runRepeated(underWay, db, run, decoder, at)) return true;
+          if (isPauseDue?.(keyspace.budget.lastSteps)) return underWay.offset === payload.length;
+        }
+      }
+    } finally {
+      run.prefetch?.([]);
+    }
+  }
+
+  /** Returns false if the record is left to `#runNext`, which knows all refusals and errors. */
+  #runRepeated(
+    underWay: EntryUnderWay,
+    db: number,
+    run: Run,
+    decoder: RunDecoder,
+    at: number,
+  ): boolean {
+    const { entry, sink, position } = underWay;
+    const keyspace = this.#keyspace;
+    const { budget, sessions } = keyspace;
+    const numbers = decoder.numbers[at];
+    if (this.#options.onKeyChanges() !== undefined) return false;
+    if (numbers !== undefined && sessions.refuse(numbers) !== undefined) return false;
+    this.#options.onRecord(position);
+    // Without a sink, the counts are not used and nothing else has changed since `enter`.
+    if (sink !== undefined) {
+      keyspace.enter(db, entry.stamp, entry.stamp);
+      keyspace.isNoTouch = sink.isNoTouch?.(position) === true;
+    }
+    keyspace.isForProxy = numbers !== undefined;
+    budget.begin();
+    budget.beginLone();
+    const counter = keyspace.numbers.last;
+    let reply: Reply;
+    try {
+      reply = run.next(decoder.values[at]!, decoder.names[at]);
+    } catch (error) {
+      if (isFatal(error)) throw error;
+      keyspace.rollBack(counter);
+      const isLimit = error instanceof BeyondBudgetError || error instanceof RowTooLongError;
+      if (!isLimit) this.#options.onCommandFailure(error, undefined);
+      return false;
+    }
+    keyspace.settle();
+    budget.end();
+    underWay.offset = decoder.ends[at]!;
+    underWay.position += 1;
+    if (numbers !== undefined) sessions.keep(numbers, reply, false);
+    if (sink === undefined) return true;
+    this.#options.counts.add(keyspace.counts);
+    this.#answer(sink, position, reply);
     return true;
   }
 

@@ -32,6 +32,11 @@ export class LeftOutRecords {
     return this.#passed;
   }
 
+  /** Whether a record of this entry is left out. */
+  concerns(index: number): boolean {
+    return this.#decided.some((record) => record.index === index);
+  }
+
   /** Whether the next record is left out. */
   passes(index: number, position: number): boolean {
     if (this.#decided.length === 0 || !isIn(this.#decided, { index, position })) return false;

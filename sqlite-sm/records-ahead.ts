@@ -22,7 +22,7 @@ import { prefetchedMax } from './memory/prefetch.js';
 type DecodedRecord = DecodedCommand | DecodedTransaction | DecodedNumbered;
 
 /** A longer record is the last of its batch, because its arguments take many times its length. */
-const shortRecordBytes = 16 * 1024;
+export const shortRecordBytes = 16 * 1024;
 
 export class RecordsAhead {
   readonly #keyspace: Keyspace;
@@ -40,6 +40,23 @@ export class RecordsAhead {
     this.#records = [];
     this.#taken = 0;
     this.#keyspace.databases.prefetch(0, []);
+  }
+
+  /**
+   * The command that was taken last, if it ends a batch in which all have the same name. A run
+   * probably follows then; short ones among mixed commands would cost more than they save.
+   */
+  repeatedCommand(): DecodedCommand | undefined {
+    if (this.#taken < prefetchedMax) return undefined;
+    let last: DecodedCommand | undefined;
+    for (const record of this.#records) {
+      const command = record.kind === numberedKind ? record.record : record;
+      if (command.kind === transactionKind) return undefined;
+      // Equal names are one object: see `commandName`.
+      if (last !== undefined && command.args[0] !== last.args[0]) return undefined;
+      last = command;
+    }
+    return last;
   }
 
   /** As `decodeRecord`. `isSilent`: reads are not going to run. */

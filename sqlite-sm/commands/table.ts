@@ -17,6 +17,7 @@ import { parseInteger } from '../values/integers.js';
 import type { Argument } from './argument-docs.js';
 import { isWord } from './arguments.js';
 import type { KeyEvents } from './event-rules.js';
+import type { Run } from './runs.js';
 
 export type CommandFlag =
   | 'write'
@@ -172,6 +173,11 @@ export interface DataCommand {
    * It has the same result, but may skip the undo log for its last change.
    */
   readonly runAlone?: (keyspace: Keyspace, args: readonly Buffer[]) => Reply;
+  /**
+   * Where `runAlone` is allowed: prepares for records that repeat the one with these arguments, and
+   * changes no state. It checks the arity itself. Undefined: they are executed like any others.
+   */
+  readonly beginRun?: (keyspace: Keyspace, args: readonly Buffer[]) => Run | undefined;
   /**
    * For a write: the events that clients hear of each key that it has changed
    * (`notify-keyspace-events`), or a function that tells them. Left out: one, called like the
@@ -544,6 +550,7 @@ function blankCommand(): Record<keyof Command, undefined> {
     complexity: undefined,
     run: undefined,
     runAlone: undefined,
+    beginRun: undefined,
     keyEvents: undefined,
     replyAtCommit: undefined,
     awaits: undefined,

@@ -1,6 +1,7 @@
 // Packs rows in the format of row-codec.ts, one after another.
 
 import { Buffer } from 'node:buffer';
+import { putBytes } from '../memory/name-hash.js';
 import { expiresFlag, noValueFlag, numberFlag, rowByteLength, rowHeadBytes } from './row-codec.js';
 
 export interface RowHead {
@@ -128,7 +129,7 @@ export class RowPacker {
   }
 
   addBytes(source: Uint8Array): void {
-    this.#bytes.set(source, this.#dataStart);
+    putBytes(this.#bytes, this.#dataStart, source);
     this.#dataStart += source.length;
   }
 

@@ -18,6 +18,7 @@ import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { isSameName, type NameHash, putBytes } from '../memory/name-hash.js';
 import { NameTable } from '../memory/name-table.js';
+import { Prefetch } from '../memory/prefetch.js';
 import { type Memory, Slabs, slabBlockBytesMax } from '../memory/slabs.js';
 import { SortedEntries } from '../memory/sorted-entries.js';
 import type { Undo } from '../memory/undo.js';
@@ -75,6 +76,7 @@ export class IndexedElements implements Large {
   /** The element that `find` found last, -1 when there was none, and the hash of the name. */
   #found = -1;
   #soughtHash = 0;
+  #prefetch: Prefetch | undefined;
   /** Changes by the running command, and whether a checkpoint undoes the further ones. */
   #changeCount = 0;
   #countedCommand = -1;
@@ -131,9 +133,24 @@ export class IndexedElements implements Large {
   // --------------------------------------------------------------------- as NamedElements has them
 
   find(name: Uint8Array): boolean {
-    this.#soughtHash = this.#hash(name);
+    const prefetch = this.#prefetch;
+    this.#soughtHash = prefetch?.has(name) ? prefetch.hash : this.#hash(name);
     this.#found = this.#table.find(0, this.#soughtHash, this, name);
     return this.#found >= 0;
+  }
+
+  /** As `Prefetch.load`. A call without names must follow before the next other command. */
+  prefetch(names: readonly Uint8Array[]): void {
+    if (names.length === 0) this.#prefetch = undefined;
+    else
+      this.#prefetch ??= new Prefetch({
+        table: this.#table,
+        entries: this,
+        slabs: this.#slabs,
+        hash: this.#hash,
+        slotOf: () => 0,
+      });
+    this.#prefetch?.load(names);
   }
 
   /** Moves behind the last element, to add one whose name does not exist yet. */
@@ -360,6 +377,16 @@ export class IndexedElements implements Large {
     const head = words[offset >>> 2] as number;
     if (head >>> 1 !== name.length) return false;
     return isSameName(name, bytes, offset + headBytesOf(head));
+  }
+
+  /** For `Prefetch`, as in `Entries`. */
+  toBlocks(found: Uint32Array, count: number): number {
+    let length = 0;
+    for (let at = 0; at < count; at++) {
+      const block = found[at] === 0 ? largeBlock : this.blockOf(found[at]! - 1);
+      if (block < largeBlock) found[length++] = block;
+    }
+    return length;
   }
 
   numberOf(element: number): number {

@@ -166,7 +166,8 @@ export class Keys {
 
   /** -1 when there is no such key. */
   find(name: Uint8Array): number {
-    this.#seek(name);
+    const likely = this.#seek(name);
+    if (likely >= 0 && this.blocks.isNamed(likely, name)) return likely;
     return this.#table.find(this.#soughtSlot, this.#soughtHash, this.blocks, name);
   }
 
@@ -284,7 +285,7 @@ export class Keys {
 
   /**
    * As `setValue` for a string, but in its present block if that has the right size. That cannot be
-   * undone and `Undo.describe` does not list it, so only `runAlone` of a command may use it.
+   * undone and `Undo.describe` does not list it, so only `runAlone` and a `Run` may use it.
    */
   overwriteValue(entry: number, value: Uint8Array, version: number): void {
     const { entries, blocks } = this;
@@ -311,6 +312,12 @@ export class Keys {
   /** Something of a large value has changed. */
   setVersion(entry: number, version: number): void {
     this.#beforeChange(entry);
+    this.entries.setVersion(entry, version);
+  }
+
+  /** As `setVersion`, with the restrictions of `overwriteValue`. */
+  overwriteVersion(entry: number, version: number): void {
+    this.#options.changes.onChange(this, entry);
     this.entries.setVersion(entry, version);
   }
 
@@ -455,12 +462,14 @@ export class Keys {
 
   // ---------------------------------------------------------------------------- inside
 
-  #seek(name: Uint8Array): void {
+  /** Returns `Prefetch.entry`, or -1. */
+  #seek(name: Uint8Array): number {
     const { prefetch } = this;
     const isKnown = prefetch.has(name);
     this.#soughtName = name;
     this.#soughtSlot = isKnown ? prefetch.slot : (this.#options.slot ?? keySlot(name));
     this.#soughtHash = isKnown ? prefetch.hash : this.#options.hash(name);
+    return isKnown ? prefetch.entry : -1;
   }
 
   #create(
@@ -497,6 +506,7 @@ export class Keys {
   }
 
   #unlink(entry: number): void {
+    this.prefetch.forgetEntries();
     this.#table.remove(this.slot(entry), this.#hashOf(entry), entry);
     this.orders.remove(entry);
   }

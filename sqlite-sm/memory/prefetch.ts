@@ -5,8 +5,8 @@
 // before is there, but those of different keys need not wait for each other. So the keys of some
 // commands are looked up step by step together, and each command then finds its own in the cache.
 //
-// No result depends on what is found here: a key may be another one with the same hash, or be gone
-// when its command runs. Only slots and hashes are kept, since they depend on the name alone.
+// No result depends on what is found here: a key may be another one with the same hash, so its
+// command compares the name. When any key is removed, only the slots and hashes are kept.
 
 import type { Entries } from './entries.js';
 import type { NameHash } from './name-hash.js';
@@ -18,7 +18,7 @@ export const prefetchedMax = 16;
 
 export interface PrefetchOptions {
   readonly table: NameTable;
-  readonly entries: Entries;
+  readonly entries: Pick<Entries, 'toBlocks'>;
   readonly slabs: Slabs;
   readonly hash: NameHash;
   readonly slotOf: (name: Uint8Array) => number;
@@ -31,6 +31,9 @@ export class Prefetch {
   #names: readonly Uint8Array[] = [];
   readonly #slots = new Uint32Array(prefetchedMax);
   readonly #hashes = new Uint32Array(prefetchedMax);
+  /** As `NameTable.findLikely` gives them. */
+  readonly #likely = new Uint32Array(prefetchedMax);
+  #areEntriesValid = false;
   /** The name that was asked for last. */
   #at = 0;
 
@@ -50,10 +53,12 @@ export class Prefetch {
       this.#hashes[at] = hash(names[at]!);
     }
     table.findLikely(this.#slots, this.#hashes, length, found);
+    for (let at = 0; at < length; at++) this.#likely[at] = found[at]!;
+    this.#areEntriesValid = true;
     slabs.prefetch(found, entries.toBlocks(found, length));
   }
 
-  /** Whether `slot` and `hash` are those of this name: it is one of the objects of `load`. */
+  /** Whether `slot`, `hash` and `entry` are for this name: it is one of the objects of `load`. */
   has(name: Uint8Array): boolean {
     const names = this.#names;
     for (let at = this.#at; at < names.length; at++) {
@@ -62,6 +67,16 @@ export class Prefetch {
       return true;
     }
     return false;
+  }
+
+  /** An entry is about to leave the table. */
+  forgetEntries(): void {
+    this.#areEntriesValid = false;
+  }
+
+  /** An entry of the table that most likely has the name; -1 when none is known. */
+  get entry(): number {
+    return this.#areEntriesValid ? this.#likely[this.#at]! - 1 : -1;
   }
 
   get slot(): number {

@@ -16,6 +16,7 @@ import {
 } from '../../values/long-double.js';
 import * as arg from '../argument-docs.js';
 import { answerEach } from '../repeated-names.js';
+import { hsetRun } from '../runs.js';
 import { type DataCommand, firstKey } from '../table.js';
 
 const overflow = errorReply('ERR increment or decrement would overflow');
@@ -276,6 +277,7 @@ export const hashFieldCommands = [
     summary: 'Set fields of a hash, and return how many are new.',
     complexity: 'O(N) for N fields',
     run: hset,
+    beginRun: hsetRun,
   },
   {
     name: 'hsetnx',

@@ -18,6 +18,7 @@ import {
   type KeyEvents,
   type Tell,
 } from '../event-rules.js';
+import { pushRun } from '../runs.js';
 import { countedKeys, type DataCommand, firstKey, secondKey } from '../table.js';
 import {
   type MultiplePop,
@@ -453,6 +454,7 @@ export const listElementCommands = [
     summary: 'Push elements to the left end of a list.',
     complexity: 'O(N) for N elements pushed',
     run: push(true, false),
+    beginRun: (keyspace, args) => pushRun(keyspace, args, true),
   },
   {
     name: 'lpushx',
@@ -576,6 +578,7 @@ export const listElementCommands = [
     summary: 'Push elements to the right end of a list.',
     complexity: 'O(N) for N elements pushed',
     run: push(false, false),
+    beginRun: (keyspace, args) => pushRun(keyspace, args, false),
   },
   {
     name: 'rpushx',

@@ -21,6 +21,7 @@ import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { eventsOfEach, type KeyEvents } from '../event-rules.js';
 import { answerEach } from '../repeated-names.js';
+import type { Run } from '../runs.js';
 import { allKeys, type DataCommand, firstKey, type KeySpecFlag } from '../table.js';
 
 /**
@@ -57,6 +58,18 @@ function set(keyspace: Keyspace, args: readonly Buffer[], isFinal = false): Repl
   if (args.length > 3) return setWithOptions(keyspace, args);
   put(keyspace, args[1] as Buffer, args[2] as Buffer, isFinal);
   return okReply;
+}
+
+function setRun(keyspace: Keyspace, args: readonly Buffer[]): Run | undefined {
+  if (args.length !== 3) return undefined;
+  const { prefetch } = keyspace.keys;
+  return {
+    prefetch: (names) => prefetch.load(names),
+    next(value, name) {
+      put(keyspace, name!, value, true);
+      return okReply;
+    },
+  };
 }
 
 function mset(keyspace: Keyspace, args: readonly Buffer[]): Reply {
@@ -432,6 +445,7 @@ export const stringValueCommands = [
     complexity: 'O(1)',
     run: set,
     runAlone: (keyspace, args) => set(keyspace, args, true),
+    beginRun: setRun,
     keyEvents: setEvents,
     replyAtCommit: setReplyAtCommit,
   },
