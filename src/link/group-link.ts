@@ -38,6 +38,7 @@ import {
   numberedKind,
   readKind,
   roundsApplyVersion,
+  writeKind,
 } from '../../sqlite-sm/index.js';
 import { memoryShares } from '../options/index.js';
 import {
@@ -196,7 +197,7 @@ export class GroupLink {
 
   /** It is open, and the leader is in this process. */
   get isLocal(): boolean {
-    return this.#leader.isLocal;
+    return this.#leader.local !== undefined;
   }
 
   /** It neither looks for a leader nor waits for an answer. */
@@ -308,15 +309,27 @@ export class GroupLink {
     return this.#sent.buffer;
   }
 
-  /** The record that was reserved last is this command, which the dispatcher has checked. */
-  onCommand(
-    { database, slot }: PendingCommand,
+  /**
+   * Sends a checked command to a local leader, straight into its open entry unless it has to wait.
+   * Returns false, without any effect, if the leader is remote or the command is not simple.
+   */
+  sendSimple(
+    pending: PendingCommand,
     command: Command,
     args: readonly Buffer[],
     recordBytes: number,
-  ): void {
-    if (!this.isLocal || !isDescribable(command, recordBytes)) return;
-    this.#sent.markSimple(describe(frameKind.command, command, database, slot, args));
+  ): boolean {
+    const leader = this.#leader.local;
+    if (leader === undefined || !isDescribable(command, recordBytes)) return false;
+    const { database, slot } = pending;
+    const sent = this.#sent;
+    const offset = sent.reserve(recordBytes, pending, frameKind.command);
+    encodeCommand(sent.buffer, offset, command.isWrite ? writeKind : readKind, database, args);
+    const kept = sent.markSimple(describe(frameKind.command, command, database, slot, args));
+    // It must not overtake what waits for the end of the turn.
+    if (!this.#isFlushScheduled && leader.takeNow(kept, sent.confirmed)) sent.markSent();
+    else this.#scheduleFlush();
+    return true;
   }
 
   /** Sends a read. Only while `isOpen`. */
@@ -340,10 +353,10 @@ export class GroupLink {
 
   /** It needs no number, because it is never resent and its clients have no other commands. */
   #passBatch(batch: ReadBatch): void {
-    const { state } = this.#leader;
-    assert(state.kind === 'open' && state.connection.reads, 'A read batch needs a local leader');
+    const leader = this.#leader.local;
+    assert(leader !== undefined, 'A read batch needs a local leader');
     this.#batches = [...this.#batches.filter(({ connection }) => !connection.isClosed), batch];
-    state.connection.reads.pass([], [batch]);
+    leader.takeBatch(batch);
   }
 
   /** Sends a record that exists already, as soon as the link is open. */
@@ -397,8 +410,8 @@ export class GroupLink {
       frames.unshift(confirmFrame(confirmed));
     }
     const { connection } = state;
-    // In this process or over the bus, they arrive at `ProxyLink.#onInput`.
-    if (connection.requests !== undefined) connection.requests.pass(frames, commands);
+    // In this process or over the bus, they arrive at `ProxyLink.takeInput`.
+    if (connection.ends?.leader !== undefined) connection.ends.leader.takeInput(frames, commands);
     else connection.write([...frames, ...framesOf(commands)], ignore);
   }
 

@@ -1,7 +1,7 @@
 // The direct transport, for a sender and a leader in the same process.
 //
-// Requests and replies are passed as objects, one batch per turn. Other messages are frames, as
-// over a socket. Neither end changes a buffer or a reply after passing it.
+// Requests and replies are passed as objects. Other messages are frames, as over a socket.
+// Neither end changes a buffer or a reply after passing it.
 
 import type { Connection } from '../../raft/index.js';
 import type { Reply } from '../../resp/index.js';
@@ -13,29 +13,30 @@ export interface NumberedReply {
   readonly reply: Reply;
 }
 
-/** The frames come before the items. */
-type OnBatch<Item> = (frames: readonly Buffer[], items: readonly Item[]) => void;
-
-/** Carries batches to the other end of a connection. */
-interface Channel<Item> {
-  readonly pass: OnBatch<Item>;
-  /** Set by the end that receives. */
-  onBatch: OnBatch<Item>;
+/** The leader's end of a link. It takes nothing once it is closed. */
+export interface LocalLeader {
+  /** The frames come before the requests. */
+  takeInput(frames: readonly Buffer[], requests: readonly SentCommand[]): void;
+  /** Appends a simple command to the open entry. False: it has to come by `takeInput`. */
+  takeNow(command: SentCommand, confirmed: number): boolean;
+  takeBatch(batch: ReadBatch): void;
 }
 
-/** Only the direct transport has the channels. */
+/** Shared by the two ends of a connection, each of which fills in its part. */
+interface LocalEnds {
+  leader?: LocalLeader;
+  /** The frames come first. A buffer among the replies is also a frame. */
+  onReplies?: (frames: readonly Buffer[], replies: readonly (NumberedReply | Buffer)[]) => void;
+}
+
 export interface LinkConnection extends Connection {
-  readonly requests?: Channel<SentCommand>;
-  readonly reads?: Channel<ReadBatch>;
-  /** A buffer among the replies is a frame. */
-  readonly replies?: Channel<NumberedReply | Buffer>;
+  /** Only with the direct transport. */
+  readonly ends?: LocalEnds;
 }
 
 class End implements LinkConnection {
   other!: End;
-  readonly requests: Channel<SentCommand> = this.#channelTo(() => this.other.requests);
-  readonly reads: Channel<ReadBatch> = this.#channelTo(() => this.other.reads);
-  readonly replies: Channel<NumberedReply | Buffer> = this.#channelTo(() => this.other.replies);
+  ends: LocalEnds = {};
   #onData: (chunk: Buffer) => void = ignore;
   #onClose: (reason: string) => void = ignore;
   #isClosed = false;
@@ -43,13 +44,6 @@ class End implements LinkConnection {
 
   constructor(later: (callback: () => void) => void) {
     this.#later = later;
-  }
-
-  #channelTo<Item>(receiver: () => Channel<Item>): Channel<Item> {
-    const pass: OnBatch<Item> = (frames, items) => {
-      if (!this.other.#isClosed) receiver().onBatch(frames, items);
-    };
-    return { pass, onBatch: ignore };
   }
 
   /** The buffers must not change after this. */
@@ -87,6 +81,7 @@ export function connectInProcess(
   const [one, other] = [new End(later), new End(later)];
   one.other = other;
   other.other = one;
+  other.ends = one.ends;
   return [one, other];
 }
 

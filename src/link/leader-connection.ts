@@ -9,7 +9,7 @@ import { MalformedReplyError, type Reply } from '../../resp/index.js';
 import type { ServerOptions } from '../options/index.js';
 import { FrameError, FrameReader } from './frame-reader.js';
 import { type Frame, numberedFrames } from './frames.js';
-import type { LinkConnection, NumberedReply } from './in-process.js';
+import type { LinkConnection, LocalLeader, NumberedReply } from './in-process.js';
 import type { Connect, LeaderView, Peer } from './leader-view.js';
 import { frameKind, linkVersion, openFrame, readLeaderId } from './messages.js';
 
@@ -99,9 +99,9 @@ export class LeaderConnection {
     return this.#state;
   }
 
-  /** The link is open, and uses the direct transport. */
-  get isLocal(): boolean {
-    return this.#state.kind === 'open' && this.#state.connection.requests !== undefined;
+  /** Undefined unless the link is open and uses the direct transport. */
+  get local(): LocalLeader | undefined {
+    return this.#state.kind === 'open' ? this.#state.connection.ends?.leader : undefined;
   }
 
   /** The answer to `open` has been processed. */
@@ -223,8 +223,8 @@ export class LeaderConnection {
     const reader = new FrameReader(numberedFrames);
     connection.onClose((reason) => this.#lose(connection, reason));
     connection.onData((chunk) => this.#onInput(connection, reader, [chunk]));
-    if (connection.replies !== undefined) {
-      connection.replies.onBatch = (frames, replies) =>
+    if (connection.ends !== undefined) {
+      connection.ends.onReplies = (frames, replies) =>
         this.#onInput(connection, reader, frames.length === 0 ? replies : [...frames, ...replies]);
     }
     connection.write([openFrame(nextLinkNumber(), incarnation, server)], () => {});

@@ -62,8 +62,8 @@ export class LinkOutput {
     const replies = this.#replies;
     if (replies.length === 0) return this.#send(frames);
     this.#replies = [];
-    if (this.#connection.replies !== undefined)
-      return this.#connection.replies.pass(frames, replies);
+    const onReplies = this.#connection.ends?.onReplies;
+    if (onReplies !== undefined) return onReplies(frames, replies);
     addFrames(frames, replies);
     this.#send(frames);
   }

@@ -94,8 +94,15 @@ export class SentCommands {
   }
 
   /** Describes the command that was reserved last. */
-  markSimple(simple: SimpleCommand): void {
-    this.#new[this.#new.length - 1]!.simple = simple;
+  markSimple(simple: SimpleCommand): SentCommand {
+    const command = this.#new[this.#new.length - 1]!;
+    command.simple = simple;
+    return command;
+  }
+
+  /** The leader has the command that was reserved last, so `takeNew` leaves it out. */
+  markSent(): void {
+    this.#new.pop();
   }
 
   #pieceFor(byteLength: number): Piece {

@@ -328,11 +328,11 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
   ): void {
     const link = this.#wayOf(pending);
     const byteLength = commandByteLength(args) + (permissions?.length ?? 0);
+    if (link instanceof GroupLink && link.sendSimple(pending, command, args, byteLength)) return;
     const offset = link.reserve(byteLength, pending);
     const kind = command.isWrite ? writeKind : readKind;
     encodeCommand(link.buffer, offset, kind, pending.database, args);
     if (permissions !== undefined) addPermissions(link.buffer, offset, permissions);
-    if (link instanceof GroupLink) link.onCommand(pending, command, args, byteLength);
   }
 
   appendRecord(pending: PendingCommand, record: OutgoingRecord): void {

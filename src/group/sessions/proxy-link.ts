@@ -184,11 +184,8 @@ export class ProxyLink implements ReplyTarget {
     this.flow = new ParkedReads(() => this.#output.unsentBytes, owner.runReads);
     this.session = internalCaller(`door:${from}`);
     connection.onClose(() => this.#close());
-    connection.onData((chunk) => this.#onInput([chunk], []));
-    if (connection.requests !== undefined) {
-      connection.requests.onBatch = (frames, requests) => this.#onInput(frames, requests);
-      connection.reads!.onBatch = (_frames, [batch]) => this.#takeBatch(batch!);
-    }
+    connection.onData((chunk) => this.takeInput([chunk], []));
+    if (connection.ends !== undefined) connection.ends.leader = this;
   }
 
   get isClosed(): boolean {
@@ -240,7 +237,7 @@ export class ProxyLink implements ReplyTarget {
 
   // ---------------------------------------------------------------------------- frames
 
-  #onInput(chunks: readonly Buffer[], requests: readonly SentCommand[]): void {
+  takeInput(chunks: readonly Buffer[], requests: readonly SentCommand[]): void {
     if (this.#isClosed) return;
     const { log, admission } = this.#owner;
     // Nothing is applied during a batch, so these hold until its end.
@@ -260,8 +257,15 @@ export class ProxyLink implements ReplyTarget {
     this.flush();
   }
 
+  takeNow(command: SentCommand, confirmed: number): boolean {
+    const { log, admission } = this.#owner;
+    if (this.#isClosed || this.#waiting.length > 0 || !log.isServing) return false;
+    this.#confirmed = confirmed;
+    return this.#takeSimple(command, command.simple!, admission.refusalOfGrowth === undefined);
+  }
+
   /** Slots and locks are checked when its reads run. */
-  #takeBatch(batch: ReadBatch): void {
+  takeBatch(batch: ReadBatch): void {
     const { log, admission } = this.#owner;
     const isDelayed = admission.delayOf(false, false) !== undefined;
     if (this.#isClosed || !log.isServing || isDelayed) return batch.connection.destroy();

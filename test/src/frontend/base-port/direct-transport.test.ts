@@ -60,6 +60,12 @@ describe('A base port with the leader in its process', () => {
     assert.equal(later(), '$1 1 $1 2 $1 3');
   });
 
+  it('appends a write at once, unless an earlier command waits for the end of the turn', () => {
+    client.send('INCR a', 'MSET a 7 b 7', 'INCR a');
+    assert.equal(group.leader!.taken.length, 1);
+    assert.equal(later(), ':2 +OK :8');
+  });
+
   it('refuses writes that add data on a full disk', () => {
     group.leader!.disk.isLow = true;
     assert.match(client.ask('SET a 5', 'LPOP list', 'GET a'), /^-MISCONF .* \$1 x \$1 1$/);

@@ -72,7 +72,7 @@ describe('A proxy that cannot be sent a reply', () => {
     };
     proxy.groups[0]!.leader!.port.accept('proxy', onReply === undefined ? overSocket : groupEnd);
     proxyEnd.onData((bytes) => onData(bytes));
-    proxyEnd.replies!.onBatch = (frames, replies) => {
+    proxyEnd.ends!.onReplies = (frames, replies) => {
       for (const each of [...frames, ...replies]) {
         if ('reply' in each) onReply!(each.reply);
         else onData(each);
