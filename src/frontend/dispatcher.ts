@@ -43,6 +43,7 @@ import {
 import { limits } from '../options/index.js';
 import { checkedRow } from './access.js';
 import { AccessChecks } from './access-checks.js';
+import type { BatchedReads } from './batched-reads.js';
 import { BlockedPops, mayFollowWrites } from './blocked/blocked-pops.js';
 import {
   keyTooLong,
@@ -55,7 +56,6 @@ import { isListening } from './commands/connection.js';
 import { findServerCommand } from './commands/index.js';
 import { refusalOf } from './commands/refused.js';
 import { arityAllows, lowerCase, type ServerCommand } from './commands/table.js';
-import type { BatchedReads } from './connection/batched-reads.js';
 import { mayBeKept, readNamesOf } from './connection/client-tracking.js';
 import type { Connection } from './connection/connection.js';
 import { Session, sessionOf } from './connection/session.js';

@@ -18,7 +18,7 @@ import {
 } from '../../sqlite-sm/index.js';
 import { internalCaller, isSimple, ReadBatch, type ReplyTarget } from '../link/index.js';
 import { limits } from '../options/index.js';
-import { BatchedReads } from './connection/batched-reads.js';
+import { BatchedReads } from './batched-reads.js';
 import type { Connection } from './connection/connection.js';
 import type { DispatchParts } from './dispatch-parts.js';
 

@@ -29,7 +29,6 @@ import {
 } from '../../link/index.js';
 import { limits, memoryShares } from '../../options/index.js';
 import type { ByteStream } from '../rdb-transfer.js';
-import type { BatchedReads } from './batched-reads.js';
 import { invalidationOf } from './client-tracking.js';
 import { DirectWrite } from './direct-write.js';
 import { type Claim, ExecReply } from './exec-reply.js';
@@ -57,6 +56,13 @@ export type HoldReason =
   /** For the end of CLIENT PAUSE. */
   | 'pause';
 
+/** The reads of a connection in a read batch. */
+export interface JoinedBatch {
+  readonly unansweredCount: number;
+  /** Leaves the batch. Returns the reads that are not answered, if there are any. */
+  end(): Buffer | undefined;
+}
+
 export interface ConnectionOwner {
   /**
    * Sees the first bytes before anything else does. True when they are no commands, and the owner
@@ -69,7 +75,7 @@ export interface ConnectionOwner {
    */
   dispatch(connection: Connection, args: Buffer[]): boolean;
   /** Offers the input of an idle client to a read batch. Undefined if it has to be dispatched. */
-  batchReads(connection: Connection, bytes: Buffer, length: number): BatchedReads | undefined;
+  batchReads(connection: Connection, bytes: Buffer, length: number): JoinedBatch | undefined;
   /** Runs a server command of a transaction, or a part of it. */
   runQueued(connection: Connection, args: readonly Buffer[]): Reply | Unfinished;
   /** Runs parked reads, oldest first: there is room for replies again. */
@@ -127,7 +133,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
   #unsentReads: UnsentReads | undefined;
   #held: Buffer[] | undefined;
   /** Its only unanswered commands, while they are in a read batch. */
-  #batch: BatchedReads | undefined;
+  #batch: JoinedBatch | undefined;
   /** The next commands come from a batch. They were accepted, so they run even when closing. */
   #owedReads = 0;
   #isBlocked = false;
@@ -580,7 +586,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
   }
 
   /** The connection may have left that batch already. */
-  onBatchEnd(reads: BatchedReads): void {
+  onBatchEnd(reads: JoinedBatch): void {
     if (reads !== this.#batch) return;
     this.#leaveBatch();
     this.flush();

@@ -1,13 +1,13 @@
-// The input of one connection in a read batch (`../read-batcher.ts`). It waits as bytes, and its
+// The input of one connection in a read batch (`read-batcher.ts`). It waits as bytes, and its
 // replies are encoded straight into the connection's output.
 
-import { isErrorReply, type RepeatedRequests, type Reply } from '../../../resp/index.js';
-import type { Command } from '../../../sqlite-sm/index.js';
-import type { ClientReads } from '../../link/index.js';
-import type { DispatchParts } from '../dispatch-parts.js';
-import type { Connection } from './connection.js';
+import { isErrorReply, type RepeatedRequests, type Reply } from '../../resp/index.js';
+import type { Command } from '../../sqlite-sm/index.js';
+import type { ClientReads } from '../link/index.js';
+import type { Connection, JoinedBatch } from './connection/connection.js';
+import type { DispatchParts } from './dispatch-parts.js';
 
-export class BatchedReads implements ClientReads {
+export class BatchedReads implements ClientReads, JoinedBatch {
   readonly connection: Connection;
   readonly command: Command;
   readonly isNoTouch: boolean;
@@ -59,7 +59,6 @@ export class BatchedReads implements ClientReads {
     this.#parts.times.addSlow(this.command, microseconds, this.connection.session, args);
   }
 
-  /** Leaves the batch. Returns the reads that are not answered, if there are any. */
   end(): Buffer | undefined {
     const count = this.#answeredCount;
     this.isStopped = true;
