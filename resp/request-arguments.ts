@@ -37,13 +37,18 @@ export function takeRequests(bytes: Buffer, count: number, ready: Fifo<Buffer[]>
 function countRepeats(bytes: Buffer, length: number): number {
   let at = plainRequestEnd(bytes, 0, length, defaultRequestLimits);
   if (at < 0) return 0;
-  lengthAt(bytes, 0);
+  if (at === length) return 1;
+  const others = lengthAt(bytes, 0) - 1;
   const nameEnd = lengthAt(bytes, headerEnd) + headerEnd;
+  const words = new DataView(bytes.buffer, bytes.byteOffset, length);
   let count = 1;
   for (; at < length; count++) {
-    const end = plainRequestEnd(bytes, at, length, defaultRequestLimits);
-    if (end < at + nameEnd) return 0;
-    for (let i = 0; i < nameEnd; i++) if (bytes[at + i] !== bytes[i]) return 0;
+    const end = plainRequestEnd(bytes, at, length, defaultRequestLimits, at + nameEnd + 2, others);
+    if (end < 0) return 0;
+    for (let i = 0; i < nameEnd; i += 4) {
+      const word = Math.min(i, nameEnd - 4);
+      if (words.getInt32(at + word, true) !== words.getInt32(word, true)) return 0;
+    }
     at = end;
   }
   return count;
@@ -60,6 +65,11 @@ const loopBytesMax = 64;
 /** A pipeline that repeats one command. Its requests are split one at a time. */
 export class RepeatedRequests {
   readonly count: number;
+  /** Of each request, including its name. */
+  readonly argumentCount: number;
+  readonly #name: Buffer;
+  /** From the start of a request to the argument after its name. */
+  readonly #nameBytes: number;
   /** Starts at the beginning of `#memory`. */
   readonly #bytes: Buffer;
   readonly #memory: ArrayBufferLike;
@@ -106,6 +116,9 @@ export class RepeatedRequests {
     count: number,
   ) {
     this.count = count;
+    this.argumentCount = lengthAt(bytes, start);
+    this.#name = nextName(bytes);
+    this.#nameBytes = headerEnd - start;
     this.#bytes = bytes;
     this.#memory = memory;
     this.#start = start;
@@ -113,14 +126,10 @@ export class RepeatedRequests {
     this.#at = start;
   }
 
-  /** Of each request, including its name. */
-  get argumentCount(): number {
-    return lengthAt(this.#bytes, this.#start);
-  }
-
   next(): Buffer[] | undefined {
     if (this.#at === this.#end) return undefined;
-    const args = argumentsAt(this.#bytes, this.#at, this.#memory, 0);
+    headerEnd = this.#at + this.#nameBytes;
+    const args = argumentsAfter(this.#name, this.argumentCount, this.#bytes, this.#memory, 0);
     this.#at = headerEnd;
     return args;
   }
@@ -174,8 +183,15 @@ export class InPlaceParser {
 
 function nameAt(bytes: Buffer, start: number): Buffer {
   lengthAt(bytes, start);
+  return nextName(bytes);
+}
+
+/** Reads the name whose header is at `headerEnd`, and moves that behind it. */
+function nextName(bytes: Buffer): Buffer {
   const length = lengthAt(bytes, headerEnd);
-  return commandName(bytes, headerEnd, headerEnd + length);
+  const name = commandName(bytes, headerEnd, headerEnd + length);
+  headerEnd += length + 2;
+  return name;
 }
 
 /** Leaves the end of the request in `headerEnd`. */
@@ -185,13 +201,24 @@ function argumentsAt(
   memory: ArrayBufferLike,
   byteOffset: number,
 ): Buffer[] {
-  const args = new Array<Buffer>(lengthAt(bytes, at));
-  for (let i = 0; i < args.length; i++) {
+  const count = lengthAt(bytes, at);
+  return argumentsAfter(nextName(bytes), count, bytes, memory, byteOffset);
+}
+
+/** Reads from `headerEnd` to the end of the request. */
+function argumentsAfter(
+  name: Buffer,
+  count: number,
+  bytes: Buffer,
+  memory: ArrayBufferLike,
+  byteOffset: number,
+): Buffer[] {
+  const args = new Array<Buffer>(count);
+  args[0] = name;
+  for (let i = 1; i < count; i++) {
     const length = lengthAt(bytes, headerEnd);
-    const end = headerEnd + length;
-    args[i] =
-      i === 0 ? commandName(bytes, headerEnd, end) : viewOf(memory, byteOffset + headerEnd, length);
-    headerEnd = end + 2;
+    args[i] = viewOf(memory, byteOffset + headerEnd, length);
+    headerEnd += length + 2;
   }
   return args;
 }

@@ -324,18 +324,21 @@ export class RequestScanner {
 /**
  * The end of the request at `start`, if it is complete before `end`, within the limits for
  * authenticated clients and written as clients write it, which nearly all are. Otherwise -1: only
- * the state machine refuses a request.
+ * the state machine refuses a request. A caller that has checked the bytes before `from` gives the
+ * number of arguments that follow.
  */
 export function plainRequestEnd(
   chunk: Buffer,
   start: number,
   end: number,
   limits: RequestLimits,
+  from = start,
+  headers = 1,
 ): number {
   if (chunk[start] !== asterisk) return -1;
-  let at = start;
+  let at = from;
   // The first header has the number of the others.
-  for (let headersLeft = 1; headersLeft > 0; headersLeft--) {
+  for (let headersLeft = headers; headersLeft > 0; headersLeft--) {
     const lineStart = at;
     const isFirst = lineStart === start;
     if (at >= end || (!isFirst && chunk[at] !== dollar)) return -1;

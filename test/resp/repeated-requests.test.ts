@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { RepeatedRequests } from '../../resp/index.js';
+import { RepeatedRequests, RequestParser } from '../../resp/index.js';
 import { encodeRequest } from '../interop/resp-connection.js';
 
 const bytesOf = (...lines: string[]) =>
@@ -24,6 +24,23 @@ describe('RepeatedRequests', () => {
       copies.map((copy) => copy!.next()!.join(' ')),
       lines,
     );
+  });
+
+  it('agrees with the parser on whatever it takes, after any change of one byte', () => {
+    const valid = bytesOf('HGET a f', 'HGET bb g', 'HGET c hh');
+    let taken = 0;
+    for (let at = 0; at < valid.length; at++) {
+      for (const byte of Buffer.from('*$0129-\r\nx')) {
+        const bytes = Buffer.from(valid).fill(byte, at, at + 1);
+        const requests = RepeatedRequests.of(bytes);
+        if (requests === undefined) continue;
+        taken += 1;
+        const parser = new RequestParser();
+        parser.feed(bytes);
+        for (let i = 0; i <= requests.count; i++) assert.deepEqual(requests.next(), parser.next());
+      }
+    }
+    assert(taken > 0);
   });
 
   it('takes no incomplete request, although old bytes would complete it', () => {
