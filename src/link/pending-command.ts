@@ -6,7 +6,9 @@
 //     ├ WatchRead         WATCH: reads the versions of keys
 //     └ TransactionRead   EXEC at a follower: reads several keys without interruption
 //
-// One is created per command, so they are kept small.
+// One is created per command, so they are kept small. The two base classes assign their fields in
+// the constructor: once a class field has been defined for five different subclasses, Node.js 20
+// does so by a call into C++, which adds about 6 µs to each object.
 
 import type { Reply } from '../../resp/index.js';
 import {
@@ -122,58 +124,73 @@ export interface ReadFlow {
 }
 
 export class PendingCommand {
-  readonly connection: ReplyTarget;
-  readonly database: number;
+  declare readonly connection: ReplyTarget;
+  declare readonly database: number;
   /** The slot of its keys, in case it has to be redirected. */
-  readonly slot: number;
+  declare readonly slot: number;
   /**
    * Reads that are in an entry, because they follow a write of their connection or are in a
    * transaction.
    */
-  loggedReads = 0;
+  declare loggedReads: number;
   /** The statistics that get its execution time; undefined when it is not measured. */
-  command: Executed | undefined = undefined;
-  statistics: CommandStatistics | undefined = undefined;
+  declare command: Executed | undefined;
+  declare statistics: CommandStatistics | undefined;
   /** Called when it is answered, if it is in the sample of `RequestTimes`. */
-  onAnswered: (() => void) | undefined = undefined;
+  declare onAnswered: (() => void) | undefined;
   /** It may change data. */
-  isWrite = false;
+  declare isWrite: boolean;
   /** The client requested no reply. */
-  isSilent = false;
+  declare isSilent: boolean;
   /** Its reply is OK as soon as its entry is committed. */
-  repliesAtCommit = false;
+  declare repliesAtCommit: boolean;
   /** It does not count as a use of its keys: CLIENT NO-TOUCH. */
-  isNoTouch: boolean;
+  declare isNoTouch: boolean;
   /** It reads these keys, and its client wants to be told when they change. */
-  tracked: TrackedKeys | undefined = undefined;
+  declare tracked: TrackedKeys | undefined;
   /** For an EXEC with server commands, which the frontend runs when it gets the reply. */
-  transaction: object | undefined = undefined;
-  isSettled = false;
-  reply: Reply = null;
+  declare transaction: object | undefined;
+  declare isSettled: boolean;
+  declare reply: Reply;
 
   constructor(connection: ReplyTarget, database = 0, slot = 0) {
     this.connection = connection;
     this.database = database;
     this.slot = slot;
     this.isNoTouch = connection.session.isNoTouch;
+    this.loggedReads = 0;
+    this.command = undefined;
+    this.statistics = undefined;
+    this.onAnswered = undefined;
+    this.isWrite = false;
+    this.isSilent = false;
+    this.repliesAtCommit = false;
+    this.tracked = undefined;
+    this.transaction = undefined;
+    this.isSettled = false;
+    this.reply = null;
   }
 }
 
 export class PendingRead extends PendingCommand {
   /** Views of the received bytes. */
-  readonly args: readonly Buffer[];
+  declare readonly args: readonly Buffer[];
   /** Whether this group owns the slot is only known when the read can run. */
-  isSlotOpen = false;
+  declare isSlotOpen: boolean;
   /** The leader's clock when the read was confirmed, in milliseconds since the epoch. */
-  clockMs = 0;
+  declare clockMs: number;
   /** Microseconds that were already spent on it, when it is executed in several steps. */
-  microseconds = 0;
+  declare microseconds: number;
   /** What its script may do (`encodePermissions`). Undefined: everything, or it runs none. */
-  permissions: Buffer | undefined = undefined;
+  declare permissions: Buffer | undefined;
 
   constructor(connection: ReplyTarget, database: number, slot: number, args: readonly Buffer[]) {
     super(connection, database, slot);
     this.args = args;
+    this.isSlotOpen = false;
+    this.clockMs = 0;
+    this.microseconds = 0;
+    this.permissions = undefined;
   }
 
   /** The group has to own these when it answers. */
