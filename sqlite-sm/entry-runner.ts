@@ -255,12 +255,13 @@ export class EntryRunner {
     keyspace.enter(db, entry.stamp, entry.stamp);
     const run = command.beginRun(keyspace, args);
     if (run === undefined) return true;
-    const decoder = new RunDecoder(payload, first, args, run.prefetch !== undefined);
+    const isKeyLast = args.length === 2;
+    const decoder = new RunDecoder(payload, first, args, run.prefetch !== undefined && !isKeyLast);
     try {
       for (;;) {
         const count = decoder.decode(underWay.offset);
         if (count === 0) return true;
-        run.prefetch?.(decoder.names);
+        run.prefetch?.(isKeyLast ? decoder.values.slice(0, count) : decoder.names);
         for (let at = 0; at < count; at++) {
           if (!this.#runRepeated(underWay, db, run, decoder, at)) return true;
           if (isPauseDue?.(keyspace.budget.lastSteps)) return underWay.offset === payload.length;
@@ -294,6 +295,7 @@ export class EntryRunner {
     keyspace.isForProxy = numbers !== undefined;
     budget.begin();
     budget.beginLone();
+    budget.beginCommand();
     const counter = keyspace.numbers.last;
     let reply: Reply;
     try {

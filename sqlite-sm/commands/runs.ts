@@ -1,5 +1,5 @@
-// Runs of SET, HSET, LPUSH and RPUSH: consecutive records that differ only in their last arguments
-// (run-decoder.ts). A run on a collection finds and opens its key once.
+// Runs of frequent writes: consecutive records that differ only in their last arguments
+// (run-decoder.ts). A run that adds to a collection finds and opens its key once.
 //
 // Replicas divide an entry into runs differently, so each record must have exactly the effect, the
 // reply and the cost that the command's `run` gives it.
@@ -18,6 +18,20 @@ export interface Run {
   readonly prefetch?: (names: readonly Buffer[]) => void;
   /** Executes a record. As `runAlone`, it may skip the undo log for its last change. */
   readonly next: (value: Buffer, name: Buffer | undefined) => Reply;
+}
+
+/** For a command whose only argument is its key, and whose reply is not an array. */
+export function keyRun(
+  run: (keyspace: Keyspace, args: readonly Buffer[]) => Reply,
+): (keyspace: Keyspace, args: readonly Buffer[]) => Run | undefined {
+  return (keyspace, args) => {
+    if (args.length !== 2) return undefined;
+    const { prefetch } = keyspace.keys;
+    return {
+      prefetch: (names) => prefetch.load(names),
+      next: (key) => run(keyspace, [args[0]!, key]),
+    };
+  };
 }
 
 export function hsetRun(keyspace: Keyspace, args: readonly Buffer[]): Run | undefined {

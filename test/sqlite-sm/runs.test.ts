@@ -28,6 +28,8 @@ function randomCommands(random: SeededRandom): string[][] {
   const value = () => String(random.below(10)).repeat(random.pick([0, 3, 64, 64, 64, 65, 1500]));
   const set = () => ['SET', random.below(300) === 0 ? random.pick(keys) : name(), value()];
   const hset = () => ['HSET', hash, name(), value()];
+  const pop = random.pick(['LPOP', 'RPOP']);
+  const count = random.pick(['INCR', 'DECR']);
   const repeated = random.pick([
     set,
     set,
@@ -36,6 +38,8 @@ function randomCommands(random: SeededRandom): string[][] {
     () => ['HSET', hash, name(), 'short'],
     () => ['LPUSH', list, value()],
     () => ['RPUSH', list, value()],
+    () => [pop, random.below(20) === 0 ? name() : list],
+    () => [count, name()],
     () => ['RPUSH', random.pick(keys.slice(2)), value()],
     () =>
       random.pick([

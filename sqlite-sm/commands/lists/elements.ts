@@ -18,7 +18,7 @@ import {
   type KeyEvents,
   type Tell,
 } from '../event-rules.js';
-import { pushRun } from '../runs.js';
+import { keyRun, pushRun } from '../runs.js';
 import { countedKeys, type DataCommand, firstKey, secondKey } from '../table.js';
 import {
   type MultiplePop,
@@ -418,6 +418,7 @@ export const listElementCommands = [
     summary: 'Pop elements from the left end of a list.',
     complexity: 'O(N) for N elements popped',
     run: pop(true),
+    beginRun: keyRun(pop(true)),
   },
   {
     name: 'lpos',
@@ -546,6 +547,7 @@ export const listElementCommands = [
     summary: 'Pop elements from the right end of a list.',
     complexity: 'O(N) for N elements popped',
     run: pop(false),
+    beginRun: keyRun(pop(false)),
   },
   {
     name: 'rpoplpush',

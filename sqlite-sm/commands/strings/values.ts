@@ -21,7 +21,7 @@ import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { eventsOfEach, type KeyEvents } from '../event-rules.js';
 import { answerEach } from '../repeated-names.js';
-import type { Run } from '../runs.js';
+import { keyRun, type Run } from '../runs.js';
 import { allKeys, type DataCommand, firstKey, type KeySpecFlag } from '../table.js';
 
 /**
@@ -313,6 +313,7 @@ export const stringValueCommands = [
     complexity: 'O(1)',
     run: decr,
     runAlone: (keyspace, args) => decr(keyspace, args, true),
+    beginRun: keyRun((keyspace, args) => decr(keyspace, args, true)),
     keyEvents: ['incrby'],
   },
   {
@@ -359,6 +360,7 @@ export const stringValueCommands = [
     complexity: 'O(1)',
     run: incr,
     runAlone: (keyspace, args) => incr(keyspace, args, true),
+    beginRun: keyRun((keyspace, args) => incr(keyspace, args, true)),
     keyEvents: ['incrby'],
   },
   {
