@@ -25,7 +25,7 @@ import {
   type ReplySink,
   type SqliteStateMachine,
 } from '../../sqlite-sm/index.js';
-import { PendingCommand } from '../link/index.js';
+import type { PendingCommand } from '../link/index.js';
 import type { ExecutionTimes } from '../statistics/index.js';
 import { reportSlow, reportTime } from './command-times.js';
 import { InternalCommand } from './proposals.js';
@@ -124,7 +124,7 @@ export class ReplicatedMachine implements StateMachine {
       reply: (position, reply) => this.#onReply(position, reply),
       isNoTouch: (position) => {
         const context = this.#contexts[position];
-        return context instanceof PendingCommand && context.isNoTouch;
+        return !(context instanceof InternalCommand) && context?.isNoTouch === true;
       },
     };
   }

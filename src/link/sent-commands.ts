@@ -31,8 +31,8 @@ export class SentCommands {
   #confirmed = 0;
   #piece: Piece | undefined;
   #byteLength = 0;
-  /** Commands that were not handed out to be sent. */
-  #new: SentCommand[] = [];
+  /** Commands from this number on were not handed out to be sent. */
+  #newNumber = 1;
   /** The sessions of the last commands, including answered ones. */
   readonly #sessions: Caller[] = [];
 
@@ -88,21 +88,20 @@ export class SentCommands {
     piece.unanswered += 1;
     this.#sessions[number % sessionsKept] = session;
     this.#commands.push(command);
-    this.#new.push(command);
     this.#count += 1;
     return command.start + frameHeadBytes;
   }
 
   /** Describes the command that was reserved last. */
   markSimple(simple: SimpleCommand): SentCommand {
-    const command = this.#new[this.#new.length - 1]!;
+    const command = this.#commands[this.#commands.length - 1]!;
     command.simple = simple;
     return command;
   }
 
-  /** The leader has the command that was reserved last, so `takeNew` leaves it out. */
+  /** The leader has all commands so far, so `takeNew` leaves them out. */
   markSent(): void {
-    this.#new.pop();
+    this.#newNumber = this.#nextNumber;
   }
 
   #pieceFor(byteLength: number): Piece {
@@ -121,16 +120,16 @@ export class SentCommands {
     if (last.unanswered === 0) this.#byteLength -= last.buffer.length;
   }
 
-  /** The commands that were reserved since the last call of this or of `takeAll`. */
+  /** The unanswered commands that were reserved since the last call of this or of `takeAll`. */
   takeNew(): SentCommand[] {
-    const taken = this.#new;
-    this.#new = [];
-    return taken;
+    const from = this.#head + Math.max(0, this.#newNumber - this.#firstNumber);
+    this.markSent();
+    return this.#commands.slice(from).filter((command) => command !== undefined);
   }
 
   /** The frames of all commands that are not answered, in order and under the same numbers. */
   takeAll(): Buffer[] {
-    this.takeNew();
+    this.markSent();
     return framesOf(this.list());
   }
 

@@ -14,7 +14,7 @@ import {
   hasScripts,
   noTouchDetail,
   type OutgoingRecord,
-  PendingCommand,
+  type PendingCommand,
   PendingRead,
   type ReplyTarget,
   trackingDetail,
@@ -22,11 +22,39 @@ import {
 } from '../../link/index.js';
 import type { MomentRead } from './cross-group-requests.js';
 
-/** Commands of clients of the proxy. A reply is sent with the number of its command. */
-export class LinkCommand extends PendingCommand {
-  number = 0;
+/**
+ * A command of a client of the proxy. Its reply is sent with its number. It does not extend
+ * `PendingCommand`, because a constructor that serves many subclasses is slower.
+ */
+export class LinkCommand implements PendingCommand {
+  readonly connection: ReplyTarget;
+  readonly number: number;
   /** Its client has a cache, so the proxy needs the news before the reply. */
-  isTracking = false;
+  readonly isTracking: boolean;
+  readonly repliesAtCommit: boolean;
+  readonly isNoTouch: boolean;
+  readonly database: number;
+  isSettled = false;
+  command: PendingCommand['command'];
+  statistics: PendingCommand['statistics'];
+  // The proxy keeps these for its client.
+  readonly slot = 0;
+  readonly loggedReads = 0;
+  readonly isWrite = false;
+  readonly isSilent = false;
+  readonly reply = null;
+  readonly onAnswered = undefined;
+  readonly tracked = undefined;
+  readonly transaction = undefined;
+
+  constructor(link: ReplyTarget, frame: Frame, database: number, repliesAtCommit: boolean) {
+    this.connection = link;
+    this.number = frame.number;
+    this.isTracking = isOfTrackingClient(frame);
+    this.repliesAtCommit = repliesAtCommit && !this.isTracking;
+    this.isNoTouch = (frame.detail & noTouchDetail) !== 0;
+    this.database = database;
+  }
 }
 
 export class LinkRead extends PendingRead {
@@ -46,10 +74,14 @@ export class LinkWatch extends WatchRead {
   number = 0;
 }
 
-export type Numbered = LinkCommand | LinkRead | LinkWatch | MomentRead;
+type NumberedRead = LinkRead | LinkWatch | MomentRead;
+export type Numbered = LinkCommand | NumberedRead;
 
-/** The command came in this frame. */
-export function numbered<Kind extends Numbered>(pending: Kind, { number, detail }: Frame): Kind {
+/** The read came in this frame. */
+export function numbered<Kind extends NumberedRead>(
+  pending: Kind,
+  { number, detail }: Frame,
+): Kind {
   pending.number = number;
   pending.isNoTouch = (detail & noTouchDetail) !== 0;
   return pending;
@@ -57,18 +89,6 @@ export function numbered<Kind extends Numbered>(pending: Kind, { number, detail 
 
 export function isOfTrackingClient({ detail }: Frame): boolean {
   return (detail & trackingDetail) !== 0;
-}
-
-export function linkCommand(
-  link: ReplyTarget,
-  frame: Frame,
-  database: number,
-  repliesAtCommit: boolean,
-): LinkCommand {
-  const pending = numbered(new LinkCommand(link, database), frame);
-  pending.isTracking = isOfTrackingClient(frame);
-  pending.repliesAtCommit = repliesAtCommit && !pending.isTracking;
-  return pending;
 }
 
 /** A record from a link, with its session numbers in front. */

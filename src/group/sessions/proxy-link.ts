@@ -83,7 +83,6 @@ import {
   LinkCommand,
   LinkRead,
   LinkWatch,
-  linkCommand,
   type Numbered,
   NumberedRecord,
   numbered,
@@ -283,7 +282,7 @@ export class ProxyLink implements ReplyTarget {
     if (isLogged && (!hasRoom || (rounds?.held.isAny && rounds.held.has(slot)))) return false;
     this.#takeNumber(frame);
     if (isLogged) {
-      const pending = linkCommand(this, frame, database, simple.repliesAtCommit);
+      const pending = new LinkCommand(this, frame, database, simple.repliesAtCommit);
       this.#timeLater(pending, command);
       this.#append(pending, frame.body, applyVersion);
     } else {
@@ -547,7 +546,7 @@ export class ProxyLink implements ReplyTarget {
     const isEarly = command.name === 'holt|keep-script' && !admission.isVersionInUse(version);
     const refusal = isEarly ? unknownReply(record) : admission.refusalOf(command, db, args);
     if (refusal !== undefined) return this.#answer(frame.number, refusal);
-    const pending = linkCommand(this, frame, db, command.replyAtCommit?.(args) === true);
+    const pending = new LinkCommand(this, frame, db, command.replyAtCommit?.(args) === true);
     if (!command.name.startsWith('holt|')) this.#timeLater(pending, command);
     this.#append(pending, frame.body, version, record);
   }
@@ -560,7 +559,7 @@ export class ProxyLink implements ReplyTarget {
         ? refusalOfGrowth
         : admission.refusalOfScripts({ dataCommands: record.commands });
     if (refusal !== undefined) return this.#answer(frame.number, refusal);
-    const pending = linkCommand(this, frame, 0, false);
+    const pending = new LinkCommand(this, frame, 0, false);
     this.#timeLater(pending, executedTransaction);
     this.#append(pending, frame.body, version, record);
   }
