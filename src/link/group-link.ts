@@ -540,8 +540,9 @@ export class GroupLink {
     this.#first = [...waits, ...this.#sent.takeAll()];
     this.#toldConfirmed = 0;
     this.#leader.markOpen(state);
-    this.ping();
+    // A local leader answers the ping at once, and the clients that resume must not overtake.
     this.#scheduleFlush();
+    this.ping();
     onEvent('info', 'linked to the leader of a group', { group, to: state.to.serverNumber, again });
     onOpen();
   }

@@ -66,6 +66,16 @@ describe('A base port with the leader in its process', () => {
     assert.equal(later(), ':2 +OK :8');
   });
 
+  it('resends writes to a local successor before one that has waited for it', () => {
+    group.leader!.isStalled = true;
+    client.ask('INCR a');
+    group.leader!.pendingBytes = Number.POSITIVE_INFINITY;
+    client.ask('INCR a');
+    group.lead(1, 'kept');
+    client.send('INCR a');
+    assert.equal(later(), ':2 :3 :4');
+  });
+
   it('refuses writes that add data on a full disk', () => {
     group.leader!.disk.isLow = true;
     assert.match(client.ask('SET a 5', 'LPOP list', 'GET a'), /^-MISCONF .* \$1 x \$1 1$/);
