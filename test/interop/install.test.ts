@@ -138,7 +138,10 @@ function checkFiles(project: string): void {
     if (reached.has(path) || !fs.existsSync(join(holt, path))) return;
     reached.add(path);
     const text = fs.readFileSync(join(holt, path), 'utf8');
-    for (const [, target] of text.matchAll(/(?:\bfrom|\bimport|\bURL)[ (]'(\.[^']+)'/g)) {
+    const references = path.startsWith('dist/bundles/')
+      ? /\bfrom "(\.[^"]+)"/g
+      : /(?:\bfrom|\bimport|\bURL)[ (]'(\.[^']+)'/g;
+    for (const [, target] of text.matchAll(references)) {
       const module = join(dirname(path), target!);
       assert(
         fs.existsSync(join(holt, module)),
@@ -155,8 +158,7 @@ function checkFiles(project: string): void {
     visit(`dist/${program}.js`);
     visit(`dist/${program}.d.ts`);
   }
-  for (const bundle of ['main', 'quick-start', 'shared', 'disk-worker'])
-    visit(`dist/bundles/${bundle}.js`);
+  for (const bundle of ['main', 'quick-start', 'disk-worker']) visit(`dist/bundles/${bundle}.js`);
   for (const library of ['raft', 'resp', 'sqlite-sm', 'src/testing']) {
     visit(`dist/${library}/index.js`);
     visit(`dist/${library}/index.d.ts`);
