@@ -96,13 +96,13 @@ export class Snapshotter {
   maybeTake(): void {
     if (this.#isStopped) return;
     if (this.#waiting !== undefined) return this.#writeWhenApplied?.();
-    const { machine, store, whyNot } = this.#config;
+    const { machine, store } = this.#config;
     const reason = this.#schedule.whyDue({
       newest: store.newest?.manifest,
       appliedIndex: machine.appliedIndex,
       logBytes: this.#logBytes(),
     });
-    if (reason !== undefined && whyNot() === undefined) this.#begin(reason, []);
+    if (reason !== undefined && this.#whyNot() === undefined) this.#begin(reason, []);
   }
 
   /**
@@ -113,11 +113,13 @@ export class Snapshotter {
       this.#waiting.push(done);
       return;
     }
-    const { machine, whyNot } = this.#config;
+    const { machine } = this.#config;
     // Clients may have been told of committed writes that are not applied here yet.
     const index = this.#config.commitIndex();
     const isEmpty = machine.appliedIndex === 0;
-    const why = isEmpty ? 'nothing has been applied yet' : (this.#whyNever(index) ?? whyNot());
+    const why = isEmpty
+      ? 'nothing has been applied yet'
+      : (this.#whyNever(index) ?? this.#whyNot());
     if (why !== undefined) return done(new Error(`Cannot take a snapshot: ${why}`), undefined);
     this.#begin('asked for', [done], index);
   }
@@ -139,6 +141,14 @@ export class Snapshotter {
     const { heldIndex } = this.#config.machine;
     if (heldIndex === undefined || heldIndex > index) return undefined;
     return `entry ${heldIndex} of the log is not applied here`;
+  }
+
+  #whyNot(): string | undefined {
+    const { machine, membershipAt, whyNot } = this.#config;
+    const why = whyNot();
+    if (why !== undefined || membershipAt(machine.appliedIndex).voters.length > 0) return why;
+    // The log does not name the first members, and a replica that joined later never knew them.
+    return 'this replica has not applied a membership yet';
   }
 
   #logBytes(): number {

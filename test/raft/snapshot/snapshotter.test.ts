@@ -12,6 +12,7 @@ class World {
   whyNoRoom: string | undefined;
   nowMs = 0;
   written = 0;
+  membershipIndex = 0;
   readonly said: string[] = [];
   readonly snapshotter: Snapshotter;
 
@@ -32,7 +33,7 @@ class World {
       options: resolveRaftOptions({ snapshotMinLogSize: 1 }),
       clock: { wallMs: () => this.nowMs, monotonicMs: () => this.nowMs },
       commitIndex: () => this.commitIndex,
-      membershipAt: () => assert.fail(),
+      membershipAt: (index) => ({ voters: index < this.membershipIndex ? [] : [{}] }) as never,
       whyNot: () => undefined,
       whyNoRoom: () => this.whyNoRoom,
       onTaken: () => {},
@@ -78,6 +79,16 @@ describe('Snapshotter without room', () => {
 });
 
 describe('Snapshotter', () => {
+  it('waits until a replica that has joined knows the voters', () => {
+    const world = new World();
+    world.membershipIndex = 5;
+    world.snapshotter.maybeTake();
+    assert.deepEqual(world.said, []);
+    world.appliedIndex = 5;
+    world.snapshotter.maybeTake();
+    assert.deepEqual(world.said, ['begun']);
+  });
+
   it('takes none without what was committed when somebody asked for one', () => {
     const world = new World();
     world.commitIndex = 3;
