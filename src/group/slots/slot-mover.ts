@@ -96,7 +96,8 @@ const scriptBytesMax = 64 * 1024 * 1024;
 const noKeys = Buffer.alloc(0);
 /**
  * The target must have answered within this time before slots are handed over, and each time that
- * it has not, this grows by as much.
+ * it has not, this grows by as much. Beyond `promptMsMax` it grows by a quarter, so that slots also
+ * move in an overloaded cluster.
  */
 const promptMs = 25;
 const promptMsMax = 250;
@@ -405,7 +406,7 @@ export class SlotMover {
     batches: Batches,
   ): Procedure {
     const { monotonicMs } = this.#options;
-    for (let limitMs = promptMs; ; limitMs = Math.min(limitMs + promptMs, promptMsMax)) {
+    for (let limitMs = promptMs; ; limitMs += limitMs < promptMsMax ? promptMs : limitMs / 4) {
       const before = batches.byteLength;
       yield* this.#sendWhile(term, copy, batches, () => {
         return batches.byteLength < before + changedBytesMax && !copy.isNearlyDone(lastBytesMax);

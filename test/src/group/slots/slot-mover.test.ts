@@ -358,6 +358,21 @@ describe('The mover of slots', () => {
     mover.stop();
   });
 
+  it('moves slots to a target that always takes a second to answer', async () => {
+    const [source] = world.groups;
+    world.answerMs = 1000;
+    const mover = world.moverOf(source);
+    mover.setTasks([{ target: 2, slots: [[0, 16383]] }]);
+    while (
+      (!source.harness.machine.hasMovedSlots || !source.isIdle) &&
+      world.pausesMs.length < 30
+    ) {
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    mover.stop();
+    assert.deepEqual(source.harness.machine.ownedSlots, []);
+  });
+
   it('sends what changes while it waits before clients have to wait', async () => {
     const { harness } = world.groups[0];
     world.answerMs = 100;
