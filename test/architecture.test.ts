@@ -22,7 +22,7 @@ const sourceFolders = [
 ];
 /** The folders of `src/`. Each may import only those of earlier levels. */
 const serverLevels = [
-  ['disk', 'options', 'statistics', 'users'],
+  ['disk', 'options', 'statistics', 'threads', 'users'],
   ['cluster', 'link'],
   ['backups', 'datadir', 'export', 'metadata', 'pubsub', 'transactions'],
   ['config', 'frontend', 'group'],
@@ -258,7 +258,7 @@ describe('Architecture', () => {
   it('every source file is used', () => {
     const imported = new Set(files.flatMap(({ imports }) => imports));
     const entries =
-      /^(src\/main|src\/testing\/server-main|raft\/effects\/nodejs-(?:writer|watchdog)-worker|src\/disk\/(?:disk|check)-worker|src\/monitoring\/page\/browser\/main|src\/export\/export-worker|src\/cli\/backup-process|src\/backups\/launcher-process|cluster-scripts\/main|bench\/(?:(?:floor|group|load)\/)?main|bench\/waits\/send|(?:examples|scripts)\/.*|bench\/.*\.bench|.*\/index)\.ts$/;
+      /^(src\/main|src\/testing\/server-main|src\/server\/threads\/worker-main|raft\/effects\/nodejs-(?:writer|watchdog)-worker|src\/disk\/(?:disk|check)-worker|src\/monitoring\/page\/browser\/main|src\/export\/export-worker|src\/cli\/backup-process|src\/backups\/launcher-process|cluster-scripts\/main|bench\/(?:(?:floor|group|load)\/)?main|bench\/waits\/send|(?:examples|scripts)\/.*|bench\/.*\.bench|.*\/index)\.ts$/;
     for (const { path } of sources) {
       assert(imported.has(path) || entries.test(path), `Nobody imports ${path}: delete it`);
     }

@@ -185,6 +185,7 @@ export class Cluster {
       flushes,
       hasOtherGroups: plan.groups > 1,
       hasSlotMoves: plan.slotPlansPerSecond > 0,
+      ...(plan.hasThreads && { hasThreads: true }),
       ...(plan.hasFatalCommands && { leftOut: () => this.leftOut }),
       diskMsMax: plan.diskMsMax,
       scratch,

@@ -59,6 +59,10 @@ const given = await yargs(hideBin(process.argv))
     type: 'boolean',
     describe: 'Some commands end every replica, until an operator has them left out',
   })
+  .option('threads', {
+    type: 'boolean',
+    describe: 'Links to a local leader go through small rings, with delays',
+  })
   .strict()
   .parse();
 
@@ -72,6 +76,7 @@ const changes: PlanChanges = {
   ...(given.slotMoves !== undefined && { slotMoves: given.slotMoves }),
   ...(given.rounds !== undefined && { rounds: given.rounds }),
   ...(given.fatalCommands === true && { fatalCommands: true }),
+  ...(given.threads === true && { threads: true }),
 };
 const firstSeed = given.seed ?? randomInt(1, 2 ** 31);
 const runsMax = given.runs ?? (given.minutes === undefined ? 1 : Number.POSITIVE_INFINITY);

@@ -93,6 +93,8 @@ export interface Plan {
   readonly hasPipelineClients?: true;
   /** Some commands end every replica, until an operator has them left out. */
   readonly hasFatalCommands?: true;
+  /** A base port reaches a local leader as if that ran on another thread. */
+  readonly hasThreads?: true;
   /** How often each comes, in a second. */
   readonly rates: Readonly<Record<TroubleName, number>>;
 }
@@ -112,6 +114,7 @@ export interface PlanChanges {
   readonly rounds?: boolean;
   /** Left out: none. */
   readonly fatalCommands?: true;
+  readonly threads?: true;
 }
 
 /** Per second, when it is among the troubles of a run. */
@@ -252,6 +255,7 @@ function changed(drawn: Plan, changes: PlanChanges): Plan {
     readers: Math.min(drawn.readers, (clientsMax ?? Number.POSITIVE_INFINITY) - writers),
     rates,
     ...(changes.fatalCommands && { hasFatalCommands: true }),
+    ...(changes.threads && { hasThreads: true }),
   };
 }
 
@@ -306,6 +310,7 @@ export function changeWords(changes: PlanChanges): string[] {
   if (clientsMax !== undefined) words.push(`--clients ${clientsMax}`);
   if (onlyStrings) words.push('--only-strings');
   if (fatalCommands) words.push('--fatal-commands');
+  if (changes.threads) words.push('--threads');
   if (slotMoves !== undefined) words.push(slotMoves ? '--slot-moves' : '--no-slot-moves');
   if (rounds !== undefined) words.push(rounds ? '--rounds' : '--no-rounds');
   return words;

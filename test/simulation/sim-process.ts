@@ -49,6 +49,7 @@ import type { SlotTask } from '../../src/metadata/group-report.js';
 import { Measurements } from '../../src/statistics/measurements.js';
 import { GarblingPool } from '../faults/garbling-pool.js';
 import { randomBytes, seededRandom } from '../faults/seeded-random.js';
+import { connectOver, simChannel } from '../faults/sim-channel.js';
 import type { SimTransport } from '../faults/sim-network.js';
 import { defaultOptions } from '../src/options/default-options.js';
 import { AwakeTimers } from './awake-timers.js';
@@ -580,7 +581,9 @@ export class SimProcess {
   ): void {
     const { timers } = this;
     if (to === this.#server.id) {
-      const [proxyEnd, groupEnd] = connectInProcess((callback) => timers.atTurnEnd(callback));
+      const [proxyEnd, groupEnd] = this.#server.hasThreads
+        ? connectOver(simChannel(timers, this.#server.world.random, 4096))
+        : connectInProcess((callback) => timers.atTurnEnd(callback));
       this.#gate!.links.accept(to, groupEnd);
       return done(undefined, proxyEnd);
     }

@@ -87,6 +87,7 @@ export interface SimServerOptions {
   readonly flushes: Flushes;
   readonly hasOtherGroups: boolean;
   readonly hasSlotMoves: boolean;
+  readonly hasThreads?: true;
   /** Only where commands may end every replica: those that no replica executes. */
   readonly leftOut?: () => readonly RecordPlace[];
   /** Milliseconds that most operations of the disk take at most. */
@@ -235,6 +236,10 @@ export class SimServer {
 
   get hasSlotMoves(): boolean {
     return this.#options.hasSlotMoves;
+  }
+
+  get hasThreads(): boolean {
+    return this.#options.hasThreads === true;
   }
 
   get leftOut(): (() => readonly RecordPlace[]) | undefined {

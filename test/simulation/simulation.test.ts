@@ -54,6 +54,11 @@ describe('Simulation [slow]', function () {
     assert(amongGroups.loansCorrected > 0 || [1, 2, 3, 4, 5].some(hasMoves));
   });
 
+  it('keeps its promises when local links go through rings', () => {
+    const hashes = [1, 2, 3].map((seed) => simulate(seed, directory, { threads: true }).hash);
+    assert(hashes.some((hash, at) => hash !== simulate(at + 1, directory).hash));
+  });
+
   it('does the same again for the same seed', () => {
     const [first, second, other] = [1, 1, 2].map((seed) => simulate(seed, directory).hash);
     assert.equal(first, second);

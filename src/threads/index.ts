@@ -1,0 +1,14 @@
+// Communication between the threads of a server. See README.md.
+
+export { type Caller, Calls, errorOf, type PlainError, plainError } from './calls.js';
+export { Channel, type ChannelMemory, channelMemory, type Receiver } from './channel.js';
+export { ChannelConnection } from './channel-connection.js';
+export { ProcessCounter } from './process-counter.js';
+export { copyOf, copyShared } from './ring.js';
+export { SharedState, type StateOrigin, stateOrigin } from './shared-state.js';
+export {
+  type PassingAddress,
+  receiveSockets,
+  type SocketHandle,
+  SocketSender,
+} from './socket-passing.js';
