@@ -16,7 +16,7 @@ const relocate: Plugin = {
     filter: { code: 'import.meta' },
     handler(code, path) {
       if (/import\.meta(?!\.url)/.test(code)) this.error('A bundle supports only import.meta.url');
-      if (code.includes("new URL('./disk-worker.js'")) return code; // Bundled too.
+      if (/new URL\('\.\/(disk-worker|worker-main)\.js'/.test(code)) return code; // Bundled too.
       const place = JSON.stringify(relative(bundles, path));
       return code.replaceAll('import.meta.url', `new URL(${place}, import.meta.url).href`);
     },
@@ -41,9 +41,9 @@ const constantClasses: Plugin = {
   renderChunk: (code) => code.replace(/^var (?=[\w$]+ = class\b)/gm, 'const '),
 };
 
-// The worker is built apart, so that it gets only the parts of shared modules that it uses.
+// The disk worker is built apart, so that it gets only the parts of shared modules that it uses.
 for (const programs of [
-  ['main.js', 'quick-start.js', 'testing/server-main.js'],
+  ['main.js', 'quick-start.js', 'testing/server-main.js', 'server/threads/worker-main.js'],
   ['disk/disk-worker.js'],
 ]) {
   await build({

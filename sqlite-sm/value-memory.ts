@@ -36,6 +36,11 @@ export class MemoryBudget {
     this.limitBytes = limitBytes;
   }
 
+  /** Machines report here, so that a subclass can share the counts between threads. */
+  add(count: 'usedBytes' | 'neededBytes' | 'dataBytes' | 'volatileCount', change: number): void {
+    this[count] += change;
+  }
+
   get isFull(): boolean {
     return this.usedBytes > this.limitBytes;
   }
@@ -176,7 +181,7 @@ export class ValueMemory {
 
   #tell(use: MemoryUse): void {
     const { budget } = this.#options;
-    for (const each of uses) budget[each] += use[each] - this.#use[each];
+    for (const each of uses) budget.add(each, use[each] - this.#use[each]);
     this.#use = use;
     budget.timeExcess(this.#options.clock);
   }

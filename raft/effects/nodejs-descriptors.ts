@@ -6,13 +6,19 @@
 
 import fs from 'node:fs';
 import type { Socket } from 'node:net';
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 
 /** Descriptors that Node itself has open. */
 const ownCount = 32;
 /** How many descriptors must be left before another one of each kind is accepted. */
 const leftMin = { client: 48, replica: 32, peer: 12 };
 
-let openCount = ownCount;
+/** One element, which worker threads inherit. */
+const openCount =
+  (getEnvironmentData('holt descriptors') as Int32Array | undefined) ??
+  new Int32Array(new SharedArrayBuffer(4)).fill(ownCount);
+setEnvironmentData('holt descriptors', openCount);
+
 let limit: number | undefined;
 
 export const nodeDescriptors = {
@@ -24,18 +30,16 @@ export const nodeDescriptors = {
 
   /** Counts descriptors that stay open: opened ones, or closed ones when `change` is negative. */
   count(change: number): void {
-    openCount += change;
+    Atomics.add(openCount, 0, change);
   },
 
   countSocket(socket: Socket): void {
-    openCount += 1;
-    socket.once('close', () => {
-      openCount -= 1;
-    });
+    Atomics.add(openCount, 0, 1);
+    socket.once('close', () => Atomics.sub(openCount, 0, 1));
   },
 
   hasRoomFor(what: keyof typeof leftMin): boolean {
-    return nodeDescriptors.max - openCount > leftMin[what];
+    return nodeDescriptors.max - Atomics.load(openCount, 0) > leftMin[what];
   },
 };
 

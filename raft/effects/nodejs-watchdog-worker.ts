@@ -5,7 +5,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { encodeBusyNotice } from '../busy-notice.js';
 import type { WatchdogData, WatchedLink } from './nodejs-watchdog.js';
 
-const { aliveAtNs, periodMs, busyMsMax } = workerData as WatchdogData;
+const { periodMs, busyMsMax } = workerData as WatchdogData;
 /** Below this share of a processor the loop is not working but waiting, probably for a disk. */
 const busyShareMin = 0.1;
 const connectMsMax = 1000;
@@ -22,9 +22,14 @@ function processorMs(): number {
 function check(): void {
   const usedBeforeMs = usedMs;
   usedMs = processorMs();
-  const blockedMs = Number(process.hrtime.bigint() - Atomics.load(aliveAtNs, 0)) / 1e6;
-  if (blockedMs < 1.5 * periodMs || blockedMs > busyMsMax) return;
-  if (usedMs - usedBeforeMs >= busyShareMin * periodMs) links.forEach(sendNotice);
+  if (usedMs - usedBeforeMs >= busyShareMin * periodMs) links.filter(isBusy).forEach(sendNotice);
+}
+
+function isBusy({ loops }: WatchedLink): boolean {
+  return loops.some((_, at) => {
+    const blockedMs = Number(process.hrtime.bigint() - Atomics.load(loops, at)) / 1e6;
+    return blockedMs >= 1.5 * periodMs && blockedMs <= busyMsMax;
+  });
 }
 
 function sendNotice({ host, port, key }: WatchedLink): void {

@@ -19,6 +19,8 @@ export interface WatchedLink {
   readonly host: string;
   readonly port: number;
   readonly key: Uint8Array;
+  /** As `aliveAtNs`, for each event loop whose delays the peer is told of. */
+  readonly loops: BigInt64Array;
 }
 
 /** The first notice goes out within two and a half periods, so well before a follower times out. */
@@ -42,14 +44,26 @@ export class NodeWatchdog implements Watchdog {
     };
   }
 
-  watch({ host, port }: Omit<WatchedLink, 'key'>, key: Buffer): () => void {
+  /**
+   * With `loops`, the peer is told of other threads instead of this one. Each of them stores
+   * `process.hrtime` in its element of this shared array, every `periodMs`.
+   */
+  watch(
+    { host, port }: Pick<WatchedLink, 'host' | 'port'>,
+    key: Buffer,
+    loops = this.#data.aliveAtNs,
+  ): () => void {
     // A message would copy the whole memory that the key is a view of.
-    const link = { host, port, key: Uint8Array.from(key) };
+    const link = { host, port, key: Uint8Array.from(key), loops };
     this.#links.add(link);
     this.#onLinksChanged();
     return () => {
       if (this.#links.delete(link)) this.#onLinksChanged();
     };
+  }
+
+  get periodMs(): number {
+    return this.#data.periodMs;
   }
 
   #onLinksChanged(): void {

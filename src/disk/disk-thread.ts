@@ -1,4 +1,4 @@
-// One thread has the databases of all replicas of this process. It starts with the first of them,
+// The replicas of a thread share one thread for their databases. It starts with the first of them,
 // and does not keep the process from ending.
 
 import { MessageChannel, Worker } from 'node:worker_threads';
@@ -58,13 +58,13 @@ export class DiskThread {
 
 let thread: DiskThread | undefined;
 
-/** The thread of this process. It takes a while to start, during which the caller may go on. */
+/** The shared thread. It takes a while to start, during which the caller may go on. */
 export function startDiskThread(): DiskThread {
   if (thread === undefined || thread.hasEnded) thread = new DiskThread();
   return thread;
 }
 
-/** Opens a port to the thread of this process, for one replica. */
+/** Opens a port to the shared thread, for one replica. */
 export function connectToDiskThread(): DiskPort<Question, Answer> {
   return startDiskThread().connect();
 }

@@ -11,16 +11,27 @@ import {
   outputLimitsOf,
   type ServerOptions,
 } from '../options/index.js';
+import { ProcessCounter } from '../threads/index.js';
 import { type PortOfClients, takeUser } from './acl/user-changes.js';
 import type { ConnectedClients } from './connected-clients.js';
 import { Connection, type ConnectionOwner } from './connection/connection.js';
 import { readThroughBuffer } from './connection/read-buffer.js';
 import { Session } from './connection/session.js';
 import type { Dispatcher } from './dispatcher.js';
+import type { SocketThread } from './sockets/socket-thread.js';
 import { type PresentCertificates, type TlsSettings, takeFirstBytes } from './tls/first-bytes.js';
 import type { WaitingConnections } from './waiting-connections.js';
 
+/** What a port needs in a server with several threads. */
+export interface PortThreads {
+  /** Applies the options and users that other threads have changed. */
+  catchUp(): void;
+  /** The thread for the socket of a new client. Undefined: this one. */
+  chooseThread(): SocketThread | undefined;
+}
+
 export interface ClientPortOptions extends PortOfClients {
+  readonly threads?: PortThreads | undefined;
   readonly addresses: readonly BindAddress[];
   readonly port: number;
   /** The ids of clients rise from here. Omitted: from 1. */
@@ -45,9 +56,10 @@ export interface ClientPortOptions extends PortOfClients {
 /** How often to look for idle connections: the unit of `timeout`. */
 const idleCheckMs = 1000;
 
+/** Clients at all ports of this process. */
+const clientCount = new ProcessCounter('holt clients');
+
 export class ClientPort {
-  /** Clients at all ports of this process. */
-  static #clientCount = 0;
   readonly #options: ClientPortOptions;
   /** One for all connections: V8 inlines a call only when it always reaches the same function. */
   readonly #owner: ConnectionOwner;
@@ -183,10 +195,12 @@ export class ClientPort {
   }
 
   #onSocket(socket: net.Socket): void {
-    const { statistics, settings, users, nowMs } = this.#options;
+    const { statistics, settings, users, nowMs, threads } = this.#options;
+    threads?.catchUp();
     statistics.connectionsReceived += 1;
     nodeDescriptors.countSocket(socket);
-    if (ClientPort.#clientCount >= settings.maxclients || !nodeDescriptors.hasRoomFor('client')) {
+    if (clientCount.add(1) > settings.maxclients || !nodeDescriptors.hasRoomFor('client')) {
+      clientCount.add(-1);
       statistics.connectionsRejected += 1;
       socket.on('error', () => socket.destroy());
       // The socket is not read any more, so its end would not be noticed.
@@ -206,18 +220,20 @@ export class ClientPort {
     });
     this.#nextId += 1;
     const connection = new Connection(socket, session, this.#owner);
-    ClientPort.#clientCount += 1;
     this.#options.clients.add(connection);
   }
 
   #makeOwner(): ConnectionOwner {
-    const { statistics, settings, users } = this.#options;
+    const { statistics, settings, users, threads } = this.#options;
     const onRefused = ({ session: { address } }: Connection, reason: string): void =>
       this.#warnOfClient('refusing a client', reason, { address, reason });
     return {
       takeFirst: (from, raw, first) => {
         const { certificates } = this.#options;
-        return takeFirstBytes({ settings, certificates, users, onRefused }, from, raw, first);
+        threads?.catchUp();
+        if (raw.destroyed || raw.writableEnded) return true;
+        const rules = { settings, certificates, users, onRefused, thread: threads?.chooseThread() };
+        return takeFirstBytes(rules, from, raw, first);
       },
       dispatch: (from, args) => this.#dispatcher!.dispatch(from, args),
       batchReads: (from, bytes, length) => this.#dispatcher!.batchReads(from, bytes, length),
@@ -225,7 +241,7 @@ export class ClientPort {
       runReads: this.#options.runReads,
       onSubscriberFlushed: (subscriber) => this.#limitBacklog(subscriber),
       onClosed: (closed) => {
-        ClientPort.#clientCount -= 1;
+        clientCount.add(-1);
         this.#options.clients.remove(closed);
         this.#dispatcher!.forget(closed);
         this.#options.waiting.forget(closed);
@@ -238,6 +254,7 @@ export class ClientPort {
         this.#warnOfClient('closing a client that broke the protocol', error, { address, error });
       },
       onBytesIn: (count) => {
+        threads?.catchUp();
         statistics.netInputBytes += count;
         statistics.socketReads += 1;
       },

@@ -18,7 +18,7 @@ import { Subscriptions } from './subscriptions/subscriptions.js';
 export interface FrontendOptions
   extends Pick<
     ClientPortOptions,
-    'port' | 'firstId' | 'waiting' | 'blocked' | 'runReads' | 'onEvent'
+    'port' | 'firstId' | 'waiting' | 'blocked' | 'runReads' | 'onEvent' | 'threads'
   > {
   readonly settings: Settings;
   readonly measurements: Measurements;

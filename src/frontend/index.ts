@@ -3,7 +3,7 @@
 export { commandRights } from './acl/command-rights.js';
 export { readUserFile } from './acl/user-file.js';
 export { ClusterProxy } from './base-port/cluster-proxy.js';
-export { checkPort } from './client-port.js';
+export { checkPort, type PortThreads } from './client-port.js';
 export { clientBytes, overheadBytes } from './commands/memory.js';
 export { lastSaveSeconds } from './commands/persistence.js';
 export { Dispatcher } from './dispatcher.js';
@@ -16,10 +16,18 @@ export type {
   ProcessFacts,
   ReplicaContext,
   ServerContext,
+  ThreadLoad,
 } from './server-context.js';
 export { SnapshotLeases } from './snapshot-leases.js';
+export { hostSockets } from './sockets/hosted-socket.js';
+export { SocketThread } from './sockets/socket-thread.js';
 export { KeyWatch } from './subscriptions/key-watch.js';
-export type { Validity } from './tls/certificates.js';
+export {
+  type CertificateFiles,
+  type Certificates,
+  makeCertificates,
+  type Validity,
+} from './tls/certificates.js';
 export { handshakeByte } from './tls/client-hello.js';
 export { certificateTrouble, shakeHands } from './tls/handshakes.js';
 export { ServerCertificates } from './tls/server-certificates.js';

@@ -112,7 +112,7 @@ export interface ServerContext {
   };
   /** At a proxy: for clients that ask it as a Redis Sentinel. */
   readonly sentinel?: SentinelView;
-  /** Blocks the whole process. Milliseconds. */
+  /** Blocks the thread. Milliseconds. */
   readonly sleep: (milliseconds: number) => void;
   /** All server commands, for COMMAND. */
   readonly serverCommands: readonly CommandFacts[];
@@ -187,7 +187,18 @@ export interface ClusterCounts {
   readonly epoch: number;
 }
 
+export interface ThreadLoad {
+  /** The time for which its event loop has not been idle. */
+  readonly busyMs: number;
+  /** The groups whose replicas it runs. */
+  readonly groups: readonly number[];
+  /** The client sockets that it serves for the main thread. */
+  readonly sockets: number;
+}
+
 export interface ProcessFacts {
+  /** The main thread comes first. */
+  readonly threads?: () => readonly ThreadLoad[];
   /** Returns undefined when the server takes no backups by itself. */
   readonly backups?: () => BackupFacts | undefined;
   /** Undefined when there is no certificate for clients. */
@@ -239,7 +250,7 @@ export interface ClusterAccess {
   /** Asks a server that leads a group to let another replica lead. `done` is called once. */
   handOver(server: number, request: HandOver, done: GroupStepDone): void;
   /** Left out where there are no files, as in the simulator. */
-  readonly exports?: Exports;
+  readonly exports?: Pick<Exports, 'isFull' | 'run'>;
   /** Writes a line to the server's log. */
   audit(record: AuditRecord): void;
   /** Logs a warning. Left out where there are no files, as in the simulator. */

@@ -2,6 +2,7 @@
 
 export { OwnRoom } from './capacity/own-room.js';
 export { RoomWatch } from './capacity/room-watch.js';
+export { SharedBudget } from './capacity/shared-budget.js';
 export { postponesSnapshot } from './capacity/snapshot-postponement.js';
 export { bufferPool, memoryBudget } from './capacity/thread-memory.js';
 export { confirmState, settleConfirmations } from './confirmation.js';

@@ -1,5 +1,6 @@
 // What a server shows of itself at its HTTP port: health, metrics and a page. See README.md.
 
+export { LoopWatch } from './loop-watch.js';
 export { type MeasuredPort, type PortReadings, readPort } from './metrics/index.js';
 export { infoText } from './metrics/info.js';
 export { measuredPort } from './metrics/readings.js';

@@ -23,12 +23,18 @@ import { answerRequest, type Routes } from './routes.js';
 import { rulesOf, senderOf } from './sender.js';
 import type { Vitals } from './vitals.js';
 
+interface WorkerHealth {
+  readonly isAnyHung: boolean;
+  readonly workerStalls: readonly LoopWatch['stalls'][];
+}
+
 export interface MonitorOptions {
   /** The present options. */
   readonly settings: () => ServerOptions;
   /** The hosts under which others reach this server. */
   readonly ownNames: readonly string[];
   readonly certificates: ProcessFacts['certificates'];
+  readonly workers?: () => WorkerHealth | undefined;
   readonly log: Record<'info' | 'warn' | 'error', (fields: object, text: string) => void>;
 }
 
@@ -77,7 +83,11 @@ export class Monitor {
   /** For INFO. */
   readonly health: NonNullable<ProcessFacts['health']> = {
     readiness: () => this.#readiness(),
-    stalls: () => this.#loop.stalls,
+    stalls: () =>
+      (this.#options.workers?.()?.workerStalls ?? []).reduce(
+        (sum, each) => ({ count: sum.count + each.count, totalMs: sum.totalMs + each.totalMs }),
+        this.#loop.stalls,
+      ),
   };
 
   /**
@@ -159,11 +169,16 @@ export class Monitor {
     return ownVitals(collected, this.#monitored!.proxy.context, this.#readiness(), monotonicMs());
   }
 
+  get #isHung(): boolean {
+    return this.#options.workers?.()?.isAnyHung === true;
+  }
+
   get #isLocal(): boolean {
     return exposedHost(parseBind(this.#options.settings().httpBind)) === undefined;
   }
 
   #readiness(): Readiness {
+    if (this.#phase === 'running' && this.#isHung) return { word: 'stuck', isReady: false };
     const ofReplicas = this.#monitored?.replicas.standings() ?? [];
     const standings = ofReplicas.length > 0 ? ofReplicas : [this.#ofMetadata.standing];
     const readiness = readinessOf({ phase: this.#phase, wasReady: this.#wasReady, standings });
@@ -200,6 +215,7 @@ export class Monitor {
       isLocal: this.#isLocal,
       ownNames: this.#options.ownNames.map((name) => name.toLowerCase()),
       readiness: () => this.#readiness(),
+      isHung: this.#isHung,
       healthHeaders: () => this.#healthHeaders(),
       served: () =>
         this.#phase !== 'running'

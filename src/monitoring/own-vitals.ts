@@ -18,6 +18,7 @@ export function ownVitals(
   const details = ports.map((port) => port.details!);
   const certificateSecondsLeft = totals.numberOf('holt_tls_certificate_left_seconds');
   const authoritySecondsLeft = totals.numberOf('holt_tls_authority_left_seconds');
+  const threads = process.threads?.() ?? [];
   return {
     server: topology.self.serverNumber,
     version: process.version,
@@ -34,6 +35,7 @@ export function ownVitals(
       durations: totals.bucketsOf('holt_request_duration_seconds')!.slice(0, -1),
     },
     stalledMs: of('holt_event_loop_stalled_seconds_total') * 1000,
+    ...(threads.length > 1 && { threads }),
     disk: {
       freeBytes: of('holt_disk_free_bytes'),
       totalBytes: of('holt_disk_total_bytes'),

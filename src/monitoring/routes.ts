@@ -25,6 +25,8 @@ export interface Routes {
   /** The names of this server, in lower case. */
   readonly ownNames: readonly string[];
   readonly readiness: () => Readiness;
+  /** A worker thread does not respond. */
+  readonly isHung?: boolean;
   /** Headers for `/readyz`, with what deserves attention and leaves the server ready. */
   readonly healthHeaders?: () => Readonly<Record<string, string>>;
   /** Undefined while the server starts or stops. */
@@ -41,6 +43,7 @@ export interface Served {
 const wrongMethod = textAnswer(405, 'only GET and HEAD are answered here', { allow: 'GET, HEAD' });
 const otherSite = textAnswer(403, 'pages of other sites get no answer');
 const otherHost = textAnswer(403, 'without a user, ask this server by its address or as localhost');
+const hung = textAnswer(503, 'a thread hangs');
 const notFound = textAnswer(404, 'there are /, /metrics, /livez and /readyz');
 
 export async function answerRequest(request: HttpRequest, routes: Routes): Promise<HttpAnswer> {
@@ -54,7 +57,7 @@ export async function answerRequest(request: HttpRequest, routes: Routes): Promi
   if (path === '/livez' || path === '/readyz') {
     // Orchestrators and load balancers ask under any name.
     if (routes.isLocal && !isNameSafe) return otherHost;
-    if (path === '/livez') return textAnswer(200, 'ok');
+    if (path === '/livez') return routes.isHung ? hung : textAnswer(200, 'ok');
     const { isReady, word } = routes.readiness();
     return textAnswer(isReady ? 200 : 503, word, routes.healthHeaders?.());
   }

@@ -1,6 +1,7 @@
 // How a server is, as plain data: what the page shows of it. Servers ask each other for it, so a
 // later release may add fields, and changes none.
 
+import type { ThreadLoad } from '../frontend/index.js';
 import type { HotKey } from '../statistics/index.js';
 import type { ReplicaDetails, SlowCommand } from './metrics/index.js';
 import type { Readiness } from './readiness.js';
@@ -27,6 +28,8 @@ export interface Vitals {
   };
   /** The time for which the event loop was blocked. It never falls within a run. */
   readonly stalledMs: number;
+  /** Left out by servers with one thread. */
+  readonly threads?: readonly ThreadLoad[];
   readonly disk: {
     readonly freeBytes: number;
     readonly totalBytes: number;

@@ -514,6 +514,15 @@ export const serverOptionTable = {
       'writes; 0: no limit',
     whyDefault: 'the move is over sooner, but busy clients keep only a third of their throughput',
   },
+  threads: {
+    type: 'integer',
+    default: 1,
+    min: 0,
+    max: 64,
+    meaning:
+      'Threads that serve clients and run groups; 0: chosen from the cores and the memory that ' +
+      'the process may use',
+  },
   'value-memory': {
     type: 'memory',
     default: 0,

@@ -2,3 +2,4 @@
 
 export type { ExchangeMember, ExchangePort, Message, MessageExchange } from './message-exchange.js';
 export { MessageHub } from './message-hub.js';
+export { joinForWorker, workerExchange } from './thread-exchange.js';

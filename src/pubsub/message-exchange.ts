@@ -28,6 +28,8 @@ export interface ExchangeMember {
   publish(message: Message, done?: (receivers: number) => void): void;
   /** `done` is called once, within a second, with the answers of the other ports that gave one. */
   ask(question: readonly Buffer[], done: (answers: readonly Reply[]) => void): void;
+  /** The port has one more name with subscribers, or one less. */
+  countNames?(change: 1 | -1): void;
   leave(): void;
 }
 

@@ -21,6 +21,7 @@ export class BusSecrets {
   /** What the last look found, if it was new. It may have been half a file. */
   #news: string | undefined;
   #lastTrouble: string | undefined;
+  #onChange: (secrets: readonly string[]) => void = () => {};
   #cancel: (() => void) | undefined;
 
   constructor(
@@ -43,17 +44,18 @@ export class BusSecrets {
     return this.#values;
   }
 
-  /** Follows the file. Without one, the secret stays as it is. */
+  /** Follows the file, if there is one. A later call replaces `onChange`. */
   watch(onChange: (secrets: readonly string[]) => void): void {
     const path = this.#path;
     if (path === undefined) return;
-    this.#cancel = nodeTimers.every(lookMs, () => {
+    this.#onChange = onChange;
+    this.#cancel ??= nodeTimers.every(lookMs, () => {
       fs.readFile(path, (error, bytes) => {
         if (this.#cancel === undefined) return;
         if (error !== null) return this.#warn(error.message);
         const found = secretsOf(bytes);
         if (found[0] === '') this.#warn('its first line is empty');
-        else this.#take(found, onChange);
+        else this.#take(found);
       });
     });
   }
@@ -63,7 +65,7 @@ export class BusSecrets {
     this.#cancel = undefined;
   }
 
-  #take(found: readonly string[], onChange: (secrets: readonly string[]) => void): void {
+  #take(found: readonly string[]): void {
     this.#lastTrouble = undefined;
     const text = found.join('\n');
     const isNew = text !== this.#values.join('\n');
@@ -75,7 +77,7 @@ export class BusSecrets {
     if (isReplaced) this.#tell('the bus secret has changed');
     else if (found.length > 1) this.#tell('other bus secrets are accepted');
     else this.#tell('no other bus secret is accepted');
-    onChange(found);
+    this.#onChange(found);
   }
 
   #tell(text: string): void {

@@ -45,9 +45,10 @@ import type {
 import type { MeasuredPort } from '../monitoring/index.js';
 import type { ServerOptions, SettingsChange } from '../options/index.js';
 import { FirstPort } from './first-port.js';
-import type { Replica } from './replica/replica.js';
+import type { RunningReplica } from './replica/replica.js';
 import type { ReplicaConfig, ReplicaEvents } from './replica/replica-config.js';
 import { startReplica } from './replica/start-replica.js';
+import type { ServerThreads } from './threads/server-threads.js';
 
 export interface HostedReplicasOptions extends Omit<ReplicaEvents, 'onFailed'> {
   readonly options: ServerOptions;
@@ -57,6 +58,8 @@ export interface HostedReplicasOptions extends Omit<ReplicaEvents, 'onFailed'> {
   readonly directoryOf: (group: number) => string;
   /** The news that the server has heard about the cluster. */
   readonly view: Pick<ClusterView, 'leaderships' | 'troubles'>;
+  /** Undefined: all replicas run on this thread. */
+  readonly placer?: Pick<ServerThreads, 'startReplica'> | undefined;
   /** The present options. */
   readonly settings: () => SettingsChange;
 }
@@ -67,7 +70,7 @@ const descriptorsOfReplica = 8;
 
 export class HostedReplicas {
   readonly #options: HostedReplicasOptions;
-  readonly #replicas = new Map<number, Replica>();
+  readonly #replicas = new Map<number, RunningReplica>();
   #identity: Identity;
   #map: ClusterMap;
   /** Changes are made one after the other. */
@@ -127,6 +130,10 @@ export class HostedReplicas {
     return [...this.#replicas.values()].flatMap((replica) => replica.report() ?? []);
   }
 
+  get groups(): readonly number[] {
+    return [...this.#replicas.keys()];
+  }
+
   get ports(): readonly MeasuredPort[] {
     return [...this.#replicas.values()];
   }
@@ -156,7 +163,7 @@ export class HostedReplicas {
     return [...this.#replicas.values()].some((replica) => replica.isLed);
   }
 
-  find(replicaId: string): Replica | undefined {
+  find(replicaId: string): RunningReplica | undefined {
     return [...this.#replicas.values()].find((replica) => replica.replicaId === replicaId);
   }
 
@@ -355,11 +362,18 @@ export class HostedReplicas {
     if (!nodeDescriptors.hasRoomFor('replica')) {
       return this.#wait(group, 'until clients disconnect: the limit of open files is too low');
     }
-    const { configOf, log, settings, onLeadership, view } = this.#options;
+    const {
+      configOf,
+      log,
+      settings,
+      onLeadership,
+      view,
+      placer = { startReplica },
+    } = this.#options;
     const config = configOf(this.#identity, hostedReplica(this.#identity, group), this.#map);
     this.#firstPort.giveBack(config.self.clientPort);
     try {
-      const replica = await startReplica(config, log.child({ group }), {
+      const replica = await placer.startReplica(config, log.child({ group }), {
         ...this.#options,
         onFailed: (error) => this.#onFailed(group, error),
         onLeadership: (leadership) => {

@@ -10,7 +10,7 @@ import { nodeClock } from '../../raft/index.js';
 import type { MemoryBudget } from '../../sqlite-sm/index.js';
 import { unlessHidden } from '../disk/index.js';
 import type { ProcessFacts } from '../frontend/index.js';
-import { cgroupMemoryBytes } from './cgroup-memory.js';
+import { cgroupMemoryBytes } from './cgroup.js';
 
 /** The sources of memory figures. Each may throw. */
 export interface MemorySources {
@@ -53,10 +53,13 @@ export function availableMemoryBytes(): number {
  */
 const filesOfServer = 64;
 const filesOfReplica = 40;
+/** Its event loop, those of its database and check threads, and the passing of sockets. */
+export const filesOfWorker = 16;
 
 /** The most clients that can connect when the process may have this many open files. */
-export function clientsMaxOf(openFilesMax: number, replicaCount: number): number {
-  const left = openFilesMax - filesOfServer - filesOfReplica * replicaCount;
+export function clientsMaxOf(openFilesMax: number, replicaCount: number, threads = 1): number {
+  const left =
+    openFilesMax - filesOfServer - filesOfReplica * replicaCount - filesOfWorker * (threads - 1);
   return Math.max(1, Math.floor(openFilesMax / 4), left);
 }
 

@@ -1,12 +1,17 @@
-// The limits of a server for memory and clients, as far as its machine allows them.
+// The limits of a server for memory, threads and clients, as far as its machine allows them.
 
+import { availableParallelism } from 'node:os';
 import { nodeClock, nodeDescriptors, nodeTimers } from '../../raft/index.js';
 import { trimAllocator } from '../../sqlite-sm/index.js';
 import { collectGarbage } from '../disk/index.js';
 import { type Logger, memoryBudget } from '../group/index.js';
 import { memoryShares, memorySharesOf, type ServerOptions } from '../options/index.js';
+import { cgroupCores } from './cgroup.js';
 import { MemoryRelease } from './memory-release.js';
 import { availableMemoryBytes, memoryBytes, ownMemory } from './process-facts.js';
+import { automaticThreads } from './threads/placement.js';
+
+const bytesOfWorker = 48 * 1024 * 1024;
 
 export function warnOfLimit(log: Logger, asked: number, maxclients: number): void {
   const openFiles = nodeDescriptors.max;
@@ -18,18 +23,28 @@ export function warnOfLimit(log: Logger, asked: number, maxclients: number): voi
   );
 }
 
+export function threadCountOf({ threads }: ServerOptions, groupCount: number): number {
+  if (threads > 0) return threads;
+  const cores = Math.min(availableParallelism(), cgroupCores());
+  return automaticThreads(cores, availableMemoryBytes(), groupCount);
+}
+
 export function limitMemory(
-  { valueMemory, maxmemory }: Pick<ServerOptions, 'valueMemory' | 'maxmemory'>,
+  { valueMemory, maxmemory, threads }: Pick<ServerOptions, 'valueMemory' | 'maxmemory' | 'threads'>,
   groupCount: number,
 ): void {
-  Object.assign(memoryShares, memorySharesOf(availableMemoryBytes(), groupCount));
+  const limitBytes = availableMemoryBytes();
+  const workerBytes = Math.min(bytesOfWorker * (threads - 1), limitBytes / 2);
+  Object.assign(memoryShares, memorySharesOf(limitBytes - workerBytes, groupCount));
+  // Each thread with a port has its own input budget.
+  if (groupCount > 1) memoryShares.inputBytes /= Math.min(threads, groupCount + 1);
   memoryBudget.limitBytes = valueMemory === 0 ? memoryShares.valueBytes : valueMemory;
   memoryBudget.dataLimitBytes = maxmemory === 0 ? Number.POSITIVE_INFINITY : maxmemory;
   memoryBudget.timeExcess(nodeClock);
 }
 
 /** For this process. It runs until the process exits. */
-export function startMemoryRelease(log: Logger): void {
+export function startMemoryRelease(log: Logger, collectInWorkers: () => void): void {
   let obstacle: string | undefined;
   new MemoryRelease({
     timers: nodeTimers,
@@ -42,7 +57,10 @@ export function startMemoryRelease(log: Logger): void {
     processBytes: () => memoryBytes(ownMemory),
     dataBytes: () => memoryBudget.usedBytes,
     shares: memoryShares,
-    collectGarbage,
+    collectGarbage: () => {
+      collectInWorkers();
+      collectGarbage();
+    },
     trim: () => {
       if (obstacle !== undefined) return;
       obstacle = trimAllocator();

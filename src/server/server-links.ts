@@ -1,23 +1,16 @@
 // The connections of a server's proxy, exports and hub of messages to other servers.
 
-import {
-  type Connection,
-  dialOwner,
-  type Network,
-  nodeClock,
-  nodeEffects,
-  nodeTimers,
-} from '../../raft/index.js';
+import { dialOwner, type Network, nodeClock, nodeEffects, nodeTimers } from '../../raft/index.js';
 import type { ClusterView, ServerRecord } from '../cluster/index.js';
 import { Exports, exportTopic } from '../export/index.js';
 import type { Logger } from '../group/index.js';
-import { type Connect, connectInProcess } from '../link/index.js';
+import type { Connect } from '../link/index.js';
 import { dialMetadata, messagesTopic, metadataMember } from '../metadata/index.js';
 import { MessageHub } from '../pubsub/index.js';
-import type { Replica } from './replica/replica.js';
+import type { RunningReplica } from './replica/replica.js';
 
 /** The server that opens the connections. */
-export interface Caller {
+export interface Caller<Replica = RunningReplica> {
   readonly clusterId: string;
   readonly self: ServerRecord;
   readonly view: ClusterView;
@@ -30,13 +23,11 @@ export interface Caller {
 type Connected = Parameters<Connect>[1];
 
 /** How the proxy connects to the leader of a group: within the process, or over the bus. */
-export function connectTo(caller: Caller): Connect {
+export function connectTo(caller: Caller<Pick<RunningReplica, 'openLink'>>): Connect {
   const { self, view, findReplica } = caller;
   return (to, done) => {
     const own = findReplica(to.replicaId);
-    if (own !== undefined) {
-      return connectLocally((end) => own.acceptProxy(self.directoryReplicaId, end), done);
-    }
+    if (own !== undefined) return done(undefined, own.openLink(self.directoryReplicaId));
     const found = view.map.groups.find(({ replicas }) => replicas.some((each) => each === to));
     if (found === undefined) return done(new Error('the group is gone'), undefined);
     dialReplica(caller, found.group, to, done);
@@ -50,7 +41,7 @@ export function serverExports(caller: Caller): Exports {
     view,
     connect(group, to, done) {
       const own = findReplica(to.replicaId);
-      if (own !== undefined) connectLocally((end) => own.acceptExport(end), done);
+      if (own !== undefined) done(undefined, own.openExport());
       else dialReplica(caller, group, to, done, exportTopic);
     },
     timers: nodeTimers,
@@ -77,14 +68,8 @@ export function messagesBetween(caller: Caller): MessageHub {
   });
 }
 
-function connectLocally(accept: (connection: Connection) => void, done: Connected): void {
-  const [callerEnd, replicaEnd] = connectInProcess((callback) => nodeTimers.atTurnEnd(callback));
-  accept(replicaEnd);
-  done(undefined, callerEnd);
-}
-
 function dialReplica(
-  { clusterId, self, secret, network }: Caller,
+  { clusterId, self, secret, network }: Caller<unknown>,
   group: number,
   { replicaId, host, busPort: port }: Parameters<Connect>[0],
   done: Connected,

@@ -7,7 +7,7 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import {
-  EncryptedNetwork,
+  type EncryptedNetwork,
   NodeWatchdog,
   nodeClock,
   nodeDescriptors,
@@ -19,8 +19,6 @@ import {
   announcedMembers,
   type ClusterMap,
   ClusterView,
-  introductionText,
-  isProofOfAsking,
   type Redundancy,
   type ServerRecord,
 } from '../cluster/index.js';
@@ -39,6 +37,7 @@ import {
   ClusterProxy,
   type ProcessFacts,
   type ServerCertificates,
+  type ThreadLoad,
 } from '../frontend/index.js';
 import { memoryBudget } from '../group/index.js';
 import type { Connect } from '../link/index.js';
@@ -47,7 +46,6 @@ import {
   askToJoin,
   type ClusterStatus,
   Metadata,
-  metadataMember,
   readMap,
 } from '../metadata/index.js';
 import { infoText, Monitor, measuredPort } from '../monitoring/index.js';
@@ -55,6 +53,7 @@ import { parseBind, type ServerOptions, type SettingsChange } from '../options/i
 import type { MessageHub } from '../pubsub/index.js';
 import { defaultUser } from '../users/index.js';
 import { warnOfAddresses } from './address-warnings.js';
+import { busNetwork, introductions } from './bus-network.js';
 import { BusSecrets } from './bus-secrets.js';
 import { askAfterFirstUsers, bringFirstUsers, readFirstUsers } from './first-users.js';
 import { HostedReplicas } from './hosted-replicas.js';
@@ -63,9 +62,10 @@ import { clientsMaxOf, serverProcess } from './process-facts.js';
 import { checkProtection, openCertificates } from './protection.js';
 import { metadataOptions, replicaConfig } from './raft-configs.js';
 import { ServerBackups } from './server-backups.js';
-import { limitMemory, warnOfLimit } from './server-limits.js';
+import { limitMemory, threadCountOf, warnOfLimit } from './server-limits.js';
 import { type Caller, connectTo, messagesBetween, serverExports } from './server-links.js';
 import { sizeThreadPool } from './thread-pool.js';
+import { ServerThreads } from './threads/server-threads.js';
 import { aliveWhileWaiting } from './while-waiting.js';
 
 /** What `start` has opened before the parts of the server are made. */
@@ -95,6 +95,8 @@ export class Server {
   readonly #messages: MessageHub;
   readonly #replicas: HostedReplicas;
   readonly #connect: Connect;
+  /** Undefined with one thread. */
+  readonly #threads: ServerThreads | undefined;
   /** As changed by CONFIG SET at any port. */
   #settings: ServerOptions;
   /** Undefined until they have started. Clients of replicas may connect before that. */
@@ -118,17 +120,15 @@ export class Server {
     // Read before the lock is taken, which is a file in the directory, so that a wrong directory
     // gets its own message.
     const isNew = isJoining && !fs.existsSync(identityPath(directory));
-    sizeThreadPool(isNew ? 0 : readIdentity(directory).replicas.length);
+    const replicaCount = isNew ? 0 : readIdentity(directory).replicas.length;
+    // Each worker thread takes a share of the pool, even before it has a replica.
+    sizeThreadPool(Math.max(replicaCount, 2 * (threadCountOf(options, replicaCount) - 1)));
     if (isJoining) nodeFiles.makeDirectory(directory);
     const unlock = lockDirectory(directory);
     const secrets = new BusSecrets(options, log);
     try {
       writePid(directory);
-      const network = new EncryptedNetwork({
-        secrets: secrets.values,
-        acceptsPlain: true,
-        onRefused: (from, reason) => log.warn({ from }, `refused a connection: ${reason}`),
-      });
+      const network = busNetwork(secrets.values, log);
       secrets.watch((values) => network.changeSecrets(values));
       const certificates = openCertificates(options, log);
       const identity = isJoining
@@ -167,17 +167,25 @@ export class Server {
     const { identity, options, log, network, certificates, map } = opened;
     const self = serverOf(identity);
     const ownNames = [self.host, self.announced?.host ?? '', options.announceHost];
-    const clientsMax = clientsMaxOf(nodeDescriptors.max, identity.replicas.length);
+    const threads = threadCountOf(options, map.groups.length);
+    const clientsMax = clientsMaxOf(nodeDescriptors.max, identity.replicas.length, threads);
     if (clientsMax < options.maxclients) warnOfLimit(log, options.maxclients, clientsMax);
     this.#opened = opened;
     this.#self = self;
-    this.#settings = { ...options, maxclients: Math.min(options.maxclients, clientsMax) };
+    this.#settings = { ...options, threads, maxclients: Math.min(options.maxclients, clientsMax) };
     this.#metadataLog = log.child({ group: 0 });
-    this.#monitor = new Monitor({ settings: () => this.#settings, ownNames, certificates, log });
+    this.#monitor = new Monitor({
+      settings: () => this.#settings,
+      ownNames,
+      certificates,
+      log,
+      workers: () => this.#threads,
+    });
     this.#process = {
       ...serverProcess(holtVersion(), clientsMax, memoryBudget),
       certificates,
       health: this.#monitor.health,
+      threads: () => this.#threadLoads(),
       backups: () => opened.backups.facts,
       firstUsers: opened.firstUsers?.users,
     };
@@ -200,6 +208,7 @@ export class Server {
     this.#watchdog = new NodeWatchdog(options.electionTimeoutMs);
     this.#messages = messagesBetween(caller);
     this.#connect = connectTo(caller);
+    this.#threads = threads > 1 ? this.#makeThreads() : undefined;
     this.#replicas = this.#hostReplicas();
   }
 
@@ -207,9 +216,11 @@ export class Server {
     const { log, secrets, firstUsers, backups } = this.#opened;
     const [view, replicas, messages] = [this.#view, this.#replicas, this.#messages];
     await this.#monitor.listen();
+    if (this.#threads !== undefined) await this.#startThreads(this.#threads);
     await replicas.start();
     const cluster = await this.#startMetadata();
     this.#cluster = cluster;
+    this.#threads?.state.change({ map: cluster.map });
     view.replaceMap(cluster.map);
     replicas.onMap(cluster.map);
     this.#logUsers(cluster.map);
@@ -232,12 +243,10 @@ export class Server {
   }
 
   #clusterAccess(caller: Caller): ClusterAccess {
-    const { log, secrets, firstUsers } = this.#opened;
+    const { identity, network, log, secrets, firstUsers } = this.#opened;
     const auditLog = log.child({}, { level: 'info' });
     return {
-      introduce: (nonce) => introduce(this.#opened, nonce),
-      isServer: (nonce, proof) =>
-        secrets.values.some((secret) => isProofOfAsking(secret, nonce, proof)),
+      ...introductions(identity, network, () => secrets.values),
       ask: (request, done) => {
         const cluster = this.#cluster;
         if (cluster === undefined) done(stillStarting);
@@ -251,6 +260,48 @@ export class Server {
       audit: (record) => auditLog.info(record, 'a change was asked for'),
       warn: (text) => log.warn(text),
     };
+  }
+
+  #makeThreads(): ServerThreads {
+    const { identity, map, secrets, certificates, log, onFatal } = this.#opened;
+    const certificateFiles = certificates?.files;
+    return new ServerThreads({
+      identity,
+      state: { ...this.#settings, map, secrets: secrets.values, certificateFiles },
+      process: this.#process,
+      view: this.#view,
+      cluster: this.#access,
+      watchdog: this.#watchdog,
+      messages: this.#messages,
+      log,
+      groups: () => this.#replicas.groups,
+      findReplica: (replicaId) => this.#replicas.find(replicaId),
+      onSettings: (change) => this.#applySettings(change),
+      onFatal,
+    });
+  }
+
+  async #startThreads(threads: ServerThreads): Promise<void> {
+    const { secrets, certificates, network } = this.#opened;
+    await threads.start();
+    const share = (): void =>
+      threads.state.change({ secrets: secrets.values, certificateFiles: certificates?.files });
+    share();
+    if (certificates !== undefined) certificates.onChange = share;
+    secrets.watch((values) => {
+      network.changeSecrets(values);
+      share();
+    });
+  }
+
+  #threadLoads(): readonly ThreadLoad[] {
+    const busyMs = performance.eventLoopUtilization().active;
+    const groups = this.#threads?.groupsOn(0) ?? this.#replicas.groups;
+    return [{ busyMs, groups, sockets: 0 }, ...(this.#threads?.workerLoads ?? [])];
+  }
+
+  collectWorkerGarbage(): void {
+    this.#threads?.collectGarbage();
   }
 
   #hostReplicas(): HostedReplicas {
@@ -271,6 +322,7 @@ export class Server {
         view: this.#view,
         onFatal,
         onSettings: (change) => this.#onSettings(change),
+        placer: this.#threads,
         settings: () => this.#settings,
         onLeadership: (leadership) => {
           this.#view.hear(leadership);
@@ -295,7 +347,7 @@ export class Server {
         secret: options.busSecret,
         raft: metadataOptions(options),
         replaceAfterMs: () => this.#settings.replaceAfter * 1000,
-        effects: { ...nodeEffects, network, watchdog: this.#watchdog },
+        effects: { ...nodeEffects, network, watchdog: this.#threads?.watchdog ?? this.#watchdog },
       },
       {
         onFatal,
@@ -348,12 +400,18 @@ export class Server {
       options: this.#settings,
       onSettings: (change) => this.#onSettings(change),
       process: this.#process,
+      threads: this.#threads?.forPort(true),
       infoText,
       onEvent: (level, text, fields) => log[level](fields, text),
     });
   }
 
   #onSettings(change: SettingsChange): void {
+    if (this.#threads === undefined) this.#applySettings(change);
+    else this.#threads.state.change(change);
+  }
+
+  #applySettings(change: SettingsChange): void {
     const { log } = this.#opened;
     this.#settings = { ...this.#settings, ...change };
     limitMemory(this.#settings, this.#view.map.groups.length);
@@ -369,6 +427,7 @@ export class Server {
       network.refusePlain();
       log.info('from now on servers connect to each other with encryption only');
     }
+    this.#threads?.state.change({ map });
     this.#view.replaceMap(map);
     limitMemory(this.#settings, map.groups.length);
     this.#replicas.onMap(map);
@@ -400,12 +459,14 @@ export class Server {
   async stop(): Promise<void> {
     const { log, options, unlock, secrets, backups } = this.#opened;
     this.#monitor.detach();
+    this.#threads?.onStopping();
     backups.stop();
     // The proxy stops first, while the replicas can still answer.
     await this.#proxy!.stop();
     // Both stop at the same time, because a new replica may be waiting for an answer of the
     // metadata group.
     await Promise.all([this.#replicas.stop(), this.#cluster!.stop()]);
+    await this.#threads?.drain();
     this.#messages.stop();
     secrets.stop();
     this.#monitor.close();
@@ -420,16 +481,6 @@ const stillStarting: Answer = {
   code: 'noLeader',
   text: 'this server is still starting: ask another one, or try again soon',
 };
-
-function introduce({ identity, secrets, network }: Opened, nonce: string): string {
-  const { replicaId, host, port } = metadataMember(serverOf(identity));
-  const directory = { replicaId, host, port };
-  return introductionText(
-    { format: network.isEncrypted ? 2 : 1, clusterId: identity.clusterId, directory },
-    secrets.values[0]!,
-    nonce,
-  );
-}
 
 function pidPath(directory: string): string {
   return join(directory, 'pid');

@@ -12,3 +12,10 @@ export function sizeThreadPool(replicaCount: number): void {
   const size = otherThreads + threadsPerReplica * Math.max(1, replicaCount);
   process.env.UV_THREADPOOL_SIZE ??= String(Math.min(size, threadsMax));
 }
+
+/** For a worker thread, which has its own variables: it schedules only its share of the pool. */
+export function takePoolShare(threadCount: number): void {
+  const share = Math.floor(Number(process.env.UV_THREADPOOL_SIZE) / threadCount);
+  // With four, one is reserved for log writes.
+  process.env.UV_THREADPOOL_SIZE = String(Math.max(4, share));
+}

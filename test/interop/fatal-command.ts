@@ -9,7 +9,9 @@ import { dataCommands } from '../../sqlite-sm/index.js';
 
 type Run = (typeof dataCommands)[number]['run'];
 
-const directory = process.argv[1 + process.argv.indexOf('--dir')]!;
+// A worker thread has no arguments of its own.
+const words = fs.readFileSync('/proc/self/cmdline', 'utf8').split('\0');
+const directory = words[1 + words.indexOf('--dir')]!;
 const append = dataCommands.find(({ name }) => name === 'append') as { run: Run };
 const { run } = append;
 

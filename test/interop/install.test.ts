@@ -158,7 +158,8 @@ function checkFiles(project: string): void {
     visit(`dist/${program}.js`);
     visit(`dist/${program}.d.ts`);
   }
-  for (const bundle of ['main', 'quick-start', 'disk-worker']) visit(`dist/bundles/${bundle}.js`);
+  for (const bundle of ['main', 'quick-start', 'disk-worker', 'worker-main'])
+    visit(`dist/bundles/${bundle}.js`);
   for (const library of ['raft', 'resp', 'sqlite-sm', 'src/testing']) {
     visit(`dist/${library}/index.js`);
     visit(`dist/${library}/index.d.ts`);

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import net from 'node:net';
 import { ClusterUnderTest } from './cluster-under-test.js';
-import { pause } from './eventually.js';
+import { eventually, pause } from './eventually.js';
 import { ConnectionLost, RespConnection } from './resp-connection.js';
 
 describe('The proxy', () => {
@@ -129,6 +129,8 @@ describe('The proxy', () => {
       await server.kill9();
       await pause(2500);
       await server.start();
+      // It opens when all replicas run. Before that, the next kill would take a group's majority.
+      (await eventually('the base port', () => RespConnection.open(server.basePort))).close();
       await cluster.leader();
     }
     await pause(500);

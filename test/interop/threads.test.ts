@@ -4,7 +4,11 @@ import { ClusterUnderTest } from './cluster-under-test.js';
 
 describe('The threads of a server', () => {
   async function threadCount(groupCount: number): Promise<number> {
-    const cluster = await ClusterUnderTest.start({ serverCount: 1, groupCount });
+    const cluster = await ClusterUnderTest.start({
+      serverCount: 1,
+      groupCount,
+      serverArguments: ['--threads', '1'],
+    });
     try {
       return fs.readdirSync(`/proc/${cluster.server(1).pid}/task`).length;
     } finally {

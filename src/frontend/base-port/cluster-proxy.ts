@@ -17,6 +17,7 @@ import {
 } from '../../options/index.js';
 import type { MessageExchange } from '../../pubsub/index.js';
 import { Measurements } from '../../statistics/index.js';
+import type { PortThreads } from '../client-port.js';
 import { answerStranger } from '../commands/client.js';
 import { Frontend } from '../frontend.js';
 import type { ClusterAccess, ProcessFacts, ServerContext } from '../server-context.js';
@@ -39,6 +40,7 @@ export interface ClusterProxyConfig {
   readonly announce: Announce;
   readonly options: ServerOptions;
   readonly process: ProcessFacts;
+  readonly threads: PortThreads | undefined;
   readonly infoText: ServerContext['infoText'];
   /**
    * Publishes options that were set here to all ports of the server, which take them with

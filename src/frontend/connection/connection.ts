@@ -11,8 +11,10 @@
 // replies gets no more commands executed, and is finally closed.
 
 import type { Socket } from 'node:net';
+import type { Writable } from 'node:stream';
 import { nodeTimers } from '../../../raft/index.js';
 import {
+  type ByteSink,
   errorReply,
   okReply,
   type Reply,
@@ -40,6 +42,14 @@ import type { SharedReply } from './shared-reply.js';
 import type { Unfinished } from './steps.js';
 import type { Transaction } from './transaction.js';
 import { UnsentReads } from './unsent-reads.js';
+
+/** A socket of this thread, or a `RemoteSocket`. */
+interface ClientSocket extends Writable {
+  pause(): void;
+  resume(): void;
+  destroySoon(): void;
+  confirmWrites?(): void;
+}
 
 /** Why a command waits. */
 export type HoldReason =
@@ -104,7 +114,7 @@ class QueuedPush extends PendingCommand {
 /** The queue of all connections without a command under way. Nothing is ever added to it. */
 const noCommands: PendingCommand[] = [];
 
-/** Shared by all ports of the process. */
+/** Shared by all ports of this thread. */
 const inputBudget = new InputBudget(memoryShares, nodeTimers);
 
 export class Connection implements ReplyTarget, InPlaceReader {
@@ -112,9 +122,9 @@ export class Connection implements ReplyTarget, InPlaceReader {
   readonly flow: ParkedReads;
   readonly session: Session;
   readonly parser = new RequestParser();
-  #socket: Socket;
-  /** Undefined with TLS, and until the first bytes tell. */
-  #direct: DirectWrite | undefined;
+  #socket: ClientSocket;
+  /** Undefined with TLS on this thread, and until the first bytes tell. */
+  #direct: ByteSink | undefined;
   readonly #owner: ConnectionOwner;
   readonly #output = new ReplyBuffer();
   /** Commands under way, oldest first, from #head on. */
@@ -186,7 +196,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
     });
   }
 
-  #listen(socket: Socket): void {
+  #listen(socket: ClientSocket): void {
     socket.on('drain', () => this.#onDrain());
     // The client will send nothing more, but still gets its replies.
     socket.on('end', () => this.#onEnd());
@@ -194,8 +204,9 @@ export class Connection implements ReplyTarget, InPlaceReader {
     socket.on('close', () => this.#onClose());
   }
 
-  /** The client's commands arrive through `socket`, which decrypts what the first one receives. */
-  continueOver(socket: Socket): void {
+  /** `socket` replaces the first one: it decrypts, or it is on another thread. */
+  continueOver(socket: ClientSocket, direct?: ByteSink): void {
+    this.#direct = direct;
     this.#socket = socket;
     this.#listen(socket);
     socket.on('data', (chunk) => this.#onData(chunk));
@@ -398,6 +409,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
     this.#pushes = undefined;
     this.block(new PendingCommand(this));
     const socket = this.#socket;
+    socket.confirmWrites?.();
     return {
       isClosed: () => socket.destroyed,
       write: (bytes, done) => {

@@ -4,6 +4,7 @@
 import { Buffer } from 'node:buffer';
 import net from 'node:net';
 import { viewOf } from '../../../resp/index.js';
+import type { SocketHandle } from '../../threads/index.js';
 
 /** As long as what Node.js reads at once without it. */
 export const readBuffer = Buffer.allocUnsafeSlow(64 * 1024);
@@ -46,8 +47,13 @@ export function readInPlace(socket: net.Socket, reader: InPlaceReader): void {
   readerSetters.get(socket)?.(reader);
 }
 
-interface Handle {
-  readonly useUserBuffer?: unknown;
+type SocketInside = net.Socket & { _handle?: (SocketHandle & { useUserBuffer?: unknown }) | null };
+
+/** Leaves a socket that can be destroyed without closing the connection. */
+export function takeHandle(socket: SocketInside): SocketHandle {
+  const handle = socket._handle!;
+  socket._handle = null;
+  return handle;
 }
 
 /**
@@ -55,16 +61,18 @@ interface Handle {
  * `onread` for connections that it opens, and none for those that it accepts: only a socket that is
  * made from the handle can have it.
  */
-export function readThroughBuffer(accepted: net.Socket): net.Socket {
-  const owner = accepted as unknown as { _handle: Handle | null };
-  const handle = owner._handle;
-  if (typeof handle?.useUserBuffer !== 'function') return accepted.resume();
-  owner._handle = null;
+export function readThroughBuffer(accepted: SocketInside): net.Socket {
+  if (typeof accepted._handle?.useUserBuffer !== 'function') return accepted.resume();
+  const handle = takeHandle(accepted);
   accepted.destroy();
+  return socketOf(handle, accepted.allowHalfOpen);
+}
+
+export function socketOf(handle: SocketHandle, allowHalfOpen = true): net.Socket {
   let reader: InPlaceReader | undefined;
   const options = {
     handle,
-    allowHalfOpen: accepted.allowHalfOpen,
+    allowHalfOpen,
     onread: {
       buffer: readBuffer,
       callback(length: number): boolean {

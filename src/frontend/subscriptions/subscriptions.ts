@@ -90,6 +90,7 @@ export class Subscriptions implements ExchangePort {
       // The name is copied, because it keeps what the client has sent in memory.
       subscribers = { name: Buffer.from(name), sessions: new Set() };
       all.set(key, subscribers);
+      this.#exchange.countNames?.(1);
       if (kind === 'pattern') this.#retriedBytes += retriedBytes(name);
     }
     subscribers.sessions.add(session);
@@ -144,6 +145,7 @@ export class Subscriptions implements ExchangePort {
     sessions.delete(session);
     if (sessions.size > 0) return;
     this.#subscribers[kind].delete(key);
+    this.#exchange.countNames?.(-1);
     if (kind === 'pattern') this.#retriedBytes -= retriedBytes(name);
   }
 

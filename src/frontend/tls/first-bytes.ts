@@ -4,14 +4,19 @@
 //   others  ─▶ commands, unless all clients must use TLS
 
 import type { Socket } from 'node:net';
-import type { TLSSocket } from 'node:tls';
 import { onlyTls } from '../../cluster/index.js';
 import type { ServerOptions } from '../../options/index.js';
 import type { Users } from '../../users/index.js';
 import type { Connection } from '../connection/connection.js';
+import type { SocketThread } from '../sockets/socket-thread.js';
 import type { Certificates } from './certificates.js';
 import { handshakeByte } from './client-hello.js';
-import { certificateTrouble, shakeHands } from './handshakes.js';
+import {
+  type ClientCertificate,
+  clientCertificate,
+  handshakeFailure,
+  shakeHands,
+} from './handshakes.js';
 
 export type TlsSettings = Pick<ServerOptions, 'tls' | 'tlsAuthClients' | 'tlsAuthClientsUser'>;
 
@@ -24,6 +29,8 @@ export interface TlsRules {
   readonly settings: Readonly<TlsSettings>;
   readonly certificates: PresentCertificates | undefined;
   readonly users: Users;
+  /** The thread that gets the socket. Undefined: it stays on this one. */
+  readonly thread: SocketThread | undefined;
   readonly onRefused: (connection: Connection, reason: string) => void;
 }
 
@@ -34,45 +41,62 @@ export function takeFirstBytes(
   socket: Socket,
   first: Buffer,
 ): boolean {
-  const { settings, certificates } = rules;
-  const refuse = (reason: string): true => {
-    rules.onRefused(connection, reason);
-    connection.refuse(`ERR ${reason}`);
-    return true;
-  };
-  if (first[0] !== handshakeByte) {
-    if (settings.tls !== 'required' || certificates === undefined) return false;
-    return refuse(onlyTls);
-  }
-  // OpenSSL calls this answer a "wrong version number", which is known to mean: there is no TLS.
-  if (certificates === undefined || settings.tls === 'off') return refuse('there is no TLS here');
-  const asksForCertificate = settings.tlsAuthClients !== 'no';
-  const { context } = certificates.present;
-  shakeHands(socket, first, { context, asksForCertificate }, (secured) => {
-    if (secured instanceof Error) {
-      // OpenSSL puts the places in its own source around the reason.
-      const { reason = secured.message } = secured as { readonly reason?: string };
-      return rules.onRefused(connection, `the TLS handshake failed: ${reason}`);
-    }
-    connection.continueOver(secured);
-    if (!asksForCertificate) return;
-    const trouble = certificateTrouble(secured);
-    if (trouble === 'missing') {
-      if (settings.tlsAuthClients === 'yes') refuse('this server wants a client certificate');
-    } else if (trouble !== undefined) {
-      refuse(`the client's certificate is not accepted: ${trouble}`);
-    } else if (settings.tlsAuthClientsUser === 'CN') {
-      nameUser(rules.users, connection, secured);
-    }
-  });
+  const { settings, certificates, thread } = rules;
+  if (first[0] === handshakeByte) {
+    // OpenSSL calls this answer a "wrong version number", which is known to mean: there is no TLS.
+    if (certificates === undefined || settings.tls === 'off') {
+      refuse(rules, connection, 'there is no TLS here');
+    } else startTls(rules, connection, socket, first);
+  } else if (settings.tls === 'required' && certificates !== undefined) {
+    refuse(rules, connection, onlyTls);
+  } else if (thread === undefined) return false;
+  else void thread.take(connection, socket).then((moved) => moved?.remote.start(first));
   return true;
 }
 
+function startTls(rules: TlsRules, connection: Connection, socket: Socket, first: Buffer): void {
+  const { settings, certificates, thread } = rules;
+  const asksForCertificate = settings.tlsAuthClients !== 'no';
+  const onFailed = (error: Error): void =>
+    rules.onRefused(connection, `the TLS handshake failed: ${handshakeFailure(error)}`);
+  if (thread !== undefined) {
+    return void thread.take(connection, socket, { first, asksForCertificate }).then((moved) => {
+      if (moved === undefined) return;
+      if (asksForCertificate) checkCertificate(rules, connection, moved.certificate);
+      moved.remote.start();
+    }, onFailed);
+  }
+  const { context } = certificates!.present;
+  shakeHands(socket, first, { context, asksForCertificate }, (secured) => {
+    if (secured instanceof Error) return onFailed(secured);
+    connection.continueOver(secured);
+    if (asksForCertificate) checkCertificate(rules, connection, clientCertificate(secured));
+  });
+}
+
+function checkCertificate(
+  rules: TlsRules,
+  connection: Connection,
+  { trouble, name }: ClientCertificate,
+): void {
+  const { tlsAuthClients, tlsAuthClientsUser } = rules.settings;
+  if (trouble === 'missing') {
+    if (tlsAuthClients === 'yes')
+      refuse(rules, connection, 'this server wants a client certificate');
+  } else if (trouble !== undefined) {
+    refuse(rules, connection, `the client's certificate is not accepted: ${trouble}`);
+  } else if (tlsAuthClientsUser === 'CN' && name !== undefined) {
+    nameUser(rules.users, connection, name);
+  }
+}
+
+function refuse(rules: TlsRules, connection: Connection, reason: string): void {
+  rules.onRefused(connection, reason);
+  connection.refuse(`ERR ${reason}`);
+}
+
 /** A client whose certificate names no user may still log in. */
-function nameUser(users: Users, { session, parser }: Connection, secured: TLSSocket): void {
-  // Several common names are a list, which is nobody's name.
-  const name: unknown = secured.getPeerCertificate().subject.CN;
-  if (typeof name !== 'string') return;
+function nameUser(users: Users, { session, parser }: Connection, name: string): void {
   const user = users.find(Buffer.from(name).toString('latin1'));
   if (user === undefined || !user.user.isOn) return;
   session.user = user;

@@ -19,7 +19,7 @@ export interface HandshakeOptions {
 
 type Done = (outcome: TLSSocket | Error) => void;
 
-/** Those that wait for their turn, of all ports of the process. */
+/** Those that wait for their turn, of all ports of this thread. */
 const waiting: (() => void)[] = [];
 let isBusy = false;
 
@@ -108,4 +108,23 @@ export function certificateTrouble(secured: TLSSocket): 'missing' | string | und
   if (secured.getPeerX509Certificate() === undefined) return 'missing';
   const { ssl } = secured as unknown as { ssl: { verifyError(): Error | null | undefined } };
   return ssl.verifyError()?.message;
+}
+
+export interface ClientCertificate {
+  /** As `certificateTrouble`. */
+  readonly trouble: string | undefined;
+  /** The common name of a valid certificate. */
+  readonly name: string | undefined;
+}
+
+export function clientCertificate(secured: TLSSocket): ClientCertificate {
+  const trouble = certificateTrouble(secured);
+  const name: unknown = trouble === undefined && secured.getPeerCertificate().subject?.CN;
+  // Several common names are a list, which is nobody's name.
+  return { trouble, name: typeof name === 'string' ? name : undefined };
+}
+
+/** OpenSSL's message puts the places in its own source around the reason. */
+export function handshakeFailure(error: Error & { readonly reason?: string }): string {
+  return error.reason ?? error.message;
 }

@@ -17,6 +17,8 @@ export type TlsEvent = (level: 'info' | 'warn', text: string, fields: object) =>
 const dayMs = 24 * 60 * 60 * 1000;
 
 export class ServerCertificates {
+  /** Other files are in use from now on. */
+  onChange: (files: CertificateFiles) => void = () => {};
   readonly #options: CertificateOptions;
   readonly #onEvent: TlsEvent;
   readonly #nowMs: () => number;
@@ -26,6 +28,7 @@ export class ServerCertificates {
   /** The last reading. A change counts when two readings agree, or a file might be half written. */
   #read: CertificateFiles | string;
   #present: Certificates;
+  #files: CertificateFiles;
   #warnedAtMs = Number.NEGATIVE_INFINITY;
   #timer: NodeJS.Timeout | undefined;
 
@@ -65,6 +68,7 @@ export class ServerCertificates {
     this.#nowMs = nowMs;
     this.#judged = files;
     this.#read = files;
+    this.#files = files;
     this.#present = makeCertificates(options, files);
     this.#warnOfEnd();
     this.#readAgain();
@@ -72,6 +76,11 @@ export class ServerCertificates {
 
   get present(): Certificates {
     return this.#present;
+  }
+
+  /** What the present certificates were made of. */
+  get files(): CertificateFiles {
+    return this.#files;
   }
 
   stop(): void {
@@ -118,6 +127,8 @@ export class ServerCertificates {
         throw new DirectoryError('The new certificate has expired');
       }
       this.#present = next;
+      this.#files = read;
+      this.onChange(read);
       this.#warnedAtMs = Number.NEGATIVE_INFINITY;
       const until = new Date(validity.toMs).toISOString();
       this.#onEvent('info', 'new connections get the changed certificates', { until });

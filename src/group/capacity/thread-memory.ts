@@ -1,7 +1,7 @@
 // The memory that all replicas of a thread share. Everything else each of them has for itself.
 
 import { BufferPool } from '../../../raft/index.js';
-import { MemoryBudget } from '../../../sqlite-sm/index.js';
+import { SharedBudget } from './shared-budget.js';
 
 const MiB = 1024 * 1024;
 
@@ -11,5 +11,5 @@ const MiB = 1024 * 1024;
  */
 export const bufferPool = new BufferPool(16 * MiB);
 
-/** For values. `value-memory` sets its limit. */
-export const memoryBudget = new MemoryBudget(0);
+/** For values. `value-memory` sets its limit, for all threads together. */
+export const memoryBudget = new SharedBudget(0);

@@ -155,7 +155,7 @@ export const cpuSection: MetricSection = {
     {
       name: 'event_loop_stalls',
       kind: 'counter',
-      meaning: 'How often the event loop was blocked for 100 ms or more',
+      meaning: 'How often the main thread, or one with replicas, was blocked for 100 ms or more',
       read: ({ process }) => process.health?.stalls().count,
     },
     {
@@ -164,6 +164,18 @@ export const cpuSection: MetricSection = {
       unit: 'ms',
       meaning: 'Total duration of event loop stalls. Both stall counters survive CONFIG RESETSTAT',
       read: ({ process: { health } }) => health && Math.round(health.stalls().totalMs),
+    },
+    {
+      name: 'threadN',
+      kind: 'text',
+      meaning:
+        'For each thread, 0 being the main one: `busy_ms` of its event loop, its `groups`, and ' +
+        'the `sockets` that it serves for the main thread',
+      lines: ({ process }) =>
+        (process.threads?.() ?? []).map(({ busyMs, groups, sockets }, thread) => [
+          `thread${thread}`,
+          `busy_ms=${Math.round(busyMs)},groups=${groups.join(' ')},sockets=${sockets}`,
+        ]),
     },
     idleMetrics('cpu'),
   ],

@@ -17,6 +17,8 @@ export interface Rates {
 export interface Activity extends Rates {
   /** Of the last seconds, from 0 to 1. It is 0 while too few of them were seen. */
   readonly stalledShare: number;
+  /** How busy each thread was in those seconds. Left out with one thread. */
+  readonly threadShares?: readonly number[];
   /** The snapshots that it sends, as far as they have been seen to advance. */
   readonly transfers: readonly {
     readonly group: number;
@@ -91,9 +93,14 @@ export function lagOf({ members }: ReplicaVitals): number {
 function activityOf(earlier: readonly Vitals[], now: Vitals): Activity {
   const oldest = earlier[0]!;
   const seenMs = now.monotonicMs - oldest.monotonicMs;
+  const threadShares = now.threads?.map(({ busyMs }, at) =>
+    Math.min(1, Math.max(0, busyMs - oldest.threads![at]!.busyMs) / seenMs),
+  );
   return {
     ...ratesBetween(earlier.at(-1)!, now),
-    stalledShare: seenMs < windowMs / 2 ? 0 : (now.stalledMs - oldest.stalledMs) / seenMs,
+    stalledShare:
+      seenMs < windowMs / 2 ? 0 : Math.min(1, (now.stalledMs - oldest.stalledMs) / seenMs),
+    ...(threadShares && seenMs >= windowMs / 2 && { threadShares }),
     transfers: now.replicas.flatMap((replica) => transferRates(replica, earlier, now.monotonicMs)),
   };
 }

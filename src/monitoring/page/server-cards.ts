@@ -4,7 +4,7 @@ import type { Vitals } from '../vitals.js';
 import type { Gauge, ReplicaMark, ServerCard, Trouble } from './browser/overview.js';
 import type { Facts, GroupFacts, ServerFacts } from './facts.js';
 import { levelOf, type Resource } from './troubles/index.js';
-import { bytesText, counted, durationText } from './wording.js';
+import { bytesText, counted, durationText, percentText } from './wording.js';
 
 /** More servers than this are not seen at a glance, so those in trouble come first. */
 const inOrderMax = 6;
@@ -107,6 +107,9 @@ function gaugesOf(server: ServerFacts, vitals: Vitals): Gauge[] {
   }
   if (backup !== undefined) {
     add('backup', 'Backup', backup.hasFailed ? 'failed' : `${durationText(backup.ageSeconds)} ago`);
+  }
+  for (const [thread, share] of server.activity?.threadShares?.entries() ?? []) {
+    gauges.push({ name: `Thread ${thread}`, text: `${percentText(share)} busy`, share });
   }
   return gauges;
 }

@@ -160,6 +160,7 @@ function withPort(
     measurements,
     process: config.process,
     messages: events.messages,
+    threads: events.threads,
     waiting: port.waiting,
     blocked: port.blocked,
     runReads: (reads) => later().gate.runReads(reads),

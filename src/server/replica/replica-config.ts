@@ -1,5 +1,5 @@
-// The parts from which a replica is made, and its reports to the server. `ProcessFacts` and the
-// objects in `ReplicaEvents` are live and shared, so all replicas of a server run on one thread.
+// The parts from which a replica is made, and its reports to the server. A worker thread has its
+// own `ProcessFacts` and `ReplicaEvents` (`../threads/worker.ts`).
 
 import type {
   FileIdentity,
@@ -10,7 +10,7 @@ import type {
   Watchdog,
 } from '../../../raft/index.js';
 import type { ClusterMap, GroupLeadership, GroupMember } from '../../cluster/index.js';
-import type { ClusterAccess, ProcessFacts } from '../../frontend/index.js';
+import type { ClusterAccess, PortThreads, ProcessFacts } from '../../frontend/index.js';
 import type { FailureEvents } from '../../group/index.js';
 import type { Connect } from '../../link/index.js';
 import type { ServerOptions, SettingsChange } from '../../options/index.js';
@@ -55,6 +55,7 @@ export interface ReplicaEvents extends FailureEvents {
   /** How the leader of another group is reached. */
   readonly connect: Connect;
   readonly messages: MessageExchange;
+  readonly threads?: PortThreads;
 }
 
 export function identityOf({ clusterId, group, replicaId }: ReplicaConfig): ReplicaIdentity {

@@ -12,6 +12,7 @@ import type {
 import { servePart } from '../../export/index.js';
 import type { ServerContext } from '../../frontend/index.js';
 import { guardedTimers, StateChecks, stateCheckMs, summaryOf } from '../../group/index.js';
+import { connectInProcess } from '../../link/index.js';
 import {
   type GroupReport,
   type GroupStep,
@@ -41,6 +42,9 @@ const versionCheckMs = 1000;
 const differenceSentence =
   'THE REPLICAS OF THIS GROUP DO NOT HAVE THE SAME DATA: docs/operations.md says what to do. ' +
   'The replicas named here differ from most';
+
+/** What the server uses of a replica, which may run on another thread. */
+export type RunningReplica = Omit<Replica, 'acceptExport' | 'readings' | 'start'>;
 
 export class Replica {
   readonly #parts: ReplicaParts;
@@ -198,7 +202,11 @@ export class Replica {
 
   /** See `MeasuredPort`. */
   read(wantsDetails: boolean, send: (readings: PortReadings) => void): void {
-    send(readPort(this.#context, wantsDetails, nodeClock.monotonicMs()));
+    send(this.readings(wantsDetails));
+  }
+
+  readings(wantsDetails: boolean): PortReadings {
+    return readPort(this.#context, wantsDetails, nodeClock.monotonicMs());
   }
 
   /** It knows a leader of its group. */
@@ -299,6 +307,15 @@ export class Replica {
     return snapshotOffer(this.#parts.node, this.#parts.leases, this.#parts.rounds);
   }
 
+  /** Connects from this thread. */
+  openLink(from: ReplicaId): Connection {
+    return connectLocally((end) => this.acceptProxy(from, end));
+  }
+
+  openExport(): Connection {
+    return connectLocally((end) => this.acceptExport(end));
+  }
+
   /** The proxy of a server, which may be this one, connects to this replica. */
   acceptProxy(from: ReplicaId, connection: Connection): void {
     this.#parts.gate.links.accept(from, connection);
@@ -332,4 +349,10 @@ export class Replica {
       decayMinutes: lfuDecayTime,
     });
   }
+}
+
+function connectLocally(accept: (connection: Connection) => void): Connection {
+  const [callerEnd, replicaEnd] = connectInProcess((callback) => nodeTimers.atTurnEnd(callback));
+  accept(replicaEnd);
+  return callerEnd;
 }

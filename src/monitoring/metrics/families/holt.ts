@@ -34,6 +34,15 @@ const server: readonly Family[] = [
   ofField('event_loop_stalled_ms', 'holt_event_loop_stalled_seconds_total', 'server', {
     scale: 1e-3,
   }),
+  {
+    name: 'holt_thread_busy_seconds_total',
+    type: 'counter',
+    from: 'server',
+    labels: ['thread'],
+    meaning: "Time for which a thread's event loop was not idle. At a rate near 1 it is saturated",
+    read: ({ process }) =>
+      process.threads?.().map(({ busyMs }, thread) => [label('thread', thread), busyMs / 1000]),
+  },
   ofField('proxy_open_links', 'holt_proxy_open_links', 'server'),
   ofField('proxy_unanswered_commands', 'holt_proxy_unanswered_commands', 'server'),
   {

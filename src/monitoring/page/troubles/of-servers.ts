@@ -23,6 +23,7 @@ interface Rule {
 }
 
 const nearlyFull = 0.9;
+const saturated = 0.95;
 const daySeconds = 86_400;
 /** Vitals may be a second under way, so less cannot be told from that. */
 const clockErrorMsMax = 5000;
@@ -167,7 +168,28 @@ const rules: readonly Rule[] = [
       `The process was blocked for ${percentText(activity!.stalledShare)} of the last seconds.`,
     advice: 'Look at the slow commands below. If there are none, the machine is overloaded.',
   },
+  {
+    id: 'thread',
+    level: 'warning',
+    applies: (_, { activity }) => Math.max(...(activity?.threadShares ?? [])) >= saturated,
+    title: (servers) => `A thread is the bottleneck on ${servers}`,
+    detail: busiestThread,
+    advice: 'Raise threads if cores are free, or add groups. docs/threads.md says which helps.',
+  },
 ];
+
+function busiestThread({ threads }: Vitals, { activity }: ServerFacts): string {
+  const shares = activity!.threadShares!;
+  const thread = shares.indexOf(Math.max(...shares));
+  const { groups, sockets } = threads![thread]!;
+  const jobs = [
+    thread === 0 && 'the base port',
+    groups.length > 0 && listed('group', groups),
+    sockets > 0 && `${countText(sockets)} sockets`,
+  ];
+  const load = percentText(shares[thread]!);
+  return `Thread ${thread} is ${load} busy with ${jobs.filter(Boolean).join(', ')}.`;
+}
 
 export function serverTroubles({ servers }: Facts): Trouble[] {
   const applying = new Map(servers.map((server) => [server, rulesFor(server)]));

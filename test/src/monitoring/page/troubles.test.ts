@@ -120,6 +120,23 @@ describe('The troubles on the page', () => {
     ]);
   });
 
+  it('name a saturated thread and its work', () => {
+    const threads = [[], [2]].map((groups) => ({ busyMs: 0, groups, sockets: 0 }));
+    Object.assign(cluster.vitals(3), { threads });
+    const idle = {
+      requestsPerSecond: 0,
+      errorsPerSecond: 0,
+      durations: [],
+      transfers: [],
+      stalledShare: 0,
+    };
+    cluster.heard.get(3)!.activity = { ...idle, threadShares: [0.2, 0.9] };
+    assert.deepEqual(cluster.titles, []);
+    cluster.heard.get(3)!.activity = { ...idle, threadShares: [0.2, 0.98] };
+    assert.deepEqual(cluster.titles, ['warning: A thread is the bottleneck on server 3']);
+    assert.match(first().detail!, /Thread 1 is 98.*busy with group 2\./);
+  });
+
   it('blame the clock that has jumped, though it is that of the page', () => {
     cluster.vitals(2).wallMs -= 2900;
     cluster.heard.get(2)!.ageMs = 2900;

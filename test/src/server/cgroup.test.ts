@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { cgroupMemoryBytes } from '../../../src/server/cgroup-memory.js';
+import { cgroupCores, cgroupMemoryBytes } from '../../../src/server/cgroup.js';
 import { makeDirectory, removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 
-function limitWith(cgroup: string, limits: Readonly<Record<string, string>>): number {
+function limitWith(
+  cgroup: string,
+  limits: Readonly<Record<string, string>>,
+  read = cgroupMemoryBytes,
+): number {
   const root = makeDirectory();
   const write = (path: string, text: string): void => {
     fs.mkdirSync(dirname(join(root, path)), { recursive: true });
@@ -12,7 +16,7 @@ function limitWith(cgroup: string, limits: Readonly<Record<string, string>>): nu
   };
   write('proc/self/cgroup', cgroup);
   for (const [path, text] of Object.entries(limits)) write(`sys/fs/cgroup/${path}`, text);
-  return cgroupMemoryBytes(root);
+  return read(root);
 }
 
 describe('The memory limit of a control group', () => {
@@ -45,5 +49,20 @@ describe('The memory limit of a control group', () => {
     assert.equal(cgroupMemoryBytes(makeDirectory()), none);
     assert.equal(limitWith('nonsense\n0::/a', { 'a/memory.max': '', 'memory.max': '-1' }), none);
     assert.equal(limitWith('0::/../a', { 'memory.max': '1000' }), none);
+  });
+});
+
+describe('The processor quota of a control group', () => {
+  after(removeDirectories);
+
+  it('is the lowest of the group and its ancestors, with v2 and v1', () => {
+    const v2 = { 'pod/cpu.max': '250000 100000', 'pod/holt/cpu.max': 'max 100000' };
+    assert.equal(limitWith('0::/pod/holt', v2, cgroupCores), 2.5);
+    const v1 = (quota: string) => ({
+      'cpu/cpu.cfs_quota_us': quota,
+      'cpu/cpu.cfs_period_us': '500',
+    });
+    assert.equal(limitWith('3:cpu,cpuacct:/', v1('2000'), cgroupCores), 4);
+    assert.equal(limitWith('3:cpu,cpuacct:/', v1('-1'), cgroupCores), Number.POSITIVE_INFINITY);
   });
 });

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import {
+  automaticThreads,
+  threadForReplica,
+  workerForSocket,
+} from '../../../src/server/threads/placement.js';
+
+const GiB = 2 ** 30;
+
+describe('The placement on threads', () => {
+  it('chooses their number by cores, memory and groups', () => {
+    const byCores = [0.5, 2, 4, 8, 32].map((cores) => automaticThreads(cores, 64 * GiB, 1));
+    assert.deepEqual(byCores, [1, 1, 3, 5, 5]);
+    assert.equal(automaticThreads(32, 64 * GiB, 12), 17);
+    assert.equal(automaticThreads(32, GiB / 4, 12), 1);
+  });
+
+  it('spreads replicas, and uses the main thread last unless there is one group', () => {
+    const counts = [0, 0, 0];
+    const threads = [1, 2, 3, 4, 5].map(() => {
+      const thread = threadForReplica(counts, 5);
+      counts[thread]! += 1;
+      return thread;
+    });
+    assert.deepEqual(threads, [1, 2, 0, 1, 2]);
+    assert.equal(threadForReplica([0, 0, 0], 1), 0);
+  });
+
+  it('gives sockets to workers without replicas, if there are any', () => {
+    const hosting = { groups: [1], sockets: 0 };
+    const free = [9, 8].map((sockets) => ({ groups: [], sockets }));
+    assert.equal(workerForSocket([hosting, ...free], true), free[1]);
+    assert.equal(workerForSocket([hosting], true), hosting);
+    assert.equal(workerForSocket([hosting], false), undefined);
+  });
+});
