@@ -78,7 +78,7 @@ class World {
       store: store as unknown as SnapshotStore,
       options: resolveRaftOptions({ snapshotMinLogSize: 20 }),
       clock: { wallMs: () => 0, monotonicMs: () => 0 },
-      membershipAt: (index) => ({ index, voters: [], learners: [] }),
+      membershipAt: (index) => ({ index, voters: [{} as never], learners: [] }),
       whyNot: () => undefined,
       whyNoRoom: () => undefined,
       postponesSnapshot: () => this.isPostponed,
