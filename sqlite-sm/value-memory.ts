@@ -139,9 +139,10 @@ export class ValueMemory {
 
   onApplied(payloadBytes: number): void {
     this.#appliedBytes += entryBytes + payloadBytes;
-    // Where there is a limit, the next write may depend on what was deleted just now.
     const isLimited = this.#options.budget.dataLimitBytes < Number.POSITIVE_INFINITY;
     if (this.#appliedBytes >= lookBytes || isLimited) this.look();
+    // A limit can be set at any time, and must not refuse or evict because of deleted data.
+    else this.#count();
   }
 
   /**

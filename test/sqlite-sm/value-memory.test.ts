@@ -58,6 +58,15 @@ describe('Values beyond the memory for them', () => {
     }
   });
 
+  it('do not count against a limit that is set right after their deletion', async () => {
+    harness.run('SET', 'large', 'v'.repeat(1_000_000));
+    await comeToRest();
+    assert(budget.dataBytes >= 1_000_000);
+    harness.run('DEL', 'large');
+    budget.dataLimitBytes = 500_000;
+    assert(!budget.hasExcess, `${budget.dataBytes} bytes are counted`);
+  });
+
   it('follow after a start, as far as there is room', async () => {
     const value = (i: number): string => `${i}.`.repeat(1000);
     for (let i = 0; i < 300; i++) harness.run('SET', `key:${i}`, value(i));
