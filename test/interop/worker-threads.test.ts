@@ -38,8 +38,8 @@ describe('A server with four threads and two groups', () => {
     return socket;
   }
 
-  async function start(threads = 4): Promise<void> {
-    await server.start(['--threads', `${threads}`, ...httpArguments(server)]);
+  async function start(threads = 4, ...options: string[]): Promise<void> {
+    await server.start(['--threads', `${threads}`, ...httpArguments(server), ...options]);
     for (const group of cluster.groups) await cluster.leaderOf(group);
   }
 
@@ -207,6 +207,32 @@ describe('A server with four threads and two groups', () => {
       acknowledged.filter((id) => !stored.has(id)),
       [],
     );
+  });
+
+  it('stops cleanly with a full ring, and keeps the writes that it acknowledges', async () => {
+    const count = 64;
+    const value = 'v'.repeat(64 * 1024);
+    const key = `${tags[0]}queued`;
+    await server.stop();
+    // A stop waits this long for replies.
+    await start(4, '--election-hold-ms', '10000');
+    base = await open();
+    assert.equal(await base.call('DEL', key), 0);
+    const writers = await Promise.all(Array.from({ length: count }, () => open()));
+    await hang();
+    const replies = writers.map((writer) => writer.call('RPUSH', key, value).catch(() => {}));
+    await eventually('all writes are dispatched', async () => {
+      return String(await base.call('CLIENT', 'LIST')).match(/cmd=rpush/g)?.length === count;
+    });
+    const path = faultPath();
+    const logged = server.log.length;
+    const stopped = server.stop();
+    await eventually('the server is stopping', () => /stopping/.test(server.log.slice(logged)));
+    fs.rmSync(path);
+    assert.equal(await stopped, 0);
+    const lengths = (await Promise.all(replies)).filter((reply) => typeof reply === 'number');
+    await start();
+    assert.deepEqual([lengths.length, await (await open()).call('LLEN', key)], [count, count]);
   });
 
   it('serves the other group while a thread hangs, says so, and still exits', async () => {
