@@ -13,6 +13,7 @@ import yargs from 'yargs';
 import { hideBin } from 'yargs/helpers';
 import { makeMemoryDirectory } from '../simulation/memory-directory.js';
 import { regressionSeeds } from '../simulation/regression-seeds.js';
+import { readHints, saveHint } from './hints.js';
 import { hunt, type Outcome } from './hunt.js';
 import { allMutants, copyBuild, type Mutant, plant, uproot } from './mutant.js';
 import { firstFailure } from './named-test.js';
@@ -58,20 +59,23 @@ const { caught: unrelated } = await hunt({
 });
 if (unrelated !== undefined) throw new Error(`This fails without a bug: ${unrelated.finding}`);
 const missed: string[] = [];
-/** Files whose tests pass without a bug. */
+const hints = readHints();
+/** Tests that pass without a bug. */
 const soundTests = new Set<string>();
 for (const mutant of mutants) {
   if (only?.includes(mutant.name) === false) continue;
   if (mutant.tests !== undefined) {
     const finding = findByTests(mutant, mutant.tests);
     if (finding === undefined) missed.push(mutant.name);
+    else saveHint(mutant.name, finding);
     console.log(`${mutant.name}: ${finding ?? 'NOT FOUND'} (${mutant.tests})`);
     continue;
   }
   plant(mutant, copy);
-  const { caught, runs: made, seconds } = await timed(mutant.groups);
+  const { caught, runs: made, seconds } = await timed(mutant.groups, hints[mutant.name]);
   uproot(mutant, copy);
   if (caught === undefined) missed.push(mutant.name);
+  else saveHint(mutant.name, caught.seed);
   const how =
     caught === undefined
       ? `NOT FOUND in ${made} runs`
@@ -106,29 +110,26 @@ if (only === undefined) {
 if (missed.length > 0) console.log(`Not as it should be: ${missed.join(', ')}`);
 process.exitCode = missed.length === 0 ? 0 : 1;
 
-/** The test that fails with the bug; undefined: none does. Throws when one fails without it. */
+/** The test that fails with the bug; undefined: none does. Throws when it also fails without. */
 function findByTests(mutant: Mutant, tests: string): string | undefined {
-  if (!soundTests.has(tests)) {
-    const unrelated = firstFailure(tests, copy);
-    if (unrelated !== undefined) throw new Error(`This fails without the bug: ${unrelated}`);
-    soundTests.add(tests);
-  }
+  const hint = hints[mutant.name];
   plant(mutant, copy);
-  try {
-    return firstFailure(tests, copy);
-  } finally {
-    uproot(mutant, copy);
-  }
+  const hinted = typeof hint === 'string' ? firstFailure(tests, copy, hint) : undefined;
+  const finding = hinted ?? firstFailure(tests, copy);
+  uproot(mutant, copy);
+  if (finding === undefined || soundTests.has(finding)) return finding;
+  // The title of a failed hook selects no test.
+  const unrelated = firstFailure(tests, copy, finding.includes('" hook') ? undefined : finding);
+  if (unrelated !== undefined) throw new Error(`This fails without the bug: ${unrelated}`);
+  soundTests.add(finding);
+  return finding;
 }
 
-async function timed(groups = 1): Promise<Outcome & { readonly seconds: string }> {
+async function timed(groups = 1, hint?: number | string): Promise<Outcome & { seconds: string }> {
   const beganMs = performance.now();
-  const outcome = await hunt({
-    directory: copy,
-    scratch,
-    firstSeed: seed,
-    runsMax: runs,
-    changes: { groups },
-  });
+  const from = (firstSeed: number, runsMax: number): Promise<Outcome> =>
+    hunt({ directory: copy, scratch, firstSeed, runsMax, changes: { groups } });
+  const hinted = typeof hint === 'number' ? await from(hint, 1) : undefined;
+  const outcome = hinted?.caught === undefined ? await from(seed, runs) : hinted;
   return { ...outcome, seconds: ((performance.now() - beganMs) / 1000).toFixed(0) };
 }

@@ -14,9 +14,10 @@ const hangMs = 600_000;
 
 /**
  * The name of the first test of `file` that fails, undefined when all pass. `file` is a path below
- * `test/` in the build. Throws when the tests do not run to their end, or there are none.
+ * `test/` in the build, and `title` selects some of its tests. Throws when the tests do not run to
+ * their end, or the file has none.
  */
-export function firstFailure(file: string, directory: string): string | undefined {
+export function firstFailure(file: string, directory: string, title?: string): string | undefined {
   const { stdout, stderr, error } = spawnSync(
     process.execPath,
     [
@@ -28,6 +29,7 @@ export function firstFailure(file: string, directory: string): string | undefine
       String(testMsMax),
       '--reporter',
       'json',
+      ...(title === undefined ? [] : ['--fgrep', title]),
       join('dist/test', file),
     ],
     { cwd: directory, encoding: 'utf8', timeout: hangMs, maxBuffer: 64 * 1024 * 1024 },
@@ -40,6 +42,7 @@ export function firstFailure(file: string, directory: string): string | undefine
     throw new Error(`The tests of ${file} ended without a report:\n${stderr}`);
   }
   const [failure] = report.failures;
-  if (failure === undefined && report.stats.passes === 0) throw new Error(`${file} has no tests`);
+  const isEmpty = failure === undefined && report.stats.passes === 0;
+  if (isEmpty && title === undefined) throw new Error(`${file} has no tests`);
   return failure?.fullTitle;
 }
