@@ -21,7 +21,11 @@ import { firstFailure } from './named-test.js';
 const mutants = allMutants();
 const defaultRuns = 300;
 
-const { only, runs, seed } = await yargs(hideBin(process.argv))
+const {
+  only,
+  runs,
+  seed: givenSeed,
+} = await yargs(hideBin(process.argv))
   .scriptName('npm run simulate:mutants --')
   .usage('$0: does the simulator find what is wrong?')
   .detectLocale(false)
@@ -31,11 +35,16 @@ const { only, runs, seed } = await yargs(hideBin(process.argv))
     describe: 'Some of them',
   })
   .option('runs', { type: 'number', default: defaultRuns, describe: 'Of each, at most' })
-  .option('seed', { type: 'number', default: 1, describe: 'Of the first run of each' })
+  .option('seed', {
+    type: 'number',
+    defaultDescription: 'the last that found it, then 1',
+    describe: 'Of the first run of each',
+  })
   .strict()
   .version(false)
   .parse();
 
+const seed = givenSeed ?? 1;
 const scratch = makeMemoryDirectory();
 const directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-mutants-'));
 process.on('exit', () => {
@@ -114,7 +123,7 @@ process.exitCode = missed.length === 0 ? 0 : 1;
 function findByTests(mutant: Mutant, tests: string): string | undefined {
   const hint = hints[mutant.name];
   plant(mutant, copy);
-  const hinted = typeof hint === 'string' ? firstFailure(tests, copy, hint) : undefined;
+  const hinted = typeof hint === 'string' ? firstFailure(tests, copy, hint, true) : undefined;
   const finding = hinted ?? firstFailure(tests, copy);
   uproot(mutant, copy);
   if (finding === undefined || soundTests.has(finding)) return finding;
@@ -129,7 +138,8 @@ async function timed(groups = 1, hint?: number | string): Promise<Outcome & { se
   const beganMs = performance.now();
   const from = (firstSeed: number, runsMax: number): Promise<Outcome> =>
     hunt({ directory: copy, scratch, firstSeed, runsMax, changes: { groups } });
-  const hinted = typeof hint === 'number' ? await from(hint, 1) : undefined;
+  const hinted =
+    typeof hint === 'number' && givenSeed === undefined ? await from(hint, 1) : undefined;
   const outcome = hinted?.caught === undefined ? await from(seed, runs) : hinted;
   return { ...outcome, seconds: ((performance.now() - beganMs) / 1000).toFixed(0) };
 }

@@ -15,9 +15,14 @@ const hangMs = 600_000;
 /**
  * The name of the first test of `file` that fails, undefined when all pass. `file` is a path below
  * `test/` in the build, and `title` selects some of its tests. Throws when the tests do not run to
- * their end, or the file has none.
+ * their end, or none is selected, unless `mayBeNone`.
  */
-export function firstFailure(file: string, directory: string, title?: string): string | undefined {
+export function firstFailure(
+  file: string,
+  directory: string,
+  title?: string,
+  mayBeNone = false,
+): string | undefined {
   const { stdout, stderr, error } = spawnSync(
     process.execPath,
     [
@@ -43,6 +48,6 @@ export function firstFailure(file: string, directory: string, title?: string): s
   }
   const [failure] = report.failures;
   const isEmpty = failure === undefined && report.stats.passes === 0;
-  if (isEmpty && title === undefined) throw new Error(`${file} has no tests`);
+  if (isEmpty && !mayBeNone) throw new Error(`${file} has no test "${title ?? ''}"`);
   return failure?.fullTitle;
 }
