@@ -26,16 +26,17 @@ export async function measureCommands(
   { port }: Pick<RunningPeer, 'port'>,
   { commandRequests }: Pick<Settings, 'commandRequests'>,
 ): Promise<CommandFigures> {
-  await benchmark(port, 2 * commandRequests, pipeline);
+  const run = (requests: number, pipelined: number): Promise<Rates> =>
+    benchmark(['-p', port, '-c', clients, '-n', requests, '-P', pipelined].map(String));
+  await run(2 * commandRequests, pipeline);
   return {
-    pipelined: await benchmark(port, 4 * commandRequests, pipeline),
-    plain: await benchmark(port, commandRequests, 1),
+    pipelined: await run(4 * commandRequests, pipeline),
+    plain: await run(commandRequests, 1),
   };
 }
 
-async function benchmark(port: number, requests: number, pipelined: number): Promise<Rates> {
-  const options = ['--csv', '-p', port, '-c', clients, '-n', requests, '-P', pipelined];
-  const { stdout } = await promisify(execFile)('redis-benchmark', options.map(String));
+export async function benchmark(options: readonly string[]): Promise<Rates> {
+  const { stdout } = await promisify(execFile)('redis-benchmark', ['--csv', ...options]);
   const rates = ratesOf(stdout);
   if (Object.keys(rates).length > 0) return rates;
   throw new Trouble(`redis-benchmark measured nothing: ${stdout.trim()}`);

@@ -1,9 +1,11 @@
 // The rows of the tables: loads for every peer, and measurements that only Holt has.
 
+import { availableParallelism } from 'node:os';
 import { UsageError } from '../cluster-scripts/trouble.js';
 import type { LoadRow, ThroughputRow } from './drive.js';
 import { boundedDisk } from './group/bounded-disk.js';
 import { largeValues, manyKeys } from './group/contents.js';
+import { coreRows } from './group/cores.js';
 import type { GroupRow } from './group/figure.js';
 import { followerReads } from './group/follower-reads.js';
 import { install } from './group/install.js';
@@ -51,6 +53,7 @@ export const rows: readonly Row[] = [
   boundedDisk,
   idleGroups,
   lostLeader,
+  ...coreRows(availableParallelism()),
 ];
 
 function throughput(load: LoadRow): ThroughputRow {
