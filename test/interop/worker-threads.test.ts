@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import net from 'node:net';
 import os from 'node:os';
 import { join } from 'node:path';
+import { channelMemory } from '../../src/threads/index.js';
 import { ClusterUnderTest, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually, within } from './eventually.js';
 import { httpArguments, httpGet, httpPortOf, scrape } from './http-client.js';
@@ -209,10 +210,42 @@ describe('A server with four threads and two groups', () => {
     );
   });
 
+  for (const end of ['is written', 'has lost its connection']) {
+    it(`holds a reply until the redirected invalidation on another thread ${end}`, async () => {
+      await server.stop();
+      // New sockets now alternate between threads 1 and 2.
+      await start(3);
+      const clients: RespConnection[] = [];
+      const ids: number[] = [];
+      while (clients.length < 4) {
+        clients.push(await open());
+        ids.push(Number(await clients.at(-1)!.call('CLIENT', 'ID')));
+      }
+      const [listener, writer, observer] = [clients[0]!, clients[1]!, clients[3]!];
+      const key = `${tags[1]}${end}`;
+      await listener.call('SUBSCRIBE', '__redis__:invalidate');
+      assert.equal(await writer.call('CLIENT', 'TRACKING', 'ON', 'REDIRECT', ids[0]!), 'OK');
+      await writer.call('GET', key);
+      await hang();
+      let reply: unknown;
+      const written = writer.call('INCR', key).then((value) => (reply = value));
+      await eventually('it is applied', async () => (await observer.call('GET', key)) === '1');
+      for (let count = 0; count < 5; count++) await observer.call('INCR', `${key}other`);
+      const early = reply;
+      if (end !== 'is written')
+        await Promise.all([observer.call('CLIENT', 'KILL', 'ID', ids[0]!), written]);
+      fs.rmSync(faultPath());
+      assert.deepEqual([early, await written], [undefined, 1]);
+      if (end === 'is written')
+        assert.equal(String(await listener.next()), `message,__redis__:invalidate,${key}`);
+    });
+  }
+
   it('stops cleanly with a full ring, and keeps the writes that it acknowledges', async () => {
     const count = 64;
     const value = 'v'.repeat(64 * 1024);
     const key = `${tags[0]}queued`;
+    assert(count * value.length > 2 * channelMemory().rings[0].byteLength);
     await server.stop();
     // A stop waits this long for replies.
     await start(4, '--election-hold-ms', '10000');

@@ -37,7 +37,7 @@ import { type Claim, ExecReply } from './exec-reply.js';
 import { commandInPlace, endInPlace, mayDispatchInPlace } from './in-place-commands.js';
 import { InputBudget, unreservedBytes } from './input-budget.js';
 import { copyOfRead, type InPlaceReader, readBuffer, readInPlace } from './read-buffer.js';
-import type { Session } from './session.js';
+import type { PushTarget, Session } from './session.js';
 import type { SharedReply } from './shared-reply.js';
 import type { Unfinished } from './steps.js';
 import type { Transaction } from './transaction.js';
@@ -49,6 +49,7 @@ interface ClientSocket extends Writable {
   resume(): void;
   destroySoon(): void;
   confirmWrites?(): void;
+  writeAfter?(other: Writable): void;
 }
 
 /** Why a command waits. */
@@ -366,8 +367,10 @@ export class Connection implements ReplyTarget, InPlaceReader {
     this.#unsentReads.add(pending, pending.tracked!.names);
   }
 
-  sendPushes(): void {
-    if (!this.#isClosed) this.#write();
+  sendPushes(before: PushTarget | undefined): void {
+    if (this.#isClosed) return;
+    this.#write();
+    if (before instanceof Connection) before.#socket.writeAfter?.(this.#socket);
   }
 
   #addPush(shared: SharedReply): void {

@@ -145,6 +145,7 @@ class HostedSocket implements InPlaceReader, Receiver {
       this.#socket?.destroy();
     } else if (kind === recordKind.data) this.#write(bytes, start, end);
     else if (kind === recordKind.sync) this.#sync();
+    else if (kind === recordKind.ping) this.#channel.send(this.#stream, kind);
     else if (kind === recordKind.end) this.#socket!.destroySoon();
     else {
       this.#creditBytes += creditBytes;

@@ -16,6 +16,8 @@ export const recordKind = {
   end: 4,
   /** To the worker: close at once. From it: the descriptor is closed. */
   close: 5,
+  /** The worker returns it at once. Unlike `sync`, it does not wait for a slow client. */
+  ping: 6,
 } as const;
 
 export const creditBytes = 32 * 1024;

@@ -10,6 +10,8 @@ import { creditBytes, recordKind } from './protocol.js';
 const syncBytes = 64 * 1024;
 /** With this many steps unconfirmed, output stays here, where the client's limits count it. */
 const syncsMax = 4;
+/** Empty pieces of output that hold back everything behind them (`writeAfter`). */
+const barriers = new WeakSet<Buffer>();
 
 export class RemoteSocket extends Writable implements ByteSink, Receiver {
   readonly stream: number;
@@ -24,6 +26,9 @@ export class RemoteSocket extends Writable implements ByteSink, Receiver {
   #unsyncedBytes = 0;
   #openSyncs = 0;
   #confirmsWrites = false;
+  /** For each unanswered ping, the sockets that wait for it, with their barriers. */
+  readonly #pings: Map<RemoteSocket, Buffer>[] = [];
+  #hasOutputSincePing = false;
   /** The write in progress: what is left of it, last piece first, and its callback. */
   #unsent: Buffer[] = [];
   #onWritten: (() => void) | undefined;
@@ -75,7 +80,8 @@ export class RemoteSocket extends Writable implements ByteSink, Receiver {
     } else if (kind === recordKind.synced) {
       this.#openSyncs -= 1;
       this.#continueWrite();
-    } else this.emit('end');
+    } else if (kind === recordKind.ping) this.#endPing();
+    else this.emit('end');
   }
 
   writeNow(bytes: Buffer, start: number, length: number): number {
@@ -97,10 +103,34 @@ export class RemoteSocket extends Writable implements ByteSink, Receiver {
     this.#confirmsWrites = true;
   }
 
+  /** Further output waits until the worker of `other` has handled that socket's output. */
+  writeAfter(other: Writable): void {
+    if (!(other instanceof RemoteSocket) || other.#channel === this.#channel) return;
+    if (this.#isEnding || other.#isEnding) return;
+    if (other.#hasOutputSincePing) {
+      other.#hasOutputSincePing = false;
+      other.#pings.push(new Map());
+      other.#channel.send(other.stream, recordKind.ping);
+    }
+    const waiting = other.#pings.at(-1);
+    if (waiting === undefined || waiting.has(this)) return;
+    const barrier = Buffer.alloc(0);
+    barriers.add(barrier);
+    waiting.set(this, barrier);
+    this.write(barrier);
+  }
+
+  #endPing(): void {
+    for (const [socket, barrier] of this.#pings.shift()!) {
+      barriers.delete(barrier);
+      socket.#continueWrite();
+    }
+  }
+
   #continueWrite(): void {
     if (this.#onWritten === undefined) return;
     while (this.#unsent.length > 0) {
-      if (this.#openSyncs >= syncsMax) return;
+      if (this.#openSyncs >= syncsMax || barriers.has(this.#unsent.at(-1)!)) return;
       const piece = this.#unsent.pop()!;
       if (piece.length > syncBytes) this.#unsent.push(piece.subarray(syncBytes));
       this.#channel.send(this.stream, recordKind.data, piece.subarray(0, syncBytes));
@@ -119,6 +149,7 @@ export class RemoteSocket extends Writable implements ByteSink, Receiver {
   }
 
   #countOutput(length: number): void {
+    this.#hasOutputSincePing = true;
     this.#unsyncedBytes += length;
     if (this.#unsyncedBytes >= syncBytes) this.#sync();
   }
@@ -143,6 +174,7 @@ export class RemoteSocket extends Writable implements ByteSink, Receiver {
     this.#isEnding = true;
     this.#channel.send(this.stream, recordKind.close);
     this.#endWrite();
+    while (this.#pings.length > 0) this.#endPing();
     done(error);
   }
 }
