@@ -74,6 +74,7 @@ export interface ControllerOptions {
     MetadataHub,
     | 'isUp'
     | 'isDiskLow'
+    | 'threadGroups'
     | 'awayMs'
     | 'reports'
     | 'held'
@@ -101,6 +102,11 @@ const arrivalMs = 2000;
 const replaceableMs = 4000;
 /** All servers and groups must be well for this long before leaderships move. */
 const calmMs = 3000;
+/**
+ * After a failed step, threads are not balanced for this long. An exchange of leaderships that half
+ * fails is undone, and repeating it at once would keep disturbing the healthy group.
+ */
+const exchangePauseMs = 300_000;
 /** A voter of the metadata group that is away for this long is replaced. */
 const goneMs = 60_000;
 /** How often a change is planned again because other changes came first. */
@@ -150,6 +156,7 @@ export class MetadataController {
   #calmSinceMs: number | undefined;
   /** When half of the servers or more were away for the last time. */
   #cutOffMs = Number.NEGATIVE_INFINITY;
+  #stepFailedMs = Number.NEGATIVE_INFINITY;
   readonly #cancelRounds: () => void;
 
   constructor(options: ControllerOptions) {
@@ -205,11 +212,13 @@ export class MetadataController {
   }
 
   #observe(): Observed {
-    const { hub } = this.#options;
+    const { hub, clock } = this.#options;
+    const mayExchange = clock.monotonicMs() - this.#stepFailedMs >= exchangePauseMs;
     return {
       reports: hub.reports,
       isUp: (serverNumber) => hub.isUp(serverNumber),
       isDiskLow: (serverNumber) => hub.isDiskLow(serverNumber),
+      threadGroups: (serverNumber) => (mayExchange ? hub.threadGroups(serverNumber) : []),
     };
   }
 
@@ -279,8 +288,10 @@ export class MetadataController {
     const server = record!.replicas.find((each) => each.replicaId === replicaId)?.serverNumber;
     onInfo({ group, step: kind, server }, 'reconfiguring a group');
     hub.takeStep(leader.serverNumber, step, (trouble) => {
-      if (trouble !== undefined) onInfo({ group, step: kind, server, trouble }, 'it was not taken');
-      else if (kind === 'confirmGone') {
+      if (trouble !== undefined) {
+        this.#stepFailedMs = this.#options.clock.monotonicMs();
+        onInfo({ group, step: kind, server, trouble }, 'it was not taken');
+      } else if (kind === 'confirmGone') {
         log.replicate({ steps: [{ kind: 'unplace', group, replicaId }] }, () => {});
       }
       // Wait until the next reports show the effect; longer after a failure.

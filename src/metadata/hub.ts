@@ -29,6 +29,7 @@ import { type MetadataState, publishedMap } from './metadata-state.js';
 import { redundancyOf } from './redundancy.js';
 import type { Answer, ClusterRequest } from './requests.js';
 import { StateComparison } from './state-comparison.js';
+import type { ThreadGroups } from './thread-leaders.js';
 import { TroubleWatch } from './trouble-watch.js';
 
 /** The state of the replica to which the hub belongs. */
@@ -88,6 +89,7 @@ interface Session {
   readonly steps: Map<number, GroupStepDone>;
   held: readonly HeldReplica[];
   isDiskLow: boolean;
+  threadGroups: ThreadGroups;
 }
 
 export class MetadataHub {
@@ -125,6 +127,10 @@ export class MetadataHub {
 
   isDiskLow(serverNumber: number): boolean {
     return this.#byServer.get(serverNumber)?.isDiskLow ?? false;
+  }
+
+  threadGroups(serverNumber: number): ThreadGroups {
+    return this.#byServer.get(serverNumber)?.threadGroups ?? [];
   }
 
   /** The newest apply version that the server knows; undefined while it is not connected. */
@@ -178,6 +184,7 @@ export class MetadataHub {
       steps: new Map(),
       held: [],
       isDiskLow: false,
+      threadGroups: [],
       channel: new Channel<MetadataMessage, ServerMessage>(connection),
     };
     this.#sessions.add(session);
@@ -212,6 +219,7 @@ export class MetadataHub {
         return this.#onHello(session, message);
       case 'report':
         session.held = message.held ?? session.held;
+        session.threadGroups = message.threadGroups ?? session.threadGroups;
         session.isDiskLow = message.isDiskLow === true;
         for (const sample of message.samples ?? []) this.#comparison.add(sample);
         for (const sample of message.idleSamples ?? []) this.#comparison.add(sample);

@@ -34,6 +34,7 @@ import {
 } from './messages.js';
 import { type Answer, type ClusterRequest, refused, versionOf } from './requests.js';
 import { type ReplicaSample, samplesInReport } from './state-comparison.js';
+import type { ThreadGroups } from './thread-leaders.js';
 
 /** What the link asks of its server, and tells it. */
 export interface LinkedServer {
@@ -42,6 +43,7 @@ export interface LinkedServer {
   /** The replicas of this server that do not apply their log. */
   readonly held?: () => readonly HeldReplica[];
   readonly isDiskLow?: () => boolean;
+  readonly threadGroups?: () => ThreadGroups;
   /** The last sample that each replica of this server took of its state. */
   readonly samples?: () => readonly ReplicaSample[];
   readonly onTroubles: (troubles: ClusterTroubles) => void;
@@ -104,6 +106,7 @@ export class MetadataLink {
   readonly #silence: Silence;
   #reported = new Map<number, GroupReport>();
   #reportedHeld = noneHeld;
+  #reportedThreads = '[]';
   #reportedDiskLow = false;
   #reportedSamples: readonly ReplicaSample[] = [];
   #voters: readonly PeerAddress[] = [];
@@ -254,6 +257,7 @@ export class MetadataLink {
     this.#isLeading = false;
     this.#reported = new Map();
     this.#reportedHeld = noneHeld;
+    this.#reportedThreads = '[]';
     this.#reportedDiskLow = false;
     this.#reportedSamples = [];
     this.#cancelLeaderless?.();
@@ -360,13 +364,18 @@ export class MetadataLink {
     const isDiskLow = this.#options.isDiskLow?.() ?? false;
     const isDiskNew = isDiskLow !== this.#reportedDiskLow;
     this.#reportedDiskLow = isDiskLow;
-    if (changed.length + ended.length + samples.length === 0 && !isHeldNew && !isDiskNew) return;
+    const threadGroups = this.#options.threadGroups?.() ?? [];
+    const areThreadsNew = JSON.stringify(threadGroups) !== this.#reportedThreads;
+    this.#reportedThreads = JSON.stringify(threadGroups);
+    const hasNews = isHeldNew || isDiskNew || areThreadsNew;
+    if (changed.length + ended.length + samples.length === 0 && !hasNews) return;
     channel.send({
       kind: 'report',
       reports: changed,
       ended,
       ...(isHeldNew && { held }),
       ...(isDiskLow && { isDiskLow }),
+      ...(areThreadsNew && { threadGroups }),
       ...(samples.length > 0 && samplesInReport(samples)),
     });
   }

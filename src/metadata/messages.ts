@@ -18,6 +18,7 @@ import type { HeldReplica } from './held-replicas.js';
 import type { MapUpdate } from './map-update.js';
 import type { Answer, ClusterRequest } from './requests.js';
 import type { ReplicaSample } from './state-comparison.js';
+import type { ThreadGroups } from './thread-leaders.js';
 
 /** Rises when older servers could not understand the messages. */
 export const messageFormat = 1;
@@ -42,6 +43,8 @@ export type ServerMessage =
       readonly ended: readonly number[];
       /** In every report while the server is below `min-free-disk`. */
       readonly isDiskLow?: true;
+      /** When it has changed. Releases before 0.9.6 neither send nor use it. */
+      readonly threadGroups?: ThreadGroups;
       /**
        * All held replicas of this server, when one of them has changed. Servers of earlier releases
        * send none.

@@ -12,6 +12,7 @@ import type { MetadataStep } from './changes.js';
 import type { GroupReport, GroupStep } from './group-report.js';
 import { levelOut } from './level-out.js';
 import type { MetadataState } from './metadata-state.js';
+import { levelThreads, type ThreadGroups } from './thread-leaders.js';
 
 export interface Observed {
   /** The newest report of each group, by its number. */
@@ -20,6 +21,7 @@ export interface Observed {
   readonly isUp: (serverNumber: number) => boolean;
   /** Whether the server is below `min-free-disk`, so that it refuses writes as a leader. */
   readonly isDiskLow?: (serverNumber: number) => boolean;
+  readonly threadGroups?: (serverNumber: number) => ThreadGroups;
 }
 
 /** The steps for the groups, at most one for each. */
@@ -129,9 +131,10 @@ export function groupsAtOnce({ map }: MetadataState): number {
 
 /**
  * Transfers after which each server leads as many groups as any other, or one more, as far as the
- * places of replicas allow it.
+ * places of replicas allow it. Once that holds, they do the same for the threads of each server.
  */
-export function planTransfers(state: MetadataState, { reports, isDiskLow }: Observed): GroupStep[] {
+export function planTransfers(state: MetadataState, observed: Observed): GroupStep[] {
+  const { reports, isDiskLow, threadGroups = () => [] } = observed;
   const { map } = state;
   const loads = new Map<number, GroupRecord[]>(
     map.servers.map(({ serverNumber }) => [serverNumber, []]),
@@ -146,7 +149,9 @@ export function planTransfers(state: MetadataState, { reports, isDiskLow }: Obse
       if (role === 'voter' && !isDiskLow?.(serverNumber)) yield serverNumber;
     }
   }
-  const moves = levelOut(loads, targetsOf, undefined, groupsAtOnce(state));
+  const movesMax = groupsAtOnce(state);
+  const moves = levelOut(loads, targetsOf, undefined, movesMax);
+  if (moves.length === 0) moves.push(...levelThreads(loads, targetsOf, threadGroups, movesMax));
   // A group may have been moved twice within the plan. Only its last target counts.
   const targets = new Map(moves.map(({ item, target }) => [item, target]));
   return [...targets].map(([{ group, replicas }, target]) => ({

@@ -373,6 +373,7 @@ export class Server {
         reports: () => replicas.reports(),
         held: () => replicas.held(),
         isDiskLow: () => replicas.isDiskLow,
+        threadGroups: () => this.#threads?.threadGroups ?? [],
         samples: () => replicas.samples(),
         takeStep: (step, done) => replicas.takeStep(step, done),
       },

@@ -38,6 +38,26 @@ describe('Numbers of threads', function () {
     await load.finish();
   });
 
+  it('share the leaders of their server', async () => {
+    const environment = { HOLT_THREADS: '2' };
+    cluster = await ClusterUnderTest.start({ serverCount: 2, groupCount: 4, environment });
+    // Odd groups run on thread 1 and even ones on thread 0, so this is the worst distribution.
+    const worst = [1, 2, 1, 2];
+    const leaders = () => Promise.all(cluster.groups.map((group) => cluster.leaderOf(group)));
+    await eventually('each server leads on one thread', async () => {
+      const now = await leaders();
+      const wrong = now.filter(({ server }, at) => server.number !== worst[at]);
+      for (const each of wrong) {
+        await each.call('HOLT', 'MEMBERS', 'TRANSFER-LEADER', worst[now.indexOf(each)]!);
+      }
+      return wrong.length === 0;
+    });
+    await eventually('each thread has a leader', async () => {
+      const threads = (await leaders()).map(({ server }, at) => `${server.number}/${at % 2}`);
+      return new Set(threads).size === 4;
+    });
+  });
+
   it('share 99 replicas evenly, and may change at a crash', async () => {
     cluster = await ClusterUnderTest.create({ serverCount: 1, groupCount: 99 });
     const server = cluster.server(1);

@@ -151,6 +151,10 @@ export class ServerThreads {
     return this.#workers.map(({ stalls }) => stalls);
   }
 
+  get threadGroups(): readonly (readonly number[])[] {
+    return [this.groupsOn(0), ...this.#workers.map(({ groups }) => groups)];
+  }
+
   groupsOn(thread: number): readonly number[] {
     return this.#options.groups().filter((group) => this.#placed.get(group)?.thread === thread);
   }
@@ -172,7 +176,7 @@ export class ServerThreads {
     log: Logger,
     events: ReplicaEvents,
   ): Promise<RunningReplica> {
-    const counts = this.#options.process.threads!().map(({ groups }) => groups.length);
+    const counts = this.threadGroups.map(({ length }) => length);
     const { group, replicaId, map } = config;
     // A replica restarts on its thread, which remembers the snapshots that have failed it.
     const last = this.#placed.get(group);

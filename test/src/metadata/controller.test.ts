@@ -36,6 +36,7 @@ describe('The controller of the metadata group', () => {
       hub: {
         isUp: () => true,
         isDiskLow: () => false,
+        threadGroups: () => [],
         programVersion: () => undefined,
         awayMs: () => 0,
         reports,
@@ -66,6 +67,65 @@ describe('The controller of the metadata group', () => {
     for (const answer of answers.splice(0)) answer([]);
     world.run(300);
     assert.equal(removed[0], 2);
+    controller.stop();
+  });
+
+  it('waits for five minutes before it repeats a failed exchange of leaderships', () => {
+    const world = new SimWorld(1);
+    const idsOf = (group: number) => [idOf(group), idOf(group + 4)];
+    const groups = [1, 2, 3, 4].map((group) => ({
+      group,
+      slots: [],
+      replicas: idsOf(group).map((replicaId, at) => ({
+        replicaId,
+        serverNumber: 1 + ((group + at) % 2),
+        role: 'voter',
+      })),
+    }));
+    const servers = [1, 2].map((serverNumber) => ({ serverNumber, serverId: `${serverNumber}` }));
+    const state = {
+      ...emptyState,
+      map: { ...emptyState.map, revision: 1, replicasPerGroup: 2, groups, servers },
+    };
+    const reports = new Map(
+      groups.map(({ group }) => [
+        group,
+        { ...reportOf(group, []), voters: idsOf(group), current: idsOf(group) },
+      ]),
+    );
+    let transfers = 0;
+    const controller = new MetadataController({
+      log: {
+        standing: { state, isServing: true },
+        membership: { index: 0, voters: [], learners: [] },
+        replicate: () => assert.fail('the map needs no change'),
+        confirm: (done: (isLeading: boolean) => void) => done(true),
+        changeVoters: () => {},
+      },
+      hub: {
+        isUp: () => true,
+        isDiskLow: () => false,
+        threadGroups: () => [
+          [1, 3],
+          [2, 4],
+        ],
+        awayMs: () => 0,
+        reports,
+        knownVersion: () => 3,
+        takeStep: (_server: number, _step: unknown, done: (trouble: string) => void) => {
+          transfers += 1;
+          done('timeout');
+        },
+      },
+      timers: world.timersFor(() => true),
+      clock: new SimClock(world, 0),
+      replaceAfterMs: () => 0,
+      onInfo: () => {},
+    } as never);
+    world.run(290_000);
+    assert.equal(transfers, 2);
+    world.run(30_000);
+    assert.equal(transfers, 4);
     controller.stop();
   });
 });
