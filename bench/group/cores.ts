@@ -1,5 +1,5 @@
-// Throughput with several threads per server. Each of the three servers gets a quarter of the cores,
-// and so does `redis-benchmark`, because the load generator of the other rows has one thread.
+// Throughput with several threads per server. Each of the three servers gets a quarter of the
+// cores, and so does `redis-benchmark`, because the other rows' load generator has one thread.
 
 import { benchmark, type Rates } from '../commands.js';
 import { median } from '../median.js';
@@ -25,7 +25,8 @@ function row(groups: number, threads: number, loadThreads: number): GroupRow {
     async run(group, { rounds, commandRequests }) {
       const leader = await group.leader();
       const target = groups === 1 ? leader.basePort : `${group.portOf(leader)} --cluster`;
-      const load = `-t set,get -d 64 -r 100000 -c ${clients} -n ${4 * loadThreads * commandRequests}`;
+      const requests = 4 * loadThreads * commandRequests;
+      const load = `-t set,get -d 64 -r 100000 -c ${clients} -n ${requests}`;
       const options = `-p ${target} ${load} --threads ${loadThreads}`.split(' ');
       await benchmark(options); // Warms up.
       const runs: Rates[] = [];
