@@ -62,7 +62,7 @@ export class ClusterUnderTest {
   readonly #options: ClusterOptions;
   readonly #servers: ServerUnderTest[];
 
-  /** Resolves when every group has a leader that serves. */
+  /** Resolves when every group has a leader that serves, and the leaders are balanced. */
   static async start(options: ClusterOptions = {}): Promise<ClusterUnderTest> {
     const cluster = await ClusterUnderTest.create(options);
     try {
@@ -71,6 +71,7 @@ export class ClusterUnderTest {
       await Promise.all(cluster.groups.map((group) => cluster.leaderOf(group)));
       // The base port opens after the replicas' ports.
       await eventually('the base ports are open', () => cluster.servers.every(isListening));
+      if (options.program === undefined) await cluster.balanceLeaders();
     } catch (error) {
       const logs = cluster.logText();
       cluster.#destroy();
@@ -163,6 +164,20 @@ export class ClusterUnderTest {
         if (info?.get('raft_serving') === '1') return replica;
       }
       return undefined;
+    });
+  }
+
+  /** The cluster would do this by itself a few seconds later, in the middle of a test. */
+  async balanceLeaders(): Promise<void> {
+    if (this.groups.length === 1) return;
+    await eventually('the leaders are balanced', async () => {
+      const leaders = await Promise.all(this.groups.map((group) => this.leaderOf(group)));
+      const ledBy = (server: ServerUnderTest) => leaders.filter((each) => each.server === server);
+      const byLoad = this.servers.toSorted((a, b) => ledBy(a).length - ledBy(b).length);
+      const [idlest, busiest] = [byLoad[0]!, byLoad.at(-1)!];
+      if (ledBy(busiest).length - ledBy(idlest).length <= 1) return true;
+      await ledBy(busiest).at(-1)!.call('HOLT', 'MEMBERS', 'TRANSFER-LEADER', idlest.number);
+      return false;
     });
   }
 
