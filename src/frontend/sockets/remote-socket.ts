@@ -1,5 +1,6 @@
 // Stands in for a client's socket that a worker thread reads and writes (`protocol.ts`).
 
+import assert from 'node:assert/strict';
 import { Writable } from 'node:stream';
 import type { ByteSink } from '../../../resp/index.js';
 import { type Channel, copyShared, type Receiver } from '../../threads/index.js';
@@ -121,6 +122,7 @@ export class RemoteSocket extends Writable implements ByteSink, Receiver {
   }
 
   #endPing(): void {
+    assert(this.#pings.length > 0, 'a worker answered a ping that was not sent');
     for (const [socket, barrier] of this.#pings.shift()!) {
       barriers.delete(barrier);
       socket.#continueWrite();
