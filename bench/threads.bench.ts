@@ -36,7 +36,7 @@ interface Setup {
 
 const set = ['SET', 'KEY', 'v'.repeat(64)];
 const get = ['GET', 'KEY'];
-const script = ['EVAL', 'local n = 0 for i = 1, 1000 do n = n + i end return n', '1', 'KEY'];
+const script = ['EVAL', 'local n = 0 for i = 1, 450 do n = n + i end return n', '1', 'KEY'];
 const setups: Readonly<Record<string, Setup>> = {
   sockets: {
     servers: 3,
