@@ -110,6 +110,8 @@ def messages(publisher_port):
             assert (got["type"], got["data"]) == (kind, str(count).encode()), got
     subscriber.unsubscribe()
     subscriber.punsubscribe()
+    confirmed = [subscriber.get_message(timeout=10) for _ in range(2)]
+    assert [each["type"] for each in confirmed] == ["unsubscribe", "punsubscribe"], confirmed
     assert dict(publisher.pubsub_numsub("py:news")) == {b"py:news": 0}
     subscriber.close()
 
