@@ -22,6 +22,7 @@ interface Load {
   readonly name: string;
   /** Per group. */
   readonly clients: number;
+  readonly pipeline?: number;
   /** `KEY` stands for a random key of the group. */
   readonly command: readonly string[];
 }
@@ -58,7 +59,10 @@ const setups: Readonly<Record<string, Setup>> = {
     servers: 1,
     groups: 2,
     threads: 2,
-    loads: [{ name: 'EVAL', clients: 50, command: script }],
+    loads: [
+      { name: 'EVAL', clients: 50, command: script },
+      { name: 'EVAL in pipelines of 16', clients: 8, pipeline: 16, command: script },
+    ],
   },
 };
 
@@ -127,7 +131,9 @@ async function measure(servers: readonly Server[], { groups }: Setup, load: Load
     const key = `{${upTo(100).find((tag) => groupOf(tag) === at)}}__rand_int__`;
     const words = load.command.map((word) => (word === 'KEY' ? key : word));
     const flags = `-q -r 100000 -c ${load.clients} -n 100000000 -p ${each}`.split(' ');
-    return spawn('redis-benchmark', [...flags, ...words], { stdio: 'ignore' });
+    return spawn('redis-benchmark', [...flags, '-P', `${load.pipeline ?? 1}`, ...words], {
+      stdio: 'ignore',
+    });
   });
   const sample = async (afterMs: number) => {
     await sleep(afterMs);
@@ -183,5 +189,7 @@ for (const [name, setup] of Object.entries(setups)) {
   await reportMemory('at the start');
   for (const load of setup.loads) await compare(clusters, setup, load);
   await reportMemory('after the load');
+  await sleep(20_000);
+  await reportMemory('20 s later');
   for (const { child } of clusters.flat()) if (child.kill('SIGKILL')) await once(child, 'exit');
 }

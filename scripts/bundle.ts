@@ -3,6 +3,7 @@
 // Node.js takes about a millisecond to load each of a server's 800 modules (decision 71).
 // Dependencies stay in node_modules, and nothing is minified, so stack traces keep their names.
 
+import fs from 'node:fs';
 import { join, relative } from 'node:path';
 import { build, type Plugin } from 'rolldown';
 
@@ -16,7 +17,8 @@ const relocate: Plugin = {
     filter: { code: 'import.meta' },
     handler(code, path) {
       if (/import\.meta(?!\.url)/.test(code)) this.error('A bundle supports only import.meta.url');
-      if (/new URL\('\.\/(disk-worker|worker-main)\.js'/.test(code)) return code; // Bundled too.
+      // These are bundled too.
+      if (/new URL\('\.\/(check-worker|disk-worker|worker-main)\.js'/.test(code)) return code;
       const place = JSON.stringify(relative(bundles, path));
       return code.replaceAll('import.meta.url', `new URL(${place}, import.meta.url).href`);
     },
@@ -41,17 +43,22 @@ const constantClasses: Plugin = {
   renderChunk: (code) => code.replace(/^var (?=[\w$]+ = class\b)/gm, 'const '),
 };
 
-// The disk worker is built apart, so that it gets only the parts of shared modules that it uses.
-for (const programs of [
-  ['main.js', 'quick-start.js', 'testing/server-main.js', 'server/threads/worker-main.js'],
-  ['disk/disk-worker.js'],
-]) {
+fs.rmSync(bundles, { recursive: true, force: true });
+// Workers are built apart, so that they get only the parts of shared modules that they use.
+for (const [name, programs] of Object.entries({
+  shared: ['main.js', 'quick-start.js', 'testing/server-main.js'],
+  worker: ['server/threads/worker-main.js'],
+  disk: ['disk/disk-worker.js'],
+  check: ['disk/check-worker.js'],
+})) {
   await build({
     cwd: dist,
     input: programs.map((program) => join(dist, 'src', program)),
     platform: 'node',
     external: /^[^./]/,
+    // No module is imported for its side effects.
+    treeshake: { moduleSideEffects: false },
     plugins: [relocate, escapeToAscii, constantClasses],
-    output: { dir: bundles, chunkFileNames: 'shared.js', comments: false, minify: false },
+    output: { dir: bundles, chunkFileNames: `${name}.js`, comments: false, minify: false },
   });
 }

@@ -5,4 +5,3 @@ export { watchNpmParent } from './process/npm-parent.js';
 export { serve } from './process/serve.js';
 export { holtVersion, Server } from './server.js';
 export { sizeThreadPool } from './thread-pool.js';
-export { runWorker } from './threads/worker.js';

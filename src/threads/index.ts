@@ -7,6 +7,7 @@ export { ProcessCounter } from './process-counter.js';
 export { copyOf, copyShared } from './ring.js';
 export { SharedState, type StateOrigin, stateOrigin } from './shared-state.js';
 export {
+  canPassSockets,
   type PassingAddress,
   receiveSockets,
   type SocketHandle,

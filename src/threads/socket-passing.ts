@@ -37,8 +37,10 @@ export interface PassingAddress {
   readonly token: string;
 }
 
+export const canPassSockets = process.platform === 'linux';
+
 function bindings(): Bindings {
-  if (process.platform !== 'linux') throw new Error('it needs Linux');
+  if (!canPassSockets) throw new Error('it needs Linux');
   const { binding } = process as unknown as { binding(name: string): Bindings };
   return { ...binding('stream_wrap'), ...binding('pipe_wrap') };
 }

@@ -139,7 +139,7 @@ function checkFiles(project: string): void {
     reached.add(path);
     const text = fs.readFileSync(join(holt, path), 'utf8');
     const references = path.startsWith('dist/bundles/')
-      ? /\bfrom "(\.[^"]+)"/g
+      ? /\b(?:from |import\()"(\.[^"]+)"/g
       : /(?:\bfrom|\bimport|\bURL)[ (]'(\.[^']+)'/g;
     for (const [, target] of text.matchAll(references)) {
       const module = join(dirname(path), target!);
@@ -158,7 +158,7 @@ function checkFiles(project: string): void {
     visit(`dist/${program}.js`);
     visit(`dist/${program}.d.ts`);
   }
-  for (const bundle of ['main', 'quick-start', 'disk-worker', 'worker-main'])
+  for (const bundle of ['main', 'quick-start', 'check-worker', 'disk-worker', 'worker-main'])
     visit(`dist/bundles/${bundle}.js`);
   for (const library of ['raft', 'resp', 'sqlite-sm', 'src/testing']) {
     visit(`dist/${library}/index.js`);

@@ -27,7 +27,7 @@ const checkMs = 1000;
 /** The server is under load when its event loop has worked for so long between two checks. */
 const busyMsMin = 50;
 
-export function tuneV8WhenBusy(): void {
+export function tuneV8WhenBusy(hasReplicasOnWorkers: () => boolean): void {
   let before = performance.eventLoopUtilization().active;
   let wasBusy = false;
   const cancel = nodeTimers.every(checkMs, () => {
@@ -38,6 +38,8 @@ export function tuneV8WhenBusy(): void {
     if (isBusy && wasBusy) {
       cancel();
       tune();
+      // Each thread compiles its own copy of the code. Doing so early would starve the server.
+      if (!hasReplicasOnWorkers()) optimizeEarly();
     }
     wasBusy = isBusy;
   });
@@ -50,6 +52,9 @@ function tune(): void {
   v8.setFlagsFromString('--no-allocation-site-pretenuring');
   // Little survives in the young generation, so helper threads mostly wait for each other.
   v8.setFlagsFromString('--no-parallel-scavenge');
+}
+
+function optimizeEarly(): void {
   // V8 11 is that of Node.js 20. Later ones count calls instead, and complain about the flag.
   if (process.versions.v8.startsWith('11.')) {
     v8.setFlagsFromString(`--interrupt-budget=${interruptBudget}`);

@@ -1,5 +1,5 @@
 // The parts from which a replica is made, and its reports to the server. A worker thread has its
-// own `ProcessFacts` and `ReplicaEvents` (`../threads/worker.ts`).
+// own `ProcessFacts` and `ReplicaEvents` (`../threads/host-replicas.ts`).
 
 import type {
   FileIdentity,

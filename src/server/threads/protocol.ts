@@ -81,6 +81,8 @@ export interface ReplicaStatus
 export interface WorkerCalls {
   ping(): void;
   collectGarbage(): void;
+  /** Called once, before any of `ReplicaCalls` and `ServiceClientCalls`. */
+  hostReplicas(): Promise<void>;
 }
 
 /** Served by a worker. A call for a replica that has stopped has no effect. */

@@ -7,6 +7,7 @@ import {
   nodeTimers,
   type Watchdog,
 } from '../../../raft/index.js';
+import { trimAllocator } from '../../../sqlite-sm/index.js';
 import type { ClusterView } from '../../cluster/index.js';
 import type { Identity } from '../../datadir/index.js';
 import {
@@ -18,10 +19,11 @@ import {
 import { ApplyingNote, type Logger, memoryBudget, SharedBudget } from '../../group/index.js';
 import type { SettingsChange } from '../../options/index.js';
 import { joinForWorker, type MessageExchange } from '../../pubsub/index.js';
-import { channelMemory, SharedState, stateOrigin } from '../../threads/index.js';
+import { canPassSockets, channelMemory, SharedState, stateOrigin } from '../../threads/index.js';
 import type { RunningReplica } from '../replica/replica.js';
 import type { ReplicaConfig, ReplicaEvents } from '../replica/replica-config.js';
 import { startReplica } from '../replica/start-replica.js';
+import { keepAlive } from './keep-alive.js';
 import { threadForReplica, workerForSocket } from './placement.js';
 import {
   type ServerState,
@@ -33,7 +35,6 @@ import {
   type WorkerData,
 } from './protocol.js';
 import { offerServices, type Services } from './services.js';
-import { keepAlive } from './worker.js';
 import { hungMs, WorkerHandle } from './worker-handle.js';
 
 export interface ServerThreadsOptions extends Services {
@@ -107,13 +108,21 @@ export class ServerThreads {
   }
 
   async start(): Promise<void> {
-    const { log, state } = this.#options;
-    await this.drain();
+    const { identity, log, state } = this.#options;
+    // Replicas start one after the other, so their threads load the code for them beforehand.
+    const hosts =
+      state.map.groups.length === 1 ? [] : this.#workers.slice(0, identity.replicas.length);
+    await Promise.all([this.drain(), ...hosts.map((worker) => worker.hostReplicas())]);
+    // Parsing that code leaves about 10 MB of free pages per thread.
+    trimAllocator();
     try {
       for (const each of this.#workers) each.socketThread = await SocketThread.open(each.calls);
     } catch (error) {
       const { message: reason } = error as Error;
-      log.warn({ reason }, 'cannot pass sockets to other threads: they only run groups');
+      log[canPassSockets ? 'warn' : 'info'](
+        { reason },
+        'cannot pass sockets to other threads: they only run groups',
+      );
     }
     nodeTimers.every(statusMs, () => this.#checkWorkers());
     log.info({ threads: state.threads }, 'threads started');
@@ -187,9 +196,10 @@ export class ServerThreads {
     return replica;
   }
 
-  #startOn(thread: number, config: ReplicaConfig, log: Logger, events: ReplicaEvents) {
+  async #startOn(thread: number, config: ReplicaConfig, log: Logger, events: ReplicaEvents) {
     if (thread === 0) return startReplica(config, log, { ...events, threads: this.forPort(false) });
     const worker = this.#workers[thread - 1]!;
+    await worker.hostReplicas();
     void worker.exchangeStatus(this.#status());
     return worker.startReplica(config, events);
   }

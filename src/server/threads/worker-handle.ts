@@ -11,6 +11,7 @@ import type {
   ServerStatus,
   ServiceClientCalls,
   Stalls,
+  WorkerCalls,
   WorkerData,
 } from './protocol.js';
 import { RemoteReplica } from './remote-replica.js';
@@ -34,6 +35,7 @@ export class WorkerHandle implements ThreadLoad {
   readonly #worker: Worker;
   /** The newest replica of each group that has run here. */
   readonly #replicas = new Map<number, RemoteReplica>();
+  #hosting: Promise<void> | undefined;
 
   constructor(options: WorkerHandleOptions) {
     const { data, catchUp, onFatal } = options;
@@ -90,6 +92,12 @@ export class WorkerHandle implements ThreadLoad {
     const { aliveAtNs, thread } = this.#options.data;
     const lastNs = Atomics.load(aliveAtNs, thread);
     return lastNs === 0n ? 0 : Number(process.hrtime.bigint() - lastNs) / 1e6;
+  }
+
+  /** Resolves when the worker can run replicas. */
+  hostReplicas(): Promise<void> {
+    this.#hosting ??= this.calls.to<WorkerCalls>().call('hostReplicas');
+    return this.#hosting;
   }
 
   async exchangeStatus(status: ServerStatus): Promise<void> {

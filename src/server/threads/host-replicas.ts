@@ -1,77 +1,30 @@
-// Wires a worker thread. It serves the sockets and runs the replicas that the main thread gives it.
+// Wires what a worker thread needs to run replicas.
 
-import type { MessagePort } from 'node:worker_threads';
 import { nodeTimers } from '../../../raft/index.js';
 import { ClusterView } from '../../cluster/index.js';
 import { serverOf } from '../../datadir/index.js';
-import { collectGarbage } from '../../disk/index.js';
-import {
-  type CertificateFiles,
-  type Certificates,
-  hostSockets,
-  makeCertificates,
-  type ProcessFacts,
-} from '../../frontend/index.js';
+import { startDiskThread } from '../../disk/index.js';
+import type { ProcessFacts } from '../../frontend/index.js';
 import { memoryBudget } from '../../group/index.js';
 import { workerExchange } from '../../pubsub/index.js';
-import { Calls, Channel, SharedState } from '../../threads/index.js';
+import type { Calls, SharedState } from '../../threads/index.js';
 import { busNetwork, introductions } from '../bus-network.js';
 import { die, openLog } from '../process/log.js';
 import { tuneV8WhenBusy } from '../process/v8-tuning.js';
 import { serverProcess } from '../process-facts.js';
 import { limitMemory } from '../server-limits.js';
 import { connectTo } from '../server-links.js';
-import { takePoolShare } from '../thread-pool.js';
-import type { ServerState, WorkerCalls, WorkerData } from './protocol.js';
+import type { ServerState, WorkerData } from './protocol.js';
 import { useServices } from './services.js';
 import { WorkerReplicas } from './worker-replicas.js';
 
-export function runWorker(data: WorkerData, parent: MessagePort): void {
-  const state = new SharedState<ServerState>(data.state);
-  takePoolShare(state.values.threads);
-  const channel = new Channel({
-    memory: data.channel,
-    side: 1,
-    wakePeer: () => parent.postMessage(0),
-    defer: nodeTimers.atTurnEnd,
-    timers: nodeTimers,
-    beforeRecord: () => state.catchUp(),
-  });
-  parent.on('message', () => channel.poll());
-  const calls = new Calls(channel);
-  calls.serve<WorkerCalls>({ ping: () => {}, collectGarbage });
-  const certificates = sharedCertificates(state);
-  hostSockets(calls, certificates);
-  hostReplicas(data, calls, state, certificates);
-  keepAlive(data);
-  tuneV8WhenBusy();
-}
-
-export function keepAlive(data: Pick<WorkerData, 'aliveAtNs' | 'alivePeriodMs' | 'thread'>): void {
-  const mark = (): void => void Atomics.store(data.aliveAtNs, data.thread, process.hrtime.bigint());
-  mark();
-  nodeTimers.every(data.alivePeriodMs, mark);
-}
-
-/** Made from the files that the main thread has read and checked. */
-function sharedCertificates({ values }: SharedState<ServerState>): ProcessFacts['certificates'] {
-  if (values.certificateFiles === undefined) return undefined;
-  const made = new WeakMap<CertificateFiles, Certificates>();
-  return {
-    get present() {
-      const files = values.certificateFiles!;
-      if (!made.has(files)) made.set(files, makeCertificates(values, files));
-      return made.get(files)!;
-    },
-  };
-}
-
-function hostReplicas(
+export function hostReplicas(
   { thread, identity, facts, budget, nameCount }: WorkerData,
   calls: Calls,
   state: SharedState<ServerState>,
   certificates: ProcessFacts['certificates'],
 ): void {
+  startDiskThread();
   const { values } = state;
   const { clusterId } = identity;
   const self = serverOf(identity);
@@ -116,4 +69,5 @@ function hostReplicas(
     replicas.onChange(change);
   };
   state.onChange({});
+  tuneV8WhenBusy(() => true);
 }
