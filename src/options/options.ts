@@ -516,7 +516,7 @@ export const serverOptionTable = {
   },
   threads: {
     type: 'integer',
-    default: 1,
+    default: 0,
     min: 0,
     max: 64,
     meaning:

@@ -45,7 +45,12 @@ const serversMax = 9;
 const attemptsMax = 5;
 const pollMs = 25;
 /** Tests store little, and temporary directories are often small. */
-const defaults = { 'log-level': 'warn', 'min-free-disk': '32mb', 'max-segment-file-size': '4mb' };
+const defaults = {
+  'log-level': 'warn',
+  'min-free-disk': '32mb',
+  'max-segment-file-size': '4mb',
+  threads: 1,
+};
 
 /** Resolves when the servers accept commands. */
 export async function start(given: StartOptions = {}): Promise<Holt> {

@@ -331,11 +331,13 @@ export class ServerUnderTest {
     const log = fs.openSync(this.#logPath, 'a');
     const args = ['server', '--dir', this.directory, ...serverArguments, ...extraArguments];
     const limit = openFilesMax === undefined ? '' : `ulimit -n ${openFilesMax}; `;
+    // The default would depend on the machine. Older releases lack the option.
+    const HOLT_THREADS = this.program === mainPath ? (process.env.HOLT_THREADS ?? '1') : undefined;
     this.#child = spawn(
       '/bin/sh',
       ['-c', `${limit}exec "$0" "$@"`, process.execPath, this.program, ...args],
       {
-        env: { ...inherited, ...environment },
+        env: { ...inherited, HOLT_THREADS, ...environment },
         stdio: ['ignore', log, log],
       },
     );

@@ -5,13 +5,25 @@ import type { ThreadLoad } from '../../frontend/index.js';
 const MiB = 1024 * 1024;
 /** This keeps the threads' own memory below a tenth. */
 const bytesPerThread = 1024 * MiB;
-/** The main thread, and four for sockets: more than it can keep busy, except with TLS. */
-const threadsBesidesGroups = 5;
+/** More than the main thread can keep busy, except with TLS. */
+const socketThreads = 4;
+/** With fewer, the extra work of passing requests between threads outweighs the gain. */
+const coresMin = 4;
 const threadsMax = 64;
 
+export interface Machine {
+  readonly cores: number;
+  readonly memoryBytes: number;
+  readonly canPassSockets: boolean;
+}
+
 /** A quarter of the cores is left to SQLite, log writes and garbage collection. */
-export function automaticThreads(cores: number, memoryBytes: number, groupCount: number): number {
-  const useful = groupCount === 1 ? threadsBesidesGroups : groupCount + threadsBesidesGroups;
+export function automaticThreads(
+  { cores, memoryBytes, canPassSockets }: Machine,
+  groupCount: number,
+): number {
+  if (cores < coresMin) return 1;
+  const useful = 1 + (canPassSockets ? socketThreads : 0) + (groupCount > 1 ? groupCount : 0);
   const count = Math.min(0.75 * cores, memoryBytes / bytesPerThread, useful, threadsMax);
   return Math.max(1, Math.floor(count));
 }

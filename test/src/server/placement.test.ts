@@ -6,13 +6,19 @@ import {
 } from '../../../src/server/threads/placement.js';
 
 const GiB = 2 ** 30;
+const large = { cores: 32, memoryBytes: 64 * GiB, canPassSockets: true };
 
 describe('The placement on threads', () => {
   it('chooses their number by cores, memory and groups', () => {
-    const byCores = [0.5, 2, 4, 8, 32].map((cores) => automaticThreads(cores, 64 * GiB, 1));
-    assert.deepEqual(byCores, [1, 1, 3, 5, 5]);
-    assert.equal(automaticThreads(32, 64 * GiB, 12), 17);
-    assert.equal(automaticThreads(32, GiB / 4, 12), 1);
+    const byCores = [0.5, 2, 3, 4, 8, 32].map((cores) => automaticThreads({ ...large, cores }, 1));
+    assert.deepEqual(byCores, [1, 1, 1, 3, 5, 5]);
+    assert.equal(automaticThreads(large, 12), 17);
+    assert.equal(automaticThreads({ ...large, memoryBytes: GiB / 4 }, 12), 1);
+  });
+
+  it('adds none for sockets where they cannot be passed', () => {
+    const machine = { ...large, canPassSockets: false };
+    assert.deepEqual([automaticThreads(machine, 1), automaticThreads(machine, 3)], [1, 4]);
   });
 
   it('spreads replicas, and uses the main thread last unless there is one group', () => {
