@@ -73,7 +73,8 @@ function read(folder: string): SourceFile[] {
       const path = relative(root, join(folder, name));
       const text = fs.readFileSync(join(folder, name), 'utf8');
       const code = text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/^\s*\/\/.*$/gm, '');
-      const imports = [...code.matchAll(/(?:from|import)\s+'([^']+)'/g)].map(([, target]) =>
+      const found = code.matchAll(/(?:from\s+|import\s+|await import\()'([^']+)'/g);
+      const imports = [...found].map(([, target]) =>
         target!.startsWith('.')
           ? relative(root, resolve(root, dirname(path), target!)).replace(/\.js$/, '.ts')
           : target!,
