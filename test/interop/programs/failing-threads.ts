@@ -1,4 +1,4 @@
-// Loaded into a server before it starts: its threads beside the main one end when a file says so.
+// Loaded into a server before it starts: its database threads end when a file says so.
 // It is named like the process, in the directory HOLT_TEST_FAULTS, and says how.
 
 import fs from 'node:fs';
@@ -8,7 +8,7 @@ import { isMainThread } from 'node:worker_threads';
 const lookMs = 50;
 
 const directory = process.env.HOLT_TEST_FAULTS;
-if (directory !== undefined && !isMainThread) {
+if (directory !== undefined && !isMainThread && process.argv[1]?.includes('disk-worker')) {
   const path = join(directory, String(process.pid));
   setInterval(() => {
     if (!fs.existsSync(path)) return;
