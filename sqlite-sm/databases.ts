@@ -48,7 +48,7 @@ export interface DatabasesOptions {
   readonly slotMoves: SlotMoves;
   /** There are other objects in `all`. */
   readonly onReplace: () => void;
-  /** The database was emptied. It may yet be undone. */
+  /** The database was emptied or swapped. It may yet be undone. */
   readonly onFlush: (db: number) => void;
 }
 
@@ -127,6 +127,15 @@ export class Databases {
     const space = firstUndividedDatabase + numbers.draw();
     this.#replace(this.all.with(db, this.#makeKeys(db, space)), () => {});
     onFlush(db);
+  }
+
+  /** No row changes: the keys keep their space. */
+  swap(first: number, second: number): void {
+    const { slotMoves, onFlush } = this.#options;
+    slotMoves.abortAll();
+    this.#replace(this.all.with(first, this.#at(second)).with(second, this.#at(first)), () => {});
+    onFlush(first);
+    onFlush(second);
   }
 
   /** The state stays as it is, but as in Redis, clients with caches are told of the flush. */

@@ -158,6 +158,7 @@ export { trimAllocator } from './malloc-trim.js';
 export type { UseMeasure } from './memory/access-clock.js';
 export { releaseReply } from './memory/copies.js';
 export { prefetchedMax } from './memory/prefetch.js';
+export { canStoreKeys } from './moves/moved-keys.js';
 export type { SlotCopy } from './moves/slot-copy.js';
 export { holdersOf } from './moves/slot-holders.js';
 export type { IncomingMove, OutgoingMove } from './moves/slot-moves.js';
@@ -203,7 +204,7 @@ export {
   SnapshotRecords,
   type SnapshotSurvey,
 } from './rdb/snapshot-records.js';
-export { redisVersion } from './redis-version.js';
+export { redisVersion, redisVersionAt } from './redis-version.js';
 export { type LoggedStep, stepsOfRounds } from './rounds/logged-rounds.js';
 export type { NamedKey } from './rounds/named-key.js';
 export type { Loan } from './rounds/open-rounds.js';

@@ -404,7 +404,7 @@ export class Keyspace extends ReleasedStrings {
     const isCorrected = this.applyVersion >= correctedApplyVersion;
     const keepsVersion = isCorrected && collection.keepsVersion === true;
     this.collections.save(this.keys, collection, kind, keepsVersion);
-    for (const event of events ?? []) this.#tell(body.name as Buffer, event);
+    for (const event of events ?? []) this.addEvent(body.name as Buffer, event);
     const isNews = body.entry < 0 || collection.hasNews === true;
     if (isNews && count > 0) this.onNewElements(this.db, body.name as Buffer);
   }
@@ -495,7 +495,8 @@ export class Keyspace extends ReleasedStrings {
     this.numbers.last = counter;
   }
 
-  #tell(name: Buffer, event: string): void {
+  /** A keyspace event for a changed key, which follows those of the command's row. */
+  addEvent(name: Buffer, event: string): void {
     const { space } = this.keys;
     const touch = { space, name, kind: 'changed', expiresMs: null, event } as const;
     this.undo.push({ describe: () => touch, undo: () => {}, settle: () => {} });

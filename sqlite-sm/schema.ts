@@ -71,12 +71,14 @@ export const lateChangesApplyVersion = 9;
  * scores, scans of large collections in scripts, or what is left of a record's budget.
  */
 export const layoutFixesApplyVersion = 10;
+/** From here on there are the data commands and options of Redis 8.8 and Valkey 9.1. */
+export const redis88ApplyVersion = 11;
 /**
  * The newest version that this program can apply. A file with a higher one was written by a newer
  * program. Each release that has new commands, or changes what applying one does, has the next
  * number.
  */
-export const applyVersionMax = 10;
+export const applyVersionMax = 11;
 /** From here on there are values with elements, and tables for them: see disk/element-tables.ts. */
 export const elementsApplyVersion = 2;
 
@@ -136,7 +138,7 @@ const metaTable = `CREATE TABLE meta (
   counter INTEGER NOT NULL -- the last number given out as an id, a version or a space
 )`;
 
-const databasesTable = `CREATE TABLE databases ( -- only those that FLUSHDB has emptied
+const databasesTable = `CREATE TABLE databases ( -- only after FLUSHDB or SWAPDB
   db INTEGER PRIMARY KEY, -- 0 to 31, as in SELECT
   space INTEGER NOT NULL -- what its keys have as space; for other databases, see there
 )`;

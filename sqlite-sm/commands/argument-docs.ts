@@ -76,3 +76,14 @@ export function oneOf(name: string, choices: readonly Argument[], facts?: Facts)
 export function block(name: string, parts: readonly Argument[], facts?: Facts): Argument {
   return { name, type: 'block', ...facts, arguments: parts };
 }
+
+/** The usual ways to give an expiry, or the word `last` instead. */
+export function expiration(last: 'KEEPTTL' | 'PERSIST'): Argument {
+  const times = [
+    integer('seconds', { token: 'EX' }),
+    integer('milliseconds', { token: 'PX' }),
+    unixTime('unix-time-seconds', { token: 'EXAT' }),
+    unixTime('unix-time-milliseconds', { token: 'PXAT' }),
+  ];
+  return oneOf('expiration', [...times, token(last)], optional);
+}

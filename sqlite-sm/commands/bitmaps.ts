@@ -10,6 +10,7 @@ import { type Integer, parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
 import { isWord } from './arguments.js';
 import { unlessRemoved } from './event-rules.js';
+import { hasNewerOptions, newerVersionIf } from './newer-options.js';
 import { countNames } from './repeated-names.js';
 import { put } from './strings/values.js';
 import { allKeys, type DataCommand, firstKey, secondKey } from './table.js';
@@ -136,16 +137,66 @@ function bitpos(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   return found < 0 && isOpen ? range.end : found;
 }
 
-/** The target gets the length of the longest source, and goes when that is 0. */
+const newerOperators = ['diff', 'diff1', 'andor', 'one'] as const;
+const olderOperators = ['and', 'or', 'xor', 'not'] as const;
+const operators = [...olderOperators, ...newerOperators];
+type Operator = (typeof operators)[number];
+
+/** The target gets the length of the longest source, and is deleted when that is 0. */
 function bitop(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const [, operation, target, ...sources] = args as [Buffer, Buffer, Buffer, ...Buffer[]];
-  const isNot = isWord(operation, 'not');
-  const name = (['and', 'or', 'xor'] as const).find((word) => isWord(operation, word));
-  if (!isNot && name === undefined) return errors.syntax;
-  if (isNot && sources.length !== 1) return oneSource;
+  const known = hasNewerOptions(keyspace) ? operators : olderOperators;
+  const operator = known.find((word) => isWord(operation, word));
+  if (operator === undefined) return errors.syntax;
+  const result = applyOperator(keyspace, operator, sources);
+  if ('kind' in result) return result;
+  const { words, length } = result;
+  if (length > 0) put(keyspace, target, Buffer.from(words.buffer, 0, length));
+  else {
+    const head = keyspace.findHead(target);
+    if (head !== undefined) keyspace.remove(head);
+  }
+  return length;
+}
 
+interface Bits {
+  readonly words: Int32Array;
+  /** In bytes. */
+  readonly length: number;
+}
+
+function applyOperator(
+  keyspace: Keyspace,
+  operator: Operator,
+  sources: readonly Buffer[],
+): Bits | ErrorReply {
+  if (operator === 'not' && sources.length !== 1) return oneSource;
+  if (operator !== 'diff' && operator !== 'diff1' && operator !== 'andor') {
+    return combine(keyspace, operator, sources);
+  }
+  if (sources.length < 2) {
+    const name = operator.toUpperCase();
+    return errorReply(`ERR BITOP ${name} must be called with at least two source keys.`);
+  }
+  const first = combine(keyspace, 'or', sources.slice(0, 1));
+  if ('kind' in first) return first;
+  const others = combine(keyspace, 'or', sources.slice(1));
+  if ('kind' in others) return others;
+  const [a, b] = operator === 'diff1' ? [others, first] : [first, others];
+  const words = combinations[operator === 'andor' ? 'and' : 'andNot'](a.words, b.words);
+  return { words, length: Math.max(a.length, b.length) };
+}
+
+function combine(
+  keyspace: Keyspace,
+  operator: (typeof olderOperators)[number] | 'one',
+  sources: readonly Buffer[],
+): Bits | ErrorReply {
   const counts = countNames(sources);
+  const add = combinations[operator === 'and' || operator === 'xor' ? operator : 'or'];
   let result: Int32Array | undefined;
+  // For ONE: the bits that are set in several sources.
+  let shared: Int32Array = new Int32Array(0);
   let length = 0;
   for (const source of sources) {
     const value = keyspace.strings.view(source);
@@ -155,20 +206,18 @@ function bitop(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     if (count === undefined) continue;
     counts.delete(text);
     length = Math.max(length, value?.length ?? 0);
-    // For XOR, two equal strings cancel each other. For the others, a repeated string counts once.
-    const isNothing = name === 'xor' && count % 2 === 0;
+    // For XOR, two equal strings cancel each other.
+    const isNothing = operator === 'xor' && count % 2 === 0;
     const bytes = value ?? Buffer.alloc(0);
     const words = wordsOf(isNothing ? Buffer.alloc(bytes.length) : bytes);
-    result = result === undefined || name === undefined ? words : combinations[name](result, words);
+    if (operator === 'one') {
+      const seen = (count > 1 ? words : result)?.slice(0, words.length);
+      if (seen) shared = combinations.or(shared, combinations.and(seen, words.slice()));
+    }
+    result = result === undefined ? words : add(result, words);
   }
-  if (length > 0) {
-    const words = result as Int32Array;
-    put(keyspace, target, Buffer.from((isNot ? invert(words) : words).buffer, 0, length));
-  } else {
-    const head = keyspace.findHead(target);
-    if (head !== undefined) keyspace.remove(head);
-  }
-  return length;
+  const words = operator === 'not' ? invert(result!) : combinations.andNot(result!, shared);
+  return { words, length };
 }
 
 const facts = { tips: [], group: 'bitmap', applyVersion: 3 } as const;
@@ -200,12 +249,10 @@ export const bitmapCommands = [
     name: 'bitop',
     arity: -4,
     arguments: [
-      arg.oneOf('operation', [
-        arg.token('AND'),
-        arg.token('OR'),
-        arg.token('XOR'),
-        arg.token('NOT'),
-      ]),
+      arg.oneOf(
+        'operation',
+        operators.map((word) => arg.token(word.toUpperCase())),
+      ),
       arg.key('destkey'),
       arg.key('key', { keySpecIndex: 1, ...arg.multiple }),
     ],
@@ -215,6 +262,8 @@ export const bitmapCommands = [
     since: '2.6.0',
     summary: 'Combine strings bit by bit, and store the result.',
     complexity: 'O(N) for N bytes in all strings',
+    applyVersionFor: (args) =>
+      newerVersionIf(args.length > 1 && newerOperators.some((word) => isWord(args[1]!, word))),
     run: bitop,
     keyEvents: unlessRemoved('set'),
   },

@@ -125,7 +125,7 @@ function keySpecReply(spec: KeySpec): Reply {
         ? specReply('keynum', [
             ['keynumidx', 0],
             ['firstkey', 1],
-            ['keystep', 1],
+            ['keystep', spec.keyStep],
           ])
         : rangeReply(spec),
     ],

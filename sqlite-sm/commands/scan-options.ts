@@ -24,14 +24,14 @@ export interface ScanOptions {
   readonly isWanted: (name: Uint8Array) => boolean;
   /** Undefined for any type. */
   readonly wantedType: Buffer | undefined;
-  /** NOVALUES: fields without their values. */
+  /** NOVALUES or NOSCORES. */
   readonly hasNoValues: boolean;
 }
 
 /** Options that only some of these commands have. */
 export interface MoreScanOptions {
   readonly hasTypes?: boolean;
-  readonly mayLeaveOutValues?: boolean;
+  readonly noValuesWord?: 'novalues' | 'noscores' | undefined;
 }
 
 /** Parses the options from `start` on. */
@@ -39,7 +39,7 @@ export function parseScanOptions(
   { budget }: Pick<Keyspace, 'budget'>,
   args: readonly Buffer[],
   start: number,
-  { hasTypes = false, mayLeaveOutValues = false }: MoreScanOptions = {},
+  { hasTypes = false, noValuesWord }: MoreScanOptions = {},
 ): ScanOptions | ErrorReply {
   let count = scanRowsDefault;
   let pattern: Buffer | undefined;
@@ -47,7 +47,7 @@ export function parseScanOptions(
   let hasNoValues = false;
   for (let i = start; i < args.length; i += 2) {
     const option = args[i] as Buffer;
-    if (mayLeaveOutValues && isWord(option, 'novalues')) {
+    if (noValuesWord !== undefined && isWord(option, noValuesWord)) {
       hasNoValues = true;
       // Unlike the other options it has no argument.
       i--;

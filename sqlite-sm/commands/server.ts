@@ -5,8 +5,10 @@ import type { Reply } from '../../resp/index.js';
 import { errorReply, errors, okReply } from '../../resp/index.js';
 import type { Keyspace } from '../keyspace.js';
 import { undividedSlot } from '../slot.js';
+import { parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
 import { isWord } from './arguments.js';
+import { hasNewerOptions, newerVersionIf } from './newer-options.js';
 import type { DataCommand } from './table.js';
 
 /** Keys that are due but not yet deleted count, as in Redis. */
@@ -69,8 +71,31 @@ const swapRefusal = errorReply(
   'ERR SWAPDB is not supported: databases cannot be exchanged in a cluster',
 );
 
-function swapdb(): Reply {
-  return swapRefusal;
+const wrongFirst = errorReply('ERR invalid first DB index');
+const wrongSecond = errorReply('ERR invalid second DB index');
+const noDatabase = errorReply('ERR DB index is out of range');
+const singleShard = errorReply(
+  'ERR SWAPDB is not supported for databases 16 to 31, whose keys have other hash slots',
+);
+const oneGroup = errorReply(
+  'ERR SWAPDB would cover only the keys of one group. Send it to a base port, outside a script',
+);
+const busySlots = errorReply('TRYAGAIN some slots are moving or locked: nothing was swapped');
+
+/** With several groups it runs only in a two-phase commit over all of them. */
+function swapdb(keyspace: Keyspace, args: readonly Buffer[]): Reply {
+  if (!hasNewerOptions(keyspace)) return swapRefusal;
+  const [first, second] = [parseInteger(args[1]!), parseInteger(args[2]!)];
+  if (first === undefined) return wrongFirst;
+  if (second === undefined) return wrongSecond;
+  const both = [Number(first), Number(second)] as const;
+  if (both.some((db) => db < 0 || db >= keyspace.databaseCount)) return noDatabase;
+  if (both.some((db) => undividedSlot(db) !== undefined)) return singleShard;
+  if (keyspace.part === undefined && !keyspace.ownedSlots.isAlone) return oneGroup;
+  if (refusalOfFlush(keyspace, undefined) !== undefined) return busySlots;
+  keyspace.budget.copy(0, keyspace.databaseCount);
+  if (first !== second) keyspace.databases.swap(...both);
+  return okReply;
 }
 
 const flushTypeArgument: arg.Argument = arg.oneOf(
@@ -133,8 +158,9 @@ export const serverCommands = [
     tips: [],
     group: 'server',
     since: '4.0.0',
-    summary: 'Return an error: databases cannot be exchanged in a cluster.',
+    summary: 'Exchange the keys of two databases.',
     complexity: 'O(1)',
+    applyVersionFor: () => newerVersionIf(true),
     run: swapdb,
   },
 ] as const satisfies readonly DataCommand[];

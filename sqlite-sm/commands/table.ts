@@ -77,10 +77,7 @@ export interface KeySpec {
   /** 2: the keys are the first half of the arguments, 0: all of them. */
   readonly limit: 0 | 2;
   readonly notes?: string;
-  /**
-   * The argument at `beginIndex` says how many keys follow. `lastKey` and `keyStep` are unused
-   * then.
-   */
+  /** The argument at `beginIndex` says how many keys follow. `lastKey` is unused then. */
   readonly isCounted?: true;
   /**
    * Finds the keys where a word among the options stands before them. The rest only describes them
@@ -129,6 +126,8 @@ export interface AwaitedStreams {
    * keys stand before the ids, in the same order.
    */
   readonly newestAt: readonly number[];
+  /** The client also takes entries that have been pending for so long. */
+  readonly claimMs?: number;
 }
 
 export interface DataCommand {
@@ -165,7 +164,7 @@ export interface DataCommand {
   /**
    * Runs the command, with a number of arguments that fits the arity. A client's mistake is a
    * reply, and an exception is a mistake of ours. The result may only depend on the keyspace and
-   * the arguments.
+   * the arguments. The reply must not refer to their memory, which is reused.
    */
   readonly run: (keyspace: Keyspace, args: readonly Buffer[]) => Reply;
   /**
@@ -428,7 +427,8 @@ export function keyPlaces(spec: KeySpec, args: readonly Buffer[]): readonly numb
   if (spec.isCounted) {
     const first = spec.beginIndex + 1;
     const count = Number(parseInteger(args[spec.beginIndex] as Buffer) ?? 0);
-    if (first + count <= args.length) for (let i = 0; i < count; i++) places.push(first + i);
+    const end = first + count * spec.keyStep;
+    if (end <= args.length) for (let i = first; i < end; i += spec.keyStep) places.push(i);
     return places;
   }
   const { beginIndex, lastKey, keyStep } = spec;

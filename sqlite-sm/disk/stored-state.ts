@@ -94,7 +94,8 @@ export class StateTables {
       const before = this.#spaces[db] as number;
       if (space === before) continue;
       this.#statements.setSpace.run(db, space);
-      abandoned.push(before);
+      // After SWAPDB it belongs to another database.
+      if (!spaces.includes(before)) abandoned.push(before);
     }
     this.#spaces = spaces;
     return abandoned;

@@ -1,10 +1,11 @@
-// Which points lie in a circle or a box, and which scores they may have.
+// Which points lie in a circle, a box or a polygon, and which scores they may have.
 //
 // The area is covered by the cell of its center and the eight around it, each of which is a range
 // of scores.
 
 import { arcsine, cosine, sine } from './angles.js';
 import { type Cell, cellAt, cellBits, edgesOf, type Point, stepMax } from './points.js';
+import { boundingBoxOf, isInPolygon } from './polygon.js';
 
 const earthRadius = 6372797.560856;
 /** Half the width of the map, in meters. */
@@ -19,7 +20,8 @@ export interface SearchArea {
 /** In meters. */
 export type Extent =
   | { readonly radius: number }
-  | { readonly width: number; readonly height: number };
+  | { readonly width: number; readonly height: number }
+  | { readonly vertices: readonly Point[] };
 
 /** In meters. */
 export function distance(a: Point, b: Point): number {
@@ -66,6 +68,7 @@ function isFarther(a: Point, b: Point, limit: number): boolean {
 }
 
 export function isWithin({ center, extent }: SearchArea, point: Point): boolean {
+  if ('vertices' in extent) return isInPolygon(extent.vertices, point);
   if ('radius' in extent) {
     // This alone is too far for most, and quicker. The margin is for what is lost by rounding.
     if (latitudeDistance(center, point) > extent.radius * 1.000001) return false;
@@ -100,6 +103,7 @@ const directions = [
 ] as const;
 
 export function scoreRanges({ center, extent }: SearchArea): readonly ScoreRange[] {
+  if ('vertices' in extent) return rangesOfBounds(boundingBoxOf(extent.vertices));
   const [width, height] =
     'radius' in extent ? [extent.radius, extent.radius] : [extent.width / 2, extent.height / 2];
   const radius = 'radius' in extent ? extent.radius : Math.sqrt(width * width + height * height);
@@ -131,6 +135,24 @@ export function scoreRanges({ center, extent }: SearchArea): readonly ScoreRange
     ranges.push({ min: bits * scale, max: (bits + 1) * scale });
   }
   return ranges;
+}
+
+/** Covers the bounds with at most four by four cells. */
+function rangesOfBounds({ west, east, south, north }: Bounds): ScoreRange[] {
+  for (let step = stepMax; ; step--) {
+    const first = cellAt({ longitude: west, latitude: south }, step);
+    const last = cellAt({ longitude: east, latitude: north }, step);
+    if (last.column - first.column > 3 || last.row - first.row > 3) continue;
+    const ranges: ScoreRange[] = [];
+    const scale = 2 ** (2 * (stepMax - step));
+    for (let column = first.column; column <= last.column; column++) {
+      for (let row = first.row; row <= last.row; row++) {
+        const bits = cellBits({ column, row, step });
+        ranges.push({ min: bits * scale, max: (bits + 1) * scale });
+      }
+    }
+    return ranges;
+  }
 }
 
 /** The step whose cells are about as large as the area. */

@@ -13,6 +13,11 @@ import type { Element } from './element.js';
 import { NamedElements } from './named-elements.js';
 import type { OnCopied, StreamElements } from './stream-elements.js';
 
+/** The part for what a stream knows of itself: see `stream.ts`. */
+export const headPart = 1;
+/** For a command that searches by rank. Few elements are sorted again after each change. */
+export const searchSteps = 10_000;
+
 const noName = Buffer.alloc(0);
 /** Fewer elements are deleted one by one. */
 const togetherMin = 16;
@@ -89,6 +94,13 @@ export class PartedElements {
       detail === part ? Buffer.compare(other, name) >= 0 : (detail as number) > part,
     );
     return end < 0 ? elements.length : end;
+  }
+
+  /** The ranks of a part's elements whose names begin with `prefix`, which ends in ASCII. */
+  ranksOf(part: number, prefix: Buffer): [first: number, end: number] {
+    const end = Buffer.from(prefix);
+    end[end.length - 1]! += 1;
+    return [this.rankOf(part, prefix), this.rankOf(part, end)];
   }
 
   /** Copies of the elements from one rank up to another, which is excluded. */

@@ -9,11 +9,17 @@
 //
 // n is the number of the consumer. So an entry is found by its id, and those of a consumer are
 // next to each other. In the list by names alone, those of a whole group are.
+//
+// An entry that XNACK has released has no consumer. Its n is the number of the group, and instead
+// of a time it has a number that rises with each release.
 
 import { Buffer } from 'node:buffer';
+import { redis88ApplyVersion } from '../schema.js';
 import { type Integer, parseInteger } from '../values/integers.js';
+import type { BodyOwner } from './body.js';
+import { ClaimQueue } from './claim-queue.js';
 import type { Element } from './element.js';
-import type { PartedElements } from './parted-elements.js';
+import { headPart, type PartedElements, searchSteps } from './parted-elements.js';
 import { idLengthMax, idMin, type StreamId } from './stream-ids.js';
 
 export const groupsPart = 2;
@@ -25,6 +31,8 @@ export const unknownCount = -1;
 export const neverActive = -1;
 /** Pending entries that are read at a time. */
 const pageSize = 100;
+/** The cost of finding a pending entry and updating the claim queue. */
+export const queueSteps = 1000;
 
 export interface Group {
   readonly name: Buffer;
@@ -48,17 +56,34 @@ export interface Consumer {
 /** An entry that was delivered and is not acknowledged. It may have been deleted since. */
 export interface Pending {
   readonly id: StreamId;
-  /** The number of its consumer. */
+  /** The number of its consumer, or of its group if it is released. */
   readonly consumer: number;
   readonly deliveredMs: number;
   readonly deliveryCount: Integer;
 }
 
+export function isReleased(group: Group, { consumer }: Pending): boolean {
+  return consumer === group.number;
+}
+
+/** As clients see it. */
+export function deliveryTimeOf(group: Group, pending: Pending): number {
+  return isReleased(group, pending) ? 0 : pending.deliveredMs;
+}
+
+/** A consumer, or a group for its released entries. */
+type Owner = Pick<Consumer, 'number'>;
+
 export class StreamGroups {
   readonly #parts: PartedElements;
   readonly #drawNumber: () => number;
+  readonly #owner: BodyOwner;
+  /** The last result of `#queueOf`. */
+  #queue: ClaimQueue | undefined;
+  #queueGroup = 0;
 
-  constructor(parts: PartedElements, drawNumber: () => number) {
+  constructor(parts: PartedElements, owner: BodyOwner, drawNumber: () => number) {
+    this.#owner = owner;
     this.#parts = parts;
     this.#drawNumber = drawNumber;
   }
@@ -94,6 +119,7 @@ export class StreamGroups {
   }
 
   delete(group: Group): void {
+    this.#queueOf(group)?.drop();
     this.#parts.removeListed(...this.#listRanks(group));
     this.#parts.removeRanks(...this.#consumerRanks(group));
     this.#parts.delete(groupName(group.name));
@@ -133,19 +159,20 @@ export class StreamGroups {
 
   /** With what is pending for it. */
   deleteConsumer(group: Group, consumer: Consumer): void {
+    if (this.#queueOf(group) !== undefined) {
+      for (const { id } of this.pendingFrom(group, consumer)) this.#dequeue(group, id);
+    }
     this.#parts.removeRanks(...this.#pendingRanks(consumer));
     this.#parts.delete(consumerName(group, consumer.name));
   }
 
   #consumerRanks(group: Group): [first: number, end: number] {
-    const prefix = consumerPrefix(group);
-    const end = endOf(prefix);
-    return [this.#parts.rankOf(consumersPart, prefix), this.#parts.rankOf(consumersPart, end)];
+    return this.#parts.ranksOf(consumersPart, consumerPrefix(group));
   }
 
   // ---------------------------------------------------------------------------- pending entries
 
-  countPending({ number }: Consumer): number {
+  countPending({ number }: Consumer | Group): number {
     return this.#parts.rankOf(number + 1) - this.#parts.rankOf(number);
   }
 
@@ -155,17 +182,29 @@ export class StreamGroups {
   }
 
   /** Replaces the pending entry with the same id, whichever consumer of the group had it. */
-  putPending(group: Group, { id, consumer, deliveredMs, deliveryCount }: Pending): void {
+  putPending(group: Group, pending: Pending): void {
+    const { id, consumer, deliveredMs, deliveryCount } = pending;
+    this.#dequeue(group, id);
     this.#parts.put(consumer, pendingName(group, id), numbers(deliveredMs, deliveryCount));
+    this.#queueOf(group)?.add(pending);
+  }
+
+  /** Makes the entry pending without a consumer. */
+  release(group: Group, id: StreamId, deliveryCount: Integer): void {
+    if (!this.#parts.get(releaseMark)) this.#parts.put(headPart, releaseMark, Buffer.alloc(0));
+    const deliveredMs = this.#drawNumber();
+    this.putPending(group, { id, consumer: group.number, deliveredMs, deliveryCount });
   }
 
   /** Returns whether it was pending. */
   deletePending(group: Group, id: StreamId): boolean {
+    this.#dequeue(group, id);
     return this.#parts.delete(pendingName(group, id));
   }
 
   /** Returns how many were pending. */
   deleteAllPending(group: Group, ids: readonly StreamId[]): number {
+    for (const id of ids) this.#dequeue(group, id);
     return this.#parts.deleteAll(pendingNames(group, ids), ids.length);
   }
 
@@ -181,7 +220,7 @@ export class StreamGroups {
    */
   *pendingFrom(
     group: Group,
-    consumer: Consumer | undefined,
+    consumer: Owner | undefined,
     id: StreamId = idMin,
     limit = Number.POSITIVE_INFINITY,
   ): IterableIterator<Pending> {
@@ -197,12 +236,7 @@ export class StreamGroups {
   }
 
   /** As many of them as `limit` allows. */
-  firstPending(
-    group: Group,
-    consumer: Consumer | undefined,
-    limit: number,
-    id?: StreamId,
-  ): Pending[] {
+  firstPending(group: Group, consumer: Owner | undefined, limit: number, id?: StreamId): Pending[] {
     return [...this.pendingFrom(group, consumer, id, limit)];
   }
 
@@ -212,12 +246,58 @@ export class StreamGroups {
     return this.#pendingOfList(group, Math.max(first, end - 1), end)[0];
   }
 
-  #pendingPage(
-    group: Group,
-    consumer: Consumer | undefined,
-    from: Buffer,
-    size: number,
-  ): Pending[] {
+  // ---------------------------------------------------------------------------- claims
+
+  /**
+   * The first entries of the claim queue. It is rebuilt if it is out of date, which happens when
+   * the coordinator of a two-phase commit had a lower apply version.
+   */
+  firstToClaim(group: Group, limit: number): Pending[] {
+    const queue = new ClaimQueue(this.#parts, group.number);
+    const count = this.countPendingOf(group);
+    const first = () => queue.firstIds(limit).map((id) => this.findPending(group, id));
+    this.#owner.budget.spend(searchSteps + queueSteps * Math.min(limit, count));
+    const found = queue.exists && queue.count === count ? first() : undefined;
+    if (found?.every((pending) => pending && queue.has(pending))) return found as Pending[];
+    this.#owner.budget.spend(queueSteps * count);
+    queue.build(this.pendingFrom(group, undefined));
+    this.#queueGroup = 0;
+    return first() as Pending[];
+  }
+
+  /** The delivery time of the first entry in the claim queue. It changes nothing. */
+  firstClaimMs(group: Group): number | undefined {
+    const [id] = this.#queueOf(group)?.firstIds(1) ?? [];
+    const pending = id === undefined ? undefined : this.findPending(group, id);
+    return pending && deliveryTimeOf(group, pending);
+  }
+
+  /** The entry is deleted from the stream. It stays pending, but later claims skip it. */
+  neverClaim(group: Group, pending: Pending): void {
+    this.#dequeue(group, pending.id);
+    this.#queueOf(group)?.add(pending, true);
+  }
+
+  #dequeue(group: Group, id: StreamId): void {
+    const queue = this.#queueOf(group);
+    if (queue === undefined) return;
+    this.#owner.budget.spend(queueSteps);
+    const pending = this.findPending(group, id);
+    if (pending !== undefined) queue.remove(pending);
+  }
+
+  #queueOf({ number }: Group): ClaimQueue | undefined {
+    if (number === this.#queueGroup) return this.#queue;
+    const queue = new ClaimQueue(this.#parts, number);
+    const isKept = this.#owner.applyVersion() >= redis88ApplyVersion && queue.exists;
+    this.#queueGroup = number;
+    this.#queue = isKept ? queue : undefined;
+    return this.#queue;
+  }
+
+  // ---------------------------------------------------------------------------- ranks
+
+  #pendingPage(group: Group, consumer: Owner | undefined, from: Buffer, size: number): Pending[] {
     if (consumer === undefined) {
       const first = this.#parts.listRankOf(from);
       const end = Math.min(this.#listRanks(group)[1], first + size);
@@ -249,6 +329,8 @@ export class StreamGroups {
   }
 }
 
+/** Lets `isNewerElement` recognize a stream that has had released entries. */
+const releaseMark = Buffer.from('Released');
 const space = 0x20;
 const zero = Buffer.alloc(1);
 

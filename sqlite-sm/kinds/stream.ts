@@ -7,10 +7,11 @@
 //   1       the stream itself: `H`             length, last id, entries ever added, the highest id
 //                                              that XDEL has deleted, the last number given below,
 //                                              and `firstNodeGaps` unless it is 0
+//           other names                        see claim-queue.ts and stream-producers.ts
 //   2, 3    groups and their consumers         see stream-groups.ts
 //   others  what is pending for the consumer of this number
 //
-// Part 1 always has its element, so a stream without entries is still there.
+// `H` always exists, so a stream without entries is still there.
 
 import { Buffer } from 'node:buffer';
 import { add, type Integer, parseInteger } from '../values/integers.js';
@@ -18,17 +19,18 @@ import type { Body } from './body.js';
 import type { Element } from './element.js';
 import type { Collection, Kind } from './kind.js';
 import { packTexts, unpackTexts } from './netstrings.js';
-import { PartedElements } from './parted-elements.js';
+import { headPart, PartedElements } from './parted-elements.js';
 import { StreamGroups } from './stream-groups.js';
 import { idMin, type StreamId } from './stream-ids.js';
+import { StreamProducers } from './stream-producers.js';
 
 export const entriesPart = 0;
-export const headPart = 1;
 /** Consumers have the numbers above, as parts of their own. */
 export const lastFixedPart = 3;
 
 /** Objects for an entry in a reply, besides its fields and values. */
 const objectsOfEntry = 3;
+const idsPerPage = 16;
 
 const headName = Buffer.from('H');
 
@@ -108,12 +110,16 @@ export class Stream implements Collection {
   }
 
   get groups(): StreamGroups {
-    this.#groups ??= new StreamGroups(this.#parts, () => {
+    this.#groups ??= new StreamGroups(this.#parts, this.body.owner, () => {
       const lastNumber = this.#state.lastNumber + 1;
       this.change({ lastNumber });
       return lastNumber;
     });
     return this.#groups;
+  }
+
+  get producers(): StreamProducers {
+    return new StreamProducers(this.#parts, this.body.owner.budget);
   }
 
   // ---------------------------------------------------------------------------- the stream itself
@@ -221,6 +227,17 @@ export class Stream implements Collection {
     return this.#slice(first, Math.min(this.length, first + limit));
   }
 
+  /** The ids of the first `count` entries. No entry may be deleted meanwhile. */
+  *firstIds(count: number): IterableIterator<StreamId> {
+    for (let first = 0; first < count; first += idsPerPage) {
+      const ids: StreamId[] = [];
+      const end = Math.min(count, first + idsPerPage);
+      this.body.owner.budget.copy(0, end - first);
+      this.#parts.visit(first, end, ({ name }) => ids.push(String(name)));
+      yield* ids;
+    }
+  }
+
   #slice(first: number, end: number): StreamEntry[] {
     const entries: StreamEntry[] = [];
     this.#parts.copyFirstPart(first, end, (id, bytes, from, to) => {
@@ -278,6 +295,11 @@ export class Stream implements Collection {
   load(element: Element): void {
     this.#parts.load(element);
   }
+}
+
+/** Whether groups below `redis88ApplyVersion` would misread a stream with this element. */
+export function isNewerElement({ detail, name }: Element): boolean {
+  return detail === headPart && !headName.equals(name);
 }
 
 function nameOf(id: StreamId): Buffer {

@@ -3,6 +3,7 @@
 
 import type { Buffer } from 'node:buffer';
 import type { KeyContents } from '../databases.js';
+import { type Stream, streamKind } from '../kinds/stream.js';
 import type { LiveState } from '../live-state.js';
 import type { SlotRange } from '../owned-slots.js';
 
@@ -64,6 +65,16 @@ export class KeyIndex {
     return this.#state.isIncomplete
       ? undefined
       : this.#state.keyspace.databases.contentsIn(db, name);
+  }
+
+  /** The oldest delivery time that XREADGROUP CLAIM would find in a consumer group. */
+  firstClaimMs(db: number, name: Buffer, groupName: Buffer): number | undefined {
+    if (this.contentsOf(db, name)?.type !== streamKind.name) return undefined;
+    const { databases, collections } = this.#state.keyspace;
+    const keys = databases.all[db]!;
+    const { groups } = collections.at(keys, keys.find(name)) as Stream;
+    const group = groups.find(groupName);
+    return group && groups.firstClaimMs(group);
   }
 
   /** The length of a string as applied; 0 when there is no such key. */

@@ -13,7 +13,10 @@ import {
   unpackReply,
 } from '../../resp/index.js';
 import type { Element } from '../kinds/element.js';
+import { kindOf } from '../kinds/index.js';
+import { isNewerElement, streamKind } from '../kinds/stream.js';
 import type { Expiry } from '../memory/entries.js';
+import { redis88ApplyVersion } from '../schema.js';
 
 export type KeyPiece =
   | { readonly kind: 'string'; readonly head: MovedHead; readonly value: Uint8Array }
@@ -54,6 +57,16 @@ export function packPieces(pieces: readonly KeyPiece[]): Buffer {
 /** Names and values are views. */
 export function unpackPieces(bytes: Buffer): KeyPiece[] {
   return (unpackReply(bytes) as readonly Reply[][]).map(pieceOf);
+}
+
+export function isNewerStream(piece: KeyPiece): boolean {
+  const isStream = 'elements' in piece && kindOf(piece.head.type) === streamKind;
+  return isStream && piece.elements.some(isNewerElement);
+}
+
+/** Whether a group at this apply version can store the packed keys. */
+export function canStoreKeys(applyVersion: number, packed: Buffer): boolean {
+  return applyVersion >= redis88ApplyVersion || !unpackPieces(packed).some(isNewerStream);
 }
 
 function replyOf(piece: KeyPiece): Reply {

@@ -15,7 +15,7 @@ import type { Element } from '../kinds/element.js';
 import type { Keys } from '../memory/keys.js';
 import { type SlotRange, slotsIn } from '../owned-slots.js';
 import { stringType } from '../schema.js';
-import { type KeyPiece, type MovedHead, packPieces } from './moved-keys.js';
+import { isNewerStream, type KeyPiece, type MovedHead, packPieces } from './moved-keys.js';
 
 /** The state that `SlotCopy` reads. It is another object after a snapshot was installed. */
 export interface CopiedKeyspace {
@@ -61,6 +61,7 @@ export class SlotCopy {
   readonly #changed = new Map<string, Named>();
   #long: LongKey | undefined;
   #hasParts = false;
+  #hasNewerStreams = false;
   /** The batch that is being made has room for so many keys and elements. */
   #itemsLeft = 0;
   readonly #onEnd: (copy: SlotCopy) => void;
@@ -132,12 +133,18 @@ export class SlotCopy {
       this.#itemsLeft -= 'elements' in piece ? Math.max(1, piece.elements.length) : 1;
     }
     this.#hasParts = pieces.some(({ kind }) => kind === 'moreBytes');
+    this.#hasNewerStreams = pieces.some(isNewerStream);
     return pieces.length === 0 ? undefined : packPieces(pieces);
   }
 
   /** The last batch that `next` returned is for `slotMoveArgs.takeParts`. */
   get hasParts(): boolean {
     return this.#hasParts;
+  }
+
+  /** It is for `slotMoveArgs.takeStreams`. */
+  get hasNewerStreams(): boolean {
+    return this.#hasNewerStreams;
   }
 
   end(): void {

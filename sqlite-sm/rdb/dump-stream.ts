@@ -3,8 +3,9 @@
 import { Buffer } from 'node:buffer';
 import { countUpTo } from '../commands/streams/progress.js';
 import type { Stream, StreamEnds, StreamEntry } from '../kinds/stream.js';
-import type { Consumer, Group, Pending } from '../kinds/stream-groups.js';
+import { type Consumer, deliveryTimeOf, type Group, type Pending } from '../kinds/stream-groups.js';
 import { formatId, idMin, type StreamId } from '../kinds/stream-ids.js';
+import type { Produced, ProducerFacts } from '../kinds/stream-producers.js';
 import { packElement } from '../memory/listpack.js';
 import { formatInteger, type Integer } from '../values/integers.js';
 import { listpackEnd, listpackHeadBytes, uncounted } from './listpack-texts.js';
@@ -28,12 +29,16 @@ export interface Form {
 const plain: Form = { type: valueTypes.stream, version: 9 };
 const withCounts: Form = { type: valueTypes.streamWithCounts, version: 10 };
 const withTimes: Form = { type: valueTypes.streamWithTimes, version: 11 };
+const withProducers: Form = { type: valueTypes.streamWithProducers, version: 13 };
+export const withNacks: Form = { type: valueTypes.streamWithNacks, version: 14 };
 
 /** Returns the version of the format. */
 export function dumpStream(writer: RdbWriter, stream: Stream): number {
-  const { groups } = stream;
+  const { groups, producers } = stream;
   const all = groups.all;
-  const form = formOf(stream, all, (group) => groups.consumersOf(group));
+  const hasReleased = all.some((group) => groups.countPending(group) > 0);
+  const newerForm = newerFormOf(hasReleased, producers.storedFacts);
+  const form = newerForm ?? formOf(stream, all, (group) => groups.consumersOf(group));
   writer.byte(form.type);
   writeNodes(writer, stream);
   writeEnds(writer, stream, form);
@@ -42,10 +47,16 @@ export function dumpStream(writer: RdbWriter, stream: Stream): number {
     writeGroup(writer, group, form);
     writeConsumers(writer, stream, group, form);
   }
+  if (newerForm !== undefined) writeProducers(writer, producers.facts, producers.all);
   return form.version;
 }
 
-/** The oldest form in which Redis reads the same stream. */
+/** Undefined unless the stream needs Redis 8.6 or later. */
+export function newerFormOf(hasReleased: boolean, facts?: ProducerFacts): Form | undefined {
+  return hasReleased ? withNacks : facts && withProducers;
+}
+
+/** Otherwise: the oldest form in which Redis reads the same stream. */
 export function formOf(
   stream: StreamEnds,
   groups: readonly Group[],
@@ -150,9 +161,9 @@ export function writeGroup(writer: RdbWriter, group: Group, form: Form): void {
   if (form !== plain) writeSigned(writer, group.readCount);
 }
 
-export function writePending(writer: RdbWriter, pending: Pending): void {
+export function writePending(writer: RdbWriter, group: Group, pending: Pending): void {
   writer.raw(rawId(pending.id));
-  writer.milliseconds(pending.deliveredMs);
+  writer.milliseconds(deliveryTimeOf(group, pending));
   writeSigned(writer, pending.deliveryCount);
 }
 
@@ -160,17 +171,17 @@ export function writePending(writer: RdbWriter, pending: Pending): void {
 export function writeConsumer(writer: RdbWriter, consumer: Consumer, form: Form): void {
   writer.string(consumer.name);
   writer.milliseconds(consumer.seenMs);
-  if (form === withTimes) writer.milliseconds(consumer.activeMs);
+  if (form.version >= withTimes.version) writer.milliseconds(consumer.activeMs);
 }
 
 function writeConsumers(writer: RdbWriter, { groups }: Stream, group: Group, form: Form): void {
   const consumers = groups.consumersOf(group);
-  const pendingOf = (consumer?: Consumer): Pending[] => {
+  const pendingOf = (consumer?: Consumer | Group): Pending[] => {
     return groups.firstPending(group, consumer, Number.POSITIVE_INFINITY);
   };
   const pending = pendingOf();
   writer.unsigned(pending.length);
-  for (const each of pending) writePending(writer, each);
+  for (const each of pending) writePending(writer, group, each);
   writer.unsigned(consumers.length);
   for (const consumer of consumers) {
     writeConsumer(writer, consumer, form);
@@ -178,6 +189,44 @@ function writeConsumers(writer: RdbWriter, { groups }: Stream, group: Group, for
     writer.unsigned(own.length);
     for (const { id } of own) writer.raw(rawId(id));
   }
+  if (form === withNacks) writeReleased(writer, pendingOf(group));
+}
+
+/** Follows the consumers. */
+export function writeReleased(writer: RdbWriter, released: readonly Pending[]): void {
+  writer.unsigned(released.length);
+  const inOrder = released.toSorted((one, other) => one.deliveredMs - other.deliveredMs);
+  for (const { id } of inOrder) writer.raw(rawId(id));
+}
+
+/** Follows the groups. `all` is in the order of `StreamProducers.all`. */
+export function writeProducers(
+  writer: RdbWriter,
+  facts: ProducerFacts,
+  all: Iterable<Produced>,
+): void {
+  writer.unsigned(facts.durationSeconds);
+  writer.unsigned(facts.idsMax);
+  writer.unsigned(facts.producerCount);
+  for (const ids of byProducer(all)) {
+    writer.string(ids[0]!.producer);
+    writer.unsigned(ids.length);
+    for (const { idempotentId, id } of ids) {
+      writer.string(idempotentId);
+      writeId(writer, id);
+    }
+  }
+  writer.unsigned(facts.addedCount);
+  writer.unsigned(facts.duplicateCount);
+}
+
+function* byProducer(all: Iterable<Produced>): IterableIterator<Produced[]> {
+  const ids: Produced[] = [];
+  for (const produced of all) {
+    if (ids[0]?.producer.equals(produced.producer) === false) yield ids.splice(0);
+    ids.push(produced);
+  }
+  if (ids.length > 0) yield ids;
 }
 
 function writeSigned(writer: RdbWriter, value: Integer): void {

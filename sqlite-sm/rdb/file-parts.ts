@@ -8,9 +8,10 @@ import { RdbWriter } from './writer.js';
 
 /**
  * By the oldest program that is to load the file. They differ in fields of hashes that expire,
- * which the first does not have, and which the others write each in a way of its own.
+ * which the first does not have, and which Redis and Valkey write differently. Only the last has
+ * the idempotent ids and released entries of streams.
  */
-export const rdbFormats = ['redis-7.2', 'redis-7.4', 'valkey-9'] as const;
+export const rdbFormats = ['redis-7.2', 'redis-7.4', 'valkey-9', 'redis-8.8'] as const;
 export type RdbFormat = (typeof rdbFormats)[number];
 
 /** The first version of the format that has each of these. */

@@ -13,6 +13,8 @@ import { countUpTo } from '../commands/streams/progress.js';
 import type { Stream, StreamEntry } from '../kinds/stream.js';
 import type { Group, StreamGroups } from '../kinds/stream-groups.js';
 import { idMin, makeId, type StreamId } from '../kinds/stream-ids.js';
+import { factLimits, type ProducerFacts } from '../kinds/stream-producers.js';
+import { redis88ApplyVersion } from '../schema.js';
 import type { Integer } from '../values/integers.js';
 import type { ListpackTexts } from './listpack-texts.js';
 import { MalformedRdbError, UnsupportedRdbError } from './rdb-errors.js';
@@ -50,11 +52,32 @@ export function loadStream(stream: Stream, reader: ValueReader, type: number): v
     const group = groups.create(name, groupLastId, readCount);
     loadConsumers(groups, group, reader, type);
   }
-  if (type >= valueTypes.streamWithProducers && skipProducers(reader) > 0) {
+  if (type < valueTypes.streamWithProducers) return;
+  if (reader.applyVersion >= redis88ApplyVersion) loadProducers(stream, reader);
+  else if (skipProducers(reader) > 0) {
     throw new UnsupportedRdbError(
       'Streams with idempotent producers (XADD IDMP) are not supported',
     );
   }
+}
+
+function loadProducers({ producers }: Stream, reader: RdbReader): void {
+  // Redis writes these for every stream. One with the defaults stores nothing.
+  const load = (fact: keyof ProducerFacts, min: number, max: number): void => {
+    const value = Number(reader.unsigned());
+    if (value < min || value > max) throw new MalformedRdbError('An IDMP figure is out of range');
+    if (value !== producers.facts[fact]) producers.change({ [fact]: value });
+  };
+  load('durationSeconds', 1, factLimits.durationSeconds);
+  load('idsMax', 1, factLimits.idsMax);
+  for (let producersLeft = reader.count(); producersLeft > 0; producersLeft--) {
+    const producer = reader.string();
+    for (let left = reader.count(); left > 0; left--) {
+      producers.add({ producer, idempotentId: reader.string(), id: reader.streamId() }, 0);
+    }
+  }
+  load('addedCount', 0, 2 ** 52);
+  load('duplicateCount', 0, 2 ** 52);
 }
 
 /**
@@ -136,13 +159,25 @@ function above(first: number | bigint, more: Integer): number | bigint {
  * First come the pending entries of the group. Then each consumer has a list of the ids that are
  * its own. Since Redis 8.8, a list of the ids without a consumer follows.
  */
-function loadConsumers(groups: StreamGroups, group: Group, reader: RdbReader, type: number): void {
+function loadConsumers(
+  groups: StreamGroups,
+  group: Group,
+  reader: ValueReader,
+  type: number,
+): void {
   const hasActiveTimes = type >= valueTypes.streamWithTimes;
   const pending = new Map<StreamId, { deliveredMs: number; deliveryCount: Integer }>();
   for (let left = reader.count(); left > 0; left--) {
     const id = streamIdOf(reader.take(idBytes));
     pending.set(id, { deliveredMs: reader.milliseconds(), deliveryCount: reader.signed() });
   }
+  const takePending = () => {
+    const id = streamIdOf(reader.take(idBytes));
+    const delivery = pending.get(id);
+    if (delivery === undefined) throw new MalformedRdbError('A consumer has no such entry');
+    pending.delete(id);
+    return { id, ...delivery };
+  };
   for (let left = reader.count(); left > 0; left--) {
     const name = reader.string();
     if (groups.findConsumer(group, name) !== undefined) {
@@ -153,15 +188,15 @@ function loadConsumers(groups: StreamGroups, group: Group, reader: RdbReader, ty
     const activeMs = hasActiveTimes ? reader.milliseconds() : seenMs;
     groups.putConsumer(group, { ...consumer, activeMs });
     for (let idsLeft = reader.count(); idsLeft > 0; idsLeft--) {
-      const id = streamIdOf(reader.take(idBytes));
-      const delivery = pending.get(id);
-      if (delivery === undefined) throw new MalformedRdbError('A consumer has no such entry');
-      pending.delete(id);
-      groups.putPending(group, { id, consumer: consumer.number, ...delivery });
+      groups.putPending(group, { ...takePending(), consumer: consumer.number });
     }
   }
-  if (type === valueTypes.streamWithNacks && reader.count() > 0) {
-    throw new UnsupportedRdbError('Streams with entries released by XNACK are not supported');
+  for (let left = type === valueTypes.streamWithNacks ? reader.count() : 0; left > 0; left--) {
+    if (reader.applyVersion < redis88ApplyVersion) {
+      throw new UnsupportedRdbError('Streams with entries released by XNACK are not supported');
+    }
+    const { id, deliveryCount } = takePending();
+    groups.release(group, id, deliveryCount);
   }
   if (pending.size > 0) throw new MalformedRdbError('A pending entry has no consumer');
 }

@@ -63,6 +63,8 @@ export interface RecordCounts {
   /** Fields that expire, and that the format has without their times; the hashes with such. */
   untimedFields: number;
   untimedHashes: number;
+  /** See `StoredStream.isReduced`. Left out: none. */
+  reducedStreams?: number;
 }
 
 /** No chunk is longer. Whoever passes one on holds up nobody for long. */
@@ -140,7 +142,7 @@ export class SnapshotRecords {
     if (timedCount === 0) return firstVersions.keys;
     const { format } = this.#options;
     if (format === 'valkey-9') return valkeyVersion;
-    return format === 'redis-7.4' ? firstVersions.timedHashes : firstVersions.notes;
+    return format === 'redis-7.2' ? firstVersions.notes : firstVersions.timedHashes;
   }
 
   /** The chunks belong to the caller. A record may be in several. */
@@ -172,7 +174,8 @@ export class SnapshotRecords {
         writer.string(value as Buffer);
       } else if (type === stringType) yield* this.#longString(row);
       else {
-        const steps = hash === undefined ? this.#collection(row) : this.#hash(row, hash, counts);
+        const steps =
+          hash === undefined ? this.#collection(row, counts) : this.#hash(row, hash, counts);
         for (const _ of steps) if (writer.byteLength >= chunkBytes) yield* this.#flush();
       }
       if (writer.byteLength >= chunkBytes) yield* this.#flush();
@@ -227,12 +230,13 @@ export class SnapshotRecords {
 
   // The generators of collections pause after each element, so that the writer can be emptied.
 
-  *#collection(row: KeyRow): Generator<void, void, void> {
+  *#collection(row: KeyRow, counts: RecordCounts): Generator<void, void, void> {
     const writer = this.#writer;
     const kind = kindOf(row[4]) as Kind;
     const collection = row[6] as number;
     if (kind === streamKind) {
       const stream = this.#streamRows.read(collection);
+      if (stream.isReduced) counts.reducedStreams = (counts.reducedStreams ?? 0) + 1;
       this.#beginKey(row, stream.form.type);
       return yield* this.#streamRows.write(writer, stream);
     }
@@ -252,7 +256,8 @@ export class SnapshotRecords {
     const writer = this.#writer;
     const [count, timedCount, firstMs, lastMs] = hash;
     const format = timedCount === 0 ? undefined : this.#options.format;
-    if (format === 'redis-7.4') {
+    const hasRedisTimes = format === 'redis-7.4' || format === 'redis-8.8';
+    if (hasRedisTimes) {
       this.#beginKey(row, valueTypes.timedHash);
       writer.milliseconds(firstMs as number);
     } else if (format === 'valkey-9') this.#beginKey(row, valueTypes.valkeyTimedHash);
@@ -266,7 +271,7 @@ export class SnapshotRecords {
     const fields = this.#statement<ElementRow>(this.#queriesOf(hashKind)[1]);
     for (const [name, value, dueMs] of fields.iterate(row[6])) {
       if (dueMs !== null && dueMs <= this.#nowMs) continue;
-      if (format === 'redis-7.4') {
+      if (hasRedisTimes) {
         writer.unsigned(dueMs === null ? 0 : dueMs - (firstMs as number) + 1);
       }
       writer.string(name);
@@ -294,7 +299,7 @@ export class SnapshotRecords {
   }
 
   get #streamRows(): SnapshotStreams {
-    this.#streams ??= new SnapshotStreams(this.#database);
+    this.#streams ??= new SnapshotStreams(this.#database, this.#options.format === 'redis-8.8');
     return this.#streams;
   }
 

@@ -4,12 +4,12 @@
 // be millions. The rows of pending entries are in the order in which they came, so SQLite sorts
 // them, in memory: a temporary directory may not exist.
 
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 import type { Database, RowStatement } from '../database.js';
 import { unpackTexts } from '../kinds/netstrings.js';
+import { headPart } from '../kinds/parted-elements.js';
 import {
   entriesPart,
-  headPart,
   lastFixedPart,
   readHead,
   type StreamEnds,
@@ -22,20 +22,33 @@ import {
   type Group,
   groupOf,
   groupsPart,
+  isReleased,
+  type Pending,
   pendingOf,
 } from '../kinds/stream-groups.js';
 import { idMin } from '../kinds/stream-ids.js';
 import {
+  defaultFacts,
+  factsOf,
+  type Produced,
+  type ProducerFacts,
+  producedOf,
+} from '../kinds/stream-producers.js';
+import {
   type Form,
   formOf,
+  newerFormOf,
   nodeBytesMax,
   nodeEntriesMax,
   nodeOf,
   rawId,
+  withNacks,
   writeConsumer,
   writeEnds,
   writeGroup,
   writePending,
+  writeProducers,
+  writeReleased,
 } from './dump-stream.js';
 import type { RdbWriter } from './writer.js';
 
@@ -48,6 +61,12 @@ export interface StoredStream {
   readonly groups: readonly Group[];
   /** By the number of their group; in the order of their own numbers. */
   readonly consumers: ReadonlyMap<number, readonly Consumer[]>;
+  /** The number of pending entries, by the number of their consumer or group. */
+  readonly pendingCounts: ReadonlyMap<number, number>;
+  /** Undefined if the form has none. */
+  readonly producers: ProducerFacts | undefined;
+  /** The form lacks its idempotent ids, or gives its released entries a consumer. */
+  readonly isReduced: boolean;
   readonly form: Form;
 }
 
@@ -63,13 +82,20 @@ export class SnapshotStreams {
   readonly #owners: RowStatement<number>;
   readonly #pendingById: RowStatement<Row>;
   readonly #pendingByConsumer: RowStatement<Buffer>;
+  readonly #produced: RowStatement<Buffer>;
+  readonly #hasNewerForms: boolean;
 
-  constructor(database: Database) {
+  constructor(database: Database, hasNewerForms: boolean) {
+    this.#hasNewerForms = hasNewerForms;
     const from = 'FROM stream_entries WHERE stream = ? AND part';
     const entries = `${from} = ${entriesPart} ORDER BY number`;
     const pending = `${from} > ${lastFixedPart}`;
     const row = 'SELECT id, fields, part';
-    this.#fixed = database.prepareRow(`${row} ${from} BETWEEN ${headPart} AND ${lastFixedPart}`);
+    this.#fixed = database.prepareRow(`${row} ${from} BETWEEN ${headPart} AND ${lastFixedPart}
+        AND (part > ${headPart} OR length(id) = 1)`);
+    this.#produced = database.prepareColumn(
+      `SELECT id ${from} = ${headPart} AND substr(id, 1, 1) = CAST('O' AS BLOB) ORDER BY id`,
+    );
     this.#entries = database.prepareRow(`${row} ${entries}`);
     this.#firstId = database.prepareColumn(`SELECT id ${entries} LIMIT 1`);
     this.#entryLengths = database.prepareColumn(`SELECT length(fields) ${entries}`);
@@ -82,10 +108,12 @@ export class SnapshotStreams {
 
   read(stream: number): StoredStream {
     let head: Buffer | undefined;
+    let facts: ProducerFacts | undefined;
     const groups: Group[] = [];
     const consumers = new Map<number, Consumer[]>();
     for (const [name, value, part] of this.#fixed.iterate(stream)) {
-      if (part === headPart) head = value;
+      if (part === headPart && String(name) === 'H') head = value;
+      else if (part === headPart) facts = factsOf(value);
       else if (part === groupsPart) groups.push(groupOf(name.subarray(1), value));
       else if (part === consumersPart) {
         const end = name.indexOf(space);
@@ -98,8 +126,22 @@ export class SnapshotStreams {
     for (const each of consumers.values()) each.sort((one, other) => one.number - other.number);
     const firstId = this.#firstId.get(stream)?.toString('latin1') ?? idMin;
     const ends = { ...readHead(head), firstId };
+    const pendingCounts = new Map<number, number>();
+    for (const owner of groups.length > 0 ? this.#owners.iterate(stream) : []) {
+      pendingCounts.set(owner, 1 + (pendingCounts.get(owner) ?? 0));
+    }
+    const stored = { stream, ends, groups, consumers, pendingCounts };
+    const withReleased = groups.filter(({ number }) => pendingCounts.has(number));
+    const newerForm = newerFormOf(withReleased.length > 0, facts);
+    if (newerForm !== undefined && this.#hasNewerForms) {
+      return { ...stored, form: newerForm, producers: facts ?? defaultFacts, isReduced: false };
+    }
+    for (const { number } of withReleased) {
+      const others = consumers.get(number) ?? [];
+      consumers.set(number, [ownerOfReleased(number, others), ...others]);
+    }
     const form = formOf(ends, groups, ({ number }) => consumers.get(number) ?? []);
-    return { stream, ends, groups, consumers, form };
+    return { ...stored, form, producers: undefined, isReduced: newerForm !== undefined };
   }
 
   /** Writes what follows the type and the name. Pauses after each node and pending entry. */
@@ -108,6 +150,11 @@ export class SnapshotStreams {
     writeEnds(writer, stored.ends, stored.form);
     writer.unsigned(stored.groups.length);
     if (stored.groups.length > 0) yield* this.#writeGroups(writer, stored);
+    if (stored.producers) writeProducers(writer, stored.producers, this.#producedIn(stored.stream));
+  }
+
+  *#producedIn(stream: number): IterableIterator<Produced> {
+    for (const name of this.#produced.iterate(stream)) yield producedOf(name);
   }
 
   *#writeNodes(writer: RdbWriter, stream: number): Generator<void, void, void> {
@@ -134,23 +181,26 @@ export class SnapshotStreams {
   }
 
   *#writeGroups(writer: RdbWriter, stored: StoredStream): Generator<void, void, void> {
-    const { stream, groups, form } = stored;
-    const counts = new Map<number, number>();
-    for (const owner of this.#owners.iterate(stream))
-      counts.set(owner, 1 + (counts.get(owner) ?? 0));
-    const countOf = ({ number }: Consumer): number => counts.get(number) ?? 0;
+    const { stream, groups, form, pendingCounts } = stored;
+    const countOf = ({ number }: Consumer | Group): number => pendingCounts.get(number) ?? 0;
     const byId = this.#pendingById.iterate(stream);
     const byConsumer = this.#pendingByConsumer.iterate(stream);
     try {
       for (const group of groups) {
         const consumers = stored.consumers.get(group.number) ?? [];
-        const total = consumers.reduce((sum, consumer) => sum + countOf(consumer), 0);
+        const releasedCount = form === withNacks ? countOf(group) : 0;
+        const released: Pending[] = [];
+        const total = consumers.reduce((sum, consumer) => sum + countOf(consumer), releasedCount);
         writeGroup(writer, group, form);
         writer.unsigned(total);
         for (let left = total; left > 0; left--) {
           const [name, value, owner] = byId.next().value as Row;
-          yield writePending(writer, pendingOf(idIn(name), owner, value));
+          const pending = pendingOf(idIn(name), owner, value);
+          if (releasedCount > 0 && isReleased(group, pending)) released.push(pending);
+          yield writePending(writer, group, pending);
         }
+        // A group's number is below those of its consumers, so its released entries come first.
+        for (let left = releasedCount; left > 0; left--) byConsumer.next();
         writer.unsigned(consumers.length);
         for (const consumer of consumers) {
           writeConsumer(writer, consumer, form);
@@ -159,12 +209,21 @@ export class SnapshotStreams {
             yield writer.raw(rawId(idIn(byConsumer.next().value as Buffer)));
           }
         }
+        if (form === withNacks) writeReleased(writer, released);
       }
     } finally {
       byId.return?.();
       byConsumer.return?.();
     }
   }
+}
+
+/** Before Redis 8.8, every pending entry needs a consumer. */
+function ownerOfReleased(number: number, others: readonly Consumer[]): Consumer {
+  const names = new Set(others.map(({ name }) => name.toString('latin1')));
+  let name = 'released';
+  while (names.has(name)) name += '_';
+  return { name: Buffer.from(name), number, seenMs: 0, activeMs: 0 };
 }
 
 /** Divides entries into nodes by their lengths alone, so that the nodes can be counted first. */

@@ -7,14 +7,14 @@ import { ListpackTexts } from './listpack-texts.js';
 import { RdbReader } from './reader.js';
 
 export class ValueReader extends RdbReader {
-  readonly #applyVersion: number;
+  readonly applyVersion: number;
 
   constructor(contents: Buffer, { budget, applyVersion }: Keyspace) {
     super(contents, 0, (byteLength) => budget.write(byteLength));
-    this.#applyVersion = applyVersion;
+    this.applyVersion = applyVersion;
   }
 
   listpack(): ListpackTexts {
-    return new ListpackTexts(this.string(), this.#applyVersion >= redis8ApplyVersion);
+    return new ListpackTexts(this.string(), this.applyVersion >= redis8ApplyVersion);
   }
 }

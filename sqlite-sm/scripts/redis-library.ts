@@ -18,7 +18,15 @@ import {
 import { isErrorReply } from '../../resp/index.js';
 import { usersApplyVersion } from '../schema.js';
 import { tableWith, toValue } from './conversions.js';
-import { failure, log, logLevels, numberOf, presentVersion, releasedVersion } from './redis-log.js';
+import {
+  failure,
+  log,
+  logLevels,
+  numberOf,
+  presentVersion,
+  releasedVersion,
+  version74,
+} from './redis-log.js';
 import type { ScriptCalls } from './script-calls.js';
 
 type Arguments = readonly Value[];
@@ -178,5 +186,7 @@ function globalsWith(version: typeof presentVersion, additions: Readonly<Record<
 }
 
 export const presentGlobals = globalsWith(presentVersion, environmentFunctions);
+/** Below `redis88ApplyVersion`. */
+export const globals74 = globalsWith(version74, environmentFunctions);
 /** Below `correctedApplyVersion`. */
 export const releasedGlobals = globalsWith(releasedVersion, {});

@@ -1,7 +1,8 @@
 // The part of the table `redis` that scripts have in common with libraries that are being loaded.
 
 import { LuaError, type LuaTable, type Machine, type Value } from '../../lua/index.js';
-import { redisVersion } from '../redis-version.js';
+import { redisVersion, redisVersionAt } from '../redis-version.js';
+import { applyVersionMax } from '../schema.js';
 import { tableWith } from './conversions.js';
 
 /** An error, as `redis.pcall` returns it. */
@@ -38,6 +39,8 @@ function versionNumbers(version: string) {
   return { REDIS_VERSION: version, REDIS_VERSION_NUM: (major << 16) | (minor << 8) | patch };
 }
 
-export const presentVersion = versionNumbers(redisVersion);
+export const presentVersion = versionNumbers(redisVersionAt(applyVersionMax));
+/** Below `redis88ApplyVersion`. */
+export const version74 = versionNumbers(redisVersion);
 /** Below `correctedApplyVersion`. */
 export const releasedVersion = versionNumbers('7.2.0');

@@ -12,7 +12,7 @@ import {
   typeNameOf,
   type Value,
 } from '../../lua/index.js';
-import { failure, log, logLevels, presentVersion, releasedVersion } from './redis-log.js';
+import { failure, log, logLevels, releasedVersion, version74 } from './redis-log.js';
 import { scriptFlags } from './script.js';
 
 export interface LibraryFunction {
@@ -137,12 +137,13 @@ function readFlags(table: LuaTable): ReadonlySet<string> | undefined {
   }
 }
 
-function globalsWith(version: typeof presentVersion): LuaTable {
+function globalsWith(version: typeof version74): LuaTable {
   const functions = { log, register_function: registerFunction };
   const redis = makeStrict(makeLibrary(functions, { ...logLevels, ...version }));
   return makeStrict(makeLibrary({}, { redis, server: redis }));
 }
 
-export const registrationGlobals = globalsWith(presentVersion);
+/** The version is fixed: a stored library must register the same functions after an upgrade. */
+export const registrationGlobals = globalsWith(version74);
 /** Below `correctedApplyVersion`. */
 export const releasedRegistrationGlobals = globalsWith(releasedVersion);

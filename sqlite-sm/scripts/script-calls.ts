@@ -15,6 +15,7 @@ import {
   type Reply,
 } from '../../resp/index.js';
 import { databaseCount, shortages } from '../command-codec.js';
+import { hideClaim } from '../commands/streams/reading.js';
 import {
   arityFits,
   type Command,
@@ -27,7 +28,7 @@ import {
 import type { Keyspace } from '../keyspace.js';
 import type { CheckedCommand, Refusal } from '../permissions.js';
 import { movesData } from '../rounds/used-keys.js';
-import { usersApplyVersion } from '../schema.js';
+import { layoutFixesApplyVersion, usersApplyVersion } from '../schema.js';
 import { parseInteger } from '../values/integers.js';
 import {
   canGrowString,
@@ -138,8 +139,9 @@ export class ScriptCalls {
     this.#onRefusal = options.onRefusal;
   }
 
-  /** `args` has at least a name. */
-  call(args: readonly Buffer[]): Reply {
+  /** `given` has at least a name. */
+  call(given: readonly Buffer[]): Reply {
+    const args = hideClaim(this.keyspace.applyVersion, given);
     this.#budget.beginCall();
     const command = this.#find(args);
     const reply = command === undefined ? this.#callOwn(args) : this.#run(command, args);
@@ -161,7 +163,8 @@ export class ScriptCalls {
   }
 
   /** `redis.acl_check_cmd`. Undefined: there is no such command. */
-  mayCall(args: readonly Buffer[]): boolean | undefined {
+  mayCall(given: readonly Buffer[]): boolean | undefined {
+    const args = hideClaim(this.keyspace.applyVersion, given);
     this.#heap.spend(checkSteps);
     const name = (args[0] as Buffer).toString('latin1').toLowerCase();
     const found = this.#find(args);
@@ -322,7 +325,10 @@ export class ScriptCalls {
   }
 
   describe(args: readonly Buffer[]): Reply {
-    const count = args.length > 2 ? args.length - 2 : this.#commands.commands.length;
+    // Commands that came later must not raise the price in old entries.
+    const version = Math.max(this.keyspace.applyVersion, layoutFixesApplyVersion);
+    const known = this.#commands.commands.filter(({ applyVersion = 1 }) => applyVersion <= version);
+    const count = args.length > 2 ? args.length - 2 : known.length;
     this.#heap.spend(describedSteps * count);
     return this.#described.describe(this.keyspace, args) ?? unknownCommand;
   }

@@ -33,10 +33,11 @@ import {
   fullCostApplyVersion,
   lateChangesApplyVersion,
   recordBudgetApplyVersion,
+  redis88ApplyVersion,
 } from '../schema.js';
 import { errorText, readableText, toReply } from './conversions.js';
 import type { FoundFunction } from './library-store.js';
-import { presentGlobals, releasedGlobals } from './redis-library.js';
+import { globals74, presentGlobals, releasedGlobals } from './redis-library.js';
 import { keyOfSource, type Script, ScriptCache } from './script.js';
 import { chargeSource, chargesScripts, chargeTokens, ScriptBudget } from './script-budget.js';
 import { beyondMaxmemory, ScriptCalls, type ScriptMessage } from './script-calls.js';
@@ -314,7 +315,8 @@ function limitsOf(keyspace: Keyspace): HeapLimits {
 }
 
 function globalsOf(keyspace: Keyspace): typeof presentGlobals {
-  return isCorrected(keyspace) ? presentGlobals : releasedGlobals;
+  if (keyspace.applyVersion >= redis88ApplyVersion) return presentGlobals;
+  return isCorrected(keyspace) ? globals74 : releasedGlobals;
 }
 
 function programOf(keyspace: Keyspace, { sha1, flags, prototype }: Script): Program {

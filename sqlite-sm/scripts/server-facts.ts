@@ -7,9 +7,12 @@ import type { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, errors, type Reply, verbatim } from '../../resp/index.js';
 import { databaseCount } from '../command-codec.js';
 import { commandQuestions, describeAll, KnownCommands } from '../commands/introspection.js';
+import { hideClaim } from '../commands/streams/reading.js';
 import { arityFits, type CommandTable } from '../commands/table.js';
+import { withOlderDocs } from '../compat/older-docs.js';
 import type { Keyspace } from '../keyspace.js';
-import { redisVersion } from '../redis-version.js';
+import { redisVersionAt } from '../redis-version.js';
+import { redis88ApplyVersion } from '../schema.js';
 import { parseInteger } from '../values/integers.js';
 import { partial, seesPartOfDatabase } from './partial-views.js';
 
@@ -21,8 +24,8 @@ const sections: Readonly<
 > = {
   server: [
     'Server',
-    ({ isWhole }) => [
-      ['redis_version', redisVersion],
+    ({ isWhole, applyVersion }) => [
+      ['redis_version', redisVersionAt(applyVersion)],
       ['redis_mode', isWhole ? 'standalone' : 'cluster'],
       ['arch_bits', 64],
     ],
@@ -115,14 +118,19 @@ export class ScriptedCommands {
     const word = name.toString('latin1').toLowerCase();
     const question = Object.hasOwn(commandQuestions, word) ? commandQuestions[word] : undefined;
     if (question === undefined || !arityFits(question, args.length)) return undefined;
-    return question.answer(known, args);
+    return question.answer(
+      known,
+      hideClaim(applyVersion, args, word.startsWith('getkeys') ? 2 : 0),
+    );
   }
 
   #at(version: number): KnownCommands {
     if (this.#known !== undefined && this.#applyVersion === version) return this.#known;
     const has = ({ name, applyVersion = 1 }: { name: string; applyVersion?: number }) =>
       applyVersion <= version && !name.includes('|');
-    this.#known = new KnownCommands(this.#table.commands.filter(has));
+    const commands = this.#table.commands.filter(has);
+    const isOlder = version < redis88ApplyVersion;
+    this.#known = new KnownCommands(isOlder ? commands.map(withOlderDocs) : commands);
     this.#applyVersion = version;
     return this.#known;
   }

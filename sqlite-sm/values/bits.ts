@@ -89,11 +89,16 @@ export function wordsOf(bytes: Uint8Array): Int32Array {
 export type Combine = (a: Int32Array, b: Int32Array) => Int32Array;
 
 /** Both may be changed. The shorter one counts as followed by zeros. */
-export const combinations: Readonly<Record<'and' | 'or' | 'xor', Combine>> = {
+export const combinations: Readonly<Record<'and' | 'andNot' | 'or' | 'xor', Combine>> = {
   and: (a, b) => {
     const [long, short] = byLength(a, b);
     for (let at = 0; at < short.length; at++) long[at]! &= short[at]!;
     return long.fill(0, short.length);
+  },
+  andNot: (a, b) => {
+    const [long, short] = byLength(a, b);
+    for (let at = 0; at < short.length; at++) long[at] = a[at]! & ~b[at]!;
+    return long.fill(0, a.length);
   },
   or: (a, b) => {
     const [long, short] = byLength(a, b);

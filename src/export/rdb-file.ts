@@ -92,8 +92,9 @@ export async function writeRdbFile(
     counts.push(await part.read({ slots: slotsOf(holders, part.group), libraries }, add));
   }
   const sum = (name: keyof RecordCounts): number =>
-    counts.reduce((total, each) => total + each[name], 0);
+    counts.reduce((total, each) => total + (each[name] ?? 0), 0);
   if (sum('untimedFields') > 0) lacks.push(untimedText(sum('untimedFields'), sum('untimedHashes')));
+  if (sum('reducedStreams') > 0) lacks.push(reducedText(sum('reducedStreams')));
   for (const text of lacks) await add(fileNote(text));
   const end = fileEnd(checksum);
   await write(end);
@@ -119,6 +120,14 @@ function untimedText(fields: number, hashes: number): string {
     `${counted(fields, 'field')} in ${counted(hashes, 'hash', 'hashes')} will not expire one by ` +
     'one, because Redis 7.2 has no times for fields. `holt export --for redis-7.4` and ' +
     '`--for valkey-9` keep the times'
+  );
+}
+
+function reducedText(streams: number): string {
+  return (
+    `in ${counted(streams, 'stream')}, idempotent ids and their settings are left out, and ` +
+    'entries released by XNACK belong to the consumer `released`. `holt export --for redis-8.8` ' +
+    'keeps both'
   );
 }
 

@@ -94,6 +94,11 @@ export function routeOfCommand(
     return router.routeOfSlot(0, isRead, session);
   }
   const route = router.route(keys, isRead, session);
+  if (route.kind === 'spread' && command.name === 'swapdb') {
+    // It has to be atomic, so it takes the way of a command with keys in several groups.
+    const [first = 0, second = 0] = router.slotsOfGroups ?? [];
+    return router.routeOfSlot(router.join(first, second) ?? first, isRead, session);
+  }
   // A script without keys runs once, wherever that is.
   return isCounted && route.kind === 'spread' ? router.routeOfSlot(0, isRead, session) : route;
 }

@@ -208,6 +208,10 @@ export interface ProcessFacts {
   /** The limit for all ports of the server together, as far as the system allows it. */
   readonly clientsMax: number;
   readonly version: string;
+  /** The version whose commands all groups of this server have. */
+  readonly redisVersion: () => string;
+  /** Begins a graceful stop. */
+  readonly stop: () => void;
   readonly runId: string;
   readonly pid: number;
   readonly startedAtMs: number;

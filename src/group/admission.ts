@@ -102,7 +102,7 @@ export class Admission implements LocalReplica {
     args: readonly Buffer[],
     permissions: Buffer | undefined,
   ): void {
-    if (command.applyVersion !== undefined) this.useVersion(versionOfCommand(command, 0, args));
+    this.useVersion(versionOfCommand(command, 0, args));
     const byteLength = commandByteLength(args);
     const { database } = pending;
     if (permissions === undefined) {

@@ -126,6 +126,13 @@ export class ReplicaGate {
         return appliedIndex >= commitIndex;
       },
       isHeld: (slot) => machine.rounds.isHeld(slot),
+      idle: {
+        idleMsOf(database, name, group) {
+          const deliveredMs = machine.keys.firstClaimMs(database, name, group);
+          return deliveredMs === undefined ? undefined : clock.wallMs() - deliveredMs;
+        },
+        after: (ms, callback) => timers.after(ms, callback),
+      },
       atTurnEnd: (callback) => timers.atTurnEnd(callback),
     });
     machine.onNewElements = (database, name) => this.keys.onChange(database, name);

@@ -83,3 +83,8 @@ export const limitedUserReply = errorReply(
   'ERR this user may not do everything, and can run scripts only when all servers of the group ' +
     'know users',
 );
+
+/** For one request of a batch. `unknownElsewhereReply` would turn two-phase commit off. */
+export const needsUpgradeReply = errorReply(
+  'ERR unknown command or option until all servers are upgraded and connected. Nothing was done',
+);

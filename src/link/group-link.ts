@@ -372,8 +372,15 @@ export class GroupLink {
    */
   wait(number: number, record: Buffer): void {
     this.#waits.set(number, record);
-    if (this.isOpen) this.#sendFirst(waitFrame(number, record));
-    else this.wake();
+    if (!this.isOpen) this.wake();
+    else if (this.#mayWait(number, record)) this.#sendFirst(waitFrame(number, record));
+  }
+
+  /** An older leader would close the link. The client is called, and its command is refused. */
+  #mayWait(number: number, record: Buffer): boolean {
+    if (this.refusalOf(record) === undefined) return true;
+    this.#options.timers.atTurnEnd(() => this.#options.onCall?.(number));
+    return false;
   }
 
   leaveWait(number: number): void {
@@ -536,7 +543,9 @@ export class GroupLink {
       if (isBehindRedirected(command)) this.#onNotOwner(command.number, new Map());
     }
     const again = this.#sent.count;
-    const waits = [...this.#waits].map(([number, record]) => waitFrame(number, record));
+    const waits = [...this.#waits]
+      .filter(([number, record]) => this.#mayWait(number, record))
+      .map(([number, record]) => waitFrame(number, record));
     this.#first = [...waits, ...this.#sent.takeAll()];
     this.#toldConfirmed = 0;
     this.#leader.markOpen(state);

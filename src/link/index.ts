@@ -12,6 +12,7 @@ export {
   maxmemoryReply,
   memoryFullReply,
   movedReply,
+  needsUpgradeReply,
   refusedUnheardReply,
   slotNotServedReply,
   slotsLockedReply,
@@ -96,6 +97,7 @@ export {
   slotsOf,
   unknownReply,
   versionOf,
+  versionOfCalls,
 } from './records.js';
 export { SentCommand } from './sent-command.js';
 export { isSimple, type SimpleCommand, simpleCommandOf } from './simple-commands.js';

@@ -46,14 +46,22 @@ const releasedRecordBytesMax = releasedPayloadBytesMax - numberedByteLength(0);
  */
 export function versionOf(record: DecodedCommand | DecodedTransaction, byteLength: number): number {
   const commands = record.kind === transactionKind ? record.commands : [record];
-  let version = byteLength > releasedRecordBytesMax ? correctedApplyVersion : 1;
-  for (const command of commands) {
-    const found = commandOf(command);
-    // MOVE and COPY may name a single-shard database.
-    const db = Math.max(command.db, keyInOtherDatabase(found, command.args)?.db ?? 0);
-    version = Math.max(version, versionOfCommand(found, db, command.args));
-  }
+  const ofLength = byteLength > releasedRecordBytesMax ? correctedApplyVersion : 1;
+  const version = Math.max(ofLength, versionOfCalls(commands));
   return record.permissions === undefined ? version : Math.max(version, usersApplyVersion);
+}
+
+export function versionOfCalls(
+  calls: readonly Pick<DecodedCommand, 'args' | 'db' | 'kind'>[],
+): number {
+  let version = 1;
+  for (const call of calls) {
+    const found = commandOf(call);
+    // MOVE and COPY may name a single-shard database.
+    const db = Math.max(call.db, keyInOtherDatabase(found, call.args)?.db ?? 0);
+    version = Math.max(version, versionOfCommand(found, db, call.args));
+  }
+  return version;
 }
 
 /** The answer where the group has not that version. */

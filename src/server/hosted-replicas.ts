@@ -12,6 +12,7 @@
 
 import fs from 'node:fs';
 import { createStorage, nodeChance, nodeDescriptors, nodeFiles } from '../../raft/index.js';
+import { redisVersionAt } from '../../sqlite-sm/index.js';
 import {
   asMember,
   type ClusterMap,
@@ -152,6 +153,11 @@ export class HostedReplicas {
   /** The replicas that have stopped before an entry of their log. */
   held(): readonly HeldReplica[] {
     return [...this.#replicas.values()].flatMap((replica) => replica.held ?? []);
+  }
+
+  get redisVersion(): string {
+    const versions = [...this.#replicas.values()].flatMap(({ applyVersion }) => applyVersion ?? []);
+    return redisVersionAt(Math.min(...versions));
   }
 
   get isDiskLow(): boolean {

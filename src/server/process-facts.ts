@@ -68,11 +68,12 @@ export function serverProcess(
   version: string,
   clientsMax: number,
   budget: MemoryBudget,
-): ProcessFacts {
+): Omit<ProcessFacts, 'redisVersion'> {
   const startedAtMs = Date.now();
   return {
     clientsMax,
     version,
+    stop: () => process.kill(process.pid, 'SIGTERM'),
     runId: randomBytes(20).toString('hex'),
     pid: process.pid,
     startedAtMs,

@@ -186,6 +186,7 @@ export class Server {
       certificates,
       health: this.#monitor.health,
       threads: () => this.#threadLoads(),
+      redisVersion: () => this.#replicas.redisVersion,
       backups: () => opened.backups.facts,
       firstUsers: opened.firstUsers?.users,
     };

@@ -11,6 +11,7 @@ import {
   type Command,
   commandKeys,
   DatabaseSums,
+  findCommand,
   keySlot,
   type PackedSums,
   slotCount,
@@ -89,12 +90,31 @@ export function spreadOf(
   random: () => number,
 ): Spread | ErrorReply {
   if (command.keySpecs.length === 0) return spreadOverGroups(command, args, owners(view), random);
+  if (command.name === 'msetex') return spreadMsetex(command, args, view);
   // Otherwise some groups would find their part complete and write it.
   if (!keysAreWhole(command, args.length)) return wrongArity(command.name);
   const merge = mergeOf(command);
   if (merge === undefined) return crossSlotReply;
   const parts = partsByGroup(command, args, view);
   return { parts, merge: (replies) => merge(replies, parts, random) };
+}
+
+/** NX and XX concern all keys at once. Each part repeats the other options. */
+function spreadMsetex(
+  command: Command,
+  args: readonly Buffer[],
+  view: ClusterView,
+): Spread | ErrorReply {
+  const end = 2 + 2 * commandKeys(command, args).length;
+  const options = args.slice(end);
+  const isRepeatable = (option: Buffer) => option.length <= 20 && !/^[nx]x$/i.test(String(option));
+  if (options.length > 2 || !options.every(isRepeatable)) return crossSlotReply;
+  const parts = partsByGroup(findCommand(Buffer.from('mset'))!, args.slice(1, end), view);
+  for (const part of parts) {
+    part.args.splice(0, 1, args[0]!, Buffer.from(String(part.places.length)));
+    part.args.push(...options);
+  }
+  return { parts, merge: ([reply]) => reply! };
 }
 
 /** Of a command without keys. `random` omitted: RANDOMKEY chooses by the keys that it is given. */

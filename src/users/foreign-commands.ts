@@ -7,8 +7,7 @@ const names = new Set(
   arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset
   arnext arop arring arscan arseek arset
   vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
-  xackdel xcfgset xdelex xidmprecord xnack
-  delex delifeq digest increx msetex himport lmovem blmovem sdiffcard sunioncard
+  himport lmovem blmovem sdiffcard sunioncard
   backup clusterscan pfdebug pfselftest sflush trimslots
   host: post stralgo
   client|capa client|import-source

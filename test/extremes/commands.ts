@@ -133,7 +133,7 @@ export class ExtremeCommands {
   some(names: KeyNames): readonly Words[] {
     const command = this.next(names);
     const [name, subcommand, ...rest] = command.map(String);
-    const isOfGroup = /^x(?:claim|autoclaim|readgroup|ack|pending)$/.test(name!);
+    const isOfGroup = /^x(?:claim|autoclaim|readgroup|n?ack|ackdel|pending)$/.test(name!);
     if (!isOfGroup || this.#random() < 0.5) return [command];
     const key = name === 'xreadgroup' ? rest[rest.indexOf('STREAMS') + 1]! : subcommand!;
     const id = (): string => this.#id('xadd');
@@ -200,6 +200,8 @@ export class ExtremeCommands {
   #fill(argument: Argument, filling: Filling): Words {
     const random = this.#random;
     const { flags = [], token } = argument;
+    // It needs an id by the clock, after which no given id is high enough.
+    if (argument.name === 'idmp' && argument.type === 'oneof' && random() < 0.9) return [];
     if (flags.includes('optional') && random() < (isNeeded(argument) ? 0.05 : 0.7)) return [];
     const isMultiple = flags.includes('multiple') || flags.includes('multiple_token');
     const times = isMultiple ? this.#times(argument, filling) : 1;
@@ -230,9 +232,9 @@ export class ExtremeCommands {
     const random = this.#random;
     const { name, type, arguments: parts = [] } = argument;
     const { command } = filling;
-    if (name === 'numkeys' || name === 'numfields') {
+    if (/^num(?:keys|fields|ids|-vertices)$/.test(name)) {
       const promised = count(random);
-      filling.promised = promised;
+      filling.promised = name === 'num-vertices' ? promised - 1 : promised;
       if (name === 'numkeys') filling.keyCount = promised;
       return [random() < 0.02 ? number(random, name, command) : String(promised)];
     }
@@ -245,7 +247,8 @@ export class ExtremeCommands {
         return parts.flatMap((part) => this.#fill(part, filling));
       case 'oneof':
         // Otherwise the server's clock gives ids above all that follow.
-        if (command === 'xadd' && random() < 0.99) return this.#fill(parts[1]!, filling);
+        if (command === 'xadd' && name !== 'condition' && random() < 0.99)
+          return this.#fill(parts[1]!, filling);
         return this.#fill(pickOne(random, parts), filling);
       case 'integer':
       case 'unix-time':
@@ -282,6 +285,7 @@ export class ExtremeCommands {
       case 'id':
       case 'last-id':
       case 'lastid':
+      case 'stream-id':
       case 'max-deleted-id':
         return this.#id(command);
       case 'start':

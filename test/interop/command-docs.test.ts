@@ -15,7 +15,7 @@ interface Doc {
   readonly subcommands?: Readonly<Record<string, Doc>>;
 }
 
-/** What 7.2 tells otherwise than 7.0, with what it is. */
+/** What later versions tell otherwise than 7.0, with what it is. */
 const changedSince7: Readonly<Record<string, string>> = {
   'acl|cat': 'the argument is `category`, not `categoryname`',
   bitcount: 'the range has other names',
@@ -53,6 +53,8 @@ const changedSince7: Readonly<Record<string, string>> = {
   pfmerge: 'the sources are optional',
   psubscribe: 'a repeated argument, not a block',
   'script|flush': 'the choice has another name',
+  set: 'the comparisons are new',
+  shutdown: 'the choice has another name',
   sort: 'the block of LIMIT has another name',
   sort_ro: 'the block of LIMIT has another name',
   xadd: 'some arguments have other names',
@@ -66,7 +68,10 @@ const changedSince7: Readonly<Record<string, string>> = {
   'xinfo|stream': 'some arguments have other names',
   xreadgroup: 'some arguments have other names',
   xsetid: 'some arguments have other names',
+  xtrim: 'KEEPREF and its like are new',
   zadd: 'the block has another name',
+  zinter: 'COUNT is new',
+  zinterstore: 'COUNT is new',
   zrange: 'the block of LIMIT has another name',
   zrangebylex: 'the block of LIMIT has another name',
   zrangebyscore: 'the block of LIMIT has another name',
@@ -75,6 +80,9 @@ const changedSince7: Readonly<Record<string, string>> = {
   zrevrangebylex: 'the block of LIMIT has another name',
   zrevrangebyscore: 'the block of LIMIT has another name',
   zrevrank: 'WITHSCORE is new',
+  zscan: 'NOSCORES is new',
+  zunion: 'COUNT is new',
+  zunionstore: 'COUNT is new',
 };
 
 /** Only 7.2 has a text to be shown. */
@@ -126,6 +134,19 @@ describe('COMMAND DOCS', () => {
     assert.deepEqual(different.toSorted(), Object.keys(changedSince7).toSorted());
   });
 
+  it('tells of newer arguments what Redis 8.8 tells', async () => {
+    const newer = await RedisOracle.start([], 'Redis 8.8');
+    const docs = await docsOf(await newer.connect()).finally(() => newer.stop());
+    const names =
+      'set delex digest msetex increx bitop shutdown zunion zunionstore zinter zinterstore ' +
+      'xadd xtrim xreadgroup xackdel xdelex xnack xcfgset xidmprecord';
+    const syntax = (all: readonly Argument[] = []): unknown =>
+      all.map((each) => [each.name, each.type, each.token, each.flags, syntax(each.arguments)]);
+    for (const name of names.split(' ')) {
+      assert.deepEqual(syntax(ours.get(name)!.arguments), syntax(docs.get(name)!.arguments), name);
+    }
+  });
+
   it('has summaries of its own', () => {
     const plain = ({ summary }: Doc): string => summary.toLowerCase().replace(/\.$/, '');
     const taken = new Set([...theirs.values()].map(plain));
@@ -143,7 +164,7 @@ describe('COMMAND DOCS', () => {
     };
     const { clientPort } = cluster.server(1);
     for (const [command, word] of [
-      ['set', 'KEEPTTL'],
+      ['restore', 'ABSTTL'],
       ['getex', 'PERSIST'],
       ['expire', 'GT'],
       ['scan', 'MATCH'],

@@ -578,7 +578,6 @@ describe('The connect set', () => {
     const connection = await connect();
     for (const [line, expected] of [
       ['REPLICAOF NO ONE', /^-ERR REPLICAOF is not supported: /],
-      ['SHUTDOWN', /^-ERR SHUTDOWN is not supported: .*SIGTERM$/],
       ['MODULE LOAD /x', /^-ERR MODULE LOAD is not supported: /],
       ['CLIENT MAINT_NOTIFICATIONS ON', /^-ERR unknown subcommand 'MAINT_NOTIFICATIONS'/],
     ] as const) {

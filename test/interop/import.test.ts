@@ -115,14 +115,9 @@ describe('Data of a Redis', function () {
   it('a file of Redis 8.8 is imported, and the keys that Holt cannot store are listed', async () => {
     const result = await runImport(recordedFile('redis-8.8'), '--database', '7');
     assert.equal(result.code, 1, result.stderr);
-    assert.match(result.stdout, /^imported 9 keys.*\nloaded 1 libraries/);
+    assert.match(result.stdout, /^imported 11 keys.*\nloaded 1 libraries/);
     const leftOut = [...result.stdout.matchAll(/key "(\w+)" .* not supported/g)];
-    assert.deepEqual(leftOut.map(([, name]) => name).sort(), [
-      'array',
-      'idempotent',
-      'released',
-      'vectors',
-    ]);
+    assert.deepEqual(leftOut.map(([, name]) => name).sort(), ['array', 'vectors']);
     await target.call('SELECT', '7');
     assert.equal(await target.call('XLEN', 'stream'), 2);
   });

@@ -188,7 +188,7 @@ describe('redis-cli', () => {
   it('INFO has what tools look for', async () => {
     const info = await said(leader, 'INFO');
     for (const line of [
-      /^redis_version:7\.\d+\.\d+/m,
+      /^redis_version:8\.6\.0/m,
       /^redis_mode:cluster/m,
       /^loading:0/m,
       /^maxmemory_policy:noeviction/m,

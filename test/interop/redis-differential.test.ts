@@ -5,7 +5,7 @@
 // The oracle here is Redis 7.0 (Debian), the promise is Redis 7.2. For these commands the two
 // differ in what COMMAND tells of them (summaries; `response_policy:special` of SCAN), not in
 // replies. FREQ's and IDLETIME's numbers, REFCOUNT and the encoding of a value that was changed in
-// place tell how Redis keeps it, and are not asked for. SWAPDB is refused here. Where the machine
+// place tell how Redis keeps it, and are not asked for. Where the machine
 // means to differ from both, the stream below is built so that it cannot show:
 //
 // - A key ends when its time is reached, not a millisecond later. Times in the stream are far ahead

@@ -4,20 +4,30 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import net from 'node:net';
+import { resolve } from 'node:path';
 import { eventually } from './eventually.js';
 import { RespConnection } from './resp-connection.js';
 
-const redisServer = '/usr/bin/redis-server';
+const servers = resolve(import.meta.dirname, '../../../node_modules/.cache/servers');
+const programs = {
+  'Redis 7': '/usr/bin/redis-server',
+  'Redis 8.8': `${servers}/redis/bin/redis-server`,
+  'Valkey 9.1': `${servers}/valkey/bin/valkey-server`,
+};
 
 export class RedisOracle {
   readonly port: number;
   readonly #process: ChildProcess;
 
   /** `more`: further arguments of redis-server. */
-  static async start(more: readonly string[] = []): Promise<RedisOracle> {
+  static async start(
+    more: readonly string[] = [],
+    name: keyof typeof programs = 'Redis 7',
+  ): Promise<RedisOracle> {
+    const redisServer = programs[name];
     assert(
       existsSync(redisServer),
-      `This test compares with a real Redis: install redis-server 7, so that there is ${redisServer}`,
+      `This test compares with ${name}: install it as .ci/run does, as ${redisServer}`,
     );
     const port = await freePort();
     const options = ['--port', port, '--bind', '127.0.0.1', '--save', '', '--appendonly', 'no'];

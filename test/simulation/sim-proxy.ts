@@ -67,6 +67,7 @@ export class SimProxy {
     this.#watch = simulatedKeyWatch(timers, () => this.#gate!.links.ping());
     this.#gate.attach(this.#watch);
     const context: Partial<ServerContext> = {
+      process: { redisVersion: () => '8.6.0' } as ServerContext['process'],
       // HELLO asks for a role.
       topology: {} as ServerContext['topology'],
       tracking: this.#watch.tracking,

@@ -226,6 +226,7 @@ export class MachineHarness {
     this.machine.apply(this.#lastEntry, {
       reply(position, reply) {
         assert.equal(position, replies.length);
+        assert(!viewsInto(reply, payload), 'A reply outlives its entry, whose memory is reused');
         replies.push(show(reply));
       },
     });
@@ -280,6 +281,14 @@ export function useMachine(options: Partial<MachineOptions> = {}): () => Machine
     assert(harness !== undefined);
     return harness;
   };
+}
+
+export function viewsInto(value: unknown, payload: Buffer): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  if (!ArrayBuffer.isView(value))
+    return Object.values(value).some((each) => viewsInto(each, payload));
+  const offset = value.byteOffset - payload.byteOffset;
+  return value.buffer === payload.buffer && offset > 0 && offset < payload.length;
 }
 
 export function show(reply: Reply): ShownReply {

@@ -17,6 +17,7 @@ import {
   makeDirectory,
   openMachine,
   type SeededRandom,
+  viewsInto,
 } from './machine-fixture.js';
 import { readSnapshot, takeSnapshot } from './snapshot-fixture.js';
 
@@ -79,7 +80,15 @@ function dueSoon(machine: SqliteStateMachine, { stamp }: MachineEntry): boolean[
 
 function repliesOf(machine: SqliteStateMachine, entry: MachineEntry): Buffer[] {
   const replies: Buffer[] = [];
-  machine.apply(entry, { reply: (_, reply) => replies.push(packedReply(reply)) });
+  machine.apply(entry, {
+    reply: (_, reply) => {
+      assert(
+        !viewsInto(reply, entry.payload),
+        'A reply outlives its entry, whose memory is reused',
+      );
+      replies.push(packedReply(reply));
+    },
+  });
   return replies;
 }
 

@@ -8,7 +8,7 @@ const notAllowed = '-ERR This Redis command is not allowed from script';
 
 describe('Scripts and their server', () => {
   const harness = useMachine();
-  beforeEach(() => harness().run(...raiseVersionArgs(4)));
+  beforeEach(() => harness().raiseVersion());
   const run = (...args: Argument[]) => harness().run(...args);
   const evaluate = (program: string) => run('EVAL', program, '0');
 
@@ -17,7 +17,7 @@ describe('Scripts and their server', () => {
     run('SET', 'k2', 'v', 'PXAT', '5000');
     assert.equal(
       evaluate(`return redis.call('INFO')`),
-      `# Server\r\nredis_version:${redisVersion}\r\nredis_mode:standalone\r\narch_bits:64\r\n\r\n` +
+      `# Server\r\nredis_version:8.6.0\r\nredis_mode:standalone\r\narch_bits:64\r\n\r\n` +
         '# Replication\r\nrole:master\r\n\r\n# Cluster\r\ncluster_enabled:0\r\n\r\n' +
         '# Keyspace\r\ndb0:keys=2,expires=1,avg_ttl=0\r\n',
     );
@@ -51,14 +51,14 @@ describe('Scripts and their server', () => {
     assert.equal(evaluate(`return redis.pcall('WAIT', 1, -1)`), '-ERR timeout is negative');
   });
 
-  it('the version is that of INFO, also while a library is loaded', () => {
+  it('the version is that of INFO, but fixed while a library is loaded', () => {
     const version = 'redis.REDIS_VERSION .. redis.REDIS_VERSION_NUM';
     const number = redisVersion.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
-    assert.equal(evaluate(`return ${version}`), redisVersion + number);
+    assert.equal(evaluate(`return ${version}`), `8.6.0${0x080600}`);
     const source = `#!lua name=l\nlocal v = ${version}
       redis.register_function('f', function() return v .. ' ' .. ${version} end)`;
     run('function|load', 'LOAD', source);
-    assert.equal(run('FCALL', 'f', '0'), `${redisVersion}${number} ${redisVersion}${number}`);
+    assert.equal(run('FCALL', 'f', '0'), `${redisVersion}${number} 8.6.0${0x080600}`);
   });
 
   it('a first line may end with no flags', () => {

@@ -4,6 +4,7 @@ import type { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, errors } from '../../../resp/index.js';
 import { latitudeMax, longitudeMax, type Point } from '../../geo/points.js';
 import { parseDouble } from '../../values/doubles.js';
+import { parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 
@@ -32,6 +33,23 @@ export function parsePoint(longitudeText: Buffer, latitudeText: Buffer): Point |
     return errorReply(`ERR invalid longitude,latitude pair ${pair}`);
   }
   return { longitude, latitude };
+}
+
+const noVertexCount = errorReply('ERR invalid number of vertices');
+const fewVertices = errorReply('ERR GEOSEARCH BYPOLYGON must have at least 3 vertices');
+
+/** `count longitude latitude …`, from `at` on. */
+export function parseVertices(args: readonly Buffer[], at: number): Point[] | ErrorReply {
+  const count = parseInteger(args[at]!);
+  if (count === undefined) return noVertexCount;
+  if (count < 3 || at + 2 * Number(count) >= args.length) return fewVertices;
+  const vertices: Point[] = [];
+  for (let i = at + 1; vertices.length < count; i += 2) {
+    const vertex = parsePoint(args[i]!, args[i + 1]!);
+    if ('kind' in vertex) return vertex;
+    vertices.push(vertex);
+  }
+  return vertices;
 }
 
 /** As `%f` in C. */

@@ -1,8 +1,9 @@
-// Commands that find the points in a circle or a box.
+// Commands that find the points in a circle, a box or a polygon.
 
 import { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, errors, type Reply } from '../../../resp/index.js';
 import { type Point, pointOf } from '../../geo/points.js';
+import { centroidOf } from '../../geo/polygon.js';
 import {
   distance,
   type Extent,
@@ -12,15 +13,17 @@ import {
   type SearchArea,
   scoreRanges,
 } from '../../geo/search-area.js';
+import type { Keyspace } from '../../keyspace.js';
 import { type SortedSet, sortedSetKind } from '../../kinds/sorted-set.js';
 import { parseDouble } from '../../values/doubles.js';
 import { type Integer, narrow, parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { unlessRemoved } from '../event-rules.js';
+import { hasNewerOptions, newerVersionIf } from '../newer-options.js';
 import { storeMembers } from '../sorted-sets/replies.js';
 import { type DataCommand, firstKey, type KeySpec, keywordKey, secondKey } from '../table.js';
-import { parsePoint, parseUnit, unitArgument } from './arguments.js';
+import { parsePoint, parseUnit, parseVertices, unitArgument } from './arguments.js';
 import { distanceText, pointReply } from './points.js';
 
 const noRadius = errorReply('ERR need numeric radius');
@@ -51,7 +54,7 @@ interface Found {
 interface Search {
   center: Point | undefined;
   /** A center was given, maybe as a member of a key that does not exist. */
-  centerIs: 'place' | 'member' | undefined;
+  centerIs: 'place' | 'member' | 'centroid' | undefined;
   extent: Extent | undefined;
   /** In meters. */
   unit: number;
@@ -94,6 +97,7 @@ function pointOfMember(set: SortedSet, member: Buffer): Point | ErrorReply {
 
 /** When there is no set, any member is accepted. */
 function parseSearch(
+  keyspace: Keyspace,
   form: Form,
   args: readonly Buffer[],
   set: SortedSet | undefined,
@@ -127,11 +131,37 @@ function parseSearch(
     }
   }
   for (let at = start; at < args.length; ) {
-    const taken = parseOption(search, form, args.slice(at), set);
+    const isPolygon = form.center === 'option' && isWord(args[at]!, 'bypolygon');
+    const taken =
+      isPolygon && hasNewerOptions(keyspace)
+        ? parsePolygon(keyspace, search, args, at)
+        : parseOption(search, form, args.slice(at, at + optionLengthMax), set);
     if (typeof taken === 'object') return taken;
     at += taken;
   }
   return refusalOf(search, form, args[0] as Buffer) ?? search;
+}
+
+/** Of BYBOX. */
+const optionLengthMax = 4;
+const vertexSteps = 1000;
+
+/** As `parseOption`. */
+function parsePolygon(
+  { budget }: Keyspace,
+  search: Search,
+  args: readonly Buffer[],
+  at: number,
+): number | ErrorReply {
+  const hasOtherArea = search.centerIs !== 'centroid' && (search.centerIs ?? search.extent);
+  if (hasOtherArea || at + 2 >= args.length) return errors.syntax;
+  const vertices = parseVertices(args, at + 1);
+  if ('kind' in vertices) return vertices;
+  budget.spend(vertexSteps * vertices.length);
+  search.centerIs = 'centroid';
+  search.center = centroidOf(vertices);
+  search.extent = { vertices };
+  return 2 + 2 * vertices.length;
 }
 
 /** Reads the option that `args` begins with. Returns how many arguments it has. */
@@ -160,7 +190,7 @@ function parseOption(
     search.target = first;
     search.storesDistance = isWord(word, 'storedist');
     return 2;
-  } else if (form.center !== 'option') return errors.syntax;
+  } else if (form.center !== 'option' || search.centerIs === 'centroid') return errors.syntax;
   else if (isWord(word, 'frommember') && search.centerIs !== 'place') {
     search.centerIs = 'member';
     const center = set === undefined ? undefined : pointOfMember(set, first);
@@ -222,6 +252,7 @@ function findPoints(set: SortedSet, area: SearchArea, { isAny, count }: Search):
   for (const { min, max } of scoreRanges(area)) {
     const first = set.countBefore({ isAfter: (score) => score < min });
     const end = set.countBefore({ isAfter: (score) => score < max });
+    if ('vertices' in area.extent) budget.spend((end - first) * area.extent.vertices.length);
     set.visit(first, end, (score, member) => {
       const point = pointOf(score);
       if (isWithin(area, point)) {
@@ -246,7 +277,7 @@ function search(form: Form): DataCommand['run'] {
   return (keyspace, args): Reply => {
     const set = keyspace.read(args[form.target === 'first' ? 2 : 1] as Buffer, sortedSetKind);
     if (set === null) return errors.wrongType;
-    const wanted = parseSearch(form, args, set);
+    const wanted = parseSearch(keyspace, form, args, set);
     if ('kind' in wanted) return wanted;
     const { target, unit, count, isAny } = wanted;
     const area = { center: wanted.center as Point, extent: wanted.extent as Extent };
@@ -355,7 +386,7 @@ const storeArgument: arg.Argument = arg.oneOf(
   arg.optional,
 );
 
-const areaArguments: readonly arg.Argument[] = [
+const aroundArgument: arg.Argument = arg.block('around', [
   arg.oneOf('from', [
     arg.string('member', { token: 'FROMMEMBER' }),
     arg.block('fromlonlat', [arg.double('longitude'), arg.double('latitude')], {
@@ -366,6 +397,16 @@ const areaArguments: readonly arg.Argument[] = [
     arg.block('circle', [arg.double('radius', { token: 'BYRADIUS' }), unitArgument]),
     arg.block('box', [arg.double('width', { token: 'BYBOX' }), arg.double('height'), unitArgument]),
   ]),
+]);
+
+const polygonArgument: arg.Argument = arg.block('polygon', [
+  arg.integer('num-vertices', { token: 'BYPOLYGON' }),
+  arg.block('first', [arg.double('longitude'), arg.double('latitude')]),
+  arg.block('others', [arg.double('longitude'), arg.double('latitude')], arg.multiple),
+]);
+
+const areaArguments: readonly arg.Argument[] = [
+  arg.oneOf('area', [aroundArgument, polygonArgument]),
   orderArgument,
   countArgument(),
 ];
@@ -457,7 +498,7 @@ export const geoSearches = [
     arity: -7,
     arguments: [arg.key(), ...areaArguments, ...detailArguments],
     since: '6.2.0',
-    summary: 'Return the members in a circle or a box.',
+    summary: 'Return the members in a circle, a box or a polygon.',
     complexity,
     run: search({ center: 'option' }),
   },
@@ -473,8 +514,14 @@ export const geoSearches = [
     ],
     keySpecs: [firstKey('OW', 'update'), secondKey('RO', 'access')],
     since: '6.2.0',
-    summary: 'Store the members in a circle or a box.',
+    summary: 'Store the members in a circle, a box or a polygon.',
     complexity,
+    applyVersionFor: (args) =>
+      newerVersionIf(
+        args.some(
+          (word, at) => at > 2 && isWord(word, 'bypolygon') && !isWord(args[at - 1]!, 'frommember'),
+        ),
+      ),
     run: search({ center: 'option', target: 'first' }),
     keyEvents: unlessRemoved('geosearchstore'),
   },

@@ -15,6 +15,7 @@ import { parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { eventsOfEach } from '../event-rules.js';
+import { hasNewerOptions, newerVersionIf } from '../newer-options.js';
 import { answerEach } from '../repeated-names.js';
 import { type DataCommand, firstKey } from '../table.js';
 import { expireAt, fieldsArgument, parseFieldExpiry, parseFields } from './expiry.js';
@@ -94,6 +95,7 @@ function copyOf(value: Buffer | undefined): Buffer | null {
 }
 
 interface SetOptions {
+  keyCondition: 'nx' | 'xx' | undefined;
   condition: 'fnx' | 'fxx' | undefined;
   keepsExpiry: boolean;
   expiresMs: number | undefined;
@@ -105,9 +107,10 @@ interface SetOptions {
 function hsetex(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const options = parseSetOptions(keyspace, args);
   if ('kind' in options) return options;
-  const { condition, keepsExpiry, expiresMs, pairs } = options;
+  const { keyCondition, condition, keepsExpiry, expiresMs, pairs } = options;
   const hash = keyspace.edit(args[1] as Buffer, hashKind);
   if (hash === null) return errors.wrongType;
+  if (keyCondition === (hash.count > 0 ? 'nx' : 'xx')) return 0;
   const fields = pairs.filter((_, i) => i % 2 === 0);
   const exists = (field: Buffer): boolean => hash.get(field) !== undefined;
   if (condition === 'fnx' && fields.some(exists)) return 0;
@@ -126,6 +129,7 @@ function hsetex(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 
 /** The options come in any order, and FIELDS last. */
 function parseSetOptions(keyspace: Keyspace, args: readonly Buffer[]): SetOptions | ErrorReply {
+  let keyCondition: SetOptions['keyCondition'];
   let condition: SetOptions['condition'];
   let keepsExpiry = false;
   let expiresMs: number | undefined;
@@ -133,13 +137,17 @@ function parseSetOptions(keyspace: Keyspace, args: readonly Buffer[]): SetOption
     const option = args[i] as Buffer;
     if (isWord(option, 'fields')) {
       const pairs = parsePairs(args.slice(i + 1));
-      return 'kind' in pairs ? pairs : { condition, keepsExpiry, expiresMs, pairs };
+      return 'kind' in pairs ? pairs : { keyCondition, condition, keepsExpiry, expiresMs, pairs };
     }
     const isKeep = isWord(option, 'keepttl');
     const isTime = isKeep || timeWords.some(({ word }) => isWord(option, word));
     if (isTime && (keepsExpiry || expiresMs !== undefined)) return twoTimes;
     const given = (['fnx', 'fxx'] as const).find((word) => isWord(option, word));
-    if (given !== undefined) {
+    const ofKey = hasNewerOptions(keyspace) ? parseKeyCondition(option) : undefined;
+    if (ofKey !== undefined) {
+      if ((keyCondition ?? ofKey) !== ofKey) return errors.syntax;
+      keyCondition = ofKey;
+    } else if (given !== undefined) {
       if (condition !== undefined) return twoConditions;
       condition = given;
     } else if (isKeep) {
@@ -156,11 +164,17 @@ function parseSetOptions(keyspace: Keyspace, args: readonly Buffer[]): SetOption
   return wrongArity('hsetex');
 }
 
+function optionsOf(args: readonly Buffer[]): readonly Buffer[] {
+  const end = args.findIndex((each, at) => at > 1 && isWord(each, 'fields'));
+  return args.slice(2, end);
+}
+
+function parseKeyCondition(option: Buffer): SetOptions['keyCondition'] {
+  return (['nx', 'xx'] as const).find((word) => isWord(option, word));
+}
+
 const hsetexEvents = eventsOfEach(({ args }, { isRemoved }) => {
-  const options = args.slice(
-    2,
-    args.findIndex((each) => isWord(each, 'fields')),
-  );
+  const options = optionsOf(args);
   const hasTime = options.some((each) => timeWords.some(({ word }) => isWord(each, word)));
   return hasTime && !isRemoved ? ['hset', 'hexpire'] : ['hset'];
 });
@@ -171,17 +185,6 @@ function parsePairs([countText, ...pairs]: readonly Buffer[]): readonly Buffer[]
   const count = parseInteger(countText);
   if (count === undefined || count < 1 || count > fieldsMax) return noFieldCount;
   return pairs.length === 2 * Number(count) ? pairs : wrongArity('hsetex');
-}
-
-/** `last`: the word that may stand instead of a time. */
-function expirationArgument(last: string): arg.Argument {
-  const times = [
-    arg.integer('seconds', { token: 'EX' }),
-    arg.integer('milliseconds', { token: 'PX' }),
-    arg.unixTime('unix-time-seconds', { token: 'EXAT' }),
-    arg.unixTime('unix-time-milliseconds', { token: 'PXAT' }),
-  ];
-  return arg.oneOf('expiration', [...times, arg.token(last)], arg.optional);
 }
 
 export const hashVariantCommands = [
@@ -204,7 +207,7 @@ export const hashVariantCommands = [
   {
     name: 'hgetex',
     arity: -5,
-    arguments: [arg.key(), expirationArgument('PERSIST'), fieldsArgument],
+    arguments: [arg.key(), arg.expiration('PERSIST'), fieldsArgument],
     flags: ['write', 'fast'],
     categories: ['@write', '@hash', '@fast'],
     keySpecs: [
@@ -224,8 +227,9 @@ export const hashVariantCommands = [
     arity: -6,
     arguments: [
       arg.key(),
+      arg.oneOf('key-condition', [arg.token('NX'), arg.token('XX')], arg.optional),
       arg.oneOf('condition', [arg.token('FNX'), arg.token('FXX')], arg.optional),
-      expirationArgument('KEEPTTL'),
+      arg.expiration('KEEPTTL'),
       arg.block(
         'fields',
         [
@@ -244,6 +248,7 @@ export const hashVariantCommands = [
     since: '8.0.0',
     summary: 'Set fields of a hash, and when they expire.',
     complexity: 'O(N) for N fields',
+    applyVersionFor: (args) => newerVersionIf(optionsOf(args).some(parseKeyCondition)),
     run: hsetex,
     keyEvents: hsetexEvents,
   },

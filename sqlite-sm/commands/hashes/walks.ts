@@ -61,8 +61,8 @@ function hscan(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const hash = keyspace.read(args[1] as Buffer, hashKind);
   if (hash === undefined) return ['0', []];
   if (hash === null) return errors.wrongType;
-  const mayLeaveOutValues = keyspace.applyVersion >= correctedApplyVersion;
-  const options = parseScanOptions(keyspace, args, 3, { mayLeaveOutValues });
+  const noValuesWord = keyspace.applyVersion >= correctedApplyVersion ? 'novalues' : undefined;
+  const options = parseScanOptions(keyspace, args, 3, { noValuesWord });
   if ('kind' in options) return options;
   const replyOf = (element: Element): readonly Reply[] => {
     if (!hash.isLive(element)) return [];

@@ -144,6 +144,11 @@ export const slotMoveArgs = {
     ...argsOf('holt|take-parts', number, batch),
     keys,
   ],
+  /** As `takeParts`, for `SlotCopy.hasNewerStreams`. */
+  takeStreams: (number: number, batch: number, keys: Buffer) => [
+    ...argsOf('holt|take-streams', number, batch),
+    keys,
+  ],
   finish: (
     ...[number, batches, clockMs, counter, scripts]: [number, number, number, number, Buffer?]
   ) => [
@@ -198,6 +203,13 @@ export const slotMoveCommands: readonly DataCommand[] = [
       'denyoom',
     ]),
     applyVersion: 4,
+  },
+  {
+    ...row('take-streams', 4, 'Store keys, including newer streams.', takeKeys, [
+      'write',
+      'denyoom',
+    ]),
+    applyVersion: 11,
   },
   row('finish-move', -5, 'Let the group own the slots from now on.', finishMove),
   row('abort-move', 2, 'Leave the slots to the group that has them.', abortMove),

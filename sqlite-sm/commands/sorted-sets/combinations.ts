@@ -18,6 +18,7 @@ import { parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { unlessRemoved } from '../event-rules.js';
+import { hasNewerOptions, newerVersionIf } from '../newer-options.js';
 import { countedKeys, type DataCommand, firstKey } from '../table.js';
 import { storeMembers } from './replies.js';
 
@@ -49,6 +50,8 @@ interface Wanted {
   /** One source for each key. A key that is named several times has the same set each time. */
   readonly sources: readonly Source[];
   readonly aggregate: Aggregate;
+  /** AGGREGATE COUNT: the sum, with every score taken as 1. */
+  readonly counts: boolean;
   readonly hasScores: boolean;
   /** 0 when there is no limit. */
   readonly limit: number;
@@ -83,7 +86,7 @@ function parse(
     if (!byEntry.has(entry)) byEntry.set(entry, set);
     sets.push(byEntry.get(entry) as Members);
   }
-  const options = parseOptions(args.slice(1 + keyCount), keyCount, form);
+  const options = parseOptions(args.slice(1 + keyCount), keyCount, form, hasNewerOptions(keyspace));
   if ('kind' in options) return options;
   const { weights, ...rest } = options;
   return { ...rest, sources: sets.map((set, i) => ({ set, weight: weights[i] ?? 1 })) };
@@ -93,9 +96,15 @@ interface Options extends Omit<Wanted, 'sources'> {
   readonly weights: readonly number[];
 }
 
-function parseOptions(args: readonly Buffer[], keyCount: number, form: Form): Options | ErrorReply {
+function parseOptions(
+  args: readonly Buffer[],
+  keyCount: number,
+  form: Form,
+  mayCount: boolean,
+): Options | ErrorReply {
   let aggregate = aggregates[0]?.[1] as Aggregate;
   let weights: readonly number[] = [];
+  let counts = false;
   let hasScores = false;
   let limit = 0;
   for (let i = 0; i < args.length; i++) {
@@ -107,7 +116,8 @@ function parseOptions(args: readonly Buffer[], keyCount: number, form: Form): Op
       weights = given as number[];
       i += keyCount;
     } else if (form.hasWeights && isWord(option, 'aggregate') && next !== undefined) {
-      const found = aggregates.find(([word]) => isWord(next, word));
+      counts = mayCount && isWord(next, 'count');
+      const found = counts ? aggregates[0] : aggregates.find(([word]) => isWord(next, word));
       if (found === undefined) return errors.syntax;
       aggregate = found[1];
       i++;
@@ -122,7 +132,16 @@ function parseOptions(args: readonly Buffer[], keyCount: number, form: Form): Op
       return errors.syntax;
     }
   }
-  return { aggregate, weights, hasScores, limit };
+  return { aggregate, counts, weights, hasScores, limit };
+}
+
+/** `countAt`: the position of the number of keys. */
+function versionFor(countAt: number): (args: readonly Buffer[]) => number {
+  return (args) => {
+    const keyCount = Number((args[countAt] && parseInteger(args[countAt])) ?? 0);
+    const options = args.slice(countAt + 1 + keyCount);
+    return newerVersionIf(options.some((option) => isWord(option, 'count')));
+  };
 }
 
 /** A member in memory, and the score that it comes to have. */
@@ -144,7 +163,7 @@ function scoreIn(set: Members, member: Buffer): number | undefined {
   return set.has(member) ? 1 : undefined;
 }
 
-const union: Combine = ({ sources, aggregate }) => {
+const union: Combine = ({ sources, aggregate, counts }) => {
   const all: Combined[] = [];
   // By member, as text with one character for each byte.
   const byText = new Map<string, Combined>();
@@ -165,7 +184,7 @@ const union: Combine = ({ sources, aggregate }) => {
           all.push(combined);
         }
         members.push(combined);
-        return scores.push(score) > 0;
+        return scores.push(counts ? 1 : score) > 0;
       });
       read.set(set, known);
     }
@@ -181,17 +200,18 @@ const union: Combine = ({ sources, aggregate }) => {
   return all;
 };
 
-const intersection: Combine = ({ sources, aggregate, limit }) => {
+const intersection: Combine = ({ sources, aggregate, counts, limit }) => {
   const [first, ...others] = bySize(sources) as [Source, ...Source[]];
   const otherSets = [...new Set(others.map(({ set }) => set))].filter((set) => set !== first.set);
   const scores = new Map<Members, number>();
   const found: Combined[] = [];
-  walk(first.set, (member, own) => {
+  walk(first.set, (member, firstScore) => {
+    const own = counts ? 1 : firstScore;
     scores.set(first.set, own);
     for (const set of otherSets) {
       const score = scoreIn(set, member);
       if (score === undefined) return true;
-      scores.set(set, score);
+      scores.set(set, counts ? 1 : score);
     }
     let score = numberOr0(own * first.weight);
     for (const { set, weight } of others) {
@@ -255,10 +275,14 @@ function store(commandName: string, combine: Combine, form: Form): DataCommand['
 
 const weightArguments: readonly arg.Argument[] = [
   arg.integer('weight', { token: 'WEIGHTS', ...arg.optionalMultiple }),
-  arg.oneOf('aggregate', [arg.token('SUM'), arg.token('MIN'), arg.token('MAX')], {
-    token: 'AGGREGATE',
-    ...arg.optional,
-  }),
+  arg.oneOf(
+    'aggregate',
+    [arg.token('SUM'), arg.token('MIN'), arg.token('MAX'), arg.token('COUNT', { since: '8.8.0' })],
+    {
+      token: 'AGGREGATE',
+      ...arg.optional,
+    },
+  ),
 ];
 
 const facts = { tips: [], group: 'sorted-set', applyVersion: 2 } as const;
@@ -288,6 +312,7 @@ function bothForms(
       since: '6.2.0',
       summary: `Return the members that ${what}.`,
       complexity,
+      ...(form.hasWeights && { applyVersionFor: versionFor(1) }),
       run: answer(name, combine, { ...form, hasScores: true }),
     },
     {
@@ -306,6 +331,7 @@ function bothForms(
       since: storeSince,
       summary: `Store the members that ${what}.`,
       complexity,
+      ...(form.hasWeights && { applyVersionFor: versionFor(2) }),
       run: store(`${name}store`, combine, form),
       keyEvents: unlessRemoved(`${name}store`),
     },

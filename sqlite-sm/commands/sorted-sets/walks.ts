@@ -4,6 +4,7 @@ import { Buffer } from 'node:buffer';
 import { double, doubleText, errors, type Reply } from '../../../resp/index.js';
 import { type ScoredMember, sortedSetKind } from '../../kinds/sorted-set.js';
 import * as arg from '../argument-docs.js';
+import { hasNewerOptions } from '../newer-options.js';
 import { randomElements } from '../random-elements.js';
 import { parseCursor, parseScanOptions, scanElements } from '../scan-options.js';
 import { type DataCommand, firstKey } from '../table.js';
@@ -18,12 +19,11 @@ const zscan: DataCommand['run'] = (keyspace, args) => {
   const set = keyspace.read(args[1] as Buffer, sortedSetKind);
   if (set === undefined) return ['0', []];
   if (set === null) return errors.wrongType;
-  const options = parseScanOptions(keyspace, args, 3);
+  const noValuesWord = hasNewerOptions(keyspace) ? 'noscores' : undefined;
+  const options = parseScanOptions(keyspace, args, 3, { noValuesWord });
   if ('kind' in options) return options;
-  const replyOf = (member: Uint8Array, score: number): Reply[] => [
-    Buffer.from(member),
-    doubleText(score),
-  ];
+  const replyOf = (member: Uint8Array, score: number): Reply[] =>
+    options.hasNoValues ? [Buffer.from(member)] : [Buffer.from(member), doubleText(score)];
   if (set.isScannedAtOnce) {
     const members = set.slice(0, set.count).filter(({ member }) => options.isWanted(member));
     return ['0', members.flatMap(({ member, score }) => replyOf(member, score))];
@@ -78,6 +78,7 @@ export const sortedSetWalks = [
       arg.integer('cursor'),
       arg.pattern('pattern', { token: 'MATCH', ...arg.optional }),
       arg.integer('count', { token: 'COUNT', ...arg.optional }),
+      arg.token('NOSCORES', arg.optional),
     ],
     since: '2.8.0',
     summary: 'List the members of a sorted set, some with each call.',

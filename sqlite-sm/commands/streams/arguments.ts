@@ -13,11 +13,18 @@ import {
   parseId,
   type StreamId,
 } from '../../kinds/stream-ids.js';
+import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 
 export const invalidId = errorReply('ERR Invalid stream ID specified as stream command argument');
 const invalidStart = errorReply('ERR invalid start ID for the interval');
 const invalidEnd = errorReply('ERR invalid end ID for the interval');
+
+export const idsArgument: arg.Argument = arg.block(
+  'ids',
+  [arg.integer('numids'), arg.string('id', arg.multiple)],
+  { token: 'IDS' },
+);
 
 export function entryReply({ id, fields }: StreamEntry): Reply {
   return [formatId(id), fields];

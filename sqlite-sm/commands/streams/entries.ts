@@ -15,9 +15,13 @@ import { formatId, idMax, idMin, parseId } from '../../kinds/stream-ids.js';
 import { type Integer, parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
+import { type KeyEvents, tellOfKey } from '../event-rules.js';
+import { hasNewerOptions } from '../newer-options.js';
 import { type DataCommand, firstKey } from '../table.js';
 import { entryReply, invalidId, parseEnd, parseIds, parseStart } from './arguments.js';
-import { deleteEntries, parseTrimOptions, trim } from './trimming.js';
+import { idempotenceArgument, idOfContents } from './idempotence.js';
+import { policyArgument } from './references.js';
+import { deleteEntries, parseTrimOptions, trim, versionOfOptions } from './trimming.js';
 
 const zeroId = errorReply('ERR The ID specified in XADD must be greater than 0-0');
 const noIdLeft = errorReply(
@@ -28,9 +32,9 @@ const idTooLow = errorReply(
 );
 
 function xadd(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const options = parseTrimOptions(args, true);
+  const options = parseTrimOptions(args, true, hasNewerOptions(keyspace));
   if ('kind' in options) return options;
-  const { trimming, needsStream, chooseId, end } = options;
+  const { trimming, idempotence, needsStream, chooseId, end } = options;
   const fields = args.slice(end + 1);
   if (chooseId === undefined || fields.length < 2 || fields.length % 2 === 1) {
     return wrongArity('xadd');
@@ -40,17 +44,35 @@ function xadd(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const stream = keyspace.edit(args[1] as Buffer, streamKind);
   if (stream === null) return errors.wrongType;
   if (!stream.exists && needsStream) return null;
+  const sent = idempotence && {
+    producer: idempotence.producer,
+    idempotentId: idempotence.idempotentId ?? idOfContents(keyspace, fields),
+  };
+  const known = sent && stream.producers.find(sent.producer, sent.idempotentId, nowMs);
+  if (known !== undefined) {
+    stream.producers.change({ duplicateCount: stream.producers.facts.duplicateCount + 1 });
+    stream.events.push(duplicate);
+    keyspace.save(stream, streamKind);
+    return formatId(known);
+  }
   const { lastId } = stream;
   if (lastId === idMax) return noIdLeft;
   const id = chooseId(lastId, nowMs);
   if (id === undefined || id <= lastId) return idTooLow;
   stream.add(id, fields);
+  if (sent !== undefined) stream.producers.add({ ...sent, id }, nowMs);
   if (trimming !== undefined && trim(stream, trimming, applyVersion) > 0) {
     stream.events.push('xtrim');
   }
   keyspace.save(stream, streamKind);
   return formatId(id);
 }
+
+/** A duplicate changes only a counter, and has no keyspace event. */
+const duplicate = 'duplicate';
+const xaddEvents: KeyEvents = ({ keys }, tell) => {
+  for (const key of keys) if (!key.others.includes(duplicate)) tellOfKey(key, ['xadd'], tell);
+};
 
 function xdel(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const stream = keyspace.edit(args[1] as Buffer, streamKind);
@@ -64,7 +86,7 @@ function xdel(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 }
 
 function xtrim(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const options = parseTrimOptions(args, false);
+  const options = parseTrimOptions(args, false, hasNewerOptions(keyspace));
   if ('kind' in options) return options;
   const stream = keyspace.edit(args[1] as Buffer, streamKind);
   if (stream === null) return errors.wrongType;
@@ -187,6 +209,8 @@ export const entryCommands = [
     arguments: [
       arg.key(),
       arg.token('NOMKSTREAM', { since: '6.2.0', ...arg.optional }),
+      policyArgument,
+      idempotenceArgument,
       arg.block('trim', trimArguments, arg.optional),
       arg.oneOf('id-selector', [{ ...arg.token('*'), name: 'auto-id' }, arg.string('id')]),
       arg.block('data', [arg.string('field'), arg.string('value')], arg.multiple),
@@ -205,7 +229,9 @@ export const entryCommands = [
     since: '5.0.0',
     summary: 'Add an entry to a stream.',
     complexity: 'O(1), and O(N) for N entries that it trims',
+    applyVersionFor: (args) => versionOfOptions(args, true),
     run: xadd,
+    keyEvents: xaddEvents,
   },
   {
     name: 'xdel',
@@ -300,7 +326,7 @@ export const entryCommands = [
   {
     name: 'xtrim',
     arity: -4,
-    arguments: [arg.key(), arg.block('trim', trimArguments)],
+    arguments: [arg.key(), arg.block('trim', [...trimArguments, policyArgument])],
     flags: ['write'],
     categories: ['@write', '@stream', '@slow'],
     keySpecs: [firstKey('RW', 'delete')],
@@ -310,6 +336,7 @@ export const entryCommands = [
     since: '5.0.0',
     summary: 'Delete the oldest entries of a stream.',
     complexity: 'O(N) for N entries deleted',
+    applyVersionFor: (args) => versionOfOptions(args, false),
     run: xtrim,
   },
 ] as const satisfies readonly DataCommand[];

@@ -1,21 +1,29 @@
 // XREADGROUP: a consumer gets entries that no other one of its group has got, or once more those
-// that it has not acknowledged.
+// that it has not acknowledged. With CLAIM it first takes over those that were pending for long.
 
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 import { errorReply, errors, nullArrayReply, type Reply } from '../../../resp/index.js';
 import type { Keyspace } from '../../keyspace.js';
 import { type Stream, streamKind } from '../../kinds/stream.js';
-import type { Consumer, Group } from '../../kinds/stream-groups.js';
+import {
+  type Consumer,
+  deliveryTimeOf,
+  type Group,
+  type Pending,
+} from '../../kinds/stream-groups.js';
 import { formatId, idAfter, idMax, parseId, type StreamId } from '../../kinds/stream-ids.js';
 import { add } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
+import { newerVersionIf } from '../newer-options.js';
 import type { DataCommand } from '../table.js';
 import { entryReply, invalidId } from './arguments.js';
 import { openConsumer } from './pending.js';
 import { advance } from './progress.js';
 import {
   awaitsStreams,
+  findClaim,
+  hideClaim,
   keysBehindStreams,
   parseReading,
   type Reading,
@@ -32,7 +40,7 @@ const newestOfGroup = errorReply(
 const idOfNew = idMax;
 
 function xreadgroup(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const reading = parseReading(args, true);
+  const reading = parseReading(hideClaim(keyspace.applyVersion, args), true);
   if ('kind' in reading) return reading;
   const { names, idTexts } = reading;
   const groupName = reading.group as Buffer;
@@ -56,7 +64,7 @@ function xreadgroup(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const found: [Buffer, Reply][] = [];
   for (const [at, name] of names.entries()) {
     const entries = readOne(keyspace, reading, name, ids[at] as StreamId);
-    if (entries !== undefined) found.push([name, entries]);
+    if (entries !== undefined) found.push([Buffer.from(name), entries]);
   }
   return streamsReply(found);
 }
@@ -64,7 +72,7 @@ function xreadgroup(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 /** Undefined when there is nothing new. */
 function readOne(
   keyspace: Keyspace,
-  { group: groupName, consumer: consumerName, limit, isNoAck }: Reading,
+  { group: groupName, consumer: consumerName, limit, isNoAck, claimMs }: Reading,
   name: Buffer,
   id: StreamId,
 ): Reply | undefined {
@@ -74,14 +82,57 @@ function readOne(
   const group = groups.find(groupName as Buffer) as Group;
   const consumer = openConsumer(stream, group, consumerName as Buffer, nowMs);
   const isNew = id === idOfNew;
-  const entries = isNew
-    ? deliver(stream, group, consumer, limit, isNoAck ? undefined : nowMs)
+  const claims = isNew && claimMs !== undefined;
+  const claimed = claims ? claim(stream, group, consumer, limit, claimMs, nowMs) : [];
+  const read = isNew
+    ? deliver(stream, group, consumer, limit - claimed.length, isNoAck ? undefined : nowMs)
     : deliverAgain(stream, group, consumer, limit, idAfter(id) as StreamId, nowMs);
-  const isActive = isNew && entries.length > 0 && !isNoAck;
+  const entries = claims
+    ? claimed.concat(read.map((entry) => [...(entry as Reply[]), 0, 0]))
+    : read;
+  const isActive = claimed.length > 0 || (isNew && read.length > 0 && !isNoAck);
   const activeMs = isActive ? nowMs : consumer.activeMs;
   groups.putConsumer(group, { ...consumer, seenMs: nowMs, activeMs });
   keyspace.save(stream, streamKind);
   return isNew && entries.length === 0 ? undefined : entries;
+}
+
+/** The entries are answered with their idle time and the number of earlier deliveries. */
+function claim(
+  stream: Stream,
+  group: Group,
+  { number: consumer }: Consumer,
+  limit: number,
+  idleMs: number,
+  nowMs: number,
+): Reply[] {
+  return findIdle(stream, group, limit, nowMs - idleMs).map((pending) => {
+    const { id, deliveryCount: before } = pending;
+    const deliveryCount = add(before, 1) ?? before;
+    stream.groups.putPending(group, { id, consumer, deliveredMs: nowMs, deliveryCount });
+    return [formatId(id), stream.find(id)!.fields, nowMs - deliveryTimeOf(group, pending), before];
+  });
+}
+
+/** Of deleted entries. Later claims continue, whereas one beyond its budget would be undone. */
+const skipsMax = 1000;
+
+/** Reads a growing prefix of the claim queue, because usually not even the first entry is idle. */
+function findIdle(stream: Stream, group: Group, limit: number, untilMs: number): Pending[] {
+  const { groups } = stream;
+  let skipsLeft = skipsMax;
+  for (let size = 1; ; size *= 4) {
+    const first = groups.firstToClaim(group, size);
+    const idle: Pending[] = [];
+    for (const pending of first) {
+      if (deliveryTimeOf(group, pending) > untilMs || skipsLeft === 0) return idle;
+      if (!stream.has(pending.id)) {
+        groups.neverClaim(group, pending);
+        skipsLeft--;
+      } else if (idle.push(pending) === limit) return idle;
+    }
+    if (first.length < size) return idle;
+  }
 }
 
 /** `deliveredMs` is left out when the entries need not be acknowledged. */
@@ -133,6 +184,7 @@ export const groupReadingCommands = [
       arg.block('group-block', [arg.string('group'), arg.string('consumer')], { token: 'GROUP' }),
       arg.integer('count', { token: 'COUNT', ...arg.optional }),
       arg.integer('milliseconds', { token: 'BLOCK', ...arg.optional }),
+      arg.integer('min-idle-time', { token: 'CLAIM', ...arg.optional }),
       arg.token('NOACK', arg.optional),
       arg.block('streams', [arg.key('key', arg.multiple), arg.string('id', arg.multiple)], {
         token: 'STREAMS',
@@ -149,6 +201,7 @@ export const groupReadingCommands = [
       'Deliver new entries to a consumer, or return what it has not acknowledged; ' +
       'wait for new ones if asked to.',
     complexity: 'O(M log N) for M entries returned, N in the streams',
+    applyVersionFor: (args) => newerVersionIf(findClaim(args) > 0),
     run: xreadgroup,
     keyEvents: [],
     ...awaitsStreams(true),

@@ -5,7 +5,13 @@ import type { Buffer } from 'node:buffer';
 import { errors, mapReply, type Reply } from '../../../resp/index.js';
 import type { Keyspace } from '../../keyspace.js';
 import { type Stream, streamKind } from '../../kinds/stream.js';
-import { type Group, neverActive, type Pending, unknownCount } from '../../kinds/stream-groups.js';
+import {
+  deliveryTimeOf,
+  type Group,
+  neverActive,
+  type Pending,
+  unknownCount,
+} from '../../kinds/stream-groups.js';
 import { formatId, idMin } from '../../kinds/stream-ids.js';
 import { parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
@@ -35,7 +41,8 @@ function stream(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (found === undefined) return errors.noSuchKey;
   if (found === null) return errors.wrongType;
   const [full, countWord, countText, ...others] = args.slice(3);
-  if (full === undefined) return mapReply([...commonFields(found), ...briefFields(found)]);
+  if (full === undefined)
+    return mapReply([...commonFields(found, keyspace), ...briefFields(found)]);
   const isCounted = countWord !== undefined;
   if (
     !isWord(full, 'full') ||
@@ -47,7 +54,7 @@ function stream(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (count === undefined) return errors.notInteger;
   const limit = count < 0 ? shownByDefault : Number(count) || Number.POSITIVE_INFINITY;
   return mapReply([
-    ...commonFields(found),
+    ...commonFields(found, keyspace),
     ['entries', found.range(idMin, undefined, limit).map(entryReply)],
     ['groups', found.groups.all.map((group) => fullGroup(found, group, limit))],
   ]);
@@ -55,7 +62,7 @@ function stream(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 
 type Fields = readonly (readonly [string, Reply])[];
 
-function commonFields(found: Stream): Fields {
+function commonFields(found: Stream, { nowMs }: Keyspace): Fields {
   const { length, lastId, deletedId, addedCount, firstId } = found;
   const nodes = Math.ceil(length / nodeEntries);
   return [
@@ -66,6 +73,22 @@ function commonFields(found: Stream): Fields {
     ['max-deleted-entry-id', formatId(deletedId)],
     ['entries-added', addedCount],
     ['recorded-first-entry-id', formatId(firstId)],
+    ...producerFields(found, nowMs),
+  ];
+}
+
+/** Only for streams that use the feature, because older clients reject unknown fields. */
+function producerFields({ producers }: Stream, nowMs: number): Fields {
+  const facts = producers.storedFacts;
+  if (facts === undefined) return [];
+  const idCount = producers.count(nowMs);
+  return [
+    ['idmp-duration', facts.durationSeconds],
+    ['idmp-maxsize', facts.idsMax],
+    ['pids-tracked', Math.min(facts.producerCount, idCount)],
+    ['iids-tracked', idCount],
+    ['iids-added', facts.addedCount],
+    ['iids-duplicates', facts.duplicateCount],
   ];
 }
 
@@ -83,16 +106,19 @@ function fullGroup(found: Stream, group: Group, limit: number): Reply {
   const { groups } = found;
   const consumers = groups.consumersOf(group);
   const names = new Map(consumers.map(({ number, name }) => [number, name]));
+  const releasedCount = groups.countPending(group);
   return mapReply([
     ['name', group.name],
     ['last-delivered-id', formatId(group.lastId)],
     ...progressFields(found, group),
     ['pel-count', groups.countPendingOf(group)],
+    ...(releasedCount > 0 ? [['nacked-count', releasedCount] as const] : []),
     [
       'pending',
       groups.firstPending(group, undefined, limit).map((pending) => {
-        const [id, ...times] = pendingReply(pending);
-        return [id, names.get(pending.consumer), ...times] as Reply;
+        const { id, consumer, deliveryCount } = pending;
+        const name = names.get(consumer) ?? '';
+        return [formatId(id), name, deliveryTimeOf(group, pending), deliveryCount];
       }),
     ],
     [

@@ -1,6 +1,6 @@
 // Entries that consumers have got and not acknowledged: XACK, XPENDING, XCLAIM and XAUTOCLAIM.
 
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 import {
   type ErrorReply,
   errorReply,
@@ -10,7 +10,7 @@ import {
 } from '../../../resp/index.js';
 import type { Keyspace } from '../../keyspace.js';
 import { type Stream, type StreamEntry, streamKind } from '../../kinds/stream.js';
-import type { Consumer, Group, Pending } from '../../kinds/stream-groups.js';
+import { type Consumer, type Group, isReleased, type Pending } from '../../kinds/stream-groups.js';
 import { formatId, idMin, parseId, type StreamId } from '../../kinds/stream-ids.js';
 import { add, type Integer, parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
@@ -18,7 +18,7 @@ import { isWord } from '../arguments.js';
 import { type DataCommand, firstKey } from '../table.js';
 import { entryReply, invalidId, parseEnd, parseIds, parseStart } from './arguments.js';
 
-function noSuchGroup(key: Buffer, group: Buffer): ErrorReply {
+export function noSuchGroup(key: Buffer, group: Buffer): ErrorReply {
   return errorReply(`NOGROUP No such key '${key}' or consumer group '${group}'`);
 }
 
@@ -88,7 +88,7 @@ function pendingSummary({ groups }: Stream, group: Group): Reply {
   const counts = all
     .map(({ name, ...consumer }) => [name, groups.countPending({ name, ...consumer })] as const)
     .filter(([, count]) => count > 0);
-  const sum = counts.reduce((total, [, count]) => total + count, 0);
+  const sum = groups.countPendingOf(group);
   if (sum === 0) return [0, null, null, nullArrayReply];
   const [first] = groups.firstPending(group, undefined, 1) as [Pending];
   const last = groups.lastPending(group) as Pending;
@@ -106,7 +106,7 @@ function listPending(
   { start, end, count, idleMs, consumer: name }: PendingRange,
   nowMs: number,
 ): Reply {
-  const chosen = name && groups.findConsumer(group, name);
+  const chosen = name && groups.findConsumer(group, Buffer.from(name));
   if (name !== undefined && chosen === undefined) return [];
   const consumers = chosen === undefined ? groups.consumersOf(group) : [chosen];
   const names = new Map(consumers.map((consumer) => [consumer.number, consumer.name]));
@@ -114,6 +114,10 @@ function listPending(
   for (const pending of groups.pendingFrom(group, chosen, start)) {
     const { id, consumer, deliveredMs, deliveryCount } = pending;
     if (id > end || found.length >= count) break;
+    if (isReleased(group, pending)) {
+      found.push([formatId(id), '', -1, deliveryCount]);
+      continue;
+    }
     if (idleMs !== 0 && nowMs - deliveredMs < idleMs) continue;
     const elapsedMs = Math.max(0, nowMs - deliveredMs);
     found.push([formatId(id), names.get(consumer) as Buffer, elapsedMs, deliveryCount]);
@@ -207,7 +211,7 @@ function xclaim(keyspace: Keyspace, args: readonly Buffer[]): Reply {
       continue;
     }
     if (pending === undefined && !options.isForced) continue;
-    if (pending !== undefined && idleMs > 0 && nowMs - pending.deliveredMs < idleMs) continue;
+    if (pending !== undefined && !isIdle(group, pending, idleMs, nowMs)) continue;
     const before = pending?.deliveryCount ?? 1;
     const counted = options.isOnlyIds ? before : (add(before, 1) ?? before);
     groups.putPending(group, {
@@ -224,6 +228,10 @@ function xclaim(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   closeConsumer(stream, group, consumer, claimed.length > 0, nowMs);
   keyspace.save(stream, streamKind);
   return claimed;
+}
+
+function isIdle(group: Group, pending: Pending, idleMs: Integer, nowMs: number): boolean {
+  return idleMs <= 0 || isReleased(group, pending) || nowMs - pending.deliveredMs >= idleMs;
 }
 
 function claimedReply(stream: Stream, id: StreamId, isOnlyId: boolean): Reply {
@@ -312,7 +320,7 @@ function xautoclaim(keyspace: Keyspace, args: readonly Buffer[]): Reply {
       deleted.push(formatId(id));
       continue;
     }
-    if (idleMs > 0 && nowMs - pending.deliveredMs < idleMs) continue;
+    if (!isIdle(group, pending, idleMs, nowMs)) continue;
     const before = pending.deliveryCount;
     groups.putPending(group, {
       id,

@@ -3,7 +3,7 @@
 // Neither waits here. With BLOCK they tell by `awaits` what they wait for, and are given again when
 // there is something new.
 
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 import {
   type ErrorReply,
   errorReply,
@@ -15,7 +15,7 @@ import {
 import type { Keyspace } from '../../keyspace.js';
 import { type Stream, streamKind } from '../../kinds/stream.js';
 import { idBefore, idMin, parseId, type StreamId } from '../../kinds/stream-ids.js';
-import { correctedApplyVersion } from '../../schema.js';
+import { correctedApplyVersion, redis88ApplyVersion } from '../../schema.js';
 import { parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
@@ -30,6 +30,11 @@ const groupOfXread = errorReply(
 const noackOfXread = errorReply(
   'ERR The NOACK option is only supported by XREADGROUP. You called XREAD instead.',
 );
+const claimOfXread = errorReply(
+  'ERR The CLAIM option is only supported by XREADGROUP. You called XREAD instead.',
+);
+const notIdleTime = errorReply('ERR min-idle-time is not an integer or out of range');
+const negativeIdleTime = errorReply('ERR min-idle-time must be a positive integer');
 const noGroup = errorReply('ERR Missing GROUP option for XREADGROUP');
 const newOfXread = errorReply(
   'ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> ' +
@@ -49,6 +54,8 @@ export interface Reading {
   readonly consumer: Buffer | undefined;
   /** Delivered entries count as acknowledged. */
   readonly isNoAck: boolean;
+  /** Entries that have been pending for so long come first. */
+  readonly claimMs: number | undefined;
 }
 
 export function parseReading(args: readonly Buffer[], isOfGroup: boolean): Reading | ErrorReply {
@@ -57,6 +64,7 @@ export function parseReading(args: readonly Buffer[], isOfGroup: boolean): Readi
   let group: Buffer | undefined;
   let consumer: Buffer | undefined;
   let isNoAck = false;
+  let claimMs: number | undefined;
   for (let at = 1; at < args.length; at++) {
     const option = args[at] as Buffer;
     const more = args.length - 1 - at;
@@ -76,17 +84,47 @@ export function parseReading(args: readonly Buffer[], isOfGroup: boolean): Readi
       const idsAt = at + 1 + more / 2;
       const names = args.slice(at + 1, idsAt);
       const idTexts = args.slice(idsAt);
-      return { names, idTexts, idsAt, limit, timeoutMs, group, consumer, isNoAck };
+      return { names, idTexts, idsAt, limit, timeoutMs, group, consumer, isNoAck, claimMs };
     } else if (isWord(option, 'group') && more > 1) {
       if (!isOfGroup) return groupOfXread;
       [group, consumer] = args.slice(at + 1);
       at += 2;
+    } else if (isWord(option, 'claim') && more > 0) {
+      if (!isOfGroup) return claimOfXread;
+      const idleMs = parseInteger(args[++at]!);
+      if (idleMs === undefined) return notIdleTime;
+      if (idleMs < 0) return negativeIdleTime;
+      claimMs = Number(idleMs);
     } else if (isWord(option, 'noack')) {
       if (!isOfGroup) return noackOfXread;
       isNoAck = true;
     } else return errors.syntax;
   }
   return errors.syntax;
+}
+
+/** The position of the option CLAIM in XREAD or XREADGROUP, whose name is at `start`; or 0. */
+export function findClaim(args: readonly Buffer[], start = 0): number {
+  for (let at = start + 1; at < args.length && !isWord(args[at]!, 'streams'); at++) {
+    if (isWord(args[at]!, 'claim')) return at;
+    if (isWord(args[at]!, 'group')) at += 2;
+  }
+  return 0;
+}
+
+/**
+ * Below its apply version, CLAIM is replaced by an unknown option. So the command also has no keys
+ * and does not block, as in earlier releases, which a script can observe.
+ */
+export function hideClaim(
+  applyVersion: number,
+  args: readonly Buffer[],
+  start = 0,
+): readonly Buffer[] {
+  if (applyVersion >= redis88ApplyVersion) return args;
+  const isReading = isWord(args[start]!, 'xreadgroup') || isWord(args[start]!, 'xread');
+  const at = isReading ? findClaim(args, start) : 0;
+  return at === 0 ? args : [...args].with(at, Buffer.from('?????'));
 }
 
 function parseMilliseconds(text: Buffer): number | ErrorReply {
@@ -109,7 +147,7 @@ export function streamsReply(streams: readonly (readonly [Buffer, Reply])[]): Re
 }
 
 function xread(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const reading = parseReading(args, false);
+  const reading = parseReading(hideClaim(keyspace.applyVersion, args), false);
   if ('kind' in reading) return reading;
   const { names, idTexts, limit } = reading;
   const ids: StreamId[] = [];
@@ -133,7 +171,7 @@ function xread(keyspace: Keyspace, args: readonly Buffer[]): Reply {
       keyspace.read(name, streamKind)?.rangeBehind(id, limit).map(entryReply) ??
       [];
     if (names.length > 1) known.set(question, entries);
-    if (entries.length > 0) found.push([name, entries]);
+    if (entries.length > 0) found.push([Buffer.from(name), entries]);
   }
   return streamsReply(found);
 }
@@ -158,14 +196,18 @@ export function awaitsStreams(isOfGroup: boolean): Required<Pick<DataCommand, 'a
     awaits: (args): Awaited | ErrorReply | undefined => {
       const reading = parseReading(args, isOfGroup);
       if ('kind' in reading) return reading;
-      const { names, idTexts, idsAt, timeoutMs, group } = reading;
+      const { names, idTexts, idsAt, timeoutMs, group, claimMs } = reading;
       if (timeoutMs === undefined) return undefined;
       const newestAt = idTexts.flatMap((text, at) => (isWord(text, '$') ? [idsAt + at] : []));
       return {
         names,
         type: 'stream',
         timeoutMs,
-        stream: { group: group?.toString('latin1'), newestAt },
+        stream: {
+          group: group?.toString('latin1'),
+          newestAt,
+          ...(claimMs !== undefined && { claimMs }),
+        },
       };
     },
   };

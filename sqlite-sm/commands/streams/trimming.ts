@@ -7,7 +7,10 @@ import { nextId, nextIdOf, parseId, type StreamId } from '../../kinds/stream-ids
 import { recordBudgetApplyVersion } from '../../schema.js';
 import { parseInteger } from '../../values/integers.js';
 import { isWord } from '../arguments.js';
+import { newerVersionIf } from '../newer-options.js';
 import { invalidId } from './arguments.js';
+import { type Idempotence, parseIdempotence } from './idempotence.js';
+import { type Policy, parsePolicy, References } from './references.js';
 
 const twoStrategies = errorReply(
   'ERR syntax error, MAXLEN and MINID options at the same time are not compatible',
@@ -18,6 +21,10 @@ const limitWithoutStrategy = errorReply(
   'ERR syntax error, LIMIT cannot be used without specifying a trimming strategy',
 );
 const noStrategy = errorReply('ERR syntax error, XTRIM must be called with a trimming strategy');
+const twoProducers = errorReply('ERR syntax error, IDMP/IDMPAUTO specified multiple times');
+const idOfProducer = errorReply(
+  'ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs',
+);
 const limitOfExact = errorReply(
   'ERR syntax error, LIMIT cannot be used without the special ~ option',
 );
@@ -37,10 +44,12 @@ export interface Trimming {
   readonly isApproximate: boolean;
   /** 0: none. */
   readonly limit: number;
+  readonly policy: Policy;
 }
 
 export interface TrimOptions {
   readonly trimming: Trimming | undefined;
+  readonly idempotence: Idempotence | undefined;
   /** XADD with NOMKSTREAM. */
   readonly needsStream: boolean;
   /** By the id that XADD has; undefined when there is none. */
@@ -55,12 +64,15 @@ export type ChooseId = (last: StreamId, nowMs: number) => StreamId | undefined;
 export function parseTrimOptions(
   args: readonly Buffer[],
   isAdd: boolean,
+  hasNewerOptions: boolean,
 ): TrimOptions | ErrorReply {
   let threshold: Threshold | undefined;
   let isApproximate = false;
   let limit: number | undefined;
   let needsStream = false;
   let chooseId: ChooseId | undefined;
+  let policy: Policy | undefined;
+  let idempotence: Idempotence | undefined;
   let at = 2;
   for (; at < args.length; at++) {
     const option = args[at] as Buffer;
@@ -82,10 +94,21 @@ export function parseTrimOptions(
       if (value < 0) return negativeLimit;
       limit = Number(value);
     } else if (isAdd && isWord(option, 'nomkstream')) needsStream = true;
-    else if (!isAdd) return errors.syntax;
+    else if (hasNewerOptions && policy === undefined && parsePolicy(option) !== undefined) {
+      policy = parsePolicy(option);
+    } else if (!isAdd) return errors.syntax;
     else {
+      const given = hasNewerOptions ? parseIdempotence(args, at) : undefined;
+      if (given !== undefined) {
+        if (idempotence !== undefined) return twoProducers;
+        if ('kind' in given) return given;
+        idempotence = given;
+        at += given.idempotentId === undefined ? 1 : 2;
+        continue;
+      }
       chooseId = parseNewId(option);
       if (chooseId === undefined) return invalidId;
+      if (idempotence !== undefined && chooseId !== nextId) return idOfProducer;
       break;
     }
   }
@@ -99,8 +122,15 @@ export function parseTrimOptions(
     threshold,
     isApproximate,
     limit: isApproximate ? (limit ?? limitByDefault) : 0,
+    policy: policy ?? 'keepref',
   };
-  return { trimming, needsStream, chooseId, end: at };
+  return { trimming, idempotence, needsStream, chooseId, end: at };
+}
+
+export function versionOfOptions(args: readonly Buffer[], isAdd: boolean): number {
+  if (args.length < 3 || isWord(args[2]!, '*')) return 1;
+  const isValid = (isNewer: boolean) => !('kind' in parseTrimOptions(args, isAdd, isNewer));
+  return newerVersionIf(!isValid(false) && isValid(true));
 }
 
 /** `*`, `time-*` or an id. */
@@ -126,16 +156,41 @@ function parseMinId(text: Buffer): Threshold | ErrorReply {
 /** Returns how many entries it has removed. */
 export function trim(
   stream: Stream,
-  { threshold, isApproximate, limit }: Trimming,
+  { threshold, isApproximate, limit, policy }: Trimming,
   applyVersion: number,
 ): number {
   const { length } = stream;
   const excess =
     'id' in threshold ? stream.countBefore(threshold.id) : Math.max(0, length - threshold.length);
-  const count = isApproximate ? wholeNodes(stream, excess, limit) : excess;
+  const isByNodes = isApproximate && policy === 'keepref';
+  const count = isByNodes ? wholeNodes(stream, excess, limit) : Math.min(excess, limit || excess);
+  if (policy !== 'keepref' && count > 0 && stream.groups.count > 0) {
+    // With MAXLEN, later entries are deleted instead of those that have to stay.
+    const candidates = stream.firstIds(
+      Math.min('id' in threshold ? excess : length, limit || length),
+    );
+    const ids = chooseTrimmed(new References(stream, policy), candidates, count);
+    // Unlike XDEL, trimming does not record its highest id.
+    const { deletedId } = stream;
+    if (deleteEntries(stream, ids, applyVersion) > 0) stream.change({ deletedId });
+    return ids.length;
+  }
   const tracksGaps = applyVersion >= recordBudgetApplyVersion && count < length;
   stream.trim(count, tracksGaps ? (stream.firstNodeGaps + count) % nodeEntries : 0);
   return count;
+}
+
+function chooseTrimmed(
+  references: References,
+  candidates: Iterable<StreamId>,
+  count: number,
+): StreamId[] {
+  const ids: StreamId[] = [];
+  for (const id of candidates) {
+    if (ids.length === count || id > references.lastId) break;
+    if (references.prepareDelete(id)) ids.push(id);
+  }
+  return ids;
 }
 
 function wholeNodes({ length, firstNodeGaps }: Stream, excess: number, limit: number): number {

@@ -1,7 +1,9 @@
 // Strings. https://redis.io/docs/latest/commands/?group=string
 
 import type { DataCommand } from '../table.js';
+import { comparisonCommands } from './comparisons.js';
 import { floatCommands } from './floats.js';
+import { increxCommands } from './increx.js';
 import { lcsCommands } from './lcs.js';
 import { stringRangeCommands } from './ranges.js';
 import { stringValueCommands } from './values.js';
@@ -13,4 +15,6 @@ export const stringCommands: readonly DataCommand[] = [
   ...stringRangeCommands,
   ...floatCommands,
   ...lcsCommands,
+  ...comparisonCommands,
+  ...increxCommands,
 ];

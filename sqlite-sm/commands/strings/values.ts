@@ -19,10 +19,12 @@ import {
 } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
-import { eventsOfEach, type KeyEvents } from '../event-rules.js';
+import { type ChangingCommand, eventsOfEach, type Tell } from '../event-rules.js';
+import { hasNewerOptions, newerVersionIf } from '../newer-options.js';
 import { answerEach } from '../repeated-names.js';
 import { keyRun, type Run } from '../runs.js';
 import { allKeys, type DataCommand, firstKey, type KeySpecFlag } from '../table.js';
+import { type Comparison, compare, comparisonArguments, parseComparison } from './comparisons.js';
 
 /**
  * Redis' default `proto-max-bulk-len`, 512 MiB, less room for the rest of the row: the driver
@@ -80,17 +82,22 @@ function mset(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   return okReply;
 }
 
-/** A key that is given twice is set twice. */
-export const msetEvents: KeyEvents = ({ args, keys }, tell) => {
+/** The keys are every second argument from `start` to `end`. One given twice is set twice. */
+export function tellOfPairs(
+  { args, keys }: ChangingCommand,
+  tell: Tell,
+  [start, end] = [1, args.length],
+  events: readonly string[] = ['set'],
+): void {
   const byName = new Map(keys.map((key) => [key.name.toString('latin1'), key]));
   const fresh = new Set(keys.filter(({ isNew }) => isNew));
-  for (let i = 1; i < args.length; i += 2) {
+  for (let i = start; i < end; i += 2) {
     const key = byName.get((args[i] as Buffer).toString('latin1'));
     if (key === undefined) continue;
     if (fresh.delete(key)) tell('new', key);
-    tell('set', key);
+    for (const event of events) tell(event, key);
   }
-};
+}
 
 /** Replaces whatever was there, including its type and expiry. */
 export function put(keyspace: Keyspace, name: Buffer, value: Buffer, isFinal = false): void {
@@ -101,7 +108,9 @@ export function put(keyspace: Keyspace, name: Buffer, value: Buffer, isFinal = f
 }
 
 interface SetOptions {
-  condition: 'nx' | 'xx' | undefined;
+  condition: 'nx' | 'xx' | Comparison | undefined;
+  /** Only with a comparison. */
+  operand: Buffer | undefined;
   get: boolean;
   keepTtl: boolean;
   expiry: GivenExpiry | undefined;
@@ -117,6 +126,7 @@ export interface GivenExpiry {
 function setWithOptions(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const options = parseSetOptions(args);
   if (options === undefined) return errors.syntax;
+  if (options.operand !== undefined && !hasNewerOptions(keyspace)) return errors.syntax;
   let expiresMs: Expiry = null;
   if (options.expiry !== undefined) {
     const parsed = parseExpiry(options.expiry, keyspace.nowMs, 'set');
@@ -138,8 +148,8 @@ function setWithOptions(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     head = keyspace.findHead(name);
   }
 
-  const isMet =
-    options.condition === undefined || (options.condition === 'xx') === (head !== undefined);
+  const isMet = meetsCondition(keyspace, head, options);
+  if (typeof isMet === 'object') return isMet;
   if (!isMet) return options.get ? old : null;
   if (head === undefined) keyspace.strings.insert(name, value, expiresMs);
   else if (options.keepTtl) keyspace.strings.set(head, value);
@@ -147,22 +157,38 @@ function setWithOptions(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   return options.get ? old : okReply;
 }
 
+export function meetsCondition(
+  keyspace: Keyspace,
+  head: KeyHead | undefined,
+  { condition, operand }: SetOptions,
+): boolean | ErrorReply {
+  if (condition === undefined) return true;
+  if (condition === 'nx') return head === undefined;
+  return condition === 'xx' ? head !== undefined : compare(keyspace, head, condition, operand!);
+}
+
 /** An option may be repeated but not contradicted: `EX 1 EX 2` is fine, `EX 1 PX 2` is not. */
-function parseSetOptions(args: readonly Buffer[]): SetOptions | undefined {
+export function parseSetOptions(args: readonly Buffer[], start = 3): SetOptions | undefined {
   const options: SetOptions = {
     condition: undefined,
+    operand: undefined,
     get: false,
     keepTtl: false,
     expiry: undefined,
   };
-  for (let i = 3; i < args.length; i++) {
+  for (let i = start; i < args.length; i++) {
     const option = args[i] as Buffer;
+    const comparison = parseComparison(option);
     if (isWord(option, 'get')) {
       options.get = true;
-    } else if (isWord(option, 'nx') && options.condition !== 'xx') {
+    } else if (isWord(option, 'nx') && (options.condition ?? 'nx') === 'nx') {
       options.condition = 'nx';
-    } else if (isWord(option, 'xx') && options.condition !== 'nx') {
+    } else if (isWord(option, 'xx') && (options.condition ?? 'xx') === 'xx') {
       options.condition = 'xx';
+    } else if (comparison !== undefined && (options.condition ?? comparison) === comparison) {
+      options.condition = comparison;
+      options.operand = args[++i];
+      if (options.operand === undefined) return undefined;
     } else if (isWord(option, 'keepttl') && options.expiry === undefined) {
       options.keepTtl = true;
     } else {
@@ -405,7 +431,7 @@ export const stringValueCommands = [
     summary: 'Set several strings.',
     complexity: 'O(N) for N keys',
     run: mset,
-    keyEvents: msetEvents,
+    keyEvents: tellOfPairs,
     replyAtCommit: (args) => args.length % 2 === 1,
   },
   {
@@ -414,10 +440,14 @@ export const stringValueCommands = [
     arguments: [
       arg.key(),
       arg.string('value'),
-      arg.oneOf('condition', [arg.token('NX'), arg.token('XX')], {
-        since: '2.6.12',
-        ...arg.optional,
-      }),
+      arg.oneOf(
+        'condition',
+        [arg.token('NX'), arg.token('XX'), ...comparisonArguments({ since: '8.4.0' })],
+        {
+          since: '2.6.12',
+          ...arg.optional,
+        },
+      ),
       arg.token('GET', { since: '6.2.0', ...arg.optional }),
       arg.oneOf(
         'expiration',
@@ -440,6 +470,8 @@ export const stringValueCommands = [
       },
     ],
     keyFlags: setKeyFlags,
+    applyVersionFor: (args) =>
+      newerVersionIf(args.length > 4 && parseSetOptions(args)?.operand !== undefined),
     tips: [],
     group: 'string',
     since: '1.0.0',

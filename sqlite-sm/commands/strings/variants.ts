@@ -3,22 +3,25 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../../resp/index.js';
-import { errors, okReply, wrongArity } from '../../../resp/index.js';
+import { errorReply, errors, okReply, wrongArity } from '../../../resp/index.js';
 import { expiryColumn, typeColumn, valueColumn } from '../../key-head.js';
 import type { Keyspace } from '../../keyspace.js';
 import { recordBudgetApplyVersion, stringType } from '../../schema.js';
+import { parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
-import { eventsOfEach } from '../event-rules.js';
-import { allKeys, type DataCommand, firstKey } from '../table.js';
+import { eventsOfEach, type KeyEvents } from '../event-rules.js';
+import { allKeys, countedKeys, type DataCommand, firstKey } from '../table.js';
 import {
   expiryUnits,
   type GivenExpiry,
   isAlwaysExpiry,
   isError,
-  msetEvents,
+  meetsCondition,
   parseExpiry,
+  parseSetOptions,
   put,
+  tellOfPairs,
 } from './values.js';
 
 function getdel(keyspace: Keyspace, args: readonly Buffer[]): Reply {
@@ -106,6 +109,36 @@ function msetnx(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   return 1;
 }
 
+const wrongKeyCount = errorReply('ERR invalid numkeys value');
+const missingPairs = errorReply('ERR wrong number of key-value pairs');
+
+function msetex(keyspace: Keyspace, args: readonly Buffer[]): Reply {
+  const count = Number(parseInteger(args[1]!) ?? 0);
+  if (count < 1 || count >= 2 ** 31) return wrongKeyCount;
+  const end = 2 + 2 * count;
+  if (end > args.length) return missingPairs;
+  const options = parseSetOptions(args, end);
+  if (options === undefined || options.get || options.operand !== undefined) return errors.syntax;
+  const expiresMs = options.expiry ? parseExpiry(options.expiry, keyspace.nowMs, 'msetex') : null;
+  if (expiresMs !== null && isError(expiresMs)) return expiresMs;
+  for (let i = 2; i < end && options.condition !== undefined; i += 2) {
+    if (!meetsCondition(keyspace, keyspace.findHead(args[i]!), options)) return 0;
+  }
+  for (let i = 2; i < end; i += 2) {
+    const head = keyspace.findHead(args[i]!);
+    if (head === undefined) keyspace.strings.insert(args[i]!, args[i + 1]!, expiresMs);
+    else if (options.keepTtl) keyspace.strings.set(head, args[i + 1]!);
+    else keyspace.strings.replace(head, args[i + 1]!, expiresMs);
+  }
+  return 1;
+}
+
+const msetexEvents: KeyEvents = (command, tell) => {
+  const end = 2 + 2 * Number(parseInteger(command.args[1]!));
+  const expires = parseSetOptions(command.args, end)?.expiry !== undefined;
+  tellOfPairs(command, tell, [2, end], expires ? ['expire', 'set'] : ['set']);
+};
+
 function setnx(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const name = args[1] as Buffer;
   if (keyspace.findHead(name) !== undefined) return 0;
@@ -155,20 +188,7 @@ export const stringVariantCommands = [
   {
     name: 'getex',
     arity: -2,
-    arguments: [
-      arg.key(),
-      arg.oneOf(
-        'expiration',
-        [
-          arg.integer('seconds', { token: 'EX' }),
-          arg.integer('milliseconds', { token: 'PX' }),
-          arg.unixTime('unix-time-seconds', { token: 'EXAT' }),
-          arg.unixTime('unix-time-milliseconds', { token: 'PXAT' }),
-          arg.token('PERSIST'),
-        ],
-        arg.optional,
-      ),
-    ],
+    arguments: [arg.key(), arg.expiration('PERSIST')],
     flags: ['write', 'fast'],
     categories: ['@write', '@string', '@fast'],
     keySpecs: [
@@ -198,6 +218,27 @@ export const stringVariantCommands = [
     keyEvents: ['set'],
   },
   {
+    name: 'msetex',
+    arity: -4,
+    arguments: [
+      arg.integer('numkeys'),
+      arg.block('data', [arg.key(), arg.string('value')], arg.multiple),
+      arg.oneOf('condition', [arg.token('NX'), arg.token('XX')], arg.optional),
+      arg.expiration('KEEPTTL'),
+    ],
+    flags: ['write', 'denyoom'],
+    categories: ['@write', '@string', '@slow'],
+    keySpecs: [{ ...countedKeys(1, 'OW', 'update'), keyStep: 2 }],
+    tips: ['request_policy:multi_shard', 'response_policy:all_succeeded'],
+    group: 'string',
+    applyVersion: 11,
+    since: '8.4.0',
+    summary: 'Set several strings with one expiry.',
+    complexity: 'O(N) for N keys',
+    run: msetex,
+    keyEvents: msetexEvents,
+  },
+  {
     name: 'msetnx',
     arity: -3,
     arguments: [arg.block('data', [arg.key(), arg.string('value')], arg.multiple)],
@@ -210,7 +251,7 @@ export const stringVariantCommands = [
     summary: 'Set several strings unless one of the keys exists.',
     complexity: 'O(N) for N keys',
     run: msetnx,
-    keyEvents: msetEvents,
+    keyEvents: tellOfPairs,
   },
   {
     name: 'psetex',

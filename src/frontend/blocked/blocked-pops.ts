@@ -34,6 +34,7 @@ import {
   encodeCommand,
   readKind,
   slotOf,
+  versionOfCommand,
   writeKind,
 } from '../../../sqlite-sm/index.js';
 import {
@@ -91,11 +92,13 @@ export class BlockedPops {
       return read.start();
     }
     // Members that do not know the command cannot be added while it waits.
-    this.#options.replica?.useVersion(command.applyVersion ?? 1);
+    const version = versionOfCommand(command, 0, args);
+    this.#options.replica?.useVersion(version);
     // Views of what arrived would keep all that came with them.
     const copies = names.map((name) => Buffer.from(name));
     const choices = stream === undefined && copies.length > 1 ? copies : undefined;
     const pop = new BlockedPop(this.#options, connection, pending, command, record, choices);
+    pop.applyVersion = version;
     blocked.block(connection, pending, {
       timeoutMs,
       record,
@@ -125,6 +128,8 @@ class BlockedPop implements ReplyTarget {
   /** The place of the key, when the command in the log has only one of `#choices`. */
   #place: number | undefined;
   waiter: KeyWaiter | undefined;
+  /** Of the command with its options. */
+  applyVersion = 1;
   /** Its command is in the log, or the search for its key is under way. */
   isInLog = false;
   hasLooked = false;
@@ -193,7 +198,7 @@ class BlockedPop implements ReplyTarget {
     this.isInLog = true;
     this.#options.log.appendRecord(attempt, {
       byteLength: record.length,
-      applyVersion: this.#command.applyVersion ?? 1,
+      applyVersion: this.applyVersion,
       write: (target, offset) => target.set(record, offset),
     });
   }
@@ -229,7 +234,7 @@ class BlockedPop implements ReplyTarget {
     const { database } = this.#pending;
     const slot = slotOf(database, this.#choices![found]!);
     if (router.routeOfSlot(slot, false, this.session).kind !== 'here') return this.#takeLater();
-    const isKnown = log.hasVersion(this.#command.applyVersion ?? 1, slot);
+    const isKnown = log.hasVersion(this.applyVersion, slot);
     if (!isKnown) return this.#onReply(unknownElsewhereReply);
     const args = withFewerKeys(this.#command, decodeCommand(this.#record, 0).args)([found]);
     const record = encodedCommand(writeKind, database, args);

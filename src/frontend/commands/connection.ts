@@ -12,12 +12,7 @@ import {
   simpleString,
   wrongArity,
 } from '../../../resp/index.js';
-import {
-  arg,
-  databaseCount,
-  firstUndividedDatabase,
-  redisVersion,
-} from '../../../sqlite-sm/index.js';
+import { arg, databaseCount, firstUndividedDatabase } from '../../../sqlite-sm/index.js';
 import { userLimits } from '../../users/index.js';
 import { clientLine } from '../client-line.js';
 import type { Session } from '../connection/session.js';
@@ -164,7 +159,7 @@ function hello(context: ServerContext, session: Session, args: readonly Buffer[]
   if (name !== undefined) session.name = name;
   return mapReply([
     ['server', 'redis'],
-    ['version', redisVersion],
+    ['version', context.process.redisVersion()],
     ['proto', protocol],
     ['id', session.id],
     ['mode', context.replica === undefined ? 'standalone' : 'cluster'],

@@ -15,6 +15,7 @@ import { pubsubCommands } from './pubsub.js';
 import { scriptCommands } from './script.js';
 import { sentinelCommands } from './sentinel.js';
 import { adminCommands } from './server.js';
+import { shutdownCommands } from './shutdown.js';
 import { slowlogCommands } from './slowlog.js';
 import { syncCommands } from './sync.js';
 import { lowerCase, type ServerCommand } from './table.js';
@@ -38,6 +39,7 @@ export const serverCommands: readonly ServerCommand[] = [
   ...pubsubCommands,
   ...scriptCommands,
   ...sentinelCommands,
+  ...shutdownCommands,
   ...slowlogCommands,
   ...syncCommands,
   ...waitCommands,

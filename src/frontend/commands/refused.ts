@@ -12,7 +12,6 @@ const sentences: Readonly<Record<string, string>> = {
   migrate: 'keys cannot be moved by clients',
   psync: replication,
   replicaof: replication,
-  shutdown: 'stop the process of the server with SIGTERM',
   slaveof: replication,
 };
 
@@ -25,12 +24,10 @@ const replies = new Map(
   ]),
 );
 
-/** Redis does not even queue these after MULTI. */
-const notInMulti: ReadonlySet<string> = new Set(['psync', 'shutdown']);
-
 export function refusalOf(name: Buffer, isInMulti: boolean): ErrorReply | undefined {
   // A longer name need not be converted to a string.
   if (name.length > 16) return undefined;
   const word = lowerCase(name);
-  return isInMulti && notInMulti.has(word) ? notInMultiReply : replies.get(word);
+  // Redis does not even queue PSYNC.
+  return isInMulti && word === 'psync' ? notInMultiReply : replies.get(word);
 }

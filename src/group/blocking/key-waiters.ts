@@ -12,7 +12,7 @@
 import type { Buffer } from 'node:buffer';
 import { type KeyContents, slotOf } from '../../../sqlite-sm/index.js';
 import type { KeyWait, KeyWaiter } from '../../link/index.js';
-import { StreamWaiters } from './stream-waiters.js';
+import { type IdleEntries, StreamWaiters } from './stream-waiters.js';
 
 interface Waiter {
   readonly keys: readonly string[];
@@ -37,6 +37,7 @@ export interface KeyWaitersOptions {
   readonly isCurrent: () => boolean;
   /** The slot is locked by a transaction over several groups, whose client may have its reply. */
   readonly isHeld?: (slot: number) => boolean;
+  readonly idle?: IdleEntries;
   /** When all that happens now has happened. */
   readonly atTurnEnd: (callback: () => void) => void;
 }
@@ -48,13 +49,16 @@ export class KeyWaiters {
   readonly #changed = new Set<string>();
   /** Clients that joined while the state was behind: the types of their keys are not known yet. */
   readonly #unchecked = new Map<Waiter, KeyWait>();
+  readonly #flushed = new Set<number>();
   #isCallScheduled = false;
   readonly #streams: StreamWaiters;
 
   constructor(options: KeyWaitersOptions) {
     this.#options = options;
-    this.#streams = new StreamWaiters(options.atTurnEnd, (database, name) =>
-      this.#isOfOtherType(database, name, 'stream'),
+    this.#streams = new StreamWaiters(
+      options.atTurnEnd,
+      (database, name) => this.#isOfOtherType(database, name, 'stream'),
+      options.idle,
     );
   }
 
@@ -84,7 +88,7 @@ export class KeyWaiters {
 
   #joinStreams(keys: readonly string[], wait: KeyWait, onCall: () => void): KeyWaiter {
     const { database, names, stream } = wait;
-    const { waitOn, leave } = this.#streams.join(keys, stream?.group, onCall);
+    const { waitOn, leave } = this.#streams.join(keys, stream!, onCall);
     return {
       waitOn: () => {
         waitOn();
@@ -118,9 +122,15 @@ export class KeyWaiters {
     this.#streams.onChanges((database, name) => !this.#areHere(database, [name]));
   }
 
-  /** All keys of the database are gone, and with them what clients read with others. */
+  /** The database was emptied or swapped. A script may do that very often in one turn. */
   onFlush(database: number): void {
-    this.#streams.onChanges((other) => other === database);
+    if (this.#flushed.has(database) || (this.#queues.size === 0 && this.#streams.isEmpty)) return;
+    this.#flushed.add(database);
+    this.#options.atTurnEnd(() => {
+      this.#flushed.delete(database);
+      this.#streams.onChanges((other) => other === database);
+      for (const [key, queue] of this.#queues) if (queue.database === database) this.#look([key]);
+    });
   }
 
   /** The key is new, another one or gone, or a stream that has something new. */

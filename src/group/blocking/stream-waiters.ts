@@ -9,9 +9,20 @@
 //
 // When a key gets another type, its groups are gone, and their clients are told so. Those of XREAD
 // wait on: it may be a stream again.
+//
+// Entries become idle without any write, so the streams of clients with CLAIM are also polled.
 
 import { Buffer } from 'node:buffer';
+import type { AwaitedStreams } from '../../../sqlite-sm/index.js';
 import type { KeyWaiter } from '../../link/index.js';
+
+export interface IdleEntries {
+  /** For how long the first entry that a group can claim has been pending. */
+  readonly idleMsOf: (database: number, name: Buffer, group: Buffer) => number | undefined;
+  readonly after: (ms: number, callback: () => void) => () => void;
+}
+
+const pollMs = 100;
 
 interface Waiter {
   readonly keys: readonly string[];
@@ -28,12 +39,18 @@ export class StreamWaiters {
   /** By database and name, as in `5:key`; in the order in which they came. */
   readonly #queues = new Map<string, Set<Waiter>>();
   readonly #changed = new Set<string>();
+  readonly #idle: IdleEntries | undefined;
+  /** Those with CLAIM, and their minimum idle times. */
+  readonly #claimers = new Map<Waiter, number>();
+  #cancelPoll: (() => void) | undefined;
 
   /** `isOfOtherType`: the key exists here, and is no stream. */
   constructor(
     atTurnEnd: (callback: () => void) => void,
     isOfOtherType: (database: number, name: Buffer) => boolean,
+    idle?: IdleEntries,
   ) {
+    this.#idle = idle;
     this.#atTurnEnd = atTurnEnd;
     this.#isOfOtherType = isOfOtherType;
   }
@@ -42,12 +59,13 @@ export class StreamWaiters {
     return this.#queues.size === 0;
   }
 
-  join(keys: readonly string[], group: string | undefined, onCall: () => void): KeyWaiter {
+  join(keys: readonly string[], { group, claimMs }: AwaitedStreams, onCall: () => void): KeyWaiter {
     const waiter: Waiter = { keys, group, onCall, isCalled: true, hasNews: false };
     for (const key of keys) {
       const queue = this.#queues.get(key) ?? new Set();
       this.#queues.set(key, queue.add(waiter));
     }
+    if (claimMs !== undefined && this.#claimers.set(waiter, claimMs).size === 1) this.#pollLater();
     // It does not know yet whether there is something.
     this.#atTurnEnd(onCall);
     return {
@@ -73,7 +91,30 @@ export class StreamWaiters {
     }
   }
 
+  #pollLater(): void {
+    this.#cancelPoll = this.#idle?.after(pollMs, () => {
+      this.#pollLater();
+      this.#poll();
+    });
+  }
+
+  #poll(): void {
+    const known = new Map<string, number>();
+    for (const [waiter, claimMs] of this.#claimers) {
+      const group = Buffer.from(waiter.group!, 'latin1');
+      const ready = waiter.keys.filter((key) => {
+        const id = `${key.length} ${key}${waiter.group}`;
+        if (!known.has(id)) known.set(id, this.#idle!.idleMsOf(...partsOf(key), group) ?? -1);
+        return known.get(id)! >= claimMs;
+      });
+      if (ready.length === 0) continue;
+      waiter.hasNews = true;
+      this.#look(ready);
+    }
+  }
+
   #remove(waiter: Waiter): void {
+    if (this.#claimers.delete(waiter) && this.#claimers.size === 0) this.#cancelPoll?.();
     for (const key of waiter.keys) {
       const queue = this.#queues.get(key);
       queue?.delete(waiter);

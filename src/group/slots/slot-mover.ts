@@ -299,7 +299,8 @@ export class SlotMover {
     const { machine, onEvent, onSent } = this.#options;
     const batches = new Batches((batch, keys, done) => {
       const argsOf = copy.hasParts ? slotMoveArgs.takeParts : slotMoveArgs.takeKeys;
-      this.#linkTo(target).send(argsOf(number, batch, keys), (reply) => {
+      const args = (copy.hasNewerStreams ? slotMoveArgs.takeStreams : argsOf)(number, batch, keys);
+      this.#linkTo(target).send(args, (reply) => {
         if (reply === batch) onSent(target, keys.length);
         done(reply === batch ? undefined : notTaken(reply));
       });

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import {
+  errorReply,
   isErrorReply,
   nullArrayReply,
   packedReplyLength,
@@ -10,6 +11,7 @@ import {
 } from '../../../resp/index.js';
 import {
   type ChangedContents,
+  canStoreKeys,
   type DecidedCommand,
   type Decision,
   keptReplyBytesMax,
@@ -240,11 +242,15 @@ export class Batch {
       }
       const groupOf = ({ db, name }: NamedKey): number => groups.get(slotOf(db, name))!;
       const changes = scratch.changesBy(groupOf);
-      if (changes !== undefined) {
+      const areStorable = [...(changes ?? [])].every(([group, { keys }]) =>
+        canStoreKeys(this.votes.get(group)!.applyVersion, keys),
+      );
+      if (changes !== undefined && areStorable) {
         return { changes, scripts: scratch.newScripts, messages: scratch.messages };
       }
+      const refusal = areStorable ? tooMuchContent : newerStream;
       for (const item of items) {
-        item.answer = items.length === 1 ? tooMuchContent : putOff;
+        item.answer = items.length === 1 ? refusal : putOff;
         item.commitsWrites = false;
       }
       return noScratchResult;
@@ -277,3 +283,8 @@ interface ScratchResult extends Pick<Outcome, 'scripts' | 'messages'> {
 }
 
 const noScratchResult: ScratchResult = { changes: new Map(), scripts: [], messages: [] };
+
+const newerStream = errorReply(
+  'ERR A stream that has used CLAIM, XNACK or IDMP cannot be copied to a group that has not ' +
+    'enabled the commands of release 0.10.0 yet. Nothing was done',
+);

@@ -9,6 +9,7 @@
 import assert from 'node:assert/strict';
 import type { Reply } from '../../../resp/index.js';
 import {
+  applyVersionMax,
   type Debt,
   type Decision,
   packRelease,
@@ -17,7 +18,12 @@ import {
   type SqliteStateMachine,
 } from '../../../sqlite-sm/index.js';
 import type { ClusterView } from '../../cluster/index.js';
-import { uncertainReply, unknownElsewhereReply } from '../../link/index.js';
+import {
+  needsUpgradeReply,
+  uncertainReply,
+  unknownElsewhereReply,
+  versionOfCalls,
+} from '../../link/index.js';
 import {
   answerFor,
   type CoordinatorRequest,
@@ -159,11 +165,12 @@ export class Coordinator {
     const { log, machine, versions } = this.#options;
     while (this.#waiting.length > 0 && log.isServing) {
       if (this.#unlocking.blocks(this.#waiting)) return;
+      const version = this.#neededVersion();
       if (!versions.has(roundsApplyVersion)) {
         for (const { call } of this.#waiting.splice(0)) call.answer(notKnown);
-      } else if (machine.applyVersion < roundsApplyVersion) {
+      } else if (machine.applyVersion < version) {
         // The scratch keyspace runs commands in the apply version of the state.
-        versions.use(roundsApplyVersion);
+        versions.use(version);
         yield* wait<unknown>((done) => log.propose(roundArgs.decide(noDecision), done));
       } else {
         const placeholders = new Placeholders();
@@ -172,6 +179,17 @@ export class Coordinator {
       }
     }
     for (const { call } of this.#waiting.splice(0)) call.link.destroy();
+  }
+
+  /** The highest that a waiting request needs, among those that all members know. */
+  #neededVersion(): number {
+    const { machine, versions } = this.#options;
+    let needed = roundsApplyVersion;
+    for (const { transaction } of machine.applyVersion < applyVersionMax ? this.#waiting : []) {
+      const version = versionOfCalls(transaction.commands);
+      if (version > needed && versions.has(version)) needed = version;
+    }
+    return needed;
   }
 
   /** Takes a prefix of the queue: the commands of a session must be decided in order. */
@@ -193,6 +211,10 @@ export class Coordinator {
       taken += 1;
       if (division?.refusal !== undefined) {
         call.answer(division.refusal);
+        continue;
+      }
+      if (division?.needsContents && versionOfCalls(transaction.commands) > machine.applyVersion) {
+        call.answer(needsUpgradeReply);
         continue;
       }
       // No short circuit, so that all links open at once.

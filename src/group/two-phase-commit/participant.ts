@@ -19,7 +19,13 @@ import {
   type SqliteStateMachine,
 } from '../../../sqlite-sm/index.js';
 import type { ClusterView } from '../../cluster/index.js';
-import { FrameError, slotsOf, uncertainReply, versionOf } from '../../link/index.js';
+import {
+  FrameError,
+  needsUpgradeReply,
+  slotsOf,
+  uncertainReply,
+  versionOf,
+} from '../../link/index.js';
 import {
   isKeylessCall,
   keylessNeedsUpgrade,
@@ -151,16 +157,19 @@ export class Participant {
     const part = readTransaction(record);
     const hasKeyless = part.commands.some(isKeylessCall);
     if (hasKeyless && locked.length === 0) throw new FrameError('a part names no keys');
-    if (hasKeyless && !versions.has(recordBudgetApplyVersion)) {
-      const refusal: PartOutcome = { kind: 'refused', reply: keylessNeedsUpgrade };
+    const least = hasKeyless ? recordBudgetApplyVersion : 1;
+    const version = Math.max(least, versionOf(part, record.length));
+    const isNewer = version > recordBudgetApplyVersion;
+    if ((hasKeyless || isNewer) && !versions.has(version)) {
+      const reply = isNewer ? needsUpgradeReply : keylessNeedsUpgrade;
+      const refusal: PartOutcome = { kind: 'refused', reply };
       return { slots: [], refusal, version: roundsApplyVersion };
     }
     const slots = [...slotsOf(part), ...slotsInRanges(locked)];
     const isFree = slots.every((slot) => owns(slot) && !locks.has(slot));
     const reply = isGrowing ? room.refusal : undefined;
     const refusal: PartOutcome | undefined = !isFree ? later : reply && { kind: 'refused', reply };
-    const version = hasKeyless ? recordBudgetApplyVersion : 1;
-    return { slots, refusal, version: Math.max(version, versionOf(part, record.length)) };
+    return { slots, refusal, version };
   }
 
   /** Logged even for an unknown lock: only an entry proves that no newer leader has it. */

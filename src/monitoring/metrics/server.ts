@@ -1,6 +1,5 @@
 // INFO server and cpu: the process and its machine.
 
-import { redisVersion } from '../../../sqlite-sm/index.js';
 import type { ServerContext } from '../../frontend/index.js';
 import { idleMetrics } from './idle.js';
 import type { MetricSection } from './metric.js';
@@ -21,7 +20,7 @@ export const serverSection: MetricSection = {
       name: 'redis_version',
       kind: 'text',
       meaning: 'The Redis version that Holt is compatible with',
-      read: () => redisVersion,
+      read: ({ process }) => process.redisVersion(),
     },
     {
       name: 'redis_git_sha1',

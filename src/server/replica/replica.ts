@@ -262,6 +262,12 @@ export class Replica {
     return report && { ...report, ...rounds.longLocks, applyVersion: machine.applyVersion };
   }
 
+  /** Undefined while the group has no slots, as before its first entries. */
+  get applyVersion(): number | undefined {
+    const { machine } = this.#parts;
+    return machine.ownedSlots.length > 0 ? machine.applyVersion : undefined;
+  }
+
   get isDiskLow(): boolean {
     return this.#parts.ownRoom.disk.isLow;
   }

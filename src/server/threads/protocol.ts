@@ -69,11 +69,12 @@ export interface ServerStatus {
   readonly readiness: ReturnType<Health['readiness']>;
   readonly stalls: Stalls;
   readonly threads: readonly ThreadLoad[];
+  readonly redisVersion: string;
   readonly areExportsFull: boolean;
 }
 
 export interface ReplicaStatus
-  extends Pick<Replica, 'held' | 'isDiskLow' | 'isLed' | 'sample' | 'standing'> {
+  extends Pick<Replica, 'applyVersion' | 'held' | 'isDiskLow' | 'isLed' | 'sample' | 'standing'> {
   readonly report: ReturnType<Replica['report']>;
 }
 

@@ -76,6 +76,10 @@ export class RemoteReplica implements RunningReplica {
     return this.#status.sample;
   }
 
+  get applyVersion() {
+    return this.#status.applyVersion;
+  }
+
   get held() {
     return this.#status.held;
   }

@@ -223,6 +223,7 @@ export class ServerThreads {
       readiness: process.health!.readiness(),
       stalls: process.health!.stalls(),
       threads: process.threads!(),
+      redisVersion: process.redisVersion(),
       areExportsFull: cluster.exports!.isFull,
     };
   }

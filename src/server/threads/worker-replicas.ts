@@ -131,8 +131,16 @@ export class WorkerReplicas {
   #sendStatus(group: number): void {
     const replica = this.#replicas.get(group);
     if (replica === undefined) return;
-    const { held, isDiskLow, isLed, sample, standing } = replica;
-    const status = { held, isDiskLow, isLed, sample, standing, report: replica.report() };
+    const { held, isDiskLow, isLed, applyVersion, sample, standing } = replica;
+    const status = {
+      held,
+      isDiskLow,
+      isLed,
+      applyVersion,
+      sample,
+      standing,
+      report: replica.report(),
+    };
     const text = JSON.stringify(status);
     if (text === this.#sent.get(replica)) return;
     this.#sent.set(replica, text);

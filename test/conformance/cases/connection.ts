@@ -351,7 +351,7 @@ function helloOf(protocol: number) {
     'server',
     'redis',
     'version',
-    textMatching(/^7\.\d+\.\d+$/),
+    textMatching(/^[78]\.\d+\.\d+$/),
     'proto',
     protocol,
     'id',

@@ -122,7 +122,7 @@ export const scriptCases: readonly ConformanceCase[] = [
   {
     name: 'Scripts ask the server who it is, and which commands it has',
     steps: [
-      [`EVAL "return redis.call('INFO')" 0`, textMatching(/^# Server\r\nredis_version:7\./)],
+      [`EVAL "return redis.call('INFO')" 0`, textMatching(/^# Server\r\nredis_version:[78]\./)],
       [
         `EVAL "return redis.call('INFO', 'replication')" 0`,
         textMatching(/^# Replication\r\nrole:master\r\n/),

@@ -83,7 +83,7 @@ describe('DBSIZE and FLUSHALL', () => {
     });
   }
 
-  it('SWAPDB is refused with a sentence', () => {
+  it('SWAPDB is refused below apply version 11', () => {
     assert.equal(
       run('SWAPDB', '0', '1'),
       '-ERR SWAPDB is not supported: databases cannot be exchanged in a cluster',

@@ -1,4 +1,5 @@
 import { streamKind } from '../../../sqlite-sm/kinds/stream.js';
+import { NewerCommands, templates } from '../newer-commands.js';
 import { testKind } from './kind-under-test.js';
 import { RandomStreamCommands } from './stream-commands.js';
 
@@ -20,4 +21,15 @@ testKind({
         return commands.next(random, key);
     }
   },
+});
+
+describe('With claims, releases and idempotent producers', () => {
+  const newer = new NewerCommands();
+  const all = [
+    ...templates.streams,
+    ...templates.producers,
+    'XREADGROUP GROUP g|h c CLAIM 0 COUNT_2? STREAMS $key >',
+    'XINFO STREAM $key FULL',
+  ];
+  testKind({ kind: streamKind, randomCommand: (random, key) => newer.next(random, all, [key]) });
 });

@@ -39,7 +39,6 @@ const reads = [
 ] as const;
 
 const refusedOf86 = {
-  idempotent: '-ERR Streams with idempotent producers (XADD IDMP) are not supported',
   vectors: '-ERR Values of modules are not supported',
 };
 const refusals = {
@@ -47,7 +46,6 @@ const refusals = {
   'redis-8.8': {
     ...refusedOf86,
     array: '-ERR Arrays are not supported',
-    released: '-ERR Streams with entries released by XNACK are not supported',
   },
   'valkey-9.1': {},
 };
@@ -97,6 +95,15 @@ describe('Data of current versions of Redis and Valkey', () => {
     assert.match(String(run('RESTORE', 'k', '0', payload(0))), /metadata of modules/);
     assert.equal(run('RESTORE', 'k', '0', payload(1)), '+OK');
     assert.equal(run('GET', 'k'), 'a');
+  });
+
+  it('entries of apply version 10 keep their results', () => {
+    run(...raiseVersionArgs(10));
+    assertRestored(recordedPayloads('redis-8.8').keys, {
+      ...refusals['redis-8.8'],
+      idempotent: '-ERR Streams with idempotent producers (XADD IDMP) are not supported',
+      released: '-ERR Streams with entries released by XNACK are not supported',
+    });
   });
 
   it('entries of apply version 6 keep their results', () => {

@@ -10,7 +10,12 @@ import {
   okReply,
   type Reply,
 } from '../../../resp/index.js';
-import { dataCommands, noScripts } from '../../../sqlite-sm/index.js';
+import {
+  applyVersionMax,
+  dataCommands,
+  noScripts,
+  redisVersionAt,
+} from '../../../sqlite-sm/index.js';
 import { ClusterView } from '../../../src/cluster/cluster-view.js';
 import { noTroubles } from '../../../src/cluster/health.js';
 import { memberOf } from '../../../src/cluster/members.js';
@@ -143,6 +148,8 @@ function context(statistics = new Statistics(0)): ServerContext {
     process: {
       clientsMax: 1000,
       version: '0.0.0',
+      redisVersion: () => redisVersionAt(applyVersionMax),
+      stop: () => assert.fail('The server is stopped'),
       runId: 'f'.repeat(40),
       pid: 1,
       startedAtMs: 0,
@@ -687,8 +694,10 @@ describe('Server commands', () => {
     assert.deepEqual(read('holt_tls_certificate_left_seconds'), [undefined, undefined]);
   });
 
-  it('tell clients the version of Redis 7 that has the newest of the commands', () => {
-    const versions = dataCommands.map(({ since }) => since).filter((since) => /^7\./.test(since));
+  it('tell clients the newest version of Redis before that with arrays', () => {
+    const versions = dataCommands
+      .map(({ since }) => since)
+      .filter((since) => /^8\.[0-6]\.0/.test(since));
     const newest = versions.toSorted().at(-1)!;
     const { text: server } = run('info server') as { text: string };
     assert.equal(/^redis_version:(.*)\r$/m.exec(server)?.[1], newest);

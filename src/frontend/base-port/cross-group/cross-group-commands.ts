@@ -39,6 +39,7 @@ import {
   slotsOf,
   unansweredBytesMax,
   unknownElsewhereReply,
+  versionOfCalls,
   WatchRead,
 } from '../../../link/index.js';
 import {
@@ -243,10 +244,23 @@ export class CrossGroupCommands {
     if (division === undefined) return this.#rest(lane);
     if (division.refusal !== undefined) return this.#answer(lane, [division.refusal]);
     if (!this.isUsable) return this.#split(lane, crossSlotReply);
+    const isKnown = this.#isKnown(asked, division);
+    if (isKnown === undefined) return this.#rest(lane);
+    if (!isKnown) return this.#answer(lane, [unknownElsewhereReply]);
     if (asked.commands.some(isKeylessCall)) return this.#askWithKeyless(lane, asked, division);
     const isRead = !hasWrites(asked) && !division.needsContents && job.readTries < readTriesMax;
     if (isRead) this.#read(lane, asked, division);
     else this.#ask(lane, division.needsContents ? [asked] : this.#joined(lane, asked));
+  }
+
+  /** A leader closes its link on an unknown command. Undefined until the links are open. */
+  #isKnown({ commands }: Asked, { parts }: Division): boolean | undefined {
+    const version = versionOfCalls(commands);
+    if (version <= recordBudgetApplyVersion) return true;
+    const links = [this.#crossingLink(), ...[...parts.keys()].map(this.#options.linkOf)];
+    for (const link of links) link?.wake();
+    if (!links.every((link) => link?.isOpen)) return undefined;
+    return links.every((link) => link!.knows(version));
   }
 
   /** As the coordinator will. */
@@ -293,7 +307,8 @@ export class CrossGroupCommands {
       commandCount += next.commands.length;
       if (commandCount > joinedCommandsMax || next.watched.length > 0 || next.abortsOnError) break;
       if (next.commands.some(isKeylessCall)) break;
-      if (this.#divide(jobs[at]!, next)?.needsContents !== false) break;
+      const division = this.#divide(jobs[at]!, next);
+      if (division?.needsContents !== false || this.#isKnown(next, division) !== true) break;
       joined.push(next);
     }
     return joined;

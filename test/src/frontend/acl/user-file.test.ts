@@ -73,9 +73,9 @@ describe('A file of users', () => {
   });
 
   it('keeps rules for commands of Redis and Valkey that Holt lacks', () => {
-    const rules = '-delex -pfdebug +client|capa -@array +json.get +@search -hotkeys|start';
-    const { user } = loaded(`user ada +get ${rules} (+XACKDEL)`);
-    assert(userText(user).endsWith(`+get ${rules} (resetchannels -@all +xackdel)`));
+    const rules = '-arset -pfdebug +client|capa -@array +json.get +@search -hotkeys|start';
+    const { user } = loaded(`user ada +get ${rules} (+VADD)`);
+    assert(userText(user).endsWith(`+get ${rules} (resetchannels -@all +vadd)`));
     assert.deepEqual(commands.allowedBy(user.grants[0].commands), new Set(['get']));
     for (const misspelt of ['-delx', '-@arrays', '+jsn.get']) {
       assert.match(trouble(`user ada ${misspelt}`), /Unknown command or category/);

@@ -15,7 +15,9 @@ class Fixture {
   /** Clients that have found nothing, and wait. */
   join(group: string | undefined, ...names: string[]): void {
     for (const name of names) {
-      const client = this.waiters.join(['0:k'], group, () => this.called.push(name));
+      const client = this.waiters.join(['0:k'], { group, newestAt: [] }, () =>
+        this.called.push(name),
+      );
       this.clients.set(name, client);
     }
     assert.deepEqual(this.endTurn(), names);
