@@ -13,6 +13,7 @@ import {
   membersCommands,
   runAdopt,
   runBackup,
+  runCompare,
   runExport,
   runHealth,
   runImport,
@@ -25,6 +26,7 @@ import {
   runStop,
   runToken,
   runVerify,
+  sourceOptions,
   startOptions,
 } from './cli/index.js';
 import { suggestion } from './config/index.js';
@@ -82,6 +84,15 @@ const replicaOption = {
   type: 'string',
   demandOption: true,
   describe: 'host:port where clients reach the replica',
+} as const;
+
+const sourceUrl = 'redis[s]://[USER@]HOST[:PORT][/DB]';
+
+const importOptions = {
+  to: { type: 'string', demandOption: true, describe: 'host:port of a server (its base port)' },
+  database: { type: 'number', describe: "Holt's database for a file or URL that has only one" },
+  ...accessOptions,
+  ...sourceOptions,
 } as const;
 
 const program = yargs(hideBin(process.argv))
@@ -231,30 +242,35 @@ const program = yargs(hideBin(process.argv))
   )
   .command(
     'import <file>',
-    'Import an RDB file of Redis or Valkey into a running cluster',
+    'Import an RDB file, or a running Redis or Valkey, into a running cluster',
     (command) =>
       command
         .positional('file', {
           type: 'string',
           demandOption: true,
-          describe: 'Such as redis-cli --rdb writes',
-        })
-        .option('to', {
-          type: 'string',
-          demandOption: true,
-          describe: 'host:port of a server (its base port)',
+          describe: `A file such as redis-cli --rdb writes, or ${sourceUrl}`,
         })
         .option('replace', {
           type: 'boolean',
           default: false,
           describe: 'Replace existing keys instead of leaving them as they are',
         })
-        .option('database', {
-          type: 'number',
-          describe: 'Database for the keys of a file that has only one',
-        })
-        .options(accessOptions),
+        .options(importOptions),
     (args) => runImport(args),
+  )
+  .command(
+    'compare <source>',
+    'Compare all data with a running Redis or Valkey. Exit codes: 0 equal, 1 otherwise',
+    (command) =>
+      command
+        .positional('source', { type: 'string', demandOption: true, describe: sourceUrl })
+        .option('repair', {
+          type: 'boolean',
+          default: false,
+          describe: 'Make Holt equal to the source. This overwrites and deletes keys in Holt',
+        })
+        .options(importOptions),
+    (args) => runCompare(args),
   )
   .command(
     'export',

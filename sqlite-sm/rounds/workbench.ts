@@ -15,10 +15,10 @@ import type { CommandTable } from '../commands/table.js';
 import { EntryRunner, type RunnerOptions } from '../entry-runner.js';
 import type { ExecutedCommand } from '../key-changes.js';
 import { keyEventsOf } from '../key-events.js';
-import { Keyspace, type KeyspaceChanges } from '../keyspace.js';
+import type { Keyspace } from '../keyspace.js';
 import { KeyspaceCounts } from '../keyspace-counts.js';
-import { AccessClock } from '../memory/access-clock.js';
 import type { Refusal } from '../permissions.js';
+import { scratchKeyspace } from '../scratch-keyspace.js';
 import type { ScriptMessage } from '../scripts/script-calls.js';
 import { ScriptRunner } from '../scripts/script-runner.js';
 import {
@@ -77,13 +77,8 @@ export class Workbench {
 
   constructor({ state, commands, random, onCommandFailure }: WorkbenchOptions) {
     this.state = state;
-    const keyspace = new Keyspace({
-      changes: unsaved(),
-      random,
-      accesses: new AccessClock(random),
+    const keyspace = scratchKeyspace(random, {
       libraries: state.libraries,
-      onNewElements: ignore,
-      onFlush: ignore,
       // Base ports listen to the leaders of all groups, so the coordinator can send `keymiss`.
       onMiss: (db, name) => state.onMiss(db, name),
     });
@@ -102,7 +97,7 @@ export class Workbench {
         counts: new KeyspaceCounts(),
         transactionReplyBytesMax: undefined,
         givesBulks: false,
-        onRecord: ignore,
+        onRecord: () => {},
         onKeyChanges: () => onKeyChanges,
         onCommandFailure,
       },
@@ -226,29 +221,4 @@ export class Workbench {
     }
     for (const event of keyEventsOf(executed)) this.#events.push(event);
   }
-}
-
-function ignore(): void {}
-
-/** Nothing of this keyspace goes to a file. */
-function unsaved(): KeyspaceChanges {
-  return {
-    onChange: ignore,
-    onRemoved: ignore,
-    onRemovalUndone: ignore,
-    observers: new Set(),
-    onFlushAll: () => ignore,
-    readValue: (): never => {
-      throw new Error('All values of a workbench are in memory');
-    },
-    elements: {
-      put: ignore,
-      remove: ignore,
-      removeRange: ignore,
-      drop: ignore,
-      copy: ignore,
-      settle: ignore,
-      rollBack: ignore,
-    },
-  };
 }

@@ -13,14 +13,16 @@ const mebibyte = 1024 * 1024;
 const periodMs = 200;
 const columnsDefault = 80;
 
+type Unit = 'MiB' | 'keys';
 type Terminal = Pick<NodeJS.WriteStream, 'isTTY' | 'columns' | 'write'>;
 
 export class Progress {
   readonly #terminal: Terminal;
   readonly #monotonicMs: () => number;
   #title = '';
-  #totalBytes = 0;
-  #doneBytes = 0;
+  #unit: Unit = 'MiB';
+  #total = 0;
+  #done = 0;
   #begunMs = 0;
   #shownMs = 0;
 
@@ -32,24 +34,26 @@ export class Progress {
     this.#monotonicMs = monotonicMs;
   }
 
-  /** Begins the next step. `totalBytes`: omitted when it is unknown. */
-  begin(title: string, totalBytes = 0): void {
+  /** Begins the next step. `total` counts bytes or keys, and is omitted when it is unknown. */
+  begin(title: string, total = 0, unit: Unit = 'MiB'): void {
+    this.#unit = unit;
     this.#title = title;
-    this.#totalBytes = totalBytes;
-    this.#doneBytes = 0;
+    this.#total = total;
+    this.#done = 0;
     this.#begunMs = this.#monotonicMs();
     this.#show(title);
   }
 
-  add(byteLength: number): void {
-    this.report(this.#doneBytes + byteLength, this.#totalBytes);
+  add(amount: number): void {
+    this.report(this.#done + amount, this.#total);
   }
 
-  report(doneBytes: number, totalBytes: number): void {
-    this.#doneBytes = doneBytes;
+  report(done: number, total: number): void {
+    this.#done = done;
     const nowMs = this.#monotonicMs();
     if (nowMs - this.#shownMs < periodMs) return;
-    this.#show(`${this.#title}  ${progressText(doneBytes, totalBytes, nowMs - this.#begunMs)}`);
+    const text = progressText(done, total, nowMs - this.#begunMs, this.#unit);
+    this.#show(`${this.#title}  ${text}`);
   }
 
   /** The same files, but every byte that is read counts for the present step. */
@@ -93,14 +97,19 @@ export function bytesToRead(path: string): number {
 }
 
 /** `310.5 of 512.0 MiB, 96.1 MiB/s, 3 s left`; without a total `310.5 MiB, 96.1 MiB/s`. */
-export function progressText(doneBytes: number, totalBytes: number, elapsedMs: number): string {
-  const total = totalBytes === 0 ? '' : ` of ${inMebibytes(totalBytes)}`;
-  const done = `${inMebibytes(doneBytes)}${total} MiB`;
-  if (doneBytes === 0 || elapsedMs === 0) return done;
-  const bytesPerMs = doneBytes / elapsedMs;
-  const rate = `${done}, ${inMebibytes(bytesPerMs * 1000)} MiB/s`;
-  if (totalBytes === 0) return rate;
-  const leftSeconds = Math.ceil(Math.max(0, totalBytes - doneBytes) / bytesPerMs / 1000);
+export function progressText(
+  done: number,
+  total: number,
+  elapsedMs: number,
+  unit: Unit = 'MiB',
+): string {
+  const shown = unit === 'MiB' ? inMebibytes : Math.round;
+  const amount = `${shown(done)}${total === 0 ? '' : ` of ${shown(total)}`} ${unit}`;
+  if (done === 0 || elapsedMs === 0) return amount;
+  const perMs = done / elapsedMs;
+  const rate = `${amount}, ${shown(perMs * 1000)} ${unit}/s`;
+  if (total === 0) return rate;
+  const leftSeconds = Math.ceil(Math.max(0, total - done) / perMs / 1000);
   return `${rate}, ${durationText(leftSeconds)} left`;
 }
 

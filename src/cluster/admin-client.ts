@@ -22,7 +22,7 @@ export class AdminReplyError extends Error {
 }
 
 /** A reply as it was received: bulk strings and status replies are bytes. */
-type RawReply = Buffer | number | null | readonly RawReply[];
+export type RawReply = Buffer | number | null | readonly RawReply[];
 
 /** What a port answers that takes only TLS. */
 export const onlyTls = 'this port takes only connections with TLS';
@@ -109,15 +109,41 @@ export class AdminClient {
     return reply;
   }
 
+  /** Sends the commands in one write. An error reply is a result, and does not reject. */
+  pipeline(
+    commands: readonly (readonly (string | Buffer)[])[],
+  ): Promise<(RawReply | AdminReplyError)[]> {
+    if (commands.length === 0) return Promise.resolve([]);
+    return new Promise((resolve, reject) => {
+      if (this.#socket.destroyed) return reject(this.#closeReason);
+      const replies: (RawReply | AdminReplyError)[] = [];
+      const add = (reply: RawReply | AdminReplyError): void => {
+        if (replies.push(reply) === commands.length) resolve(replies);
+      };
+      const onError = (error: Error) =>
+        error instanceof AdminReplyError ? add(error) : reject(error);
+      const each = { resolve: add, reject: onError, timer: undefined };
+      for (let at = 1; at < commands.length; at++) this.#waiting.push(each);
+      this.#waiting.push({ ...each, timer: this.#startTimer() });
+      // An array of commands, without its first line.
+      const bytes = encodeReply(commands, 2);
+      this.#socket.write(bytes.subarray(bytes.indexOf('\n') + 1));
+    });
+  }
+
+  #startTimer(): NodeJS.Timeout | undefined {
+    const ms = this.#answerMs;
+    if (ms === 0) return undefined;
+    return setTimeout(
+      () => this.#socket.destroy(new Error(`it does not answer within ${ms} ms`)),
+      ms,
+    );
+  }
+
   #ask(args: readonly (string | Buffer)[]): Promise<RawReply> {
     return new Promise((resolve, reject) => {
       if (this.#socket.destroyed) return reject(this.#closeReason);
-      const ms = this.#answerMs;
-      const onTimeout = (): void => {
-        this.#socket.destroy(new Error(`it does not answer within ${ms} ms`));
-      };
-      const timer = ms === 0 ? undefined : setTimeout(onTimeout, ms);
-      this.#waiting.push({ resolve, reject, timer });
+      this.#waiting.push({ resolve, reject, timer: this.#startTimer() });
       // A request is an array of bulk strings, so it is encoded like a reply.
       this.#socket.write(encodeReply(args, 2));
     });

@@ -6,6 +6,7 @@ export {
   type AdminReply,
   AdminReplyError,
   onlyTls,
+  type RawReply,
 } from './admin-client.js';
 export { announcedMembers } from './announced.js';
 export { AdminError, ask, askLeader } from './ask-leader.js';

@@ -31,7 +31,11 @@ export class RedisOracle {
     );
     const port = await freePort();
     const options = ['--port', port, '--bind', '127.0.0.1', '--save', '', '--appendonly', 'no'];
-    const child = spawn(redisServer, [...options.map(String), ...more], { stdio: 'ignore' });
+    // A Sentinel's file has to come first.
+    const args = more.includes('--sentinel')
+      ? [...more, ...options.slice(0, 4)]
+      : [...options, ...more];
+    const child = spawn(redisServer, args.map(String), { stdio: 'ignore' });
     const oracle = new RedisOracle(port, child);
     await eventually('redis-server takes connections', async () => {
       assert.equal(child.exitCode, null, 'redis-server ended by itself');

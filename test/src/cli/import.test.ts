@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
-import { runImport } from '../../../src/cli/import.js';
+import { runImport } from '../../../src/cli/import/import.js';
 import { addressText } from '../../../src/options/address.js';
 import { preamble, rdbFile } from '../../sqlite-sm/rdb/rdb-file.js';
 import { ScriptedServer } from './scripted-server.js';

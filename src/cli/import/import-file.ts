@@ -8,9 +8,9 @@ import {
   MalformedRdbError,
   type RdbRecord,
   readRdbFile,
-} from '../../sqlite-sm/index.js';
-import { DirectoryError } from '../disk/index.js';
-import type { Progress } from './progress.js';
+} from '../../../sqlite-sm/index.js';
+import { DirectoryError } from '../../disk/index.js';
+import type { Progress } from '../progress.js';
 
 const chunkBytes = 1024 * 1024;
 

@@ -1,0 +1,73 @@
+// Compares payloads of DUMP by their values. Equal values have different payloads on different
+// servers, because encodings and the order of hash tables differ.
+
+import { Buffer } from 'node:buffer';
+import type { Keyspace } from '../keyspace.js';
+import { Hash } from '../kinds/hash.js';
+import type { Collection } from '../kinds/kind.js';
+import { packTexts } from '../kinds/netstrings.js';
+import { PlainSet } from '../kinds/set.js';
+import { Stream } from '../kinds/stream.js';
+import { applyVersionMax } from '../schema.js';
+import { scratchKeyspace } from '../scratch-keyspace.js';
+import { dumpCollection } from './dump-value.js';
+import { openPayload, payloadVersion } from './footer.js';
+import { loadValue } from './load-value.js';
+import { MalformedRdbError, TooLargeRdbError, UnsupportedRdbError } from './rdb-errors.js';
+
+const nothing = Buffer.alloc(0);
+const unreadable = [MalformedRdbError, TooLargeRdbError, UnsupportedRdbError];
+
+export class PayloadComparer {
+  readonly #keyspace: Keyspace;
+
+  constructor(random: () => number) {
+    this.#keyspace = scratchKeyspace(random);
+    this.#keyspace.applyVersion = applyVersionMax;
+  }
+
+  /** Ignores the parts that have expired by `nowMs`. An unreadable payload equals nothing. */
+  areEqual(one: Buffer, other: Buffer, nowMs: number): boolean {
+    const [first, second] = [this.#partsOf(one, nowMs), this.#partsOf(other, nowMs)];
+    if (first === undefined || first.length !== second?.length) return false;
+    return first.every((part, at) => part.equals(second[at]!));
+  }
+
+  #partsOf(payload: Buffer, nowMs: number): Buffer[] | undefined {
+    const keyspace = this.#keyspace;
+    const contents = openPayload(payload);
+    if (contents === undefined) return undefined;
+    keyspace.enter(0, nowMs, nowMs);
+    try {
+      const loaded = loadValue(keyspace, nothing, contents, payloadVersion(payload));
+      if (!('kind' in loaded)) return [nothing, loaded];
+      return [Buffer.from(loaded.kind.name), ...canonicalParts(loaded.value, nowMs)];
+    } catch (error) {
+      if (unreadable.some((type) => error instanceof type)) return undefined;
+      throw error;
+    } finally {
+      keyspace.settle();
+    }
+  }
+}
+
+function canonicalParts(collection: Collection, nowMs: number): Buffer[] {
+  const parts: Buffer[] = [];
+  if (collection instanceof Hash || collection instanceof PlainSet) {
+    collection.walk(Number.NEGATIVE_INFINITY, ({ name, value = nothing, detail: dueMs }) => {
+      const isLive = dueMs === undefined || dueMs > nowMs;
+      if (isLive) parts.push(packTexts([name, value, Buffer.from(String(dueMs))]));
+      return true;
+    });
+    return parts.sort(Buffer.compare);
+  }
+  if (collection instanceof Stream) {
+    const { producers } = collection;
+    for (const { producer, idempotentId, id } of producers.all) {
+      const isLive = producers.find(producer, idempotentId, nowMs) !== undefined;
+      if (isLive) parts.push(packTexts([producer, idempotentId, Buffer.from(id)]));
+    }
+    producers.clear();
+  }
+  return [...parts, dumpCollection(collection)];
+}

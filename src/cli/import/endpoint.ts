@@ -1,0 +1,185 @@
+// A connection to Redis or Holt that works on batches of keys.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Access, AdminClient, AdminReplyError, type RawReply } from '../../cluster/index.js';
+import { DirectoryError } from '../../disk/index.js';
+import { type Address, addressText } from '../../options/index.js';
+
+export type Words = readonly (string | Buffer)[];
+export type Result = RawReply | AdminReplyError;
+
+export interface Dumped {
+  readonly payload: Buffer;
+  /** Since the epoch. */
+  readonly expiresMs: number | undefined;
+}
+
+/** The size of a batch: enough to hide the round trips. */
+export const batchKeys = 1000;
+export const batchBytes = 8 * 1024 * 1024;
+/** Assumed where MEMORY USAGE is not available. */
+const unknownBytes = batchBytes / 50;
+
+const answerMs = 300_000;
+/** How long a group may be without a leader. */
+const patienceMs = 60_000;
+const retryMs = 250;
+const transientCodes = ['CLUSTERDOWN', 'UNCERTAIN', 'TRYAGAIN', 'LOADING'];
+
+/** Commands may be sent twice, so they must be idempotent. */
+export class Endpoint {
+  readonly name: string;
+  /** False when it lacks PEXPIRETIME, as before Redis 7. Then times depend on the round trip. */
+  hasExactTimes = true;
+  readonly #client: AdminClient;
+  readonly #isSource: boolean;
+
+  static async ofSource(address: Address, access: Access): Promise<Endpoint> {
+    const name = `the source ${addressText(address)}`;
+    try {
+      return new Endpoint(
+        await AdminClient.connect(address.host, address.port, access, answerMs),
+        name,
+        true,
+      );
+    } catch (cause) {
+      throw new DirectoryError(`Cannot connect to ${name}: ${(cause as Error).message}`, { cause });
+    }
+  }
+
+  constructor(client: AdminClient, name: string, isSource = false) {
+    this.#isSource = isSource;
+    this.#client = client;
+    this.name = name;
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+
+  /** Repeats the commands that fail for want of a leader. Other error replies are results. */
+  async attempt(
+    commands: readonly Words[],
+    untilMs = performance.now() + patienceMs,
+  ): Promise<Result[]> {
+    const results = await this.#client.pipeline(commands).catch((cause: Error) => {
+      throw new DirectoryError(`no answer from ${this.name}: ${cause.message}`, { cause });
+    });
+    if (!results.some(isTransient) || performance.now() > untilMs) return results;
+    await sleep(retryMs);
+    const again = await this.attempt(
+      commands.filter((_, at) => isTransient(results[at]!)),
+      untilMs,
+    );
+    return results.map((result) => (isTransient(result) ? again.shift()! : result));
+  }
+
+  async callAll(commands: readonly Words[]): Promise<RawReply[]> {
+    const results = await this.attempt(commands);
+    return results.map((result, at) => this.#checked(result, commands[at]!));
+  }
+
+  async call(...words: Words): Promise<RawReply> {
+    return (await this.callAll([words]))[0]!;
+  }
+
+  /** Undefined when the server lacks the command or the database. Missing rights are an error. */
+  async callIfKnown(...words: Words): Promise<RawReply | undefined> {
+    const result = (await this.attempt([words]))[0]!;
+    return isError(result) && result.code === 'ERR' ? undefined : this.#checked(result, words);
+  }
+
+  #checked(result: Result, [name]: Words): RawReply {
+    if (!isError(result)) return result;
+    // `withReplica` words the errors of Holt.
+    if (!this.#isSource) throw result;
+    if (result.code === 'MOVED' || result.code === 'ASK') throw slotsMoved();
+    throw new DirectoryError(`${this.name} refuses ${name}: ${result.message}`);
+  }
+
+  async info(): Promise<Map<string, string>> {
+    const lines = String(await this.call('INFO')).matchAll(/^(\w+):(.*)$/gm);
+    return new Map([...lines].map(([, name, value]) => [name!, value!]));
+  }
+
+  /** The number of keys in each database that has any. */
+  async keyCounts(): Promise<Map<number, number>> {
+    const lines = String(await this.call('INFO', 'keyspace')).matchAll(/^db(\d+):keys=(\d+)/gm);
+    return new Map([...lines].map(([, db, count]) => [Number(db), Number(count)]));
+  }
+
+  /** Returns false when there is no such database. */
+  async select(db: number): Promise<boolean> {
+    return (await this.callIfKnown('SELECT', String(db))) !== undefined || db === 0;
+  }
+
+  /** The keys of the selected database. A key may come twice. */
+  async *scan(): AsyncGenerator<Buffer[], void, void> {
+    let cursor = '0';
+    do {
+      const reply = await this.call('SCAN', cursor, 'COUNT', String(batchKeys));
+      const [next, names] = reply as [Buffer, Buffer[]];
+      cursor = String(next);
+      if (names.length > 0) yield names;
+    } while (cursor !== '0');
+  }
+
+  /** Undefined for a key that does not exist. */
+  async dump(names: readonly Buffer[]): Promise<(Dumped | undefined)[]> {
+    const time = this.hasExactTimes ? 'PEXPIRETIME' : 'PTTL';
+    const originMs = this.hasExactTimes ? 0 : Date.now();
+    const replies = await this.callAll([
+      ...names.map((name) => [time, name]),
+      ...names.map((name) => ['DUMP', name]),
+    ]);
+    return names.map((_, at) => {
+      const [ms, payload] = [replies[at] as number, replies[names.length + at] as Buffer | null];
+      if (payload === null || ms === -2) return undefined;
+      return { payload, expiresMs: ms === -1 ? undefined : Math.min(originMs + ms, expiresMsMax) };
+    });
+  }
+
+  /** The source code of the function libraries, by name. */
+  async libraries(): Promise<Map<string, Buffer>> {
+    const all = ((await this.callIfKnown('FUNCTION', 'LIST', 'WITHCODE')) ?? []) as Buffer[][];
+    return new Map(all.map((fields) => [String(fields[1]), fields.at(-1)!]));
+  }
+}
+
+/** Larger numbers are rounded, possibly beyond 64 bits. */
+const expiresMsMax = Number.MAX_SAFE_INTEGER;
+
+/** Divides keys into batches whose dumps fit into memory, and into the servers' output buffers. */
+export async function bySize(
+  names: readonly Buffer[],
+  holders: readonly Endpoint[],
+): Promise<Buffer[][]> {
+  const commands = names.map((name) => ['MEMORY', 'USAGE', name]);
+  const sizes = await Promise.all(holders.map((holder) => holder.attempt(commands)));
+  const batches: Buffer[][] = [];
+  let bytes = batchBytes;
+  for (const [at, name] of names.entries()) {
+    if (bytes >= batchBytes) {
+      batches.push([]);
+      bytes = 0;
+    }
+    batches.at(-1)!.push(name);
+    for (const each of sizes) bytes += isError(each[at]!) ? unknownBytes : Number(each[at]);
+  }
+  return batches;
+}
+
+export function isError(result: Result): result is AdminReplyError {
+  return result instanceof AdminReplyError;
+}
+
+function isTransient(result: Result): boolean {
+  return isError(result) && transientCodes.includes(result.code);
+}
+
+export function slotsMoved(): DirectoryError {
+  return new DirectoryError(
+    'The source is moving hash slots or has failed over, so keys could be missed. Run this ' +
+      'again when it has settled',
+  );
+}

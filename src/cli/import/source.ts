@@ -1,0 +1,197 @@
+// A running Redis or Valkey to copy from: a single server, a Sentinel's master, or a cluster.
+
+import querystring from 'node:querystring';
+import { keySlot, slotCount } from '../../../sqlite-sm/index.js';
+import type { Access } from '../../cluster/index.js';
+import { DirectoryError, firstLine, readRequiredFile } from '../../disk/index.js';
+import { type Address, parseAddress } from '../../options/index.js';
+import { Endpoint, slotsMoved } from './endpoint.js';
+
+/** For yargs. */
+export const sourceOptions = {
+  'source-password-file': {
+    type: 'string',
+    describe: "File whose first line is the source's password",
+  },
+  'source-cacert': { type: 'string', describe: "For rediss://: the source's CA certificate" },
+  'source-cert': { type: 'string', describe: 'For rediss://: a client certificate' },
+  'source-key': { type: 'string', describe: 'The private key of that certificate' },
+  'source-master': { type: 'string', describe: 'For a Sentinel with several masters: which one' },
+} as const;
+
+export interface SourceArguments {
+  readonly sourcePasswordFile?: string | undefined;
+  readonly sourceCacert?: string | undefined;
+  readonly sourceCert?: string | undefined;
+  readonly sourceKey?: string | undefined;
+  readonly sourceMaster?: string | undefined;
+}
+
+export function isSourceUrl(text: string): boolean {
+  return /^(?:redis|valkey)s?:\/\//.test(text);
+}
+
+/** Its methods throw `DirectoryError`. */
+export class Source {
+  /** The URL without credentials. */
+  readonly name: string;
+  /** The masters. */
+  readonly shards: Endpoint[] = [];
+  /** The database in the URL. Undefined: all. */
+  readonly database: number | undefined;
+  readonly #address: Address;
+  readonly #access: Access;
+  readonly #masterName: string | undefined;
+  readonly #opened: Endpoint[] = [];
+  /** Only for a cluster: the master of each slot. */
+  #owners: Endpoint[] | undefined;
+  /** Of each shard, at the start. */
+  #layouts: string[] = [];
+
+  constructor(text: string, args: SourceArguments) {
+    const url = isSourceUrl(text) && URL.canParse(text) ? new URL(text) : undefined;
+    const address = url && parseAddress(`${url.hostname}:${url.port || 6379}`);
+    if (!url || !address || !/^\/?\d*$/.test(url.pathname + url.search + url.hash)) {
+      throw new DirectoryError('The source must be redis[s]://[USER[:PASSWORD]@]HOST[:PORT][/DB]');
+    }
+    this.name = `${url.protocol}//${url.host}${url.pathname}`;
+    this.database = url.pathname.length > 1 ? Number(url.pathname.slice(1)) : undefined;
+    this.#address = address;
+    this.#access = accessOf(url, args);
+    this.#masterName = args.sourceMaster;
+  }
+
+  async connect(): Promise<void> {
+    const first = await this.#openFirst();
+    const info = await first.info();
+    if (info.has('holt_version')) {
+      throw new DirectoryError('The source is Holt. Use `holt export` or `holt backup` there');
+    }
+    if (info.has('sentinel_masters')) this.shards.push(await this.#open(this.#masterIn(info)));
+    else if (info.get('cluster_enabled') === '1') await this.#openCluster(first);
+    else this.shards.push(first);
+    this.#layouts = await this.#readLayouts();
+    for (const shard of this.shards) {
+      // In a cluster the key may belong to another shard, which also shows that it has the command.
+      const [reply] = await shard.attempt([['PEXPIRETIME', 'key']]);
+      shard.hasExactTimes = !/unknown command/i.test(String(reply));
+    }
+  }
+
+  close(): void {
+    for (const endpoint of this.#opened) endpoint.close();
+  }
+
+  ownerOf(name: Buffer): Endpoint {
+    return this.#owners?.[keySlot(name)] ?? this.shards[0]!;
+  }
+
+  /** As in `Endpoint`, for all shards together. */
+  async keyCounts(): Promise<Map<number, number>> {
+    const sums = new Map<number, number>();
+    for (const shard of this.shards) {
+      for (const [db, count] of await shard.keyCounts()) {
+        if ((this.database ?? db) === db) sums.set(db, count + (sums.get(db) ?? 0));
+      }
+    }
+    return sums;
+  }
+
+  async select(db: number): Promise<boolean> {
+    return (await Promise.all(this.shards.map((shard) => shard.select(db)))).every(Boolean);
+  }
+
+  async libraries(): Promise<Map<string, Buffer>> {
+    const all = await Promise.all(this.shards.map((shard) => shard.libraries()));
+    return new Map(all.flatMap((libraries) => [...libraries]));
+  }
+
+  /** A scan misses the keys of a slot that has moved to a shard that it had already passed. */
+  async checkUnchanged(): Promise<void> {
+    if (String(await this.#readLayouts()) !== String(this.#layouts)) throw slotsMoved();
+  }
+
+  #readLayouts(): Promise<string[]> {
+    return Promise.all(
+      this.shards.map(async (shard) => {
+        if ((await shard.info()).get('role') === 'slave') {
+          throw new DirectoryError(`${shard.name} is a replica, which may lag. Give its master`);
+        }
+        if (this.#owners === undefined) return '';
+        const own = /^.* myself,.*$/m.exec(String(await shard.call('CLUSTER', 'NODES')));
+        // The configuration epoch and the slots. Those in transit are in brackets.
+        const layout = String(own).split(' ').slice(6).join(' ');
+        if (layout.includes('[')) throw slotsMoved();
+        return layout;
+      }),
+    );
+  }
+
+  /** A Sentinel often has no password, although its master has one. */
+  async #openFirst(): Promise<Endpoint> {
+    try {
+      return await this.#open(this.#address);
+    } catch (error) {
+      const anonymous = { password: '', tls: this.#access.tls };
+      const first = await this.#open(this.#address, anonymous).catch(() => undefined);
+      const info = await first?.info().catch(() => undefined);
+      if (!info?.has('sentinel_masters')) throw error;
+      return first!;
+    }
+  }
+
+  #masterIn(info: ReadonlyMap<string, string>): Address {
+    const all = [
+      ...[...info.values()].join('\n').matchAll(/^name=(.*),status=.*address=([^,]*)/gm),
+    ];
+    const chosen = all.filter(([, name]) => (this.#masterName ?? name) === name);
+    if (chosen.length === 1) return parseAddress(chosen[0]![2]!)!;
+    const names = all.map(([, name]) => name).join(', ');
+    throw new DirectoryError(
+      `Choose one of this Sentinel's masters with --source-master: ${names}`,
+    );
+  }
+
+  async #openCluster(first: Endpoint): Promise<void> {
+    type Range = [first: number, last: number, master: [host: Buffer | null, port: number]];
+    const owners = new Array<Endpoint | undefined>(slotCount).fill(undefined);
+    const masters = new Map<string, Endpoint>();
+    for (const [from, to, [given, port]] of (await first.call('CLUSTER', 'SLOTS')) as Range[]) {
+      const host = String(given ?? '') || this.#address.host;
+      const id = `${host}:${port}`;
+      if (!masters.has(id)) masters.set(id, await this.#open({ host, port }));
+      owners.fill(masters.get(id), from, to + 1);
+    }
+    if (owners.includes(undefined)) {
+      throw new DirectoryError('Some hash slots of the source have no master');
+    }
+    this.shards.push(...masters.values());
+    this.#owners = owners as Endpoint[];
+  }
+
+  async #open(address: Address, access = this.#access): Promise<Endpoint> {
+    const endpoint = await Endpoint.ofSource(address, access);
+    this.#opened.push(endpoint);
+    return endpoint;
+  }
+}
+
+/** Holt's own password and certificates are never used for a source. */
+function accessOf(url: URL, args: SourceArguments): Access {
+  const files = Object.entries({
+    ca: args.sourceCacert,
+    cert: args.sourceCert,
+    key: args.sourceKey,
+  })
+    .filter(([, path]) => path !== undefined)
+    .map(([name, path]) => [name, readRequiredFile(path!)]);
+  const hasTls = /^(?:redis|valkey)s:/.test(url.protocol);
+  if (!hasTls && files.length > 0) throw new DirectoryError('Certificates need a rediss:// URL');
+  const path = args.sourcePasswordFile;
+  return {
+    user: querystring.unescape(url.username),
+    password:
+      path === undefined ? querystring.unescape(url.password) : firstLine(readRequiredFile(path)),
+    tls: hasTls ? Object.fromEntries(files) : undefined,
+  };
+}

@@ -1,0 +1,121 @@
+// Writes keys and libraries to Holt, and lists those that it cannot store.
+
+import { defaultRequestLimits } from '../../../resp/index.js';
+import { isEmptyCollection, type RdbKey } from '../../../sqlite-sm/index.js';
+import type { AdminReplyError } from '../../cluster/index.js';
+import { DirectoryError } from '../../disk/index.js';
+import { type Dumped, type Endpoint, isError, type Words } from './endpoint.js';
+
+export type Key = Dumped & Pick<RdbKey, 'db' | 'name' | 'idleSeconds' | 'frequency'>;
+
+/** The most bytes of a key and its value. The rest of the command takes less than a KiB. */
+const restoreBytesMax = defaultRequestLimits.commandBytesMax - 1024;
+/** The version and the checksum. */
+const footerBytes = 10;
+/** The most bytes of a name that a message shows. */
+const shownBytesMax = 100;
+const batchesAhead = 2;
+
+export class Target {
+  restored = 0;
+  /** Keys that were there already. */
+  kept = 0;
+  emptyCount = 0;
+  libraries = 0;
+  keptLibraries = 0;
+  /** A line for each key or library. */
+  readonly refusals: string[] = [];
+  readonly endpoint: Endpoint;
+  readonly #replaces: boolean;
+  readonly #underWay: Promise<void>[] = [];
+  #db = 0;
+
+  constructor(endpoint: Endpoint, replaces: boolean) {
+    this.endpoint = endpoint;
+    this.#replaces = replaces;
+  }
+
+  async select(db: number): Promise<void> {
+    if (db === this.#db) return;
+    // A command that is sent again has to find its database selected.
+    await this.flush();
+    await this.endpoint.call('SELECT', String(db));
+    this.#db = db;
+  }
+
+  /** Into the selected database. It may return before the keys are stored: see `flush`. */
+  async restore(keys: readonly Key[]): Promise<void> {
+    const sent = this.#restore(keys);
+    // It is awaited later.
+    sent.catch(() => {});
+    if (this.#underWay.push(sent) > batchesAhead) await this.#underWay.shift();
+  }
+
+  async flush(): Promise<void> {
+    await Promise.all(this.#underWay.splice(0));
+  }
+
+  async load(source: Buffer): Promise<void> {
+    const [name = ''] = /(?<=^#!.*\bname=)\w+/.exec(source.toString('latin1')) ?? [];
+    const found = await this.endpoint.call('FUNCTION', 'LIST', 'LIBRARYNAME', name);
+    if ((found as readonly unknown[]).length > 0 && !this.#replaces) {
+      this.keptLibraries++;
+      return;
+    }
+    // When it is sent again, some of the groups may have it.
+    const result = (await this.endpoint.attempt([['FUNCTION', 'LOAD', 'REPLACE', source]]))[0]!;
+    if (isError(result)) this.refusals.push(`left out the library "${name}": ${reasonOf(result)}`);
+    else this.libraries++;
+  }
+
+  refuse(key: Pick<Key, 'name' | 'db'>, reason: string): void {
+    this.refusals.push(`left out the key ${keyText(key)}: ${reason}`);
+  }
+
+  async #restore(all: readonly Key[]): Promise<void> {
+    // A server closes the connection when a command is too long.
+    const keys = all.filter((key) => {
+      const length = key.payload.length - footerBytes;
+      if (key.name.length + length <= restoreBytesMax) return true;
+      this.refuse(key, `it has ${length} bytes, and a command may have ${restoreBytesMax}`);
+      return false;
+    });
+    const results = await this.endpoint.attempt(keys.map((key) => this.#commandOf(key)));
+    for (const [at, result] of results.entries()) {
+      const key = keys[at]!;
+      if (!isError(result)) this.restored++;
+      else if (result.code === 'BUSYKEY') this.kept++;
+      // Anything else is about all keys.
+      else if (result.code !== 'ERR') throw this.#stopped(key, result);
+      else if (isEmptyCollection(key.payload.subarray(0, -footerBytes))) this.emptyCount++;
+      else this.refuse(key, reasonOf(result));
+    }
+  }
+
+  #commandOf({ name, expiresMs, payload, idleSeconds, frequency }: Key): Words {
+    const command = ['RESTORE', name, String(expiresMs ?? 0), payload, 'ABSTTL'];
+    if (this.#replaces) command.push('REPLACE');
+    if (idleSeconds !== undefined) command.push('IDLETIME', String(idleSeconds));
+    if (frequency !== undefined) command.push('FREQ', String(frequency));
+    return command;
+  }
+
+  #stopped(key: Key, error: AdminReplyError): DirectoryError {
+    const kept = this.#replaces ? '' : ': existing keys are left as they are';
+    return new DirectoryError(
+      `The import stopped at the key ${keyText(key)}: ${reasonOf(error)}. Run it again to ` +
+        `continue${kept}`,
+    );
+  }
+}
+
+export function keyText({ name, db }: Pick<Key, 'name' | 'db'>): string {
+  const shown = name.length > shownBytesMax ? `${name.toString('utf8', 0, shownBytesMax)}…` : name;
+  return `${JSON.stringify(String(shown))} of database ${db}`;
+}
+
+export const partOfKeys = 'this port has only a part of the keys. Give the base port of a server';
+
+function reasonOf({ code, message }: AdminReplyError): string {
+  return code === 'MOVED' ? partOfKeys : message.replace(/^ERR /, '');
+}
