@@ -23,6 +23,8 @@ describe('CONFIG SET', () => {
     });
     await server.start();
     await cluster.leaderOf(1);
+    // It opens after the replicas' ports.
+    await eventually('the base port is open', () => call(server.basePort, 'PING'));
     ports = [server.basePort, server.clientPort];
   });
   after(() => {

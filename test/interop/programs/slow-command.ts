@@ -4,6 +4,8 @@
 
 import { dataCommands } from '../../../sqlite-sm/index.js';
 
+/** Then proxies go on during the command, and take a leader that sleeps for stalled. */
+const hasThreads = Number(process.env.HOLT_THREADS) > 1;
 const paces = [1, 0.7, 1.3];
 
 const serverNumber = Number(/server-(\d+)$/.exec(process.argv.join(' '))?.[1] ?? 1);
@@ -14,7 +16,7 @@ const { run } = command;
 Object.assign(command, {
   run: (...[keyspace, args]: Parameters<typeof run>) => {
     const ms = Number(/^slow:(\d+)/.exec(String(args[1]))?.[1] ?? 0);
-    if (ms > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms * pace);
+    if (ms > 0) (hasThreads ? compute : sleep)(ms * pace);
     return run(keyspace, args);
   },
 });
@@ -25,10 +27,16 @@ const { run: runRead } = read;
 Object.assign(read, {
   run: (...[keyspace, args]: Parameters<typeof runRead>) => {
     const [, how, ms] = /^(busy|asleep):(\d+)/.exec(String(args[1])) ?? [];
-    if (how === 'asleep') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, Number(ms));
-    for (const until = performance.now() + Number(ms); how === 'busy'; ) {
-      if (performance.now() >= until) break;
-    }
+    if (how !== undefined) (how === 'busy' ? compute : sleep)(Number(ms));
     return runRead(keyspace, args);
   },
 });
+
+function sleep(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+}
+
+function compute(ms: number): void {
+  const until = performance.now() + ms;
+  while (performance.now() < until);
+}
