@@ -196,7 +196,7 @@ export {
 } from './rdb/file-parts.js';
 export { type RdbKey, type RdbRecord, readRdbFile } from './rdb/file-records.js';
 export { sealPayload } from './rdb/footer.js';
-export { PayloadComparer } from './rdb/payload-comparer.js';
+export { PayloadComparer, stringOfPayload } from './rdb/payload-comparer.js';
 export { MalformedRdbError } from './rdb/rdb-errors.js';
 export {
   type RecordCounts,

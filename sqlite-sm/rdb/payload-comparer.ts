@@ -14,9 +14,16 @@ import { dumpCollection } from './dump-value.js';
 import { openPayload, payloadVersion } from './footer.js';
 import { loadValue } from './load-value.js';
 import { MalformedRdbError, TooLargeRdbError, UnsupportedRdbError } from './rdb-errors.js';
+import { RdbReader } from './reader.js';
+import { valueTypes } from './value-types.js';
 
 const nothing = Buffer.alloc(0);
 const unreadable = [MalformedRdbError, TooLargeRdbError, UnsupportedRdbError];
+
+/** Undefined for other types. The checksum is not verified. */
+export function stringOfPayload(payload: Buffer): Buffer | undefined {
+  return payload[0] === valueTypes.string ? new RdbReader(payload, 1).string() : undefined;
+}
 
 export class PayloadComparer {
   readonly #keyspace: Keyspace;

@@ -81,7 +81,9 @@ describe('Moving from a running server', () => {
         '2 extra',
         '8 different value',
       ]);
-      assert.equal(await target.call('GET', 'gone'), 'v');
+      await holt(`import ${url}`, 0, /^imported 1 keys.*\nleft 9 keys as they are/);
+      assert.deepEqual(await target.call('MGET', 'gone', 'number'), ['v', '1']);
+      await target.call('DEL', 'new');
       await holt(`compare ${url} --repair`, 0, /repaired all\n$/);
       await holt(`compare ${url}`, 0, /no differences/);
       const reads = lines('MGET number gone new', 'PEXPIRETIME timed', 'FCALL f 0');

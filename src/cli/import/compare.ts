@@ -72,13 +72,13 @@ class Comparison {
         throw new DirectoryError(`The source refuses SELECT ${db}`);
       }
       await this.#target.select(this.#args.database ?? db);
-      for (const shard of source.shards) {
-        for await (const page of shard.scan()) {
-          const storable = page.filter((name) => this.#isStorable(db, name));
-          for (const names of await bySize(storable, [shard, holt]))
-            await this.#compareKeys(db, shard, names);
-          progress.add(page.length);
-        }
+      for await (const keys of source.keys(db)) {
+        const storable = keys.filter((key) => this.#isStorable(key));
+        const doubtful = await withoutEqualStrings(holt, storable);
+        for (const batch of await bySize(holt, doubtful, ({ name }) => name))
+          await this.#compareKeys(batch);
+        this.#keyCount += storable.length;
+        progress.add(keys.length);
       }
       // Last, so that it finds the keys that expired at the source during the other scan.
       for await (const names of holt.scan()) await this.#findExtra(db, names);
@@ -94,7 +94,7 @@ class Comparison {
     throw new DirectoryError('The source has no keys, so a repair would delete everything');
   }
 
-  #isStorable(db: number, name: Buffer): boolean {
+  #isStorable({ db, name }: Key): boolean {
     if (name.length <= limits.keyBytesMax) return true;
     this.#target.refuse({ db, name }, `a key may have ${limits.keyBytesMax} bytes`);
     return false;
@@ -113,37 +113,25 @@ class Comparison {
     }
   }
 
-  async #compareKeys(db: number, shard: Endpoint, names: readonly Buffer[]): Promise<void> {
-    const [originals, copies] = await Promise.all([
-      shard.dump(names),
-      this.#sides.holt.dump(names),
-    ]);
+  async #compareKeys(originals: readonly Key[]): Promise<void> {
+    const copies = await this.#sides.holt.dump(originals.map(({ name }) => name));
     const nowMs = Date.now();
-    const different: Key[] = [];
-    for (const [at, name] of names.entries()) {
-      const original = originals[at];
-      const difference = this.#differenceOf(original, copies[at], shard.hasExactTimes, nowMs);
-      if (difference === undefined) continue;
-      this.#note(difference, `key ${keyText({ db, name })}`);
-      different.push({ db, name, ...original! });
-    }
-    this.#keyCount += names.length;
+    const different = originals.filter((original, at) => {
+      const difference = this.#differenceOf(original, copies[at], nowMs);
+      if (difference !== undefined) this.#note(difference, `key ${keyText(original)}`);
+      return difference !== undefined;
+    });
     if (this.#args.repair && different.length > 0) await this.#target.restore(different);
   }
 
-  #differenceOf(
-    original: Dumped | undefined,
-    copy: Dumped | undefined,
-    isExact: boolean,
-    nowMs: number,
-  ): Difference | undefined {
-    if (original === undefined) return undefined;
-    const { payload, expiresMs } = original;
+  #differenceOf(original: Key, copy: Dumped | undefined, nowMs: number): Difference | undefined {
+    const { name, payload, expiresMs } = original;
     if (copy === undefined)
       return expiresMs !== undefined && expiresMs <= nowMs ? undefined : 'missing';
     if (!this.#payloads.areEqual(payload, copy.payload, nowMs)) return 'different value';
     const distanceMs = Math.abs((expiresMs ?? 0) - (copy.expiresMs ?? 0));
-    return distanceMs > (isExact ? 0 : toleranceMs) ? 'different expiry' : undefined;
+    const { hasExactTimes } = this.#sides.source.ownerOf(name);
+    return distanceMs > (hasExactTimes ? 0 : toleranceMs) ? 'different expiry' : undefined;
   }
 
   async #compareLibraries(): Promise<void> {
@@ -176,4 +164,22 @@ async function whereExists(
 ): Promise<Buffer[]> {
   const replies = await server.callAll(names.map((name) => ['EXISTS', name]));
   return names.filter((_, at) => replies[at] === reply);
+}
+
+/** Most keys are short strings that have not changed, and need no DUMP at Holt. */
+async function withoutEqualStrings(holt: Endpoint, keys: readonly Key[]): Promise<readonly Key[]> {
+  const strings = keys.filter(({ text }) => text !== undefined);
+  if (strings.length === 0) return keys;
+  const names = strings.map(({ name }) => name);
+  const [values, ...times] = await holt.attempt([
+    ['MGET', ...names],
+    ...names.map((name) => ['PEXPIRETIME', name]),
+  ]);
+  if (!Array.isArray(values)) return keys;
+  const equal = new Set(
+    strings.filter(
+      ({ text, expiresMs = -1 }, at) => times[at] === expiresMs && values[at]?.equals(text),
+    ),
+  );
+  return keys.filter((key) => !equal.has(key));
 }

@@ -1,6 +1,7 @@
 // A connection to Redis or Holt that works on batches of keys.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { stringOfPayload } from '../../../sqlite-sm/index.js';
 import { type Access, AdminClient, AdminReplyError, type RawReply } from '../../cluster/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { type Address, addressText } from '../../options/index.js';
@@ -10,6 +11,8 @@ export type Result = RawReply | AdminReplyError;
 
 export interface Dumped {
   readonly payload: Buffer;
+  /** The value of a short string, which Holt writes and reads faster than a payload. */
+  readonly text?: Buffer | undefined;
   /** Since the epoch. */
   readonly expiresMs: number | undefined;
 }
@@ -19,6 +22,8 @@ export const batchKeys = 1000;
 export const batchBytes = 8 * 1024 * 1024;
 /** Assumed where MEMORY USAGE is not available. */
 const unknownBytes = batchBytes / 50;
+
+const shortBytesMax = 4096;
 
 const answerMs = 300_000;
 /** How long a group may be without a leader. */
@@ -135,7 +140,13 @@ export class Endpoint {
     return names.map((_, at) => {
       const [ms, payload] = [replies[at] as number, replies[names.length + at] as Buffer | null];
       if (payload === null || ms === -2) return undefined;
-      return { payload, expiresMs: ms === -1 ? undefined : Math.min(originMs + ms, expiresMsMax) };
+      const value = payload.length <= shortBytesMax ? stringOfPayload(payload) : undefined;
+      const text = value !== undefined && value.length <= shortBytesMax ? value : undefined;
+      return {
+        payload,
+        text,
+        expiresMs: ms === -1 ? undefined : Math.min(originMs + ms, expiresMsMax),
+      };
     });
   }
 
@@ -150,21 +161,21 @@ export class Endpoint {
 const expiresMsMax = Number.MAX_SAFE_INTEGER;
 
 /** Divides keys into batches whose dumps fit into memory, and into the servers' output buffers. */
-export async function bySize(
-  names: readonly Buffer[],
-  holders: readonly Endpoint[],
-): Promise<Buffer[][]> {
-  const commands = names.map((name) => ['MEMORY', 'USAGE', name]);
-  const sizes = await Promise.all(holders.map((holder) => holder.attempt(commands)));
-  const batches: Buffer[][] = [];
+export async function bySize<Item>(
+  holder: Endpoint,
+  items: readonly Item[],
+  nameOf: (item: Item) => Buffer,
+): Promise<Item[][]> {
+  const sizes = await holder.attempt(items.map((item) => ['MEMORY', 'USAGE', nameOf(item)]));
+  const batches: Item[][] = [];
   let bytes = batchBytes;
-  for (const [at, name] of names.entries()) {
+  for (const [at, size] of sizes.entries()) {
     if (bytes >= batchBytes) {
       batches.push([]);
       bytes = 0;
     }
-    batches.at(-1)!.push(name);
-    for (const each of sizes) bytes += isError(each[at]!) ? unknownBytes : Number(each[at]);
+    batches.at(-1)!.push(items[at]!);
+    bytes += isError(size) ? unknownBytes : Number(size);
   }
   return batches;
 }

@@ -1,5 +1,5 @@
 // `holt import`: copies the keys and function libraries of an RDB file or a running server into a
-// running cluster, each key with one RESTORE.
+// running cluster.
 //
 // A file is checked first (import-file.ts), so that a damaged one changes nothing. Existing keys
 // and libraries are kept unless --replace is given, so an interrupted import can be run again.
@@ -10,7 +10,7 @@ import { DirectoryError } from '../../disk/index.js';
 import { Progress } from '../progress.js';
 import { withReplica } from '../snapshot.js';
 import { type SideArguments, withBothSides } from './both-sides.js';
-import { batchBytes, batchKeys, bySize, Endpoint } from './endpoint.js';
+import { batchBytes, batchKeys, Endpoint } from './endpoint.js';
 import { checkImportFile, recordsOf } from './import-file.js';
 import { isSourceUrl } from './source.js';
 import { type Key, Target } from './target.js';
@@ -42,16 +42,9 @@ function importServer(args: ImportArguments): Promise<Imported> {
     for (const db of databases) {
       if (!(await source.select(db))) throw new DirectoryError(`The source refuses SELECT ${db}`);
       await target.select(args.database ?? db);
-      for (const shard of source.shards) {
-        for await (const page of shard.scan()) {
-          for (const names of await bySize(page, [shard])) {
-            const dumps = await shard.dump(names);
-            await target.restore(
-              dumps.flatMap((dump, at) => (dump ? { db, name: names[at]!, ...dump } : [])),
-            );
-            progress.add(names.length);
-          }
-        }
+      for await (const keys of source.keys(db)) {
+        await target.restore(keys);
+        progress.add(keys.length);
       }
     }
     await target.flush();

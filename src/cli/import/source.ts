@@ -5,7 +5,8 @@ import { keySlot, slotCount } from '../../../sqlite-sm/index.js';
 import type { Access } from '../../cluster/index.js';
 import { DirectoryError, firstLine, readRequiredFile } from '../../disk/index.js';
 import { type Address, parseAddress } from '../../options/index.js';
-import { Endpoint, slotsMoved } from './endpoint.js';
+import { bySize, Endpoint, slotsMoved } from './endpoint.js';
+import type { Key } from './target.js';
 
 /** For yargs. */
 export const sourceOptions = {
@@ -99,6 +100,18 @@ export class Source {
 
   async select(db: number): Promise<boolean> {
     return (await Promise.all(this.shards.map((shard) => shard.select(db)))).every(Boolean);
+  }
+
+  /** The keys of the selected database, which is `db`, in batches. A key may come twice. */
+  async *keys(db: number): AsyncGenerator<Key[], void, void> {
+    for (const shard of this.shards) {
+      for await (const page of shard.scan()) {
+        for (const names of await bySize(shard, page, (name) => name)) {
+          const dumps = await shard.dump(names);
+          yield dumps.flatMap((dump, at) => (dump ? { db, name: names[at]!, ...dump } : []));
+        }
+      }
+    }
   }
 
   async libraries(): Promise<Map<string, Buffer>> {

@@ -14,6 +14,7 @@ const restoreBytesMax = defaultRequestLimits.commandBytesMax - 1024;
 const footerBytes = 10;
 /** The most bytes of a name that a message shows. */
 const shownBytesMax = 100;
+const plainNameBytesMax = 1024;
 const batchesAhead = 2;
 
 export class Target {
@@ -73,8 +74,9 @@ export class Target {
   }
 
   async #restore(all: readonly Key[]): Promise<void> {
+    const others = await this.#setTogether(all);
     // A server closes the connection when a command is too long.
-    const keys = all.filter((key) => {
+    const keys = others.filter((key) => {
       const length = key.payload.length - footerBytes;
       if (key.name.length + length <= restoreBytesMax) return true;
       this.refuse(key, `it has ${length} bytes, and a command may have ${restoreBytesMax}`);
@@ -83,7 +85,8 @@ export class Target {
     const results = await this.endpoint.attempt(keys.map((key) => this.#commandOf(key)));
     for (const [at, result] of results.entries()) {
       const key = keys[at]!;
-      if (!isError(result)) this.restored++;
+      if (result === null) this.kept++;
+      else if (!isError(result)) this.restored++;
       else if (result.code === 'BUSYKEY') this.kept++;
       // Anything else is about all keys.
       else if (result.code !== 'ERR') throw this.#stopped(key, result);
@@ -92,7 +95,24 @@ export class Target {
     }
   }
 
-  #commandOf({ name, expiresMs, payload, idleSeconds, frequency }: Key): Words {
+  /** Sets the short strings without an expiry in one command. Returns the keys that are left. */
+  async #setTogether(keys: readonly Key[]): Promise<readonly Key[]> {
+    const isPlain = ({ name, text, expiresMs }: Key): boolean =>
+      text !== undefined && expiresMs === undefined && name.length <= plainNameBytesMax;
+    const plain = keys.filter(isPlain);
+    if (plain.length === 0) return keys;
+    const command: (string | Buffer)[] = [this.#replaces ? 'MSET' : 'MSETNX'];
+    for (const { name, text } of plain) command.push(name, text!);
+    const result = (await this.endpoint.attempt([command]))[0]!;
+    if (result === 0 || isError(result)) return keys;
+    this.restored += plain.length;
+    return keys.filter((key) => !isPlain(key));
+  }
+
+  #commandOf({ name, expiresMs, payload, text, idleSeconds, frequency }: Key): Words {
+    if (text !== undefined && expiresMs !== undefined) {
+      return ['SET', name, text, 'PXAT', String(expiresMs), ...(this.#replaces ? [] : ['NX'])];
+    }
     const command = ['RESTORE', name, String(expiresMs ?? 0), payload, 'ABSTTL'];
     if (this.#replaces) command.push('REPLACE');
     if (idleSeconds !== undefined) command.push('IDLETIME', String(idleSeconds));
