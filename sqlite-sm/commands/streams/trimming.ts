@@ -127,8 +127,13 @@ export function parseTrimOptions(
   return { trimming, idempotence, needsStream, chooseId, end: at };
 }
 
+function mayBeNewerOption(word: Buffer): boolean {
+  return parsePolicy(word) !== undefined || isWord(word, 'idmp') || isWord(word, 'idmpauto');
+}
+
 export function versionOfOptions(args: readonly Buffer[], isAdd: boolean): number {
-  if (args.length < 3 || isWord(args[2]!, '*')) return 1;
+  // This runs several times for each XADD, so most of them are not parsed.
+  if (!args.some(mayBeNewerOption)) return 1;
   const isValid = (isNewer: boolean) => !('kind' in parseTrimOptions(args, isAdd, isNewer));
   return newerVersionIf(!isValid(false) && isValid(true));
 }
