@@ -37,7 +37,8 @@ interface Setup {
 
 const set = ['SET', 'KEY', 'v'.repeat(64)];
 const get = ['GET', 'KEY'];
-const script = ['EVAL', 'local n = 0 for i = 1, 450 do n = n + i end return n', '1', 'KEY'];
+/** About 100 µs on the machine of docs/threads.md. */
+const script = ['EVAL', 'local n = 0 for i = 1, 2500 do n = n + i end return n', '1', 'KEY'];
 const setups: Readonly<Record<string, Setup>> = {
   sockets: {
     servers: 3,
