@@ -60,6 +60,8 @@ describe('Newer commands on Holt, Redis and Valkey', () => {
   const futureIds = keys.map((key) => ['XADD', key, '9000000000000-1', 'f', 'v']);
 
   it('strings', () => compare(some(templates.strings, 2500)));
+  it('INCREX with infinite bounds', () =>
+    compare(lines('INCREX a BYFLOAT 1 LBOUND inf UBOUND inf SATURATE', 'EXISTS a')));
   it('sorted sets', () => compare(some(templates.sortedSets, 300)));
   it('streams', () => compare(some(templates.streams, 3000)));
   it("Valkey's options", () => compare(some(templates.valkey, 800), valkey));

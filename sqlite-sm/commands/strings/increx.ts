@@ -24,6 +24,7 @@ const infiniteIncrement = errorReply('ERR BYFLOAT increment cannot be Infinity')
 const infiniteValue = errorReply('ERR value cannot be Infinity');
 const crossedBounds = errorReply("ERR LBOUND can't be greater than UBOUND");
 const enxAlone = errorReply('ERR ENX flag requires an expiration');
+const infiniteStep = errorReply('ERR applied increment would be Infinity');
 const overflow = errorReply('ERR applied increment would overflow');
 
 /** Both kinds of number are long doubles here, whose mantissa holds any 64-bit integer. */
@@ -138,8 +139,9 @@ function increx(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     value = (value ? isBelow(value, lower) : increment.mantissa < 0n) ? lower : upper;
   }
   const difference = addLongDoubles(value, negate(old));
-  const applied = difference && kind.reply(kind.format(difference));
-  if (applied === undefined || value.exponent === infinity.exponent) return overflow;
+  if (difference === undefined || value.exponent === infinity.exponent) return infiniteStep;
+  const applied = kind.reply(kind.format(difference));
+  if (applied === undefined) return overflow;
 
   const text = kind.format(value);
   const hasExpiry = head !== undefined && head[expiryColumn] !== null;
