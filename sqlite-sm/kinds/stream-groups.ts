@@ -119,7 +119,11 @@ export class StreamGroups {
   }
 
   delete(group: Group): void {
-    this.#queueOf(group)?.drop();
+    const queue = this.#queueOf(group);
+    this.#chargeRemoval(
+      this.countPendingOf(group) + this.countConsumers(group) + (queue?.count ?? 0),
+    );
+    queue?.drop();
     this.#parts.removeListed(...this.#listRanks(group));
     this.#parts.removeRanks(...this.#consumerRanks(group));
     this.#parts.delete(groupName(group.name));
@@ -159,11 +163,17 @@ export class StreamGroups {
 
   /** With what is pending for it. */
   deleteConsumer(group: Group, consumer: Consumer): void {
+    this.#chargeRemoval(this.countPending(consumer));
     if (this.#queueOf(group) !== undefined) {
       for (const { id } of this.pendingFrom(group, consumer)) this.#dequeue(group, id);
     }
     this.#parts.removeRanks(...this.#pendingRanks(consumer));
     this.#parts.delete(consumerName(group, consumer.name));
+  }
+
+  /** A script can undo a removal, so a transaction can repeat it. */
+  #chargeRemoval(count: number): void {
+    if (this.#owner.applyVersion() >= redis88ApplyVersion) this.#owner.budget.change(count);
   }
 
   #consumerRanks(group: Group): [first: number, end: number] {

@@ -100,7 +100,9 @@ export class StreamProducers {
 
   clear(): void {
     for (const letter of 'IOT') {
-      this.#parts.removeRanks(...this.#parts.ranksOf(headPart, Buffer.from(letter)));
+      const [first, end] = this.#parts.ranksOf(headPart, Buffer.from(letter));
+      this.#budget.change(end - first);
+      this.#parts.removeRanks(first, end);
     }
     this.change({ producerCount: 0 });
   }

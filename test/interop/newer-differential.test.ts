@@ -111,17 +111,25 @@ describe('Newer commands on Holt, Redis and Valkey', () => {
 
   it('keyspace events', async () => {
     const commands = lines(
-      ...['MSETEX 1 a 1 EX 500', 'SET a 2 IFEQ 1', 'SET a 2 IFEQ 1', 'INCREX a EX 500'],
-      ...[
-        'INCREX a EX 500 ENX',
-        'INCREX a BYFLOAT 1 PERSIST',
-        'INCREX a UBOUND 0',
-        'DELEX a IFNE x',
-      ],
-      ...['XADD a 9000000000000 f v', 'XADD a IDMP p i * f v', 'XADD a IDMP p i * f v'],
-      ...['XCFGSET a IDMP-MAXSIZE 5', 'XGROUP CREATE a g 0', 'XREADGROUP GROUP g c STREAMS a >'],
-      ...['XNACK a g FAIL IDS 1 9000000000000', 'XACKDEL a g IDS 1 9000000000000'],
-      ...['XDELEX a ACKED IDS 1 9000000000000-1', 'XDELEX a IDS 1 9000000000000-1', 'MOVE a 1'],
+      'MSETEX 1 a 1 EX 500',
+      'SET a 2 IFEQ 1',
+      'SET a 2 IFEQ 1',
+      'INCREX a EX 500',
+      'INCREX a EX 500 ENX',
+      'INCREX a BYFLOAT 1 PERSIST',
+      'INCREX a UBOUND 0',
+      'DELEX a IFNE x',
+      'XADD a 9000000000000 f v',
+      'XADD a IDMP p i * f v',
+      'XADD a IDMP p i * f v',
+      'XCFGSET a IDMP-MAXSIZE 5',
+      'XGROUP CREATE a g 0',
+      'XREADGROUP GROUP g c STREAMS a >',
+      'XNACK a g FAIL IDS 1 9000000000000',
+      'XACKDEL a g IDS 1 9000000000000',
+      'XDELEX a ACKED IDS 1 9000000000000-1',
+      'XDELEX a IDS 1 9000000000000-1',
+      'MOVE a 1',
     );
     const eventsOn = async (server: RespConnection): Promise<string[]> => {
       await server.call('CONFIG', 'SET', 'notify-keyspace-events', 'KA');

@@ -1,7 +1,7 @@
 // What deleting an entry means for the consumer groups that still refer to it.
 //
 //   KEEPREF   it stays pending
-//   DELREF    it is no longer pending in any group
+//   DELREF    it is removed from the pending entries of all groups
 //   ACKED     it is deleted only if all groups have read and acknowledged it
 
 import type { Buffer } from 'node:buffer';

@@ -133,6 +133,8 @@ function increx(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const old = parseNumber(kind, 'value', head ? keyspace.strings.viewOf(head) : zero);
   if ('kind' in old) return old;
   if (old.exponent === infinity.exponent) return infiniteValue;
+  // Formatting takes longer with more digits.
+  keyspace.budget.spend(3 * (Math.abs(old.exponent) + Math.abs(increment.exponent)));
   let value = addLongDoubles(old, increment);
   if (value === undefined || isBelow(value, lower) || isBelow(upper, value)) {
     if (!options.saturate) return [kind.reply(kind.format(old))!, kind.reply('0')!];

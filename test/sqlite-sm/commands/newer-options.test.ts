@@ -2,13 +2,14 @@
 // what depends on time, restarts and apply versions.
 
 import assert from 'node:assert/strict';
+import { recordLimits } from '../../../sqlite-sm/budget.js';
 import {
   canStoreKeys,
   findCommand,
   raiseVersionArgs,
   versionOfCommand,
 } from '../../../sqlite-sm/index.js';
-import { useMachine } from '../machine-fixture.js';
+import { encodeBatch, encodeTransactionRecord, useMachine } from '../machine-fixture.js';
 
 describe('Commands of Redis 8.8 and Valkey 9.1', () => {
   const harness = useMachine();
@@ -177,6 +178,30 @@ describe('Commands of Redis 8.8 and Valkey 9.1', () => {
         const found = [copy.hasNewerStreams, canStoreKeys(10, keys), canStoreKeys(11, keys)];
         assert.deepEqual(found, [isNewer, !isNewer, true]);
         copy.end();
+      });
+    }
+
+    for (const line of [
+      'XCFGSET s IDMP-MAXSIZE 5',
+      'XGROUP DESTROY s g',
+      'XGROUP DELCONSUMER s g c',
+    ]) {
+      it(`a transaction cannot repeat and undo ${line} for free`, () => {
+        const add = (at: number) => `XADD s IDMP ${at} i * f v`.split(' ');
+        harness().runBatch(Array.from({ length: 2000 }, (_, at) => add(at)));
+        run('XGROUP CREATE s g 0');
+        run('XREADGROUP GROUP g c STREAMS s >');
+        const script = ['EVAL', "redis.call(unpack(ARGV)) error('rolled back')", '0'];
+        const records = Array(20).fill(encodeBatch([script.concat(line.split(' '))]));
+        const { steps } = recordLimits;
+        recordLimits.steps = 5_000_000;
+        try {
+          const replies = harness().runPayload(encodeTransactionRecord(records))[0] as string[];
+          assert.match(replies[0]!, /rolled back/);
+          assert.match(replies.at(-1)!, /takes more time or memory/);
+        } finally {
+          recordLimits.steps = steps;
+        }
       });
     }
 
