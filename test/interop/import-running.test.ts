@@ -186,6 +186,15 @@ describe('Moving from a running server', () => {
     await holt(`compare ${two.url}`, 1, /is moving hash slots/);
   });
 
+  it('keeps the libraries when the source cannot list its own', async () => {
+    const { source, url } = await start('--rename-command FUNCTION hidden');
+    await source.call('SET', 'k', 'v');
+    const code = "#!lua name=lib\nredis.register_function('f', function() return 1 end)";
+    await target.call('FUNCTION', 'LOAD', code);
+    await holt(`compare ${url} --repair`, 0, /keys: 1 missing\n/);
+    assert.equal(await target.call('FCALL', 'f', 0), 1);
+  });
+
   it('lists what Holt cannot store', async () => {
     const { source, url } = await start('', 'Redis 8.8');
     await source.pipeline(lines('VADD vectors VALUES 1 1 a', `MSET k v ${'x'.repeat(70_000)} v`));

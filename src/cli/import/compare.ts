@@ -2,7 +2,7 @@
 // with --repair makes them equal.
 //
 // The source is scanned for keys that are missing or different, and Holt for keys that the source
-// lacks. Neither scan is a snapshot, so the result is exact only while nobody writes.
+// lacks. Neither scan is a snapshot, so concurrent writes can cause wrong results.
 
 import { databaseCount, PayloadComparer } from '../../../sqlite-sm/index.js';
 import { DirectoryError } from '../../disk/index.js';
@@ -137,6 +137,7 @@ class Comparison {
   async #compareLibraries(): Promise<void> {
     const { source, holt } = this.#sides;
     const [originals, copies] = [await source.libraries(), await holt.libraries()];
+    if (originals === undefined || copies === undefined) return;
     // With one database, other libraries may belong to other applications.
     for (const name of source.database === undefined ? copies.keys() : []) {
       if (originals.has(name)) continue;

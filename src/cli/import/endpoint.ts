@@ -150,10 +150,10 @@ export class Endpoint {
     });
   }
 
-  /** The source code of the function libraries, by name. */
-  async libraries(): Promise<Map<string, Buffer>> {
-    const all = ((await this.callIfKnown('FUNCTION', 'LIST', 'WITHCODE')) ?? []) as Buffer[][];
-    return new Map(all.map((fields) => [String(fields[1]), fields.at(-1)!]));
+  /** The source code of the function libraries, by name. Undefined without FUNCTION. */
+  async libraries(): Promise<Map<string, Buffer> | undefined> {
+    const all = (await this.callIfKnown('FUNCTION', 'LIST', 'WITHCODE')) as Buffer[][] | undefined;
+    return all && new Map(all.map((fields) => [String(fields[1]), fields.at(-1)!]));
   }
 }
 

@@ -38,7 +38,7 @@ function importServer(args: ImportArguments): Promise<Imported> {
   return withBothSides(args.file, args, async ({ source, holt, databases, keyCount, progress }) => {
     const target = new Target(holt, args.replace);
     progress.begin(`importing to ${args.to}`, keyCount, 'keys');
-    for (const library of (await source.libraries()).values()) await target.load(library);
+    for (const library of (await source.libraries())?.values() ?? []) await target.load(library);
     for (const db of databases) {
       if (!(await source.select(db))) throw new DirectoryError(`The source refuses SELECT ${db}`);
       await target.select(args.database ?? db);

@@ -114,9 +114,10 @@ export class Source {
     }
   }
 
-  async libraries(): Promise<Map<string, Buffer>> {
+  async libraries(): Promise<Map<string, Buffer> | undefined> {
     const all = await Promise.all(this.shards.map((shard) => shard.libraries()));
-    return new Map(all.flatMap((libraries) => [...libraries]));
+    if (all.includes(undefined)) return undefined;
+    return new Map(all.flatMap((libraries) => [...libraries!]));
   }
 
   /** A scan misses the keys of a slot that has moved to a shard that it had already passed. */
@@ -154,9 +155,8 @@ export class Source {
   }
 
   #masterIn(info: ReadonlyMap<string, string>): Address {
-    const all = [
-      ...[...info.values()].join('\n').matchAll(/^name=(.*),status=.*address=([^,]*)/gm),
-    ];
+    const lines = [...info.values()].join('\n');
+    const all = [...lines.matchAll(/^name=(.*),status=.*address=([^,]*)/gm)];
     const chosen = all.filter(([, name]) => (this.#masterName ?? name) === name);
     if (chosen.length === 1) return parseAddress(chosen[0]![2]!)!;
     const names = all.map(([, name]) => name).join(', ');
