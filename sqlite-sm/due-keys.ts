@@ -12,6 +12,7 @@ const heldKeysMax = 10_000;
 
 /** Whether `removeDue` would delete something at this stamp. */
 export function hasDue(keyspace: Keyspace, stampMs: number): boolean {
+  if (keyspace.importMode.isOn) return false;
   return keyspace.databases.all.some((keys) => {
     const first = keys.orders.firstToExpire;
     const mayBeDue = first !== undefined && (keys.expiresMs(first) as number) <= stampMs;
@@ -43,6 +44,7 @@ function firstWithElementsDue(keyspace: Keyspace, keys: Keys, stampMs: number): 
  * determines. Returns their number.
  */
 export function removeDue(keyspace: Keyspace, limit: number): number {
+  if (keyspace.importMode.isOn) return 0;
   let count = removeDueKeys(keyspace, limit);
   for (const keys of keyspace.databases.all) {
     for (;;) {
@@ -86,6 +88,7 @@ function removeDueElements(keyspace: Keyspace, keys: Keys, entry: number, limit:
   const collection = keyspace.collections.at(keys, entry);
   const count = collection.expiring?.removeDue(limit) ?? 0;
   keyspace.counts.expiredElements += count;
+  keyspace.propagation?.onExpiredFields(keys, keys.blocks.name(entry));
   keyspace.collections.save(keys, collection, kindOf(keys.type(entry)) as Kind);
   return count;
 }

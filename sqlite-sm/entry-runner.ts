@@ -47,6 +47,8 @@ import type { Run } from './commands/runs.js';
 import { arityFits, type Command, type CommandTable } from './commands/table.js';
 import { isFatal } from './error-kinds.js';
 import { FatalMachineError } from './errors.js';
+import { importingReply } from './importing/import-mode.js';
+import { changesData } from './importing/replicated-commands.js';
 import type { ExecutedCommand } from './key-changes.js';
 import type { Keyspace } from './keyspace.js';
 import type { KeyspaceCounts } from './keyspace-counts.js';
@@ -245,7 +247,7 @@ export class EntryRunner {
     if (record === undefined || underWay.offset === payload.length) return true;
     const keyspace = this.#keyspace;
     if (record.kind !== writeKind || record.permissions !== undefined) return true;
-    if (keyspace.applyVersion < correctedApplyVersion) return true;
+    if (keyspace.applyVersion < correctedApplyVersion || keyspace.importMode.isOn) return true;
     if (this.#options.onKeyChanges() !== undefined || keyspace.leftOut.concerns(entry.index))
       return true;
     const { db, args } = record;
@@ -263,7 +265,7 @@ export class EntryRunner {
         if (count === 0) return true;
         run.prefetch?.(isKeyLast ? decoder.values.slice(0, count) : decoder.names);
         for (let at = 0; at < count; at++) {
-          if (!this.#runRepeated(underWay, db, run, decoder, at)) return true;
+          if (!this.#runRepeated(underWay, record, run, decoder, at)) return true;
           if (isPauseDue?.(keyspace.budget.lastSteps)) return underWay.offset === payload.length;
         }
       }
@@ -275,7 +277,7 @@ export class EntryRunner {
   /** Returns false if the record is left to `#runNext`, which knows all refusals and errors. */
   #runRepeated(
     underWay: EntryUnderWay,
-    db: number,
+    { db, args }: ExecutableCommand,
     run: Run,
     decoder: RunDecoder,
     at: number,
@@ -307,6 +309,7 @@ export class EntryRunner {
       if (!isLimit) this.#options.onCommandFailure(error, undefined);
       return false;
     }
+    keyspace.propagation?.onRepeated(args, decoder.values[at]!, decoder.names[at], reply);
     keyspace.settle();
     budget.end();
     underWay.offset = decoder.ends[at]!;
@@ -494,6 +497,11 @@ export class EntryRunner {
     const keyspace = this.#keyspace;
     // No leader logs such a command. If one did, all replicas that go on would have to agree.
     if ((command.applyVersion ?? 1) > keyspace.applyVersion) return notAgreed(command.name);
+    if (keyspace.importMode.isOn && changesData(command, args)) {
+      // It was admitted just before the import began, which notices it and stops.
+      const isAnswered = keyspace.part !== undefined || (isLone && command.replyAtCommit?.(args));
+      if (!isAnswered) return importingReply;
+    }
     if (isLone && command.isScript !== true) keyspace.budget.beginLone();
     const counter = keyspace.numbers.last;
     const { steps, bytes, cheapChanges } = keyspace.budget.left;
@@ -520,15 +528,15 @@ export class EntryRunner {
     const onKeyChanges = command.movesSlots ? undefined : this.#options.onKeyChanges();
     const reply =
       onKeyChanges === undefined
-        ? this.#runUnwatched((isLone && command.runAlone) || command.run, args)
+        ? this.#runUnwatched(command, args, isLone)
         : this.#runWatched(command, db, args, onKeyChanges);
     if (this.#isHeard) this.#options.counts.add(keyspace.counts);
     return this.#options.givesBulks ? reply : withoutBulks(reply);
   }
 
-  #runUnwatched(run: Command['run'], args: readonly Buffer[]): Reply {
+  #runUnwatched(command: Command, args: readonly Buffer[], isLone: boolean): Reply {
     this.#keyspace.calls = undefined;
-    const reply = run(this.#keyspace, args);
+    const reply = this.#keyspace.execute(command, args, isLone ? command.runAlone : undefined);
     this.#keyspace.settle();
     return reply;
   }
@@ -541,7 +549,7 @@ export class EntryRunner {
   ): Reply {
     const keyspace = this.#keyspace;
     keyspace.calls = command.isScript ? [] : undefined;
-    const reply = command.run(keyspace, args);
+    const reply = keyspace.execute(command, args);
     const isUnwanted = command.isScript === true && keyspace.calls === undefined;
     const changes = isUnwanted ? [] : keyspace.describeChanges();
     const calls = keyspace.calls ?? [{ args, database, reply, changes }];

@@ -66,6 +66,7 @@ export {
   describeAll,
   KnownCommands,
 } from './commands/introspection.js';
+export { idOfFields } from './commands/streams/idempotence.js';
 export { stringTooLong } from './commands/strings/values.js';
 export {
   type AclCategory,
@@ -132,6 +133,9 @@ export {
   type Victim,
   type VictimSearch,
 } from './eviction.js';
+export { type ImportState, importingReply } from './importing/import-mode.js';
+export { changesData, isOfImporter } from './importing/replicated-commands.js';
+export { scratchReplica } from './importing/scratch-replica.js';
 export {
   checkDatabaseCopy,
   checkSnapshotDatabase,
@@ -177,6 +181,12 @@ export {
   refusalOf,
 } from './permissions.js';
 export {
+  EffectLog,
+  type EffectMark,
+  type EntryEffects,
+  type FollowerAbilities,
+} from './propagation/effect-log.js';
+export {
   keptReplyBytesMax,
   type ProxySession,
   /** @deprecated Use `ProxySession`. */
@@ -194,7 +204,13 @@ export {
   type RdbFormat,
   rdbFormats,
 } from './rdb/file-parts.js';
-export { type RdbKey, type RdbRecord, readRdbFile } from './rdb/file-records.js';
+export {
+  type RdbKey,
+  type RdbRecord,
+  type RdbString,
+  readRdbBatches,
+  readRdbFile,
+} from './rdb/file-records.js';
 export { sealPayload } from './rdb/footer.js';
 export { PayloadComparer, stringOfPayload } from './rdb/payload-comparer.js';
 export { MalformedRdbError } from './rdb/rdb-errors.js';

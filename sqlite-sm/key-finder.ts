@@ -32,6 +32,7 @@ import { makeNameHash } from './memory/name-hash.js';
 import { Undo } from './memory/undo.js';
 import { SlotMoves } from './moves/slot-moves.js';
 import { OwnedSlots } from './owned-slots.js';
+import type { PropagationHooks } from './propagation/hooks.js';
 import { stringType } from './schema.js';
 
 export interface KeyFinderOptions {
@@ -89,6 +90,8 @@ export class KeyFinder {
   readonly onNewElements: (db: number, name: Buffer) => void;
   /** As in the options. A dry run replaces it while it lasts. */
   onMiss: (db: number, name: Buffer) => void;
+  /** Set while a Redis follows the group. */
+  propagation: PropagationHooks | undefined;
   readonly #accesses: AccessClock;
 
   constructor({ changes, random, accesses, onNewElements, onFlush, onMiss }: KeyFinderOptions) {
@@ -107,6 +110,7 @@ export class KeyFinder {
       applyVersion: () => this.applyVersion,
       drawNumber: () => numbers.draw(),
       isDue: (expiresMs) => this.isDue(expiresMs),
+      notes: () => this.propagation?.notes,
     });
     this.databases = new Databases({
       hash,
@@ -233,6 +237,7 @@ export class KeyFinder {
     if (this.areElementsDue(keys, entry, this.stampMs)) {
       this.counts.expiredElements += this.collections.at(keys, entry).expiring?.dueCount ?? 0;
     }
+    this.propagation?.onExpired(keys, keys.blocks.name(entry));
     this.removeEntry(keys, entry, 'expired');
     this.counts.expired += 1;
   }

@@ -16,6 +16,7 @@ import { type DecodedCommand, databaseCount, type Shortage, shortages } from './
 import type { DatabaseChanges } from './databases.js';
 import type { StoredState } from './disk/disk.js';
 import type { DrawnNumbers } from './drawn-numbers.js';
+import { ImportMode } from './importing/import-mode.js';
 import type { KeyFinderOptions } from './key-finder.js';
 import { entryColumn, type KeyHead, type KeyLength, typeColumn } from './key-head.js';
 import type { ElementChanges } from './kinds/body.js';
@@ -51,6 +52,12 @@ export interface ScriptCall {
   readonly database: number;
   readonly reply: Reply;
   readonly changes: readonly KeyChange[] | 'all';
+}
+
+interface Executable {
+  readonly name: string;
+  readonly isWrite: boolean;
+  readonly run: (keyspace: Keyspace, args: readonly Buffer[]) => Reply;
 }
 
 /** Runs scripts, which call any command. */
@@ -106,6 +113,7 @@ export class Keyspace extends ReleasedStrings {
   readonly libraries: LibraryStore;
   readonly leftOut = new LeftOutRecords();
   readonly rounds: OpenRounds;
+  readonly importMode = new ImportMode(this.undo);
   /** Set while a part of a round runs (rounds/trial.ts). */
   part: { readonly timeMs: number; readonly seeds: DrawnNumbers } | undefined;
   /** Runs a write of that part as a command of its own. Set by the owner. */
@@ -195,6 +203,7 @@ export class Keyspace extends ReleasedStrings {
     this.databases.load(spaces);
     this.ownedSlots.load(ownedSlots);
     this.slotMoves.load(slotMoves ?? '');
+    this.importMode.load(stored.importMode ?? '');
     this.rounds.load(stored.rounds);
     this.sessions.load(sessions);
     this.scripts.load(stored.scripts);
@@ -220,9 +229,17 @@ export class Keyspace extends ReleasedStrings {
     return changes;
   }
 
+  /** Runs a command of a committed entry, or one that its script calls. */
+  execute(command: Executable, args: readonly Buffer[], run = command.run): Reply {
+    const { propagation } = this;
+    if (propagation === undefined || !command.isWrite) return run(this, args);
+    return propagation.record(command.name, args, () => run(this, args));
+  }
+
   /** The command is complete, or was undone after it threw. */
   settle(): void {
     this.undo.settle();
+    this.propagation?.settle();
     this.#options.changes.elements.settle();
     this.#options.changes.counter?.settle();
   }
@@ -473,7 +490,7 @@ export class Keyspace extends ReleasedStrings {
   evict(id: number, version: number): boolean {
     const { keys } = this;
     const entry = keys.orders.findId(id);
-    if (entry < 0 || keys.entries.version(entry) !== version) return false;
+    if (entry < 0 || keys.entries.version(entry) !== version || this.importMode.isOn) return false;
     const slot = keys.slot(entry);
     if (this.slotMoves.isHidden(slot) || this.rounds.isHeld(slot)) return false;
     this.removeEntry(keys, entry);
@@ -489,6 +506,7 @@ export class Keyspace extends ReleasedStrings {
   /** Restores the state before the running command. */
   rollBack(counter: number): void {
     this.undo.undo();
+    this.propagation?.rollBack();
     if (this.calls !== undefined) this.calls = [];
     this.#options.changes.elements.rollBack();
     this.#options.changes.counter?.rollBack();

@@ -474,6 +474,7 @@ export class LiveState {
         spaces: this.#keyspace.databases.all.map(({ space }) => space),
         ownedSlots: this.#keyspace.ownedSlots.ranges,
         slotMoves: this.#keyspace.slotMoves.text,
+        importMode: this.#keyspace.importMode.text,
         rounds: this.#keyspace.rounds.bytes,
         leftOut: this.#keyspace.leftOut.passed,
         ...this.#keyspace.sessions.takeChanged(),

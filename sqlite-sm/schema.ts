@@ -10,6 +10,7 @@
 //                (moves/slot-moves.ts)
 //   rounds       commands over several groups that are not over (rounds/open-rounds.ts);
 //                `rounds_overflow` continues its row (disk/rounds-table.ts)
+//   import       how far a running import has come (importing/import-mode.ts)
 //   left_out     records of the log that were not executed, from the first one on (left-out.ts)
 //   doors        sessions of the proxies that send to the group, with the replies that are kept for
 //                them (proxy-sessions.ts)
@@ -73,12 +74,14 @@ export const lateChangesApplyVersion = 9;
 export const layoutFixesApplyVersion = 10;
 /** From here on there are the data commands and options of Redis 8.8 and Valkey 9.1. */
 export const redis88ApplyVersion = 11;
+/** From here on there is an import mode, and a flush counts against the budget. */
+export const importApplyVersion = 12;
 /**
  * The newest version that this program can apply. A file with a higher one was written by a newer
  * program. Each release that has new commands, or changes what applying one does, has the next
  * number.
  */
-export const applyVersionMax = 11;
+export const applyVersionMax = 12;
 /** From here on there are values with elements, and tables for them: see disk/element-tables.ts. */
 export const elementsApplyVersion = 2;
 
@@ -152,6 +155,12 @@ const ownedSlotsTable = `CREATE TABLE owned_slots ( -- only keys of these are se
 export const slotMovesTable = `CREATE TABLE IF NOT EXISTS slot_moves (
   id INTEGER PRIMARY KEY CHECK (id = 1), -- there is one row
   state TEXT NOT NULL -- JSON: moves of slots to and from other groups
+)`;
+
+/** Made for the first import. */
+export const importTable = `CREATE TABLE IF NOT EXISTS import ( -- holt import --follow
+  id INTEGER PRIMARY KEY CHECK (id = 1), -- there is one row
+  state TEXT NOT NULL -- JSON: its owner and position; empty when it has ended
 )`;
 
 /** Made when a round is first open at a write-back. */

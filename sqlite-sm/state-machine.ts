@@ -40,6 +40,7 @@ import {
   type ReplySink,
   type TransactionProgress,
 } from './entry-runner.js';
+import type { ImportState } from './importing/import-mode.js';
 import type { ExecutedCommand } from './key-changes.js';
 import type { Keyspace } from './keyspace.js';
 import { KeyspaceCounts } from './keyspace-counts.js';
@@ -55,6 +56,8 @@ import type { SlotCopy } from './moves/slot-copy.js';
 import type { IncomingMove, OutgoingMove } from './moves/slot-moves.js';
 import type { SlotRange } from './owned-slots.js';
 import type { Refusal } from './permissions.js';
+import type { EffectLog } from './propagation/effect-log.js';
+import { Propagation } from './propagation/propagation.js';
 import type { ProxySession } from './proxy-sessions.js';
 import { RoundWork } from './rounds/round-work.js';
 import { readFormOf } from './scripts/promised-reads.js';
@@ -144,6 +147,7 @@ export class SqliteStateMachine extends ReleasedMachine {
   #leftOut: readonly RecordPlace[] = [];
   /** For the present keyspace. */
   #runner!: EntryRunner;
+  #propagation: Propagation | undefined;
 
   /**
    * Opens the file of an earlier run if it can be trusted. Otherwise it continues from
@@ -193,6 +197,8 @@ export class SqliteStateMachine extends ReleasedMachine {
           return this.onKeyChanges !== undefined;
         };
         this.#runner = this.#makeRunner(keyspace);
+        this.#propagation?.fail('the replica has installed a snapshot');
+        this.#propagation = new Propagation(keyspace);
       },
       onNewElements: (db, name) => this.onNewElements?.(db, name),
       onFlush: (db) => this.onFlush?.(db),
@@ -318,6 +324,16 @@ export class SqliteStateMachine extends ReleasedMachine {
     return this.#state.keyspace.slotMoves.text !== '';
   }
 
+  /** Undefined outside an import. */
+  get importState(): ImportState | undefined {
+    return this.#state.keyspace.importMode.state;
+  }
+
+  /** Writes the effects of all later entries to `log`, until it is closed. */
+  propagateTo(log: EffectLog): void {
+    this.#propagation!.add(log);
+  }
+
   /** Whether `slotMoveArgs.purge` has something to delete. */
   get hasKeysToPurge(): boolean {
     return this.#state.keyspace.slotMoves.purge !== undefined;
@@ -418,6 +434,7 @@ export class SqliteStateMachine extends ReleasedMachine {
     }
     if (!isDone) return false;
     state.onApplied(entry);
+    state.keyspace.propagation?.onApplied(entry.index);
     this.#runner.rethrowSinkFailure();
     return true;
   }

@@ -8,6 +8,7 @@ import { expiryCommands } from './expiry.js';
 import { geoCommands } from './geo/index.js';
 import { hashCommands } from './hashes/index.js';
 import { hyperLogLogCommands } from './hyperloglogs.js';
+import { importCommands } from './importing.js';
 import { keyCommands } from './keys.js';
 import { listCommands } from './lists/index.js';
 import { objectCommands } from './object.js';
@@ -43,6 +44,7 @@ export const dataCommands: readonly DataCommand[] = [
   ...expiryCommands,
   ...scriptingCommands,
   ...serverCommands,
+  ...importCommands(findCommand),
 ];
 
 export const commandTable = new CommandTable(dataCommands);

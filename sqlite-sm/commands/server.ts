@@ -4,6 +4,8 @@ import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../resp/index.js';
 import { errorReply, errors, okReply } from '../../resp/index.js';
 import type { Keyspace } from '../keyspace.js';
+import type { Keys } from '../memory/keys.js';
+import { importApplyVersion } from '../schema.js';
 import { undividedSlot } from '../slot.js';
 import { parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
@@ -21,14 +23,27 @@ function flushall(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (!isFlush(args)) return errors.syntax;
   const refusal = refusalOfFlush(keyspace, undefined);
   if (refusal !== undefined) return refusal;
+  chargeFlush(keyspace, keyspace.databases.all);
   keyspace.databases.flushAll();
   return okReply;
+}
+
+const flushSteps = 50_000;
+const flushBytes = 512 * 1024;
+
+/** A flush makes new tables, and a script keeps the old ones for its undo. */
+function chargeFlush({ budget, applyVersion }: Keyspace, flushed: readonly Keys[]): void {
+  if (applyVersion < importApplyVersion || flushed.every(({ orders }) => orders.count === 0))
+    return;
+  budget.spend(flushSteps);
+  budget.replace(flushBytes);
 }
 
 function flushdb(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (!isFlush(args)) return errors.syntax;
   const refusal = refusalOfFlush(keyspace, undividedSlot(keyspace.db));
   if (refusal !== undefined) return refusal;
+  chargeFlush(keyspace, [keyspace.keys]);
   keyspace.databases.flush(keyspace.db);
   return okReply;
 }

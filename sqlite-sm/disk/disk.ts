@@ -38,6 +38,8 @@ export interface StateHead {
   readonly ownedSlots: readonly SlotRange[];
   /** `SlotMoves.text`. Left out, or empty: no slot has ever moved. */
   readonly slotMoves?: string;
+  /** `ImportMode.text`. Left out, or empty: there is no import. */
+  readonly importMode?: string;
   /** `OpenRounds.bytes`. Left out, or empty: no round is open. */
   readonly rounds?: Uint8Array;
   /** Records that were not executed (left-out.ts). Left out: none. */

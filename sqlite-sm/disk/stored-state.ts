@@ -1,12 +1,19 @@
 // The contents of live.db besides keys: the row of `meta`, and the tables `databases`,
-// `owned_slots`, `slot_moves`, `rounds`, `left_out`, `doors`, `scripts` and `libraries`. All of it
-// is read at a start, and changes are written with every write-back.
+// `owned_slots`, `slot_moves`, `rounds`, `import`, `left_out`, `doors`, `scripts` and `libraries`.
+// All of it is read at a start, and changes are written with every write-back.
 
 import { databaseCount } from '../command-codec.js';
 import type { Database, WriteStatement } from '../database.js';
 import type { RecordPlace } from '../left-out.js';
 import type { SlotRange } from '../owned-slots.js';
-import { firstSpaceOf, hasTable, leftOutTable, readMeta, slotMovesTable } from '../schema.js';
+import {
+  firstSpaceOf,
+  hasTable,
+  importTable,
+  leftOutTable,
+  readMeta,
+  slotMovesTable,
+} from '../schema.js';
 import type { SessionRow, StateHead, StoredState, WriteBackHead } from './disk.js';
 import { readLibraries, saveLibraries } from './library-table.js';
 import { loadRounds, saveRounds } from './rounds-table.js';
@@ -20,6 +27,7 @@ export class StateTables {
   #spaces: readonly number[];
   #ownedSlots: readonly SlotRange[];
   #slotMoves: string;
+  #importMode: string;
   #hasRounds: boolean;
   #leftOutCount: number;
 
@@ -31,6 +39,7 @@ export class StateTables {
     this.#spaces = found.spaces;
     this.#ownedSlots = found.ownedSlots;
     this.#slotMoves = found.slotMoves ?? '';
+    this.#importMode = found.importMode ?? '';
     this.#hasRounds = found.rounds !== undefined;
     this.#leftOutCount = found.leftOut?.length ?? 0;
   }
@@ -47,6 +56,7 @@ export class StateTables {
     if (head.libraries !== undefined) saveLibraries(this.#database, head.libraries);
     this.#saveOwnedSlots(head.ownedSlots);
     this.#saveSlotMoves(head.slotMoves ?? '');
+    this.#saveImport(head.importMode ?? '');
     this.#saveRounds(head.rounds ?? new Uint8Array(), head.applyVersion);
     this.#saveLeftOut(head.leftOut ?? []);
     this.#saveMeta(head);
@@ -71,6 +81,13 @@ export class StateTables {
     this.#database.execute(slotMovesTable);
     this.#database.prepareWrite('INSERT OR REPLACE INTO slot_moves VALUES (1, ?)').run(text);
     this.#slotMoves = text;
+  }
+
+  #saveImport(text: string): void {
+    if (text === this.#importMode) return;
+    this.#database.execute(importTable);
+    this.#database.prepareWrite('INSERT OR REPLACE INTO import VALUES (1, ?)').run(text);
+    this.#importMode = text;
   }
 
   #saveRounds(bytes: Uint8Array, applyVersion: number): void {
@@ -114,6 +131,7 @@ export function readState(database: Database): StoredState {
     spaces: readSpaces(database),
     ...readSlots(database),
     ...readRounds(database),
+    ...readImport(database),
     ...readLeftOut(database),
     sessions: readSessions(database),
     scripts: readScripts(database),
@@ -147,6 +165,11 @@ function readLeftOut(database: Database): Pick<StateHead, 'leftOut'> {
     .prepareRow<[number, number]>('SELECT entry, position FROM left_out ORDER BY entry, position')
     .all();
   return { leftOut: rows.map(([index, position]) => ({ index, position })) };
+}
+
+function readImport(database: Database): Pick<StateHead, 'importMode'> {
+  if (!hasTable(database, 'import')) return {};
+  return { importMode: database.prepareColumn<string>('SELECT state FROM import').get() ?? '' };
 }
 
 function readSlotMoves(database: Database): Pick<StateHead, 'slotMoves'> {

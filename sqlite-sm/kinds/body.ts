@@ -11,6 +11,7 @@ import type { Budget } from '../budget.js';
 import type { NameHash } from '../memory/name-hash.js';
 import type { Undo } from '../memory/undo.js';
 import type { Element } from './element.js';
+import type { ElementNote } from './element-notes.js';
 
 /** The number is stored before the packed elements. */
 export const numberBytes = 8;
@@ -49,6 +50,8 @@ export interface BodyOwner {
   drawNumber(): number;
   /** Whether what expires then is gone for the running command. */
   isDue(expiresMs: number): boolean;
+  /** Returns undefined unless notes of the running command are wanted. */
+  notes?(): ElementNote[] | undefined;
 }
 
 /** The value of a key, as it is stored in memory. */
@@ -62,7 +65,7 @@ export class Body {
   readonly owner: BodyOwner;
   readonly #kindCode: number;
   #number: number;
-  /** The name of the key. Only the keyspace uses it. */
+  /** The name of the key; empty if it was not opened by name. */
   readonly name: Uint8Array;
   readonly entry: number;
   /** The encoding that Redis would use, as an index into `Kind.encodings`. Part of the state. */

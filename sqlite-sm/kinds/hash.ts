@@ -107,6 +107,7 @@ export class Hash implements Collection, Expiring {
   /** Returns whether the field existed. */
   delete(field: Uint8Array): boolean {
     if (!this.#find(field)) return false;
+    this.#note(field);
     this.#fields.remove();
     return true;
   }
@@ -167,6 +168,7 @@ export class Hash implements Collection, Expiring {
     const { owner } = this.body;
     const names = this.#fields.namesBefore((detail) => owner.isDue(detail), limit);
     for (const name of names) {
+      this.#note(name);
       this.#fields.find(name);
       this.#fields.remove();
     }
@@ -211,11 +213,16 @@ export class Hash implements Collection, Expiring {
 
   /** Writes to the field that was found just now, or to a new one. */
   #put(field: Uint8Array, value: Uint8Array, expiresMs: number | undefined, isNew: boolean): void {
+    this.#note(field);
     this.#fields.put(field, value, expiresMs);
     if (expiresMs !== undefined) this.body.form |= timedForm;
     const isLong = field.length > listpackBytesMax || value.length > listpackBytesMax;
     const isLarge = isLong || (isNew && this.#fields.count > this.#listpackFieldsMax());
     if (isLarge) this.body.form |= hashtableForm;
+  }
+
+  #note(field: Uint8Array): void {
+    this.body.owner.notes?.()?.push({ kind: 'field', key: this.body.name, field });
   }
 
   #listpackFieldsMax(): number {

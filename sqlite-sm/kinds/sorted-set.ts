@@ -207,6 +207,7 @@ export class SortedSet implements Collection {
 
   /** Removes the members from one rank up to another, which is excluded. */
   removeRanks(first: number, end: number): void {
+    this.body.owner.notes?.()?.push({ kind: 'ranks', key: this.body.name, first, end });
     if (this.#members.indexed === undefined) {
       const removed: Buffer[] = [];
       this.visit(first, end, (_, member) => removed.push(Buffer.from(member)) > 0);

@@ -16,7 +16,7 @@
 import { Buffer } from 'node:buffer';
 import { redis88ApplyVersion } from '../schema.js';
 import { type Integer, parseInteger } from '../values/integers.js';
-import type { BodyOwner } from './body.js';
+import type { Body, BodyOwner } from './body.js';
 import { ClaimQueue } from './claim-queue.js';
 import type { Element } from './element.js';
 import { headPart, type PartedElements, searchSteps } from './parted-elements.js';
@@ -78,11 +78,13 @@ export class StreamGroups {
   readonly #parts: PartedElements;
   readonly #drawNumber: () => number;
   readonly #owner: BodyOwner;
+  readonly #key: Uint8Array;
   /** The last result of `#queueOf`. */
   #queue: ClaimQueue | undefined;
   #queueGroup = 0;
 
-  constructor(parts: PartedElements, owner: BodyOwner, drawNumber: () => number) {
+  constructor(parts: PartedElements, { owner, name }: Body, drawNumber: () => number) {
+    this.#key = name;
     this.#owner = owner;
     this.#parts = parts;
     this.#drawNumber = drawNumber;
@@ -116,6 +118,7 @@ export class StreamGroups {
 
   put({ name, number, lastId, readCount }: Group): void {
     this.#parts.put(groupsPart, groupName(name), numbers(number, lastId, readCount));
+    this.#owner.notes?.()?.push({ kind: 'group', key: this.#key, group: name });
   }
 
   delete(group: Group): void {
@@ -159,6 +162,8 @@ export class StreamGroups {
   putConsumer(group: Group, { name, number, seenMs, activeMs }: Consumer): void {
     const value = numbers(number, seenMs, activeMs);
     this.#parts.put(consumersPart, consumerName(group, name), value);
+    const notes = this.#owner.notes?.();
+    notes?.push({ kind: 'consumer', key: this.#key, group: group.name, consumer: name });
   }
 
   /** With what is pending for it. */
@@ -197,6 +202,11 @@ export class StreamGroups {
     this.#dequeue(group, id);
     this.#parts.put(consumer, pendingName(group, id), numbers(deliveredMs, deliveryCount));
     this.#queueOf(group)?.add(pending);
+    this.#notePending(group, id);
+  }
+
+  #notePending({ name }: Group, id: StreamId): void {
+    this.#owner.notes?.()?.push({ kind: 'pending', key: this.#key, group: name, id });
   }
 
   /** Makes the entry pending without a consumer. */
@@ -209,7 +219,9 @@ export class StreamGroups {
   /** Returns whether it was pending. */
   deletePending(group: Group, id: StreamId): boolean {
     this.#dequeue(group, id);
-    return this.#parts.delete(pendingName(group, id));
+    const wasPending = this.#parts.delete(pendingName(group, id));
+    if (wasPending) this.#notePending(group, id);
+    return wasPending;
   }
 
   /** Returns how many were pending. */

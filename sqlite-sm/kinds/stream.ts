@@ -110,7 +110,7 @@ export class Stream implements Collection {
   }
 
   get groups(): StreamGroups {
-    this.#groups ??= new StreamGroups(this.#parts, this.body.owner, () => {
+    this.#groups ??= new StreamGroups(this.#parts, this.body, () => {
       const lastNumber = this.#state.lastNumber + 1;
       this.change({ lastNumber });
       return lastNumber;
@@ -175,6 +175,7 @@ export class Stream implements Collection {
     const { length, addedCount } = this.#state;
     this.keepsVersion = false;
     this.#parts.put(entriesPart, nameOf(id), packTexts(fields));
+    this.body.owner.notes?.()?.push({ kind: 'added', key: this.body.name, id, fields });
     this.change({ length: length + 1, lastId: id, addedCount: add(addedCount, 1) ?? addedCount });
     this.hasNews = true;
   }
@@ -260,6 +261,7 @@ export class Stream implements Collection {
     const deleted = this.#parts.deleteFromFirst(ids);
     if (deleted.length === 0) return 0;
     this.keepsVersion = false;
+    this.body.owner.notes?.()?.push({ kind: 'deleted', key: this.body.name, ids: deleted });
     const deletedId = [this.deletedId, ...deleted].sort().at(-1) as StreamId;
     this.change({ length: this.length - deleted.length, deletedId });
     return deleted.length;
@@ -274,6 +276,7 @@ export class Stream implements Collection {
     if (count === 0) return;
     this.keepsVersion = false;
     this.#parts.trim(count);
+    this.body.owner.notes?.()?.push({ kind: 'trimmed', key: this.body.name });
     this.change({ length: this.length - count, firstNodeGaps });
   }
 

@@ -80,4 +80,10 @@ function addElements(
   // Elements that are due do not count, and there may be no others.
   const saved = keys.find(name);
   if (saved >= 0) keys.setExpiry(saved, expiry, version);
+  else
+    keyspace.propagation?.onExpired(
+      keys,
+      name,
+      elements.map((each) => each.name),
+    );
 }

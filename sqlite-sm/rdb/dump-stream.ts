@@ -3,7 +3,13 @@
 import { Buffer } from 'node:buffer';
 import { countUpTo } from '../commands/streams/progress.js';
 import type { Stream, StreamEnds, StreamEntry } from '../kinds/stream.js';
-import { type Consumer, deliveryTimeOf, type Group, type Pending } from '../kinds/stream-groups.js';
+import {
+  type Consumer,
+  deliveryTimeOf,
+  type Group,
+  isReleased,
+  type Pending,
+} from '../kinds/stream-groups.js';
 import { formatId, idMin, type StreamId } from '../kinds/stream-ids.js';
 import type { Produced, ProducerFacts } from '../kinds/stream-producers.js';
 import { packElement } from '../memory/listpack.js';
@@ -32,13 +38,17 @@ const withTimes: Form = { type: valueTypes.streamWithTimes, version: 11 };
 const withProducers: Form = { type: valueTypes.streamWithProducers, version: 13 };
 export const withNacks: Form = { type: valueTypes.streamWithNacks, version: 14 };
 
-/** Returns the version of the format. */
-export function dumpStream(writer: RdbWriter, stream: Stream): number {
+/**
+ * Returns the version of the format. `isReduced`: for Redis 7.0, without idempotent ids, released
+ * entries and the times at which consumers were active.
+ */
+export function dumpStream(writer: RdbWriter, stream: Stream, isReduced = false): number {
   const { groups, producers } = stream;
   const all = groups.all;
   const hasReleased = all.some((group) => groups.countPending(group) > 0);
-  const newerForm = newerFormOf(hasReleased, producers.storedFacts);
-  const form = newerForm ?? formOf(stream, all, (group) => groups.consumersOf(group));
+  const newerForm = isReduced ? undefined : newerFormOf(hasReleased, producers.storedFacts);
+  const form =
+    newerForm ?? formOf(stream, all, (group) => (isReduced ? [] : groups.consumersOf(group)));
   writer.byte(form.type);
   writeNodes(writer, stream);
   writeEnds(writer, stream, form);
@@ -179,7 +189,7 @@ function writeConsumers(writer: RdbWriter, { groups }: Stream, group: Group, for
   const pendingOf = (consumer?: Consumer | Group): Pending[] => {
     return groups.firstPending(group, consumer, Number.POSITIVE_INFINITY);
   };
-  const pending = pendingOf();
+  const pending = pendingOf().filter((each) => form === withNacks || !isReleased(group, each));
   writer.unsigned(pending.length);
   for (const each of pending) writePending(writer, group, each);
   writer.unsigned(consumers.length);

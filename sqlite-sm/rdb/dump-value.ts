@@ -24,22 +24,26 @@ export function dumpString(value: Buffer): Buffer {
   return sealPayload(writer.written, versions.redis26);
 }
 
-/** Throws `TooLargeRdbError`. `budget` is told of memory before that is used, and may throw. */
+/**
+ * Throws `TooLargeRdbError`. `budget` is told of memory before that is used, and may throw.
+ * `isReduced`: as in `dumpStream`.
+ */
 export function dumpCollection(
   value: Collection,
   budget?: { write(byteLength: number): void },
+  isReduced = false,
 ): Buffer {
   const writer = new RdbWriter(budget);
-  const version = writeCollection(writer, value);
+  const version = writeCollection(writer, value, isReduced);
   return sealPayload(writer.written, version);
 }
 
-function writeCollection(writer: RdbWriter, value: Collection): number {
+function writeCollection(writer: RdbWriter, value: Collection, isReduced: boolean): number {
   if (value instanceof List) return writeList(writer, value);
   if (value instanceof PlainSet) return writeSet(writer, value);
   if (value instanceof SortedSet) return writeSortedSet(writer, value);
   if (value instanceof Hash) return writeHash(writer, value);
-  return dumpStream(writer, value as Stream);
+  return dumpStream(writer, value as Stream, isReduced);
 }
 
 function writeList(writer: RdbWriter, list: List): number {

@@ -36,6 +36,12 @@ export interface RdbKey extends MeasuredUses {
   readonly version: number;
 }
 
+/** A short string, decoded. */
+export interface RdbString extends Pick<RdbKey, 'db' | 'name' | 'expiresMs'> {
+  readonly kind: 'string';
+  readonly value: Buffer;
+}
+
 /** A library, for FUNCTION LOAD. */
 export interface RdbFunctions {
   readonly kind: 'functions';
@@ -51,6 +57,8 @@ export interface RdbModuleData {
 
 export type RdbRecord = RdbKey | RdbFunctions | RdbModuleData;
 
+const batchRecords = 256;
+const shortBytesMax = 1024;
 const headBytes = 9;
 const checksumBytes = 8;
 const firstVersionWithChecksum = 5;
@@ -83,18 +91,33 @@ export async function* readRdbFile(
   chunks: AsyncIterable<Buffer>,
   onEnd?: (byteLength: number) => void,
 ): AsyncGenerator<RdbRecord, void, void> {
+  for await (const records of readRdbBatches(chunks, onEnd, false)) yield* records as RdbRecord[];
+}
+
+/** As `readRdbFile`, and several times faster for short strings. */
+export async function* readRdbBatches(
+  chunks: AsyncIterable<Buffer>,
+  onEnd?: (byteLength: number) => void,
+  decodesStrings = true,
+): AsyncGenerator<(RdbRecord | RdbString)[], void, void> {
   const file = new RecordBytes(chunks);
   const version = await file.read((reader) => versionOf(reader.take(headBytes).toString('latin1')));
   let db = 0;
   const templates = new Map<HashTemplate['id'], HashTemplate>();
+  const read = (reader: RdbReader) => readRecord(reader, version, db, templates, decodesStrings);
+  const records: (RdbRecord | RdbString)[] = [];
   for (;;) {
-    const record = await file.read((reader) => readRecord(reader, version, db, templates));
+    const record = file.tryRead(read) ?? (await file.read(read));
     if (record === 'end') break;
     if (record.kind === 'select') db = record.db;
-    else if (record.kind !== 'template') yield record;
-    else if (!templates.has(record.id)) templates.set(record.id, record);
+    else if (record.kind !== 'template') {
+      // Only short strings are collected, because other values may be large.
+      const isFull = records.push(record) === batchRecords || record.kind !== 'string';
+      if (isFull) yield records.splice(0);
+    } else if (!templates.has(record.id)) templates.set(record.id, record);
     else throw new MalformedRdbError(`The hash template ${record.id} is defined twice`);
   }
+  yield records;
   if (version >= firstVersionWithChecksum) await verifyChecksum(file);
   onEnd?.(file.position);
 }
@@ -125,7 +148,8 @@ function readRecord(
   version: number,
   db: number,
   templates: HashTemplates,
-): RdbRecord | Select | HashTemplate | 'end' {
+  decodesStrings: boolean,
+): RdbRecord | RdbString | Select | HashTemplate | 'end' {
   let expiresMs: number | undefined;
   let uses: MeasuredUses = {};
   let metadata: Buffer[] = [];
@@ -179,6 +203,9 @@ function readRecord(
         throw new MalformedRdbError('The file was written while hash slots moved: write another');
       default: {
         const name = reader.string();
+        const isString = decodesStrings && type === valueTypes.string && metadata.length === 0;
+        const text = isString ? reader.shortString(shortBytesMax) : undefined;
+        if (text !== undefined) return { kind: 'string', db, name, value: text, expiresMs };
         const value = readValue(reader, type, version, templates);
         if (type === valueTypes.module) return { kind: 'module', key: { db, name } };
         const contents = Buffer.concat([...metadata, ...value]);
@@ -231,16 +258,23 @@ class RecordBytes {
   /** `read` is called again from its beginning when bytes were missing. */
   async read<Result>(read: (reader: RdbReader) => Result): Promise<Result> {
     for (;;) {
-      const reader = new RdbReader(this.#bytes, this.#at);
-      try {
-        const result = read(reader);
-        this.#at = reader.at;
-        return result;
-      } catch (error) {
-        if (error instanceof TooLargeRdbError) throw new MalformedRdbError(tooLarge);
-        if (!(error instanceof EndOfRdbError)) throw error;
-      }
+      const result = this.tryRead(read);
+      if (result !== undefined) return result;
       await this.#fill();
+    }
+  }
+
+  /** Undefined when bytes are missing. */
+  tryRead<Result>(read: (reader: RdbReader) => Result): Result | undefined {
+    const reader = new RdbReader(this.#bytes, this.#at);
+    try {
+      const result = read(reader);
+      this.#at = reader.at;
+      return result;
+    } catch (error) {
+      if (error instanceof TooLargeRdbError) throw new MalformedRdbError(tooLarge);
+      if (error instanceof EndOfRdbError) return undefined;
+      throw error;
     }
   }
 

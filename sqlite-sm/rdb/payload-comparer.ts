@@ -8,6 +8,7 @@ import type { Collection } from '../kinds/kind.js';
 import { packTexts } from '../kinds/netstrings.js';
 import { PlainSet } from '../kinds/set.js';
 import { Stream } from '../kinds/stream.js';
+import { idMin } from '../kinds/stream-ids.js';
 import { applyVersionMax } from '../schema.js';
 import { scratchKeyspace } from '../scratch-keyspace.js';
 import { dumpCollection } from './dump-value.js';
@@ -33,21 +34,25 @@ export class PayloadComparer {
     this.#keyspace.applyVersion = applyVersionMax;
   }
 
-  /** Ignores the parts that have expired by `nowMs`. An unreadable payload equals nothing. */
-  areEqual(one: Buffer, other: Buffer, nowMs: number): boolean {
-    const [first, second] = [this.#partsOf(one, nowMs), this.#partsOf(other, nowMs)];
+  /**
+   * Ignores the parts that have expired by `nowMs`. An unreadable payload equals nothing.
+   * `isReplicated`: also ignores what Redis does not keep equal on its replicas.
+   */
+  areEqual(one: Buffer, other: Buffer, nowMs: number, isReplicated = false): boolean {
+    const [first, second] = [one, other].map((each) => this.#partsOf(each, nowMs, isReplicated));
     if (first === undefined || first.length !== second?.length) return false;
     return first.every((part, at) => part.equals(second[at]!));
   }
 
-  #partsOf(payload: Buffer, nowMs: number): Buffer[] | undefined {
+  #partsOf(payload: Buffer, nowMs: number, isReplicated: boolean): Buffer[] | undefined {
     const keyspace = this.#keyspace;
     const contents = openPayload(payload);
     if (contents === undefined) return undefined;
     keyspace.enter(0, nowMs, nowMs);
     try {
       const loaded = loadValue(keyspace, nothing, contents, payloadVersion(payload));
-      if (!('kind' in loaded)) return [nothing, loaded];
+      if (!('kind' in loaded)) return [nothing, isReplicated ? withoutCachedCount(loaded) : loaded];
+      if (isReplicated && loaded.value instanceof Stream) return replicatedParts(loaded.value);
       return [Buffer.from(loaded.kind.name), ...canonicalParts(loaded.value, nowMs)];
     } catch (error) {
       if (unreadable.some((type) => error instanceof type)) return undefined;
@@ -56,6 +61,28 @@ export class PayloadComparer {
       keyspace.settle();
     }
   }
+}
+
+/** PFCOUNT stores its result in bytes 8 to 15 of a HyperLogLog. */
+function withoutCachedCount(value: Buffer): Buffer {
+  const isSketch = value.length >= 16 && value.toString('latin1', 0, 4) === 'HYLL';
+  return isSketch ? Buffer.from(value).fill(0, 8, 16) : value;
+}
+
+/** Entries, groups, and who has which pending entry. No times, counters or idle consumers. */
+function replicatedParts(stream: Stream): Buffer[] {
+  const { groups } = stream;
+  const parts = stream
+    .range(idMin)
+    .map(({ id, fields }) => packTexts([Buffer.from(id), ...fields]));
+  for (const group of groups.all) {
+    parts.push(nothing, group.name, Buffer.from(group.lastId));
+    for (const consumer of [{ ...group, name: nothing }, ...groups.consumersOf(group)]) {
+      for (const { id } of groups.pendingFrom(group, consumer))
+        parts.push(consumer.name, Buffer.from(id));
+    }
+  }
+  return [Buffer.from(`stream ${stream.lastId}`), ...parts];
 }
 
 function canonicalParts(collection: Collection, nowMs: number): Buffer[] {

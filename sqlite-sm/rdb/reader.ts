@@ -118,10 +118,20 @@ export class RdbReader {
     }
   }
 
+  /** Undefined, and nothing is read, if its encoding has more bytes. */
+  shortString(bytesMax: number): Buffer | undefined {
+    const start = this.#at;
+    this.skipString();
+    const isShort = this.#at - start <= bytesMax;
+    this.#at = start;
+    return isShort ? this.string() : undefined;
+  }
+
   skipString(): void {
     const first = this.#bytes[this.#at];
     if (first === undefined || first >> 6 !== encodedString) {
-      this.take(this.count());
+      const length = this.count();
+      this.#at += length;
       return;
     }
     this.#at++;

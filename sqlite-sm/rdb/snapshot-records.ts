@@ -34,11 +34,15 @@ export interface RecordOptions {
   readonly nowMs: number;
   /** No keys are wanted. */
   readonly isOnlyLibraries: boolean;
+  /** The reader gets later changes and deletions too, and may be Redis 7.0. */
+  readonly isForFollower?: true;
 }
 
 /** What has to be known of all snapshots before the file can begin. It may travel as JSON. */
 export interface SnapshotSurvey {
   readonly at: SnapshotSlots;
+  /** The last entry. Only for a follower, and not before release 0.11.0. */
+  readonly index?: number;
   /** The lowest version of the format that has all keys. */
   readonly version: number;
   readonly libraries: readonly {
@@ -84,6 +88,9 @@ type KeyRow = [
 type HashRow = [count: number, timedCount: number, firstMs: number | null, lastMs: number | null];
 type ElementRow = [name: Buffer, second: Buffer | number, expiresMs: number | null];
 
+/** An older follower would skip the commands that it lacks, so it has to refuse the file. */
+const followerVersions = { 'redis-7.2': 10, 'redis-7.4': 12, 'redis-8.8': 14, 'valkey-9': 80 };
+
 const isLiveField = '(expires_ms IS NULL OR expires_ms > ?)';
 
 /** Its methods throw SQLite's errors. */
@@ -123,15 +130,17 @@ export class SnapshotRecords {
     const at = readSnapshotSlots(this.#directory);
     const handedOver = at.moves?.outgoing.flatMap(({ slots }) => slots) ?? [];
     const slots = this.#options.isOnlyLibraries ? [] : [...at.slots, ...handedOver];
-    let version: number = firstVersions.keys;
+    const { format, isForFollower } = this.#options;
+    let version: number = isForFollower ? followerVersions[format] : firstVersions.keys;
     const types = [hashKind, sortedSetKind, streamKind].map(({ code }) => code);
     for (const row of this.#keys(slots, `WHERE type & ${codeMask} IN (${types})`)) {
       version = Math.max(version, this.#versionOf(row));
     }
     const libraries = readLibraries(this.#database).map(describeLibrary);
+    const { appliedIndex: index } = readMeta(this.#database, 'the snapshot');
     // It may be long until the records are wanted, and there may be many snapshots.
     this.#database.freeCache();
-    return { at, version, libraries };
+    return { at, version, libraries, ...(this.#options.isForFollower && { index }) };
   }
 
   #versionOf([, , , , type, , value]: KeyRow): number {
@@ -263,7 +272,8 @@ export class SnapshotRecords {
     } else if (format === 'valkey-9') this.#beginKey(row, valueTypes.valkeyTimedHash);
     else {
       // A hash ends with its last field, and the key can tell that much.
-      this.#beginKey(row, valueTypes.hash, timedCount === count ? lastMs : null);
+      const endsWithFields = timedCount === count && !this.#options.isForFollower;
+      this.#beginKey(row, valueTypes.hash, endsWithFields ? lastMs : null);
       counts.untimedFields += timedCount;
       counts.untimedHashes += Math.sign(timedCount);
     }
@@ -299,7 +309,9 @@ export class SnapshotRecords {
   }
 
   get #streamRows(): SnapshotStreams {
-    this.#streams ??= new SnapshotStreams(this.#database, this.#options.format === 'redis-8.8');
+    const { format, isForFollower } = this.#options;
+    const hasActiveTimes = format !== 'redis-7.2' || !isForFollower;
+    this.#streams ??= new SnapshotStreams(this.#database, format === 'redis-8.8', hasActiveTimes);
     return this.#streams;
   }
 

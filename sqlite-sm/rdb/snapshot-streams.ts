@@ -84,8 +84,10 @@ export class SnapshotStreams {
   readonly #pendingByConsumer: RowStatement<Buffer>;
   readonly #produced: RowStatement<Buffer>;
   readonly #hasNewerForms: boolean;
+  readonly #hasActiveTimes: boolean;
 
-  constructor(database: Database, hasNewerForms: boolean) {
+  constructor(database: Database, hasNewerForms: boolean, hasActiveTimes: boolean) {
+    this.#hasActiveTimes = hasActiveTimes;
     this.#hasNewerForms = hasNewerForms;
     const from = 'FROM stream_entries WHERE stream = ? AND part';
     const entries = `${from} = ${entriesPart} ORDER BY number`;
@@ -140,7 +142,11 @@ export class SnapshotStreams {
       const others = consumers.get(number) ?? [];
       consumers.set(number, [ownerOfReleased(number, others), ...others]);
     }
-    const form = formOf(ends, groups, ({ number }) => consumers.get(number) ?? []);
+    const form = formOf(
+      ends,
+      groups,
+      ({ number }) => (this.#hasActiveTimes && consumers.get(number)) || [],
+    );
     return { ...stored, form, producers: undefined, isReduced: newerForm !== undefined };
   }
 

@@ -25,6 +25,7 @@ import {
   findSubcommand,
   needsRoom,
 } from '../commands/table.js';
+import { importingReply } from '../importing/import-mode.js';
 import type { Keyspace } from '../keyspace.js';
 import type { CheckedCommand, Refusal } from '../permissions.js';
 import { movesData } from '../rounds/used-keys.js';
@@ -219,7 +220,7 @@ export class ScriptCalls {
     const { bytes } = left;
     const { orders } = keyspace.keys;
     const { expirySearches } = orders;
-    const reply = command.run(keyspace, this.#settled(command, args));
+    const reply = keyspace.execute(command, this.#settled(command, args));
     keyspace.budget.change(changesPerSearch * (orders.expirySearches - expirySearches));
     if (command.isWrite) keyspace.budget.scriptWrite();
     // A read's copies are free when the script has the reply: the heap counts the memory that the
@@ -272,6 +273,7 @@ export class ScriptCalls {
     const refused = this.#refuseUser(command, command, args);
     if (refused !== undefined) return refused;
     if (this.#isReadonly && command.isWrite) return readonlyScript;
+    if (command.isWrite && keyspace.importMode.isOn) return importingReply;
     const isDeclaredOnly = keyspace.declared !== undefined;
     const mayGrow =
       needsRoom(findSubcommand(command, args) ?? command) || (isDeclaredOnly && movesData(args));

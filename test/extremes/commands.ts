@@ -148,6 +148,8 @@ export class ExtremeCommands {
   next(names: KeyNames): Words {
     for (;;) {
       const row = pickOne(this.#random, this.#rows);
+      // It could leave the group read-only. `importBatches` has it instead.
+      if (row.name === 'holt|import-own') continue;
       if (seldom.test(row.name) && this.#random() > seldomChance) continue;
       return [...nameOf(row), ...this.#argumentsOf(row, names)];
     }

@@ -5,6 +5,7 @@ import type { Words } from './commands.js';
 import {
   elementMoves,
   type InputKeys,
+  importBatches,
   longName,
   longNames,
   many,
@@ -135,6 +136,7 @@ function inputsOf(kind: (keys: InputKeys) => Record<string, Sequence>, keys: Inp
 const kinds = [
   singleCommands,
   manyScripts,
+  importBatches,
   manyArguments,
   longNames,
   serverCommands,

@@ -1,5 +1,6 @@
 // Inputs whose cost adds up within a transaction or a script, or grows with a key.
 
+import { encodeBatch } from '../sqlite-sm/machine-fixture.js';
 import type { Words } from './commands.js';
 
 /** Commands that are sent alone, and transactions, which are only made when they are sent. */
@@ -164,5 +165,36 @@ export function manyMoves({ key, other }: InputKeys): Record<string, Sequence> {
       ['RPUSH', key, ...many(100_000, (at) => `m${at}`)],
       transaction(10_000, (at) => ['RENAME', ...(at % 2 === 0 ? [key, other] : [other, key])]),
     ],
+  };
+}
+
+/** Each import begins and ends within one transaction, so other clients can go on writing. */
+export function importBatches({ key }: InputKeys): Record<string, Sequence> {
+  const imports = (count: number, make: () => Buffer): Sequence => [
+    () => {
+      const records = make();
+      return [
+        ['HOLT', 'IMPORT-OWN', key, '', 'me', ''],
+        ...Array.from({ length: count }, (_, at) => [
+          'HOLT',
+          'IMPORT-APPLY',
+          'me',
+          `${at + 1}`,
+          '',
+          records,
+          key,
+        ]),
+        ['HOLT', 'IMPORT-OWN', key, '*', '', ''],
+      ];
+    },
+  ];
+  const additions = (count: number) =>
+    Array.from({ length: count }, (_, at) => ['sadd', key, `${at}`]);
+  return {
+    'an import batch of 200,000 commands': imports(1, () => encodeBatch(additions(200_000))),
+    'ten thousand import batches that fail at their end': imports(10_000, () =>
+      encodeBatch([...additions(20), ['incr', key]]),
+    ),
+    'an import batch that is cut off': imports(1, () => encodeBatch(additions(9)).subarray(0, -1)),
   };
 }

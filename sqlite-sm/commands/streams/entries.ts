@@ -19,7 +19,7 @@ import { type KeyEvents, tellOfKey } from '../event-rules.js';
 import { hasNewerOptions } from '../newer-options.js';
 import { type DataCommand, firstKey } from '../table.js';
 import { entryReply, invalidId, parseEnd, parseIds, parseStart } from './arguments.js';
-import { idempotenceArgument, idOfContents } from './idempotence.js';
+import { idempotenceArgument, idOfFields } from './idempotence.js';
 import { policyArgument } from './references.js';
 import { deleteEntries, parseTrimOptions, trim, versionOfOptions } from './trimming.js';
 
@@ -46,7 +46,7 @@ function xadd(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (!stream.exists && needsStream) return null;
   const sent = idempotence && {
     producer: idempotence.producer,
-    idempotentId: idempotence.idempotentId ?? idOfContents(keyspace, fields),
+    idempotentId: idempotence.idempotentId ?? idOfFields(fields, keyspace.budget),
   };
   const known = sent && stream.producers.find(sent.producer, sent.idempotentId, nowMs);
   if (known !== undefined) {

@@ -47,11 +47,11 @@ const pairSteps = 500;
 const hashedBytesPerStep = 4;
 
 /** For IDMPAUTO. The order of the fields does not matter. */
-export function idOfContents({ budget }: Keyspace, fields: readonly Buffer[]): Buffer {
+export function idOfFields(fields: readonly Buffer[], budget?: Keyspace['budget']): Buffer {
   const pairs: Buffer[] = [];
   for (let at = 0; at < fields.length; at += 2) {
     const pair = packTexts(fields.slice(at, at + 2));
-    budget.spend(pairSteps + pair.length / hashedBytesPerStep);
+    budget?.spend(pairSteps + pair.length / hashedBytesPerStep);
     pairs.push(pair);
   }
   const sorted = Buffer.concat(pairs.sort(Buffer.compare));

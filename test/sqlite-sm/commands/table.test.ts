@@ -108,9 +108,11 @@ describe('The table of commands', () => {
     for (const command of commands) {
       // A script may do both, and Redis says neither. It does say that libraries are written.
       const isScript = command.group === 'scripting' && !command.flags.includes('write');
+      // Users with `+@write` or `+@read` must not get the commands of the importer.
+      const hasCategory = !isScript && !command.name.startsWith('holt|');
       const { isWrite, categories } = command;
-      assert.equal(isWrite && !isScript, categories.includes('@write'), command.name);
-      assert.equal(!isWrite && !isScript, categories.includes('@read'), command.name);
+      assert.equal(isWrite && hasCategory, categories.includes('@write'), command.name);
+      assert.equal(!isWrite && hasCategory, categories.includes('@read'), command.name);
       assert.equal(command.flags.includes('fast'), command.categories.includes('@fast'));
       assert.equal(!command.flags.includes('fast'), command.categories.includes('@slow'));
     }
