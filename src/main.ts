@@ -7,6 +7,7 @@ import {
   clusterCommands,
   commandLineOptions,
   defaultDirectory,
+  defaultSpool,
   endWithReader,
   exitWith,
   exportOptions,
@@ -14,6 +15,8 @@ import {
   runAdopt,
   runBackup,
   runCompare,
+  runCutover,
+  runEndImport,
   runExport,
   runHealth,
   runImport,
@@ -255,8 +258,43 @@ const program = yargs(hideBin(process.argv))
           default: false,
           describe: 'Replace existing keys instead of leaving them as they are',
         })
-        .options(importOptions),
+        .options({
+          check: { type: 'boolean', describe: 'Only list what would not come from a server' },
+          follow: { type: 'boolean', describe: 'Also copy later writes, until `holt cutover`' },
+          spool: {
+            type: 'string',
+            implies: 'follow',
+            describe: 'A directory for the writes that Holt has not applied yet',
+            defaultDescription: defaultSpool,
+          },
+          ...importOptions,
+        }),
     (args) => runImport(args),
+  )
+  .command(
+    'cutover <source>',
+    'Complete `import --follow`: make the source refuse writes, and open Holt for them',
+    (command) =>
+      command
+        .positional('source', { type: 'string', demandOption: true, describe: sourceUrl })
+        .option('timeout', {
+          type: 'number',
+          default: 10,
+          describe: 'Seconds to wait for a small lag, and again for the last writes',
+        })
+        .option('yes', {
+          type: 'boolean',
+          default: false,
+          describe: 'Also stop the writes to databases that are not imported',
+        })
+        .options(importOptions),
+    (args) => runCutover(args),
+  )
+  .command(
+    'end-import',
+    'Abandon `import --follow`, and open Holt for writes with the data that it has',
+    (command) => command.options({ to: importOptions.to, ...accessOptions }),
+    (args) => runEndImport(args),
   )
   .command(
     'compare <source>',

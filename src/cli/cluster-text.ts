@@ -13,6 +13,13 @@ import type {
 } from '../metadata/index.js';
 import { inMebibytes, progressText } from './progress.js';
 
+const importSentences = {
+  running: 'An import is running. Clients cannot write, and slots do not move.',
+  stalled:
+    'WARNING: an import has stalled, and clients cannot write. Run `holt import --follow` again, ' +
+    'or `holt end-import`',
+};
+
 export function statusText(status: ClusterStatus): string {
   const { clusterId, revision, isCurrent, directory, servers, groups, moves = [] } = status;
   const lines = [
@@ -31,6 +38,7 @@ export function statusText(status: ClusterStatus): string {
   if (status.areMovesPaused) lines.push('', paused);
   const sentences = [
     ...redundancySentences(status),
+    ...(status.importing ? [importSentences[status.importing]] : []),
     ...differenceSentences(status),
     ...heldSentences(status),
     ...loanSentences(status),

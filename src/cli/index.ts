@@ -10,6 +10,8 @@ export { exitWith } from './exit.js';
 export { exportOptions, runExport } from './export.js';
 export { runHealth } from './health.js';
 export { runCompare } from './import/compare.js';
+export { runCutover, runEndImport } from './import/cutover.js';
+export { defaultSpool } from './import/follow/follow.js';
 export { runImport } from './import/import.js';
 export { sourceOptions } from './import/source.js';
 export { runInit } from './init.js';

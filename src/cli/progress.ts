@@ -44,8 +44,8 @@ export class Progress {
     this.#show(title);
   }
 
-  add(amount: number): void {
-    this.report(this.#done + amount, this.#total);
+  add(amount: number, total = this.#total): void {
+    this.report(this.#done + amount, total);
   }
 
   report(done: number, total: number): void {
@@ -117,7 +117,7 @@ export function inMebibytes(bytes: number): string {
   return (bytes / mebibyte).toFixed(1);
 }
 
-function durationText(seconds: number): string {
+export function durationText(seconds: number): string {
   if (seconds < 60) return `${seconds} s`;
   const minutes = Math.floor(seconds / 60);
   if (minutes < 60) return `${minutes} min ${seconds % 60} s`;

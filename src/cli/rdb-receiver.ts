@@ -5,6 +5,7 @@ import { Crc64, type RdbFormat } from '../../sqlite-sm/index.js';
 import { type AdminClient, AdminReplyError } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { ExportSummary, WriteChunk } from '../export/index.js';
+import { ByteInput } from './byte-input.js';
 
 const checksumBytes = 8;
 
@@ -25,7 +26,7 @@ export async function receiveRdbFile(
       { cause },
     );
   }
-  const input = new Input(client.stream('SYNC'));
+  const input = new ByteInput(client.stream('SYNC'));
   const head = await input.line();
   if (!/^\$EOF:\w{40}$/.test(head)) throw errorOf(head);
   const mark = Buffer.from(head.slice('$EOF:'.length));
@@ -54,34 +55,4 @@ export async function receiveRdbFile(
 
 function errorOf(line: string): Error {
   return line.startsWith('-') ? new AdminReplyError(line.slice(1)) : new Error('it sends no file');
-}
-
-class Input {
-  /** What has arrived and was not taken. */
-  bytes: Buffer = Buffer.alloc(0);
-  readonly #chunks: AsyncIterator<Buffer>;
-
-  constructor(chunks: AsyncIterable<Buffer>) {
-    this.#chunks = chunks[Symbol.asyncIterator]();
-  }
-
-  async fill(): Promise<void> {
-    const { value, done } = await this.#chunks.next();
-    if (done === true) throw new Error('the connection was closed before the file was complete');
-    this.bytes = Buffer.concat([this.bytes, value]);
-  }
-
-  take(byteLength: number): Buffer {
-    const taken = this.bytes.subarray(0, byteLength);
-    this.bytes = this.bytes.subarray(byteLength);
-    return taken;
-  }
-
-  /** Without the empty lines that are signs of life. */
-  async line(): Promise<string> {
-    while (!this.bytes.includes('\r\n')) await this.fill();
-    return this.take(this.bytes.indexOf('\r\n') + 2)
-      .toString()
-      .trim();
-  }
 }

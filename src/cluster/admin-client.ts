@@ -151,12 +151,17 @@ export class AdminClient {
 
   /**
    * For a command that is answered with bytes outside the protocol, until the connection ends. No
-   * other command may be under way or follow.
+   * other command may be under way, and only `send` may follow.
    */
   stream(...args: readonly string[]): AsyncIterable<Buffer> {
     this.#socket.pause().removeAllListeners('data');
     this.#socket.write(encodeReply(args, 2));
     return this.#socket;
+  }
+
+  /** After `stream`, for a command without a reply. */
+  send(...args: readonly string[]): void {
+    if (!this.#socket.destroyed) this.#socket.write(encodeReply(args, 2));
   }
 
   close(): void {

@@ -25,6 +25,8 @@ export interface ClusterTroubles {
   readonly differing?: readonly StateDifference[];
   /** Releases before 0.9.0 do not send it. */
   readonly redundancy?: Redundancy;
+  /** Left out: there is no import. `stalled`: its importer is silent. */
+  readonly importing?: 'running' | 'stalled';
 }
 
 export interface Redundancy {

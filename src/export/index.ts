@@ -1,6 +1,9 @@
 // The data of the cluster as an RDB file, for Redis and Valkey. See README.md.
 
 export { type ExportRequest, Exports, exportsMax } from './exports.js';
+export type { Follower, FollowerLink } from './follow/follower.js';
+export { Followers, followersMax } from './follow/followers.js';
+export type { ExportsOptions } from './gathering.js';
 export { exportTopic } from './messages.js';
 export {
   counted,

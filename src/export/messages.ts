@@ -8,8 +8,17 @@
 //   next    ▶   once for each chunk, and a few ahead
 //           ◀   a chunk of records, as bytes; after the last one: end
 //           ◀   failed, at any time
+//
+// A connection that begins with `follow` carries effects instead (follow/README.md).
+//
+//   follow  ▶
+//           ◀   chunks of bytes, then `effects` with the entries that they belong to; repeatedly
+//   confirm ▶
+//           ◀   confirmed, after the effects of all acknowledged writes; also for `follow`
 
 import type {
+  EntryEffects,
+  FollowerAbilities,
   RecordCounts,
   RecordOptions,
   RecordSelection,
@@ -23,6 +32,15 @@ export type Question =
   | { readonly kind: 'open'; readonly options: RecordOptions; readonly cut?: string }
   | { readonly kind: 'select'; readonly selection: RecordSelection }
   | { readonly kind: 'next' };
+
+export type FeedQuestion =
+  | { readonly kind: 'follow'; readonly abilities: FollowerAbilities }
+  | { readonly kind: 'confirm' };
+
+export type FeedAnswer =
+  | { readonly kind: 'effects'; readonly entries: readonly EntryEffects[] }
+  | { readonly kind: 'confirmed' }
+  | { readonly kind: 'loss' | 'failed'; readonly reason: string };
 
 export type Answer =
   | { readonly kind: 'survey'; readonly survey: SnapshotSurvey; readonly isOfCut?: true }

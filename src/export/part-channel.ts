@@ -40,6 +40,8 @@ export interface PartChannelEvents<Received> {
 }
 
 export class PartChannel<Sent extends object, Received> {
+  /** Sent, and not yet taken by the system. */
+  unsentBytes = 0;
   readonly #connection: Connection;
   readonly #events: PartChannelEvents<Received>;
   readonly #cancelSigns: () => void;
@@ -87,7 +89,11 @@ export class PartChannel<Sent extends object, Received> {
     const head = Buffer.allocUnsafe(headBytes);
     head.writeUInt32LE(kind, 0);
     head.writeUInt32LE(body.length, 4);
-    this.#connection.write(body.length === 0 ? [head] : [head, body], () => {});
+    const { length } = body;
+    this.unsentBytes += length;
+    this.#connection.write(length === 0 ? [head] : [head, body], () => {
+      this.unsentBytes -= length;
+    });
   }
 
   #onData(piece: Buffer): void {

@@ -3,7 +3,8 @@
 import type { Connection, Timers } from '../../raft/index.js';
 import type { RecordOptions } from '../../sqlite-sm/index.js';
 import { readInThread, type SnapshotReading } from './export-thread.js';
-import type { Answer, Question } from './messages.js';
+import { type FeedSource, ServedFeed } from './follow/served-feed.js';
+import type { Answer, FeedAnswer, FeedQuestion, Question } from './messages.js';
 import { PartChannel } from './part-channel.js';
 
 export interface KeptSnapshot {
@@ -23,20 +24,29 @@ export function servePart(
   connection: Connection,
   take: TakeSnapshot,
   timers: Pick<Timers, 'every'>,
+  source?: FeedSource,
 ): void {
   let isOpened = false;
   let isOfCut = false;
   let isOver = false;
   let reading: SnapshotReading | undefined;
+  let feed: ServedFeed | undefined;
   let release = (): void => {};
-  const channel = new PartChannel<Answer, Question>(connection, timers, {
-    onReceived(question) {
-      if (Buffer.isBuffer(question)) channel.close('it sent records');
-      else if (question.kind !== 'open') reading?.ask(question);
-      else if (!isOpened) open(question.options, question.cut);
+  const channel = new PartChannel<Answer | FeedAnswer, Question | FeedQuestion>(
+    connection,
+    timers,
+    {
+      onReceived(question) {
+        if (Buffer.isBuffer(question)) channel.close('it sent records');
+        else if (question.kind === 'follow')
+          feed ??= source && new ServedFeed(source, channel, question.abilities);
+        else if (question.kind === 'confirm') feed?.confirm();
+        else if (question.kind !== 'open') reading?.ask(question);
+        else if (!isOpened) open(question.options, question.cut);
+      },
+      onClose: end,
     },
-    onClose: end,
-  });
+  );
   channel.start();
 
   function open(options: RecordOptions, cut: string | undefined): void {
@@ -71,6 +81,7 @@ export function servePart(
   function end(): void {
     if (isOver) return;
     isOver = true;
+    feed?.close();
     reading?.close();
     reading = undefined;
     release();

@@ -44,3 +44,6 @@ export const noStateReply = errorReply('ERR a proxy has no state of its own: ask
 export const noGroupReply = errorReply(
   'ERR a base port belongs to no group: ask at the port of a replica',
 );
+
+/** The commands within a batch are not checked against the rules of users. */
+export const limitedImporter = errorReply('NOPERM An import needs a user with ~* &* +@all');

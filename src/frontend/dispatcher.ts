@@ -31,6 +31,7 @@ import {
   containerRefusal,
   findCommand,
   findSubcommand,
+  isOfImporter,
 } from '../../sqlite-sm/index.js';
 import type { Route } from '../cluster/index.js';
 import {
@@ -47,6 +48,7 @@ import type { BatchedReads } from './batched-reads.js';
 import { BlockedPops, mayFollowWrites } from './blocked/blocked-pops.js';
 import {
   keyTooLong,
+  limitedImporter,
   notAuthenticated,
   notWhileListening,
   unknownCommand,
@@ -203,7 +205,7 @@ export class Dispatcher {
   }
 
   #refusal({ session }: Connection, args: readonly Buffer[]): Reply {
-    const known = refusalOf(args[0]!, session.transaction !== undefined);
+    const known = refusalOf(args[0]!);
     if (known === undefined) return unknownCommand(args);
     return session.isAuthenticated ? known : notAuthenticated;
   }
@@ -235,6 +237,9 @@ export class Dispatcher {
     if (session.permissions !== undefined && needsUser) {
       const forbidden = this.#parts.access.check(connection, data ?? checkedRow(command), args);
       if (forbidden === unfinished) return this.#outcomes.hold(connection, 'order');
+      if (forbidden === undefined && data?.isWrite && isOfImporter(data)) {
+        return this.#outcomes.refuse(connection, limitedImporter);
+      }
       if (forbidden !== undefined) {
         return command.name === 'exec'
           ? this.#transactions.abort(connection, forbidden)

@@ -6,7 +6,7 @@
 //   mark                    left out when the export fails, so that the client notices
 //
 // `holt export` gets the mark in any case, and then a line: `+` and the summary, or an error.
-// The connection ends with the transfer.
+// The connection ends with the transfer, except for a follower (PSYNC), whose stream follows.
 
 import { randomBytes } from 'node:crypto';
 import type { Timers } from '../../raft/index.js';
@@ -25,6 +25,8 @@ export interface RdbTransfer {
   readonly request: ExportRequest;
   readonly stream: ByteStream;
   readonly wantsSummary: boolean;
+  /** For a follower. */
+  readonly replicationId?: string;
   /** Asked before each chunk, and every second. */
   readonly whyToStop: () => string | undefined;
   readonly timers: Pick<Timers, 'every'>;
@@ -35,8 +37,10 @@ export const stalledSecondsMax = 60;
 
 /** Never rejects. */
 export async function transferRdb(transfer: RdbTransfer): Promise<void> {
-  const { exports, request, stream, wantsSummary, whyToStop, timers } = transfer;
+  const { exports, request, stream, wantsSummary, replicationId, whyToStop, timers } = transfer;
+  const isFollower = replicationId !== undefined;
   const mark = randomBytes(20).toString('hex');
+  const head = `${isFollower ? `+FULLRESYNC ${replicationId} 0\r\n` : ''}$EOF:${mark}\r\n`;
   const stop = new AbortController();
   let hasBegun = false;
   /** Undefined while the client is not waited for. */
@@ -66,7 +70,7 @@ export async function transferRdb(transfer: RdbTransfer): Promise<void> {
   const write = async (chunk: Buffer): Promise<void> => {
     check();
     stop.signal.throwIfAborted();
-    const bytes = hasBegun ? chunk : Buffer.concat([Buffer.from(`$EOF:${mark}\r\n`), chunk]);
+    const bytes = hasBegun ? chunk : Buffer.concat([Buffer.from(head), chunk]);
     hasBegun = true;
     await wait(bytes);
     stop.signal.throwIfAborted();
@@ -78,7 +82,9 @@ export async function transferRdb(transfer: RdbTransfer): Promise<void> {
     const summary = await exports.run(request, write, stop.signal);
     last = wantsSummary ? `${mark}+${JSON.stringify(summary)}\r\n` : mark;
   } catch (error) {
-    const line = `-ERR Cannot export: ${(error as Error).message.replace(/[\r\n]/g, ' ')}\r\n`;
+    // After this code Redis logs the reason and tries again, instead of falling back to SYNC.
+    const code = isFollower ? 'NOMASTERLINK Cannot be followed' : 'ERR Cannot export';
+    const line = `-${code}: ${(error as Error).message.replace(/[\r\n]/g, ' ')}\r\n`;
     if (!hasBegun) last = line;
     else last = wantsSummary ? mark + line : '';
   }
@@ -86,5 +92,5 @@ export async function transferRdb(transfer: RdbTransfer): Promise<void> {
   // A client that has not taken the last chunk may never read again.
   if (stalledSeconds === undefined) await wait(Buffer.from(last));
   cancelChecks();
-  stream.destroy();
+  if (!isFollower || last !== mark || stop.signal.aborted) stream.destroy();
 }

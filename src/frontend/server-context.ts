@@ -13,7 +13,7 @@ import type { ScriptCounts } from '../../sqlite-sm/index.js';
 import type { BackupFacts } from '../backups/index.js';
 import type { ClusterTroubles, Shard, Standing, Topology } from '../cluster/index.js';
 import type { DiskWatch } from '../disk/index.js';
-import type { Exports } from '../export/index.js';
+import type { Exports, Followers } from '../export/index.js';
 import type { KeyCounts } from '../link/index.js';
 import type {
   Answer,
@@ -255,6 +255,8 @@ export interface ClusterAccess {
   handOver(server: number, request: HandOver, done: GroupStepDone): void;
   /** Left out where there are no files, as in the simulator. */
   readonly exports?: Pick<Exports, 'isFull' | 'run'>;
+  /** Only base ports use them. */
+  readonly followers?: Followers;
   /** Writes a line to the server's log. */
   audit(record: AuditRecord): void;
   /** Logs a warning. Left out where there are no files, as in the simulator. */

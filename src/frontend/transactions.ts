@@ -259,7 +259,7 @@ export class Transactions {
     if (connection.loggedReadCount > 0 && reads > limits.loggedReadsMax) {
       return this.#outcomes.hold(connection, 'order');
     }
-    const refusal = replica?.refusalOfScripts(transaction);
+    const refusal = replica?.refusalOfTransaction(transaction);
     if (refusal !== undefined) return this.abort(connection, refusal);
 
     const pending = new PendingCommand(connection, session.database, slot);

@@ -9,21 +9,24 @@
 import type { ErrorReply } from '../../resp/index.js';
 import {
   type Command,
+  changesData,
   commandByteLength,
   type DecodedCommand,
   encodeCommand,
+  importingReply,
   readKind,
   setShortage,
   usersApplyVersion,
   versionOfCommand,
   writeKind,
 } from '../../sqlite-sm/index.js';
-import type {
-  Delay,
-  LocalReplica,
-  OutgoingRecord,
-  PendingCommand,
-  PendingRead,
+import {
+  commandOf,
+  type Delay,
+  type LocalReplica,
+  type OutgoingRecord,
+  type PendingCommand,
+  type PendingRead,
 } from '../link/index.js';
 import { limits } from '../options/index.js';
 import type { Room } from './capacity/room.js';
@@ -90,9 +93,16 @@ export class Admission implements LocalReplica {
     return this.#room.refusal;
   }
 
-  refusalOfScripts(transaction: {
+  /** No simple write is refused. */
+  get takesAllWrites(): boolean {
+    return this.#room.refusal === undefined && this.#room.isImporting !== true;
+  }
+
+  refusalOfTransaction(transaction: {
     readonly dataCommands: readonly DecodedCommand[];
   }): ErrorReply | undefined {
+    if (this.#room.isImporting && transaction.dataCommands.some(isDataChange))
+      return importingReply;
     return this.#versions.refusalOfScripts(transaction);
   }
 
@@ -136,4 +146,8 @@ export class Admission implements LocalReplica {
   requestRead(pending: PendingRead): void {
     this.#log.requestRead(pending);
   }
+}
+
+function isDataChange(call: DecodedCommand): boolean {
+  return changesData(commandOf(call), call.args);
 }

@@ -43,7 +43,7 @@ export interface LocalReplica extends CommandLog {
   /** The refusal for a transaction that may need more memory or disk space. */
   readonly refusalOfGrowth: ErrorReply | undefined;
   /** The last check of a transaction, because it may make a dry run or raise the apply version. */
-  refusalOfScripts(transaction: {
+  refusalOfTransaction(transaction: {
     readonly dataCommands: readonly DecodedCommand[];
   }): ErrorReply | undefined;
   /** Raises the apply version of the group. Appending does that too. */

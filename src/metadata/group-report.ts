@@ -45,6 +45,15 @@ export interface GroupReport extends GroupLeadership {
   readonly applyVersion?: number;
   /** Left out when there are none. */
   readonly heldSlots?: readonly LongLoan[];
+  /** Left out: there is no import. `stalled`: its importer has not written here for a while. */
+  readonly importing?: 'running' | 'stalled';
+}
+
+/** An idle importer writes to only one group. */
+export function importingOf(reports: Iterable<GroupReport>): Pick<GroupReport, 'importing'> {
+  const states = [...reports].flatMap(({ importing }) => importing ?? []);
+  if (states.length === 0) return {};
+  return { importing: states.includes('running') ? 'running' : 'stalled' };
 }
 
 /** Slots that a command over several groups has held for seconds. They serve no client. */
@@ -57,7 +66,7 @@ export interface LongLoan {
 /** The part of a report that concerns slots. */
 export type SlotReport = Pick<
   GroupReport,
-  'slots' | 'slotTasks' | 'openMoves' | 'slotProgress' | 'dataBytes' | 'keys'
+  'slots' | 'slotTasks' | 'openMoves' | 'slotProgress' | 'dataBytes' | 'keys' | 'importing'
 >;
 
 /** How far the keys of a task have moved. */

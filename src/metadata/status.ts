@@ -3,6 +3,7 @@
 import type { SlotRange } from '../../sqlite-sm/index.js';
 import type { GroupRecord, PlacedReplica, Redundancy, StateDifference } from '../cluster/index.js';
 import type { GroupReport, LongLoan, SlotProgress } from './group-report.js';
+import { importingOf } from './group-report.js';
 import type { HeldReplica } from './held-replicas.js';
 import type { MetadataState } from './metadata-state.js';
 import type { Observed } from './plan.js';
@@ -27,6 +28,8 @@ export interface ClusterStatus {
   readonly desiredReplicas?: number;
   /** Left out while the metadata group has no leader. */
   readonly redundancy?: Redundancy;
+  /** Left out: there is no import. */
+  readonly importing?: 'running' | 'stalled';
 }
 
 export interface SlotMoveStatus extends SlotMove {
@@ -137,6 +140,7 @@ export function clusterStatus(facts: StatusFacts): ClusterStatus {
     groups,
     ...(moves.length > 0 && { moves }),
     ...(areMovesPaused && { areMovesPaused }),
+    ...importingOf(facts.reports.values()),
     ...(isEncrypted && { isEncrypted }),
     ...(desiredReplicas > 0 && { desiredReplicas }),
   };

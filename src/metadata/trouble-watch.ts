@@ -6,6 +6,7 @@
 
 import type { Clock } from '../../raft/index.js';
 import type { ClusterMap, ClusterTroubles } from '../cluster/index.js';
+import { importingOf } from './group-report.js';
 import type { Observed } from './plan.js';
 
 /** Milliseconds for which a leader may miss a replica. */
@@ -44,7 +45,7 @@ export class TroubleWatch {
       }
     }
     if (this.#clock.monotonicMs() - this.#beganMs < leaderlessMsMax) return undefined;
-    return { failed, behind, leaderless };
+    return { failed, behind, leaderless, ...importingOf(reports.values()) };
   }
 
   #lasts(what: string | number, isSo: boolean, ms: number): boolean {

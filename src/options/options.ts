@@ -5,7 +5,7 @@
 // `HOLT_BUS_SECRET_FILE`. Where Redis has a parameter of the same name, it means the same unless
 // the row says otherwise.
 
-import { evictionPolicies } from '../../sqlite-sm/index.js';
+import { evictionPolicies, rdbFormats } from '../../sqlite-sm/index.js';
 import { outputLimitsDefault } from './output-limits.js';
 
 export type OptionValue = string | number;
@@ -306,7 +306,8 @@ export const serverOptionTable = {
     meaning:
       'Disconnects slow subscribers. `pubsub` is followed by a hard limit, a soft limit, and ' +
       'the seconds allowed above the soft limit; 0: no limit',
-    redisDiffers: 'Only the class `pubsub` has an effect; other clients may leave 256 MiB unread',
+    redisDiffers:
+      'The class `replica` has only a hard limit. `normal` clients may leave 256 MiB unread',
   },
   'notify-keyspace-events': {
     type: 'eventClasses',
@@ -501,6 +502,21 @@ export const serverOptionTable = {
       ' with MISCONF; 0: never',
     whyDefault:
       'enough for some seconds of writes at full speed, and then for deletes and a snapshot',
+  },
+  'follower-format': {
+    type: 'choice',
+    default: 'auto',
+    choices: ['auto', ...rdbFormats],
+    isMutable: true,
+    meaning: 'What a Redis or Valkey that follows this server can store (docs/from-redis.md)',
+  },
+  'follower-databases': {
+    type: 'integer',
+    default: 16,
+    min: 16,
+    max: 32,
+    isMutable: true,
+    meaning: 'The `databases` of such a follower. It must be 32 if databases above 15 are in use',
   },
   'slot-move-rate': {
     type: 'memory',

@@ -2,7 +2,7 @@
 
 import { dialOwner, type Network, nodeClock, nodeEffects, nodeTimers } from '../../raft/index.js';
 import type { ClusterView, ServerRecord } from '../cluster/index.js';
-import { Exports, exportTopic } from '../export/index.js';
+import { Exports, type ExportsOptions, exportTopic, Followers } from '../export/index.js';
 import type { Logger } from '../group/index.js';
 import type { Connect } from '../link/index.js';
 import { dialMetadata, messagesTopic, metadataMember } from '../metadata/index.js';
@@ -34,9 +34,9 @@ export function connectTo(caller: Caller<Pick<RunningReplica, 'openLink'>>): Con
   };
 }
 
-export function serverExports(caller: Caller): Exports {
+export function serverExports(caller: Caller): { exports: Exports; followers: Followers } {
   const { self, view, findReplica, log } = caller;
-  return new Exports({
+  const options: ExportsOptions = {
     serverNumber: self.serverNumber,
     view,
     connect(group, to, done) {
@@ -48,7 +48,8 @@ export function serverExports(caller: Caller): Exports {
     nowMs: () => nodeClock.wallMs(),
     monotonicMs: () => nodeClock.monotonicMs(),
     onEvent: (level, text, fields) => log[level](fields, text),
-  });
+  };
+  return { exports: new Exports(options), followers: new Followers(options) };
 }
 
 /**

@@ -257,7 +257,7 @@ export class Server {
         if (this.#cluster === undefined) done('this server is still starting');
         else this.#cluster.handOver(server, request, done);
       },
-      exports: serverExports(caller),
+      ...serverExports(caller),
       audit: (record) => auditLog.info(record, 'a change was asked for'),
       warn: (text) => log.warn(text),
     };

@@ -139,10 +139,10 @@ describe('Exports', () => {
       assert.equal(fs.readFileSync(file, 'utf8'), 'precious');
     });
 
-    it('a Redis that wants to be a replica is told why it gets nothing', async () => {
+    it('a Redis that wants to follow a replica port is told why it gets nothing', async () => {
       await withRedis(newFile(), async (redis, log) => {
         await redis.call('SET', 'own', 'value');
-        await redis.call('REPLICAOF', '127.0.0.1', server.basePort);
+        await redis.call('REPLICAOF', '127.0.0.1', server.clientPort);
         await eventually('Redis logs the refusal', () => /ERR SYNC is not supported/.test(log()));
         assert.match(String(await redis.call('INFO', 'replication')), /master_link_status:down/);
         assert.deepEqual(await redis.call('KEYS', '*'), ['own']);
@@ -358,7 +358,7 @@ describe('Exports', () => {
         ['REPLCONF', 'rdb-only', 'yes'],
         ['REPLCONF', 'rdb-filter-only', 'keys'],
         ['REPLCONF', 'holt-export', 'redis-1'],
-        ['REPLCONF', 'rdb-only', 1, 'listening-port', 6379],
+        ['REPLCONF', 'rdb-only', 1, 'rdb-channel', 1],
         ['SYNC'],
         ['REPLCONF', 'rdb-only', 1],
         ['SYNC'],

@@ -9,7 +9,9 @@ import { eventually } from './eventually.js';
 import { RespConnection } from './resp-connection.js';
 
 const servers = resolve(import.meta.dirname, '../../../node_modules/.cache/servers');
+export type OracleName = keyof typeof programs;
 const programs = {
+  'Redis 6': `${servers}/redis6/bin/redis-server`,
   'Redis 7': '/usr/bin/redis-server',
   'Redis 8.8': `${servers}/redis/bin/redis-server`,
   'Valkey 9.1': `${servers}/valkey/bin/valkey-server`,
@@ -22,14 +24,15 @@ export class RedisOracle {
   /** `more`: further arguments of redis-server. */
   static async start(
     more: readonly string[] = [],
-    name: keyof typeof programs = 'Redis 7',
+    name: OracleName = 'Redis 7',
+    givenPort?: number,
   ): Promise<RedisOracle> {
     const redisServer = programs[name];
     assert(
       existsSync(redisServer),
       `This test compares with ${name}: install it as .ci/run does, as ${redisServer}`,
     );
-    const port = await freePort();
+    const port = givenPort ?? (await freePort());
     const options = ['--port', port, '--bind', '127.0.0.1', '--save', '', '--appendonly', 'no'];
     // A Sentinel's file has to come first.
     const args = more.includes('--sentinel')
@@ -54,10 +57,10 @@ export class RedisOracle {
     return RespConnection.open(this.port);
   }
 
-  async stop(): Promise<void> {
-    if (this.#process.exitCode !== null) return;
+  async stop(signal?: NodeJS.Signals): Promise<void> {
+    if (this.#process.exitCode !== null || this.#process.signalCode !== null) return;
     const exited = new Promise((resolve) => this.#process.once('exit', resolve));
-    this.#process.kill();
+    this.#process.kill(signal);
     await exited;
   }
 }

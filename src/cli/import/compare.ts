@@ -2,13 +2,16 @@
 // with --repair makes them equal.
 //
 // The source is scanned for keys that are missing or different, and Holt for keys that the source
-// lacks. Neither scan is a snapshot, so concurrent writes can cause wrong results.
+// lacks. Neither scan is a snapshot, so concurrent writes can cause wrong results. While an import
+// follows, each difference is therefore confirmed after Holt has caught up.
 
 import { databaseCount, PayloadComparer } from '../../../sqlite-sm/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { limits } from '../../options/index.js';
 import { type SideArguments, type Sides, withBothSides } from './both-sides.js';
 import { bySize, type Dumped, type Endpoint } from './endpoint.js';
+import { catchUp } from './follow/catch-up.js';
+import { isImporting } from './follow/groups.js';
 import { type Key, keyText, Target } from './target.js';
 
 export interface CompareArguments extends SideArguments {
@@ -19,6 +22,8 @@ export interface CompareArguments extends SideArguments {
 type Difference = 'missing' | 'extra' | 'different value' | 'different expiry';
 
 const examplesMax = 20;
+const rechecksMax = 5;
+const catchUpMs = 60_000;
 /** For a source without PEXPIRETIME. */
 const toleranceMs = 1000;
 
@@ -39,6 +44,9 @@ class Comparison {
   readonly #counts = new Map<Difference, number>();
   readonly #examples: string[] = [];
   #keyCount = 0;
+  #isFollowing = false;
+  /** Keys that the source changed during every look at them. */
+  #busyCount = 0;
 
   constructor(args: CompareArguments, sides: Sides) {
     this.#args = args;
@@ -55,6 +63,7 @@ class Comparison {
     const counts = [...this.#counts].map(([kind, count]) => `${count} ${kind}`).join(', ');
     const found = counts || (refusals.length > 0 ? 'no other differences' : 'no differences');
     const lines = [...this.#examples, ...refusals, `compared ${this.#keyCount} keys: ${found}`];
+    if (this.#busyCount > 0) lines.push(`${this.#busyCount} keys change too often to be compared`);
     if (this.#args.repair && counts !== '') {
       lines.push(this.endsEqual ? 'repaired all' : 'repaired all but those left out');
     }
@@ -63,6 +72,11 @@ class Comparison {
 
   async run(): Promise<this> {
     const { source, holt, databases, keyCount, progress } = this.#sides;
+    this.#isFollowing = await isImporting(holt);
+    if (this.#isFollowing && this.#args.repair) {
+      throw new DirectoryError('--repair cannot write while an import is in progress');
+    }
+    if (this.#isFollowing) await this.#catchUp(0);
     await this.#checkNotEmpty();
     progress.begin('comparing', keyCount, 'keys');
     const all = source.database === undefined ? Array(databaseCount).keys() : [source.database];
@@ -106,7 +120,8 @@ class Comparison {
       const own = names.filter((name) => source.ownerOf(name) === shard);
       // A key may have expired on both sides since the scan.
       const extra = await whereExists(holt, await whereExists(shard, own, 0), 1);
-      for (const name of extra) this.#note('extra', `key ${keyText({ db, name })}`);
+      if (this.#isFollowing) await this.#recheck(db, extra);
+      else for (const name of extra) this.#note('extra', `key ${keyText({ db, name })}`);
       if (!this.#args.repair || extra.length === 0) continue;
       await this.#checkNotEmpty();
       await holt.callAll(extra.map((name) => ['DEL', name]));
@@ -118,17 +133,67 @@ class Comparison {
     const nowMs = Date.now();
     const different = originals.filter((original, at) => {
       const difference = this.#differenceOf(original, copies[at], nowMs);
-      if (difference !== undefined) this.#note(difference, `key ${keyText(original)}`);
+      if (difference && !this.#isFollowing) this.#note(difference, `key ${keyText(original)}`);
       return difference !== undefined;
     });
-    if (this.#args.repair && different.length > 0) await this.#target.restore(different);
+    if (different.length === 0) return;
+    if (this.#isFollowing)
+      await this.#recheck(
+        different[0]!.db,
+        different.map(({ name }) => name),
+      );
+    if (this.#args.repair) await this.#target.restore(different);
+  }
+
+  /** Keys of one shard. One differs only if it is never equal, and does not change meanwhile. */
+  async #recheck(db: number, names: readonly Buffer[]): Promise<void> {
+    const { source, holt } = this.#sides;
+    let open: { name: Buffer; seen: Set<string>; difference?: Difference | undefined }[] =
+      names.map((name) => ({ name, seen: new Set() }));
+    for (let round = 0; round < rechecksMax && open.length > 0; round++) {
+      const asked = open.map(({ name }) => name);
+      const shard = source.ownerOf(asked[0]!);
+      const { hasExactTimes } = shard;
+      const originals = await shard.dump(asked);
+      await this.#catchUp(db);
+      const copies = await holt.dump(asked);
+      open = open.filter((key, at) => {
+        const [original, copy] = [originals[at], copies[at]];
+        // A payload ends with its checksum.
+        key.seen.add(
+          String(
+            [original, copy].map((it) => [
+              hasExactTimes ? it?.expiresMs : it?.expiresMs === undefined,
+              it?.payload.subarray(-8).toString('hex'),
+            ]),
+          ),
+        );
+        key.difference = original
+          ? this.#differenceOf({ db, ...key, ...original }, copy, Date.now())
+          : copy && 'extra';
+        return key.difference !== undefined;
+      });
+    }
+    for (const { name, seen, difference } of open) {
+      const what = `key ${keyText({ db, name })}`;
+      if (seen.size === 1) this.#note(difference!, what);
+      else if (++this.#busyCount <= examplesMax / 4) this.#examples.push(`not compared: ${what}`);
+    }
+  }
+
+  /** Leaves Holt in the database for the source's `db`. */
+  async #catchUp(db: number): Promise<void> {
+    await this.#target.select(0);
+    await catchUp(this.#sides.source, this.#sides.holt, performance.now() + catchUpMs);
+    await this.#target.select(this.#args.database ?? db);
   }
 
   #differenceOf(original: Key, copy: Dumped | undefined, nowMs: number): Difference | undefined {
     const { name, payload, expiresMs } = original;
     if (copy === undefined)
       return expiresMs !== undefined && expiresMs <= nowMs ? undefined : 'missing';
-    if (!this.#payloads.areEqual(payload, copy.payload, nowMs)) return 'different value';
+    if (!this.#payloads.areEqual(payload, copy.payload, nowMs, this.#isFollowing))
+      return 'different value';
     const distanceMs = Math.abs((expiresMs ?? 0) - (copy.expiresMs ?? 0));
     const { hasExactTimes } = this.#sides.source.ownerOf(name);
     return distanceMs > (hasExactTimes ? 0 : toleranceMs) ? 'different expiry' : undefined;

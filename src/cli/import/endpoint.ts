@@ -25,11 +25,10 @@ const unknownBytes = batchBytes / 50;
 
 const shortBytesMax = 4096;
 
-const answerMs = 300_000;
 /** How long a group may be without a leader. */
 const patienceMs = 60_000;
 const retryMs = 250;
-const transientCodes = ['CLUSTERDOWN', 'UNCERTAIN', 'TRYAGAIN', 'LOADING'];
+export const transientCodes = ['CLUSTERDOWN', 'UNCERTAIN', 'TRYAGAIN', 'LOADING'];
 
 /** Commands may be sent twice, so they must be idempotent. */
 export class Endpoint {
@@ -39,7 +38,7 @@ export class Endpoint {
   readonly #client: AdminClient;
   readonly #isSource: boolean;
 
-  static async ofSource(address: Address, access: Access): Promise<Endpoint> {
+  static async ofSource(address: Address, access: Access, answerMs = 300_000): Promise<Endpoint> {
     const name = `the source ${addressText(address)}`;
     try {
       return new Endpoint(
@@ -102,8 +101,8 @@ export class Endpoint {
     throw new DirectoryError(`${this.name} refuses ${name}: ${result.message}`);
   }
 
-  async info(): Promise<Map<string, string>> {
-    const lines = String(await this.call('INFO')).matchAll(/^(\w+):(.*)$/gm);
+  async info(...sections: string[]): Promise<Map<string, string>> {
+    const lines = String(await this.call('INFO', ...sections)).matchAll(/^(\w+):(.*)$/gm);
     return new Map([...lines].map(([, name, value]) => [name!, value!]));
   }
 
@@ -188,8 +187,10 @@ function isTransient(result: Result): boolean {
   return isError(result) && transientCodes.includes(result.code);
 }
 
+export class SlotsMovedError extends DirectoryError {}
+
 export function slotsMoved(): DirectoryError {
-  return new DirectoryError(
+  return new SlotsMovedError(
     'The source is moving hash slots or has failed over, so keys could be missed. Run this ' +
       'again when it has settled',
   );

@@ -10,7 +10,9 @@ import { DirectoryError } from '../../disk/index.js';
 import { Progress } from '../progress.js';
 import { withReplica } from '../snapshot.js';
 import { type SideArguments, withBothSides } from './both-sides.js';
+import { runCheck } from './check.js';
 import { batchBytes, batchKeys, Endpoint } from './endpoint.js';
+import { runFollow } from './follow/follow.js';
 import { checkImportFile, recordsOf } from './import-file.js';
 import { isSourceUrl } from './source.js';
 import { type Key, Target } from './target.js';
@@ -19,6 +21,9 @@ export interface ImportArguments extends SideArguments {
   /** A path or a URL. */
   readonly file: string;
   readonly replace: boolean;
+  readonly check?: boolean | undefined;
+  readonly follow?: boolean | undefined;
+  readonly spool?: string | undefined;
 }
 
 interface Imported {
@@ -29,6 +34,9 @@ interface Imported {
 
 /** Throws `DirectoryError`. When keys or libraries were left out, the exit code is 1. */
 export async function runImport(args: ImportArguments): Promise<void> {
+  if (args.check) return runCheck(args.file, args);
+  if (args.follow && args.replace) throw new DirectoryError('--follow cannot --replace keys');
+  if (args.follow) return runFollow(args);
   const imported = await (isSourceUrl(args.file) ? importServer(args) : importFile(args));
   process.stdout.write(`${summary(args, imported)}\n`);
   if (imported.target.refusals.length > 0) process.exitCode = 1;

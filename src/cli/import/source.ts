@@ -4,7 +4,7 @@ import querystring from 'node:querystring';
 import { keySlot, slotCount } from '../../../sqlite-sm/index.js';
 import type { Access } from '../../cluster/index.js';
 import { DirectoryError, firstLine, readRequiredFile } from '../../disk/index.js';
-import { type Address, parseAddress } from '../../options/index.js';
+import { type Address, addressText, parseAddress } from '../../options/index.js';
 import { bySize, Endpoint, slotsMoved } from './endpoint.js';
 import type { Key } from './target.js';
 
@@ -36,14 +36,19 @@ export function isSourceUrl(text: string): boolean {
 export class Source {
   /** The URL without credentials. */
   readonly name: string;
-  /** The masters. */
+  /** The masters, by their first slots. */
   readonly shards: Endpoint[] = [];
   /** The database in the URL. Undefined: all. */
   readonly database: number | undefined;
   readonly #address: Address;
-  readonly #access: Access;
+  readonly access: Access;
+  /** How long a server may take to answer. Undefined: minutes, as a large DUMP may. */
+  answerMs: number | undefined;
   readonly #masterName: string | undefined;
-  readonly #opened: Endpoint[] = [];
+  readonly #opened = new Map<Endpoint, Address>();
+  #sentinel: Endpoint | undefined;
+  /** The masters of a cluster at the last `connect`, in case the node in the URL fails. */
+  #seeds: Address[] = [];
   /** Only for a cluster: the master of each slot. */
   #owners: Endpoint[] | undefined;
   /** Of each shard, at the start. */
@@ -58,17 +63,20 @@ export class Source {
     this.name = `${url.protocol}//${url.host}${url.pathname}`;
     this.database = url.pathname.length > 1 ? Number(url.pathname.slice(1)) : undefined;
     this.#address = address;
-    this.#access = accessOf(url, args);
+    this.access = accessOf(url, args);
     this.#masterName = args.sourceMaster;
   }
 
+  /** When it is called again, it finds the present masters. */
   async connect(): Promise<void> {
+    this.close();
     const first = await this.#openFirst();
     const info = await first.info();
     if (info.has('holt_version')) {
       throw new DirectoryError('The source is Holt. Use `holt export` or `holt backup` there');
     }
-    if (info.has('sentinel_masters')) this.shards.push(await this.#open(this.#masterIn(info)));
+    this.#sentinel = info.has('sentinel_masters') ? first : undefined;
+    if (this.#sentinel !== undefined) this.shards.push(await this.#open(this.#masterIn(info)));
     else if (info.get('cluster_enabled') === '1') await this.#openCluster(first);
     else this.shards.push(first);
     this.#layouts = await this.#readLayouts();
@@ -80,7 +88,32 @@ export class Source {
   }
 
   close(): void {
-    for (const endpoint of this.#opened) endpoint.close();
+    for (const endpoint of this.#opened.keys()) endpoint.close();
+    this.#opened.clear();
+    this.shards.length = 0;
+  }
+
+  addressOf(shard: Endpoint): Address {
+    return this.#opened.get(shard)!;
+  }
+
+  /** For each slot, the position of its master in `shards`. */
+  get shardOfSlots(): Uint16Array {
+    const owners = this.#owners ?? [];
+    const positions = new Map(this.shards.map((shard, at) => [shard, at]));
+    return new Uint16Array(slotCount).map((_, slot) => positions.get(owners[slot]!) ?? 0);
+  }
+
+  /** Those that are connected to the masters. An importer has no port, and is none of them. */
+  async replicas(): Promise<Endpoint[]> {
+    const replicas: Endpoint[] = [];
+    for (const shard of this.shards) {
+      const info = String(await shard.call('INFO', 'replication'));
+      for (const [, host, port] of info.matchAll(/^slave\d+:ip=([^,]*),port=([1-9]\d*)/gm)) {
+        replicas.push(await this.#open({ host: host!, port: Number(port) }));
+      }
+    }
+    return replicas;
   }
 
   ownerOf(name: Buffer): Endpoint {
@@ -96,6 +129,10 @@ export class Source {
       }
     }
     return sums;
+  }
+
+  async keyCount(): Promise<number> {
+    return [...(await this.keyCounts()).values()].reduce((sum, count) => sum + count, 0);
   }
 
   async select(db: number): Promise<boolean> {
@@ -123,6 +160,9 @@ export class Source {
   /** A scan misses the keys of a slot that has moved to a shard that it had already passed. */
   async checkUnchanged(): Promise<void> {
     if (String(await this.#readLayouts()) !== String(this.#layouts)) throw slotsMoved();
+    if (this.#sentinel === undefined) return;
+    const master = addressText(this.#masterIn(await this.#sentinel.info()));
+    if (master !== addressText(this.addressOf(this.shards[0]!))) throw slotsMoved();
   }
 
   #readLayouts(): Promise<string[]> {
@@ -146,7 +186,11 @@ export class Source {
     try {
       return await this.#open(this.#address);
     } catch (error) {
-      const anonymous = { password: '', tls: this.#access.tls };
+      for (const seed of this.#seeds) {
+        const other = await this.#open(seed).catch(() => undefined);
+        if (other !== undefined) return other;
+      }
+      const anonymous = { password: '', tls: this.access.tls };
       const first = await this.#open(this.#address, anonymous).catch(() => undefined);
       const info = await first?.info().catch(() => undefined);
       if (!info?.has('sentinel_masters')) throw error;
@@ -178,13 +222,14 @@ export class Source {
     if (owners.includes(undefined)) {
       throw new DirectoryError('Some hash slots of the source have no master');
     }
-    this.shards.push(...masters.values());
     this.#owners = owners as Endpoint[];
+    this.shards.push(...new Set(this.#owners));
+    this.#seeds = this.shards.map((shard) => this.addressOf(shard));
   }
 
-  async #open(address: Address, access = this.#access): Promise<Endpoint> {
-    const endpoint = await Endpoint.ofSource(address, access);
-    this.#opened.push(endpoint);
+  async #open(address: Address, access = this.access): Promise<Endpoint> {
+    const endpoint = await Endpoint.ofSource(address, access, this.answerMs);
+    this.#opened.set(endpoint, address);
     return endpoint;
   }
 }

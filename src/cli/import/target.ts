@@ -9,7 +9,7 @@ import { type Dumped, type Endpoint, isError, type Words } from './endpoint.js';
 export type Key = Dumped & Pick<RdbKey, 'db' | 'name' | 'idleSeconds' | 'frequency'>;
 
 /** The most bytes of a key and its value. The rest of the command takes less than a KiB. */
-const restoreBytesMax = defaultRequestLimits.commandBytesMax - 1024;
+export const restoreBytesMax = defaultRequestLimits.commandBytesMax - 1024;
 /** The version and the checksum. */
 const footerBytes = 10;
 /** The most bytes of a name that a message shows. */

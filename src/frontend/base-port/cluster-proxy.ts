@@ -183,6 +183,7 @@ export class ClusterProxy {
 
   #close(): void {
     for (const cancel of this.#cancels) cancel();
+    this.#config.cluster.followers?.close();
     this.#frontend.close();
     this.#gate.stop();
     this.#config.onEvent('info', 'proxy closed', {});

@@ -15,6 +15,7 @@ import { container, helpRow, neverInTransaction, unknownSubcommand } from './con
 import { blockOnCluster, clusterHelp } from './holt-cluster.js';
 import { loansHelp, runLoans } from './holt-loans.js';
 import { blockOnSnapshot, snapshotHelp } from './holt-snapshot.js';
+import { waitForFollowers } from './psync.js';
 import { type Blocking, lowerCase, type ServerCommand, type Subcommands } from './table.js';
 import { untilOutcome } from './when-settled.js';
 
@@ -96,6 +97,10 @@ const helpLines = [
   '    Return the members of the group. The leader knows how much of the log each has.',
   'MEMBERS TRANSFER-LEADER [<member>]',
   '    Make another voter the leader.',
+  'WAIT-FOLLOWERS <milliseconds>',
+  '    Return how many Redis followers of this port have all writes acknowledged so far.',
+  'IMPORT-APPLY | IMPORT-OWN | IMPORT-PEEK | IMPORT-STATUS',
+  '    Used by `holt import --follow`.',
 ];
 
 /** The columns that most subcommands have in common. */
@@ -160,6 +165,14 @@ const subcommands: Subcommands = {
     complexity: 'O(N) for N bytes of data, in the background',
     run: neverInTransaction,
     block: (context, _session, args) => blockOnSnapshot(context, args),
+  },
+  'wait-followers': {
+    ...usual,
+    arity: 3,
+    summary: 'Wait until the Redis followers of this port have all acknowledged writes.',
+    complexity: 'O(N) for N groups',
+    run: neverInTransaction,
+    block: waitForFollowers,
   },
 };
 

@@ -11,6 +11,7 @@ import { introspectionCommands } from './introspection.js';
 import { latencyCommands } from './latency.js';
 import { memoryCommands } from './memory.js';
 import { persistenceCommands } from './persistence.js';
+import { psyncCommands } from './psync.js';
 import { pubsubCommands } from './pubsub.js';
 import { scriptCommands } from './script.js';
 import { sentinelCommands } from './sentinel.js';
@@ -42,6 +43,7 @@ export const serverCommands: readonly ServerCommand[] = [
   ...shutdownCommands,
   ...slowlogCommands,
   ...syncCommands,
+  ...psyncCommands,
   ...waitCommands,
 ];
 

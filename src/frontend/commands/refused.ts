@@ -2,7 +2,6 @@
 // the command tables, so COMMAND does not show them.
 
 import { type ErrorReply, errorReply } from '../../../resp/index.js';
-import { notInMultiReply } from '../client-errors.js';
 import { lowerCase } from './table.js';
 
 export const replication = 'replicas agree by Raft and are not attached by clients';
@@ -10,7 +9,6 @@ export const replication = 'replicas agree by Raft and are not attached by clien
 const sentences: Readonly<Record<string, string>> = {
   failover: 'a leader that is stopped hands over by itself',
   migrate: 'keys cannot be moved by clients',
-  psync: replication,
   replicaof: replication,
   slaveof: replication,
 };
@@ -24,10 +22,8 @@ const replies = new Map(
   ]),
 );
 
-export function refusalOf(name: Buffer, isInMulti: boolean): ErrorReply | undefined {
+export function refusalOf(name: Buffer): ErrorReply | undefined {
   // A longer name need not be converted to a string.
   if (name.length > 16) return undefined;
-  const word = lowerCase(name);
-  // Redis does not even queue PSYNC.
-  return isInMulti && word === 'psync' ? notInMultiReply : replies.get(word);
+  return replies.get(lowerCase(name));
 }

@@ -1,6 +1,5 @@
-// SYNC and REPLCONF, as far as `redis-cli --rdb` and `holt export` use them: the client gets an RDB
-// file, and no commands after it. A Redis that wants to be a replica asks in the same way, but
-// without `rdb-only`. It is refused, because it would serve an old copy and call its link healthy.
+// SYNC and REPLCONF. SYNC is for `redis-cli --rdb` and `holt export`: the client gets an RDB file,
+// and no commands after it. Without `rdb-only` it is refused: a follower uses PSYNC (psync.ts).
 
 import { nodeTimers } from '../../../raft/index.js';
 import { errorReply, errors, okReply, type Reply } from '../../../resp/index.js';
@@ -13,11 +12,11 @@ import { replication } from './refused.js';
 import { lowerCase, type ServerCommand } from './table.js';
 
 const noReplica = errorReply(
-  `ERR SYNC is not supported: ${replication}. For a copy of the data use \`holt export\`, or ` +
-    '`redis-cli --rdb` of version 6.2 or later',
+  'ERR SYNC is not supported: a follower has to use PSYNC at a base port. For a copy of the data ' +
+    'use `holt export`, or `redis-cli --rdb` of version 6.2 or later',
 );
 const ofReplicas = errorReply(`ERR REPLCONF is not supported: ${replication}`);
-const noLength = errorReply(
+export const noLength = errorReply(
   'ERR the length of the file is not known ahead: send REPLCONF capa eof',
 );
 const tooMany = errorReply(
@@ -43,6 +42,20 @@ function takeWish(wishes: SyncWishes, option: Buffer, given: Buffer): Reply | un
   switch (lowerCase(option.subarray(0, wordBytesMax))) {
     case 'capa':
       if (value === 'eof') wishes.takesMark = true;
+      // Redis 8.0 introduced it.
+      if (value === 'rdb-channel-repl') wishes.followerFormat = 'redis-7.4';
+      return undefined;
+    case 'version':
+      // Only Valkey sends it.
+      if (Number.parseInt(value, 10) >= 9) wishes.followerFormat = 'valkey-9';
+      return undefined;
+    case 'ack':
+      if (wishes.onAck === undefined) return ofReplicas;
+      if (/^\d+$/.test(value)) wishes.onAck(Number(value));
+      return undefined;
+    case 'fack':
+    case 'ip-address':
+    case 'listening-port':
       return undefined;
     case 'rdb-only':
       if (value !== '0' && value !== '1') return errors.notInteger;
@@ -94,7 +107,7 @@ function sync({ cluster, replica, topology }: ServerContext, session: Session): 
 }
 
 /** Whoever loses a right loses it at once. */
-function whyToStop({ isClosing, permissions }: Session): string | undefined {
+export function whyToStop({ isClosing, permissions }: Session): string | undefined {
   if (isClosing) return 'the server is stopping, or the user was removed';
   const isRefused = permissions && refusalOf(permissions, { name: 'sync', keySpecs: [] }, [], 0);
   return isRefused ? 'the user may not use SYNC any more' : undefined;
@@ -108,7 +121,7 @@ export const syncCommands = [
     categories: ['@admin', '@slow', '@dangerous'],
     group: 'server',
     since: '3.0.0',
-    summary: 'Say what SYNC is to send.',
+    summary: 'Say what SYNC or PSYNC is to send, or acknowledge it.',
     complexity: 'O(1)',
     run: replconf,
   },

@@ -406,11 +406,12 @@ export class Connection implements ReplyTarget, InPlaceReader {
   }
 
   /** The command that is being dispatched blocks for ever. Earlier ones must be answered. */
-  toByteStream(): ByteStream {
+  toByteStream(takesCommands = false): ByteStream {
     this.#write();
     this.#isByteStream = true;
     this.#pushes = undefined;
-    this.block(new PendingCommand(this));
+    if (takesCommands) this.session.silentReplies = Number.POSITIVE_INFINITY;
+    else this.block(new PendingCommand(this));
     const socket = this.#socket;
     socket.confirmWrites?.();
     return {

@@ -23,8 +23,8 @@ export interface PushTarget {
   sendPushes?(before: PushTarget | undefined): void;
   /** A part of a command of the client was read, and the reply to the whole is still to come. */
   onPartRead?(tracked: TrackedKeys): void;
-  /** From now on the client gets only what is written to the stream, and no command of it runs. */
-  toByteStream?(): ByteStream;
+  /** From now on the client gets only what is written to the stream. */
+  toByteStream?(takesCommands?: boolean): ByteStream;
 }
 
 /** What REPLCONF has said. */
@@ -36,6 +36,10 @@ export interface SyncWishes {
   isOnlyLibraries?: boolean;
   /** It is `holt export`, which gets all groups at any port, and a summary. */
   exportFormat?: RdbFormat | undefined;
+  /** The newest format that a follower's greeting proves it to have. */
+  followerFormat?: RdbFormat;
+  /** Set by PSYNC. */
+  onAck?: (offset: number) => void;
 }
 
 export class Session implements Caller {

@@ -83,6 +83,7 @@ export class RoomWatch {
       onRoom: options.onRoom,
     });
     this.room = roomOf({
+      machine,
       disk: own.disk,
       data: this.#eviction,
       memory: memoryBudget,

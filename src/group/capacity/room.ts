@@ -6,7 +6,9 @@
 import { defaultRequestLimits, type ErrorReply } from '../../../resp/index.js';
 import {
   type Command,
+  changesData,
   findSubcommand,
+  importingReply,
   type MemoryBudget,
   needsRoom,
   type Shortage,
@@ -33,6 +35,8 @@ export interface Room {
   readonly shortage: Shortage;
   /** The refusal for this command. */
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined;
+  /** Only the importer may write. */
+  readonly isImporting?: boolean;
   /** Some slots are served by no group just now: writes that concern all keys have to wait. */
   readonly isHandingOver: boolean;
   /** Writes arrive faster than they are applied or saved, and the next one has to wait. */
@@ -55,6 +59,7 @@ export interface RoomOptions {
   readonly voters: { readonly fullServer: number | undefined };
   /** The length of a string, as applied here; 0 when there is none. */
   readonly lengthOf: (db: number, name: Buffer) => number;
+  readonly machine?: { readonly importState?: object | undefined };
   /** Left out: no slots move. */
   readonly handingOver?: () => HandingOver;
   /** Left out: writes never wait. */
@@ -96,6 +101,7 @@ class ReplicaRoom implements Room {
 
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined {
     const { handingOver, lengthOf } = this.#options;
+    if (this.isImporting && changesData(command, args)) return importingReply;
     const { refusal } = this;
     if (refusal !== undefined && needsRoom(findSubcommand(command, args) ?? command)) {
       return refusal;
@@ -106,6 +112,10 @@ class ReplicaRoom implements Room {
     // A longer string could not be sent to a client.
     const length = command.lengthAfter(args, lengthOf(db, args[1] as Buffer));
     return length > defaultRequestLimits.commandBytesMax ? stringTooLong : undefined;
+  }
+
+  get isImporting(): boolean {
+    return this.#options.machine?.importState !== undefined;
   }
 
   get isHandingOver(): boolean {

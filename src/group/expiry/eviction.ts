@@ -20,6 +20,7 @@ import type { GroupLimit } from './group-limit.js';
 export interface EvictionOptions {
   readonly machine: {
     readonly dataBytes: number;
+    readonly importState?: object | undefined;
     readonly usage: Pick<SqliteStateMachine['usage'], 'chooseVictims'>;
   };
   readonly log: ProposalLog & { readonly pendingBytes: number };
@@ -128,7 +129,8 @@ export class Eviction {
 
   /** Other groups on this server may have keys to evict when this one has none. */
   #canEvict(policy: EvictionPolicy): boolean {
-    const { versions, budget } = this.#options;
+    const { versions, budget, machine } = this.#options;
+    if (machine.importState !== undefined) return false;
     if (policy === 'noeviction' || !versions.has(applyVersion)) return false;
     return policy.startsWith('allkeys') || budget.volatileCount > 0;
   }

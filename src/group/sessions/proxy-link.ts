@@ -241,7 +241,7 @@ export class ProxyLink implements ReplyTarget {
     const { log, admission } = this.#owner;
     // Nothing is applied during a batch, so these hold until its end.
     const isReady = this.#sessionId > 0 && log.isServing;
-    const hasRoom = admission.refusalOfGrowth === undefined;
+    const hasRoom = admission.takesAllWrites;
     const take = (frame: Frame, given?: SimpleCommand): void => {
       if (this.#isClosed) return;
       const isNext = isReady && this.#waiting.length === 0;
@@ -260,7 +260,7 @@ export class ProxyLink implements ReplyTarget {
     const { log, admission } = this.#owner;
     if (this.#isClosed || this.#waiting.length > 0 || !log.isServing) return false;
     this.#confirmed = confirmed;
-    return this.#takeSimple(command, command.simple!, admission.refusalOfGrowth === undefined);
+    return this.#takeSimple(command, command.simple!, admission.takesAllWrites);
   }
 
   /** Slots and locks are checked when its reads run. */
@@ -557,7 +557,7 @@ export class ProxyLink implements ReplyTarget {
     const refusal =
       refusalOfGrowth !== undefined && record.commands.some(isGrowing)
         ? refusalOfGrowth
-        : admission.refusalOfScripts({ dataCommands: record.commands });
+        : admission.refusalOfTransaction({ dataCommands: record.commands });
     if (refusal !== undefined) return this.#answer(frame.number, refusal);
     const pending = new LinkCommand(this, frame, 0, false);
     this.#timeLater(pending, executedTransaction);

@@ -24,7 +24,7 @@ export interface MovingSlotsOptions {
     Pick<ServerOptions, 'electionHoldMs' | 'slowlogLogSlowerThan' | 'slotMoveRate'>
   >;
   readonly timers: Timers;
-  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
   readonly chance: Pick<Chance, 'bytes'>;
   /** Clients that waited for a slot go on. */
   readonly onDecided: () => void;
@@ -32,6 +32,7 @@ export interface MovingSlotsOptions {
 }
 
 const lookMs = 500;
+const importerSilenceMs = 15_000;
 const sessionIdBytes = 16;
 
 export class MovingSlots {
@@ -91,7 +92,9 @@ export class MovingSlots {
   }
 
   get report(): SlotReport {
-    const { machine } = this.#options;
+    const { machine, clock } = this.#options;
+    const { importState } = machine;
+    const isStalled = clock.wallMs() - (importState?.seenMs ?? 0) > importerSilenceMs;
     const { progress } = this.#meter;
     const openMoves = this.#mover.openMoves;
     return {
@@ -99,6 +102,7 @@ export class MovingSlots {
       slotTasks: this.#tasks,
       dataBytes: roughly(machine.dataBytes),
       keys: roughly(machine.keys.totalKeyCount),
+      ...(importState && { importing: isStalled ? 'stalled' : 'running' }),
       ...(openMoves.length > 0 && { openMoves }),
       ...(progress.length > 0 && { slotProgress: progress }),
     };

@@ -35,6 +35,7 @@ export interface TargetGroup {
 export type MovedMachine = Pick<
   SqliteStateMachine,
   | 'isMidEntry'
+  | 'importState'
   | 'ownsSlot'
   | 'outgoingMoves'
   | 'copySlots'
@@ -255,6 +256,7 @@ export class SlotMover {
   *#tryToMove(term: number, part: SlotTask): Procedure {
     const { onEvent } = this.#options;
     const { target } = part;
+    if (this.#options.machine.importState !== undefined) return yield* this.#pause(refusedMs);
     if (!this.#options.useVersion()) {
       onEvent(
         'warn',

@@ -12,6 +12,8 @@ import {
   applyVersionMax,
   type Debt,
   type Decision,
+  importingReply,
+  isOfImporter,
   packRelease,
   roundArgs,
   roundsApplyVersion,
@@ -19,6 +21,7 @@ import {
 } from '../../../sqlite-sm/index.js';
 import type { ClusterView } from '../../cluster/index.js';
 import {
+  commandOf,
   needsUpgradeReply,
   uncertainReply,
   unknownElsewhereReply,
@@ -55,7 +58,7 @@ export interface CoordinatorOptions {
   readonly group: number;
   readonly machine: Pick<
     SqliteStateMachine,
-    'rounds' | 'applyVersion' | 'ownedSlots' | 'onScriptMessage'
+    'rounds' | 'applyVersion' | 'ownedSlots' | 'onScriptMessage' | 'importState'
   >;
   readonly log: CommitLog;
   readonly versions: CommandVersions;
@@ -209,8 +212,10 @@ export class Coordinator {
       const isFull = isAlone || commandCount > commandsMax || byteLength > bytesMax;
       if (isFull && requests.length > 0) break;
       taken += 1;
-      if (division?.refusal !== undefined) {
-        call.answer(division.refusal);
+      const isLockedOut = machine.importState !== undefined && hasClientWrites(request);
+      const refusal = isLockedOut ? importingReply : division?.refusal;
+      if (refusal !== undefined) {
+        call.answer(refusal);
         continue;
       }
       if (division?.needsContents && versionOfCalls(transaction.commands) > machine.applyVersion) {
@@ -389,6 +394,10 @@ export class Coordinator {
     this.#acknowledged.clear();
     return paid;
   }
+}
+
+function hasClientWrites({ transaction }: CoordinatorRequest): boolean {
+  return transaction.commands.map(commandOf).some((each) => each.isWrite && !isOfImporter(each));
 }
 
 function idOf({ group, loan }: Pick<Debt, 'group' | 'loan'>): string {

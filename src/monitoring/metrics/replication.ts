@@ -38,6 +38,15 @@ function linkedSlaves(context: ServerContext): (readonly [string, string])[] {
     ]);
 }
 
+function followerLines({ cluster, replica }: ServerContext): (readonly [string, string])[] {
+  const all = replica === undefined ? (cluster.followers?.all ?? []) : [];
+  return all.map(({ link, state, abilities, backlog, offset, isLossy }, at) => [
+    `holt_follower${at}`,
+    `addr=${link.address},state=${state},format=${abilities.format},` +
+      `lag_bytes=${backlog.end - Math.max(0, offset)},lossy=${Number(isLossy)}`,
+  ]);
+}
+
 export const replicationSection: MetricSection = {
   name: 'replication',
   title: 'Replication',
@@ -160,6 +169,18 @@ export const replicationSection: MetricSection = {
       kind: 'gauge',
       meaning: 'Always -1',
       read: () => -1,
+    },
+    {
+      name: 'holt_followerN',
+      kind: 'text',
+      meaning: 'A Redis or Valkey that follows this base port',
+      lines: followerLines,
+    },
+    {
+      name: 'holt_import',
+      kind: 'text',
+      meaning: '`none`, `running`, or `stalled` if the importer has been silent for 15 s',
+      read: (context) => context.troubles().importing ?? 'none',
     },
     idleMetrics('replication'),
   ],

@@ -329,9 +329,10 @@ export class Replica {
 
   /** A server, which may be this one, wants the keys of this group for an RDB file. */
   acceptExport(connection: Connection): void {
-    const { node, ownRoom } = this.#parts;
+    const { node, ownRoom, machine } = this.#parts;
+    const { confirmState } = this.snapshotOffer;
     const take = snapshotsForExports({ node, offer: this.snapshotOffer, disk: ownRoom.disk });
-    servePart(connection, take, nodeTimers);
+    servePart(connection, take, nodeTimers, { machine, confirmState, timers: nodeTimers });
   }
 
   // ---------------------------------------------------------------------------- changes

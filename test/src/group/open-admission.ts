@@ -6,7 +6,7 @@ import { type RoomOptions, roomOf } from '../../../src/group/capacity/room.js';
 export function admissionTo(
   log: AdmissionOptions['log'],
   room: Partial<RoomOptions> = {},
-  refusalOfScripts: Admission['refusalOfScripts'] = () => undefined,
+  refusalOfScripts: Admission['refusalOfTransaction'] = () => undefined,
 ): Admission {
   return new Admission({
     log,

@@ -6,6 +6,7 @@ import {
   commandKeys,
   type DecodedCommand,
   type DecodedTransaction,
+  isOfImporter,
   transactionKind,
 } from '../../../../sqlite-sm/index.js';
 import { commandOf, type PendingCommand } from '../../../link/index.js';
@@ -50,7 +51,11 @@ export function argumentCountOf(record: DecodedCommand | DecodedTransaction): nu
 const msetName = Buffer.from('mset');
 
 export function askedBy(record: DecodedCommand | DecodedTransaction): Asked {
-  if (record.kind === transactionKind) return { ...record, replyOf: (replies) => replies };
+  if (record.kind === transactionKind) {
+    const [first] = record.commands;
+    const abortsOnError = first !== undefined && isOfImporter(commandOf(first));
+    return { ...record, abortsOnError, replyOf: (replies) => replies };
+  }
   const streams = streamPartsOf(record);
   if (streams !== undefined) return { watched: [], ...streams };
   const { kind, db, args, permissions } = record;

@@ -21,6 +21,7 @@ const finders: readonly Finder[] = [
   replicasBehind,
   missingVoters,
   noGroups,
+  unfinishedImport,
   pausedMoves,
   hotKey,
 ];
@@ -242,6 +243,17 @@ function noGroups(facts: Facts): Trouble | undefined {
     title: 'The cluster has no groups, so it stores nothing yet',
     advice: 'When all servers have joined, make the first one:',
     command: holt(facts, `create --groups 1 --replicas ${Math.min(3, facts.servers.length)}`),
+  };
+}
+
+function unfinishedImport({ status: { importing } }: Facts): Trouble | undefined {
+  if (importing === undefined) return undefined;
+  return {
+    id: 'import',
+    level: 'warning',
+    title: `An import ${importing === 'running' ? 'is running' : 'has stalled'}`,
+    detail: 'Clients cannot write until it ends.',
+    advice: 'See docs/from-redis.md on how to resume, complete or abandon it.',
   };
 }
 

@@ -1,0 +1,109 @@
+// `holt import --check`: lists what would not come from a running source. It changes nothing.
+
+import { findCommand } from '../../../sqlite-sm/index.js';
+import type { ClusterStatus } from '../../metadata/index.js';
+import { limits } from '../../options/index.js';
+import { inMebibytes } from '../progress.js';
+import { type SideArguments, type Sides, withBothSides } from './both-sides.js';
+import { type Endpoint, isError } from './endpoint.js';
+import { batchBytesMax } from './follow/writer.js';
+import type { Source } from './source.js';
+import { keyText } from './target.js';
+
+const knownTypes = new Set(['none', 'string', 'list', 'set', 'zset', 'hash', 'stream']);
+/** They are part of the servers, and matter only if keys use them. */
+const builtInModules = new Set(['lua', 'vectorset']);
+const listedKeysMax = 100;
+
+/** The exit code is 1 when something was found. */
+export async function runCheck(url: string, args: SideArguments): Promise<void> {
+  const lines = await withBothSides(url, args, async (sides) => [
+    ...(await replicationProblems(sides.source)),
+    ...(await checkServers(sides)),
+    ...(await checkKeys(sides)),
+  ]);
+  process.stdout.write(`${lines.join('\n') || 'no problems found'}\n`);
+  if (lines.length > 0) process.exitCode = 1;
+}
+
+export async function replicationProblems(source: Source): Promise<string[]> {
+  const shard = source.shards[0]!;
+  // Without arguments, PSYNC only shows whether it exists.
+  const results = await shard.attempt([['REPLCONF', 'capa', 'eof'], ['PSYNC']]);
+  const refusal = results.filter(isError).find(({ message }) => !/number of arg/.test(message));
+  if (refusal === undefined) return [];
+  return [`${shard.name} refuses replication, which only --follow needs: ${refusal.message}`];
+}
+
+/** It reads no keys. */
+export async function checkServers(sides: Sides): Promise<string[]> {
+  const found = new Set<string>();
+  let usedBytes = 0;
+  for (const shard of sides.source.shards) {
+    const info = String(await shard.call('INFO', 'all'));
+    usedBytes += Number(/^used_memory_dataset:(\d+)/m.exec(info)?.[1] ?? 0);
+    for (const [, name] of info.matchAll(/^module:name=([^,]+)/gm)) {
+      if (!builtInModules.has(name!)) found.add(`Holt lacks the source's module ${name}`);
+    }
+    for (const name of await lackingWrites(shard, info)) {
+      found.add(`the source has executed ${name.toUpperCase()}, which Holt lacks`);
+    }
+  }
+  const roomBytes = await memoryOf(sides.holt);
+  if (usedBytes > roomBytes) {
+    const [used, room] = [usedBytes, roomBytes].map(inMebibytes);
+    found.add(`the source has ${used} MiB of data, and Holt has memory for about ${room} MiB`);
+  }
+  return [...found];
+}
+
+async function lackingWrites(shard: Endpoint, info: string): Promise<string[]> {
+  const names = [...info.matchAll(/^cmdstat_([^:|]+):calls=[1-9]/gm)]
+    .map(([, name]) => name!)
+    .filter((name) => findCommand(Buffer.from(name)) === undefined && name !== 'migrate');
+  const rows = await shard.attempt(names.map((name) => ['COMMAND', 'INFO', name]));
+  return names.filter((_, at) => {
+    const flags = (rows[at] as Buffer[][][])[0]?.[2] ?? [];
+    return flags.some((flag) => String(flag) === 'write');
+  });
+}
+
+/** It assumes that all servers are like this one. */
+async function memoryOf(holt: Endpoint): Promise<number> {
+  const info = await holt.info('memory');
+  const ofServer = Number(info.get('maxmemory')) || Number(info.get('total_system_memory'));
+  const status = JSON.parse(String(await holt.call('HOLT', 'CLUSTER', 'STATUS'))) as ClusterStatus;
+  return (ofServer * status.servers.length) / (status.groups[0]?.replicas.length ?? 1);
+}
+
+async function checkKeys({ source, databases, keyCount, progress }: Sides): Promise<string[]> {
+  const lines: string[] = [];
+  let count = 0;
+  progress.begin('checking', keyCount, 'keys');
+  for (const db of databases) {
+    await source.select(db);
+    for (const shard of source.shards) {
+      for await (const names of shard.scan()) {
+        for (const [at, problem] of (await problemsOf(shard, names)).entries()) {
+          if (problem === undefined || ++count > listedKeysMax) continue;
+          lines.push(`the key ${keyText({ db, name: names[at]! })} ${problem}`);
+        }
+        progress.add(names.length);
+      }
+    }
+  }
+  return count > listedKeysMax ? [...lines, `and ${count - listedKeysMax} more keys`] : lines;
+}
+
+async function problemsOf(shard: Endpoint, names: Buffer[]): Promise<(string | undefined)[]> {
+  const types = await shard.callAll(names.map((name) => ['TYPE', name]));
+  const sizes = await shard.attempt(names.map((name) => ['MEMORY', 'USAGE', name]));
+  return names.map((name, at) => {
+    if (!knownTypes.has(String(types[at]))) return `has the type ${types[at]}, which Holt lacks`;
+    if (name.length > limits.keyBytesMax) return `is longer than ${limits.keyBytesMax} bytes`;
+    const size = Number(sizes[at]);
+    return size > batchBytesMax
+      ? `takes ${inMebibytes(size)} MiB, and may be too large`
+      : undefined;
+  });
+}

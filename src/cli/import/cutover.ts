@@ -1,0 +1,159 @@
+// `holt cutover` and `holt end-import`.
+//
+//   wait for a small lag ─▶ the source refuses writes ─▶ no lag, same key count ─▶ Holt opens
+//
+// A failure before the last step lets the source write again.
+
+import { DirectoryError } from '../../disk/index.js';
+import type { AccessArguments } from '../access.js';
+import { withReplica } from '../snapshot.js';
+import { type SideArguments, withBothSides } from './both-sides.js';
+import { Endpoint } from './endpoint.js';
+import { Fence, liftCommand } from './fence.js';
+import { catchUp } from './follow/catch-up.js';
+import { changeOwner, countKeys, type Groups, isImporting, readGroups } from './follow/groups.js';
+import { HoltConnection } from './follow/holt-connection.js';
+import { hasCode } from './follow/writer.js';
+import { Source } from './source.js';
+
+export interface CutoverArguments extends SideArguments {
+  readonly source: string;
+  /** Seconds for the lag to become small, and again for the pause. */
+  readonly timeout: number;
+  readonly yes: boolean;
+}
+
+const smallLagMs = 300;
+const noImport = 'No import is in progress';
+
+/** Throws `DirectoryError`. */
+export async function runCutover(args: CutoverArguments): Promise<void> {
+  if (!(args.timeout > 0 && args.timeout <= 86_400)) {
+    throw new DirectoryError('--timeout must be a positive number of seconds, up to a day');
+  }
+  const isOn = await withBothSides(args.source, args, ({ holt }) => isImporting(holt));
+  if (!isOn) throw new DirectoryError(noImport);
+  const timeoutMs = 1000 * args.timeout;
+  const holt = connectionTo(args, timeoutMs);
+  const source = new Source(args.source, args);
+  source.answerMs = timeoutMs;
+  try {
+    await source.connect();
+    if (!args.yes) await checkOnlyDatabase(source);
+    process.stdout.write(`${(await cutOver(source, holt, timeoutMs)).join('\n')}\n`);
+  } finally {
+    source.close();
+    holt.close();
+  }
+}
+
+async function checkOnlyDatabase({ database, shards }: Source): Promise<void> {
+  for (const shard of database === undefined ? [] : shards) {
+    const other = [...(await shard.keyCounts()).keys()].find((db) => db !== database);
+    if (other === undefined) continue;
+    throw new DirectoryError(
+      `The source would also refuse writes to database ${other}, which is not imported. Confirm ` +
+        'that with --yes, or stop the writers and run `holt compare` and `holt end-import`',
+    );
+  }
+}
+
+async function cutOver(source: Source, holt: HoltConnection, timeoutMs: number): Promise<string[]> {
+  const fence = new Fence();
+  // A replica may become a master.
+  for (const server of [...(await source.replicas()), ...source.shards]) await fence.add(server);
+  await awaitSmallLag(source, holt, performance.now() + timeoutMs);
+  // Stopping now would leave both sides read-only. Each of the next steps has a timeout.
+  for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM']) process.on(signal, () => {});
+  const begunMs = performance.now();
+  const { groups, keyCount } = await fence
+    .raise()
+    .then(() => verify(source, holt, begunMs + timeoutMs))
+    .catch(async (error: Error) => {
+      // Another cut-over may have opened Holt meanwhile.
+      const isOpen = await readGroups(holt).then(
+        ({ state }) => !state,
+        () => false,
+      );
+      if (isOpen || fence.wasRaised) throw stillFenced(error, source.name);
+      const failures = await fence.attempt('lift');
+      if (failures.length > 0) throw stillFenced(error, failures.join(', '));
+      throw new DirectoryError(`The cut-over is undone. ${error.message}`);
+    });
+  await open(holt, groups, groups.state!.owner).catch((error: Error) => {
+    throw stillFenced(error, source.name);
+  });
+  const pauseMs = Math.round(performance.now() - begunMs);
+  return [
+    `${source.name} refuses writes`,
+    `Holt has all ${keyCount} keys and accepts writes, after a pause of ${pauseMs} ms`,
+    ...(await fence.attempt('persist')).map(
+      (name) => `warning: ${name} cannot save its configuration, and accepts writes if it restarts`,
+    ),
+  ];
+}
+
+async function awaitSmallLag(source: Source, holt: HoltConnection, untilMs: number): Promise<void> {
+  for (let begunMs = performance.now(); begunMs < untilMs; begunMs = performance.now()) {
+    const { position } = await catchUp(source, holt, untilMs);
+    if (position?.databases.split(' ')[0] !== String(source.database ?? 'all')) {
+      throw new DirectoryError(`Give the same database as the import: ${position?.source}`);
+    }
+    if (performance.now() - begunMs <= smallLagMs) return;
+  }
+  throw new DirectoryError('The import does not keep up with the source. Nothing was changed');
+}
+
+/** Keys still expire at the source, so its count is read before and after Holt's. */
+async function verify(source: Source, holt: HoltConnection, untilMs: number) {
+  const most = await source.keyCount();
+  const groups = await catchUp(source, holt, untilMs);
+  if (groups.position?.phase !== 'following') throw new DirectoryError(noImport);
+  const keyCount = await countKeys(holt);
+  const least = await source.keyCount();
+  if (keyCount > most || keyCount < least) {
+    throw new DirectoryError(`The source has ${least} keys, and Holt has ${keyCount}`);
+  }
+  await source.checkUnchanged();
+  return { groups, keyCount };
+}
+
+async function open(holt: HoltConnection, { anchors }: Groups, owner: string): Promise<void> {
+  await holt.callAll(changeOwner(anchors, owner, '')).catch((error) => {
+    // It may have been sent twice.
+    if (!hasCode(error, 'NOTOWNER')) throw error;
+  });
+  const { state } = await readGroups(holt);
+  if (state !== undefined) throw new DirectoryError('The importer has just restarted');
+}
+
+function stillFenced({ message }: Error, servers: string): DirectoryError {
+  return new DirectoryError(
+    `${message}. Writes may still be refused by ${servers}. Run this again; or, if Holt is not ` +
+      `open, undo it there with ${liftCommand}`,
+  );
+}
+
+function connectionTo(args: AccessArguments & { readonly to: string }, timeoutMs: number) {
+  return new HoltConnection(args, (reason, waitedMs) => {
+    if (waitedMs > timeoutMs) throw new DirectoryError(`No answer from Holt: ${reason}`);
+  });
+}
+
+/** Opens Holt with whatever it has, and does not touch the source. */
+export function runEndImport(args: AccessArguments & { readonly to: string }): Promise<void> {
+  return withReplica({ ...args, connect: args.to }, async (client) => {
+    const holt = connectionTo(args, 60_000);
+    try {
+      const isKnown = await new Endpoint(client, args.to).callIfKnown('HOLT', 'IMPORT-STATUS', '');
+      const groups = isKnown === undefined ? undefined : await readGroups(holt);
+      if (groups?.state === undefined) throw new DirectoryError(noImport);
+      await open(holt, groups, '*');
+      const isWhole = groups.position?.phase === 'following';
+      const data = isWhole ? "may lack the source's latest writes" : 'is incomplete or outdated';
+      process.stdout.write(`Holt accepts writes. Its copy ${data}\n`);
+    } finally {
+      holt.close();
+    }
+  });
+}

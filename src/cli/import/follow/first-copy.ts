@@ -1,0 +1,105 @@
+// Loads the RDB files of the source's shards into Holt. Each batch is for one group, so it needs no
+// two-phase commit.
+
+import {
+  isEmptyCollection,
+  MalformedRdbError,
+  prefetchedMax,
+  type RdbKey,
+  type RdbRecord,
+  type RdbString,
+  readRdbBatches,
+  sealPayload,
+  slotOf,
+} from '../../../../sqlite-sm/index.js';
+import { limits } from '../../../options/index.js';
+import { keyText } from '../target.js';
+import { type Call, callOf } from './calls.js';
+import { CannotImportError } from './position.js';
+import { batchBytes } from './stream-reader.js';
+import { databaseFor, type Scope } from './translation.js';
+import { batchBytesMax, type Writer } from './writer.js';
+
+const [setName, pxatName] = [Buffer.from('set'), Buffer.from('pxat')];
+const keyOverhead = 16;
+
+/** Returns the number of keys. */
+export async function loadCopy(
+  chunks: AsyncIterable<Buffer>,
+  scope: Scope,
+  writer: Writer,
+): Promise<number> {
+  const { anchors, groupOfSlots } = writer.groups;
+  const batches = anchors.map(() => new KeyBatch());
+  let count = 0;
+  const add = (record: RdbRecord | RdbString): void => {
+    if (record.kind === 'functions') {
+      batches[0]!.calls.push([callOf(0, ['function|load', 'load', 'replace', record.source])]);
+      return;
+    }
+    const key = record.kind === 'module' ? record.key : record;
+    const db = key && databaseFor(scope, key.db);
+    if (key === undefined || db === undefined) return;
+    if (record.kind === 'module') throw refusal(key, 'belongs to a module');
+    if (key.name.length > limits.keyBytesMax) throw refusal(key, 'is too long');
+    // Redis skips these too.
+    if (record.kind === 'key' && isEmptyCollection(record.contents)) return;
+    batches[batches.length > 1 ? groupOfSlots[slotOf(db, key.name)]! : 0]!.add(db, record);
+    count++;
+  };
+  try {
+    for await (const records of readRdbBatches(chunks)) {
+      records.forEach(add);
+      for (const batch of batches) if (batch.isFull) await writer.write(batch.take());
+    }
+  } catch (error) {
+    if (!(error instanceof MalformedRdbError)) throw error;
+    throw new CannotImportError(`Cannot read the source's snapshot: ${error.message}`);
+  }
+  for (const batch of batches) await writer.write(batch.take());
+  await writer.flush();
+  return count;
+}
+
+class KeyBatch {
+  readonly calls: Call[][] = [];
+  #byteLength = 0;
+  /** It still takes strings without an expiry. */
+  #mset: Call | undefined;
+
+  get isFull(): boolean {
+    return this.#byteLength >= batchBytes;
+  }
+
+  add(db: number, key: RdbKey | RdbString): void {
+    const { kind, name, expiresMs } = key;
+    const value = kind === 'string' ? key.value : key.contents;
+    if (value.length > batchBytesMax) throw refusal(key, `has over ${batchBytesMax} bytes`);
+    this.#byteLength += keyOverhead + name.length + value.length;
+    if (kind === 'string' && expiresMs === undefined) return this.#addPlain(db, name, value);
+    const expiry = String(expiresMs === undefined ? 0 : Math.max(1, expiresMs));
+    const words =
+      kind === 'string'
+        ? [setName, name, value, pxatName, expiry]
+        : ['restore', name, expiry, sealPayload(value, key.version), 'absttl'];
+    this.calls.push([callOf(db, words)]);
+  }
+
+  #addPlain(db: number, name: Buffer, value: Buffer): void {
+    if (this.#mset?.db !== db || this.#mset.args.length > 2 * prefetchedMax) {
+      this.#mset = callOf(db, ['mset']);
+      this.calls.push([this.#mset]);
+    }
+    (this.#mset.args as Buffer[]).push(name, value);
+  }
+
+  take(): Call[][] {
+    this.#byteLength = 0;
+    this.#mset = undefined;
+    return this.calls.splice(0);
+  }
+}
+
+function refusal(key: Pick<RdbKey, 'db' | 'name'>, reason: string): Error {
+  return new CannotImportError(`The key ${keyText(key)} ${reason}. --check lists all such keys`);
+}

@@ -1,0 +1,117 @@
+// The import state of Holt's groups, read and changed through a base port.
+
+import {
+  databaseCount,
+  type ImportState,
+  keySlot,
+  type SlotRange,
+  slotCount,
+} from '../../../../sqlite-sm/index.js';
+import type { RawReply } from '../../../cluster/index.js';
+import { DirectoryError } from '../../../disk/index.js';
+import { type Endpoint, isError, type Words } from '../endpoint.js';
+import type { Position } from './position.js';
+
+export interface Caller {
+  callAll(commands: readonly Words[]): Promise<RawReply[]>;
+}
+
+export interface Groups {
+  /** For each group a key that selects it. All writes of an import lock its slot. */
+  readonly anchors: readonly string[];
+  /** For each slot, the position of its group in `anchors`. */
+  readonly groupOfSlots: Int16Array;
+  /** Of the group with the last batch. Undefined: there is no import. */
+  readonly state: ImportState | undefined;
+  readonly position: Position | undefined;
+  /** All groups belong to the same importer. */
+  readonly isUniform: boolean;
+  readonly seenMs: number;
+}
+
+const keysOfSlots = new Array<string | undefined>(slotCount);
+let triedCount = 0;
+
+/** The lowest number whose digits are a key of the slot. */
+export function keyOfSlot(slot: number): string {
+  while (keysOfSlots[slot] === undefined) {
+    const key = String(triedCount++);
+    keysOfSlots[keySlot(Buffer.from(key))] ??= key;
+  }
+  return keysOfSlots[slot];
+}
+
+/** It waits for the commits of answered batches. A database below 16 must be selected. */
+export async function readGroups(holt: Caller): Promise<Groups> {
+  const groupOfSlots = new Int16Array(slotCount).fill(-1);
+  const anchors: string[] = [];
+  const states: (ImportState | undefined)[] = [];
+  for (let slot = 0; slot >= 0; slot = groupOfSlots.indexOf(-1, slot + 1)) {
+    const [text] = await holt.callAll([['HOLT', 'IMPORT-STATUS', keyOfSlot(slot)]]);
+    const status = JSON.parse(String(text)) as { slots: SlotRange[]; state?: ImportState };
+    for (const [first, last] of status.slots) groupOfSlots.fill(anchors.length, first, last + 1);
+    anchors.push(keyOfSlot(slot));
+    states.push(status.state);
+  }
+  const known = states.flatMap((each) => each ?? []).sort((a, b) => b.batch - a.batch);
+  const [state] = known;
+  return {
+    anchors,
+    groupOfSlots,
+    state,
+    position: state && positionIn(state),
+    isUniform: states.every((each) => each?.owner === state?.owner),
+    seenMs: Math.max(0, ...known.map(({ seenMs }) => seenMs)),
+  };
+}
+
+/** `holt end-import` has to work whatever was stored. */
+function positionIn({ position }: ImportState): Position | undefined {
+  try {
+    return JSON.parse(position) as Position;
+  } catch {
+    return undefined;
+  }
+}
+
+/** One command for each group, which take effect together. */
+export function atomically(commands: readonly Words[]): readonly Words[] {
+  return commands.length === 1 ? commands : [['MULTI'], ...commands, ['EXEC']];
+}
+
+/** As in HOLT IMPORT-OWN. */
+export function changeOwner(
+  anchors: readonly string[],
+  expected: string,
+  owner: string,
+  position = '',
+): readonly Words[] {
+  return atomically(anchors.map((key) => ['HOLT', 'IMPORT-OWN', key, expected, owner, position]));
+}
+
+/** INFO would leave out a group that has no leader. */
+export async function countKeys(holt: Caller): Promise<number> {
+  const databases = [...Array(databaseCount).keys()];
+  const commands = databases.flatMap((db) => [['SELECT', String(db)], ['DBSIZE']]);
+  const replies = await holt.callAll([...commands, ['SELECT', '0']]);
+  return replies.reduce<number>((sum, each) => sum + (typeof each === 'number' ? each : 0), 0);
+}
+
+/** A group raises its apply version for a write, and not for a read. This one changes nothing. */
+export async function enableImports(holt: Endpoint): Promise<void> {
+  const callAll: Caller['callAll'] = async (commands) => {
+    const result = (await holt.attempt(changeOwner([String(commands[0]![2])], '', '')))[0]!;
+    if (isError(result) && result.code === 'NOPERM') throw result;
+    if (isError(result) && result.code === 'ERR') {
+      throw new DirectoryError('All servers must be connected and run release 0.11.0 or later');
+    }
+    return holt.callAll(commands);
+  };
+  await readGroups({ callAll });
+}
+
+/** Also for a release without imports. */
+export async function isImporting(holt: Endpoint): Promise<boolean> {
+  const status = await holt.callIfKnown('HOLT', 'IMPORT-STATUS', '');
+  return status !== undefined && 'state' in JSON.parse(String(status));
+}

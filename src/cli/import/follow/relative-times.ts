@@ -1,0 +1,42 @@
+// Redis 6 replicates some expiry times as durations. They count from the arrival of the command, so
+// that the time which it spends in the spool does not extend them.
+
+import { type Call, callOf, isKeyword } from './calls.js';
+
+export function withAbsoluteTimes(call: Call, arrivalMs: () => number): Call {
+  const { command, db, args } = call;
+  const { name } = command;
+  switch (name) {
+    case 'expire':
+    case 'pexpire':
+      return callOf(db, ['pexpireat', args[1]!, timeOf(args[2]!, name, arrivalMs)]);
+    case 'setex':
+    case 'psetex':
+      return callOf(db, ['set', args[1]!, args[3]!, 'pxat', timeOf(args[2]!, name, arrivalMs)]);
+    case 'set': {
+      const at = args.length > 4 ? args.findLastIndex(isUnit) : -1;
+      // Newer servers send only absolute times, and may have an operand that looks like a unit.
+      if (at < 3 || args.slice(3).some((each) => /^if/i.test(each.toString('latin1', 0, 2))))
+        return call;
+      const time = timeOf(args[at + 1]!, String(args[at]), arrivalMs);
+      return callOf(db, [...args.slice(0, 3), 'pxat', time]);
+    }
+    case 'restore': {
+      if (isKeyword(args[2], '0') || args.slice(4).some((it) => isKeyword(it, 'absttl')))
+        return call;
+      const time = timeOf(args[2]!, 'px', arrivalMs);
+      return callOf(db, [name, args[1]!, time, ...args.slice(3), 'absttl']);
+    }
+    default:
+      return call;
+  }
+}
+
+function isUnit(arg: Buffer): boolean {
+  return isKeyword(arg, 'ex') || isKeyword(arg, 'px');
+}
+
+/** A unit that begins with `p` is milliseconds. */
+function timeOf(duration: Buffer, unit: string, arrivalMs: () => number): string {
+  return String(BigInt(arrivalMs()) + BigInt(String(duration)) * (/^p/i.test(unit) ? 1n : 1000n));
+}

@@ -1,0 +1,213 @@
+// One attempt to replicate a source: a first copy if Holt needs one, and then its streams.
+//
+//   each shard ─▶ Receiver ─▶ Spool ─▶ StreamReader ─┬─▶ Writer ─▶ Holt
+//   once a second: the source's masters and offsets  ┘
+
+import { randomBytes } from 'node:crypto';
+import { setMaxListeners } from 'node:events';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import type { Progress } from '../../progress.js';
+import { SlotsMovedError, slotsMoved } from '../endpoint.js';
+import type { Source } from '../source.js';
+import { callOf } from './calls.js';
+import { loadCopy } from './first-copy.js';
+import { layoutOf } from './position.js';
+import { Receiver } from './receiver.js';
+import type { Report } from './report.js';
+import { Spool } from './spool.js';
+import { batchBytes, StreamReader } from './stream-reader.js';
+import type { Scope } from './translation.js';
+import type { Writer } from './writer.js';
+
+export interface ReplicationOptions extends Pick<Scope, 'only'> {
+  /** It is connected. */
+  readonly source: Source;
+  readonly writer: Writer;
+  readonly directory: string;
+  readonly report: Report;
+}
+
+/** Small batches cost Holt much more for each command. */
+const lingerMs = 10;
+
+export class Replication {
+  readonly #options: ReplicationOptions;
+  readonly #stop = new AbortController();
+  readonly #stopReceiving = new AbortController();
+  readonly #copy: string;
+  readonly #layout: string;
+  readonly #receivers: readonly Receiver[];
+  readonly #scopes: readonly Scope[];
+  /** It ends the attempt once the spool is applied, whose writes the source may have lost. */
+  #receiverError: unknown;
+
+  constructor(options: ReplicationOptions) {
+    const { source, writer, directory, report, only } = options;
+    const { shardOfSlots, shards } = source;
+    this.#options = options;
+    this.#copy = this.#isFollowing ? writer.position.copy : randomBytes(16).toString('hex');
+    this.#layout = layoutOf(source);
+    this.#receivers = shards.map((shard, at) => {
+      const spool = new Spool(directory, at, this.#copy);
+      if (this.#isFollowing) spool.resume(writer.position.shards[at]!);
+      return new Receiver(source.addressOf(shard), source.access, spool, report);
+    });
+    this.#scopes = shards.map((_, at) => ({
+      only,
+      ownsSlot: shards.length > 1 ? (slot) => shardOfSlots[slot] === at : undefined,
+    }));
+    setMaxListeners(0, this.#stopReceiving.signal);
+    this.#stop.signal.addEventListener('abort', () => this.#stopReceiving.abort());
+  }
+
+  get #isFollowing(): boolean {
+    return this.#options.writer.position.phase === 'following';
+  }
+
+  /** With another URL, only the source can tell whether it has the same history. */
+  get #isOwnStream(): boolean {
+    const { writer, source } = this.#options;
+    return this.#isFollowing && writer.position.source === source.name;
+  }
+
+  /** Returns the error that has ended it. */
+  async run(): Promise<unknown> {
+    const { signal } = this.#stop;
+    const receiving = this.#receivers.map((receiver) =>
+      receiver.run(this.#stopReceiving.signal).catch((error) => {
+        if (!this.#isOwnStream) throw error;
+        this.#receiverError ??= error;
+        this.#stopReceiving.abort();
+      }),
+    );
+    const tasks = [...receiving, this.#apply(), this.#watchSource(), this.#beat()];
+    await Promise.all(tasks.map((task) => task.catch((error) => this.#stop.abort(error))));
+    return signal.reason;
+  }
+
+  #pause(ms: number): Promise<void> {
+    return sleep(ms, undefined, { signal: this.#stop.signal });
+  }
+
+  async #apply(): Promise<void> {
+    const { writer, report, source } = this.#options;
+    if (!this.#isFollowing) report.beginTransfer();
+    // An earlier copy is kept until the new one has arrived.
+    const isFirst = writer.position.copy === '';
+    const isReady = ({ hasBegun, spool }: Receiver) => hasBegun || (isFirst && spool.rdbBytes > 0);
+    while (!this.#receivers.every(isReady) && !this.#receiverError) await this.#idle();
+    if (!this.#isFollowing) await this.#loadCopies();
+    await writer.update({ source: source.name });
+    if (!this.#receiverError)
+      report.say(`following ${source.name}. \`holt cutover\` completes the move`);
+    const readers = this.#receivers.map(
+      ({ spool }, at) => new StreamReader(spool, this.#scopes[at]!, writer.position.shards[at]!),
+    );
+    for (; !this.#stop.signal.aborted; await nextTurn()) {
+      for (const [at, reader] of readers.entries())
+        if (reader.hasMore) await this.#send(at, reader);
+      if (readers.some(({ isBehind }) => isBehind)) continue;
+      if (this.#receiverError && !readers.some(({ hasMore }) => hasMore)) {
+        await writer.flush();
+        throw this.#receiverError;
+      }
+      await this.#idle();
+    }
+  }
+
+  async #idle(): Promise<void> {
+    await Promise.all([this.#options.writer.flush(), this.#pause(lingerMs)]);
+  }
+
+  async #loadCopies(): Promise<void> {
+    const { writer, report } = this.#options;
+    const progress = report.beginCopy();
+    await writer.write([[callOf(0, ['flushall']), callOf(0, ['function|flush', 'flush'])]]);
+    let count = 0;
+    for (const [at, receiver] of this.#receivers.entries()) {
+      count += await loadCopy(this.#chunksOf(receiver, progress), this.#scopes[at]!, writer);
+      while (!receiver.hasBegun) await this.#idle();
+      receiver.spool.removeRdb();
+    }
+    const shards = this.#receivers.map(({ spool, copyOffset }) => ({
+      replicationId: spool.replicationId!,
+      offset: copyOffset!,
+      db: 0,
+    }));
+    await writer.update({ phase: 'following', copy: this.#copy, layout: this.#layout, shards });
+    report.say(`copied ${count} keys`);
+  }
+
+  /** The file may still be growing. */
+  async *#chunksOf(receiver: Receiver, progress: Progress): AsyncGenerator<Buffer, void, void> {
+    const { spool } = receiver;
+    for (let offset = 0; offset < spool.rdbBytes || !receiver.hasBegun; await nextTurn()) {
+      this.#stop.signal.throwIfAborted();
+      if (offset === spool.rdbBytes) {
+        await this.#idle();
+        continue;
+      }
+      const chunk = spool.readRdb(offset, batchBytes);
+      offset += chunk.length;
+      const all = this.#receivers;
+      const total = all.reduce((sum, each) => sum + each.spool.rdbBytes, 0);
+      progress.add(chunk.length, all.every(({ hasBegun }) => hasBegun) ? total : 0);
+      yield chunk;
+    }
+  }
+
+  async #send(shard: number, reader: StreamReader): Promise<void> {
+    const { writer, report } = this.#options;
+    const { spool } = this.#receivers[shard]!;
+    const { transactions, offsets, databases } = reader.read();
+    if (transactions.length === 0) return;
+    report.count(transactions);
+    await writer.write(transactions, (at) => {
+      const { position } = writer;
+      const own = { replicationId: spool.replicationId!, offset: offsets[at]!, db: databases[at]! };
+      return { ...position, shards: position.shards.with(shard, own) };
+    });
+    spool.trim(writer.position.shards[shard]!.offset);
+  }
+
+  async #beat(): Promise<void> {
+    for (;;) {
+      await this.#pause(1000);
+      await this.#options.writer.heartbeat();
+    }
+  }
+
+  async #watchSource(): Promise<void> {
+    const { source, writer, report } = this.#options;
+    for (let isConnected = true; ; ) {
+      await this.#pause(1000);
+      isConnected ||= await this.#reconnect();
+      if (!isConnected) continue;
+      try {
+        await source.checkUnchanged();
+        const infos = await Promise.all(source.shards.map((shard) => shard.info('replication')));
+        const sent = infos.reduce((sum, info) => sum + Number(info.get('master_repl_offset')), 0);
+        const applied = writer.position.shards.reduce((sum, { offset }) => sum + offset, 0);
+        if (this.#isFollowing) report.showLag(Math.max(0, sent - applied));
+      } catch {
+        isConnected = await this.#reconnect();
+      }
+    }
+  }
+
+  /** A failover changes the masters, and not the slots of the shards. */
+  async #reconnect(): Promise<boolean> {
+    const { source } = this.#options;
+    try {
+      await source.connect();
+    } catch (error) {
+      if (error instanceof SlotsMovedError) throw error;
+      return false;
+    }
+    if (layoutOf(source) !== this.#layout) throw slotsMoved();
+    for (const [at, shard] of source.shards.entries()) {
+      this.#receivers[at]!.redirect(source.addressOf(shard));
+    }
+    return true;
+  }
+}

@@ -1,0 +1,113 @@
+// PSYNC, with which a Redis or Valkey follows a base port (src/export/follow/README.md), and
+// HOLT WAIT-FOLLOWERS.
+
+import { nodeTimers } from '../../../raft/index.js';
+import { errorReply, errors, okReply, type Reply } from '../../../resp/index.js';
+import { arg, databaseCount, type FollowerAbilities } from '../../../sqlite-sm/index.js';
+import { type Follower, type FollowerLink, followersMax } from '../../export/index.js';
+import { outputLimitsOf } from '../../options/index.js';
+import type { Session } from '../connection/session.js';
+import { type ByteStream, transferRdb } from '../rdb-transfer.js';
+import type { ServerContext } from '../server-context.js';
+import { parseCount } from './numbers.js';
+import { noLength, whyToStop } from './sync.js';
+import type { Blocking, ServerCommand } from './table.js';
+
+const noBasePort = errorReply(
+  'ERR PSYNC is not supported: this port has only a part of the keys. Follow a base port',
+);
+const noRight = errorReply('NOPERM A follower also needs the right to use SYNC');
+const tooMany = errorReply(`NOMASTERLINK This server has ${followersMax} followers already`);
+
+function psync(context: ServerContext, session: Session, args: readonly Buffer[]): Reply {
+  const { followers } = context.cluster;
+  const wishes = session.syncWishes;
+  if (followers === undefined || context.replica !== undefined) return noBasePort;
+  if (args.length > 3 || wishes?.onAck !== undefined) return errors.syntax;
+  if (whyToStop(session) !== undefined) return noRight;
+  if (wishes?.takesMark !== true) return noLength;
+  const abilities = abilitiesOf(context, session);
+  const offset = (parseCount(args[2]!) ?? 0) - 1;
+  const known = followers.all.find(({ id }) => id === args[1]!.toString('latin1', 0, 41));
+  const resumes = known?.canResume(offset) && known.abilities.format === abilities.format;
+  if (!resumes) known?.drop('it needs a new snapshot');
+  if (!resumes && followers.isFull) return tooMany;
+  const link = linkOf(context, session, session.client!.toByteStream!(true));
+  const follower = resumes ? known! : followers.add(abilities, link);
+  wishes.onAck = (acknowledged) => follower.onAck(link, acknowledged);
+  if (resumes) {
+    link.write(Buffer.from('+CONTINUE\r\n'), () => {});
+    follower.resume(link, offset);
+  } else sendSnapshot(follower, followers.delayMs);
+  // It is never sent.
+  return okReply;
+}
+
+function abilitiesOf({ settings }: ServerContext, { syncWishes }: Session): FollowerAbilities {
+  const { followerFormat, followerDatabases } = settings.values;
+  return {
+    format:
+      followerFormat === 'auto' ? (syncWishes?.followerFormat ?? 'redis-7.2') : followerFormat,
+    hasAllDatabases: followerDatabases >= databaseCount,
+  };
+}
+
+function linkOf({ settings }: ServerContext, session: Session, stream: ByteStream): FollowerLink {
+  return {
+    ...stream,
+    address: session.address,
+    user: session.userName,
+    isClosed: () => stream.isClosed() || whyToStop(session) !== undefined,
+    bytesMax: () => outputLimitsOf(settings.values.clientOutputBufferLimit, 'slave').hardBytes,
+  };
+}
+
+function sendSnapshot(follower: Follower, delayMs: number): void {
+  const { id, link, abilities } = follower;
+  void transferRdb({
+    exports: { run: (_request, write) => follower.sendSnapshot(write, delayMs) },
+    request: { ...link, ...abilities, group: undefined, isOnlyLibraries: false },
+    stream: link,
+    wantsSummary: false,
+    replicationId: id,
+    whyToStop: () => undefined,
+    timers: nodeTimers,
+  });
+}
+
+/** Replies how many followers have applied every write that was acknowledged before. */
+export function waitForFollowers(
+  { cluster, replica, blocked }: ServerContext,
+  _session: Session,
+  args: readonly Buffer[],
+): Blocking | Reply {
+  const timeoutMs = parseCount(args[2]!);
+  if (timeoutMs === undefined || timeoutMs < 1 || timeoutMs >= 2 ** 31) return errors.notInteger;
+  const all = replica === undefined ? (cluster.followers?.all ?? []) : [];
+  const connected = all.filter(({ state, link }) => state === 'online' && !link.isClosed());
+  if (connected.length === 0) return 0;
+  let count = 0;
+  for (const follower of connected) {
+    follower.whenCurrent(() => {
+      count += 1;
+      nodeTimers.atTurnEnd(() => blocked.check());
+    });
+  }
+  return { isDone: () => count === connected.length, reply: () => count, timeoutMs };
+}
+
+export const psyncCommands = [
+  {
+    name: 'psync',
+    arity: -3,
+    arguments: [arg.string('replicationid'), arg.integer('offset')],
+    flags: ['admin', 'noscript', 'no_async_loading', 'no_multi'],
+    categories: ['@admin', '@slow', '@dangerous'],
+    group: 'server',
+    since: '2.8.0',
+    summary: 'Send the data and all later writes to a Redis or Valkey replica.',
+    complexity: 'O(N) for N bytes of data, in the background',
+    isBarrier: true,
+    run: psync,
+  },
+] as const satisfies readonly ServerCommand[];

@@ -1,0 +1,147 @@
+// Redis and Valkey follow a base port. HOLT_SEED chooses other writes and faults.
+
+import assert from 'node:assert/strict';
+import { SeededRandom } from '../sqlite-sm/machine-fixture.js';
+import { eventually, pause } from './eventually.js';
+import { assertSameContents } from './moving/contents.js';
+import { during, library, lines, Moving, seed } from './moving/fixture.js';
+import { counters, RandomWrites } from './moving/writes.js';
+import { RespConnection } from './resp-connection.js';
+
+const exact = { hasExactTimes: true, hasFieldTimes: true, hasDeliveryCounts: true };
+const snapshotCount = (log: string) => log.match(/Full resync from/g)?.length;
+
+describe(`Being followed, seed ${seed}`, () => {
+  const moving = new Moving({ groupCount: 3 });
+  const follower = (name?: Parameters<Moving['redis']>[0], more = '', port = moving.port) =>
+    moving.redis(name, `--replicaof 127.0.0.1 ${port} ${more}`);
+  const configure = async (name: string, value: string) => {
+    const [, before] = (await moving.holt.call('CONFIG', 'GET', name)) as string[];
+    assert.equal(await moving.holt.call('CONFIG', 'SET', name, value), 'OK');
+    moving.atEnd(() => moving.holt.call('CONFIG', 'SET', name, before!));
+  };
+
+  it('keeps Redis 7, Redis 8.8 and Valkey equal', async () => {
+    const { holt } = moving;
+    const writes = new RandomWrites(seed);
+    const write = async (count: number) => {
+      for (let at = 0; at < count; at++) await holt.pipeline(writes.next());
+    };
+    await write(15);
+    await holt.call(...library(1));
+    const all = [await follower('Redis 7'), await follower('Valkey 9.1')];
+    await moving.followersAreCurrent(2);
+    await configure('follower-format', 'redis-8.8');
+    all.push(await follower('Redis 8.8'));
+    await moving.followersAreCurrent(3);
+    await write(45);
+    await holt.pipeline([...lines('SWAPDB 0 1', 'FLUSHDB', 'SET a 1'), library(2)]);
+    await moving.followersAreCurrent(3);
+    for (const { redis, log } of all.toReversed()) {
+      assert.deepEqual(log().match(/.*CRITICAL.*/)?.[0], undefined);
+      await assertSameContents(redis, holt, { ...exact, hasFieldTimes: redis !== all[0]!.redis });
+      assert.equal(await redis.call('FCALL_RO', 'f', 0), 2);
+      assert.equal(snapshotCount(log()), 1);
+    }
+    const info = String(await holt.call('INFO', 'replication'));
+    assert.match(info, /state=online,format=redis-7.2,lag_bytes=\d+,lossy=1/);
+    assert.match(info, /state=online,format=redis-8.8,lag_bytes=\d+,lossy=0/);
+  });
+
+  it('sends each write once while slots move and leaders and links are killed', async () => {
+    const { cluster, holt } = moving;
+    await configure('follower-format', 'redis-8.8');
+    const relay = await moving.relay(moving.port);
+    const [writes, random] = [new RandomWrites(seed), new SeededRandom(seed)];
+    const move = () => {
+      const first = random.below(10_000);
+      return moving.run(
+        `cluster move-slots ${first}-${first + 5000} --to ${1 + random.below(3)}`,
+        0,
+        /./,
+      );
+    };
+    const kill = async () => {
+      const server = cluster.server(2 + random.below(2));
+      await cluster.spreadLeaders();
+      server.killIfRunning();
+      await Promise.all([server.exited(), pause(random.below(1500))]);
+      await server.start();
+    };
+    const cut = async () => {
+      relay.bytesLeft = random.below(5000);
+      await pause(500);
+    };
+    const other = await RespConnection.open(moving.port);
+    moving.atEnd(() => other.close());
+    const transfer = lines('MULTI', 'INCR x', 'INCR y', 'INCR z', 'INCR b', 'EXEC');
+    const { redis, log } = await follower('Redis 8.8', '', relay.port);
+    const checkAtomicity = async () => {
+      await other.pipeline(transfer);
+      const values = await redis.call('MGET', 'x', 'y', 'z', 'b');
+      if (Array.isArray(values)) assert.equal(new Set(values).size, 1);
+    };
+    await during(
+      () => during(checkAtomicity, () => holt.pipeline(writes.next())),
+      async () => {
+        await eventually('it has the snapshot', () => log().includes('Finished with success'));
+        for (let round = 0; round < 3; round++) {
+          for (const fault of [move, cut, move, kill]) await fault();
+        }
+      },
+    );
+    await moving.followersAreCurrent();
+    assert.deepEqual(
+      await redis.call('MGET', ...counters),
+      counters.map(() => `${writes.increments}`),
+    );
+    await assertSameContents(redis, holt, exact);
+    assert.equal(snapshotCount(log()), 1);
+    assert.match(log(), /Successful partial resynchronization/);
+
+    await cluster.server(1).restart();
+    await moving.connect();
+    await moving.holt.pipeline(writes.next());
+    await moving.followersAreCurrent();
+    await assertSameContents(redis, moving.holt, exact);
+    assert.equal(snapshotCount(log()), 2);
+  });
+
+  it('drops a follower that does not read', async () => {
+    await configure('client-output-buffer-limit', 'replica 4mb 0 0');
+    const { redis, log } = await follower();
+    await moving.followersAreCurrent();
+    const pid = Number(/process_id:(\d+)/.exec(String(await redis.call('INFO')))![1]);
+    process.kill(pid, 'SIGSTOP');
+    for (let at = 0; at < 10; at++) await moving.holt.call('SET', at, 'x'.repeat(2 ** 20));
+    await eventually('it is dropped', () => /bytes behind/.test(moving.cluster.server(1).log));
+    assert.equal(await moving.holt.call('HOLT', 'WAIT-FOLLOWERS', 100), 0);
+    process.kill(pid, 'SIGCONT');
+    await moving.replies('DBSIZE', 10, redis);
+    assert.equal(snapshotCount(log()), 2);
+  });
+
+  it('sends databases above 15 only after a confirmation', async () => {
+    const { redis, log } = await follower('Redis 7', '--databases 32');
+    await moving.followersAreCurrent();
+    await moving.holt.pipeline(lines('SELECT 20', 'SET k v'));
+    await eventually('it is refused', () => log().includes('follower-databases 32'));
+    await configure('follower-databases', '32');
+    await redis.call('SELECT', 20);
+    await moving.replies('GET k', 'v', redis);
+    await moving.holt.call('FLUSHDB');
+    await moving.replies('GET k', null, redis);
+  });
+
+  it('needs the rights of SYNC, for as long as it follows', async () => {
+    const setUser = (rules: string) =>
+      moving.holt.call('ACL', 'SETUSER', 'old', ...rules.split(' '));
+    await setUser('on >secret +ping +replconf +psync');
+    const { log } = await follower('Redis 7', '--masteruser old --masterauth secret');
+    await eventually('it is refused', () => log().includes('NOPERM'));
+    await setUser('+sync');
+    await moving.followersAreCurrent();
+    await setUser('-sync');
+    await moving.followersAreCurrent(0);
+  });
+});
