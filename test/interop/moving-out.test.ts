@@ -144,4 +144,17 @@ describe(`Being followed, seed ${seed}`, () => {
     await setUser('-sync');
     await moving.followersAreCurrent(0);
   });
+
+  it('serves a follower at a server without replicas, from a snapshot taken under load', async () => {
+    const newcomer = await moving.cluster.newServer();
+    await newcomer.startJoining(moving.cluster.server(1));
+    const { redis } = await follower('Valkey 9.1', '', newcomer.basePort);
+    const there = await eventually('it is open', () => RespConnection.open(newcomer.basePort));
+    moving.atEnd(() => there.close());
+    const isCurrent = () => moving.replies('HOLT WAIT-FOLLOWERS 1000', 1, there);
+    await during(() => moving.holt.pipeline(lines('INCR a', 'INCR b', 'INCR c')), isCurrent);
+    await moving.holt.call('SET', 'large', 'abc'.repeat(2 ** 20));
+    await isCurrent();
+    await assertSameContents(redis, moving.holt, exact);
+  });
 });
