@@ -185,8 +185,11 @@ const slotOfTag = (tag: string): number => slotOf(0, Buffer.from(tag));
 /** The group that has the keys with this tag. */
 export async function ownerOf(cluster: ClusterUnderTest, tag: string): Promise<number> {
   const slot = slotOfTag(tag);
-  const { groups } = await within(standingMsMax, 'the status', () => statusOf(cluster));
-  return groups.find(({ slots }) => slots.some(([a, b]) => a <= slot && slot <= b))!.group;
+  // Right after the first election of the metadata group, the status may lack the owner.
+  return within(standingMsMax, 'the status names the owner', async () => {
+    const { groups } = await statusOf(cluster);
+    return groups.find(({ slots }) => slots.some(([a, b]) => a <= slot && slot <= b))?.group;
+  });
 }
 
 /** Each tag moves to the next group, so those of different groups stay apart. */
