@@ -134,6 +134,7 @@ export {
   type VictimSearch,
 } from './eviction.js';
 export { type ImportState, importingReply } from './importing/import-mode.js';
+export { LargeValue } from './importing/large-value.js';
 export { changesData, isOfImporter } from './importing/replicated-commands.js';
 export { scratchReplica } from './importing/scratch-replica.js';
 export {

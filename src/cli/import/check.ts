@@ -14,6 +14,8 @@ const knownTypes = new Set(['none', 'string', 'list', 'set', 'zset', 'hash', 'st
 /** They are part of the servers, and matter only if keys use them. */
 const builtInModules = new Set(['lua', 'vectorset']);
 const listedKeysMax = 100;
+/** The limit of a payload of DUMP, which is smaller than the value in Redis' memory. */
+const collectionBytesMax = 512 * 1024 * 1024;
 
 /** The exit code is 1 when something was found. */
 export async function runCheck(url: string, args: SideArguments): Promise<void> {
@@ -102,7 +104,7 @@ async function problemsOf(shard: Endpoint, names: Buffer[]): Promise<(string | u
     if (!knownTypes.has(String(types[at]))) return `has the type ${types[at]}, which Holt lacks`;
     if (name.length > limits.keyBytesMax) return `is longer than ${limits.keyBytesMax} bytes`;
     const size = Number(sizes[at]);
-    return size > batchBytesMax
+    return size > (String(types[at]) === 'string' ? batchBytesMax : collectionBytesMax)
       ? `takes ${inMebibytes(size)} MiB, and may be too large`
       : undefined;
   });

@@ -94,10 +94,11 @@ class Comparison {
         this.#keyCount += storable.length;
         progress.add(keys.length);
       }
+      // The scan must not find the temporary key of a repair.
+      await this.#target.flush();
       // Last, so that it finds the keys that expired at the source during the other scan.
       for await (const names of holt.scan()) await this.#findExtra(db, names);
     }
-    await this.#target.flush();
     await this.#compareLibraries();
     return this;
   }

@@ -1,15 +1,13 @@
 // Writes keys and libraries to Holt, and lists those that it cannot store.
 
-import { defaultRequestLimits } from '../../../resp/index.js';
-import { isEmptyCollection, type RdbKey } from '../../../sqlite-sm/index.js';
-import type { AdminReplyError } from '../../cluster/index.js';
+import { isEmptyCollection, LargeValue, type RdbKey } from '../../../sqlite-sm/index.js';
+import { AdminReplyError } from '../../cluster/index.js';
 import { DirectoryError } from '../../disk/index.js';
-import { type Dumped, type Endpoint, isError, type Words } from './endpoint.js';
+import { type Dumped, type Endpoint, isError, type Result, type Words } from './endpoint.js';
+import { restoreBytesMax, storeInPieces } from './in-pieces.js';
 
 export type Key = Dumped & Pick<RdbKey, 'db' | 'name' | 'idleSeconds' | 'frequency'>;
 
-/** The most bytes of a key and its value. The rest of the command takes less than a KiB. */
-export const restoreBytesMax = defaultRequestLimits.commandBytesMax - 1024;
 /** The version and the checksum. */
 const footerBytes = 10;
 /** The most bytes of a name that a message shows. */
@@ -76,23 +74,34 @@ export class Target {
   async #restore(all: readonly Key[]): Promise<void> {
     const others = await this.#setTogether(all);
     // A server closes the connection when a command is too long.
-    const keys = others.filter((key) => {
-      const length = key.payload.length - footerBytes;
-      if (key.name.length + length <= restoreBytesMax) return true;
-      this.refuse(key, `it has ${length} bytes, and a command may have ${restoreBytesMax}`);
-      return false;
-    });
+    const keys = others.filter(fitsCommand);
     const results = await this.endpoint.attempt(keys.map((key) => this.#commandOf(key)));
-    for (const [at, result] of results.entries()) {
-      const key = keys[at]!;
-      if (result === null) this.kept++;
-      else if (!isError(result)) this.restored++;
-      else if (result.code === 'BUSYKEY') this.kept++;
-      // Anything else is about all keys.
-      else if (result.code !== 'ERR') throw this.#stopped(key, result);
-      else if (isEmptyCollection(key.payload.subarray(0, -footerBytes))) this.emptyCount++;
-      else this.refuse(key, reasonOf(result));
+    for (const [at, result] of results.entries()) this.#count(keys[at]!, result);
+    for (const key of others) if (!fitsCommand(key)) this.#count(key, await this.#storeLarge(key));
+  }
+
+  async #storeLarge(key: Key): Promise<Result> {
+    if (key.expiresMs !== undefined && key.expiresMs <= Date.now()) {
+      // The value does not matter then.
+      return (await this.endpoint.attempt([this.#commandOf({ ...key, text: key.name })]))[0]!;
     }
+    const contents = key.payload.subarray(0, -footerBytes);
+    const version = key.payload.readUInt16LE(contents.length);
+    const value = LargeValue.open(contents, version, Math.random);
+    if (value !== undefined) return storeInPieces(this.endpoint, key, value, this.#replaces);
+    return new AdminReplyError(
+      `ERR it has ${contents.length} bytes, and a command may have ${restoreBytesMax}`,
+    );
+  }
+
+  #count(key: Key, result: Result): void {
+    if (result === null) this.kept++;
+    else if (!isError(result)) this.restored++;
+    else if (result.code === 'BUSYKEY') this.kept++;
+    // Anything else is about all keys.
+    else if (result.code !== 'ERR') throw this.#stopped(key, result);
+    else if (isEmptyCollection(key.payload.subarray(0, -footerBytes))) this.emptyCount++;
+    else this.refuse(key, reasonOf(result));
   }
 
   /** Sets the short strings without an expiry in one command. Returns the keys that are left. */
@@ -127,6 +136,10 @@ export class Target {
         `continue${kept}`,
     );
   }
+}
+
+function fitsCommand({ name, payload }: Key): boolean {
+  return name.length + payload.length - footerBytes <= restoreBytesMax;
 }
 
 export function keyText({ name, db }: Pick<Key, 'name' | 'db'>): string {

@@ -6,9 +6,10 @@ import {
   slotOf,
   writeKind,
 } from '../../../../sqlite-sm/index.js';
+import { keyOfSlot } from '../slot-keys.js';
 import type { Call } from './calls.js';
 import { keysOf, type Transactions } from './cross-group.js';
-import { type Groups, keyOfSlot } from './groups.js';
+import type { Groups } from './groups.js';
 
 export interface Part {
   readonly records: Buffer;

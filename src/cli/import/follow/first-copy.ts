@@ -3,6 +3,7 @@
 
 import {
   isEmptyCollection,
+  LargeValue,
   MalformedRdbError,
   prefetchedMax,
   type RdbKey,
@@ -22,6 +23,8 @@ import { batchBytesMax, type Writer } from './writer.js';
 
 const [setName, pxatName] = [Buffer.from('set'), Buffer.from('pxat')];
 const keyOverhead = 16;
+/** A larger RESTORE would block its group for a second or more. */
+const restoreBytesMax = 8 * 1024 * 1024;
 
 /** Returns the number of keys. */
 export async function loadCopy(
@@ -31,6 +34,7 @@ export async function loadCopy(
 ): Promise<number> {
   const { anchors, groupOfSlots } = writer.groups;
   const batches = anchors.map(() => new KeyBatch());
+  const large: [db: number, key: RdbKey, value: LargeValue][] = [];
   let count = 0;
   const add = (record: RdbRecord | RdbString): void => {
     if (record.kind === 'functions') {
@@ -44,12 +48,17 @@ export async function loadCopy(
     if (key.name.length > limits.keyBytesMax) throw refusal(key, 'is too long');
     // Redis skips these too.
     if (record.kind === 'key' && isEmptyCollection(record.contents)) return;
-    batches[batches.length > 1 ? groupOfSlots[slotOf(db, key.name)]! : 0]!.add(db, record);
     count++;
+    if (record.kind === 'key' && record.contents.length > restoreBytesMax) {
+      const value = LargeValue.open(record.contents, record.version, Math.random);
+      if (value !== undefined) return void large.push([db, record, value]);
+    }
+    batches[batches.length > 1 ? groupOfSlots[slotOf(db, key.name)]! : 0]!.add(db, record);
   };
   try {
     for await (const records of readRdbBatches(chunks)) {
       records.forEach(add);
+      for (const each of large.splice(0)) await loadInPieces(writer, ...each);
       for (const batch of batches) if (batch.isFull) await writer.write(batch.take());
     }
   } catch (error) {
@@ -59,6 +68,16 @@ export async function loadCopy(
   for (const batch of batches) await writer.write(batch.take());
   await writer.flush();
   return count;
+}
+
+/** An interrupted copy starts again, so the key need not appear at once. */
+async function loadInPieces(writer: Writer, db: number, key: RdbKey, value: LargeValue) {
+  const { name, expiresMs } = key;
+  const expiry =
+    expiresMs === undefined ? [] : [[['pexpireat', name, `${Math.max(1, expiresMs)}`]]];
+  for (const pieces of [value.elements(name), value.fieldTimes(name), expiry]) {
+    for (const piece of pieces) await writer.write(piece.map((words) => [callOf(db, words)]));
+  }
 }
 
 class KeyBatch {

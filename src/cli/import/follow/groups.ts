@@ -3,13 +3,13 @@
 import {
   databaseCount,
   type ImportState,
-  keySlot,
   type SlotRange,
   slotCount,
 } from '../../../../sqlite-sm/index.js';
 import type { RawReply } from '../../../cluster/index.js';
 import { DirectoryError } from '../../../disk/index.js';
 import { type Endpoint, isError, type Words } from '../endpoint.js';
+import { keyOfSlot } from '../slot-keys.js';
 import type { Position } from './position.js';
 
 export interface Caller {
@@ -27,18 +27,6 @@ export interface Groups {
   /** All groups belong to the same importer. */
   readonly isUniform: boolean;
   readonly seenMs: number;
-}
-
-const keysOfSlots = new Array<string | undefined>(slotCount);
-let triedCount = 0;
-
-/** The lowest number whose digits are a key of the slot. */
-export function keyOfSlot(slot: number): string {
-  while (keysOfSlots[slot] === undefined) {
-    const key = String(triedCount++);
-    keysOfSlots[keySlot(Buffer.from(key))] ??= key;
-  }
-  return keysOfSlots[slot];
 }
 
 /** It waits for the commits of answered batches. A database below 16 must be selected. */
