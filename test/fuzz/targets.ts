@@ -5,6 +5,7 @@ import { entry } from './targets/entry.js';
 import { frameReader } from './targets/frame-reader.js';
 import { greeting } from './targets/greeting.js';
 import { identityFile } from './targets/identity-file.js';
+import { importBatch } from './targets/import-batch.js';
 import { log } from './targets/log.js';
 import { machine } from './targets/machine.js';
 import { proxyLink } from './targets/proxy-link.js';
@@ -28,6 +29,7 @@ export const targets: readonly FuzzTarget[] = [
   entry,
   machine,
   dumpPayload,
+  importBatch,
   proxyLink,
   frameReader,
   roundMessage,
