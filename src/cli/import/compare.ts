@@ -86,7 +86,7 @@ class Comparison {
         throw new DirectoryError(`The source refuses SELECT ${db}`);
       }
       await this.#target.select(this.#args.database ?? db);
-      for await (const keys of source.keys(db)) {
+      for await (const keys of oneAhead(source.keys(db))) {
         const storable = keys.filter((key) => this.#isStorable(key));
         const doubtful = await withoutEqualStrings(holt, storable);
         for (const batch of await bySize(holt, doubtful, ({ name }) => name))
@@ -97,7 +97,7 @@ class Comparison {
       // The scan must not find the temporary key of a repair.
       await this.#target.flush();
       // Last, so that it finds the keys that expired at the source during the other scan.
-      for await (const names of holt.scan()) await this.#findExtra(db, names);
+      for await (const names of oneAhead(holt.scan())) await this.#findExtra(db, names);
     }
     await this.#compareLibraries();
     return this;
@@ -119,6 +119,8 @@ class Comparison {
     const { source, holt } = this.#sides;
     for (const shard of source.shards) {
       const own = names.filter((name) => source.ownerOf(name) === shard);
+      // Usually all exist. A cluster or a proxy may refuse several keys.
+      if ((await shard.attempt([['EXISTS', ...own]]))[0] === own.length) continue;
       // A key may have expired on both sides since the scan.
       const extra = await whereExists(holt, await whereExists(shard, own, 0), 1);
       if (this.#isFollowing) await this.#recheck(db, extra);
@@ -220,6 +222,20 @@ class Comparison {
   #note(difference: Difference, what: string): void {
     this.#counts.set(difference, 1 + (this.#counts.get(difference) ?? 0));
     if (this.#examples.length < examplesMax) this.#examples.push(`${difference}: ${what}`);
+  }
+}
+
+/** Fetches the next batch while the caller works on one, so that both servers are busy. */
+async function* oneAhead<Batch>(
+  batches: AsyncGenerator<Batch, void, void>,
+): AsyncGenerator<Batch, void, void> {
+  for (let next = batches.next(); ; ) {
+    const result = await next;
+    if (result.done) return;
+    next = batches.next();
+    // It is awaited later, unless the caller fails.
+    next.catch(() => {});
+    yield result.value;
   }
 }
 
