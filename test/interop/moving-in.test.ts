@@ -35,6 +35,11 @@ describe(`Following a running server, seed ${seed}`, () => {
         library(2),
       ]);
       await write(30);
+      // Comparing all keys again and again would take the processors from the import.
+      await redis.call('SET', 'last', 1);
+      await moving
+        .replies('GET last', '1')
+        .finally(() => assert.doesNotMatch(importer.output, /stopped/));
       const detail = { hasExactTimes: name !== 'Redis 6', hasFieldTimes: name.includes('.') };
       await assertSameContents(moving.holt, redis, detail).finally(() =>
         assert.doesNotMatch(importer.output, /stopped|again/),
