@@ -96,8 +96,10 @@ class Comparison {
       }
       // The scan must not find the temporary key of a repair.
       await this.#target.flush();
+      // A recheck selects another database for a while, in which no SCAN may be sent.
+      const pages = this.#isFollowing ? holt.scan() : oneAhead(holt.scan());
       // Last, so that it finds the keys that expired at the source during the other scan.
-      for await (const names of oneAhead(holt.scan())) await this.#findExtra(db, names);
+      for await (const names of pages) await this.#findExtra(db, names);
     }
     await this.#compareLibraries();
     return this;
