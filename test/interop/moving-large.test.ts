@@ -48,6 +48,13 @@ describe('An import of large collections', () => {
     await moving.run(`compare ${url}`, 0, /3 keys: no differences/);
   });
 
+  it('goes on without one if the user may not write the temporary key', async () => {
+    const { url } = await source();
+    const rules = 'app on nopass ~list ~hash ~stream +@all';
+    await moving.holt.call('ACL', 'SETUSER', ...rules.split(' '));
+    await moving.run(`import ${url} --user app`, 1, /^imported 2 keys.*\nleft out the key "list"/);
+  });
+
   it('skips one that has expired, and names one with too large an element', async () => {
     const { redis } = await moving.redis('Redis 8.8', '--rdbcompression no');
     const [, directory] = (await redis.call('CONFIG', 'GET', 'dir')) as string[];

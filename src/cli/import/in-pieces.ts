@@ -40,8 +40,10 @@ export async function storeInPieces(
     const reply = await holt.call(replaces ? 'RENAME' : 'RENAMENX', temporary, name);
     return reply === 0 ? null : reply;
   } catch (error) {
-    if (error instanceof AdminReplyError) return error;
-    throw error;
+    if (!(error instanceof AdminReplyError)) throw error;
+    // Other keys do not need these rights, so the import goes on.
+    if (error.code !== 'NOPERM') return error;
+    return new AdminReplyError(`ERR it must be sent in pieces, which fails: ${error.message}`);
   } finally {
     await holt.attempt([['UNLINK', temporary]]);
   }

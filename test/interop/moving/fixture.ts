@@ -13,7 +13,9 @@ import { StartedProgram } from '../started-program.js';
 export const seed = Number(process.env.HOLT_SEED ?? 1);
 export const lines = (...all: string[]) => all.map((line) => line.split(' '));
 export const library = (result: number) => [
-  ...['FUNCTION', 'LOAD', 'REPLACE'],
+  'FUNCTION',
+  'LOAD',
+  'REPLACE',
   `#!lua name=lib\nredis.register_function{function_name='f', callback=function() return ${result} end, flags={'no-writes'}}`,
 ];
 
