@@ -77,11 +77,16 @@ export const redis88ApplyVersion = 11;
 /** From here on there is an import mode, and a flush counts against the budget. */
 export const importApplyVersion = 12;
 /**
+ * From here on skipped pending entries, copies and idempotent ids count against the budget, and the
+ * results that 0.11.0 had wrong are corrected.
+ */
+export const redis88FixesApplyVersion = 13;
+/**
  * The newest version that this program can apply. A file with a higher one was written by a newer
  * program. Each release that has new commands, or changes what applying one does, has the next
  * number.
  */
-export const applyVersionMax = 12;
+export const applyVersionMax = 13;
 /** From here on there are values with elements, and tables for them: see disk/element-tables.ts. */
 export const elementsApplyVersion = 2;
 
