@@ -536,8 +536,8 @@ export const serverOptionTable = {
     min: 0,
     max: 64,
     meaning:
-      'Threads that serve clients and run groups; 0: chosen from the cores and the memory that ' +
-      'the process may use',
+      'Threads that run groups and serve sockets; 0: threads for groups only, as far as the ' +
+      'cores and the memory allow',
   },
   'value-memory': {
     type: 'memory',

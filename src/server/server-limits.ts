@@ -6,7 +6,6 @@ import { trimAllocator } from '../../sqlite-sm/index.js';
 import { collectGarbage } from '../disk/index.js';
 import { type Logger, memoryBudget } from '../group/index.js';
 import { memoryShares, memorySharesOf, type ServerOptions } from '../options/index.js';
-import { canPassSockets } from '../threads/index.js';
 import { cgroupCores } from './cgroup.js';
 import { MemoryRelease } from './memory-release.js';
 import { availableMemoryBytes, memoryBytes, ownMemory } from './process-facts.js';
@@ -27,10 +26,7 @@ export function warnOfLimit(log: Logger, asked: number, maxclients: number): voi
 export function threadCountOf({ threads }: ServerOptions, groupCount: number): number {
   if (threads > 0) return threads;
   const cores = Math.min(availableParallelism(), cgroupCores());
-  return automaticThreads(
-    { cores, memoryBytes: availableMemoryBytes(), canPassSockets },
-    groupCount,
-  );
+  return automaticThreads({ cores, memoryBytes: availableMemoryBytes() }, groupCount);
 }
 
 export function limitMemory(

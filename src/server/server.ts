@@ -264,11 +264,13 @@ export class Server {
   }
 
   #makeThreads(): ServerThreads {
-    const { identity, map, secrets, certificates, log, onFatal } = this.#opened;
+    const { identity, options, map, secrets, certificates, log, onFatal } = this.#opened;
     const certificateFiles = certificates?.files;
     return new ServerThreads({
       identity,
       state: { ...this.#settings, map, secrets: secrets.values, certificateFiles },
+      // Not with the automatic number of threads (decision 87).
+      passesSockets: options.threads > 0,
       process: this.#process,
       view: this.#view,
       cluster: this.#access,

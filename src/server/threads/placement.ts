@@ -5,8 +5,6 @@ import type { ThreadLoad } from '../../frontend/index.js';
 const MiB = 1024 * 1024;
 /** This keeps the threads' own memory below a tenth. */
 const bytesPerThread = 1024 * MiB;
-/** More than the main thread can keep busy, except with TLS. */
-const socketThreads = 4;
 /** With fewer, the extra work of passing requests between threads outweighs the gain. */
 const coresMin = 4;
 const threadsMax = 64;
@@ -14,17 +12,15 @@ const threadsMax = 64;
 export interface Machine {
   readonly cores: number;
   readonly memoryBytes: number;
-  readonly canPassSockets: boolean;
 }
 
-/** A quarter of the cores is left to SQLite, log writes and garbage collection. */
-export function automaticThreads(
-  { cores, memoryBytes, canPassSockets }: Machine,
-  groupCount: number,
-): number {
-  if (cores < coresMin) return 1;
-  const useful = 1 + (canPassSockets ? socketThreads : 0) + (groupCount > 1 ? groupCount : 0);
-  const count = Math.min(0.75 * cores, memoryBytes / bytesPerThread, useful, threadsMax);
+/**
+ * The main thread and one for each group, but none for sockets (decision 87). A quarter of the
+ * cores is left to SQLite, log writes and garbage collection.
+ */
+export function automaticThreads({ cores, memoryBytes }: Machine, groupCount: number): number {
+  if (cores < coresMin || groupCount <= 1) return 1;
+  const count = Math.min(0.75 * cores, memoryBytes / bytesPerThread, 1 + groupCount, threadsMax);
   return Math.max(1, Math.floor(count));
 }
 

@@ -40,6 +40,8 @@ import { hungMs, WorkerHandle } from './worker-handle.js';
 export interface ServerThreadsOptions extends Services {
   readonly identity: Identity;
   readonly state: ServerState;
+  /** Otherwise the workers only run groups. */
+  readonly passesSockets: boolean;
   readonly process: ProcessFacts;
   readonly view: ClusterView;
   readonly messages: MessageExchange;
@@ -108,24 +110,28 @@ export class ServerThreads {
   }
 
   async start(): Promise<void> {
-    const { identity, log, state } = this.#options;
+    const { identity, log, state, passesSockets } = this.#options;
     // Replicas start one after the other, so their threads load the code for them beforehand.
     const hosts =
       state.map.groups.length === 1 ? [] : this.#workers.slice(0, identity.replicas.length);
     await Promise.all([this.drain(), ...hosts.map((worker) => worker.hostReplicas())]);
     // Parsing that code leaves about 10 MB of free pages per thread.
     trimAllocator();
+    if (passesSockets) await this.#openSocketThreads();
+    nodeTimers.every(statusMs, () => this.#checkWorkers());
+    log.info({ threads: state.threads }, 'threads started');
+  }
+
+  async #openSocketThreads(): Promise<void> {
     try {
       for (const each of this.#workers) each.socketThread = await SocketThread.open(each.calls);
     } catch (error) {
       const { message: reason } = error as Error;
-      log[canPassSockets ? 'warn' : 'info'](
+      this.#options.log[canPassSockets ? 'warn' : 'info'](
         { reason },
         'cannot pass sockets to other threads: they only run groups',
       );
     }
-    nodeTimers.every(statusMs, () => this.#checkWorkers());
-    log.info({ threads: state.threads }, 'threads started');
   }
 
   /** From now on a hung thread ends the process, which would otherwise wait for it forever. */

@@ -6,19 +6,17 @@ import {
 } from '../../../src/server/threads/placement.js';
 
 const GiB = 2 ** 30;
-const large = { cores: 32, memoryBytes: 64 * GiB, canPassSockets: true };
+const large = { cores: 32, memoryBytes: 64 * GiB };
 
 describe('The placement on threads', () => {
   it('chooses their number by cores, memory and groups', () => {
-    const byCores = [0.5, 2, 3, 4, 8, 32].map((cores) => automaticThreads({ ...large, cores }, 1));
-    assert.deepEqual(byCores, [1, 1, 1, 3, 5, 5]);
-    assert.equal(automaticThreads(large, 12), 17);
+    const byCores = [0.5, 2, 3, 4, 8, 32].map((cores) => automaticThreads({ ...large, cores }, 9));
+    assert.deepEqual(byCores, [1, 1, 1, 3, 6, 10]);
     assert.equal(automaticThreads({ ...large, memoryBytes: GiB / 4 }, 12), 1);
   });
 
-  it('adds none for sockets where they cannot be passed', () => {
-    const machine = { ...large, canPassSockets: false };
-    assert.deepEqual([automaticThreads(machine, 1), automaticThreads(machine, 3)], [1, 4]);
+  it('adds none for sockets', () => {
+    assert.deepEqual([automaticThreads(large, 1), automaticThreads(large, 3)], [1, 4]);
   });
 
   it('spreads replicas, and uses the main thread last unless there is one group', () => {
