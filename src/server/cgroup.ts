@@ -4,14 +4,21 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 
-/** The lowest limit on the way to the root; infinite without one. `root` replaces `/` in tests. */
-export function cgroupMemoryBytes(root = '/'): number {
-  const names = ['memory.max', 'memory.high', 'memory.limit_in_bytes'];
-  const files = groupDirectories(root, 'memory').flatMap((at) => names.map((f) => join(at, f)));
-  return lowest(files.map((file) => Number(readText(file))));
+/**
+ * The lowest memory limit that the kernel enforces; infinite without one. `reportedBytes` is
+ * `process.constrainedMemory()`. `root` replaces `/` in tests.
+ */
+export function cgroupMemoryBytes(root = '/', reportedBytes = 0): number {
+  const directories = groupDirectories(root, 'memory');
+  const read = (name: string): number[] =>
+    directories.map((directory) => Number(readText(join(directory, name))));
+  const limits = ['memory.max', 'memory.high', 'memory.limit_in_bytes'].flatMap(read);
+  // With cgroup v1, Node.js reports the soft limit if that is lower. A process may exceed it.
+  const isSoft = read('memory.soft_limit_in_bytes').includes(reportedBytes);
+  return lowest(isSoft ? limits : [...limits, reportedBytes]);
 }
 
-/** The same for the processor quota, in cores. */
+/** The lowest processor quota, in cores. */
 export function cgroupCores(root = '/'): number {
   const quotas = groupDirectories(root, 'cpu').map((directory) => {
     const read = (name: string): string => readText(join(directory, name));

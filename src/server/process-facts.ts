@@ -41,10 +41,8 @@ export function residentBytes(sources: Omit<MemorySources, 'status'>): number {
 
 /** The memory that this process may use. */
 export function availableMemoryBytes(): number {
-  const machineBytes = Math.min(os.totalmem(), cgroupMemoryBytes());
-  // 0 or more than the machine has means that there is no limit.
-  const limitBytes = unlessHidden(() => process.constrainedMemory()) ?? 0;
-  return limitBytes > 0 ? Math.min(machineBytes, limitBytes) : machineBytes;
+  const reportedBytes = unlessHidden(() => process.constrainedMemory());
+  return Math.min(os.totalmem(), cgroupMemoryBytes('/', reportedBytes));
 }
 
 /**

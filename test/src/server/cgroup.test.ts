@@ -7,7 +7,7 @@ import { makeDirectory, removeDirectories } from '../../sqlite-sm/machine-fixtur
 function limitWith(
   cgroup: string,
   limits: Readonly<Record<string, string>>,
-  read = cgroupMemoryBytes,
+  read: (root: string) => number = cgroupMemoryBytes,
 ): number {
   const root = makeDirectory();
   const write = (path: string, text: string): void => {
@@ -42,6 +42,24 @@ describe('The memory limit of a control group', () => {
     };
     assert.equal(limitWith(cgroup, limits), 7000);
     assert.equal(limitWith(cgroup, { 'memory/memory.limit_in_bytes': '3000' }), 3000);
+  });
+
+  it('is not the soft limit of cgroup v1, although Node.js reports that', () => {
+    const limitOf = (limits: Record<string, string>, reportedBytes: number): number =>
+      limitWith('4:memory:/docker/holt', limits, (root) => cgroupMemoryBytes(root, reportedBytes));
+    for (const group of ['memory', 'memory/docker/holt']) {
+      const soft = { [`${group}/memory.soft_limit_in_bytes`]: '1000' };
+      const withHard = (bytes: string) => ({ ...soft, [`${group}/memory.limit_in_bytes`]: bytes });
+      assert.equal(limitOf(soft, 1000), Number.POSITIVE_INFINITY);
+      assert.equal(limitOf(withHard('8000'), 1000), 8000);
+      assert.equal(limitOf(withHard('1000'), 1000), 1000);
+      assert.equal(limitOf(withHard('8000'), 500), 500, 'another limit that Node.js knows');
+    }
+  });
+
+  it('is not the protected memory of cgroup v2', () => {
+    const limits = { 'a/memory.min': '500', 'a/memory.low': '1000', 'a/memory.max': '8000' };
+    assert.equal(limitWith('0::/a', limits), 8000);
   });
 
   it('is infinite when the files are missing, make no sense or are those of another group', () => {
