@@ -29,6 +29,7 @@ import {
   runStop,
   runToken,
   runVerify,
+  skipOption,
   sourceOptions,
   startOptions,
 } from './cli/index.js';
@@ -267,6 +268,7 @@ const program = yargs(hideBin(process.argv))
             describe: 'A directory for the writes that Holt has not applied yet',
             defaultDescription: defaultSpool,
           },
+          'skip-replica': { ...skipOption['skip-replica'], implies: 'check' },
           ...importOptions,
         }),
     (args) => runImport(args),
@@ -287,7 +289,7 @@ const program = yargs(hideBin(process.argv))
           default: false,
           describe: 'Also stop the writes to databases that are not imported',
         })
-        .options(importOptions),
+        .options({ ...skipOption, ...importOptions }),
     (args) => runCutover(args),
   )
   .command(

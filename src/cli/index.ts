@@ -13,6 +13,7 @@ export { runCompare } from './import/compare.js';
 export { runCutover, runEndImport } from './import/cutover.js';
 export { defaultSpool } from './import/follow/follow.js';
 export { runImport } from './import/import.js';
+export { skipOption } from './import/replicas.js';
 export { sourceOptions } from './import/source.js';
 export { runInit } from './init.js';
 export { membersCommands } from './members.js';

@@ -1,12 +1,15 @@
 // `holt import --check`: lists what would not come from a running source. It changes nothing.
 
 import { findCommand } from '../../../sqlite-sm/index.js';
+import { DirectoryError } from '../../disk/index.js';
 import type { ClusterStatus } from '../../metadata/index.js';
 import { limits } from '../../options/index.js';
 import { inMebibytes } from '../progress.js';
 import { type SideArguments, type Sides, withBothSides } from './both-sides.js';
 import { type Endpoint, isError } from './endpoint.js';
+import { fencesOf } from './fence.js';
 import { batchBytesMax } from './follow/writer.js';
+import type { SkipArguments } from './replicas.js';
 import type { Source } from './source.js';
 import { keyText } from './target.js';
 
@@ -18,9 +21,10 @@ const listedKeysMax = 100;
 const collectionBytesMax = 512 * 1024 * 1024;
 
 /** The exit code is 1 when something was found. */
-export async function runCheck(url: string, args: SideArguments): Promise<void> {
+export async function runCheck(url: string, args: SideArguments & SkipArguments): Promise<void> {
   const lines = await withBothSides(url, args, async (sides) => [
     ...(await replicationProblems(sides.source)),
+    ...(await cutoverProblems(sides.source, args)),
     ...(await checkServers(sides)),
     ...(await checkKeys(sides)),
   ]);
@@ -35,6 +39,18 @@ export async function replicationProblems(source: Source): Promise<string[]> {
   const refusal = results.filter(isError).find(({ message }) => !/number of arg/.test(message));
   if (refusal === undefined) return [];
   return [`${shard.name} refuses replication, which only --follow needs: ${refusal.message}`];
+}
+
+/** Takes the steps that come before a fence is raised. They set each setting to its own value. */
+async function cutoverProblems(source: Source, args: SkipArguments): Promise<string[]> {
+  const problems = await fencesOf(source, args).then(
+    ({ replicas }) => replicas.problems,
+    (error) => {
+      if (!(error instanceof DirectoryError)) throw error;
+      return [error.message];
+    },
+  );
+  return problems.map((problem) => `\`holt cutover\` would fail: ${problem}`);
 }
 
 /** It reads no keys. */

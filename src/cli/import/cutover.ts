@@ -9,14 +9,15 @@ import type { AccessArguments } from '../access.js';
 import { withReplica } from '../snapshot.js';
 import { type SideArguments, withBothSides } from './both-sides.js';
 import { Endpoint } from './endpoint.js';
-import { Fence, liftCommand } from './fence.js';
-import { catchUp } from './follow/catch-up.js';
+import { attemptAll, type Fence, fencesOf, liftCommand } from './fence.js';
+import { catchUp, measureLag } from './follow/catch-up.js';
 import { changeOwner, countKeys, type Groups, isImporting, readGroups } from './follow/groups.js';
 import { HoltConnection } from './follow/holt-connection.js';
 import { hasCode } from './follow/writer.js';
+import type { SkipArguments } from './replicas.js';
 import { Source } from './source.js';
 
-export interface CutoverArguments extends SideArguments {
+export interface CutoverArguments extends SideArguments, SkipArguments {
   readonly source: string;
   /** Seconds for the lag to become small, and again for the pause. */
   readonly timeout: number;
@@ -24,7 +25,16 @@ export interface CutoverArguments extends SideArguments {
 }
 
 const smallLagMs = 300;
+/** A write waits for the batch before its own, and each batch takes a few round trips. */
+const smallLagReads = 6;
 const noImport = 'No import is in progress';
+/** Redis does not tell where a setting comes from, so this cannot be checked. */
+const howFencesVanish =
+  'note: a server accepts writes again if it restarts with min-replicas-to-write on its command ' +
+  'line or in an included file, or with a replaced configuration file. Replicas that are not ' +
+  'connected now were not changed';
+const sentinelNote =
+  'note: each Sentinel lists the importer as a replica that is down, until SENTINEL RESET';
 
 /** Throws `DirectoryError`. */
 export async function runCutover(args: CutoverArguments): Promise<void> {
@@ -40,7 +50,17 @@ export async function runCutover(args: CutoverArguments): Promise<void> {
   try {
     await source.connect();
     if (!args.yes) await checkOnlyDatabase(source);
-    process.stdout.write(`${(await cutOver(source, holt, timeoutMs)).join('\n')}\n`);
+    const { fences, replicas } = await fencesOf(source, args);
+    replicas.assertNoProblems();
+    const lines = [
+      ...(await cutOver(source, fences, holt, timeoutMs)),
+      ...[...replicas.skipped].map(
+        (address) => `warning: the replica ${address} was skipped, and accepts writes if promoted`,
+      ),
+      howFencesVanish,
+      ...(source.hasSentinel ? [sentinelNote] : []),
+    ];
+    process.stdout.write(`${lines.join('\n')}\n`);
   } finally {
     source.close();
     holt.close();
@@ -58,16 +78,17 @@ async function checkOnlyDatabase({ database, shards }: Source): Promise<void> {
   }
 }
 
-async function cutOver(source: Source, holt: HoltConnection, timeoutMs: number): Promise<string[]> {
-  const fence = new Fence();
-  // A replica may become a master.
-  for (const server of [...(await source.replicas()), ...source.shards]) await fence.add(server);
+async function cutOver(
+  source: Source,
+  fences: readonly Fence[],
+  holt: HoltConnection,
+  timeoutMs: number,
+): Promise<string[]> {
   await awaitSmallLag(source, holt, performance.now() + timeoutMs);
   // Stopping now would leave both sides read-only. Each of the next steps has a timeout.
   for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM']) process.on(signal, () => {});
   const begunMs = performance.now();
-  const { groups, keyCount } = await fence
-    .raise()
+  const { groups, keyCount } = await Promise.all(fences.map((fence) => fence.raise()))
     .then(() => verify(source, holt, begunMs + timeoutMs))
     .catch(async (error: Error) => {
       // Another cut-over may have opened Holt meanwhile.
@@ -75,8 +96,9 @@ async function cutOver(source: Source, holt: HoltConnection, timeoutMs: number):
         ({ state }) => !state,
         () => false,
       );
-      if (isOpen || fence.wasRaised) throw stillFenced(error, source.name);
-      const failures = await fence.attempt('lift');
+      if (isOpen || fences.some(({ wasRaised }) => wasRaised))
+        throw stillFenced(error, source.name);
+      const failures = await attemptAll(fences, 'lift');
       if (failures.length > 0) throw stillFenced(error, failures.join(', '));
       throw new DirectoryError(`The cut-over is undone. ${error.message}`);
     });
@@ -87,19 +109,20 @@ async function cutOver(source: Source, holt: HoltConnection, timeoutMs: number):
   return [
     `${source.name} refuses writes`,
     `Holt has all ${keyCount} keys and accepts writes, after a pause of ${pauseMs} ms`,
-    ...(await fence.attempt('persist')).map(
+    ...(await attemptAll(fences, 'persist')).map(
       (name) => `warning: ${name} cannot save its configuration, and accepts writes if it restarts`,
     ),
   ];
 }
 
 async function awaitSmallLag(source: Source, holt: HoltConnection, untilMs: number): Promise<void> {
-  for (let begunMs = performance.now(); begunMs < untilMs; begunMs = performance.now()) {
-    const { position } = await catchUp(source, holt, untilMs);
+  while (performance.now() < untilMs) {
+    const { groups, lagMs, readMs } = await measureLag(source, holt, untilMs);
+    const { position } = groups;
     if (position?.databases.split(' ')[0] !== String(source.database ?? 'all')) {
       throw new DirectoryError(`Give the same database as the import: ${position?.source}`);
     }
-    if (performance.now() - begunMs <= smallLagMs) return;
+    if (lagMs <= smallLagMs + smallLagReads * readMs) return;
   }
   throw new DirectoryError('The import does not keep up with the source. Nothing was changed');
 }
@@ -123,7 +146,7 @@ async function open(holt: HoltConnection, { anchors }: Groups, owner: string): P
     // It may have been sent twice.
     if (!hasCode(error, 'NOTOWNER')) throw error;
   });
-  const { state } = await readGroups(holt);
+  const { state } = await readGroups(holt, anchors);
   if (state !== undefined) throw new DirectoryError('The importer has just restarted');
 }
 

@@ -38,8 +38,12 @@ export class Endpoint {
   readonly #client: AdminClient;
   readonly #isSource: boolean;
 
-  static async ofSource(address: Address, access: Access, answerMs = 300_000): Promise<Endpoint> {
-    const name = `the source ${addressText(address)}`;
+  static async ofSource(
+    address: Address,
+    access: Access,
+    answerMs = 300_000,
+    name = `the source ${addressText(address)}`,
+  ): Promise<Endpoint> {
     try {
       return new Endpoint(
         await AdminClient.connect(address.host, address.port, access, answerMs),

@@ -2,61 +2,115 @@
 //
 // CLIENT PAUSE would only delay the writes, and Sentinel or a cluster would undo REPLICAOF.
 
-import { type Endpoint, isError } from './endpoint.js';
+import { DirectoryError } from '../../disk/index.js';
+import type { Endpoint } from './endpoint.js';
+import { Replicas, type SkipArguments } from './replicas.js';
+import type { Source } from './source.js';
 
 const replicaCount = '1000000';
-/** A lag of 0 turns the check off. */
-const settings = { 'min-replicas-max-lag': '10', 'min-replicas-to-write': replicaCount };
+/** A lag of 0 would turn the check off. */
+const lagSeconds = '10';
 
 export const liftCommand = 'CONFIG SET min-replicas-to-write 0';
 
-type Steps = Record<'raise' | 'lift' | 'persist', string[][]>;
+/** What a fence changes at a server. Holt stores its JSON, so the names of its fields stay. */
+export interface WriteSettings {
+  readonly minReplicas: string;
+  readonly maxLag: string;
+  /** Only for Redis 6, whose scripts ignore the other settings: each user's rules for commands. */
+  readonly commandRules?: readonly (readonly [user: string, rules: string])[];
+}
 
+/** The fence of one server. */
 export class Fence {
-  /** An earlier cut-over has left it, so the original settings are unknown. */
-  wasRaised = false;
-  readonly #steps = new Map<Endpoint, Steps>();
+  readonly server: Endpoint;
+  /** An earlier cut-over has left it. */
+  readonly wasRaised: boolean;
+  /** What `lift` restores. */
+  readonly original: WriteSettings;
 
-  /** Changes nothing, and throws if the server does not allow the change. */
-  async add(server: Endpoint): Promise<void> {
-    const steps: Steps = { raise: [], lift: [], persist: [['CONFIG', 'REWRITE']] };
-    for (const [name, value] of Object.entries(settings)) {
-      const before = await settingOf(server, name);
-      this.wasRaised ||= before === replicaCount;
-      steps.raise.push(['CONFIG', 'SET', name, value]);
-      steps.lift.push(['CONFIG', 'SET', name, before]);
-    }
+  /**
+   * Changes nothing, and throws if the server does not allow the change. `saved` are the settings
+   * from before an earlier cut-over, which count only if its fence is still there.
+   */
+  static async at(server: Endpoint, saved?: WriteSettings): Promise<Fence> {
     const version = (await server.info('server')).get('redis_version') ?? '';
-    if (Number.parseInt(version, 10) < 7) await forbidScripts(server, steps);
-    await server.callAll(steps.lift);
-    this.#steps.set(server, steps);
+    const present: WriteSettings = {
+      minReplicas: await settingOf(server, 'min-replicas-to-write'),
+      maxLag: await settingOf(server, 'min-replicas-max-lag'),
+      ...(Number.parseInt(version, 10) < 7 && { commandRules: await commandRulesOf(server) }),
+    };
+    await server.callAll(commandsFor(present));
+    return new Fence(server, present, saved);
+  }
+
+  private constructor(server: Endpoint, present: WriteSettings, saved: WriteSettings | undefined) {
+    this.server = server;
+    this.wasRaised = present.minReplicas === replicaCount;
+    this.original = this.wasRaised ? (saved ?? { ...present, minReplicas: '0' }) : present;
   }
 
   async raise(): Promise<void> {
-    await Promise.all([...this.#steps].map(([server, { raise }]) => server.callAll(raise)));
+    const users = (this.original.commandRules ?? []).map(([user]) => user);
+    await this.server.callAll([
+      ...commandsFor({ minReplicas: replicaCount, maxLag: lagSeconds }),
+      ...users.map((user) => ['ACL', 'SETUSER', user, '-eval', '-evalsha']),
+    ]);
   }
 
-  /** Returns the servers at which it has failed. */
-  async attempt(step: 'lift' | 'persist'): Promise<string[]> {
-    const failures = [...this.#steps].map(async ([server, steps]) => {
-      const results = await server.attempt(steps[step]).catch(() => undefined);
-      return results === undefined || results.some(isError) ? [server.name] : [];
-    });
-    return (await Promise.all(failures)).flat();
+  async lift(): Promise<void> {
+    await this.server.callAll(commandsFor(this.original));
+  }
+
+  async persist(): Promise<void> {
+    const { server, original } = this;
+    await server.call('CONFIG', 'REWRITE');
+    if (original.commandRules === undefined || (await settingOf(server, 'aclfile')) === '') return;
+    await server.call('ACL', 'SAVE');
   }
 }
 
-/** Redis 6 lets scripts write without enough replicas. */
-async function forbidScripts(server: Endpoint, steps: Steps): Promise<void> {
-  for (const user of ((await server.call('ACL', 'USERS')) as Buffer[]).map(String)) {
-    const fields = ((await server.call('ACL', 'GETUSER', user)) as unknown[]).map(String);
-    const rules = fields[fields.indexOf('commands') + 1]!.split(' ');
-    steps.raise.push(['ACL', 'SETUSER', user, '-eval', '-evalsha']);
-    steps.lift.push(['ACL', 'SETUSER', user, ...rules]);
-  }
-  if ((await settingOf(server, 'aclfile')) !== '') steps.persist.push(['ACL', 'SAVE']);
+/** The fences that a cut-over raises. Changes nothing, and throws if a master does not allow it. */
+export async function fencesOf(source: Source, args: SkipArguments) {
+  const fences: Fence[] = [];
+  for (const shard of source.shards) fences.push(await Fence.at(shard));
+  const replicas = new Replicas(source, args, async (replica) => {
+    fences.push(await Fence.at(replica));
+  });
+  for (const shard of source.shards) await replicas.discover(shard);
+  return { fences, replicas };
 }
 
-async function settingOf(server: Endpoint, name: string): Promise<string> {
-  return String(((await server.call('CONFIG', 'GET', name)) as Buffer[])[1]);
+/** Returns the names of the servers at which it has failed. */
+export async function attemptAll(fences: readonly Fence[], step: 'lift' | 'persist') {
+  const results = await Promise.allSettled(fences.map((fence) => fence[step]()));
+  return fences.filter((_, at) => results[at]!.status === 'rejected').map((it) => it.server.name);
+}
+
+function commandsFor({ minReplicas, maxLag, commandRules = [] }: WriteSettings): string[][] {
+  return [
+    ['CONFIG', 'SET', 'min-replicas-max-lag', maxLag],
+    ['CONFIG', 'SET', 'min-replicas-to-write', minReplicas],
+    ...commandRules.map(([user, rules]) => ['ACL', 'SETUSER', user, ...rules.split(' ')]),
+  ];
+}
+
+async function commandRulesOf(server: Endpoint): Promise<[string, string][]> {
+  const users = ((await server.call('ACL', 'USERS')) as Buffer[]).map(String);
+  const replies = await server.callAll(users.map((user) => ['ACL', 'GETUSER', user]));
+  return users.map((user, at) => {
+    const fields = (replies[at] as unknown[]).map(String);
+    return [user, fields[fields.indexOf('commands') + 1]!];
+  });
+}
+
+/** Undefined: the server has no such setting. */
+export async function settingIfKnown(server: Endpoint, name: string): Promise<string | undefined> {
+  return ((await server.call('CONFIG', 'GET', name)) as Buffer[])[1]?.toString();
+}
+
+export async function settingOf(server: Endpoint, name: string): Promise<string> {
+  const value = await settingIfKnown(server, name);
+  if (value === undefined) throw new DirectoryError(`${server.name} has no setting ${name}`);
+  return value;
 }

@@ -14,10 +14,11 @@ import { runCheck } from './check.js';
 import { batchBytes, batchKeys, Endpoint } from './endpoint.js';
 import { runFollow } from './follow/follow.js';
 import { checkImportFile, recordsOf } from './import-file.js';
+import type { SkipArguments } from './replicas.js';
 import { isSourceUrl } from './source.js';
 import { type Key, Target } from './target.js';
 
-export interface ImportArguments extends SideArguments {
+export interface ImportArguments extends SideArguments, SkipArguments {
   /** A path or a URL. */
   readonly file: string;
   readonly replace: boolean;

@@ -18,6 +18,15 @@ export const sourceOptions = {
   'source-cert': { type: 'string', describe: 'For rediss://: a client certificate' },
   'source-key': { type: 'string', describe: 'The private key of that certificate' },
   'source-master': { type: 'string', describe: 'For a Sentinel with several masters: which one' },
+  'sentinel-password-file': {
+    type: 'string',
+    describe: "File whose first line is the Sentinel's password, if it is not the master's",
+  },
+  'sentinel-user': {
+    type: 'string',
+    implies: 'sentinel-password-file',
+    describe: 'The user for that password. Default: `default`',
+  },
 } as const;
 
 export interface SourceArguments {
@@ -26,6 +35,8 @@ export interface SourceArguments {
   readonly sourceCert?: string | undefined;
   readonly sourceKey?: string | undefined;
   readonly sourceMaster?: string | undefined;
+  readonly sentinelPasswordFile?: string | undefined;
+  readonly sentinelUser?: string | undefined;
 }
 
 export function isSourceUrl(text: string): boolean {
@@ -40,8 +51,10 @@ export class Source {
   readonly shards: Endpoint[] = [];
   /** The database in the URL. Undefined: all. */
   readonly database: number | undefined;
-  readonly #address: Address;
+  /** The server in the URL. */
+  readonly address: Address;
   readonly access: Access;
+  readonly #sentinelAccess: Access | undefined;
   /** How long a server may take to answer. Undefined: minutes, as a large DUMP may. */
   answerMs: number | undefined;
   readonly #masterName: string | undefined;
@@ -62,21 +75,32 @@ export class Source {
     }
     this.name = `${url.protocol}//${url.host}${url.pathname}`;
     this.database = url.pathname.length > 1 ? Number(url.pathname.slice(1)) : undefined;
-    this.#address = address;
+    this.address = address;
     this.access = accessOf(url, args);
     this.#masterName = args.sourceMaster;
+    const { sentinelUser: user = '', sentinelPasswordFile: path } = args;
+    if (path === undefined) return;
+    this.#sentinelAccess = { ...this.access, user, password: firstLine(readRequiredFile(path)) };
+  }
+
+  get hasSentinel(): boolean {
+    return this.#sentinel !== undefined;
   }
 
   /** When it is called again, it finds the present masters. */
   async connect(): Promise<void> {
     this.close();
-    const first = await this.#openFirst();
-    const info = await first.info();
+    const [first, info] = await this.#openFirst();
     if (info.has('holt_version')) {
       throw new DirectoryError('The source is Holt. Use `holt export` or `holt backup` there');
     }
     this.#sentinel = info.has('sentinel_masters') ? first : undefined;
-    if (this.#sentinel !== undefined) this.shards.push(await this.#open(this.#masterIn(info)));
+    if (this.#sentinel === undefined && this.#sentinelAccess !== undefined) {
+      throw new DirectoryError(
+        `--sentinel-password-file needs a Sentinel, and ${first.name} is none`,
+      );
+    }
+    if (this.#sentinel !== undefined) this.shards.push(await this.#openMaster(info));
     else if (info.get('cluster_enabled') === '1') await this.#openCluster(first);
     else this.shards.push(first);
     this.#layouts = await this.#readLayouts();
@@ -102,18 +126,6 @@ export class Source {
     const owners = this.#owners ?? [];
     const positions = new Map(this.shards.map((shard, at) => [shard, at]));
     return new Uint16Array(slotCount).map((_, slot) => positions.get(owners[slot]!) ?? 0);
-  }
-
-  /** Those that are connected to the masters. An importer has no port, and is none of them. */
-  async replicas(): Promise<Endpoint[]> {
-    const replicas: Endpoint[] = [];
-    for (const shard of this.shards) {
-      const info = String(await shard.call('INFO', 'replication'));
-      for (const [, host, port] of info.matchAll(/^slave\d+:ip=([^,]*),port=([1-9]\d*)/gm)) {
-        replicas.push(await this.#open({ host: host!, port: Number(port) }));
-      }
-    }
-    return replicas;
   }
 
   ownerOf(name: Buffer): Endpoint {
@@ -181,20 +193,40 @@ export class Source {
     );
   }
 
-  /** A Sentinel often has no password, although its master has one. */
-  async #openFirst(): Promise<Endpoint> {
+  /** The server in the URL, or else a master that the cluster had, with its INFO. */
+  async #openFirst(): Promise<[Endpoint, Map<string, string>]> {
+    const openWithInfo = async (...args: Parameters<Source['open']>) => {
+      const endpoint = await this.open(...args);
+      return [endpoint, await endpoint.info()] satisfies [unknown, unknown];
+    };
+    const sentinel = `the Sentinel ${addressText(this.address)}`;
+    if (this.#sentinelAccess) return openWithInfo(this.address, sentinel, this.#sentinelAccess);
     try {
-      return await this.#open(this.#address);
+      return await openWithInfo(this.address);
     } catch (error) {
       for (const seed of this.#seeds) {
-        const other = await this.#open(seed).catch(() => undefined);
+        const other = await openWithInfo(seed).catch(() => undefined);
         if (other !== undefined) return other;
       }
+      // A Sentinel often has no password, although its master has one.
       const anonymous = { password: '', tls: this.access.tls };
-      const first = await this.#open(this.#address, anonymous).catch(() => undefined);
-      const info = await first?.info().catch(() => undefined);
-      if (!info?.has('sentinel_masters')) throw error;
-      return first!;
+      const first = await openWithInfo(this.address, sentinel, anonymous).catch(() => undefined);
+      if (first?.[1].has('sentinel_masters')) return first;
+      throw withHint(error, 'For a Sentinel with its own password, use --sentinel-password-file');
+    }
+  }
+
+  async #openMaster(ofSentinel: ReadonlyMap<string, string>): Promise<Endpoint> {
+    try {
+      const master = await this.open(this.#masterIn(ofSentinel));
+      await master.info('server');
+      return master;
+    } catch (error) {
+      throw withHint(
+        error,
+        "This is the Sentinel's master. Give its password as that of the source, and the " +
+          "Sentinel's with --sentinel-password-file",
+      );
     }
   }
 
@@ -214,9 +246,9 @@ export class Source {
     const owners = new Array<Endpoint | undefined>(slotCount).fill(undefined);
     const masters = new Map<string, Endpoint>();
     for (const [from, to, [given, port]] of (await first.call('CLUSTER', 'SLOTS')) as Range[]) {
-      const host = String(given ?? '') || this.#address.host;
+      const host = String(given ?? '') || this.address.host;
       const id = `${host}:${port}`;
-      if (!masters.has(id)) masters.set(id, await this.#open({ host, port }));
+      if (!masters.has(id)) masters.set(id, await this.open({ host, port }));
       owners.fill(masters.get(id), from, to + 1);
     }
     if (owners.includes(undefined)) {
@@ -227,11 +259,19 @@ export class Source {
     this.#seeds = this.shards.map((shard) => this.addressOf(shard));
   }
 
-  async #open(address: Address, access = this.access): Promise<Endpoint> {
-    const endpoint = await Endpoint.ofSource(address, access, this.answerMs);
+  /** A connection that `close` closes. `name` is for messages. */
+  async open(address: Address, name?: string, access = this.access): Promise<Endpoint> {
+    const endpoint = await Endpoint.ofSource(address, access, this.answerMs, name);
     this.#opened.set(endpoint, address);
     return endpoint;
   }
+}
+
+function withHint(error: unknown, hint: string): unknown {
+  const isRefused =
+    error instanceof DirectoryError && /WRONGPASS|NOAUTH|ERR AUTH/.test(error.message);
+  if (!isRefused) return error;
+  return new DirectoryError(`${error.message.replace(/\.$/, '')}. ${hint}`, { cause: error });
 }
 
 /** Holt's own password and certificates are never used for a source. */

@@ -10,9 +10,29 @@ const pollMs = 5;
 
 /** `untilMs` is a time of `performance.now`. Throws `DirectoryError`. */
 export async function catchUp(source: Source, holt: Caller, untilMs: number): Promise<Groups> {
+  const { groups } = await measureLag(source, holt, untilMs);
+  // The last read may have passed a group before the last batch was prepared there.
+  return readGroups(holt, groups.anchors);
+}
+
+export interface Lag {
+  readonly groups: Groups;
+  /** How long Holt was seen to be behind. It is 0 if the first read finds all writes applied. */
+  readonly lagMs: number;
+  /** How long one read of Holt's position takes. */
+  readonly readMs: number;
+}
+
+/** Waits as `catchUp` does, and says how long. */
+export async function measureLag(source: Source, holt: Caller, untilMs: number): Promise<Lag> {
   const infos = await Promise.all(source.shards.map((shard) => shard.info('replication')));
-  for (const layout = layoutOf(source); ; await sleep(pollMs)) {
-    const { position, isUniform } = await readGroups(holt);
+  const layout = layoutOf(source);
+  const begunMs = performance.now();
+  let groups: Groups | undefined;
+  for (let lagMs = 0; ; await sleep(pollMs)) {
+    const askedMs = performance.now();
+    groups = await readGroups(holt, groups?.anchors);
+    const { position, isUniform } = groups;
     if (position === undefined) throw new DirectoryError('No import is in progress');
     if (position.phase !== 'following' || !isUniform) {
       throw new DirectoryError('The import has no complete copy: see its output');
@@ -27,8 +47,8 @@ export async function catchUp(source: Source, holt: Caller, untilMs: number): Pr
       (info, at) => Number(info.get('master_repl_offset')) - shards[at]!.offset,
     );
     const lag = lags.reduce((sum, each) => sum + Math.max(0, each), 0);
-    // The first read may have passed a group before the last batch was prepared there.
-    if (lag === 0) return readGroups(holt);
+    if (lag === 0) return { groups, lagMs, readMs: performance.now() - askedMs };
+    lagMs = askedMs - begunMs;
     if (performance.now() > untilMs) {
       throw new DirectoryError(`The import is ${lag} bytes behind. Is it running?`);
     }

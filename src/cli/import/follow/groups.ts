@@ -29,13 +29,19 @@ export interface Groups {
   readonly seenMs: number;
 }
 
-/** It waits for the commits of answered batches. A database below 16 must be selected. */
-export async function readGroups(holt: Caller): Promise<Groups> {
+/**
+ * It waits for the commits of answered batches. A database below 16 must be selected. With the
+ * anchors of an earlier result as `expected`, it takes one round trip for all groups.
+ */
+export async function readGroups(holt: Caller, expected: readonly string[] = []): Promise<Groups> {
+  const ask = (keys: readonly string[]) =>
+    holt.callAll(keys.map((key) => ['HOLT', 'IMPORT-STATUS', key]));
+  const replies = expected.length > 0 ? await ask(expected) : [];
   const groupOfSlots = new Int16Array(slotCount).fill(-1);
   const anchors: string[] = [];
   const states: (ImportState | undefined)[] = [];
   for (let slot = 0; slot >= 0; slot = groupOfSlots.indexOf(-1, slot + 1)) {
-    const [text] = await holt.callAll([['HOLT', 'IMPORT-STATUS', keyOfSlot(slot)]]);
+    const text = replies[expected.indexOf(keyOfSlot(slot))] ?? (await ask([keyOfSlot(slot)]))[0];
     const status = JSON.parse(String(text)) as { slots: SlotRange[]; state?: ImportState };
     for (const [first, last] of status.slots) groupOfSlots.fill(anchors.length, first, last + 1);
     anchors.push(keyOfSlot(slot));

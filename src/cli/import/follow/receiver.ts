@@ -1,6 +1,6 @@
 // Acts as a replica of one shard, and writes what it sends to the spool.
 //
-// It announces no port, so a Sentinel cannot promote it.
+// It announces no port, so a Sentinel cannot promote it. For FAILOVER, see source-watch.ts.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Access, AdminClient } from '../../../cluster/index.js';
@@ -8,6 +8,7 @@ import { DirectoryError } from '../../../disk/index.js';
 import { type Address, addressText } from '../../../options/index.js';
 import { ByteInput } from '../../byte-input.js';
 import { NeedsCopyError } from './position.js';
+import { offsetToAcknowledge, SourceWatch } from './source-watch.js';
 import type { Spool } from './spool.js';
 
 export interface ReceiverEvents {
@@ -18,6 +19,8 @@ export interface ReceiverEvents {
 /** The source sends a ping every ten seconds. */
 const silentSecondsMax = 60;
 const retryMs = 250;
+/** A request for an acknowledgement that is followed by silence may come from SHUTDOWN. */
+const quietMs = 50;
 
 export class Receiver {
   readonly spool: Spool;
@@ -29,6 +32,8 @@ export class Receiver {
   readonly #events: ReceiverEvents;
   #address: Address;
   #client: AdminClient | undefined;
+  #watch: SourceWatch | undefined;
+  #quietTimer: NodeJS.Timeout | undefined;
   #silentSeconds = 0;
   #isStreaming = false;
   #isLost = false;
@@ -56,6 +61,7 @@ export class Receiver {
         const isCopying = this.spool.replicationId === undefined;
         const error = await this.#receive(signal).catch((cause: Error) => cause);
         this.#isStreaming = false;
+        this.#watch?.close();
         this.#client?.close();
         signal.throwIfAborted();
         if (error instanceof DirectoryError || error instanceof NeedsCopyError) throw error;
@@ -75,6 +81,7 @@ export class Receiver {
     this.#silentSeconds = 0;
     const client = await AdminClient.connect(host, port, this.#access, 1000 * silentSecondsMax);
     this.#client = client;
+    this.#watch = new SourceWatch({ host, port }, this.#access, (text) => this.#events.say(text));
     signal.throwIfAborted();
     // Without a version, Valkey uses a format that lacks expiring fields. Redis refuses the option.
     const [greeted] = await client.pipeline([
@@ -85,6 +92,7 @@ export class Receiver {
     const known = spool.replicationId;
     const request = known === undefined ? ['?', '-1'] : [known, String(spool.end + 1)];
     const input = new ByteInput(this.#heard(client.stream('PSYNC', ...request)));
+    client.send('REPLCONF', 'ACK', String(offsetToAcknowledge(0, false)));
     const line = await input.line();
     const [word, id = known!, offset] = line.split(' ');
     if (word === '+CONTINUE') spool.rename(id);
@@ -99,7 +107,11 @@ export class Receiver {
     for (; ; await input.fill('the connection was closed')) {
       const bytes = input.take(input.bytes.length);
       spool.append(bytes);
-      if (bytes.includes('GETACK')) this.#acknowledge();
+      clearTimeout(this.#quietTimer);
+      if (bytes.includes('GETACK')) {
+        this.#acknowledge();
+        this.#quietTimer = setTimeout(() => void this.#checkSource(), quietMs);
+      }
       this.#events.onBytes(bytes.length);
     }
   }
@@ -135,10 +147,24 @@ export class Receiver {
   #tick(): void {
     if (++this.#silentSeconds > silentSecondsMax) this.#client?.close();
     else if (this.#isStreaming) this.#acknowledge();
+    // A master that has paused its writes sends nothing, but a snapshot goes on.
+    const isPaused = this.#silentSeconds > 1 || this.#watch?.isShuttingDown;
+    if (isPaused || !this.#isStreaming) void this.#checkSource();
+  }
+
+  async #checkSource(): Promise<void> {
+    const watch = this.#watch;
+    const wasShuttingDown = watch?.isShuttingDown;
+    await watch?.check();
+    if (watch !== this.#watch || !this.#isStreaming) return;
+    if (watch?.isShuttingDown) this.#acknowledge();
+    // The shutdown was aborted, and only a new link takes the exact acknowledgement back.
+    else if (wasShuttingDown) this.#client?.close();
   }
 
   #acknowledge(): void {
-    this.#client!.send('REPLCONF', 'ACK', String(this.spool.end));
+    const offset = offsetToAcknowledge(this.spool.end, this.#watch!.isShuttingDown);
+    this.#client!.send('REPLCONF', 'ACK', String(offset));
   }
 }
 
