@@ -691,6 +691,8 @@ export class RaftCore {
 
   /** The ticks without a leader after which this replica campaigns. */
   get #campaignTicks(): number {
+    // A new group has no leader to wait for. If it has one after all, the pre-vote fails.
+    if (this.#term === 0 && this.#options.isFirstCandidate) return this.#options.heartbeatTicks;
     const ticks = this.#electionTimeout + this.#patience.ticks;
     if (!this.isBehind || this.#configuration.voters.length === 1) return ticks;
     // The others have campaigned after two election timeouts, if they can.

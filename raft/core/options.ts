@@ -37,6 +37,11 @@ export interface CoreOptions {
    * that it did, waits until that leader's lease has ended before it votes. Default false.
    */
   readonly usesLease?: boolean;
+  /**
+   * Until this replica has seen a term, it campaigns after every heartbeat period instead of after
+   * an election timeout. Set it for one founder of a group, so that votes are not split.
+   */
+  readonly isFirstCandidate?: boolean;
   /** How many entries a learner may lack when it is promoted. */
   readonly catchupMargin: number;
 }

@@ -109,6 +109,7 @@ export class Raft<Result = unknown> {
     this.#node = new RaftNode({
       identity: parts.identity,
       membership: parts.membership,
+      electsAtOnce: true,
       options: parts.options,
       ...parts.storage,
       transport: parts.transport,

@@ -115,6 +115,8 @@ export interface RaftNodeConfig {
   readonly whyNoRoom?: () => string | undefined;
   /** Without it a snapshot is taken as soon as it is due. */
   readonly postponesSnapshot?: PostponesSnapshot;
+  /** A new group elects its first leader at once. Without it, that takes an election timeout. */
+  readonly electsAtOnce?: boolean;
 }
 
 /** Ticks per heartbeat period: fine enough that two candidates rarely draw the same timeout. */
@@ -733,10 +735,15 @@ export class RaftNode {
   // ---------------------------------------------------------------------------- construction
 
   #createCore(config: RaftNodeConfig, memberships: Membership[]): RaftCore {
-    const { journal, voteFile, machine, options, chance } = config;
+    const { identity, journal, voteFile, machine, options, chance } = config;
     const { electionTicks } = timingOf(options);
+    const founders = config.membership.voters;
+    // Groups with the same servers begin with different leaders.
+    const firstCandidate = founders[identity.group % founders.length];
     return new RaftCore({
-      id: config.identity.replicaId,
+      id: identity.replicaId,
+      isFirstCandidate:
+        config.electsAtOnce === true && firstCandidate?.replicaId === identity.replicaId,
       configurations: memberships.map((membership) => ({
         index: membership.index,
         configuration: configurationOf(membership),

@@ -200,6 +200,7 @@ function withRaft(parts: ReturnType<typeof withPort>) {
   const node = new RaftNode({
     identity: identityOf(config),
     membership: config.membership,
+    electsAtOnce: true,
     options: config.raft,
     ...storage,
     files: nodeFiles,

@@ -46,6 +46,7 @@ export interface ClusterOptions {
   readonly appendBytesMax?: number;
   readonly appendEntriesMax?: number;
   readonly usesLease?: boolean;
+  readonly firstCandidate?: ReplicaId;
   /** The initial disks: the term, without a vote, and the terms of the entries. */
   readonly disks?: Readonly<Record<ReplicaId, { readonly term: Term; readonly log: Term[] }>>;
   /** In [0, 1); by default the k-th of n always draws k/(n+1), so timeouts never tie. */
@@ -579,6 +580,7 @@ export class CoreCluster {
       appendBytesMax: this.#options.appendBytesMax ?? 100,
       appendEntriesMax: this.#options.appendEntriesMax ?? 8,
       usesLease: this.#options.usesLease ?? false,
+      isFirstCandidate: this.#options.firstCandidate === id,
       catchupMargin: this.#options.catchupMargin ?? 1,
     });
     this.history.onStart(this.#view(id), appliedIndex);
