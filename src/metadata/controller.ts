@@ -89,6 +89,8 @@ export interface ControllerOptions {
   readonly newReplicaId: () => string;
   /** The replicas of a server that is away for this long are built elsewhere; 0: never. */
   readonly replaceAfterMs: () => number;
+  /** Whether leaders are spread over servers and threads. */
+  readonly balancesLeaders: () => boolean;
   /** Writes what the controller does to the server's log. */
   readonly onInfo: (fields: object, text: string) => void;
 }
@@ -185,7 +187,7 @@ export class MetadataController {
   }
 
   #nextSteps(): NextSteps {
-    const { log, hub, clock } = this.#options;
+    const { log, hub, clock, balancesLeaders } = this.#options;
     const { state } = log.standing;
     const { map } = state;
     const observed = this.#observe();
@@ -195,7 +197,8 @@ export class MetadataController {
       drops.length + groupSteps.length + this.#busyGroups.size === 0 && isSound(state, observed);
     if (!isCalm) this.#calmSinceMs = undefined;
     else this.#calmSinceMs ??= clock.monotonicMs();
-    const maySpread = isCalm && clock.monotonicMs() - this.#calmSinceMs! >= calmMs;
+    const maySpread =
+      isCalm && balancesLeaders() && clock.monotonicMs() - this.#calmSinceMs! >= calmMs;
     const slotNews = planSlotNews(state, observed, this.#slotStepsUnderWay > 0);
     return {
       mapSteps: [

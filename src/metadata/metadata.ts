@@ -58,6 +58,8 @@ export interface MetadataConfig {
   readonly raft: Partial<RaftOptions>;
   /** Milliseconds after which the replicas of a lost server are built elsewhere; 0: never. */
   readonly replaceAfterMs?: () => number;
+  /** Whether leaders are spread over servers and threads, which is the default. */
+  readonly balancesLeaders?: () => boolean;
   readonly effects: RaftEffects;
 }
 
@@ -271,6 +273,7 @@ export class Metadata {
       clock: this.#effects.clock,
       newReplicaId: () => this.#effects.chance.bytes(20).toString('hex'),
       replaceAfterMs: this.#config.replaceAfterMs ?? (() => 0),
+      balancesLeaders: this.#config.balancesLeaders ?? (() => true),
       onInfo: (fields, text) => log.info(fields, text),
     });
     this.#link = this.#openLink(network);

@@ -104,6 +104,15 @@ export const serverOptionTable = {
       'Rebuilds the replicas of a server elsewhere when it has been down this long; 0: never.' +
       ' Use the same value on all servers',
   },
+  'balance-leaders': {
+    type: 'choice',
+    default: 'yes',
+    choices: ['yes', 'no'],
+    isMutable: true,
+    meaning:
+      'Whether leaders are spread evenly over the servers. With `no`, a leader stays where it was' +
+      ' elected or transferred. Use the same value on all servers',
+  },
   bind: {
     type: 'text',
     default: '127.0.0.1',

@@ -354,6 +354,7 @@ export class Server {
         secret: options.busSecret,
         raft: metadataOptions(options),
         replaceAfterMs: () => this.#settings.replaceAfter * 1000,
+        balancesLeaders: () => this.#settings.balanceLeaders === 'yes',
         effects: { ...nodeEffects, network, watchdog: this.#threads?.watchdog ?? this.#watchdog },
       },
       {

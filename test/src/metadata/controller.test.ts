@@ -54,6 +54,7 @@ describe('The controller of the metadata group', () => {
       clock: new SimClock(world, 0),
       newReplicaId: () => '',
       replaceAfterMs: () => 0,
+      balancesLeaders: () => true,
       onInfo: () => {},
     });
     world.run(300);
@@ -120,6 +121,7 @@ describe('The controller of the metadata group', () => {
       timers: world.timersFor(() => true),
       clock: new SimClock(world, 0),
       replaceAfterMs: () => 0,
+      balancesLeaders: () => true,
       onInfo: () => {},
     } as never);
     world.run(290_000);

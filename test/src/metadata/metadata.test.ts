@@ -380,6 +380,20 @@ describe('A directory', () => {
     }
   });
 
+  it('leaves leaderships where they are while balancing is off', () => {
+    const directory = new SimMetadata(1, 3);
+    directory.ask(1, { kind: 'create', groups: 9, replicas: 3 });
+    until(directory, 'made', () => directory.groups.size === 9 && isDone(directory));
+    directory.balancesLeaders = false;
+    directory.kill(2);
+    directory.world.run(30_000);
+    directory.revive(2);
+    directory.world.run(60_000);
+    assert.equal(leads(directory)[1], 0);
+    directory.balancesLeaders = true;
+    until(directory, 'even', () => isEven(directory));
+  });
+
   it('tells all servers which replicas are of no use to clients, until they are back [slow]', () => {
     for (const seed of seeds) {
       const directory = new SimMetadata(seed, 5);

@@ -35,6 +35,7 @@ export class SimMetadata {
   leader: number | undefined = 1;
   readonly groups: SimGroups;
   replaceAfterMs = 0;
+  balancesLeaders = true;
   readonly connections: (readonly [from: number, to: number, connection: SimConnection])[] = [];
 
   constructor(seed: number, serverCount: number) {
@@ -201,6 +202,7 @@ export class SimServer {
       timers: world.timersFor(() => true),
       clock,
       replaceAfterMs: () => directory.replaceAfterMs,
+      balancesLeaders: () => directory.balancesLeaders,
       newReplicaId: () => world.chance().bytes(20).toString('hex'),
       onInfo: () => {},
     });
