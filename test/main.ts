@@ -43,8 +43,9 @@ if (paths.length === 0) {
 const mocha = spawn(
   process.execPath,
   [
+    '--enable-source-maps',
     join(root, 'node_modules/mocha/bin/mocha.js'),
-    '--node-option=enable-source-maps',
+    `--require=${join(import.meta.dirname, 'failure-logs.js')}`,
     // The timeout only ends a test that hangs. It has to be long enough for a busy machine.
     ...(args.includes('--timeout') ? [] : ['--timeout=300000']),
     ...args,

@@ -68,6 +68,7 @@ export class ExtremesRun {
   /** Throws when something is wrong with Holt. */
   static async run(options: ExtremesOptions): Promise<Tally> {
     const cluster = await ClusterUnderTest.start({
+      hasElections: true,
       groupCount: options.groupCount,
       serverArguments: ['--enable-debug-command', 'yes', '--snapshot-min-log-size', '1048576'],
     });

@@ -2,16 +2,13 @@
 // cluster with three groups, while slots move and leaders are killed. The programs are those of
 // applications.test.ts.
 
-import assert from 'node:assert/strict';
-import { fileURLToPath } from 'node:url';
 import type { ClusterStatus } from '../../src/metadata/status.js';
+import { Application } from './application.js';
 import { ClusterUnderTest, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually } from './eventually.js';
 import { RespConnection } from './resp-connection.js';
-import { runProgram } from './run-program.js';
 
-const programs = fileURLToPath(new URL('../../../test/interop/programs/', import.meta.url));
-const seconds = 15;
+const rounds = 4;
 
 const applications = [
   { name: 'Sidekiq', runtime: '/usr/bin/ruby', file: 'sidekiq_jobs.rb' },
@@ -34,7 +31,7 @@ describe('In database 0 of three groups', function () {
   let admin: RespConnection;
 
   beforeEach(async () => {
-    cluster = await ClusterUnderTest.start({ groupCount: 3 });
+    cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 3 });
     admin = await RespConnection.open(cluster.server(1).basePort);
   });
   afterEach(() => {
@@ -82,17 +79,10 @@ describe('In database 0 of three groups', function () {
     it(`${name} works while slots move and leaders are killed`, async () => {
       const ports = [1, 2].map((number) => cluster.server(number).basePort);
       const victim = cluster.server(3);
-      const args = [`${programs}${file}`, seconds, ...ports].map(String);
-      const environment = { ...process.env, DATABASE: '0', SLOTS_MOVE: 'yes' };
-      let isRunning = true;
-      const result = runProgram(runtime, args, { deadlineMs: 120_000, environment }).finally(() => {
-        isRunning = false;
-      });
-      await eventually('it has begun', async () => {
-        return !isRunning || Number(await admin.call('DBSIZE')) > 0;
-      });
-      let turn = 0;
-      for (; isRunning; turn += 1) {
+      const variables = { DATABASE: '0', SLOTS_MOVE: 'yes' };
+      const application = new Application(runtime, file, ports, variables);
+      await application.progresses(rounds);
+      for (let turn = 0; turn < 3; turn += 1) {
         // The first group leads the rounds.
         await giveLead(victim, (turn % 3) + 1);
         await moveSlots(turn);
@@ -100,10 +90,9 @@ describe('In database 0 of three groups', function () {
         await eventually('the slots have moved', async () => {
           return (JSON.parse(await holt('STATUS')) as ClusterStatus).moves === undefined;
         });
+        await application.progresses(rounds);
       }
-      const { code, stderr } = await result;
-      assert.equal(code, 0, stderr);
-      assert(turn > 0);
+      await application.endsWell();
     });
   }
 });

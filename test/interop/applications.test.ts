@@ -1,17 +1,14 @@
 // Libraries that applications have, each doing its everyday work while a leader is killed and comes
 // back. The programs are apart, because they need no types. They are the same for a real Redis.
 
-import assert from 'node:assert/strict';
-import { fileURLToPath } from 'node:url';
+import { Application } from './application.js';
 import { ClusterUnderTest } from './cluster-under-test.js';
-import { pause } from './eventually.js';
-import { type ProgramResult, runProgram } from './run-program.js';
 import { leaderAndProxy } from './uninterrupted.js';
 
-const programs = fileURLToPath(new URL('../../../test/interop/programs/', import.meta.url));
-const seconds = 8;
+/** Some programs have ten clients, each with a round under way. */
+const rounds = 12;
 
-interface Application {
+interface Library {
   readonly name: string;
   readonly runtime: string;
   readonly file: string;
@@ -30,7 +27,7 @@ interface Home {
 /** Any keys can be used together in all databases. */
 const oneGroup: Home = { groupCount: 1, database: 0, group: 1 };
 /** They can in this database. */
-const undivided: Home = { groupCount: 3, database: 16, group: 3 };
+const singleShard: Home = { groupCount: 3, database: 16, group: 3 };
 
 worksWhileLeaderIsKilled('Libraries', oneGroup, [
   { name: 'redlock', runtime: process.execPath, file: 'redlock.mjs' },
@@ -40,7 +37,7 @@ worksWhileLeaderIsKilled('Libraries', oneGroup, [
   { name: 'Bull', runtime: process.execPath, file: 'bull.mjs' },
 ]);
 
-worksWhileLeaderIsKilled('Queues of jobs in an undivided database', undivided, [
+worksWhileLeaderIsKilled('Queues of jobs in a single-shard database', singleShard, [
   { name: 'BullMQ', runtime: process.execPath, file: 'bullmq.mjs' },
   { name: 'Sidekiq', runtime: ruby, file: 'sidekiq_jobs.rb' },
   { name: 'Celery', runtime: python, file: 'celery_jobs.py' },
@@ -55,33 +52,36 @@ worksWhileLeaderIsKilled('Caches', oneGroup, [
 function worksWhileLeaderIsKilled(
   title: string,
   { groupCount, database, group }: Home,
-  applications: readonly Application[],
+  libraries: readonly Library[],
 ): void {
   describe(title, () => {
     let cluster: ClusterUnderTest;
-    const running = new Map<string, Promise<ProgramResult>>();
+    const running = new Map<string, Application>();
 
     before(async () => {
-      cluster = await ClusterUnderTest.start({ groupCount });
+      cluster = await ClusterUnderTest.start({ hasElections: true, groupCount });
       const { leader } = await leaderAndProxy(cluster, group);
       const ports = cluster.servers.filter((each) => each !== leader).map((each) => each.basePort);
-      const environment = { ...process.env, DATABASE: String(database) };
-      for (const { name, runtime, file } of applications) {
-        const args = [`${programs}${file}`, seconds, ...ports].map(String);
-        running.set(name, runProgram(runtime, args, { deadlineMs: 60_000, environment }));
+      for (const { name, runtime, file } of libraries) {
+        running.set(name, new Application(runtime, file, ports, { DATABASE: String(database) }));
       }
-      await pause(3000);
+      const progress = () =>
+        Promise.all([...running.values()].map((each) => each.progresses(rounds)));
+      await progress();
       await leader.kill9();
-      await pause(2000);
+      await cluster.leaderOf(group);
+      await progress();
       await leader.start();
+      await progress();
+      for (const application of running.values()) application.stop();
     });
-    after(() => cluster?.dispose());
+    after(() => {
+      for (const application of running.values()) application.stop();
+      cluster?.dispose();
+    });
 
-    for (const { name } of applications) {
-      it(`${name} works while a leader is killed`, async () => {
-        const { code, stderr } = await running.get(name)!;
-        assert.equal(code, 0, stderr);
-      });
+    for (const { name } of libraries) {
+      it(`${name} works while a leader is killed`, () => running.get(name)!.endsWell());
     }
   });
 }

@@ -23,7 +23,7 @@ describe('Backup and restore', () => {
 
   beforeEach(async () => {
     directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-backup-'));
-    cluster = await ClusterUnderTest.start();
+    cluster = await ClusterUnderTest.start({ hasElections: true });
     const connection = await (await cluster.leader()).connect();
     await Promise.all(
       Array.from({ length: keyCount }, (_, n) => connection.call('SET', `key:${n}`, `value ${n}`)),

@@ -206,7 +206,7 @@ for (const [place, portOf] of Object.entries(ports)) {
       // A key of another type is not what they wait for.
       const [answer] = await block(1, 'BLPOP', 'k', '0');
       await client.call('SET', 'k', 'x');
-      await pause(50);
+      await blocked(1);
       await client.pipeline([
         ['DEL', 'k'],
         ['RPUSH', '{k}other', 'y'],
@@ -258,7 +258,7 @@ describe('Blocked pops when leaders are killed', () => {
   let cluster: ClusterUnderTest;
 
   before(async () => {
-    cluster = await ClusterUnderTest.start();
+    cluster = await ClusterUnderTest.start({ hasElections: true });
   });
   after(() => cluster.dispose());
 

@@ -19,6 +19,7 @@ describe('Holt as a cache', () => {
 
   before(async () => {
     cluster = await ClusterUnderTest.start({
+      hasElections: true,
       groupCount: 3,
       serverArguments: ['--maxmemory', '10mb', '--maxmemory-policy', 'allkeys-lfu'],
     });

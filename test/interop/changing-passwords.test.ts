@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { Cluster, Redis } from 'ioredis';
 import { ClusterUnderTest } from './cluster-under-test.js';
-import { eventually, pause } from './eventually.js';
+import { eventually } from './eventually.js';
 
 describe('A password that is changed as docs/security.md says', () => {
   let cluster: ClusterUnderTest;
@@ -62,8 +62,11 @@ describe('A password that is changed as docs/security.md says', () => {
       await served('old', 10);
       assert.equal(await setUser('>new'), 'OK');
       await served('old', 10);
-      // The other servers have it within a second.
-      await pause(1000);
+      for (const server of cluster.servers) {
+        await eventually(`server ${server.number} has the new password`, async () => {
+          return (await server.call('AUTH', 'reports', 'new')) === 'OK';
+        });
+      }
       password = 'new';
       await eventually('all clients have the new one', () => {
         return [...inUse.values()].every((given) => given === 'new');

@@ -8,6 +8,9 @@
 // another. Whatever happens, none outlives it: `dispose` kills them in an after-hook, and leaving
 // the process does the same.
 //
+// Leaders stay where they are unless the test asks for more: balancing is off, and the election
+// timeout is too long for a busy machine to cause an election.
+//
 // A server may only die when the test means it to. `dispose` fails when a log has a line of level
 // "fatal" that was not announced by `expectFatal`: a crash that the other servers hid from the
 // clients is a failure all the same.
@@ -18,6 +21,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { type WatchedLog, watchLog } from '../watched-logs.js';
 import { eventually, within } from './eventually.js';
 import { freeBasePorts } from './free-ports.js';
 import { RespConnection } from './resp-connection.js';
@@ -32,6 +36,7 @@ export const mainPath = fileURLToPath(new URL('../../src/holt.cjs', import.meta.
 /** How long a cluster may take to have a leader that serves, on a busy machine. */
 const leaderDeadlineMs = 60_000;
 const exitDeadlineMs = 60_000;
+const longElectionTimeoutMs = 5000;
 /** A change of the cluster waits for replicas that have to catch up. */
 const holtDeadlineMs = 90_000;
 
@@ -42,6 +47,10 @@ export interface ClusterOptions {
   readonly serverCount?: number;
   /** With a replica of each on every server; at most 3 servers then. */
   readonly groupCount?: number;
+  /** The test waits for elections, so the servers have the default election timeout. */
+  readonly hasElections?: boolean;
+  /** The test is about the balancing of leaders, which is otherwise off. */
+  readonly balancesLeaders?: boolean;
   /** More arguments of `holt server`, for every server. */
   readonly serverArguments?: readonly string[];
   readonly environment?: NodeJS.ProcessEnv;
@@ -99,7 +108,8 @@ export class ClusterUnderTest {
     basePorts: readonly number[],
     options: ClusterOptions,
   ): ClusterUnderTest {
-    return new ClusterUnderTest(directory, basePorts, options);
+    // Only a new group has its first leader without waiting for a timeout.
+    return new ClusterUnderTest(directory, basePorts, { hasElections: true, ...options });
   }
 
   private constructor(directory: string, basePorts: readonly number[], options: ClusterOptions) {
@@ -167,7 +177,7 @@ export class ClusterUnderTest {
     });
   }
 
-  /** The cluster would do this by itself a few seconds later, in the middle of a test. */
+  /** Afterwards no server leads two groups more than another. */
   async balanceLeaders(): Promise<void> {
     if (this.groups.length === 1) return;
     await eventually('the leaders are balanced', async () => {
@@ -240,7 +250,7 @@ export class ClusterUnderTest {
   }
 
   #destroy(): void {
-    for (const server of this.servers) server.killIfRunning();
+    for (const server of this.servers) server.discard();
     fs.rmSync(this.directory, { recursive: true, force: true });
     living.delete(this);
   }
@@ -283,6 +293,7 @@ export class ServerUnderTest {
   readonly #logPath: string;
   readonly #options: ClusterOptions;
   #child: ChildProcess | undefined;
+  #watchedLog: WatchedLog | undefined;
   #isPaused = false;
   #isFatalExpected = false;
 
@@ -331,18 +342,30 @@ export class ServerUnderTest {
     const log = fs.openSync(this.#logPath, 'a');
     const args = ['server', '--dir', this.directory, ...serverArguments, ...extraArguments];
     const limit = openFilesMax === undefined ? '' : `ulimit -n ${openFilesMax}; `;
-    // The default would depend on the machine. Older releases lack the option.
-    const HOLT_THREADS = this.program === mainPath ? (process.env.HOLT_THREADS ?? '1') : undefined;
     this.#child = spawn(
       '/bin/sh',
       ['-c', `${limit}exec "$0" "$@"`, process.execPath, this.program, ...args],
       {
-        env: { ...inherited, HOLT_THREADS, ...environment },
+        env: { ...inherited, ...this.#variables(), ...environment },
         stdio: ['ignore', log, log],
       },
     );
     fs.closeSync(log);
     this.#isPaused = false;
+    this.#watchedLog ??= watchLog(`server ${this.number} (port ${this.basePort})`, () => this.log);
+  }
+
+  #variables(): NodeJS.ProcessEnv {
+    // Older releases lack some of the options.
+    if (this.program !== mainPath) return { HOLT_THREADS: undefined };
+    const { hasElections, balancesLeaders, program, serverCount } = this.#options;
+    // All servers need the same timeout, and a single one has no elections.
+    const hasDefaultTimeout = hasElections || program !== undefined || serverCount === 1;
+    return {
+      HOLT_THREADS: process.env.HOLT_THREADS ?? '1',
+      HOLT_BALANCE_LEADERS: balancesLeaders ? 'yes' : 'no',
+      ...(!hasDefaultTimeout && { HOLT_ELECTION_TIMEOUT_MS: String(longElectionTimeoutMs) }),
+    };
   }
 
   async start(extraArguments: readonly string[] = []): Promise<void> {
@@ -420,6 +443,12 @@ export class ServerUnderTest {
 
   killIfRunning(): void {
     if (this.isRunning) this.#child!.kill('SIGKILL');
+  }
+
+  /** Kills it before its directory and its log are removed. */
+  discard(): void {
+    this.killIfRunning();
+    this.#watchedLog?.close();
   }
 
   // ---------------------------------------------------------------------------- what it says

@@ -33,7 +33,7 @@ describe('Users of a cluster', () => {
   let cluster: ClusterUnderTest;
 
   before(async () => {
-    cluster = await ClusterUnderTest.start();
+    cluster = await ClusterUnderTest.start({ hasElections: true });
   });
   after(() => cluster.dispose());
 
@@ -171,7 +171,7 @@ describe('A file of users at a server without a majority', () => {
   let path: string;
 
   before(async () => {
-    cluster = await ClusterUnderTest.create();
+    cluster = await ClusterUnderTest.create({ hasElections: true });
     path = join(cluster.directory, 'users.acl');
   });
   after(() => cluster.dispose());

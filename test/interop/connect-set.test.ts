@@ -205,7 +205,7 @@ describe('The connect set', () => {
   let follower: ServerUnderTest;
 
   before(async () => {
-    cluster = await ClusterUnderTest.start();
+    cluster = await ClusterUnderTest.start({ hasElections: true });
     leader = await cluster.leader();
     [follower] = (await cluster.followers()) as [ServerUnderTest, ServerUnderTest];
   });

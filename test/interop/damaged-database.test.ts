@@ -22,7 +22,7 @@ describe('A damaged live.db', () => {
 
   before(async () => {
     cluster = await ClusterUnderTest.start({
-      // The long values are only on the disk, and the log is cut behind a snapshot.
+      hasElections: true, // The long values are only on the disk, and the log is cut behind a snapshot.
       serverArguments: ['--value-memory', '1mb', '--max-segment-file-size', '1mb'],
     });
     const connection = await (await cluster.leader()).connect();

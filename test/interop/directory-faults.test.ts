@@ -23,7 +23,7 @@ describe('Faults of a data directory', () => {
   let logPath: string;
 
   before(async () => {
-    cluster = await ClusterUnderTest.start();
+    cluster = await ClusterUnderTest.start({ hasElections: true });
     server = cluster.server(3);
     votePath = join(server.groupDirectory, 'vote');
     logPath = join(server.groupDirectory, 'log');

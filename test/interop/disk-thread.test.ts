@@ -6,7 +6,6 @@ import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
 import { ClusterUnderTest } from './cluster-under-test.js';
-import { eventually } from './eventually.js';
 import { WriteLoad } from './insistent-client.js';
 
 const faulty = new URL('./programs/failing-threads.js', import.meta.url);
@@ -19,6 +18,7 @@ describe('The thread that has live.db', () => {
   before(async () => {
     faults = fs.mkdtempSync(join(os.tmpdir(), 'holt-faults-'));
     cluster = await ClusterUnderTest.start({
+      hasElections: true,
       environment: {
         HOLT_TEST_FAULTS: faults,
         // Little memory is soon used up.
@@ -39,13 +39,12 @@ describe('The thread that has live.db', () => {
   ] as const) {
     it(`is ${fault}: the leader says so and ends, and nothing is lost`, async () => {
       const leader = await cluster.leader();
-      await eventually('writes', () => load.firstAcknowledgedSince(0));
+      await load.progresses();
       leader.expectFatal();
       fs.writeFileSync(join(faults, String(leader.pid)), fault);
       assert.equal(await leader.exited(60_000), 1);
       assert.match(String(leader.fatalLines.at(-1)), reason);
-      const endedAtMs = performance.now();
-      await eventually('writes go on', () => load.firstAcknowledgedSince(endedAtMs));
+      await load.progresses();
       await leader.start();
     });
   }

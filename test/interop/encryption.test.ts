@@ -10,7 +10,7 @@ import { dialMetadata } from '../../src/metadata/dial.js';
 import type { ClusterStatus } from '../../src/metadata/status.js';
 import { releasedBuild } from '../released/released-build.js';
 import { ClusterUnderTest, mainPath, runHolt, type ServerUnderTest } from './cluster-under-test.js';
-import { eventually, pause } from './eventually.js';
+import { eventually } from './eventually.js';
 import { WriteLoad } from './insistent-client.js';
 import { RespConnection } from './resp-connection.js';
 import { Wiretap } from './wiretap.js';
@@ -44,6 +44,7 @@ describe('Between the servers of a new cluster', () => {
 
   before(async () => {
     cluster = await ClusterUnderTest.start({
+      hasElections: true,
       serverArguments: [...Wiretap.serverArguments, '--snapshot-min-log-size', String(MiB)],
       prepare: (servers) => wiretap.open(servers),
     });
@@ -119,16 +120,14 @@ describe('Between the servers of a new cluster', () => {
       ['new secret\n', 'no other bus secret is accepted'],
     ] as const;
     for (const [lines, sentence] of steps) {
-      const lengths = cluster.servers.map(({ log }) => log.length);
-      for (const path of paths) {
-        fs.writeFileSync(path, lines);
-        await pause(500);
+      for (const [at, server] of cluster.servers.entries()) {
+        const { length } = server.log;
+        fs.writeFileSync(paths[at]!, lines);
+        await eventually('the server has read it', () => server.log.includes(sentence, length));
+        await load.progresses(20);
       }
-      await eventually('all servers have read it', () =>
-        cluster.servers.every(({ log }, at) => log.slice(lengths[at]).includes(sentence)),
-      );
     }
-    await pause(1000);
+    await load.progresses();
     await load.verify();
     const { MOVED, ...others } = Object.fromEntries(load.errors);
     assert.deepEqual(others, {});

@@ -28,13 +28,16 @@ export async function within<T>(ms: number, what: string, probe: Probe<T>): Prom
       problem = error;
     }
     if (performance.now() >= deadline) {
-      throw new Error(`Waited ${ms} ms in vain: ${what}`, { cause: problem });
+      throw new Error(`Timed out after ${ms} ms waiting until: ${what}`, { cause: problem });
     }
     await pause(pollMs);
   }
 }
 
-/** Lets `ms` pass: between two questions, or as the length of a load. */
+/**
+ * Lets `ms` pass: to pace a load or a retry, or to give something that must not happen the time to
+ * do so. A test never needs anything to be finished after it; `eventually` is for that.
+ */
 export function pause(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }

@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { ClusterUnderTest } from './cluster-under-test.js';
-import { pause } from './eventually.js';
+import { eventually, pause } from './eventually.js';
 import { InsistentClient, type Outcome } from './insistent-client.js';
 
 const clientCount = 8;
@@ -15,7 +15,7 @@ describe('Commands take effect at most once', () => {
   let cluster: ClusterUnderTest;
 
   beforeEach(async () => {
-    cluster = await ClusterUnderTest.start();
+    cluster = await ClusterUnderTest.start({ hasElections: true });
   });
   afterEach(() => cluster.dispose());
 
@@ -25,22 +25,30 @@ describe('Commands take effect at most once', () => {
   ): Promise<void> {
     let isOver = false;
     const clients = Array.from({ length: clientCount }, () => new InsistentClient(cluster));
+    let steps = 0;
+    const progresses = () => {
+      const before = steps;
+      return eventually('the clients go on', () => steps >= before + 100);
+    };
     const running = Promise.all(
       clients.map(async (client, clientNumber) => {
-        for (let at = 0; !isOver; at += 1) await step(client, clientNumber, at);
+        for (let at = 0; !isOver; at += 1) {
+          await step(client, clientNumber, at);
+          steps += 1;
+        }
       }),
     );
     // A failure in a client is heard below, after the kills.
     running.catch(() => undefined);
     try {
       for (let kill = 0; kill < killCount; kill += 1) {
-        await pause(500);
+        await progresses();
         const leader = await cluster.leader();
         await leader.kill9();
         await cluster.leader();
         await leader.start();
       }
-      await pause(500);
+      await progresses();
       isOver = true;
       await running;
     } finally {

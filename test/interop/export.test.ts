@@ -65,7 +65,11 @@ describe('Exports', () => {
     let expected: unknown[];
 
     before(async () => {
-      cluster = await ClusterUnderTest.start({ groupCount: 3, serverArguments });
+      cluster = await ClusterUnderTest.start({
+        hasElections: true,
+        groupCount: 3,
+        serverArguments,
+      });
       server = cluster.server(1);
       holt = await RespConnection.open(server.basePort);
       await writeAll(holt, data.writes);

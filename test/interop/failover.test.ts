@@ -1,25 +1,19 @@
 // Servers are killed, stopped and paused while clients write. What was acknowledged stays, what was
-// refused never happens, and writing goes on within the time that is promised.
+// refused never happens, and writing goes on. `bench/failover.bench.ts` measures how soon.
 //
 // `kill -9` leaves the page cache alone, so this says nothing about fsync: the simulator does.
 
 import assert from 'node:assert/strict';
 import { ClusterUnderTest, type ServerUnderTest } from './cluster-under-test.js';
-import { eventually, pause } from './eventually.js';
 import { WriteLoad } from './insistent-client.js';
 import { ConnectionLost, type RespConnection } from './resp-connection.js';
-
-/** An election takes one to two election timeouts of 1 s, and what was lost is asked again. */
-const resumeMsMax = 3000;
-/** Long enough that all parts of a server are under way when it is hit. */
-const loadMs = 700;
 
 describe('Failover', () => {
   let cluster: ClusterUnderTest;
   let load: WriteLoad | undefined;
 
   beforeEach(async () => {
-    cluster = await ClusterUnderTest.start();
+    cluster = await ClusterUnderTest.start({ hasElections: true });
   });
   afterEach(() => {
     load?.abort();
@@ -32,22 +26,12 @@ describe('Failover', () => {
     return load;
   }
 
-  async function resumes(load: WriteLoad, sinceMs: number): Promise<void> {
-    const first = await eventually('writes go on', () => {
-      return load.firstAcknowledgedSince(sinceMs);
-    });
-    const tookMs = first.answeredAtMs - sinceMs;
-    assert(tookMs <= resumeMsMax, `the first acknowledgement came after ${Math.round(tookMs)} ms`);
-  }
-
-  it('the leader is killed: writes go on within 3 s, none is lost, it comes back', async () => {
+  it('the leader is killed: writes go on, none is lost, it comes back', async () => {
     const load = startLoad();
-    await pause(loadMs);
+    await load.progresses();
     const leader = await cluster.leader();
-    const killedAtMs = performance.now();
     await leader.kill9();
-    await resumes(load, killedAtMs);
-    await pause(loadMs);
+    await load.progresses();
     await leader.start();
     await load.verify();
     await cluster.converged();
@@ -55,13 +39,11 @@ describe('Failover', () => {
 
   it('a follower is killed: the others go on as if nothing had been, it catches up', async () => {
     const load = startLoad();
-    await pause(loadMs);
+    await load.progresses();
     const [follower] = await cluster.followers();
     const errorsBefore = [...load.errors];
-    const killedAtMs = performance.now();
     await follower!.kill9();
-    await resumes(load, killedAtMs);
-    await pause(loadMs);
+    await load.progresses();
     await follower!.start();
     await load.verify();
     assert.deepEqual([...load.errors], errorsBefore);
@@ -70,21 +52,20 @@ describe('Failover', () => {
 
   it('all are killed at once: what was acknowledged is there when they are back', async () => {
     const load = startLoad();
-    await pause(loadMs);
+    await load.progresses();
     await Promise.all(cluster.servers.map((server) => server.kill9()));
     await Promise.all(cluster.servers.map((server) => server.start()));
-    await resumes(load, performance.now());
+    await load.progresses();
     await load.verify();
     await cluster.converged();
   });
 
   it('the leader is told to end: it hands over, and clients hear MOVED and nothing else', async () => {
     const load = startLoad();
-    await pause(loadMs);
+    await load.progresses();
     const leader = await cluster.leader();
-    const toldAtMs = performance.now();
     assert.equal(await leader.stop(), 0);
-    await resumes(load, toldAtMs);
+    await load.progresses();
     await load.verify();
     const { MOVED, ...others } = Object.fromEntries(load.errors);
     assert(MOVED !== undefined);
@@ -96,7 +77,7 @@ describe('Failover', () => {
   it('each server in turn is restarted: no acknowledged write is lost, none is uncertain', async () => {
     const load = startLoad();
     for (const server of cluster.servers) {
-      await pause(300);
+      await load.progresses();
       await server.restart();
       await cluster.leader();
     }
@@ -156,15 +137,13 @@ describe('Failover', () => {
       }
     });
 
-    it('others take over within 3 s, and nothing acknowledged is lost', async () => {
+    it('others take over, and nothing acknowledged is lost', async () => {
       const load = startLoad({ answerDeadlineMs: 500 });
-      await pause(loadMs);
-      const pausedAtMs = performance.now();
+      await load.progresses();
       old.pause();
-      await resumes(load, pausedAtMs);
-      await pause(loadMs);
+      await load.progresses();
       old.resume();
-      await pause(loadMs);
+      await load.progresses();
       await load.verify();
       await cluster.converged();
     });

@@ -36,7 +36,11 @@ describe('A record that ends every replica', function () {
   let cluster: ClusterUnderTest;
 
   before(async () => {
-    cluster = await ClusterUnderTest.start({ groupCount: 2, environment: withFatalCommand });
+    cluster = await ClusterUnderTest.start({
+      hasElections: true,
+      groupCount: 2,
+      environment: withFatalCommand,
+    });
   });
   after(() => cluster.dispose());
 

@@ -17,14 +17,14 @@ const [portMin = 0, portEnd = 0] = (process.env.HOLT_TEST_PORTS ?? '12700-22600'
  * Test files that run at the same time look in ranges of their own: mocha numbers its processes
  * from 0.
  */
-const workerCount = 2;
+const workerCount = process.env.MOCHA_WORKER_ID === undefined ? 1 : 4;
 const portsPerWorker = Math.floor((portEnd - portMin) / workerCount);
 const worker = Number(process.env.MOCHA_WORKER_ID ?? 0) % workerCount;
 const basePortMin = portMin + worker * portsPerWorker;
 const basePortMax = basePortMin + portsPerWorker - 100;
 assert(
   basePortMin < basePortMax,
-  'HOLT_TEST_PORTS is a range of 300 ports or more, as in 22000-22900',
+  'HOLT_TEST_PORTS is a range of 600 ports or more, as in 22000-22900',
 );
 const busPortOffset = 10_000;
 /** Browsers and `fetch` refuse to connect to these: "bad ports" in the Fetch Standard, from 1024. */

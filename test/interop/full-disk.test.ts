@@ -6,7 +6,6 @@
 
 import assert from 'node:assert/strict';
 import { ClusterUnderTest } from './cluster-under-test.js';
-import { eventually } from './eventually.js';
 import { WriteLoad } from './insistent-client.js';
 import { mountSmallDisk, resizeDisk, unmountDisk } from './small-disk.js';
 
@@ -17,6 +16,7 @@ describe('A full disk', () => {
 
   before(async () => {
     cluster = await ClusterUnderTest.start({
+      hasElections: true,
       serverArguments: ['--min-free-disk', '0'],
       prepare: async ([, , server]) => {
         mountPoint = await mountSmallDisk(server!, '24m');
@@ -38,8 +38,7 @@ describe('A full disk', () => {
     const [sentence] = server.fatalLines.slice(-1);
     assert.match(String(sentence), /ENOSPC|no space left|disk is full/i);
 
-    const endedAtMs = performance.now();
-    await eventually('writes go on', () => load!.firstAcknowledgedSince(endedAtMs));
+    await load.progresses(10);
     await load.stop();
 
     await resizeDisk(mountPoint!, '1g');

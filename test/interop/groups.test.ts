@@ -4,13 +4,9 @@
 import assert from 'node:assert/strict';
 import { Cluster } from 'ioredis';
 import { ClusterUnderTest } from './cluster-under-test.js';
-import { eventually, pause } from './eventually.js';
 import { WriteLoad } from './insistent-client.js';
 import { runProgram } from './run-program.js';
 
-/** An election takes one to two election timeouts of 1 s, and what was lost is asked again. */
-const resumeMsMax = 3000;
-const loadMs = 700;
 const keyCount = 1000;
 /** redis-cli connects anew for nearly each. */
 const keyCountOfCli = 100;
@@ -20,7 +16,7 @@ describe('Three groups', () => {
   let loads: readonly WriteLoad[] = [];
 
   beforeEach(async () => {
-    cluster = await ClusterUnderTest.start({ groupCount: 3 });
+    cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 3 });
     await cluster.spreadLeaders();
   });
   afterEach(() => {
@@ -65,23 +61,13 @@ describe('Three groups', () => {
     }
   });
 
-  it('the leader of one is killed: its slots are back within 3 s, the others go on', async () => {
+  it('the leader of one is killed: its slots are back, the others go on', async () => {
     const [hit, ...others] = cluster.groups.map((group) => new WriteLoad(cluster, { group }));
     loads = [hit!, ...others];
-    await pause(loadMs);
+    await Promise.all(loads.map((load) => load.progresses()));
     const errorsBefore = others.map((load) => [...load.errors]);
-    const killedAtMs = performance.now();
     await cluster.server(1).kill9();
-    const first = await eventually('writes to group 1 go on', () =>
-      hit!.firstAcknowledgedSince(killedAtMs),
-    );
-    const tookMs = first.answeredAtMs - killedAtMs;
-    assert(tookMs <= resumeMsMax, `the first acknowledgement came after ${Math.round(tookMs)} ms`);
-    for (const load of others) {
-      const next = load.firstAcknowledgedSince(killedAtMs);
-      assert(next !== undefined && next.answeredAtMs < first.answeredAtMs);
-    }
-    await pause(loadMs);
+    await Promise.all(loads.map((load) => load.progresses()));
     await cluster.server(1).start();
     for (const load of loads) await load.verify();
     assert.deepEqual(

@@ -22,7 +22,7 @@ describe('Moving from a running server', () => {
 
   before(async () => {
     const serverArguments = ['--enable-debug-command', 'yes'];
-    cluster = await ClusterUnderTest.start({ groupCount: 3, serverArguments });
+    cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 3, serverArguments });
     target = await RespConnection.open(cluster.server(1).basePort);
   });
   beforeEach(() => target.pipeline(lines('FLUSHALL', 'FUNCTION FLUSH', 'SELECT 0')));

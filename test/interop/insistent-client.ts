@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import calculateSlot from 'cluster-key-slot';
 import type { ClusterUnderTest, ServerUnderTest } from './cluster-under-test.js';
-import { pause } from './eventually.js';
+import { eventually, pause } from './eventually.js';
 import { ConnectionLost, RespConnection } from './resp-connection.js';
 
 export type Outcome = 'acknowledged' | 'unknown';
@@ -152,7 +152,6 @@ export interface Write {
   readonly key: string;
   readonly value: string;
   readonly begunAtMs: number;
-  readonly answeredAtMs: number;
   readonly outcome: Outcome;
 }
 
@@ -200,11 +199,16 @@ export class WriteLoad {
     return sums;
   }
 
-  /** The first write that began after `sinceMs` and was acknowledged. */
-  firstAcknowledgedSince(sinceMs: number): Write | undefined {
-    return this.writes.find(
-      ({ begunAtMs, outcome }) => begunAtMs >= sinceMs && outcome === 'acknowledged',
-    );
+  /** Waits until `count` writes that begin from now on are acknowledged. */
+  async progresses(count = 150): Promise<void> {
+    const sinceMs = performance.now();
+    const from = this.writes.length;
+    await eventually(`${count} more writes are acknowledged`, () => {
+      const done = this.writes
+        .slice(from)
+        .filter(({ begunAtMs, outcome }) => begunAtMs >= sinceMs && outcome === 'acknowledged');
+      return done.length >= count;
+    });
   }
 
   /** For after-hooks: ends it in the middle of things. */
@@ -244,7 +248,7 @@ export class WriteLoad {
       const value = `value of ${key}${this.#padding}`;
       const begunAtMs = performance.now();
       const outcome = await client.write('SET', key, value);
-      this.writes.push({ key, value, begunAtMs, answeredAtMs: performance.now(), outcome });
+      this.writes.push({ key, value, begunAtMs, outcome });
     }
   }
 }

@@ -13,7 +13,7 @@ describe('Changes of keys', () => {
   let cluster: ClusterUnderTest;
 
   before(async () => {
-    cluster = await ClusterUnderTest.start({ groupCount: 3 });
+    cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 3 });
     // Otherwise the controller does so during a test, and events may be lost when a leader changes.
     await cluster.spreadLeaders();
   });
@@ -57,7 +57,7 @@ describe('Changes of keys', () => {
     await toldSoFar();
     for (const key of keys) await writer.call('SET', key, 'late');
     assert.deepEqual((await toldSoFar()).toSorted(), keys.toSorted());
-    await pause(200);
+    assert.deepEqual(await toldSoFar(), []);
     assert.equal(subscriber.unclaimed.length, 0);
     await writer.call('CONFIG', 'SET', 'notify-keyspace-events', '');
     subscriber.close();

@@ -15,7 +15,7 @@ describe('A command that takes two seconds on every replica', () => {
 
   before(async () => {
     const environment = { NODE_OPTIONS };
-    cluster = await ClusterUnderTest.start({ groupCount: 3, environment });
+    cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 3, environment });
     // Each server leads a group whose loop the others' commands block.
     await cluster.spreadLeaders();
   });
@@ -91,7 +91,7 @@ describe('A leader whose event loop does not return', () => {
         NODE_OPTIONS,
         HOLT_ELECTION_TIMEOUT_MS: String(electionTimeoutMs),
       };
-      const cluster = await ClusterUnderTest.start({ environment });
+      const cluster = await ClusterUnderTest.start({ hasElections: true, environment });
       try {
         const [leader, followers] = [await cluster.leader(), await cluster.followers()];
         const client = await leader.connect();

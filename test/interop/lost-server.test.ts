@@ -18,7 +18,7 @@ describe('A server that is lost', function () {
   let cluster: ClusterUnderTest;
 
   before(async () => {
-    cluster = await ClusterUnderTest.start({ groupCount: 3 });
+    cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 3 });
     await cluster.spreadLeaders();
   });
   after(() => cluster?.dispose());

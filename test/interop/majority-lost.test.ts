@@ -15,7 +15,7 @@ describe('Without a majority', () => {
 
   beforeEach(async () => {
     connections = [];
-    cluster = await ClusterUnderTest.start();
+    cluster = await ClusterUnderTest.start({ hasElections: true });
     survivor = await cluster.leader();
     assert.equal(await survivor.call('SET', 'before', 'x'), 'OK');
     for (const follower of await cluster.followers()) await follower.kill9();

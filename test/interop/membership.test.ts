@@ -15,8 +15,6 @@ import { eventually, pause } from './eventually.js';
 import { WriteLoad } from './insistent-client.js';
 import type { ProgramResult } from './run-program.js';
 
-/** Long enough that all parts of a server are under way. */
-const loadMs = 500;
 const deadlineMs = 60_000;
 
 describe('Membership', function () {
@@ -33,7 +31,7 @@ describe('Membership', function () {
   });
 
   async function start(options: ClusterOptions = {}): Promise<void> {
-    cluster = await ClusterUnderTest.start(options);
+    cluster = await ClusterUnderTest.start({ hasElections: true, ...options });
   }
 
   function startLoad(): WriteLoad {
@@ -112,15 +110,10 @@ describe('Membership', function () {
     await cluster.converged(deadlineMs, servers);
   }
 
-  async function goesOn(writes: WriteLoad): Promise<void> {
-    const sinceMs = performance.now();
-    await eventually('writes go on', () => writes.firstAcknowledgedSince(sinceMs));
-  }
-
   it('1 → 3 → 5 → 3 under load, and the leader among those that go', async () => {
     await start({ serverCount: 1 });
     const writes = startLoad();
-    await pause(loadMs);
+    await writes.progresses();
     const first = cluster.server(1);
     const second = await grow();
     const third = await grow();
@@ -128,7 +121,7 @@ describe('Membership', function () {
 
     // Three that decide: one of them may go.
     await first.kill9();
-    await goesOn(writes);
+    await writes.progresses();
     await first.start();
 
     const fourth = await grow();
@@ -147,21 +140,21 @@ describe('Membership', function () {
     }
     const left = [first, second, third, fourth, fifth].filter(({ isRunning }) => isRunning);
     assert.deepEqual(await roles(), left.map(({ number }) => `${number} voter`).toSorted());
-    await goesOn(writes);
+    await writes.progresses();
     await verify(writes, left);
   });
 
   it('a dead server is replaced under load, and does not disturb when it comes back', async () => {
     await start();
     const writes = startLoad();
-    await pause(loadMs);
+    await writes.progresses();
     const [dead] = await cluster.followers();
     await dead!.kill9();
     const fresh = await joined();
     await change('move-replica', '1', `${dead!.number}`, `${fresh.number}`);
     const left = cluster.servers.filter((server) => server !== dead);
     assert.deepEqual(await roles(), left.map(({ number }) => `${number} voter`).toSorted());
-    await pause(loadMs);
+    await writes.progresses();
 
     const leader = await cluster.leader();
     const term = (await leader.info('raft')).get('raft_term');
@@ -175,14 +168,14 @@ describe('Membership', function () {
     assert.equal(await cluster.leader(), leader);
     assert.equal((await leader.info('raft')).get('raft_term'), term);
     await dead!.stop();
-    await goesOn(writes);
+    await writes.progresses();
     await verify(writes, left);
   });
 
   it('a server that lost its disk comes back as a new one', async () => {
     await start();
     const writes = startLoad();
-    await pause(loadMs);
+    await writes.progresses();
     const [lost] = await cluster.followers();
     await lost!.kill9();
     fs.rmSync(lost!.directory, { recursive: true });

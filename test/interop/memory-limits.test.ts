@@ -18,7 +18,7 @@ describe('A voter with less memory than its leader', () => {
   let client: RespConnection;
 
   before(async () => {
-    cluster = await ClusterUnderTest.create();
+    cluster = await ClusterUnderTest.create({ hasElections: true });
     const [first, second, third] = cluster.servers as [
       ServerUnderTest,
       ServerUnderTest,

@@ -61,7 +61,7 @@ describe('The directory of a cluster', function () {
   }
 
   it('one server, two join, three groups; one dies, comes back, and is replaced', async () => {
-    cluster = await ClusterUnderTest.createEmpty();
+    cluster = await ClusterUnderTest.createEmpty({ balancesLeaders: true, hasElections: true });
     const first = cluster.server(1);
     first.launch();
     await settled('the first server leads the metadata group', first, ({ isCurrent }) => isCurrent);
@@ -113,7 +113,10 @@ describe('The directory of a cluster', function () {
   });
 
   it('replicas are in different zones, and replaced when their server stays away', async () => {
-    cluster = await ClusterUnderTest.createEmpty({ serverArguments: ['--replace-after', '3'] });
+    cluster = await ClusterUnderTest.createEmpty({
+      hasElections: true,
+      serverArguments: ['--replace-after', '3'],
+    });
     const first = cluster.server(1);
     first.launch();
     await settled('the first server leads the metadata group', first, ({ isCurrent }) => isCurrent);
@@ -139,7 +142,7 @@ describe('The directory of a cluster', function () {
   });
 
   it('a server answers cluster clients at its first port, whichever replicas it has', async () => {
-    cluster = await ClusterUnderTest.start({ serverCount: 3, groupCount: 2 });
+    cluster = await ClusterUnderTest.start({ hasElections: true, serverCount: 3, groupCount: 2 });
     const one = cluster.server(1);
     await settled('it leads', one, ({ isCurrent }) => isCurrent);
     await (await cluster.newServer()).startJoining(one);
@@ -166,7 +169,7 @@ describe('The directory of a cluster', function () {
   });
 
   it('without its majority data is served, and changes are refused with the reason', async () => {
-    cluster = await ClusterUnderTest.start({ serverCount: 3, groupCount: 2 });
+    cluster = await ClusterUnderTest.start({ hasElections: true, serverCount: 3, groupCount: 2 });
     const [one, two, three] = cluster.servers;
     await settled('it leads', one!, ({ isCurrent }) => isCurrent);
     await two!.kill9();

@@ -40,6 +40,7 @@ describe('Metrics and health', () => {
 
   before(async () => {
     cluster = await ClusterUnderTest.create({
+      hasElections: true,
       groupCount: 2,
       serverArguments: ['--enable-debug-command', 'local'],
     });

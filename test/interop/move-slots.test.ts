@@ -6,7 +6,7 @@ import os from 'node:os';
 import { join } from 'node:path';
 import type { ClusterStatus } from '../../src/metadata/status.js';
 import { ClusterUnderTest, runHolt, type ServerUnderTest } from './cluster-under-test.js';
-import { eventually, pause } from './eventually.js';
+import { eventually } from './eventually.js';
 import { RespConnection } from './resp-connection.js';
 import { countsDuring } from './uninterrupted.js';
 
@@ -17,7 +17,7 @@ describe('Slots of a cluster under load', function () {
   const connections: RespConnection[] = [];
 
   beforeEach(async () => {
-    cluster = await ClusterUnderTest.start({ serverCount: 3, groupCount: 1 });
+    cluster = await ClusterUnderTest.start({ hasElections: true, serverCount: 3, groupCount: 1 });
   });
   afterEach(() => {
     for (const connection of connections.splice(0)) connection.close();
@@ -125,6 +125,8 @@ describe('Slots of a cluster under load', function () {
     await eventually('two servers lead one group each', async () => {
       const { groups, moves } = await status();
       const [one, other] = groups.map(({ leader }) => leader);
+      if (one === other)
+        await (await cluster.leaderOf(2)).call('HOLT', 'MEMBERS', 'TRANSFER-LEADER');
       return moves === undefined && one !== null && other !== null && one !== other;
     });
   }
@@ -150,8 +152,10 @@ describe('Slots of a cluster under load', function () {
       ] as const) {
         const victim = await victimOf(killed);
         await ask(group, 1, 9000);
-        // The leader hears of it within a second, and takes about another one.
-        await pause(600 + 600 * Math.random());
+        await eventually('keys are on their way, or have arrived', async () => {
+          const { moves } = await status();
+          return moves?.some(({ progress }) => progress !== undefined) ?? true;
+        });
         await victim.kill9();
         await victim.start();
         await arrived(group, 1, 9000);
@@ -196,7 +200,12 @@ describe('Slots of a cluster under load', function () {
     const { basePort } = cluster.server(1);
     const direct = [ask(clientPort, pop), ask(clientPort, read)];
     const plain = [ask(basePort, pop), ask(basePort, read)];
-    await pause(500);
+    for (const port of [clientPort, basePort]) {
+      await eventually('two clients are blocked', async () => {
+        const list = await ask(port, ['CLIENT', 'LIST']);
+        return String(list).match(/ flags=b/g)?.length === 2;
+      });
+    }
     await move(2, 0, 16383);
     for (const reply of direct) assert.match(String(await reply), /MOVED 15495 /);
     await ask(basePort, ['RPUSH', '{a}list', 'x']);

@@ -16,7 +16,7 @@ const avoided: Record<string, string[]> = {
 };
 
 describe(`Following a running server, seed ${seed}`, () => {
-  const moving = new Moving({ groupCount: 3 });
+  const moving = new Moving({ hasElections: true, groupCount: 3 });
 
   for (const name of ['Redis 6', 'Redis 7', 'Redis 8.8', 'Valkey 9.1'] as const) {
     it(`ends equal to ${name}`, async () => {

@@ -12,7 +12,7 @@ const exact = { hasExactTimes: true, hasFieldTimes: true, hasDeliveryCounts: tru
 const snapshotCount = (log: string) => log.match(/Full resync from/g)?.length;
 
 describe(`Being followed, seed ${seed}`, () => {
-  const moving = new Moving({ groupCount: 3 });
+  const moving = new Moving({ hasElections: true, groupCount: 3 });
   const follower = (name?: Parameters<Moving['redis']>[0], more = '', port = moving.port) =>
     moving.redis(name, `--replicaof 127.0.0.1 ${port} ${more}`);
   const configure = async (name: string, value: string) => {
@@ -70,7 +70,7 @@ describe(`Being followed, seed ${seed}`, () => {
     };
     const cut = async () => {
       relay.bytesLeft = random.below(5000);
-      await pause(500);
+      await eventually('the link is cut', () => relay.bytesLeft === Number.POSITIVE_INFINITY);
     };
     const other = await RespConnection.open(moving.port);
     moving.atEnd(() => other.close());

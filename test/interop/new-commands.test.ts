@@ -11,7 +11,7 @@ describe('A new cluster', () => {
   let cluster: ClusterUnderTest;
 
   before(async () => {
-    cluster = await ClusterUnderTest.start();
+    cluster = await ClusterUnderTest.start({ hasElections: true });
   });
   after(() => cluster.dispose());
 

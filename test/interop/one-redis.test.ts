@@ -31,7 +31,7 @@ describe('Two base ports of three groups', function () {
   }
 
   before(async () => {
-    cluster = await ClusterUnderTest.start({ groupCount: 3 });
+    cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 3 });
     await connect();
   });
   after(() => {

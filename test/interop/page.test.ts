@@ -31,7 +31,7 @@ describe('The page', () => {
   const verdict = (): Locator => region('What is wrong');
 
   before(async () => {
-    cluster = await ClusterUnderTest.create({ groupCount: 2 });
+    cluster = await ClusterUnderTest.create({ hasElections: true, groupCount: 2 });
     httpPorts = await eventually('ports apart from those of the cluster', async () => {
       const ports = await freeBasePorts(3, 0);
       const isApart = (port: number): boolean =>

@@ -124,7 +124,7 @@ describe('Prometheus', () => {
   }
 
   before(async () => {
-    cluster = await ClusterUnderTest.create();
+    cluster = await ClusterUnderTest.create({ hasElections: true });
     const backups = ['--backup-dir', join(cluster.directory, 'backups'), '--backup-every', '3600'];
     await Promise.all(
       cluster.servers.map((server) =>

@@ -10,7 +10,7 @@ describe('The proxy', () => {
   let cluster: ClusterUnderTest;
 
   beforeEach(async () => {
-    cluster = await ClusterUnderTest.start({ groupCount: 3 });
+    cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 3 });
   });
   afterEach(() => cluster.dispose());
 
@@ -78,7 +78,10 @@ describe('The proxy', () => {
       assert.deepEqual(shown.toSorted(), expected.toSorted());
     }
     const popped = two.call('BLPOP', 'nothing', 0);
-    while ((await one.call('CLIENT', 'UNBLOCK', String(ids[1]))) === 0) await pause(20);
+    await eventually(
+      'it is unblocked',
+      async () => (await one.call('CLIENT', 'UNBLOCK', String(ids[1]))) === 1,
+    );
     assert.equal(await popped, null);
     assert.equal(await one.call('CLIENT', 'KILL', 'ID', String(ids[2])), 1);
     await assert.rejects(three.call('PING'), ConnectionLost);
@@ -124,16 +127,21 @@ describe('The proxy', () => {
       cluster.servers.flatMap(({ basePort }) => keys.map((key) => work(basePort, key))),
     );
     running.catch(() => undefined);
+    const progresses = () => {
+      const before = counts.acknowledged;
+      return eventually('the clients go on', () => counts.acknowledged >= before + 200);
+    };
     for (const server of cluster.servers) {
-      await pause(500);
+      await progresses();
       await server.kill9();
-      await pause(2500);
+      await Promise.all(cluster.groups.map((group) => cluster.leaderOf(group)));
+      await progresses();
       await server.start();
       // It opens when all replicas run. Before that, the next kill would take a group's majority.
       (await eventually('the base port', () => RespConnection.open(server.basePort))).close();
       await cluster.leader();
     }
-    await pause(500);
+    await progresses();
     isOver = true;
     await running;
     const client = await RespConnection.open(cluster.servers[0]!.basePort);

@@ -14,7 +14,7 @@ describe('Publish and subscribe', () => {
   const connections: RespConnection[] = [];
 
   before(async () => {
-    cluster = await ClusterUnderTest.start({ groupCount: 3 });
+    cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 3 });
   });
   afterEach(() => {
     for (const connection of connections.splice(0)) connection.close();

@@ -70,7 +70,7 @@ describe('Scheduled backups', function () {
   }
 
   async function start(options: ClusterOptions): Promise<ClusterUnderTest> {
-    const cluster = await ClusterUnderTest.start(options);
+    const cluster = await ClusterUnderTest.start({ hasElections: true, ...options });
     clusters.push(cluster);
     return cluster;
   }

@@ -18,7 +18,7 @@ describe('Scripts of a user who may not do everything, in a cluster', () => {
   let cluster: ClusterUnderTest;
 
   before(async () => {
-    cluster = await ClusterUnderTest.start({ serverCount: 2 });
+    cluster = await ClusterUnderTest.start({ hasElections: true, serverCount: 2 });
     const admin = await RespConnection.open(cluster.server(1).basePort);
     const rules = ['on', 'nopass', '+@all', '-flushall', '~a:*', '&news'];
     assert.equal(await admin.call('ACL', 'SETUSER', 'ada', ...rules), 'OK');

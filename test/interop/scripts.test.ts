@@ -13,7 +13,7 @@ describe('Scripts in a cluster', () => {
   let clients: RespConnection[];
 
   before(async () => {
-    cluster = await ClusterUnderTest.start({ groupCount: 3 });
+    cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 3 });
     clients = await Promise.all(
       cluster.servers.map(({ basePort }) => RespConnection.open(basePort)),
     );

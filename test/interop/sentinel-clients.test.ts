@@ -13,7 +13,7 @@ describe('Clients of Redis Sentinel', () => {
 
   before(async () => {
     const environment = { HOLT_REQUIREPASS: password, HOLT_SENTINEL_AUTH: 'no' };
-    cluster = await ClusterUnderTest.start({ password, environment });
+    cluster = await ClusterUnderTest.start({ hasElections: true, password, environment });
   });
   afterEach(() => {
     for (const client of clients) client.end();

@@ -18,7 +18,7 @@ describe('Base ports as Sentinels', () => {
   let opened: RespConnection[] = [];
 
   before(async () => {
-    cluster = await ClusterUnderTest.start();
+    cluster = await ClusterUnderTest.start({ hasElections: true });
   });
   beforeEach(async () => {
     master = await commonMaster(cluster.servers);

@@ -7,7 +7,7 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { Sqlite } from '../../sqlite-sm/driver.js';
 import { ClusterUnderTest, type ServerUnderTest } from './cluster-under-test.js';
-import { eventually, pause } from './eventually.js';
+import { eventually } from './eventually.js';
 import { WriteLoad } from './insistent-client.js';
 
 const MiB = 1024 * 1024;
@@ -26,10 +26,11 @@ describe('Snapshot installation', () => {
   /** Kills a follower and writes until the others have cut their logs behind what it has. */
   async function leaveOneBehind(): Promise<{ server: ServerUnderTest; load: WriteLoad }> {
     cluster = await ClusterUnderTest.start({
+      hasElections: true,
       serverArguments: ['--snapshot-min-log-size', String(MiB)],
     });
     load = new WriteLoad(cluster, { valueBytes: 8 * 1024 });
-    await pause(500);
+    await load.progresses();
     const [server] = await cluster.followers();
     // It has one of its own, which the one that it is sent takes the place of.
     await eventually('a snapshot is saved', async () => {
@@ -77,8 +78,7 @@ describe('Snapshot installation', () => {
     const { server, load } = await leaveOneBehind();
     await server.start();
     await installedAt(server);
-    const installedAtMs = performance.now();
-    await eventually('writes go on', () => load.firstAcknowledgedSince(installedAtMs));
+    await load.progresses();
     await verify(load);
   });
 
@@ -87,9 +87,8 @@ describe('Snapshot installation', () => {
     // By itself it takes none any more then.
     await load.stop();
     const leader = await cluster!.leader();
-    await pause(500);
-    await eventually('no snapshot is being taken', async () => {
-      return (await leader.info('persistence')).get('rdb_bgsave_in_progress') === '0';
+    await eventually('the last snapshot is saved', async () => {
+      return (await leader.call('SAVE')) === 'OK';
     });
     flipByte(join(newestSnapshot(leader), 'data.db'));
     await server.start();

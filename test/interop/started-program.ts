@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
+import { watchLog } from '../watched-logs.js';
 import { eventually } from './eventually.js';
 
 export class StartedProgram {
@@ -12,6 +13,7 @@ export class StartedProgram {
 
   constructor([program, ...args]: readonly string[], options: SpawnOptions) {
     this.#child = spawn(program!, args, { ...options, detached: true });
+    const log = watchLog([program, ...args].join(' '), () => this.output);
     for (const stream of [this.#child.stdout!, this.#child.stderr!]) {
       stream.on('data', (chunk) => {
         this.output += chunk;
@@ -20,6 +22,7 @@ export class StartedProgram {
     this.exited = new Promise((resolve) =>
       this.#child.once('close', (code) => {
         this.#hasExited = true;
+        log.close();
         resolve(code);
       }),
     );

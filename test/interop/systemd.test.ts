@@ -42,7 +42,10 @@ describe('Under systemd', () => {
     listener.stdout.on('data', (bytes) => (heard += bytes));
     try {
       await eventually('the socket is there', () => fs.existsSync(path));
-      cluster = await ClusterUnderTest.create({ environment: { NOTIFY_SOCKET: path } });
+      cluster = await ClusterUnderTest.create({
+        hasElections: true,
+        environment: { NOTIFY_SOCKET: path },
+      });
       const server = cluster.server(1);
       server.launch();
       await eventually('it is ready', () => heard.includes('READY=1'));

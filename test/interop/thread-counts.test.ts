@@ -40,7 +40,12 @@ describe('Numbers of threads', function () {
 
   it('share the leaders of their server', async () => {
     const environment = { HOLT_THREADS: '2' };
-    cluster = await ClusterUnderTest.start({ serverCount: 2, groupCount: 4, environment });
+    cluster = await ClusterUnderTest.start({
+      balancesLeaders: true,
+      serverCount: 2,
+      groupCount: 4,
+      environment,
+    });
     // Odd groups run on thread 1 and even ones on thread 0, so this is the worst distribution.
     const worst = [1, 2, 1, 2];
     const leaders = () => Promise.all(cluster.groups.map((group) => cluster.leaderOf(group)));

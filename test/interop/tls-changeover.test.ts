@@ -15,21 +15,27 @@ const password = 'correct horse battery';
 
 /** Does its work again and again. `stop` rejects with the first error. */
 function repeatedly(work: (turn: number) => Promise<void>): {
-  readonly stop: () => Promise<number>;
+  readonly progresses: (turns: number) => Promise<unknown>;
+  readonly stop: () => Promise<void>;
 } {
   let isOver = false;
-  const run = async (): Promise<number> => {
-    let turn = 0;
+  let turn = 0;
+  const run = async (): Promise<void> => {
     for (; !isOver; turn += 1) {
       await work(turn);
       await pause(5);
     }
-    return turn;
   };
   const running = run();
   // It is reported by `stop`.
-  running.catch(() => {});
+  running.catch(() => {
+    isOver = true;
+  });
   return {
+    progresses: (turns) => {
+      const before = turn;
+      return eventually('the client goes on', () => isOver || turn >= before + turns);
+    },
     stop: () => {
       isOver = true;
       return running;
@@ -73,7 +79,8 @@ describe('Changing over without a gap', () => {
         assert.equal(await client.get(name), String(turn));
       });
       return async (): Promise<void> => {
-        assert((await running.stop()) > 5, `${name} did hardly anything`);
+        await running.progresses(20);
+        await running.stop();
         client.disconnect();
       };
     };
@@ -86,7 +93,6 @@ describe('Changing over without a gap', () => {
       await cluster.converged();
     }
     const stopEncrypted = work('encrypted', { ca });
-    await pause(1000);
     await stopPlain();
     for (const server of servers) {
       assert.equal(await server.call('CONFIG', 'SET', 'tls', 'required'), 'OK');
@@ -95,7 +101,6 @@ describe('Changing over without a gap', () => {
       const plain = await RespConnection.open(clientPort);
       assert.match(String(await plain.call('PING')), /only connections with TLS/);
     }
-    await pause(1000);
     await stopEncrypted();
   });
 
@@ -164,8 +169,8 @@ describe('Changing over without a gap', () => {
     trust('server', fs.readFileSync(next!.cert, 'utf8'));
     trust('client', fs.readFileSync(next!.cert, 'utf8'));
     await untilServersKnow();
-    await pause(500);
-    assert((await newClients.stop()) > 20);
+    await newClients.progresses(21);
+    await newClients.stop();
 
     assert.equal(await before.call('PING'), 'PONG');
     const [cert, key] = formerFiles;

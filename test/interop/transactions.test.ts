@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { createClient, WatchError } from 'redis';
 import { ClusterUnderTest, type ServerUnderTest } from './cluster-under-test.js';
-import { pause } from './eventually.js';
+import { eventually } from './eventually.js';
 import { ConnectionLost, type RespConnection } from './resp-connection.js';
 import { runProgram } from './run-program.js';
 
@@ -13,7 +13,7 @@ describe('Transactions', () => {
   let leader: ServerUnderTest;
 
   before(async () => {
-    cluster = await ClusterUnderTest.start();
+    cluster = await ClusterUnderTest.start({ hasElections: true });
   });
   beforeEach(async () => {
     leader = await cluster.leader();
@@ -104,13 +104,14 @@ describe('Transactions', () => {
 
   it('expires what is watched by time', async () => {
     const connection = await leader.connect();
-    const lifeMs = 1000;
-    await connection.call('SET', 'brief', '1', 'PX', lifeMs);
-    await connection.call('WATCH', 'brief');
-    assert.equal(await connection.call('EXISTS', 'brief'), 1);
+    await eventually('the key is watched before it expires', async () => {
+      const set = ['SET', 'brief', '1', 'PX', 1000];
+      const watch = [['UNWATCH'], set, ['WATCH', 'brief'], ['EXISTS', 'brief']];
+      return (await connection.pipeline(watch)).at(-1) === 1;
+    });
     await connection.call('MULTI');
     await connection.call('SET', 'brief', '2');
-    await pause(lifeMs);
+    await eventually('it has expired', async () => (await leader.call('EXISTS', 'brief')) === 0);
     assert.equal(await connection.call('EXEC'), null);
     assert.equal(await connection.call('GET', 'brief'), null);
     connection.close();
@@ -159,7 +160,7 @@ describe('Optimistic locking while leaders are killed', () => {
   let cluster: ClusterUnderTest;
 
   beforeEach(async () => {
-    cluster = await ClusterUnderTest.start();
+    cluster = await ClusterUnderTest.start({ hasElections: true });
   });
   afterEach(() => cluster.dispose());
 
@@ -218,18 +219,22 @@ describe('Optimistic locking while leaders are killed', () => {
       }
     }
 
+    const progresses = () => {
+      const before = counts.acknowledged;
+      return eventually('the clients go on', () => counts.acknowledged >= before + 50);
+    };
     const running = Promise.all(Array.from({ length: clientCount }, run));
     // A failure in a client is heard below, after the kills.
     running.catch(() => undefined);
     try {
       for (let kill = 0; kill < 3; kill += 1) {
-        await pause(700);
+        await progresses();
         const leader = await cluster.leader();
         await leader.kill9();
         await cluster.leader();
         await leader.start();
       }
-      await pause(700);
+      await progresses();
     } finally {
       isOver = true;
     }

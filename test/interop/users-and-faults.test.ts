@@ -32,7 +32,7 @@ describe('Users, while servers are lost and join', () => {
   let others: ServerUnderTest[];
 
   before(async () => {
-    cluster = await ClusterUnderTest.start();
+    cluster = await ClusterUnderTest.start({ hasElections: true });
     await eventually('the metadata group has a leader', async () => {
       return (await status(cluster.server(1))).isCurrent;
     });

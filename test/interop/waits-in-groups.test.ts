@@ -24,7 +24,7 @@ describe('Clients that wait for keys of three groups', () => {
     );
 
   before(async () => {
-    cluster = await ClusterUnderTest.start({ groupCount: 3 });
+    cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 3 });
     client = await connect();
     await eventually('the groups have rounds', async () => {
       return (await client.call('RPOPLPUSH', first, third)) === null;

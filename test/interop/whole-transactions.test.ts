@@ -117,7 +117,7 @@ describe('Transactions over several groups', () => {
     let server: ServerUnderTest;
 
     before(async () => {
-      cluster = await ClusterUnderTest.start({ groupCount: 3 });
+      cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 3 });
       // A leader change can leave a prepared transaction in a snapshot (decision 44).
       await cluster.spreadLeaders();
       server = cluster.server(1);
@@ -188,7 +188,7 @@ describe('Transactions over several groups', () => {
       (await listAt(server, group)).loans;
 
     beforeEach(async () => {
-      cluster = await ClusterUnderTest.start({ groupCount: 2 });
+      cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 2 });
       lender = cluster.server(2);
       for (const place of ['1 2', '2 1', '2 3']) {
         await holt(...admin('remove-replica', ...place.split(' ')));

@@ -16,7 +16,7 @@ import {
   removeDirectories,
   SeededRandom,
 } from '../sqlite-sm/machine-fixture.js';
-import { eventually } from './eventually.js';
+import { eventually, pause } from './eventually.js';
 import { mountSmallDisk, resizeDisk, unmountDisk } from './small-disk.js';
 
 const program = path.join(import.meta.dirname, 'programs/write-behind.js');
@@ -45,7 +45,8 @@ describe('live.db behind a state in memory', () => {
         stdio: ['ignore', 'pipe', 'inherit'],
       });
       await once(child.stdout, 'data');
-      await new Promise((resolve) => setTimeout(resolve, (seed * 397) % 1500));
+      // Any moment will do.
+      await pause((seed * 397) % 1500);
       child.kill('SIGKILL');
       await once(child, 'exit');
       const { disk, state, startedFrom } = openDisk(directory, { files: machineFiles });

@@ -1,13 +1,13 @@
-// Bull, unchanged: bull.mjs SECONDS BASE-PORT …
+// Bull, unchanged: bull.mjs ROUNDS BASE-PORT …
 //
-// For so long, orders arrive in a queue at the first port, and workers at all ports do them: at once,
+// Orders arrive in a queue at the first port, and workers at all ports do them: at once,
 // later, or again after a failure. Exits with 0 when each was done once.
 
 import assert from 'node:assert/strict';
 import Queue from 'bull';
+import { anotherRound } from './rounds.mjs';
 
-const [seconds, ...ports] = process.argv.slice(2).map(Number);
-const endMs = Date.now() + seconds * 1000;
+const ports = process.argv.slice(3).map(Number);
 const done = new Map();
 
 const queues = ports.map((port) => new Queue('orders', { redis: { port, host: '127.0.0.1' } }));
@@ -30,7 +30,7 @@ async function order(options) {
     const data = { number, notBeforeMs, fails: options.attempts !== undefined };
     const job = await queues[0].add(data, options);
     assert.equal(await job.finished(), number * 2);
-  } while (Date.now() < endMs);
+  } while (anotherRound());
 }
 
 const kinds = [{}, { delay: 300 }, { priority: 3 }, { attempts: 3, backoff: 100 }, { lifo: true }];

@@ -1,15 +1,15 @@
-// BullMQ, unchanged: bullmq.mjs SECONDS BASE-PORT …
+// BullMQ, unchanged: bullmq.mjs ROUNDS BASE-PORT …
 //
-// For so long, orders arrive in a queue at the first port, and ten workers at all ports do them: at
+// Orders arrive in a queue at the first port, and ten workers at all ports do them: at
 // once, later, again after a failure, or when other jobs are done. Exits with 0 when each was done
 // once, and in the order and at the pace that were asked for.
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FlowProducer, Queue, QueueEvents, Worker } from 'bullmq';
+import { anotherRound, isRunning } from './rounds.mjs';
 
-const [seconds, ...ports] = process.argv.slice(2).map(Number);
-const endMs = Date.now() + seconds * 1000;
+const ports = process.argv.slice(3).map(Number);
 const workerCount = 10;
 const db = Number(process.env.DATABASE ?? 0);
 const connectionTo = (port) => ({ connection: { port, host: '127.0.0.1', db } });
@@ -58,7 +58,7 @@ async function orders() {
       const data = { number, notBeforeMs, fails: options.attempts !== undefined };
       const job = await queue.add('order', data, options);
       assert.equal(await job.waitUntilFinished(events), number * 2);
-    } while (Date.now() < endMs);
+    } while (anotherRound());
   };
   await Promise.all([...kinds, ...kinds].map(order));
   assert.equal(done.size, count);
@@ -81,7 +81,7 @@ async function flows() {
     const weights = Object.values(await job.getChildrenValues());
     return weights.reduce((total, weight) => total + weight, 0);
   });
-  while (Date.now() < endMs) {
+  while (anotherRound()) {
     const children = [1, 2, 3].map((weight) => ({
       name: 'part',
       queueName: 'parts',
@@ -101,7 +101,7 @@ async function repeated() {
     ticks.push(Number(job.id.split(':').at(-1)));
   });
   await queue.upsertJobScheduler('tick', { every: everyMs });
-  while (Date.now() < endMs || ticks.length < 3) await sleep(100);
+  while (isRunning() || ticks.length < 3) await sleep(100);
   await queue.removeJobScheduler('tick');
   assert.equal(new Set(ticks).size, ticks.length);
   for (const tick of ticks) assert.equal(tick % everyMs, ticks[0] % everyMs);

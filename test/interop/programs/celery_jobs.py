@@ -1,6 +1,6 @@
-"""Celery, unchanged: celery_jobs.py SECONDS BASE-PORT ...
+"""Celery, unchanged: celery_jobs.py ROUNDS BASE-PORT ...
 
-Sends tasks at the first port, for so long, to workers at all ports: alone, later, again after a
+Sends tasks at the first port to workers at all ports: alone, later, again after a
 failure, in chains and in groups with a final task. Results come back the same way. Exits with 0 when
 each task was done once.
 """
@@ -13,6 +13,8 @@ import time
 from collections import Counter
 
 from celery import Celery, chain, chord
+
+from rounds import another_round
 
 database = os.environ.get("DATABASE", "0")
 url = os.environ.get("BROKER") or f"redis://127.0.0.1:{sys.argv[2]}/{database}"
@@ -57,11 +59,11 @@ def await_acknowledgements():
             time.sleep(0.05)
 
 
-def work(seconds, ports, directory):
+def work(ports, directory):
     notes = os.path.join(directory, "notes")
     log = open(os.path.join(directory, "log"), "w+")
     # `timeout` ends them even if nobody else does.
-    command = ["timeout", "50", sys.executable, "-m", "celery", "-A", "celery_jobs", "worker"]
+    command = ["timeout", "240", sys.executable, "-m", "celery", "-A", "celery_jobs", "worker"]
     workers = [
         subprocess.Popen(
             [*command, "--concurrency", "2", "--hostname", f"worker-{port}"],
@@ -72,10 +74,9 @@ def work(seconds, ports, directory):
         )
         for port in ports
     ]
-    end = time.monotonic() + seconds
     count = 0
     try:
-        while time.monotonic() < end:
+        while another_round():
             n = count
             count += 7
             plain = double.delay(n)
@@ -109,6 +110,6 @@ if __name__ == "__main__":
     # Workers look for the tasks under the name of this file.
     import celery_jobs
 
-    seconds, *ports = (int(word) for word in sys.argv[1:])
+    ports = [int(word) for word in sys.argv[2:]]
     with tempfile.TemporaryDirectory() as directory:
-        celery_jobs.work(seconds, ports, directory)
+        celery_jobs.work(ports, directory)

@@ -1,6 +1,6 @@
-"""Django's cache with django-redis, unchanged: django_cache.py SECONDS BASE-PORT ...
+"""Django's cache with django-redis, unchanged: django_cache.py ROUNDS BASE-PORT ...
 
-Threads at all ports keep values in the cache, for so long, and change a number under a lock. Exits
+Threads at all ports keep values in the cache and change a number under a lock. Exits
 with 0 when each found what it should.
 """
 
@@ -11,7 +11,9 @@ import time
 
 from django.conf import settings
 
-seconds, *ports = (int(word) for word in sys.argv[1:])
+from rounds import another_round
+
+ports = [int(word) for word in sys.argv[2:]]
 database = os.environ.get("DATABASE", "0")
 slots_move = "SLOTS_MOVE" in os.environ
 settings.configure(
@@ -27,14 +29,13 @@ settings.configure(
 
 from django.core.cache import caches  # noqa: E402
 
-end = time.monotonic() + seconds
 counts = []
 
 
 def work(name, thread):
     cache = caches[name]
     count = 0
-    while time.monotonic() < end:
+    while another_round():
         key = f"{thread}:{count}"
         assert cache.add(key, {"price": count}, timeout=60)
         assert not cache.add(key, None)
@@ -46,7 +47,8 @@ def work(name, thread):
         assert cache.get_or_set(f"{key}:c", lambda: [count]) == [count]
         deleted = cache.delete_pattern(f"{key}:*")
         # SCAN may miss keys that move to another group meanwhile.
-        while slots_move and deleted < 3 and time.monotonic() < end + 10:
+        deadline = time.monotonic() + 60
+        while slots_move and deleted < 3 and time.monotonic() < deadline:
             deleted += cache.delete_pattern(f"{key}:*")
         assert deleted == 3, deleted
         assert cache.touch(key, 0.001) and cache.get(f"{key}:a", "gone") == "gone"

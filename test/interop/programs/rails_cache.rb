@@ -1,15 +1,15 @@
-# Rails' cache store for Redis, unchanged: rails_cache.rb SECONDS BASE-PORT ...
+# Rails' cache store for Redis, unchanged: rails_cache.rb ROUNDS BASE-PORT ...
 #
-# Threads at all ports keep values in the cache, for so long. Exits with 0 when each found what it
+# Threads at all ports keep values in the cache. Exits with 0 when each found what it
 # should.
 
 require "active_support"
 require "active_support/cache"
 require "active_support/cache/redis_cache_store"
 require "active_support/core_ext/numeric/time"
+require_relative "rounds"
 
-seconds, *ports = ARGV.map(&:to_i)
-ends = Time.now + seconds
+ports = ARGV.drop(1).map(&:to_i)
 Thread.report_on_exception = false
 
 def expect(what, is_so)
@@ -30,7 +30,7 @@ threads = (ports * 2).each_with_index.map do |port, thread|
   Thread.new do
     cache = store_at(port)
     count = 0
-    while Time.now < ends
+    while another_round
       key = "#{thread}/#{count}"
       expect "fetch", cache.fetch(key, expires_in: 1.minute) { { price: count } } == { price: count }
       expect "kept", cache.fetch(key) { raise "not in the cache" } == { price: count }

@@ -1,40 +1,41 @@
-// rate-limiter-flexible, unchanged: rate_limiter.mjs SECONDS BASE-PORT …
+// rate-limiter-flexible, unchanged: rate_limiter.mjs ROUNDS BASE-PORT …
 //
-// Requests at all ports take points of one limit, for so long, and then until there are none. Exits
+// Requests at all ports take points of one limit, and at the end until there are none. Exits
 // with 0 when exactly as many were allowed as there are points.
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { RateLimiterRedis, RateLimiterRes } from 'rate-limiter-flexible';
+import { anotherRound, isRunning } from './rounds.mjs';
 
-const [seconds, ...ports] = process.argv.slice(2).map(Number);
-const endMs = Date.now() + seconds * 1000;
-const pauseMs = 20;
-/** More than can be asked for before the end. */
-const points = Math.ceil((ports.length * seconds * 1000) / pauseMs) + 100;
+const ports = process.argv.slice(3).map(Number);
+const clients = ports.map((port) => new Redis(port, '127.0.0.1'));
 
-/** Returns how many requests were allowed until one was refused. */
-async function ask(limiter) {
-  for (let allowed = 0; ; allowed += 1) {
-    if (Date.now() < endMs) await sleep(pauseMs);
+/** Returns how many requests were allowed at all ports, until one was refused or `goesOn` ends. */
+async function countAllowed(points, goesOn) {
+  let allowed = 0;
+  const ask = async (storeClient) => {
+    const limiter = new RateLimiterRedis({
+      storeClient,
+      points,
+      duration: 3600,
+      keyPrefix: 'limit',
+    });
     try {
-      await limiter.consume('visitor');
+      while (await goesOn()) {
+        await limiter.consume('visitor');
+        allowed += 1;
+      }
     } catch (refusal) {
       if (!(refusal instanceof RateLimiterRes)) throw refusal;
-      assert(Date.now() >= endMs, 'refused too early');
-      return allowed;
+      assert(!isRunning(), 'refused too early');
     }
-  }
+  };
+  await Promise.all(clients.map(ask));
+  return allowed;
 }
 
-const limiters = ports.map((port) => {
-  const storeClient = new Redis(port, '127.0.0.1');
-  return new RateLimiterRedis({ storeClient, points, duration: 3600, keyPrefix: 'limit' });
-});
-const allowed = await Promise.all(limiters.map(ask));
-assert.equal(
-  allowed.reduce((total, count) => total + count, 0),
-  points,
-);
+const taken = await countAllowed(1_000_000, () => sleep(20).then(anotherRound));
+assert.equal(await countAllowed(taken + 100, () => true), 100);
 process.exit(0);

@@ -1,24 +1,24 @@
-"""redis-py's Lock, unchanged: redis_py_lock.py SECONDS BASE-PORT ...
+"""redis-py's Lock, unchanged: redis_py_lock.py ROUNDS BASE-PORT ...
 
-Threads at all ports change a number under a lock, for so long. Exits with 0 when no two of them had
+Threads at all ports change a number under a lock. Exits with 0 when no two of them had
 the lock at a time.
 """
 
 import sys
 import threading
-import time
 
 import redis
 
-seconds, *ports = (int(word) for word in sys.argv[1:])
-end = time.monotonic() + seconds
+from rounds import another_round
+
+ports = [int(word) for word in sys.argv[2:]]
 counts = []
 
 
 def work(port):
     client = redis.Redis(host="127.0.0.1", port=port)
     count = 0
-    while time.monotonic() < end:
+    while another_round():
         with client.lock("py:lock", timeout=20, sleep=0.01) as lock:
             number = int(client.get("py:number") or 0)
             lock.reacquire()

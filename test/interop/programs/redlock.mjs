@@ -1,21 +1,21 @@
-// redlock, unchanged: redlock.mjs SECONDS BASE-PORT …
+// redlock, unchanged: redlock.mjs ROUNDS BASE-PORT …
 //
-// Workers at all ports change a number under a lock, for so long. Exits with 0 when no two of them
+// Workers at all ports change a number under a lock. Exits with 0 when no two of them
 // had the lock at a time.
 
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import Redlock from 'redlock';
+import { anotherRound } from './rounds.mjs';
 
-const [seconds, ...ports] = process.argv.slice(2).map(Number);
+const ports = process.argv.slice(3).map(Number);
 const workersOfPort = 3;
-const endMs = Date.now() + seconds * 1000;
 
 async function work(client) {
   const locks = new Redlock([client], { retryCount: -1, retryDelay: 10, retryJitter: 10 });
   locks.on('clientError', (error) => assert.fail(error));
   let count = 0;
-  while (Date.now() < endMs) {
+  while (anotherRound()) {
     const lock = await locks.lock(['redlock:one', 'redlock:other'], 20_000);
     const number = Number(await client.get('redlock:number'));
     await client.set('redlock:number', number + 1);

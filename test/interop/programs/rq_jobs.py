@@ -1,6 +1,6 @@
-"""RQ, unchanged: rq_jobs.py SECONDS BASE-PORT ...
+"""RQ, unchanged: rq_jobs.py ROUNDS BASE-PORT ...
 
-Puts jobs into a queue at the first port, for so long, for workers at all ports: to be done at once,
+Puts jobs into a queue at the first port for workers at all ports: to be done at once,
 later, again after a failure, or after another job. Exits with 0 when each was done once.
 """
 
@@ -14,6 +14,8 @@ from datetime import timedelta
 
 from redis import Redis
 from rq import Queue, Retry
+
+from rounds import another_round
 
 
 def note(kind, number):
@@ -37,11 +39,11 @@ def double(number, fails=False):
     return number * 2
 
 
-def work(seconds, ports):
+def work(ports):
     database = os.environ.get("DATABASE", "0")
     queue = Queue(connection=Redis(port=ports[0], db=int(database)))
     # `timeout` ends them even if nobody else does.
-    command = ["timeout", "50", sys.executable, "-m", "rq.cli", "worker", "--with-scheduler"]
+    command = ["timeout", "240", sys.executable, "-m", "rq.cli", "worker", "--with-scheduler"]
     log = open(f"{os.environ['NOTES']}/log", "w+")
     workers = [
         subprocess.Popen(
@@ -52,19 +54,20 @@ def work(seconds, ports):
         )
         for port in ports
     ]
-    end = time.monotonic() + seconds
     jobs = []
     try:
-        while time.monotonic() < end:
+        # Rounds count once the workers have started.
+        while another_round(is_counted=bool(noted("done"))):
             n = len(jobs)
             first = queue.enqueue(double, n)
             jobs.append(first)
             jobs.append(queue.enqueue(double, n + 1, depends_on=first))
             jobs.append(queue.enqueue(double, n + 2, fails=True, retry=Retry(max=2)))
             jobs.append(queue.enqueue_in(timedelta(seconds=1), double, n + 3))
-            time.sleep(0.5)
+            time.sleep(0.3)
+        deadline = time.monotonic() + 60
         while not all(job.is_finished for job in jobs):
-            assert time.monotonic() < end + 30, [job.get_status() for job in jobs]
+            assert time.monotonic() < deadline, [job.get_status() for job in jobs]
             time.sleep(0.2)
         assert [job.result for job in jobs] == [2 * number for number in range(len(jobs))]
     except BaseException:
@@ -84,7 +87,7 @@ if __name__ == "__main__":
     # Workers look for the functions under the name of this file.
     import rq_jobs
 
-    seconds, *ports = (int(word) for word in sys.argv[1:])
+    ports = [int(word) for word in sys.argv[2:]]
     with tempfile.TemporaryDirectory() as directory:
         os.environ["NOTES"] = directory
-        rq_jobs.work(seconds, ports)
+        rq_jobs.work(ports)

@@ -1,6 +1,6 @@
-// connect-redis with express-session, unchanged: sessions.mjs SECONDS BASE-PORT …
+// connect-redis with express-session, unchanged: sessions.mjs ROUNDS BASE-PORT …
 //
-// Starts a web server for each port. Visitors turn to one after another, for so long. Exits with 0
+// Starts a web server for each port. Visitors turn to one after another. Exits with 0
 // when each server knew all earlier visits of each visitor.
 
 import assert from 'node:assert/strict';
@@ -9,9 +9,9 @@ import http from 'node:http';
 import { RedisStore } from 'connect-redis';
 import session from 'express-session';
 import { createClient } from 'redis';
+import { anotherRound } from './rounds.mjs';
 
-const [seconds, ...ports] = process.argv.slice(2).map(Number);
-const endMs = Date.now() + seconds * 1000;
+const ports = process.argv.slice(3).map(Number);
 const visitorCount = 5;
 
 async function startWebServer(port) {
@@ -38,7 +38,7 @@ async function startWebServer(port) {
 async function visit(servers) {
   let cookie = '';
   let visits = 0;
-  while (visits < servers.length || Date.now() < endMs) {
+  while (visits < servers.length || anotherRound()) {
     const response = await fetch(servers[visits % servers.length], { headers: { cookie } });
     visits += 1;
     assert.equal(await response.text(), String(visits));

@@ -1,11 +1,12 @@
-# Sidekiq, unchanged: sidekiq_jobs.rb SECONDS BASE-PORT ...
+# Sidekiq, unchanged: sidekiq_jobs.rb ROUNDS BASE-PORT ...
 #
-# Pushes jobs at the first port, for so long, to workers at all ports: to be done at once, later, or
+# Pushes jobs at the first port to workers at all ports: to be done at once, later, or
 # again after a failure. Exits with 0 when each was done once.
 
 require "sidekiq"
 require "sidekiq/api"
 require "tmpdir"
+require_relative "rounds"
 
 Redis.sadd_returns_boolean = false
 # Each BRPOP would add two lines to the log that a failure prints.
@@ -37,19 +38,19 @@ def expect(what, is_so)
   raise what unless is_so
 end
 
-def work(seconds, ports, directory)
+def work(ports, directory)
   urls = ports.map { |port| "redis://127.0.0.1:#{port}/#{ENV.fetch("DATABASE", "0")}" }
   workers = urls.map do |url|
     # `timeout` ends them even if nobody else does.
-    program = %w[timeout 50 sidekiq --concurrency 5 -q critical -q default -q low --require]
+    program = %w[timeout 240 sidekiq --concurrency 5 -q critical -q default -q low --require]
     program << File.expand_path(__FILE__)
     environment = { "REDIS_URL" => url, "ORDERS" => directory }
     spawn(environment, *program, %i[out err] => ["#{directory}/log", "a"])
   end
   Sidekiq.configure_client { |config| config.redis = { url: urls.first, network_timeout: 10 } }
-  ends = Time.now + seconds
   count = 0
-  while Time.now < ends
+  # Rounds count once the workers have started.
+  while another_round(File.exist?("#{directory}/done"))
     # A failed job is tried again after up to ten seconds.
     Order.set(queue: "critical").perform_async(count, count < 5)
     Order.set(queue: "low").perform_in(0.5, count + 1, false)
@@ -58,9 +59,10 @@ def work(seconds, ports, directory)
     sleep 0.05
   end
   done = []
+  deadline = Time.now + 60
   log = -> { File.readlines("#{directory}/log").grep_v(/INFO: (start|done)/).join }
   until done.size >= count
-    expect "#{log.call}missing orders: #{(0...count).to_a - done}", Time.now < ends + 30
+    expect "#{log.call}missing orders: #{(0...count).to_a - done}", Time.now < deadline
     sleep 0.2
     path = "#{directory}/done"
     done = File.readlines(path).map(&:to_i) if File.exist?(path)
@@ -76,6 +78,6 @@ end
 
 # Not when Sidekiq loads this for its workers.
 if $PROGRAM_NAME == __FILE__
-  seconds, *ports = ARGV.map(&:to_i)
-  Dir.mktmpdir { |directory| work(seconds, ports, directory) }
+  ports = ARGV.drop(1).map(&:to_i)
+  Dir.mktmpdir { |directory| work(ports, directory) }
 end

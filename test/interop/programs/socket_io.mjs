@@ -1,7 +1,7 @@
-// socket.io, unchanged: socket_io.mjs {channels|shards|streams} SECONDS BASE-PORT …
+// socket.io, unchanged: socket_io.mjs ROUNDS {channels|shards|streams} BASE-PORT …
 //
 // Starts a socket.io server for each port, which passes on its events through Holt there, and emits
-// events to the sockets of all for so long. Exits with 0 when every socket got every event once.
+// events to the sockets of all. Exits with 0 when every socket got every event once.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -12,8 +12,9 @@ import { createAdapter as createStreamsAdapter } from '@socket.io/redis-streams-
 import { createClient } from 'redis';
 import { Server } from 'socket.io';
 import { io } from 'socket.io-client';
+import { anotherRound } from './rounds.mjs';
 
-const [kind, seconds, ...ports] = process.argv.slice(2);
+const [kind, ...ports] = process.argv.slice(3);
 const makeAdapter = {
   channels: async (port) => createAdapter(await connect(port), await connect(port)),
   shards: async (port) => createShardedAdapter(await connect(port), await connect(port)),
@@ -46,16 +47,14 @@ for (const port of ports) {
 for (const server of servers) {
   while ((await server.in('room').fetchSockets()).length < ports.length) await sleep(50);
 }
-process.stdout.write('connected\n');
 
-const endMs = Date.now() + Number(seconds) * 1000;
 let count = 0;
-while (Date.now() < endMs) {
+while (anotherRound()) {
   servers[count % servers.length].to('room').emit('count', count);
   count += 1;
   await sleep(2);
 }
-const deadlineMs = Date.now() + 10_000;
+const deadlineMs = Date.now() + 60_000;
 while (sockets.some(({ length }) => length < count) && Date.now() < deadlineMs) await sleep(50);
 // An event that comes twice comes soon after.
 await sleep(1000);

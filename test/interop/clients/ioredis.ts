@@ -3,9 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { Cluster, Redis } from 'ioredis';
-import { ClusterUnderTest } from './cluster-under-test.js';
-import { eventually } from './eventually.js';
-import { countsDuring, leaderAndProxy } from './uninterrupted.js';
+import type { ClusterUnderTest } from '../cluster-under-test.js';
+import { eventually } from '../eventually.js';
+import { countsDuring, leaderAndProxy } from '../uninterrupted.js';
+import { sharedCluster } from './shared-cluster.js';
 
 const host = '127.0.0.1';
 const binary = Buffer.from(Array.from({ length: 256 }, (_, at) => at));
@@ -16,9 +17,8 @@ describe('ioredis', () => {
   let cluster: ClusterUnderTest;
 
   before(async () => {
-    cluster = await ClusterUnderTest.start({ groupCount: 3 });
+    cluster = await sharedCluster();
   });
-  after(() => cluster.dispose());
 
   for (const protocol of [2, 3] as const) {
     describe(`Redis at a proxy, RESP${protocol}`, () => {

@@ -2,18 +2,18 @@
 // fast it was is none. It runs against a proxy, and with --cluster against all groups.
 
 import assert from 'node:assert/strict';
-import { ClusterUnderTest } from './cluster-under-test.js';
-import { pause } from './eventually.js';
-import { type ProgramResult, runProgram } from './run-program.js';
-import { leaderAndProxy } from './uninterrupted.js';
+import type { ClusterUnderTest } from '../cluster-under-test.js';
+import { eventually } from '../eventually.js';
+import { type ProgramResult, runProgram } from '../run-program.js';
+import { leaderAndProxy } from '../uninterrupted.js';
+import { sharedCluster } from './shared-cluster.js';
 
 describe('redis-benchmark', () => {
   let cluster: ClusterUnderTest;
 
   before(async () => {
-    cluster = await ClusterUnderTest.start({ groupCount: 3 });
+    cluster = await sharedCluster();
   });
-  after(() => cluster.dispose());
 
   const runs: [string, readonly string[]][] = [
     [
@@ -41,9 +41,12 @@ describe('redis-benchmark', () => {
     for (const how of ['stop', 'kill9'] as const) {
       const { leader, proxy } = await leaderAndProxy(cluster, 2);
       const args = ['-t', 'set', '-r', '10000', '-c', '50', '-n', '15000'];
+      const replica = leader.replica(2);
+      const applied = async () => Number((await replica.info('raft')).get('raft_applied_index'));
+      const before = await applied();
       const running = endsWell(proxy.basePort, args);
       running.catch(() => undefined);
-      await pause(200);
+      await eventually('it has begun', async () => (await applied()) > before + 10);
       const code = await leader[how]();
       if (how === 'stop') assert.equal(code, 0);
       await running;

@@ -2,11 +2,12 @@
 // Without -c it is at a proxy, with -c at a replica that does not lead.
 
 import assert from 'node:assert/strict';
-import { ClusterUnderTest, type ReplicaUnderTest } from './cluster-under-test.js';
-import { RespConnection } from './resp-connection.js';
-import { type ProgramResult, runProgram } from './run-program.js';
-import { typedSession } from './typed-session.js';
-import { leaderAndProxy } from './uninterrupted.js';
+import type { ClusterUnderTest, ReplicaUnderTest } from '../cluster-under-test.js';
+import { RespConnection } from '../resp-connection.js';
+import { type ProgramResult, runProgram } from '../run-program.js';
+import { typedSession } from '../typed-session.js';
+import { leaderAndProxy } from '../uninterrupted.js';
+import { sharedCluster } from './shared-cluster.js';
 
 const slotsOfGroups = [
   [0, 5460],
@@ -26,13 +27,12 @@ describe('redis-cli', () => {
   let follower: ReplicaUnderTest;
 
   before(async () => {
-    cluster = await ClusterUnderTest.start({ groupCount: 3 });
+    cluster = await sharedCluster();
     proxy = { clientPort: cluster.server(1).basePort };
     await cluster.spreadLeaders();
     leader = cluster.server(1).replica(1);
     follower = cluster.server(2).replica(1);
   });
-  after(() => cluster.dispose());
 
   function cli(
     { clientPort }: Port,

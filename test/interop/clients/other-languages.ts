@@ -9,14 +9,14 @@ import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { ClusterUnderTest, type ServerUnderTest } from './cluster-under-test.js';
-import { eventually } from './eventually.js';
-import { runProgram } from './run-program.js';
-import { leaderAndProxy } from './uninterrupted.js';
+import { ClusterUnderTest, type ServerUnderTest } from '../cluster-under-test.js';
+import { runProgram } from '../run-program.js';
+import { leaderAndProxy } from '../uninterrupted.js';
+import { sharedCluster, untilAllAreShown } from './shared-cluster.js';
 
 const password = 'correct horse battery';
 /** The programs are no TypeScript: they stay where they are when this is compiled. */
-const programs = fileURLToPath(new URL('../../../test/interop/programs/', import.meta.url));
+const programs = fileURLToPath(new URL('../../../../test/interop/programs/', import.meta.url));
 
 interface Client {
   readonly name: string;
@@ -32,7 +32,7 @@ const scripted = [
   { name: 'phpredis', runtime: '/usr/bin/php', file: 'phpredis.php' },
 ] as const;
 
-const buildDirectory = fs.mkdtempSync(join(os.tmpdir(), 'holt-hiredis-'));
+const buildDirectory = join(os.tmpdir(), `holt-hiredis-${process.pid}`);
 const hiredisProgram = join(buildDirectory, 'hiredis_client');
 
 const clients: readonly Client[] = [
@@ -55,7 +55,7 @@ describe('Clients of other languages', () => {
 
   before(async () => {
     await compileHiredisProgram();
-    cluster = await ClusterUnderTest.start({ groupCount: 3 });
+    cluster = await sharedCluster();
     guarded = await ClusterUnderTest.start({
       serverCount: 1,
       environment: { HOLT_REQUIREPASS: password },
@@ -65,7 +65,6 @@ describe('Clients of other languages', () => {
   after(() => {
     fs.rmSync(buildDirectory, { recursive: true });
     guarded?.dispose();
-    cluster?.dispose();
   });
 
   async function run(client: Client, step: string, ...args: (string | number)[]): Promise<void> {
@@ -96,7 +95,6 @@ describe('Clients of other languages', () => {
 
       if (client.hasTransactions) {
         it('has transactions and WATCH', async () => {
-          if (client.isCluster) await untilLeadersAreBalanced(cluster);
           await run(client, 'transactions', portOf(client, cluster.server(2)));
         });
       }
@@ -128,28 +126,8 @@ describe('Clients of other languages', () => {
   });
 });
 
-/**
- * For a moment after its start, other servers leave a server out of CLUSTER SLOTS. The next test is
- * about the loss of one server, not of a second one right after the first.
- */
-async function untilAllAreShown({ servers, groups }: ClusterUnderTest): Promise<void> {
-  for (const replica of servers.flatMap((server) => groups.map((group) => server.replica(group)))) {
-    await eventually(`${replica.address} shows all replicas`, async () => {
-      const ranges = (await replica.call('CLUSTER', 'SLOTS')) as unknown[][];
-      return ranges.every((range) => range.length === 2 + servers.length);
-    });
-  }
-}
-
-/** A restarted server soon gets a leadership back, and phpredis cannot follow MOVED in MULTI. */
-async function untilLeadersAreBalanced(cluster: ClusterUnderTest): Promise<void> {
-  await eventually('each server leads one group', async () => {
-    const leaders = await Promise.all(cluster.groups.map((group) => cluster.leaderOf(group)));
-    return new Set(leaders.map(({ server }) => server)).size === leaders.length;
-  });
-}
-
 async function compileHiredisProgram(): Promise<void> {
+  fs.mkdirSync(buildDirectory);
   const source = join(programs, 'hiredis_client.c');
   const flags = ['-std=c11', '-D_DEFAULT_SOURCE', '-Wall', '-Wextra', '-Werror'];
   const { code, stderr } = await runProgram('gcc', [

@@ -3,9 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { createClient, createCluster, RESP_TYPES } from 'redis';
-import { ClusterUnderTest, type ServerUnderTest } from './cluster-under-test.js';
-import { eventually } from './eventually.js';
-import { countsDuring, leaderAndProxy } from './uninterrupted.js';
+import type { ClusterUnderTest, ServerUnderTest } from '../cluster-under-test.js';
+import { eventually } from '../eventually.js';
+import { countsDuring, leaderAndProxy } from '../uninterrupted.js';
+import { sharedCluster } from './shared-cluster.js';
 
 const binary = Buffer.from(Array.from({ length: 256 }, (_, at) => at));
 /** Their keys are in all groups. */
@@ -15,9 +16,8 @@ describe('node-redis', () => {
   let cluster: ClusterUnderTest;
 
   before(async () => {
-    cluster = await ClusterUnderTest.start({ groupCount: 3 });
+    cluster = await sharedCluster();
   });
-  after(() => cluster.dispose());
 
   function plainClient({ baseAddress }: ServerUnderTest, protocol: 2 | 3) {
     const client = createClient({ url: `redis://${baseAddress}`, RESP: protocol });
