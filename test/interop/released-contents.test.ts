@@ -1,6 +1,7 @@
-// What release 0.5.0 stored opens completely: keys of every type, functions, scripts and users.
+// What releases 0.5.0 and 0.11.0 stored opens completely: keys of every type, functions, scripts
+// and users.
 //
-// The archive is too large for the repository: see test/released/README.md.
+// The archives are too large for the repository: see test/released/README.md.
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
@@ -14,15 +15,22 @@ import { eventually } from './eventually.js';
 import { RespConnection } from './resp-connection.js';
 
 const fixtures = resolve(import.meta.dirname, '../../../test/released');
-const folder = resolve(fixtures, '../../../shared/released/5283fc3');
+const archives = process.env.HOLT_RELEASED ?? resolve(fixtures, '../../../shared/released');
+const commits = { '0.5.0': '5283fc3', '0.11.0': '8dd832a9' };
 const script = "return redis.call('incrby', KEYS[1], ARGV[1])";
 /** One in each group. */
 const newKeys = ['{b}new', '{c}new', '{a}new'];
 
-if (fs.existsSync(folder)) describe('The directories of release 0.5.0', releasedContents);
+for (const [release, commit] of Object.entries(commits)) {
+  const folder = join(archives, commit);
+  if (process.env.HOLT_RELEASED === undefined && !fs.existsSync(folder)) continue;
+  describe(`The directories of release ${release}`, function () {
+    this.timeout(600_000);
+    releasedContents(release, folder);
+  });
+}
 
-function releasedContents(this: Mocha.Suite): void {
-  this.timeout(600_000);
+function releasedContents(release: string, folder: string): void {
   let cluster: ClusterUnderTest;
   let client: RespConnection;
 
@@ -61,6 +69,15 @@ function releasedContents(this: Mocha.Suite): void {
     assert.deepEqual(Object.keys(found).sort(), Object.keys(expected).sort());
     for (const name of Object.keys(expected)) assert.deepEqual(found[name], expected[name], name);
   });
+
+  if (release === '0.11.0') {
+    // The idempotent ids themselves expire a day after they were written.
+    it('have the settings and the counter of a stream with idempotent ids', async () => {
+      const info = (await client.call('XINFO', 'STREAM', 'idm')) as unknown[];
+      const field = (name: string): unknown => info[info.indexOf(name) + 1];
+      assert.deepEqual([field('idmp-duration'), field('iids-added')], [86_400, 2]);
+    });
+  }
 
   it('get the apply version that a payload of Redis 8.8 needs, at any port', async () => {
     const payload = recordedPayloads('redis-8.8').keys.get('stream')!;

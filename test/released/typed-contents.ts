@@ -1,5 +1,5 @@
 // Reads keys of every type through a base port, in the form of the `expected.json.gz` that belongs
-// to the archive of release 0.5.0. A Python program wrote that file.
+// to the archives of releases 0.5.0 and 0.11.0. A Python program wrote that file.
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
