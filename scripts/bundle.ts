@@ -2,6 +2,8 @@
 //
 // Node.js takes about a millisecond to load each of a server's 800 modules (decision 71).
 // Dependencies stay in node_modules, and nothing is minified, so stack traces keep their names.
+//
+// The libraries also get CommonJS bundles, because Jest cannot `require` an ES module.
 
 import fs from 'node:fs';
 import { join, relative } from 'node:path';
@@ -62,3 +64,26 @@ for (const [name, programs] of Object.entries({
     output: { dir: bundles, chunkFileNames: `${name}.js`, comments: false, minify: false },
   });
 }
+
+await build({
+  cwd: dist,
+  input: {
+    testing: join(dist, 'src/testing/index.js'),
+    raft: join(dist, 'raft/index.js'),
+    resp: join(dist, 'resp/index.js'),
+    'sqlite-sm': join(dist, 'sqlite-sm/index.js'),
+  },
+  platform: 'node',
+  external: /^[^./]/,
+  plugins: [relocate],
+  output: {
+    dir: bundles,
+    format: 'cjs',
+    strict: true,
+    entryFileNames: '[name].cjs',
+    chunkFileNames: 'shared-[name].cjs',
+    comments: false,
+  },
+});
+// These declarations import nothing, so they hold for CommonJS too.
+fs.copyFileSync(join(dist, 'src/testing/start.d.ts'), join(bundles, 'testing.d.cts'));

@@ -16,7 +16,7 @@
 //   (docs/decisions/0023-databases-are-mapped.md).
 
 import assert from 'node:assert/strict';
-import { type Connection, Sqlite } from './driver.js';
+import { type Connection, connect, Sqlite } from './driver.js';
 
 /** 3.51.3 fixes a loss of WAL frames when a checkpoint runs while the WAL is being restarted. */
 const sqliteVersionMin = [3, 51, 3] as const;
@@ -98,7 +98,7 @@ export class Database {
     path: string,
     { cacheBytes = cacheBytesDefault, isShared = false }: DatabaseOptions = {},
   ): Database {
-    const connection = new Sqlite(path, { timeout: isShared ? sharedTimeoutMs : 0 });
+    const connection = connect(path, { timeout: isShared ? sharedTimeoutMs : 0 });
     try {
       // This must come before any other statement, since even one without a table opens the file:
       // exclusive locking avoids the shared-memory file only when it is set before the WAL is first
@@ -129,7 +129,7 @@ export class Database {
    * not be in WAL mode.
    */
   static openReadOnly(path: string): Database {
-    const connection = new Sqlite(path, { readonly: true, fileMustExist: true, timeout: 0 });
+    const connection = connect(path, { readonly: true, fileMustExist: true, timeout: 0 });
     // Sorting must not need a temporary directory: a read-only container has none.
     connection.pragma('temp_store = MEMORY');
     return new Database(connection);
@@ -137,7 +137,7 @@ export class Database {
 
   /** Opens or creates a file that is only used for its locks. */
   static openLockFile(path: string): Database {
-    return new Database(new Sqlite(path, { timeout: 0 }));
+    return new Database(connect(path, { timeout: 0 }));
   }
 
   /**
@@ -146,7 +146,7 @@ export class Database {
    */
   static openReader(path: string): Database {
     const options = { readonly: true, fileMustExist: true, timeout: sharedTimeoutMs };
-    const connection = new Sqlite(path, options);
+    const connection = connect(path, options);
     try {
       connection.pragma(`mmap_size = ${mappedBytesMax}`);
       return new Database(connection);

@@ -4,7 +4,7 @@
 // Node.js has no call for that, but SQLite calls any function of a library as the entry point of
 // an extension. See docs/decisions/0061-memory-is-returned-to-the-system.md.
 
-import { type Connection, Sqlite } from './driver.js';
+import { type Connection, connect } from './driver.js';
 
 /** The binding takes the name of the entry point, which its types leave out. */
 interface Loader {
@@ -13,7 +13,7 @@ interface Loader {
 
 /** Returns why nothing could be called, where the C library is not glibc. */
 export function trimAllocator(): string | undefined {
-  const connection = new Sqlite(':memory:');
+  const connection = connect(':memory:');
   try {
     (connection as Loader).loadExtension('libc.so.6', 'malloc_trim');
     return undefined;

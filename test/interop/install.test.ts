@@ -139,7 +139,7 @@ function checkFiles(project: string): void {
     reached.add(path);
     const text = fs.readFileSync(join(holt, path), 'utf8');
     const references = path.startsWith('dist/bundles/')
-      ? /\b(?:from |import\()"(\.[^"]+)"/g
+      ? /\b(?:from |import\(|require\()"(\.[^"]+)"/g
       : /(?:\bfrom|\bimport|\bURL)[ (]'(\.[^']+)'/g;
     for (const [, target] of text.matchAll(references)) {
       const module = join(dirname(path), target!);
@@ -164,6 +164,9 @@ function checkFiles(project: string): void {
     visit(`dist/${library}/index.js`);
     visit(`dist/${library}/index.d.ts`);
   }
+  for (const library of ['raft', 'resp', 'sqlite-sm', 'testing'])
+    visit(`dist/bundles/${library}.cjs`);
+  visit('dist/bundles/testing.d.cts');
   const told = /^((docs|deploy)\/.*|[^/]+\/(README|DESIGN)\.md|[A-Z]+(\.md)?|package\.json)$/;
   const others = fs
     .readdirSync(holt, { recursive: true, encoding: 'utf8' })

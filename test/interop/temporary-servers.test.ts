@@ -44,6 +44,22 @@ describe('start()', () => {
     }
   });
 
+  it('is loaded, like the libraries, where `require` takes only CommonJS, as in Jest', async () => {
+    const program = `
+      const { encodeReply } = require('holt/resp');
+      const { keySlot } = require('holt/sqlite-sm');
+      const { openRaft } = require('holt/raft');
+      require('holt').start().then(async (holt) => {
+        const reply = String(encodeReply(await holt.leader(), 2)).trim();
+        console.log('%s %d %s', reply, keySlot(Buffer.from('foo')), typeof openRaft);
+        await holt.stop();
+      });`;
+    const args = ['--no-experimental-require-module', '-e', program];
+    const cwd = join(import.meta.dirname, '../../..');
+    const { stdout, stderr } = await runProgram(process.execPath, args, { cwd });
+    assert.equal(stdout, ':1 12182 function\n', stderr);
+  });
+
   it('explains wrong options', async () => {
     await assert.rejects(start({ servers: 0 }), /servers is 0/);
     await assert.rejects(start({ options: { maxmemroy: 1 } }), /no option "maxmemroy".*maxmemory/);

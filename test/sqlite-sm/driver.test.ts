@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { driverName } from '../../sqlite-sm/driver.js';
+import { connect, driverName, loadDriver } from '../../sqlite-sm/driver.js';
 
 describe('The SQLite driver', () => {
   const lock = new URL('../../../package-lock.json', import.meta.url);
@@ -15,4 +15,34 @@ describe('The SQLite driver', () => {
       assert.deepEqual([version.split('.')[0], optional], [major, true]);
     });
   }
+
+  it('is not tied to version 12 under any name, so npm compiles nothing on Node.js 24', () => {
+    const manifest = JSON.parse(fs.readFileSync(new URL('package.json', lock), 'utf8'));
+    assert.deepEqual(manifest.optionalDependencies, packages[''].optionalDependencies);
+    for (const nodeApiVersion of [9, 10]) {
+      assert.match(manifest.optionalDependencies[driverName(nodeApiVersion)], /\^13\./);
+    }
+  });
+
+  it('is refused before it can crash a Node.js that is too old for it', () => {
+    const load = (name: string): unknown => {
+      assert.equal(name, 'better-sqlite3/package.json');
+      return { version: '13.2.0' };
+    };
+    assert.throws(() => loadDriver({ node: '22.13.1', napi: '9' }, load), {
+      message: /13\.2\.0 does not run on Node\.js 22\.13\.1.*npm install better-sqlite3@12/,
+    });
+  });
+
+  it('says so when the libraries of the system are too old for its binary', () => {
+    const failingWith = (text: string) =>
+      new Proxy(Object, { construct: () => assert.fail(new Error(text)) }) as never;
+    for (const symbol of ['GLIBC_2.34', 'GLIBCXX_3.4.29']) {
+      const text = `/lib64/lib.so.6: version \`${symbol}' not found (required by linux-x64.node)`;
+      assert.throws(() => connect(':memory:', {}, failingWith(text)), {
+        message: new RegExp(`too old \\(it lacks ${symbol}\\).*glibc 2\\.34 or newer`),
+      });
+    }
+    assert.throws(() => connect(':memory:', {}, failingWith('other')), { message: 'other' });
+  });
 });
