@@ -6,6 +6,3 @@ import './clients/redis-cli.js';
 import './clients/redis-benchmark.js';
 import './clients/socket-io.js';
 import './clients/other-languages.js';
-import { disposeSharedCluster } from './clients/shared-cluster.js';
-
-after(disposeSharedCluster);

@@ -143,7 +143,7 @@ describe('Between the servers of a new cluster', () => {
     }
   });
 
-  it('a server of an earlier release cannot join any more, and is told why', async () => {
+  it('a server of an earlier release cannot join any more, and is told why [slow]', async () => {
     const server = await cluster.newServer();
     server.program = join(releasedBuild('0.2.0'), 'src/holt.cjs');
     server.launch(server.joinArguments(cluster.server(1)));
@@ -153,7 +153,7 @@ describe('Between the servers of a new cluster', () => {
   });
 });
 
-describe('An upgrade from release 0.2.0', () => {
+describe('An upgrade from release 0.2.0 [slow]', () => {
   const wiretap = new Wiretap(word);
   let cluster: ClusterUnderTest;
   let load: WriteLoad | undefined;

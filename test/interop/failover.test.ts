@@ -74,7 +74,7 @@ describe('Failover', () => {
     await cluster.converged();
   });
 
-  it('each server in turn is restarted: no acknowledged write is lost, none is uncertain', async () => {
+  it('each server in turn is restarted: no acknowledged write is lost, none is uncertain [slow]', async () => {
     const load = startLoad();
     for (const server of cluster.servers) {
       await load.progresses();

@@ -144,7 +144,7 @@ describe('Membership', function () {
     await verify(writes, left);
   });
 
-  it('a dead server is replaced under load, and does not disturb when it comes back', async () => {
+  it('a dead server is replaced under load, and does not disturb when it comes back [slow]', async () => {
     await start();
     const writes = startLoad();
     await writes.progresses();

@@ -206,7 +206,7 @@ describe('Metrics and health', () => {
     assert(applied >= values.get('holt_raft_commit_index{group="1"}')!);
   });
 
-  it('without a majority a server says so at once, and is not ready after 30 s', async () => {
+  it('without a majority a server says so at once, and is not ready after 30 s [slow]', async () => {
     const [first, ...others] = cluster.servers as ServerUnderTest[];
     const withoutReplicas = await cluster.newServer();
     withoutReplicas.launch([

@@ -141,7 +141,7 @@ describe('Slots of a cluster under load', function () {
     });
   }
 
-  it('arrive although leaders of both groups are killed', async () => {
+  it('arrive although leaders of both groups are killed [slow]', async () => {
     await addKeysAndGroup();
     await countsWhile(async () => {
       for (const [group, killed] of [
@@ -163,7 +163,7 @@ describe('Slots of a cluster under load', function () {
     }, 'killed');
   });
 
-  it('are in backups that are taken meanwhile', async () => {
+  it('are in backups that are taken meanwhile [slow]', async () => {
     await addKeysAndGroup();
     const directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-backup-'));
     try {
@@ -185,7 +185,7 @@ describe('Slots of a cluster under load', function () {
     }
   });
 
-  it('take clients along that wait for their keys', async () => {
+  it('take clients along that wait for their keys [slow]', async () => {
     await addKeysAndGroup();
     const [pop, read] = [
       ['BLPOP', '{a}list', '0'],

@@ -53,7 +53,7 @@ describe(`Following a running server, seed ${seed}`, () => {
     });
   }
 
-  it('applies each write once while the importer, leaders and links are killed', async () => {
+  it('applies each write once while the importer, leaders and links are killed [slow]', async () => {
     const { redis, port } = await moving.redis('Redis 8.8', '--repl-backlog-size 100mb');
     const { cluster } = moving;
     const relay = await moving.relay(port);

@@ -48,7 +48,7 @@ describe(`Being followed, seed ${seed}`, () => {
     assert.match(info, /state=online,format=redis-8.8,lag_bytes=\d+,lossy=0/);
   });
 
-  it('sends each write once while slots move and leaders and links are killed', async () => {
+  it('sends each write once while slots move and leaders and links are killed [slow]', async () => {
     const { cluster, holt } = moving;
     await configure('follower-format', 'redis-8.8');
     const relay = await moving.relay(moving.port);

@@ -217,7 +217,7 @@ describe('Scheduled backups', function () {
     restored.close();
   });
 
-  it('keeps the good backup through a damaged copy, a stop and kill -9 in the middle', async () => {
+  it('keeps the good backup through a damaged copy, a stop and kill -9 in the middle [slow]', async () => {
     const server = (await start({ serverCount: 1, groupCount: 2 })).server(1);
     const before = await server.info('persistence');
     assert.equal(before.get('backup_every_seconds'), '0');
@@ -281,7 +281,7 @@ describe('Scheduled backups', function () {
     assert.deepEqual(backups(), kept, 'a start is no reason for a backup');
   });
 
-  it('takes one backup for servers that share a directory, and none of an old state', async () => {
+  it('takes one backup for servers that share a directory, and none of an old state [slow]', async () => {
     const hook = writeHook('echo "$1" >> given');
     const cluster = await start({ serverArguments: schedule(3600, '--backup-hook', hook) });
     const infos = await Promise.all(
@@ -308,7 +308,7 @@ describe('Scheduled backups', function () {
     assert.equal(backups().length, 1);
   });
 
-  it('waits for room, then runs a hook again that fails, hangs or is interrupted', async () => {
+  it('waits for room, then runs a hook again that fails, hangs or is interrupted [slow]', async () => {
     fs.mkdirSync(backupDir);
     mountPoint = await mountSmallDisk({ directory: backupDir }, '1m');
     const hook = writeHook(`echo >> runs

@@ -148,7 +148,7 @@ describe('A server with four threads and two groups', () => {
     await base.call('CONFIG', 'SET', 'maxmemory', 0);
   });
 
-  it('closes every descriptor of clients that leave at any moment', async () => {
+  it('closes every descriptor of clients that leave at any moment [slow]', async () => {
     for (const each of [base, first, second]) await each.call('PING');
     const before = server.descriptorCount;
     const leave = (at: number) =>
@@ -183,7 +183,7 @@ describe('A server with four threads and two groups', () => {
     assert.equal(await server.stop(), 0);
   });
 
-  it('applies no command twice over restarts with other numbers of threads', async () => {
+  it('applies no command twice over restarts with other numbers of threads [slow]', async () => {
     const acknowledged: string[] = [];
     let next = 0;
     const push = async (tag: string): Promise<void> => {
@@ -241,7 +241,7 @@ describe('A server with four threads and two groups', () => {
     });
   }
 
-  it('stops cleanly with a full ring, and keeps the writes that it acknowledges', async () => {
+  it('stops cleanly with a full ring, and keeps the writes that it acknowledges [slow]', async () => {
     const count = 64;
     const value = 'v'.repeat(64 * 1024);
     const key = `${tags[0]}queued`;
@@ -268,7 +268,7 @@ describe('A server with four threads and two groups', () => {
     assert.deepEqual([lengths.length, await (await open()).call('LLEN', key)], [count, count]);
   });
 
-  it('serves the other group while a thread hangs, says so, and still exits', async () => {
+  it('serves the other group while a thread hangs, says so, and still exits [slow]', async () => {
     await hang();
     assert.equal(await base.call('SET', tags[1], 'served'), 'OK');
     assert.equal(await second.call('GET', tags[1]), 'served');

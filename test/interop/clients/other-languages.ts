@@ -105,7 +105,7 @@ describe('Clients of other languages', () => {
         });
       }
 
-      it('goes on when a leader is killed', async () => {
+      it('goes on when a leader is killed [slow]', async () => {
         const { leader, proxy } = await leaderAndProxy(cluster, 2);
         await run(client, 'survive', portOf(client, proxy), leader.pid);
         await leader.exited();

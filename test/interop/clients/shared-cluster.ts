@@ -6,6 +6,7 @@ import { eventually } from '../eventually.js';
 import { RespConnection } from '../resp-connection.js';
 
 let cluster: ClusterUnderTest | undefined;
+after(() => cluster?.dispose());
 
 /** Each suite finds it empty, with all servers running and each leading the group of its number. */
 export async function sharedCluster(): Promise<ClusterUnderTest> {
@@ -18,11 +19,6 @@ export async function sharedCluster(): Promise<ClusterUnderTest> {
   }
   await untilAllAreShown(cluster);
   return cluster;
-}
-
-export function disposeSharedCluster(): void {
-  cluster?.dispose();
-  cluster = undefined;
 }
 
 /**

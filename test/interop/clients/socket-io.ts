@@ -13,7 +13,7 @@ describe('socket.io', () => {
   });
 
   for (const kind of ['channels', 'shards', 'streams']) {
-    it(`loses no event when leaders change and a server is killed: adapter for ${kind}`, async () => {
+    it(`loses no event when leaders change and a server is killed: adapter for ${kind} [slow]`, async () => {
       const ports = [1, 2].map((number) => String(cluster.server(number).basePort));
       const application = new Application(process.execPath, 'socket_io.mjs', [kind, ...ports]);
       await application.progresses(200);
