@@ -7,20 +7,14 @@ import type {
   GroupStatus,
   HeldReplica,
   Preview,
-  RecordSummary,
   ServerStatus,
   SlotMoveStatus,
 } from '../metadata/index.js';
+import { type Diagnosis, diagnosisByStatus } from '../monitoring/index.js';
 import { inMebibytes, progressText } from './progress.js';
 
-const importSentences = {
-  running: 'An import is running. Clients cannot write, and slots do not move.',
-  stalled:
-    'WARNING: an import has stalled, and clients cannot write. Run `holt import --follow` again, ' +
-    'or `holt end-import`',
-};
-
-export function statusText(status: ClusterStatus): string {
+export function statusText(status: ClusterStatus | Diagnosis): string {
+  if (status.removedServer !== undefined) return problemsText(status);
   const { clusterId, revision, isCurrent, directory, servers, groups, moves = [] } = status;
   const lines = [
     `cluster ${clusterId}, revision ${revision}`,
@@ -35,89 +29,24 @@ export function statusText(status: ClusterStatus): string {
     lines.push('', ...table([['group', 'slots', 'leader', 'replicas'], ...groups.map(groupRow)]));
   }
   if (moves.length > 0) lines.push('', ...slotMoveLines(moves));
-  if (status.areMovesPaused) lines.push('', paused);
-  const sentences = [
-    ...redundancySentences(status),
-    ...(status.importing ? [importSentences[status.importing]] : []),
-    ...differenceSentences(status),
-    ...heldSentences(status),
-    ...loanSentences(status),
-    ...troubles(status),
-  ];
-  if (sentences.length > 0) lines.push('', ...sentences);
-  return `${lines.join('\n')}\n`;
-}
-
-/** The replicas that cannot vote, each with the reason. */
-export function troubles({ groups }: ClusterStatus): string[] {
-  return groups.flatMap(({ group, replicas }) =>
-    replicas.flatMap(({ server, trouble }) =>
-      trouble === undefined ? [] : [`server ${server} cannot vote in group ${group}: ${trouble}`],
-    ),
-  );
-}
-
-function redundancySentences({ redundancy, desiredReplicas, servers }: ClusterStatus): string[] {
-  if (redundancy === undefined) return [];
-  const repair = desiredReplicas === undefined ? 'off' : `on (${desiredReplicas} replicas)`;
-  const lines = [`The cluster ${toleranceText(redundancy)}. Automatic repair is ${repair}.`];
-  if (redundancy.degradedGroups.length > 0) {
-    lines.push(
-      `WARNING: too few healthy voters in group ${redundancy.degradedGroups.join(', ')}. ` +
-        'See docs/cluster.md, "Redundancy and repair"',
-    );
+  if (status.areMovesPaused && moves.length === 0) lines.push('', paused);
+  const { redundancy, desiredReplicas } = status;
+  if (redundancy !== undefined) {
+    const repair = desiredReplicas === undefined ? 'off' : `on (${desiredReplicas} replicas)`;
+    lines.push('', `The cluster ${toleranceText(redundancy)}. Automatic repair is ${repair}.`);
   }
-  for (const { server, isDiskLow } of servers) {
-    if (isDiskLow) lines.push(`WARNING: server ${server} is below min-free-disk`);
-  }
-  return lines;
+  const problems = problemsText(status);
+  return `${lines.join('\n')}\n${problems === '' ? '' : `\n${problems}`}`;
 }
 
-function differenceSentences({ groups }: ClusterStatus): string[] {
-  return groups.flatMap(({ group, replicas }) => {
-    const others = replicas.filter(({ differsAt }) => differsAt !== undefined);
-    if (others.length === 0) return [];
-    const servers = others.map(({ server }) => server).join(', ');
-    const whose =
-      others.length === replicas.length
-        ? 'all its replicas have different data'
-        : `the replica on server ${servers} differs from the majority`;
-    const place = `found at entry ${others[0]!.differsAt}`;
-    return [`GROUP ${group} IS DAMAGED: ${whose} (${place}). See docs/operations.md`];
+/** Each problem with its remedy, as on the dashboard. Empty when there is none. */
+export function problemsText(status: ClusterStatus | Diagnosis): string {
+  const { problems } = 'problems' in status ? status : diagnosisByStatus(status, true);
+  const paragraphs = problems.map(({ level, title, quote, detail, advice, command }) => {
+    const lines = [quote, detail, advice, command && `  ${command}`].filter(Boolean);
+    return `${[`${level.toUpperCase()}: ${title}`, ...lines].join('\n  ')}\n`;
   });
-}
-
-function loanSentences({ groups }: ClusterStatus): string[] {
-  return groups.flatMap(({ group, heldSlots = [] }) =>
-    heldSlots.map(
-      ({ byGroup, count }) =>
-        `group ${group} does not serve ${count} of its slots: group ${byGroup} has locked ` +
-        'them for a two-phase commit. See docs/operations.md',
-    ),
-  );
-}
-
-/** The records at which replicas wait, each once, with what can be done. */
-function heldSentences({ groups }: ClusterStatus): string[] {
-  return groups.flatMap(({ group, replicas }) => {
-    const byEntry = new Map<number, { servers: number[]; record: RecordSummary | undefined }>();
-    for (const { server, held } of replicas) {
-      if (held === undefined) continue;
-      const { servers } = byEntry.get(held.index) ?? { servers: [] };
-      byEntry.set(held.index, { servers: [...servers, server], record: held.record });
-    }
-    return [...byEntry].map(([index, { servers, record }]) => {
-      const what = record === undefined ? '' : `: ${record.text}, of ${record.storedAt}`;
-      const isAll = servers.length === replicas.length;
-      const advice = isAll
-        ? 'the group serves no clients: see docs/operations.md'
-        : 'the other replicas keep serving';
-      return (
-        `group ${group} waits at entry ${index} on server ${servers.join(', ')}, where it ` +
-        `has crashed repeatedly (${advice})${what}`
-      );
-    });
-  });
+  return paragraphs.join('\n');
 }
 
 const paused = 'Moves of slots are paused: `holt cluster resume-moves` continues them';

@@ -10,8 +10,9 @@ import { AdminError, ask } from '../cluster/index.js';
 import { resolveOptions } from '../config/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { ClusterStatus, Preview } from '../metadata/index.js';
+import type { Diagnosis } from '../monitoring/index.js';
 import { type AccessArguments, accessOf, accessOptions } from './access.js';
-import { movesText, previewText, statusText, troubles } from './cluster-text.js';
+import { movesText, previewText, problemsText, statusText } from './cluster-text.js';
 import { defaultConnection } from './data-directory.js';
 import { freedText, freeSlots } from './free-slots.js';
 import { initFirstServer, initOwnServer } from './init.js';
@@ -107,7 +108,7 @@ export function clusterCommands(command: Argv): Argv {
     )
     .command(
       'status',
-      'Show servers, groups and replicas',
+      'Show servers, groups, replicas, and problems with their remedies',
       (status) => status,
       async (args) => printStatus(connectArguments(args)),
     )
@@ -303,24 +304,58 @@ async function change(args: object, words: readonly (string | number)[]): Promis
   const answer = await askCluster(connect, words);
   const note = (answer as { readonly note?: string } | null)?.note;
   if (note !== undefined) process.stderr.write(`holt: ${note}\n`);
-  let status = await statusOf(connect);
+  const [verb, subject] = words;
+  const leaving = verb === 'REMOVE-SERVER' ? Number(subject) : undefined;
+  const status = connect.wait ? await untilSettled(connect, leaving) : await statusOf(connect);
+  const isRemoved = leaving !== undefined && !hasServer(status, leaving);
+  if (status.removedServer !== undefined && !isRemoved && connect.wait) throw removedError(status);
+  if (connect.json) process.stdout.write(`${JSON.stringify(answer)}\n`);
+  else if (!isRemoved || status.isCurrent) process.stdout.write(statusText(status));
+  if (isRemoved) {
+    const output = connect.json ? process.stderr : process.stdout;
+    output.write(`server ${leaving} is removed; stop it\n`);
+  }
+  const replicas = status.groups.flatMap((each) => each.replicas);
+  if (connect.wait && replicas.some(({ trouble }) => trouble !== undefined)) process.exitCode = 1;
+}
+
+/** Says what it waits for. `leaving`: the server that the change removes. */
+async function untilSettled(
+  connect: ConnectArguments,
+  leaving: number | undefined,
+): Promise<ClusterStatus> {
   let told = '';
-  for (let waitedMs = 0; connect.wait && !isSettled(status); waitedMs += pollMs) {
+  for (let waitedMs = 0; ; waitedMs += pollMs) {
+    const status = await statusOf(connect);
+    // A removed server hears no more of the cluster. Before 0.12.0 it does not say that it is.
+    const isGone = leaving !== undefined && !status.isCurrent && !hasServer(status, leaving);
+    if (isSettled(status) || status.removedServer !== undefined || isGone) return status;
     if (waitedMs === patienceMs) {
       process.stderr.write(
         'holt: the change is recorded, and is carried out even if you interrupt this command\n',
       );
     }
-    if (waitedMs > 0 && waitedMs % patienceMs === 0) {
-      const moves = movesText(status);
-      if (moves !== told) process.stderr.write(`\n${moves}`);
-      told = moves;
+    // A status that is not current has already taken ten seconds.
+    if (!status.isCurrent || (waitedMs > 0 && waitedMs % patienceMs === 0)) {
+      const isBlocked = !status.isCurrent || status.groups.some(({ leader }) => leader === null);
+      const problems = isBlocked ? problemsText(await diagnosisOf(connect)) : '';
+      const text = problems || movesText(status);
+      if (text !== told) process.stderr.write(`\n${text}`);
+      told = text;
     }
     await sleep(pollMs);
-    status = await statusOf(connect);
   }
-  process.stdout.write(connect.json ? `${JSON.stringify(answer)}\n` : statusText(status));
-  if (connect.wait && troubles(status).length > 0) process.exitCode = 1;
+}
+
+function hasServer({ servers, removedServer }: ClusterStatus, number: number): boolean {
+  return removedServer !== number && servers.some(({ server }) => server === number);
+}
+
+function removedError({ removedServer }: ClusterStatus): AdminError {
+  return new AdminError(
+    `server ${removedServer} is removed, and no longer hears of the cluster: ` +
+      'give --connect host:port of another server to see what still moves',
+  );
 }
 
 async function runFreeSlots(args: ConnectArguments, lostGroup: number): Promise<void> {
@@ -363,6 +398,7 @@ async function showMoves(args: ConnectArguments, isWatching: boolean): Promise<v
   let hasMoved = !process.stdout.isTTY;
   for (;;) {
     const status = await statusOf(args);
+    if (status.removedServer !== undefined) throw removedError(status);
     const { isCurrent, moves = [], areMovesPaused = false } = status;
     const text = args.json
       ? `${JSON.stringify({ isCurrent, moves, areMovesPaused })}\n`
@@ -381,8 +417,18 @@ async function statusOf(args: ConnectArguments): Promise<ClusterStatus> {
   return (await askCluster(args, ['STATUS'])) as ClusterStatus;
 }
 
+/** Servers before 0.12.0 give only the status. */
+async function diagnosisOf(args: ConnectArguments): Promise<Diagnosis | ClusterStatus> {
+  try {
+    return (await askCluster(args, ['DIAGNOSE'])) as Diagnosis;
+  } catch (error) {
+    if (!(error instanceof AdminError) || !/^unknown subcommand/.test(error.message)) throw error;
+    return statusOf(args);
+  }
+}
+
 async function printStatus(args: ConnectArguments): Promise<void> {
-  const status = await statusOf(args);
+  const status = await diagnosisOf(args);
   process.stdout.write(
     args.json ? `${JSON.stringify(status, undefined, 2)}\n` : statusText(status),
   );

@@ -42,6 +42,11 @@ export function toleranceText({ failuresTolerated: count }: Redundancy): string 
   return `tolerates ${count} server failure${count === 1 ? '' : 's'}`;
 }
 
+/** What to do when most servers do not answer. It has no final full stop. */
+export const lostMajorityAdvice =
+  'Start them, or repair the network: nothing that was acknowledged is lost. Only if they are ' +
+  'gone for good, read about holt recover in docs/backup.md';
+
 /**
  * Replicas of a group with different data. This must never happen, because they execute the same
  * log.

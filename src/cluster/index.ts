@@ -35,6 +35,7 @@ export {
 export {
   type ClusterTroubles,
   isOutvoted,
+  lostMajorityAdvice,
   type Redundancy,
   type StateDifference,
   toleranceText,

@@ -12,7 +12,12 @@ import {
   Silence,
   type Timers,
 } from '../../raft/index.js';
-import type { ClusterMap, ClusterTroubles, GroupLeadership } from '../cluster/index.js';
+import {
+  type ClusterMap,
+  type ClusterTroubles,
+  type GroupLeadership,
+  lostMajorityAdvice,
+} from '../cluster/index.js';
 import { Channel } from './channel.js';
 import {
   type GroupReport,
@@ -137,6 +142,11 @@ export class MetadataLink {
     return this.#isLeading ? this.#peer?.replicaId : undefined;
   }
 
+  /** The leader has said that the cluster no longer has this server. */
+  get isRemoved(): boolean {
+    return this.#isRemoved;
+  }
+
   /**
    * A replica that does not vote hears of no leader, but its server is connected to one. This adds
    * the leader, so that servers that ask here can be sent there.
@@ -170,9 +180,11 @@ export class MetadataLink {
   ask(request: ClusterRequest, done: (answer: Answer) => void): void {
     const id = this.#nextId;
     this.#nextId += 1;
-    const cancelTimeout = this.#options.timers.after(askMsMax, () => {
+    // A removed server has no leader to wait for. Changes wait anyway: some callers retry at once.
+    const waitMs = this.#isRemoved && request.kind === 'status' ? 0 : askMsMax;
+    const cancelTimeout = this.#options.timers.after(waitMs, () => {
       const isSent = this.#pending.get(id)?.isSent === true;
-      this.#answer(id, isSent ? uncertain : noLeader);
+      this.#answer(id, isSent ? uncertain : this.#isRemoved ? removed : noLeader);
     });
     this.#pending.set(id, { request, done, cancelTimeout, isSent: false });
     this.#sendPending();
@@ -341,6 +353,9 @@ export class MetadataLink {
   #onRemoved(): void {
     this.#isRemoved = true;
     this.#options.onRemoved();
+    for (const [id, { request }] of this.#pending) {
+      if (request.kind === 'status') this.#answer(id, removed);
+    }
     this.#channel?.close('this server was removed');
   }
 
@@ -419,7 +434,14 @@ function isRepeatable({ kind }: ClusterRequest): boolean {
 const noLeader = refused(
   'noLeader',
   'the cluster cannot be changed now: the metadata group has no leader, ' +
-    'or this server cannot reach it. A majority of its voters must be up. Data is served as before',
+    'or this server cannot reach it. A majority of its voters must be up, also to add or replace ' +
+    'a server. `holt cluster status` shows which servers are down, and which groups still serve. ' +
+    lostMajorityAdvice,
+);
+
+const removed = refused(
+  'noLeader',
+  'this server is removed from the cluster: stop it, and ask another one',
 );
 
 const oldLeader = refused(

@@ -362,7 +362,7 @@ export class Metadata {
 
   /** The status as this server knows it, while the metadata group has no leader. */
   #ownStatus(): ClusterStatus {
-    return clusterStatus({
+    const status = clusterStatus({
       state: { map: this.#map, leavingServers: [] },
       isCurrent: false,
       directory: [],
@@ -372,6 +372,8 @@ export class Metadata {
       versionOf: () => undefined,
       leaderIdOf: (group) => this.#leaderships.get(group)?.leaderId,
     });
+    if (!this.#link!.isRemoved) return status;
+    return { ...status, removedServer: this.#config.self.serverNumber };
   }
 }
 

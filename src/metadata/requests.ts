@@ -87,7 +87,8 @@ export type ClusterRequest =
     }
   /** A change of users, with passwords as hashes. */
   | UsersStep
-  | { readonly kind: 'status' };
+  /** `problems`: the asked server adds the problems that its dashboard would show. */
+  | { readonly kind: 'status'; readonly problems?: { readonly mayReadKeys: boolean } };
 
 /** `noLeader`: the request had no effect. `uncertain`: it may have had one. */
 export type AnswerCode = RefusalCode | 'noLeader' | 'uncertain' | 'impossible' | 'clock';

@@ -30,6 +30,8 @@ export interface ClusterStatus {
   readonly redundancy?: Redundancy;
   /** Left out: there is no import. */
   readonly importing?: 'running' | 'stalled';
+  /** The number of the asked server, if the cluster has removed it. The status is then outdated. */
+  readonly removedServer?: number;
 }
 
 export interface SlotMoveStatus extends SlotMove {

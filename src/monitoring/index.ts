@@ -5,3 +5,4 @@ export { type MeasuredPort, type PortReadings, readPort } from './metrics/index.
 export { infoText } from './metrics/info.js';
 export { measuredPort } from './metrics/readings.js';
 export { Monitor } from './monitor.js';
+export { type Diagnosis, diagnosisByStatus } from './page/index.js';

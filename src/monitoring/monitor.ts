@@ -8,6 +8,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import { nodeClock, nodeTimers } from '../../raft/index.js';
 import { type Standing, StandingWatch } from '../cluster/index.js';
 import type { ProcessFacts, ServerContext } from '../frontend/index.js';
+import type { ClusterStatus } from '../metadata/index.js';
 import { exposedHost, parseBind, type ServerOptions } from '../options/index.js';
 import { Collector } from './collector.js';
 import { expositionOf, expositionType } from './exposition.js';
@@ -17,7 +18,13 @@ import { LoopWatch } from './loop-watch.js';
 import type { MeasuredPort } from './metrics/index.js';
 import { ownVitals } from './own-vitals.js';
 import { paced } from './paced.js';
-import { History, Page, type PageSources } from './page/index.js';
+import {
+  type Diagnosis,
+  diagnosisByStatus,
+  History,
+  Page,
+  type PageSources,
+} from './page/index.js';
 import { type Readiness, readinessOf, type ServerState } from './readiness.js';
 import { answerRequest, type Routes } from './routes.js';
 import { rulesOf, senderOf } from './sender.js';
@@ -167,6 +174,16 @@ export class Monitor {
   async vitals(): Promise<Vitals> {
     const collected = await this.#collector.collect(true);
     return ownVitals(collected, this.#monitored!.proxy.context, this.#readiness(), monotonicMs());
+  }
+
+  /** For HOLT CLUSTER DIAGNOSE. Never rejects: looking at a server must not end it. */
+  async diagnose(status: ClusterStatus, mayReadKeys: boolean): Promise<Diagnosis> {
+    try {
+      if (this.#phase === 'running') return await this.#page!.diagnose(status, mayReadKeys);
+    } catch (err) {
+      this.#options.log.error({ err }, 'cannot ask the servers for problems: internal error');
+    }
+    return diagnosisByStatus(status, mayReadKeys);
   }
 
   get #isHung(): boolean {

@@ -251,7 +251,9 @@ export class Server {
       ask: (request, done) => {
         const cluster = this.#cluster;
         if (cluster === undefined) done(stillStarting);
-        else askAfterFirstUsers(firstUsers, { cluster, hasUsers: this.#hasUsers }, request, done);
+        else if (request.kind === 'status' && request.problems !== undefined) {
+          this.#diagnose(cluster, request.problems.mayReadKeys, done);
+        } else askAfterFirstUsers(firstUsers, { cluster, hasUsers: this.#hasUsers }, request, done);
       },
       handOver: (server, request, done) => {
         if (this.#cluster === undefined) done('this server is still starting');
@@ -261,6 +263,14 @@ export class Server {
       audit: (record) => auditLog.info(record, 'a change was asked for'),
       warn: (text) => log.warn(text),
     };
+  }
+
+  #diagnose(cluster: Metadata, mayReadKeys: boolean, done: (answer: Answer) => void): void {
+    cluster.ask({ kind: 'status' }, async (answer) => {
+      if (answer.kind !== 'done') return done(answer);
+      const value = await this.#monitor.diagnose(answer.value as ClusterStatus, mayReadKeys);
+      done({ kind: 'done', value });
+    });
   }
 
   #makeThreads(): ServerThreads {

@@ -103,7 +103,7 @@ describe('A voter with less memory than its leader', () => {
     await eventually('it has joined', () => fourth.log.includes('"joined: replicas may'));
     const added = await runHolt(['cluster', 'add-replica', '1', '4', ...connect]);
     const trouble =
-      /\nserver 4 cannot vote in group 1: The learner's server would need \d+ MiB of memory .* 1 MiB\n/;
+      /Server 4 cannot vote in group 1\n.*The learner's server would need \d+ MiB of memory .* 1 MiB\.\n/;
     assert.match(added.stdout, trouble, added.stderr);
     assert.equal(added.code, 1);
     const status = await runHolt(['cluster', 'status', ...connect]);
@@ -114,7 +114,7 @@ describe('A voter with less memory than its leader', () => {
     await fourth.start();
     await eventually('it votes', async () => {
       const { stdout } = await runHolt(['cluster', 'status', ...connect]);
-      assert.doesNotMatch(stdout, /\(|cannot vote/, `${stdout}\n${fourth.log}`);
+      assert.doesNotMatch(stdout, /\d \(|cannot vote/, `${stdout}\n${fourth.log}`);
       return true;
     });
   });

@@ -257,7 +257,7 @@ describe('Transactions over several groups', () => {
       lost.killIfRunning();
       await eventually('the status shows it', async () => {
         const { stdout } = await holt(...admin('status'));
-        return stdout.includes('group 2 does not serve 1 of its slots: group 1 has locked them');
+        return stdout.includes('Group 2 does not serve 1 of its slots: group 1 has locked them');
       });
       await eventually('a wrong decision is refused', async () => {
         const reply = await lender.replica(2).call('HOLT', 'LOANS', 'RELEASE', loan, 'nonsense');

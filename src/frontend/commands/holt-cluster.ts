@@ -19,6 +19,7 @@ interface Verb {
 
 const verbs: Readonly<Record<string, Verb>> = {
   status: { words: 0, read: () => ({ kind: 'status' }) },
+  diagnose: { words: 0, read: () => ({ kind: 'status', problems: { mayReadKeys: false } }) },
   create: {
     words: 2,
     read: (groups, replicas) => ({ kind: 'create', groups, replicas }),
@@ -73,6 +74,8 @@ const verbs: Readonly<Record<string, Verb>> = {
 export const clusterHelp = [
   'CLUSTER STATUS',
   '    Return servers, groups and replicas as JSON.',
+  'CLUSTER DIAGNOSE',
+  '    As STATUS, but also ask all servers, and add each problem with its remedy.',
   'CLUSTER CREATE <groups> <replicas>',
   '    Make the first groups, which share all slots, with so many replicas each.',
   'CLUSTER ADD-GROUP <replicas>',
@@ -120,7 +123,16 @@ export function blockOnCluster(
   args: readonly Buffer[],
 ): Blocking | ErrorReply {
   const request = parseClusterRequest(args.slice(2));
-  return 'text' in request ? request : waitForAnswer(context, session, args, request);
+  if ('text' in request) return request;
+  return waitForAnswer(context, session, args, withRightsOf(session, request));
+}
+
+/** As on the dashboard, keys are shown to a user who could see them in SLOWLOG GET. */
+function withRightsOf({ permissions }: Session, request: ClusterRequest): ClusterRequest {
+  if (request.kind !== 'status' || request.problems === undefined) return request;
+  const mayReadKeys =
+    permissions?.some(({ commands }) => commands === 'all' || commands.has('slowlog|get')) ?? true;
+  return { ...request, problems: { mayReadKeys } };
 }
 
 /**

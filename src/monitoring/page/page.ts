@@ -1,12 +1,14 @@
 // Answers the requests of the page, and gathers what it shows.
 
+import type { ClusterStatus } from '../../metadata/index.js';
 import type { HttpAnswer } from '../http-answer.js';
 import { RecentVitals } from './activity.js';
+import { type Diagnosis, diagnosisOf } from './diagnosis.js';
 import { type Facts, factsOf } from './facts.js';
 import { fileAnswer } from './files.js';
 import { overviewOf } from './overview.js';
 import { type StatusSources, StatusWatch } from './status-watch.js';
-import { VitalsExchange, type VitalsSources } from './vitals-exchange.js';
+import { type Told, VitalsExchange, type VitalsSources } from './vitals-exchange.js';
 
 export type PageSources = StatusSources & VitalsSources;
 
@@ -48,6 +50,11 @@ export class Page {
     return { status: 200, type: 'application/json', body };
   }
 
+  /** Unlike the dashboard it shares no earlier result, which might lack a change just made. */
+  async diagnose(status: ClusterStatus, mayReadKeys: boolean): Promise<Diagnosis> {
+    return diagnosisOf(this.#factsOf(status, await this.#exchange.askAll()), mayReadKeys);
+  }
+
   stop(): void {
     this.#exchange.stop();
   }
@@ -66,6 +73,10 @@ export class Page {
 
   async #gather(): Promise<Facts> {
     const [status, told] = await Promise.all([this.#status.get(), this.#exchange.askAll()]);
+    return this.#factsOf(status, told);
+  }
+
+  #factsOf(status: ClusterStatus, told: readonly Told[]): Facts {
     const heard = this.#recent.add(told);
     return factsOf(this.#sources.server, status, heard, (each) => this.#recent.isSilent(each));
   }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { movesText, previewText, statusText } from '../../../src/cli/cluster-text.js';
 import type { ClusterStatus } from '../../../src/metadata/status.js';
+import { MadeUpCluster } from '../monitoring/page/made-up.js';
 
 const mebibyte = 1024 * 1024;
 
@@ -104,9 +105,9 @@ describe('holt cluster', () => {
     assert.doesNotMatch(textOf(0), /waits/);
     assert.match(
       textOf(1),
-      /^group 3 waits at entry 7 on server 1, .*other replicas keep serving.*: APPEND "k" "x", of 2026-.*Z$/m,
+      /^WARNING: Server 1 waits .*\n {2}APPEND "k" "x"\n.* entry 7 of group 3, written at 2026-.*Z\. The other/m,
     );
-    assert.match(textOf(2), /^group 3 waits at entry 7 on server 1, 2, .*serves no clients/m);
+    assert.match(textOf(2), /^FAILURE: Group 3 waits .* {4}holt cluster leave-out 3 7 --dry-run/ms);
   });
 
   it('is loud about replicas that differ', () => {
@@ -117,9 +118,39 @@ describe('holt cluster', () => {
       });
       return statusText(statusWith({ groups: [{ group: 3, slots: [], leader: 1, replicas }] }));
     };
-    assert.doesNotMatch(textOf(), /DAMAGED/);
-    const one = /^GROUP 3 IS DAMAGED: the replica on server 2 differs from .* at entry 7/m;
+    assert.doesNotMatch(textOf(), /FAILURE/);
+    const one =
+      /^FAILURE: The replicas of group 3 do not have .*\n.* on server 2 differs since entry 7/m;
     assert.match(textOf(2), one);
-    assert.match(textOf(1, 2, 3), /^GROUP 3 IS DAMAGED: all its replicas have different data/m);
+    assert.match(textOf(1, 2, 3), /no replica agrees with another/);
+  });
+
+  it('shows no dead server as a leader, and says what to do without a majority', () => {
+    const cluster = new MadeUpCluster(3, 3);
+    cluster.status.isCurrent = false;
+    for (const server of cluster.status.servers)
+      Object.assign(server, { state: 'unknown', leads: 1 });
+    for (const server of [2, 3]) cluster.heard.delete(server);
+    for (const replica of cluster.vitals(1).replicas) {
+      Object.assign(replica, { isLeader: false, leaderlessMs: 500 });
+    }
+    const diagnosis = cluster.diagnosis();
+    assert.deepEqual(diagnosis.problems, cluster.overview().troubles);
+    const text = statusText(diagnosis);
+    assert.match(text, /^1 +up +\S+ +0 +0 .*\n2 +unknown +\S+ +0 +0 /m);
+    assert.match(text, /^2 +\S+ +- +2 \(behind\), 3 \(behind\), 1$/m);
+    assert.match(text, /^FAILURE: No majority: server 1 reaches 1 of 3 .*\n.*\n.*holt recover/m);
+  });
+
+  it('shows problems that only the servers know, and those that only the status has', () => {
+    const cluster = new MadeUpCluster(3, 3);
+    assert.doesNotMatch(statusText(cluster.diagnosis()), /FAILURE|WARNING/);
+    cluster.vitals(2).certificateSecondsLeft = 0;
+    cluster.status.groups[1]!.heldSlots = [{ byGroup: 1, count: 5 }];
+    cluster.status.servers[2]!.isDiskLow = true;
+    const text = statusText(cluster.diagnosis());
+    assert.match(text, /^FAILURE: The certificate has expired on server 2$/m);
+    assert.match(text, /Group 2 does not serve 5 of its slots.*free-slots 1 --dry-run/s);
+    assert.match(statusText(cluster.status), /^FAILURE: Server 3 is below min-free-disk$/m);
   });
 });

@@ -72,6 +72,47 @@ describe('holt cluster, while something moves,', () => {
     assert.deepEqual(text.match(/\d+-99/g), ['10-99', '20-99', '30-99']);
   });
 
+  /** The last status stays. As before 0.12.0, the server does not know DIAGNOSE. */
+  function answerWith(...statuses: Partial<ClusterStatus>[]): void {
+    server.answer = ([, , word]) => {
+      if (word === 'DIAGNOSE') return "-ERR unknown subcommand 'DIAGNOSE'. Try HOLT HELP.\r\n";
+      if (word !== 'STATUS') return '$4\r\nnull\r\n';
+      // Ends a command that would ask for ever.
+      if (server.requests.length > 50) return undefined;
+      const more = statuses.length > 1 ? statuses.shift() : statuses[0];
+      const text = JSON.stringify({ ...statusWith(undefined), ...more });
+      return `$${text.length}\r\n${text}\r\n`;
+    };
+  }
+
+  const one = { server: 1, address: 'h:1', state: 'up', replicas: 0, leads: 0 } as const;
+  const two = { ...one, server: 2, state: 'leaving' } as const;
+
+  for (const [which, last] of Object.entries({
+    'that server': { isCurrent: false, servers: [one, two], removedServer: 2 },
+    'that server, of an older release': { isCurrent: false, servers: [one] },
+    'another server': { servers: [one] },
+  })) {
+    it(`says that a server is removed when it asks ${which}`, async () => {
+      answerWith({ servers: [one, two] }, last);
+      const text = await run('remove-server', '2');
+      assert.match(text, /^server 2 is removed; stop it\n$/m);
+      assert.doesNotMatch(text, /no leader/);
+      assert.equal(process.exitCode, exitCode);
+    });
+  }
+
+  it('says what a change waits for when the metadata group has lost its leader', async () => {
+    const leaderless = { isCurrent: false, servers: [one] };
+    answerWith(leaderless, leaderless, { servers: [one] });
+    assert.match(await run('rebalance'), /^\nWARNING: The metadata group has no leader\n/);
+  });
+
+  it('shows the status of an older server', async () => {
+    answerWith({ servers: [one, { ...two, state: 'down' }] });
+    assert.match(await run('status'), /^FAILURE: Server 2 is down$/m);
+  });
+
   it('waits at a terminal for the first move', async () => {
     process.stdout.isTTY = true;
     moved = [undefined, undefined, 10, undefined];

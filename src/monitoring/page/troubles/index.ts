@@ -11,6 +11,12 @@ export { levelOf, type Resource } from './of-servers.js';
 
 /** The worst first. */
 export function troublesOf(facts: Facts, mayReadKeys: boolean): Trouble[] {
+  const { removedServer } = facts.status;
+  // What such a server knows of the cluster is outdated.
+  if (removedServer !== undefined) {
+    const title = `Server ${removedServer} is removed from the cluster`;
+    return [{ id: 'removed', level: 'warning', title, advice: 'Stop it, and ask another server.' }];
+  }
   const all = [...clusterTroubles(facts, mayReadKeys), ...serverTroubles(facts)];
   return all.toSorted((a, b) => Number(a.level !== 'failure') - Number(b.level !== 'failure'));
 }

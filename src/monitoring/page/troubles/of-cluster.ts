@@ -1,6 +1,6 @@
 // What is wrong with the cluster as a whole, with its groups, and with what its clients do.
 
-import { toleranceText } from '../../../cluster/index.js';
+import { lostMajorityAdvice, toleranceText } from '../../../cluster/index.js';
 import type { HotKey } from '../../../statistics/index.js';
 import type { Trouble } from '../browser/overview.js';
 import type { Facts, GroupFacts } from '../facts.js';
@@ -16,7 +16,9 @@ const finders: readonly Finder[] = [
   lostServers,
   leaderlessGroups,
   heldReplicas,
+  lockedSlots,
   silentServers,
+  lowDisks,
   unfitReplicas,
   replicasBehind,
   missingVoters,
@@ -72,7 +74,7 @@ function noMajority({ status, servers, self }: Facts): Trouble | undefined {
       id: 'metadata',
       level: 'warning',
       title: 'The metadata group has no leader',
-      detail: `Changes of the cluster are refused, and the map is what server ${self} knows.`,
+      detail: `Changes of the cluster are refused, and what is shown may be outdated.`,
       advice: 'An election takes seconds. If this lasts, start the servers that do not answer.',
     };
   }
@@ -81,9 +83,7 @@ function noMajority({ status, servers, self }: Facts): Trouble | undefined {
     level: 'failure',
     title: `No majority: server ${self} reaches ${reached} of ${servers.length} servers`,
     detail: 'The others are down, or this one is cut off from them.',
-    advice:
-      'Start them, or repair the network: nothing that was acknowledged is lost. Only if they ' +
-      'are gone for good, read about holt recover in docs/backup.md.',
+    advice: `${lostMajorityAdvice}.`,
   };
 }
 
@@ -125,6 +125,21 @@ function silentServers(facts: Facts): Trouble | undefined {
   };
 }
 
+/** Where there are vitals, `of-servers.ts` says the same with figures. */
+function lowDisks(facts: Facts): Trouble | undefined {
+  const servers = facts.servers
+    .filter(({ isDiskLow, vitals }) => isDiskLow && vitals === undefined)
+    .map(({ server }) => server);
+  if (servers.length === 0) return undefined;
+  return {
+    id: 'disk-low',
+    level: 'failure',
+    title: `${subject('server', servers, 'is', 'are')} below min-free-disk`,
+    advice: 'Free space on the disk, enlarge it, or delete keys.',
+    servers,
+  };
+}
+
 function leaderlessGroups(facts: Facts): Trouble | undefined {
   const groups = facts.groups.filter(isLeaderless).map(({ group }) => group);
   if (groups.length === 0) return undefined;
@@ -156,12 +171,14 @@ function heldReplicas(facts: Facts, mayReadKeys: boolean): Trouble | undefined {
     ...(mayReadKeys && record !== undefined && { quote: visibleText(record.text, 200) }),
     servers,
   };
+  const time = record === undefined ? '' : `, written at ${record.storedAt}`;
+  const place = `It is in entry ${index} of group ${group.group}${time}.`;
   if (stopped.length === 0) {
     return {
       ...common,
       level: 'warning',
       title: `${subject('server', servers, 'waits', 'wait')} at a command that crashes a replica`,
-      detail: `It is in entry ${index} of group ${group.group}. The other replicas keep serving.`,
+      detail: `${place} The other replicas keep serving.`,
       advice: 'The replica copies their state automatically. Check its log for memory errors.',
     };
   }
@@ -169,9 +186,29 @@ function heldReplicas(facts: Facts, mayReadKeys: boolean): Trouble | undefined {
     ...common,
     level: 'failure',
     title: `${subject('group', groups, 'waits', 'wait')} at a command that crashes all replicas`,
-    detail: 'No client is served there. What was stored before is safe.',
+    detail: `${place} No client is served there. What was stored before is safe.`,
     advice: 'Upgrade, or give the servers more memory. Otherwise see what skipping it would do:',
     command: holt(facts, `leave-out ${group.group} ${index} --dry-run`),
+  };
+}
+
+function lockedSlots(facts: Facts): Trouble | undefined {
+  const locked = facts.groups.filter(({ heldSlots = [] }) => heldSlots.length > 0);
+  if (locked[0] === undefined) return undefined;
+  const { group, heldSlots } = locked[0];
+  const { byGroup, count } = heldSlots![0]!;
+  const groups = locked.map((each) => each.group);
+  return {
+    id: 'locked',
+    level: 'failure',
+    title: `Slots stay locked in ${listed('group', groups)}`,
+    detail:
+      `Group ${group} does not serve ${count} of its slots: group ${byGroup} has locked them ` +
+      'for a two-phase commit.',
+    advice:
+      `Start the servers of group ${byGroup}, which releases the locks. Only if they are gone ` +
+      'for good, read docs/operations.md, and see what unlocking would do:',
+    command: holt(facts, `free-slots ${byGroup} --dry-run`),
   };
 }
 
@@ -252,8 +289,11 @@ function unfinishedImport({ status: { importing } }: Facts): Trouble | undefined
     id: 'import',
     level: 'warning',
     title: `An import ${importing === 'running' ? 'is running' : 'has stalled'}`,
-    detail: 'Clients cannot write until it ends.',
-    advice: 'See docs/from-redis.md on how to resume, complete or abandon it.',
+    detail: 'Clients cannot write until it ends, and slots do not move.',
+    advice:
+      importing === 'running'
+        ? 'See docs/from-redis.md on how to complete or abandon it.'
+        : 'Run holt import --follow again, or abandon the import with holt end-import.',
   };
 }
 

@@ -166,7 +166,7 @@ const rules: readonly Rule[] = [
     title: (servers) => `The event loop stalls on ${servers}`,
     detail: (_, { activity }) =>
       `The process was blocked for ${percentText(activity!.stalledShare)} of the last seconds.`,
-    advice: 'Look at the slow commands below. If there are none, the machine is overloaded.',
+    advice: 'Look for slow commands in SLOWLOG. If there are none, the machine is overloaded.',
   },
   {
     id: 'thread',

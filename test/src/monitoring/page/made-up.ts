@@ -4,7 +4,8 @@ import { slotsOf } from '../../../../src/cluster/index.js';
 import type { ClusterStatus, GroupStatus } from '../../../../src/metadata/index.js';
 import type { Heard } from '../../../../src/monitoring/page/activity.js';
 import type { Overview } from '../../../../src/monitoring/page/browser/overview.js';
-import { factsOf } from '../../../../src/monitoring/page/facts.js';
+import { type Diagnosis, diagnosisOf } from '../../../../src/monitoring/page/diagnosis.js';
+import { type Facts, factsOf } from '../../../../src/monitoring/page/facts.js';
 import { overviewOf } from '../../../../src/monitoring/page/overview.js';
 import type { ReplicaVitals, Vitals } from '../../../../src/monitoring/vitals.js';
 import { durationBoundsMs } from '../../../../src/statistics/durations.js';
@@ -76,8 +77,16 @@ export class MadeUpCluster {
 
   /** As server 1 shows it. */
   overview(mayReadKeys = true): Overview {
+    return overviewOf(this.#facts(), mayReadKeys);
+  }
+
+  diagnosis(): Diagnosis {
+    return diagnosisOf(this.#facts(), true);
+  }
+
+  #facts(): Facts {
     const isSilent = (server: number): boolean => !this.heard.has(server);
-    return overviewOf(factsOf(1, this.status, [...this.heard.values()], isSilent), mayReadKeys);
+    return factsOf(1, this.status, [...this.heard.values()], isSilent);
   }
 
   get titles(): string[] {
