@@ -51,13 +51,25 @@ export function configLines(text: string, path: string): ConfigLine[] {
     const trimmed = line.trim();
     if (trimmed === '' || trimmed.startsWith('#')) return [];
     const where = `${path}:${at + 1}`;
-    const words = wordsOf(trimmed);
+    const words = wordsOf(withPlainSpaces(trimmed));
     if (words === undefined) return { where, words: [], problem: 'unbalanced quotes' };
     if (words.some((word) => word.includes('\uFFFD'))) {
       return { where, words: [], problem: 'the line is not UTF-8' };
     }
     return { where, words };
   });
+}
+
+/** Names whose values may contain any character: passwords, users and paths. */
+const takesAnyText = /^\S*(pass|secret|auth|user|file|filename|dir|dirname|include|hook)[ \t]/i;
+
+/**
+ * Text that is copied from a web page has non-breaking spaces. Outside quotes they separate words,
+ * except in a password or path that follows its name after an ordinary space, as Redis reads it.
+ */
+function withPlainSpaces(line: string): string {
+  if (takesAnyText.test(line)) return line;
+  return line.replace(/("(?:\\.|[^"\\])*"|'(?:\\'|[^'])*')|\p{Zs}/gu, (_, quoted) => quoted ?? ' ');
 }
 
 /** A `#` after a value starts a comment if it stands alone and outside quotes. */

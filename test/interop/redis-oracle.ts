@@ -34,10 +34,12 @@ export class RedisOracle {
     );
     const port = givenPort ?? (await freePort());
     const options = ['--port', port, '--bind', '127.0.0.1', '--save', '', '--appendonly', 'no'];
-    // A Sentinel's file has to come first.
+    // A configuration file has to come first.
     const args = more.includes('--sentinel')
       ? [...more, ...options.slice(0, 4)]
-      : [...options, ...more];
+      : more[0]?.endsWith('.conf')
+        ? [...more, ...options]
+        : [...options, ...more];
     const child = spawn(redisServer, args.map(String), { stdio: 'ignore' });
     const oracle = new RedisOracle(port, child);
     await eventually('redis-server takes connections', async () => {

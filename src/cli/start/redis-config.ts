@@ -8,7 +8,8 @@ import { identityPath } from '../../datadir/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { optionRows, parseOption, rangeText, redisLogLevels } from '../../options/index.js';
 import { defaultDirectory } from '../data-directory.js';
-import { verdictOn } from './redis-directives.js';
+import { defaultUserPassword, verdictOnPassword } from './redis-default-user.js';
+import { type Verdict, verdictOn } from './redis-directives.js';
 
 export interface RedisConfig {
   /** Options of Holt, and `port`. */
@@ -24,10 +25,23 @@ export function readRedisConfig(path: string): RedisConfig {
   return reader.finish(path);
 }
 
+/** Together they give the address that a node of a Redis Cluster announces to clients. */
+const announcing =
+  /^cluster-(preferred-endpoint-type|announce-(ip|hostname|client-ipv[46]|(client-)?(tls-)?port))$/;
+
+interface Given {
+  readonly value: string;
+  readonly where: string;
+}
+
 class ConfigReader {
   readonly #values = new Map<string, string>();
   readonly #ports = new Map<string, { readonly port: number; readonly where: string }>();
   readonly #ignored = new Map<string, string>();
+  readonly #announced = new Map<string, Given>();
+  #isCluster = false;
+  /** The rule for its password. */
+  #defaultUser: Given | undefined;
   /** The files that are being read, outermost first. */
   readonly #open: string[] = [];
   readonly #notes: string[] = [];
@@ -51,6 +65,8 @@ class ConfigReader {
 
   finish(path: string): RedisConfig {
     this.#choosePort();
+    this.#chooseAnnounced();
+    this.#checkDefaultUser();
     if (this.#problems.size > 0) {
       const head = `Cannot honour these lines of ${path}. Change or remove them:`;
       throw new DirectoryError([head, ...this.#problems].join('\n  '));
@@ -67,7 +83,7 @@ class ConfigReader {
   #take({ words, where }: ConfigLine): string | undefined {
     const name = words[0]!.toLowerCase();
     const value = words.slice(1).join(' ');
-    if (name === 'include') return this.#include(resolve(this.#directory, value));
+    if (name === 'include') return this.#include(resolve(this.#directory, value), where);
     if (name === 'port' || name === 'tls-port') {
       if (!/^\d{1,5}$/.test(value)) return `${name}: expected a number`;
       this.#ports.set(name, { port: Number(value), where });
@@ -77,8 +93,24 @@ class ConfigReader {
       const level = value.toLowerCase().replace(/^nothing$/, 'error');
       return this.#takeOption(['log-level', String(redisLogLevels[level] ?? level)]);
     }
+    if (name === 'availability-zone') return this.#takeOption(['zone', value]);
+    if (name === 'cluster-enabled') this.#isCluster = value.toLowerCase() === 'yes';
+    if (announcing.test(name)) {
+      this.#announced.set(name, { value, where });
+      return undefined;
+    }
+    const rule = name === 'user' ? defaultUserPassword(words.slice(1)) : undefined;
+    if (rule !== undefined) {
+      this.#defaultUser = { value: rule, where };
+      return undefined;
+    }
     const verdict = verdictOn(name, value);
     if (verdict === undefined) return this.#takeOption([name, ...words.slice(1)]);
+    return this.#follow(verdict, name, { value, where });
+  }
+
+  /** Returns the problem, if the line is refused. */
+  #follow(verdict: Verdict, name: string, { value, where }: Given): string | undefined {
     if (verdict.kind === 'ignored') this.#ignored.set(name, value);
     if (verdict.kind === 'noted') {
       this.#notes.push(`${where}: ${name} has no effect: ${verdict.reason}`);
@@ -98,9 +130,11 @@ class ConfigReader {
     }
   }
 
-  #include(pattern: string): string | undefined {
+  #include(pattern: string, where: string): string | undefined {
     try {
-      for (const path of filesMatching(pattern)) this.read(path);
+      const paths = filesMatching(pattern);
+      if (paths.length === 0) this.#notes.push(`${where}: no file matches ${pattern}`);
+      for (const path of paths) this.read(path);
       return undefined;
     } catch (error) {
       return `include: ${(error as Error).message}`;
@@ -122,6 +156,41 @@ class ConfigReader {
     }
   }
 
+  /** As in Redis, these lines count only with `cluster-enabled yes`. */
+  #chooseAnnounced(): void {
+    if (!this.#isCluster) {
+      for (const [name, { value }] of this.#announced) this.#ignored.set(name, value);
+      return;
+    }
+    const endpointType = this.#announced.get('cluster-preferred-endpoint-type')?.value;
+    const hostname = endpointType?.toLowerCase() === 'hostname' ? ['hostname'] : [];
+    const tls = this.#values.get('tls') === 'required' ? ['client-tls-port', 'tls-port'] : [];
+    const candidates = {
+      'announce-host': [...hostname, 'client-ipv4', 'client-ipv6', 'ip'],
+      'announce-base-port': [...tls, 'client-port', 'port'],
+    };
+    for (const [option, names] of Object.entries(candidates)) {
+      const given = names
+        .map((name) => this.#announced.get(`cluster-announce-${name}`))
+        .find((each) => each !== undefined && each.value !== '' && each.value !== '0');
+      if (given === undefined || this.#values.has(option)) continue;
+      const problem = this.#takeOption([option, given.value]);
+      if (problem !== undefined) this.#problems.add(`${given.where}: ${problem}`);
+      else this.#notes.push(`${given.where}: used as ${option} ${given.value}`);
+    }
+  }
+
+  #checkDefaultUser(): void {
+    if (this.#defaultUser === undefined) return;
+    const { value: rule, where } = this.#defaultUser;
+    if (rule.startsWith('>') && !this.#values.get('requirepass')) {
+      this.#values.set('requirepass', rule.slice(1));
+    }
+    const verdict = verdictOnPassword(rule, this.#values.get('requirepass') ?? '');
+    const problem = this.#follow(verdict, 'user', this.#defaultUser);
+    if (problem !== undefined) this.#problems.add(`${where}: ${problem}`);
+  }
+
   #resolvePaths(): void {
     const directory = this.#directory;
     for (const [name, value] of this.#values) {
@@ -141,13 +210,20 @@ class ConfigReader {
   }
 }
 
-/** The last part of the path may have wildcards. */
+const wildcard = /[*?[]/;
+
+/** As in Redis, a pattern may match nothing, but a plain path has to exist. */
 function filesMatching(pattern: string): string[] {
-  const [folder, name] = [dirname(pattern), basename(pattern)];
-  if (!/[*?[]/.test(name)) return [pattern];
-  return fs
-    .readdirSync(folder)
-    .filter((each) => !each.startsWith('.') && matchesGlob(Buffer.from(name), Buffer.from(each)))
-    .sort()
-    .map((each) => join(folder, each));
+  if (!wildcard.test(pattern) || fs.existsSync(pattern)) return [pattern];
+  const name = basename(pattern);
+  return filesMatching(dirname(pattern))
+    .filter((folder) => fs.existsSync(`${folder}/.`))
+    .flatMap((folder) =>
+      fs
+        .readdirSync(folder)
+        .filter((each) => name.startsWith('.') || !each.startsWith('.'))
+        .filter((each) => matchesGlob(Buffer.from(name), Buffer.from(each)))
+        .sort()
+        .map((each) => join(folder, each)),
+    );
 }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
@@ -62,6 +63,75 @@ describe('A redis.conf', () => {
         return !message.includes('hush');
       },
     );
+  });
+
+  it('may have the default user as CONFIG REWRITE writes it', () => {
+    const hash = createHash('sha256').update('pw').digest('hex');
+    const passwordOf = (...lines: string[]) => read(...lines).values.requirepass;
+    assert.equal(passwordOf('user default on nopass sanitize-payload ~* &* +@all'), undefined);
+    assert.equal(passwordOf(`user default on #${hash} ~* &* alldbs +@all`, 'requirepass pw'), 'pw');
+    assert.equal(passwordOf('user default on >pw allkeys allchannels allcommands'), 'pw');
+    const { values, summary } = read('requirepass pw', 'user default on nopass ~* +@all');
+    assert.equal(values.requirepass, 'pw');
+    assert.match(summary, /:3: user has no effect: clients need the password/);
+  });
+
+  it('is refused when its default user has other rights or another password', () => {
+    const hash = createHash('sha256').update('hush').digest('hex');
+    for (const lines of [
+      ['user default off nopass ~* &* +@all'],
+      ['user default on ~* &* +@all'],
+      ['user default on nopass ~* &* +@all -flushall'],
+      ['user default on nopass ~a* &* +@all'],
+      ['user default on nopass ~* resetchannels +@all'],
+      ['user default on >hush >other ~* &* +@all'],
+      ['user default on > ~* &* +@all'],
+      [`user default on #${hash} ~* &* +@all`],
+      [`user default on #${hash} ~* &* +@all`, 'requirepass other'],
+      ['user default on >hush ~* &* +@all', 'requirepass other'],
+      ['user ada on nopass ~* &* +@all'],
+    ]) {
+      const isRefusal = ({ message }: Error) => /:2: user: /.test(message) && !/hush/.test(message);
+      assert.throws(() => read(...lines), isRefusal, lines[0]);
+    }
+  });
+
+  it('may have obsolete directives, and limits at their defaults', () => {
+    const { summary } = read(
+      'list-max-ziplist-entries 512',
+      'lua-replicate-commands yes',
+      'sanitize-dump-payload yes',
+      'tls-prefer-server-ciphers yes',
+      'proto-max-bulk-len 512mb',
+    );
+    assert.match(summary, /ignored 4 settings.*\n.*:6: proto-max-bulk-len has no effect/);
+    assert.throws(() => read('proto-max-bulk-len 1gb'), /the limit is always 64mb/);
+  });
+
+  it('announces the address that a node of a Redis Cluster announced', () => {
+    const lines = [
+      'cluster-announce-ip 10.0.0.1',
+      'cluster-announce-hostname a.example',
+      'cluster-announce-port 7000',
+      'cluster-announce-tls-port 0',
+      'cluster-announce-bus-port 17000',
+    ];
+    const announced = (...more: string[]) => {
+      const { values } = read(...lines, ...more);
+      return [values['announce-host'], values['announce-base-port']];
+    };
+    assert.deepEqual(announced(), [undefined, undefined]);
+    assert.deepEqual(announced('cluster-enabled yes'), ['10.0.0.1', '7000']);
+    const byName = announced('cluster-enabled yes', 'cluster-preferred-endpoint-type hostname');
+    assert.deepEqual(byName, ['a.example', '7000']);
+    assert.equal(read('availability-zone east').values.zone, 'east');
+  });
+
+  it('includes by patterns that match nothing, or match directories', () => {
+    assert.match(read('include /missing/*.conf').summary, /:2: no file matches \/missing/);
+    for (const name of ['a.d', 'b.d']) fs.mkdirSync(join(directory, name));
+    fs.writeFileSync(join(directory, 'b.d', 'own.conf'), 'timeout 4');
+    assert.equal(read('include */own.conf').values.timeout, '4');
   });
 
   it('requires TLS when Redis had no plain port', () => {

@@ -41,6 +41,18 @@ describe('Config file', () => {
     }
   });
 
+  it('may have non-breaking spaces, which stay in passwords and in quotes', () => {
+    const text =
+      'timeout\u00a05\nmin-free-disk 1\u202fGB\nzone\u00a0"a\u00a0b"\nrequirepass a\u00a0b';
+    assert.deepEqual(parsed(text), {
+      timeout: '5',
+      'min-free-disk': '1 GB',
+      zone: 'a\u00a0b',
+      requirepass: 'a\u00a0b',
+    });
+    assert.deepEqual(parsed('requirepass\u00a0pw\u00a0#\u00a0why'), { requirepass: 'pw' });
+  });
+
   it('may have a comment after a value', () => {
     assert.deepEqual(parsed("timeout 300 # it's five minutes"), { timeout: '300' });
     for (const password of ['#', '#a', 'a#']) {
