@@ -8,11 +8,12 @@ import type { ChildProcess } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocalCluster, LocalServer } from './local-cluster.js';
 import { lastLines, readableLine } from './log-file.js';
-import { hasEnded, logPath, requestStop, spawnServer, stopServers } from './server-process.js';
+import { logPath, requestStop, spawnServer, stopServers, untilStopped } from './server-process.js';
 import { ClusterProbe, type ClusterStatus } from './status.js';
 import { Trouble } from './trouble.js';
+import { WaitNotice } from './wait-notice.js';
 
-/** Reading a large log and electing a leader take seconds. After a minute something is wrong. */
+/** An election takes seconds. The time in which servers load their data does not count. */
 const serveTimeoutMs = 60_000;
 /**
  * The cluster spreads its leaders after three seconds without trouble. With some layouts they
@@ -73,12 +74,19 @@ export class Launch {
    * servers ends, or time is up.
    */
   async untilServing(goal: Goal = {}): Promise<void> {
-    const deadline = performance.now() + serveTimeoutMs;
+    let deadline = performance.now() + serveTimeoutMs;
+    const notice = new WaitNotice();
     const probe = new ClusterProbe(this.#cluster);
     try {
       while (goal.ended?.aborted !== true) {
         this.assertAlive();
-        if (this.#isReached(goal, await probe.status())) return;
+        const status = await probe.status();
+        if (this.#isReached(goal, status)) return;
+        const loading = loadingServers(status).filter((number) =>
+          this.servers.some((server) => server.number === number),
+        );
+        if (loading.length > 0) deadline = performance.now() + serveTimeoutMs;
+        notice.waitsFor(awaitedText(status, loading));
         if (performance.now() > deadline) {
           throw new Trouble(
             `not every group serves after ${serveTimeoutMs / 1000} s: ` +
@@ -112,7 +120,7 @@ export class Launch {
     this.requestStop();
     await stopServers(this.servers);
     for (const { server, child } of this.#launched) {
-      if (isRunning(child)) await hasEnded(server, child.pid!);
+      if (isRunning(child)) await untilStopped(server, child.pid!);
     }
   }
 
@@ -157,6 +165,29 @@ export class Launch {
       );
     }
   }
+}
+
+/** Running servers with a replica that does not answer yet, or has committed entries to apply. */
+function loadingServers({ servers }: Pick<ClusterStatus, 'servers'>): number[] {
+  return servers
+    .filter(({ state }) => state === 'running')
+    .filter(({ replicas }) =>
+      replicas.some(
+        ({ appliedIndex, commitIndex }) =>
+          appliedIndex === null || appliedIndex < (commitIndex ?? 0),
+      ),
+    )
+    .map(({ server }) => server);
+}
+
+function awaitedText({ groups }: ClusterStatus, loading: readonly number[]): string {
+  if (loading.length > 0) {
+    return `server ${loading.join(', ')} to load its data: see \`cluster logs ${loading[0]}\``;
+  }
+  const leaderless = groups.filter(({ leader }) => leader === null).map(({ group }) => group);
+  return leaderless.length > 0
+    ? `a leader of group ${leaderless.join(', ')}`
+    : 'replicas to catch up';
 }
 
 /**

@@ -12,17 +12,19 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { holtProgram, type LocalServer } from './local-cluster.js';
+import { lastLines } from './log-file.js';
 import { commandLine, isServerOf, runState } from './process-table.js';
 import { Trouble } from './trouble.js';
+import { WaitNotice } from './wait-notice.js';
 
 export type ServerProcess =
   | { readonly state: 'running' | 'paused'; readonly pid: number }
   /** `stale`: what is wrong with the pid file, if there is one. */
   | { readonly state: 'stopped'; readonly stale: string | undefined };
 
-/** A leader hands over within an election timeout; then the files are closed. Milliseconds. */
-const stopTimeoutMs = 15_000;
 const pollMs = 50;
+/** A killed process is gone at once, unless it is stuck in the kernel. */
+const killTimeoutMs = 15_000;
 
 export function findProcess(server: LocalServer): ServerProcess {
   const pid = readPid(server);
@@ -84,33 +86,56 @@ export function requestStop(pid: number): void {
   }
 }
 
-/**
- * Stops servers cleanly, all at the same time. Returns those that were running. Throws `Trouble`.
- */
+/** Stops servers cleanly, all at the same time. Returns those that were running. */
 export async function stopServers(servers: readonly LocalServer[]): Promise<LocalServer[]> {
   const running = servers.flatMap((server) => {
     const found = findProcess(server);
     return found.state === 'stopped' ? [] : [{ server, pid: found.pid }];
   });
   for (const { pid } of running) requestStop(pid);
-  for (const { server, pid } of running) {
-    if (await hasEnded(server, pid)) continue;
-    throw new Trouble(
-      `server ${server.number} (pid ${pid}) has not stopped within ${stopTimeoutMs / 1000} ` +
-        `s: see \`cluster logs ${server.number}\`; \`cluster kill ${server.number}\` kills it`,
-    );
-  }
+  for (const { server, pid } of running) await untilStopped(server, pid);
   return running.map(({ server }) => server);
 }
 
-/** False when the process is still running after the time that a clean stop may take. */
+/** There is no time limit: a server first saves its recent writes, however many they are. */
+export async function untilStopped(server: LocalServer, pid: number): Promise<void> {
+  const notice = new WaitNotice();
+  while (isAlive(server, pid)) {
+    notice.waitsFor(stoppingText(server, pid));
+    await sleep(pollMs);
+  }
+}
+
+export function stoppingText({ number }: LocalServer, pid: number): string {
+  return (
+    `server ${number} (pid ${pid}) to save its data and stop; ` +
+    `\`cluster kill ${number}\` ends it at once, and loses no acknowledged write`
+  );
+}
+
+/** Whether the process has logged that it stops. With `log-level warn` it never does. */
+export function hasLoggedStop(server: LocalServer): boolean {
+  const startMs = fs.statSync(pidPath(server), { throwIfNoEntry: false })?.mtimeMs;
+  // The server removes that file at the very end.
+  if (startMs === undefined) return true;
+  return lastLines(logPath(server), 100).lines.some((line) => {
+    const [, time = ''] = /"time":"([^"]+)".*"msg":"stopping"/.exec(line) ?? [];
+    return Date.parse(time) >= startMs;
+  });
+}
+
+/** After SIGKILL. False when the process is still there. */
 export async function hasEnded(server: LocalServer, pid: number): Promise<boolean> {
-  const deadline = performance.now() + stopTimeoutMs;
-  while (isServerOf(pid, server.directory) && runState(pid) !== 'gone') {
+  const deadline = performance.now() + killTimeoutMs;
+  while (isAlive(server, pid)) {
     if (performance.now() > deadline) return false;
     await sleep(pollMs);
   }
   return true;
+}
+
+export function isAlive(server: LocalServer, pid: number): boolean {
+  return isServerOf(pid, server.directory) && runState(pid) !== 'gone';
 }
 
 export function logPath(server: LocalServer): string {

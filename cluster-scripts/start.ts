@@ -17,7 +17,7 @@ import {
   readCluster,
 } from './local-cluster.js';
 import { assertPortsFree, httpArguments } from './ports.js';
-import { findProcess } from './server-process.js';
+import { staysRunning } from './running-servers.js';
 import { measuredStatus } from './status.js';
 import { statusLines, trialLines } from './status-text.js';
 import { Trouble } from './trouble.js';
@@ -43,7 +43,8 @@ const sameSignalMs = 1000;
 
 export async function start(args: StartArguments): Promise<void> {
   const cluster = await openCluster(args);
-  const stopped = cluster.servers.filter((server) => findProcess(server).state === 'stopped');
+  const areRunning = await Promise.all(cluster.servers.map(staysRunning));
+  const stopped = cluster.servers.filter((_, at) => !areRunning[at]);
   const running = cluster.servers.filter((server) => !stopped.includes(server));
   if (running.length > 0) say(`${names(running)} running already`);
   if (stopped.length === 0 && !args.detach) {

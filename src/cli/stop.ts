@@ -7,8 +7,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { readIdentity } from '../datadir/index.js';
 import { DirectoryError, lockForReading, readFileIfExists } from '../disk/index.js';
 
-/** A leader hands over within an election timeout; then the files are closed. */
-const stopTimeoutMs = 60_000;
+/** After this time the command says what it waits for. It has no limit: that depends on the data. */
+const patienceMs = 5000;
 const pollMs = 50;
 
 /** Does nothing when the server does not run. Throws `DirectoryError`. */
@@ -21,15 +21,16 @@ export async function runStop({ dir }: { readonly dir: string }): Promise<void> 
     return;
   }
   requestStop(pid, dir);
-  const deadline = performance.now() + stopTimeoutMs;
-  while (hasDirectory(pid, dir)) {
-    if (performance.now() > deadline) {
-      throw new DirectoryError(
-        `The server on "${dir}" (process ${pid}) was told to stop, and has not exited ` +
-          `within ${stopTimeoutMs / 1000} s: see its log`,
-      );
-    }
-    await sleep(pollMs);
+  const notice = setTimeout(() => {
+    process.stderr.write(
+      `holt: waiting for process ${pid} to save its data and exit. kill -9 ${pid} ends it at ` +
+        'once, and loses no acknowledged write\n',
+    );
+  }, patienceMs);
+  try {
+    while (hasDirectory(pid, dir)) await sleep(pollMs);
+  } finally {
+    clearTimeout(notice);
   }
   process.stdout.write(`the server on "${dir}" has stopped\n`);
 }
