@@ -2,7 +2,7 @@
 
 import fs from 'node:fs';
 import { join, resolve, sep } from 'node:path';
-import { readSnapshotRounds, slotCount, slotsIn } from '../../sqlite-sm/index.js';
+import { rangesOf, readSnapshotRounds, slotCount, slotsIn } from '../../sqlite-sm/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { endsOfMoves } from './past-moves.js';
 import { endsOfRounds, type GroupWithRounds, lastWholeEntries } from './past-rounds.js';
@@ -201,24 +201,35 @@ export async function writeGroup(
 export function checkWhole(groups: readonly Pick<PastGroup, 'at'>[], bound: Bound): void {
   const slots = groups.flatMap(({ at }) => at.slots);
   const counted = slots.reduce((sum, [first, last]) => sum + last - first + 1, 0);
-  const owned = slotsIn(slots).reduce((sum, isIn) => sum + isIn, 0);
+  const isOwned = slotsIn(slots);
+  const owned = isOwned.reduce((sum, isIn) => sum + isIn, 0);
   if (counted === slotCount && owned === slotCount) return;
-  if (groups.some(({ at }) => at.moves !== undefined)) {
+  if (counted > owned) {
     throw new DirectoryError(
       'Cannot restore: some slots were moving from one group to another, and the sources have ' +
-        'them twice or not at all. Give --from for the servers of all groups, or another --until',
+        'them twice. Give --from for the servers of all groups, or another --until',
     );
   }
+  // A group that has ever taken part in a move has this field, so it is only a hint.
+  const haveMoved = groups.some(({ at }) => at.moves !== undefined);
   const withoutSlots = groups.findIndex(({ at }) => at.slots.length === 0);
-  if (bound.kind !== 'all' && withoutSlots >= 0) {
+  if (bound.kind !== 'all' && withoutSlots >= 0 && !haveMoved) {
     const { index, stamp } = groups[withoutSlots]!.at;
     throw new DirectoryError(
       `Cannot go back that far: at index ${index}, of ${new Date(stamp).toISOString()}, group ` +
         `${withoutSlots + 1} had not been given its hash slots yet. Give a later --until`,
     );
   }
+  const missing = rangesOf(isOwned.map((isIn) => 1 - isIn));
+  const shown = missing.slice(0, 3).map(([first, last]) => `${first}-${last}`);
+  const otherwise =
+    bound.kind === 'all'
+      ? 'a source is from before its group received these slots: give a newer one'
+      : 'some slots were moving from one group to another at that time: give another --until';
   throw new DirectoryError(
-    `Cannot restore: the sources have ${owned} of ${slotCount} slots. ` +
-      'The rest is on other servers or in other backups of that cluster: give --from once for each',
+    `Cannot restore: the sources have ${owned} of ${slotCount} slots, and lack ` +
+      `${shown.join(', ')}${missing.length > shown.length ? ' and more' : ''}. ` +
+      'The rest is on other servers or in other backups of that cluster: give --from once for each' +
+      (haveMoved ? `. If the sources have all groups, ${otherwise}` : ''),
   );
 }

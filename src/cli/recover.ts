@@ -38,6 +38,7 @@ import { DirectoryError, makeScratch } from '../disk/index.js';
 import { readMap, setUpMetadata, writeMap } from '../metadata/index.js';
 import { addressText } from '../options/index.js';
 import { fullDiskError } from './disk-error.js';
+import { checkHasAllGroups } from './missing-groups.js';
 import { bytesToRead, Progress } from './progress.js';
 
 export interface RecoverArguments {
@@ -55,6 +56,7 @@ const keptPrefix = 'before-recovery-';
 export async function runRecover(args: RecoverArguments): Promise<void> {
   const identity = readIdentity(args.dir);
   checkNotCutShort(args.dir, identity);
+  checkHasAllGroups(args.dir, identity);
   const progress = new Progress();
   progress.begin(`reading "${args.dir}"`, bytesToRead(args.dir));
   const sources = openOwnSources(args.dir, identity, progress.reading(nodeFiles));

@@ -13,6 +13,7 @@ import {
 } from '../../options/index.js';
 import { holtVersion, type Server } from '../../server/index.js';
 import { defaultDirectory, passwordPath } from '../data-directory.js';
+import { shellWord } from '../shell-word.js';
 import { serverPortStep } from './ports.js';
 import { storedSecrets } from './secrets.js';
 
@@ -26,7 +27,7 @@ export function bannerText(options: ServerOptions, address: Address): string {
   const shown = relative('.', dir).startsWith('..') ? dir : relative('.', dir) || '.';
   const isStored = requirepass !== '' && requirepass === storedSecrets(dir).requirepass;
   const client = [
-    isStored && `REDISCLI_AUTH=$(cat ${quoted(passwordPath(shown))})`,
+    isStored && `REDISCLI_AUTH=$(cat ${shellWord(passwordPath(shown))})`,
     'redis-cli',
     host !== '127.0.0.1' && `-h ${host}`,
     `-p ${port}`,
@@ -40,7 +41,7 @@ export function bannerText(options: ServerOptions, address: Address): string {
   });
   const scheme = tls === 'required' ? 'https' : 'http';
   const join = `holt start --join ${addressText(address)}`;
-  const token = `holt token${shown === defaultDirectory ? '' : ` --dir ${quoted(shown)}`}`;
+  const token = `holt token${shown === defaultDirectory ? '' : ` --dir ${shellWord(shown)}`}`;
   const rows = {
     Connect: client.filter(Boolean).join(' '),
     ...(httpPort !== 0 && { Dashboard: `${scheme}://${dashboard}/` }),
@@ -55,10 +56,6 @@ export function bannerText(options: ServerOptions, address: Address): string {
     ...Object.entries(rows).map(([title, text]) => `  ${title.padEnd(14)}${text}`),
     '',
   ].join('\n');
-}
-
-function quoted(path: string): string {
-  return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 }
 
 /** Says how many failures the cluster tolerates, now and whenever that changes. */

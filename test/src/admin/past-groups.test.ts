@@ -112,6 +112,12 @@ describe('A moment of several groups', () => {
       () => checkWhole([owning([0, 8000]), owning()], bound),
       /^DirectoryError: Cannot go back that far: at index 2, of 2026-03-01T12:00:00\.000Z, group 2 had /,
     );
+    const moved = owning([0, 8000]);
+    Object.assign(moved.at, { moves: { incoming: [], outgoing: [], counter: 1 } });
+    assert.throws(
+      () => checkWhole([moved], { kind: 'all' }),
+      ({ message }: Error) => /lack 8001-16383/.test(message) && !/moving|--until/.test(message),
+    );
     // A part is missing, whenever it was.
     assert.throws(() => checkWhole([owning([0, 8000])], bound), /have 8001 of 16384 slots/);
     assert.throws(
