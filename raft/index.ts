@@ -114,6 +114,7 @@ export {
   type SnapshotTaken,
   type SnapshotTransfer,
   snapshotBytes,
+  verifySnapshotSync,
 } from './snapshot/index.js';
 export type {
   CommittedEntry,

@@ -9,7 +9,7 @@ import { FatalMachineError } from './errors.js';
 import { type IncomingMove, type OutgoingMove, readMoves } from './moves/slot-moves.js';
 import type { SlotRange } from './owned-slots.js';
 import { type OpenRounds, readOpenRounds } from './rounds/open-rounds.js';
-import { readMeta, roundsApplyVersion } from './schema.js';
+import { readMeta, readMetaOfAnyApplyVersion, roundsApplyVersion } from './schema.js';
 import type { MachineOptions } from './state-machine.js';
 
 /** Whether a machine would go on with the database in this directory, and why. Changes nothing. */
@@ -80,11 +80,14 @@ export interface SnapshotSlots {
   };
 }
 
-/** Reads them in the directory of a snapshot, without its keys. Throws as `checkSnapshot`. */
+/**
+ * Reads them in the directory of a snapshot, without its keys. Throws as `checkSnapshot`, except
+ * for a newer apply version: `holt backup` reads the slots of newer servers.
+ */
 export function readSnapshotSlots(directory: string): SnapshotSlots {
   const database = Database.openReadOnly(snapshotPath(directory));
   try {
-    const { counter } = readMeta(database, 'the snapshot');
+    const { counter } = readMetaOfAnyApplyVersion(database, 'the snapshot');
     const { ownedSlots: slots, slotMoves = '' } = readSlots(database);
     if (slotMoves === '') return { slots };
     const { incoming, outgoing } = readMoves(slotMoves);
@@ -106,7 +109,7 @@ export interface SnapshotRounds extends Pick<OpenRounds, 'loans' | 'debts'> {
 export function readSnapshotRounds(directory: string): SnapshotRounds {
   const database = Database.openReadOnly(snapshotPath(directory));
   try {
-    const { counter, applyVersion } = readMeta(database, 'the snapshot');
+    const { counter, applyVersion } = readMetaOfAnyApplyVersion(database, 'the snapshot');
     const areKnown = applyVersion >= roundsApplyVersion;
     return { ...readOpenRounds(readRounds(database).rounds), areKnown, counter };
   } finally {

@@ -216,6 +216,19 @@ const keysTable = `CREATE TABLE keys (
  * the message.
  */
 export function readMeta(database: Database, name = 'live.db'): Meta {
+  const meta = readMetaOfAnyApplyVersion(database, name);
+  if (meta.applyVersion > applyVersionMax) {
+    throw new FatalMachineError(
+      'unsupportedVersion',
+      `Cannot apply to ${name}: its apply version is ${meta.applyVersion}, ` +
+        `this program knows ${applyVersionMax}`,
+    );
+  }
+  return meta;
+}
+
+/** For a reader that neither applies entries nor looks at values. It still needs the schema. */
+export function readMetaOfAnyApplyVersion(database: Database, name: string): Meta {
   const row = database
     .prepareRow<[number, number, number, number, number, number]>(
       `SELECT schema_version, apply_version, applied_index, applied_term, stamp, counter
@@ -230,13 +243,6 @@ export function readMeta(database: Database, name = 'live.db'): Meta {
     throw new FatalMachineError(
       schema > schemaVersion ? 'unsupportedVersion' : 'outdated',
       `Cannot read ${name}: its schema version is ${schema}, this program reads ${schemaVersion}`,
-    );
-  }
-  if (applyVersion > applyVersionMax) {
-    throw new FatalMachineError(
-      'unsupportedVersion',
-      `Cannot apply to ${name}: its apply version is ${applyVersion}, ` +
-        `this program knows ${applyVersionMax}`,
     );
   }
   return { appliedIndex, appliedTerm, stamp, counter, applyVersion };

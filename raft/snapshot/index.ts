@@ -20,7 +20,12 @@ export {
   Snapshotter,
   type SnapshotterConfig,
 } from './snapshotter.js';
-export { type SnapshotHead, SnapshotStore, type SnapshotStoreOptions } from './store.js';
+export {
+  type SnapshotHead,
+  SnapshotStore,
+  type SnapshotStoreOptions,
+  verifySnapshotSync,
+} from './store.js';
 export {
   type SnapshotTransfer,
   SnapshotTransfers,

@@ -3,6 +3,7 @@
 
 export { Database } from '../database.js';
 export type { CopyProgress, MachineFiles, MachineTimers } from '../effects.js';
+export { FatalMachineError } from '../errors.js';
 export { serveDisk } from './disk-thread.js';
 export { findSnapshotDamage } from './integrity.js';
 export type { Answer, Question } from './messages.js';

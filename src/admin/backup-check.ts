@@ -2,29 +2,78 @@
 
 import fs from 'node:fs';
 import { basename, join } from 'node:path';
-import { openLoneSnapshot, RaftError, snapshotBytes } from '../../raft/index.js';
-import { readSnapshotSlots } from '../../sqlite-sm/index.js';
+import {
+  openLoneSnapshot,
+  RaftError,
+  type SnapshotManifest,
+  snapshotBytes,
+  verifySnapshotSync,
+} from '../../raft/index.js';
+import { FatalMachineError, readSnapshotSlots, type SnapshotSlots } from '../../sqlite-sm/index.js';
 import { missingFiles } from '../backups/index.js';
 import { checkInThread, DirectoryError, uncachedFiles } from '../disk/index.js';
 import { missingSlots } from './past-moves.js';
-import { storedUsers } from './past-users.js';
-import { isSnapshot, openSources } from './source.js';
+import { hasUsers, storedUsers } from './past-users.js';
+import { isSnapshot } from './source.js';
 import type { Finding } from './verification.js';
 
 /**
- * For a new backup whose databases have passed `checkDatabase`. `users`: what `keepUsers` was
- * given. Changes nothing. Throws `DirectoryError` or `RaftError`, each with what is wrong.
+ * For a new backup whose databases have passed `checkDatabase`, or are of a newer release. `users`:
+ * what `keepUsers` was given. Returns what it could not look into, each as the end of a sentence.
+ * Changes nothing. Throws `DirectoryError` or `RaftError`, each with what is wrong.
  */
-export function checkBackup(backup: string, users: string | undefined): void {
-  // This compares every file with the checksum in its manifest.
-  const groups = openSources(backup, uncachedFiles()).map(({ group }) => ({
-    group,
-    at: readSnapshotSlots(join(backup, `group-${group}`)),
-  }));
-  checkAllSlots(groups);
-  const wanted: unknown = users === undefined ? undefined : JSON.parse(users).users;
-  if (JSON.stringify(storedUsers(backup)) !== JSON.stringify(wanted)) {
+export function checkBackup(backup: string, users: string | undefined): string[] {
+  const unread: string[] = [];
+  const groups = snapshotsIn(backup).flatMap((directory) => {
+    const { group } = checkFiles(directory);
+    const at = slotsIfReadable(directory);
+    if (at === undefined) unread.push(`the hash slots of group ${group}`);
+    return at === undefined ? [] : [{ group, at }];
+  });
+  if (unread.length === 0) checkAllSlots(groups);
+  if (!hasUsers(backup, users)) {
     throw new DirectoryError('The users on the disk are not those of the cluster');
+  }
+  try {
+    storedUsers(backup);
+  } catch (error) {
+    if (!(error instanceof DirectoryError)) throw error;
+    unread.push('the rules of the users');
+  }
+  return unread;
+}
+
+/** Compares every file with its checksum. Every format of manifests lists them in the same way. */
+function checkFiles(path: string): SnapshotManifest {
+  try {
+    return openLoneSnapshot(uncachedFiles(), path).manifest;
+  } catch (error) {
+    if (!(error instanceof RaftError) || error.code !== 'VERSION') throw error;
+    // The manifest has passed its own checksum.
+    const manifest = manifestIn(path);
+    const wrong = verifySnapshotSync(uncachedFiles(), { path, manifest });
+    if (wrong !== undefined) throw wrong;
+    return manifest;
+  }
+}
+
+function manifestIn(directory: string): SnapshotManifest {
+  return JSON.parse(fs.readFileSync(join(directory, 'manifest.json'), 'utf8'));
+}
+
+/** Whether this program knows which files the snapshot has, and what they are. */
+export function isOfKnownFormat({ format }: SnapshotManifest): boolean {
+  return format === 1;
+}
+
+/** Undefined: a newer release wrote the snapshot, in a form that this program cannot read. */
+export function slotsIfReadable(directory: string): SnapshotSlots | undefined {
+  if (!isOfKnownFormat(manifestIn(directory))) return undefined;
+  try {
+    return readSnapshotSlots(directory);
+  } catch (error) {
+    if (error instanceof FatalMachineError && error.code === 'unsupportedVersion') return undefined;
+    throw error;
   }
 }
 
@@ -37,12 +86,21 @@ function checkAllSlots(groups: Parameters<typeof missingSlots>[0]): void {
 /** Nothing is known about the database, for example because a newer release wrote it. */
 export class UncheckedError extends DirectoryError {}
 
+/** A newer release wrote the database. It has passed SQLite's own check. */
+export class NewerDatabaseError extends UncheckedError {}
+
 /**
  * Checks the database of a snapshot, whose checksum also matches if it was damaged before it was
  * copied. `title` names it in the `DirectoryError`.
  */
 export async function checkDatabase(directory: string, title: string): Promise<void> {
-  const { damage, failure } = await checkInThread(directory);
+  const { damage, failure, isNewer } = await checkInThread(directory);
+  if (isNewer) {
+    throw new NewerDatabaseError(
+      `Cannot check ${title}: a newer release wrote it, so use the holt program of that release ` +
+        `(${failure})`,
+    );
+  }
   if (failure !== undefined) throw new UncheckedError(`Cannot check ${title}: ${failure}`);
   if (damage !== undefined) {
     throw new DirectoryError(`The database of ${title} is damaged: ${damage}`);

@@ -5,6 +5,9 @@ export {
   checkDatabase,
   checkListedFiles,
   isBackup,
+  isOfKnownFormat,
+  NewerDatabaseError,
+  slotsIfReadable,
   UncheckedError,
   verifyBackup,
 } from './backup-check.js';

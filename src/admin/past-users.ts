@@ -8,7 +8,7 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { crc32 } from 'node:zlib';
-import { DirectoryError, isObject, writeFileDurably } from '../disk/index.js';
+import { DirectoryError, isObject, readFileIfExists, writeFileDurably } from '../disk/index.js';
 import {
   defaultUser,
   isHash,
@@ -22,9 +22,18 @@ const usersName = 'users.json';
 
 /** `users`: the reply to HOLT BACKUP USERS. */
 export function keepUsers(backup: string, users: string): void {
+  writeFileDurably(join(backup, usersName), fileOf(users));
+}
+
+/** Whether the backup has exactly what `keepUsers` writes. It need not understand the rules. */
+export function hasUsers(backup: string, users: string | undefined): boolean {
+  const stored = readFileIfExists(join(backup, usersName));
+  return users === undefined ? stored === undefined : stored?.equals(fileOf(users)) === true;
+}
+
+function fileOf(users: string): Buffer {
   const content = JSON.parse(users) as Readonly<Record<string, unknown>>;
-  const text = JSON.stringify({ ...content, crc32: checksumOf(content) });
-  writeFileDurably(join(backup, usersName), Buffer.from(text));
+  return Buffer.from(JSON.stringify({ ...content, crc32: checksumOf(content) }));
 }
 
 function checksumOf({ crc32: _, ...content }: Readonly<Record<string, unknown>>): number {

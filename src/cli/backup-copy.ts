@@ -4,6 +4,8 @@
 // groups is in only some of them. Where there is no cut, the groups are copied one after the other.
 // The copy of a group is a snapshot directory like those of the servers: `data.db`, which sqlite3
 // can open, and `manifest.json`.
+//
+// The servers may be newer than this program. It then checks what it can, and reports the rest.
 
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
@@ -12,12 +14,20 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { nodeFiles, type SnapshotManifest, snapshotBytes } from '../../raft/index.js';
 import {
+  rangesOf,
   readSnapshotRounds,
-  readSnapshotSlots,
   type SlotRange,
   type SnapshotSlots,
+  slotsIn,
 } from '../../sqlite-sm/index.js';
-import { checkDatabase, missingSlots, type StepListener } from '../admin/index.js';
+import {
+  checkDatabase,
+  isOfKnownFormat,
+  missingSlots,
+  NewerDatabaseError,
+  type StepListener,
+  slotsIfReadable,
+} from '../admin/index.js';
 import { cutName, cutsMax, haveCommonSlots, isNoCut, noCut } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { DiskError, onDisk } from './disk-error.js';
@@ -60,6 +70,8 @@ export interface CopyPlace {
   checkRoom(leftBytes: number, groupBytes: number): void;
   /** A replica has failed, and another one is tried if there is one. */
   readonly onPassedOver?: (replica: string, reason: string) => void;
+  /** A newer release wrote a group, so this part of it is not checked: the end of a sentence. */
+  readonly onUnchecked?: (what: string) => void;
 }
 
 export interface CopiedCluster {
@@ -114,8 +126,12 @@ export async function copyAll(
   const manifests = await copyInTurn(source, shards, place, progress);
   const [crossing, ...others] = manifests
     .map((manifest) => join(place.directory, nameOf(manifest)))
-    .filter((path) => readSnapshotSlots(path).slots.length > 0)
-    .map((path) => readSnapshotRounds(path).areKnown);
+    .flatMap((path) => {
+      const at = slotsIfReadable(path);
+      // Every newer release has transactions over several groups.
+      if (at === undefined) return [true];
+      return at.slots.length > 0 ? [readSnapshotRounds(path).areKnown] : [];
+    });
   if (crossing !== true || !others.includes(true)) return { manifests };
   if (isNoCut(trouble)) {
     throw new DirectoryError(`Cannot back up: ${trouble.message}. Try again`, { cause: trouble });
@@ -163,10 +179,12 @@ async function copyCut(
   // A group that gives no snapshot is the reason why the others find no cut.
   if (errors.length > 0) throw errors.find((error) => !isNoCut(error)) ?? errors[0];
   const manifests = outcomes.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
-  const groups = manifests.map((manifest) => ({
-    group: manifest.group,
-    at: readSnapshotSlots(join(place.directory, nameOf(manifest))),
-  }));
+  const groups = await Promise.all(
+    manifests.map(async (manifest, at) => ({
+      group: manifest.group,
+      at: await slotsOfCopy(source, shards[at]!, join(place.directory, nameOf(manifest))),
+    })),
+  );
   if (missingSlots(groups).length > 0 || haveCommonSlots(groups.map(({ at }) => at.slots))) {
     throw new DirectoryError(`${noCut}: hash slots have moved`);
   }
@@ -205,7 +223,7 @@ async function copyInTurn(
       const title = `group ${at + 1} of ${shards.length}`;
       const { replicas } = shard;
       const manifest = await copyGroup(source, { title, replicas }, place, progress);
-      const slots = readSnapshotSlots(join(place.directory, nameOf(manifest)));
+      const slots = await slotsOfCopy(source, shard, join(place.directory, nameOf(manifest)));
       copies.push({ replicas, manifest, at: slots });
     }
   }
@@ -213,6 +231,22 @@ async function copyInTurn(
     'Cannot back up: hash slots keep moving between groups, and some of them are in no copy. ' +
       'Try again when `holt cluster status` shows no moves',
   );
+}
+
+/**
+ * `shard`: from before the copy. If the slots cannot be read in the copy, they are taken to be
+ * those that the cluster gave the group both before and after.
+ */
+async function slotsOfCopy(
+  source: BackupSource,
+  shard: Shard,
+  path: string,
+): Promise<SnapshotSlots> {
+  const at = slotsIfReadable(path);
+  if (at !== undefined) return at;
+  const now = (await source.shards()).find(({ replicas }) => haveCommon(replicas, shard.replicas));
+  const isStillThere = slotsIn(now?.slots ?? []);
+  return { slots: rangesOf(slotsIn(shard.slots).map((isIn, slot) => isIn & isStillThere[slot]!)) };
 }
 
 function haveCommon(some: readonly string[], others: readonly string[]): boolean {
@@ -256,8 +290,8 @@ async function copyGroup(
         cut,
       );
       progress.begin(`${title}: checking the copy`);
-      // Servers before 0.6.0 do not check their snapshots.
-      await checkDatabase(underWay, `group ${manifest.group} at replica ${replica}`);
+      const unchecked = await checkCopy(underWay, manifest, replica);
+      if (unchecked !== undefined) place.onUnchecked?.(unchecked);
       onDisk(disk, () => fs.renameSync(underWay, join(directory, nameOf(manifest))));
       return manifest;
     } catch (error) {
@@ -274,6 +308,23 @@ async function copyGroup(
   // That the first one is down does not say why the others could not stand in.
   const reasons = new Set(troubles.map(({ message }) => message));
   throw reasons.size === 1 ? first : new DirectoryError([...reasons].join('. '), { cause: first });
+}
+
+/** Servers before 0.6.0 do not check their snapshots. Returns what could not be checked. */
+async function checkCopy(
+  path: string,
+  manifest: SnapshotManifest,
+  replica: string,
+): Promise<string | undefined> {
+  const { group } = manifest;
+  if (!isOfKnownFormat(manifest)) return `the database of group ${group}`;
+  try {
+    await checkDatabase(path, `group ${group} at replica ${replica}`);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof NewerDatabaseError)) throw error;
+    return `the types of the keys of group ${group}`;
+  }
 }
 
 async function copySnapshot(

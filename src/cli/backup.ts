@@ -43,18 +43,20 @@ export async function runBackup(args: BackupArguments): Promise<void> {
     const whole = join(scratch.path, 'backup');
     onDisk(parent, () => fs.mkdirSync(whole));
     const passedOver = new Map<string, string>();
+    const unchecked = new Set<string>();
     const place = {
       directory: whole,
       disk: parent,
       checkRoom: (leftBytes: number) => checkRoom(parent, leftBytes),
       onPassedOver: (replica: string, reason: string) => passedOver.set(replica, reason),
+      onUnchecked: (what: string) => unchecked.add(what),
     };
     const cluster = new ClusterQuestions(args);
     const { manifests, doubt } = await copyAll(clientSource(args, cluster), place, progress);
     const users = await cluster.users();
     if (users !== undefined) onDisk(parent, () => keepUsers(whole, users));
     progress.begin('reading the backup back');
-    checkBackup(whole, users);
+    for (const what of checkBackup(whole, users)) unchecked.add(what);
     onDisk(parent, () => {
       nodeFiles.syncDirectorySync(whole);
       fs.renameSync(whole, target);
@@ -72,11 +74,20 @@ export async function runBackup(args: BackupArguments): Promise<void> {
       if (!/damaged|differs/.test(reason)) continue;
       process.stderr.write(`warning: replica ${replica} was skipped: ${reason}\n`);
     }
+    if (unchecked.size > 0) process.stderr.write(newerServersWarning([...unchecked].sort()));
     if (doubt !== undefined) process.stderr.write(`warning: ${doubt}\n`);
   } finally {
     progress.end();
     scratch.remove();
   }
+}
+
+function newerServersWarning(unchecked: readonly string[]): string {
+  return (
+    'warning: the servers are newer than this program. All files match their checksums, but it ' +
+    `could not check ${unchecked.join(', ')}. Verify and restore this backup with the holt ` +
+    "program of the servers' release\n"
+  );
 }
 
 /** Asks about the whole cluster: at --connect, or at another replica if that one has gone. */

@@ -1,7 +1,7 @@
 // Checks the databases that `holt restore` and `holt export` are about to read.
 
 import type { Snapshot } from '../../raft/index.js';
-import { checkDatabase, type OpenSource } from '../admin/index.js';
+import { checkDatabase, NewerDatabaseError, type OpenSource } from '../admin/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { Progress } from './progress.js';
 
@@ -24,7 +24,11 @@ export async function intactSources(
     for (const snapshot of source.snapshots) {
       await checkDatabase(snapshot.path, `"${snapshot.path}"`).then(
         () => snapshots.push(snapshot),
-        (error: Error) => errors.push(error),
+        (error: Error) => {
+          // Not damage: an older source in its place would silently lose writes.
+          if (error instanceof NewerDatabaseError) throw error;
+          errors.push(error);
+        },
       );
     }
     const base = log?.baseIndex ?? Number.POSITIVE_INFINITY;

@@ -8,6 +8,8 @@ export interface CheckResult {
   readonly damage?: string | undefined;
   /** Why the snapshot could not be checked. */
   readonly failure?: string;
+  /** The failure is that a newer release wrote it. It has passed SQLite's own check. */
+  readonly isNewer?: true;
 }
 
 /** An idle thread exits after this long, to free its memory. */
