@@ -229,7 +229,8 @@ export function checkWhole(groups: readonly Pick<PastGroup, 'at'>[], bound: Boun
   throw new DirectoryError(
     `Cannot restore: the sources have ${owned} of ${slotCount} slots, and lack ` +
       `${shown.join(', ')}${missing.length > shown.length ? ' and more' : ''}. ` +
-      'The rest is on other servers or in other backups of that cluster: give --from once for each' +
+      'The rest is on other servers or in other backups of that cluster: ' +
+      'give --from once for each' +
       (haveMoved ? `. If the sources have all groups, ${otherwise}` : ''),
   );
 }
