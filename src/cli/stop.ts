@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { readIdentity } from '../datadir/index.js';
 import { DirectoryError, lockForReading, readFileIfExists } from '../disk/index.js';
 
-/** After this time the command says what it waits for. It has no limit: that depends on the data. */
+/** After this time the command says what it waits for. It never gives up: saving takes time. */
 const patienceMs = 5000;
 const pollMs = 50;
 
