@@ -6,6 +6,7 @@ export { makeGlobals, makeStrict } from './globals.js';
 export { Heap, type HeapLimits } from './heap.js';
 export type { TokenCount } from './lexer.js';
 export { environmentFunctions } from './libraries/environments.js';
+export { jsonLibraryWithArrays } from './libraries/json.js';
 export { makeLibrary } from './libraries/library.js';
 export { stringMetatable } from './libraries/strings.js';
 export { liveBytes } from './live-bytes.js';

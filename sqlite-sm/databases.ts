@@ -183,6 +183,11 @@ export class Databases {
     return Math.min(this.#at(db).orders.volatileCount, this.count(db));
   }
 
+  /** As `volatileCount`, for hashes that have a field with an expiry. */
+  volatileHashCount(db: number): number {
+    return Math.min(this.#at(db).orders.volatileHashCount, this.count(db));
+  }
+
   averageExpiryMs(db: number): number {
     return this.#at(db).orders.averageExpiryMs;
   }

@@ -7,6 +7,7 @@
 import { type AccessClock, frequencyMax } from './memory/access-clock.js';
 import type { Keys } from './memory/keys.js';
 
+/** Servers send each other a policy as its position, so new ones go at the end. */
 export const evictionPolicies = [
   'volatile-lru',
   'volatile-lfu',
@@ -16,6 +17,8 @@ export const evictionPolicies = [
   'allkeys-lfu',
   'allkeys-random',
   'noeviction',
+  'volatile-lrm',
+  'allkeys-lrm',
 ] as const;
 
 export type EvictionPolicy = (typeof evictionPolicies)[number];

@@ -13,6 +13,8 @@ export interface JsonReaderOptions {
   readonly nullValue: Value;
   readonly depthMax: number;
   readonly takesInvalidNumbers: boolean;
+  /** For the tables that arrays become. */
+  readonly arrayMetatable: LuaTable | undefined;
 }
 
 /** Names as messages show them. */
@@ -147,7 +149,9 @@ export class JsonReader {
       }
     }
     this.#depth--;
-    return LuaTable.of(this.#options.heap, values);
+    const table = LuaTable.of(this.#options.heap, values);
+    table.metatable = this.#options.arrayMetatable;
+    return table;
   }
 
   // ---------------------------------------------------------------------------- tokens

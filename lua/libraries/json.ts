@@ -7,7 +7,7 @@ import { ArgumentError, CallError } from '../errors.js';
 import type { Machine, NativeBody } from '../machine.js';
 import { generalText, stepsOfText } from '../numbers.js';
 import { LuaTable } from '../table.js';
-import { typeNameOf, type Value } from '../values.js';
+import { isTrue, typeNameOf, type Value } from '../values.js';
 import { type Arguments, checkInt, checkOption, checkText } from './arguments.js';
 import { nullPointer } from './base.js';
 import { JsonReader } from './json-reader.js';
@@ -24,6 +24,8 @@ interface Settings {
   keepsBuffer: boolean;
   encodesInvalid: boolean | 'null';
   decodesInvalid: boolean;
+  /** Whether decoded arrays get `arrayMetatable`. Undefined in a library without this setting. */
+  marksArrays: boolean | undefined;
 }
 
 const defaults: Settings = {
@@ -36,7 +38,12 @@ const defaults: Settings = {
   keepsBuffer: true,
   encodesInvalid: false,
   decodesInvalid: true,
+  marksArrays: undefined,
 };
+
+/** A table whose metatable has this field is encoded as an array, even if it is empty. */
+const arrayMark = '__is_cjson_array';
+const arrayMetatable = makeLibrary({}, { [arrayMark]: true });
 
 /** JavaScript's stack has no room for more, whatever a script sets. */
 const depthMax = 500;
@@ -130,11 +137,12 @@ function encodeTable(machine: Machine, table: LuaTable, settings: Settings, dept
     throw new CallError(`Cannot serialise, excessive nesting (${settings.encodeDepthMax + 1})`);
   }
   const parts: string[] = [];
-  const length = arrayLength(machine, table, settings);
+  const isMarked = settings.marksArrays !== undefined && isTrue(table.metatable?.get(arrayMark));
+  const length = isMarked ? table.length : arrayLength(machine, table, settings);
   for (let at = 1; at <= length; at++) {
     parts.push(encodeValue(machine, table.get(at), settings, depth));
   }
-  if (length > 0) return `[${parts.join(',')}]`;
+  if (length > 0 || isMarked) return `[${parts.join(',')}]`;
   for (let at = table.after(-1); at >= 0; at = table.after(at)) {
     const key = table.keyAt(at);
     if (typeof key !== 'string' && typeof key !== 'number') {
@@ -194,7 +202,7 @@ function setting<Name extends keyof Settings>(
 
 type SettingsOf = (machine: Machine) => Settings;
 
-function makeJson(settingsOf: SettingsOf): LuaTable {
+function makeJson(settingsOf: SettingsOf, initial: Settings): LuaTable {
   return makeLibrary(
     {
       encode: (machine, args) => {
@@ -203,12 +211,13 @@ function makeJson(settingsOf: SettingsOf): LuaTable {
       },
       decode: (machine, args) => {
         checkSingle(args);
-        const { decodeDepthMax, decodesInvalid } = settingsOf(machine);
+        const { decodeDepthMax, decodesInvalid, marksArrays } = settingsOf(machine);
         const reader = new JsonReader(checkText(machine.heap, args, 1), {
           heap: machine.heap,
           nullValue: nullPointer,
           depthMax: Math.min(decodeDepthMax, depthMax),
           takesInvalidNumbers: decodesInvalid,
+          arrayMetatable: marksArrays ? arrayMetatable : undefined,
         });
         return reader.read();
       },
@@ -243,21 +252,31 @@ function makeJson(settingsOf: SettingsOf): LuaTable {
       new: ({ heap }) => {
         heap.allocate(4096);
         heap.spend(400);
-        const own = { ...defaults };
-        return makeJson(() => own);
+        const own = { ...initial };
+        return makeJson(() => own, initial);
       },
+      ...(initial.marksArrays !== undefined && {
+        decode_array_with_array_mt: setting(settingsOf, 'marksArrays', (args, machine) =>
+          checkSwitch(machine, args, 1),
+        ),
+      }),
     },
     { null: nullPointer, _NAME: 'cjson', _VERSION: '2.1.0' },
   );
 }
 
 /** Settings last until the end of the run that made them. */
-const settingsOfRuns = new WeakMap<Machine, Settings>();
+function makeSharedJson(initial: Settings): LuaTable {
+  const settingsOfRuns = new WeakMap<Machine, Settings>();
+  return makeJson((machine) => {
+    const known = settingsOfRuns.get(machine);
+    if (known !== undefined) return known;
+    const settings = { ...initial };
+    settingsOfRuns.set(machine, settings);
+    return settings;
+  }, initial);
+}
 
-export const jsonLibrary = makeJson((machine) => {
-  const known = settingsOfRuns.get(machine);
-  if (known !== undefined) return known;
-  const settings = { ...defaults };
-  settingsOfRuns.set(machine, settings);
-  return settings;
-});
+export const jsonLibrary = makeSharedJson(defaults);
+/** With `decode_array_with_array_mt`, which Redis 8 has added. */
+export const jsonLibraryWithArrays = makeSharedJson({ ...defaults, marksArrays: false });

@@ -10,7 +10,7 @@ import { type Integer, parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
 import { isWord } from './arguments.js';
 import { unlessRemoved } from './event-rules.js';
-import { hasNewerOptions, newerVersionIf } from './newer-options.js';
+import { hasNewerOptions, hasRedis88Fixes, newerVersionIf } from './newer-options.js';
 import { countNames } from './repeated-names.js';
 import { put } from './strings/values.js';
 import { allKeys, type DataCommand, firstKey, secondKey } from './table.js';
@@ -83,7 +83,7 @@ interface BitRange {
  * Negative ends count from the end of the string. An end before the start of the string counts as
  * the start.
  */
-function rangeWithin(start: Integer, end: Integer, isInBits: boolean, length: number): BitRange {
+function rangeWithin({ start, end, isInBits }: GivenRange, length: number): BitRange {
   const total = isInBits ? 8 * length : length;
   const fromStart = (index: Integer) => Math.max(0, Number(index) + (index < 0 ? total : 0));
   const unit = isInBits ? 1 : 8;
@@ -99,38 +99,63 @@ function parseUnit(unit: Buffer | undefined): boolean | ErrorReply {
   return isWord(unit, 'bit') ? true : errors.syntax;
 }
 
-/** As in Redis, no other argument matters when there is no such key. */
-function bitcount(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const value = keyspace.strings.view(args[1] as Buffer);
-  if (value === null) return errors.wrongType;
-  if (value === undefined) return 0;
-  if (args.length === 2) return countSetBits(value, 0, 8 * value.length);
+interface GivenRange {
+  readonly start: Integer;
+  readonly end: Integer;
+  readonly isInBits: boolean;
+}
+
+const wholeString: GivenRange = { start: 0, end: -1, isInBits: false };
+
+function parseCountRange(keyspace: Keyspace, args: readonly Buffer[]): GivenRange | ErrorReply {
+  if (args.length === 2) return wholeString;
   if (args.length === 3 || args.length > 5) return errors.syntax;
   const start = parseInteger(args[2] as Buffer);
   const end = parseInteger(args[3] as Buffer);
   if (start === undefined || end === undefined) return errors.notInteger;
-  if (start < 0 && end < 0 && start > end) return 0;
-  const isInBits = parseUnit(args[4]);
-  if (typeof isInBits === 'object') return isInBits;
-  const range = rangeWithin(start, end, isInBits, value.length);
+  const ignoresUnit = isBackwards(start, end) && !hasRedis88Fixes(keyspace);
+  const isInBits = ignoresUnit ? false : parseUnit(args[4]);
+  return typeof isInBits === 'object' ? isInBits : { start, end, isInBits };
+}
+
+function isBackwards(start: Integer, end: Integer): boolean {
+  return start < 0 && end < 0 && start > end;
+}
+
+/** Older apply versions look at the key before the range, as Redis 7.0 does. */
+function bitcount(keyspace: Keyspace, args: readonly Buffer[]): Reply {
+  const given = parseCountRange(keyspace, args);
+  if ('kind' in given && hasRedis88Fixes(keyspace)) return given;
+  const value = keyspace.strings.view(args[1] as Buffer);
+  if (value === null) return errors.wrongType;
+  if (value === undefined) return 0;
+  if ('kind' in given) return given;
+  if (isBackwards(given.start, given.end)) return 0;
+  const range = rangeWithin(given, value.length);
   return countSetBits(value, range.first, range.end);
 }
 
-function bitpos(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const bit = parseInteger(args[2] as Buffer);
-  if (bit === undefined) return errors.notInteger;
-  if (bit !== 0 && bit !== 1) return neitherBit;
-  const value = keyspace.strings.view(args[1] as Buffer);
-  if (value === null) return errors.wrongType;
-  if (value === undefined) return bit === 1 ? -1 : 0;
+function parseSearchRange(args: readonly Buffer[]): GivenRange | ErrorReply {
   if (args.length > 6) return errors.syntax;
   const start = args[3] === undefined ? 0 : parseInteger(args[3]);
   if (start === undefined) return errors.notInteger;
   const isInBits = parseUnit(args[5]);
   if (typeof isInBits === 'object') return isInBits;
   const end = args[4] === undefined ? -1 : parseInteger(args[4]);
-  if (end === undefined) return errors.notInteger;
-  const range = rangeWithin(start, end, isInBits, value.length);
+  return end === undefined ? errors.notInteger : { start, end, isInBits };
+}
+
+function bitpos(keyspace: Keyspace, args: readonly Buffer[]): Reply {
+  const bit = parseInteger(args[2] as Buffer);
+  if (bit === undefined) return errors.notInteger;
+  if (bit !== 0 && bit !== 1) return neitherBit;
+  const given = parseSearchRange(args);
+  if ('kind' in given && hasRedis88Fixes(keyspace)) return given;
+  const value = keyspace.strings.view(args[1] as Buffer);
+  if (value === null) return errors.wrongType;
+  if (value === undefined) return bit === 1 ? -1 : 0;
+  if ('kind' in given) return given;
+  const range = rangeWithin(given, value.length);
   const found = findBit(value, bit === 1, range.first, range.end);
   // Without an end, the string counts as followed by zeros.
   const isOpen = bit === 0 && args[4] === undefined && range.first < range.end;

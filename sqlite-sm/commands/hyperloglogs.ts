@@ -12,6 +12,7 @@ import type { Keyspace } from '../keyspace.js';
 import { stringType } from '../schema.js';
 import { type Integer, narrow } from '../values/integers.js';
 import * as arg from './argument-docs.js';
+import { hasRedis88Fixes } from './newer-options.js';
 import { allKeys, type DataCommand, firstKey } from './table.js';
 
 const noSketch = errorReply('WRONGTYPE Key is not a valid HyperLogLog string value.');
@@ -29,13 +30,17 @@ function refusingDamage(run: DataCommand['run']): DataCommand['run'] {
   };
 }
 
+function sketchOf(keyspace: Keyspace, value: Buffer | undefined): Sketch {
+  return new Sketch(value, hasRedis88Fixes(keyspace));
+}
+
 function pfadd(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const name = args[1] as Buffer;
   const head = keyspace.strings.findLength(name);
   if (head !== undefined && head[typeColumn] !== stringType) return errors.wrongType;
   const value = head === undefined ? undefined : keyspace.strings.viewOf(head);
   if (value !== undefined && !isSketch(value)) return noSketch;
-  const sketch = new Sketch(value);
+  const sketch = sketchOf(keyspace, value);
   let isChanged = head === undefined;
   for (let at = 2; at < args.length; at++) {
     if (sketch.add(args[at] as Buffer)) isChanged = true;
@@ -59,7 +64,7 @@ function merge(
     const { size } = merged;
     if (value === undefined || merged.add(name.toString('latin1')).size === size) continue;
     if (!isSketch(value)) return noSketch;
-    const sketch = new Sketch(value);
+    const sketch = sketchOf(keyspace, value);
     sketch.mergeInto(registers);
     isDense ||= sketch.isDense;
   }
@@ -80,7 +85,7 @@ function pfcount(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     const value = keyspace.strings.view(args[1] as Buffer);
     if (value === null) return errors.wrongType;
     if (value === undefined) return 0;
-    return isSketch(value) ? countReply(new Sketch(value).estimate()) : noSketch;
+    return isSketch(value) ? countReply(sketchOf(keyspace, value).estimate()) : noSketch;
   }
   const merged = merge(keyspace, args.slice(1));
   if ('kind' in merged) return merged;
@@ -94,7 +99,7 @@ function pfmerge(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const merged = merge(keyspace, args.slice(1));
   if ('kind' in merged) return merged;
   const head = keyspace.strings.findLength(target);
-  const sketch = new Sketch(head === undefined ? undefined : keyspace.strings.viewOf(head));
+  const sketch = sketchOf(keyspace, head === undefined ? undefined : keyspace.strings.viewOf(head));
   if (merged.isDense) sketch.makeDense();
   for (const [register, value] of merged.registers.entries()) {
     if (value > 0) sketch.raise(register, value);

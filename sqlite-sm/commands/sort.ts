@@ -13,6 +13,7 @@ import { parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
 import { isWord } from './arguments.js';
 import { unlessRemoved } from './event-rules.js';
+import { hasRedis88Fixes } from './newer-options.js';
 import { refusalOfPattern } from './sort-patterns.js';
 import { type DataCommand, firstKey, type KeySpec, unknownKeys } from './table.js';
 
@@ -65,7 +66,9 @@ function parseOptions(
     } else if (isWord(option, 'by')) {
       const refusal = refusalOfPattern(keyspace, 'BY', value, args[1] as Buffer);
       if (refusal !== undefined) return refusal;
-      options.by = value;
+      // A pattern without `*` turns sorting off, and a later one does not turn it on again.
+      const isUnsorted = options.by?.includes(star) === false && hasRedis88Fixes(keyspace);
+      if (!isUnsorted) options.by = value;
       i++;
     } else if (isWord(option, 'get')) {
       const refusal = refusalOfPattern(keyspace, 'GET', value, args[1] as Buffer);

@@ -1,7 +1,8 @@
-// COMMAND DOCS as scripts see it below `redis88ApplyVersion`. A script may store the reply, so it
-// has to be that of earlier releases.
+// COMMAND as scripts see it in older apply versions. A script may store the reply, so it has to be
+// that of earlier releases.
 
 import type { Argument } from '../commands/argument-docs.js';
+import { isWord } from '../commands/arguments.js';
 import type { Command } from '../commands/table.js';
 
 /** By the names of commands: the tokens of their newer options. */
@@ -14,6 +15,19 @@ const newerTokens: readonly (readonly [RegExp, RegExp])[] = [
   [/^x(?:add|trim|readgroup)$/, /^(?:KEEPREF|DELREF|ACKED|IDMP|IDMPAUTO|CLAIM)$/],
 ];
 
+const olderKeyFlags: Readonly<Record<string, Command['keyFlags']>> = {
+  set: (args) =>
+    args.slice(3).some((arg) => isWord(arg, 'get')) ? ['RW', 'access', 'update'] : ['OW', 'update'],
+  delex: (args) => [args.length > 2 ? 'RW' : 'RM', 'delete'],
+};
+
+/** Below `redis88FixesApplyVersion`. */
+export function withOlderKeyFlags(command: Command): Command {
+  const keyFlags = olderKeyFlags[command.name];
+  return keyFlags === undefined ? command : { ...command, keyFlags };
+}
+
+/** Below `redis88ApplyVersion`. */
 export function withOlderDocs(command: Command): Command {
   const { name, summary, arguments: all = [] } = command;
   if (name === 'swapdb') {

@@ -48,9 +48,14 @@ export class Sketch {
   /** A view of a value, or of our own. */
   #bytes: Buffer;
   #isOwn = false;
+  readonly #refusesExtraRuns: boolean;
 
-  /** Without bytes, the sketch has no elements yet. The given bytes do not change. */
-  constructor(bytes?: Buffer) {
+  /**
+   * Without bytes, the sketch has no elements yet. The given bytes do not change. Older apply
+   * versions ignore runs beyond the last register.
+   */
+  constructor(bytes: Buffer | undefined, refusesExtraRuns: boolean) {
+    this.#refusesExtraRuns = refusesExtraRuns;
     this.#bytes = bytes ?? Buffer.from('HYLL\x01\0\0\0\0\0\0\0\0\0\0\0\x7f\xff', 'latin1');
   }
 
@@ -132,7 +137,10 @@ export class Sketch {
     let register = 0;
     for (let at = headBytes; at < bytes.length; at += runBytes(bytes, at)) {
       const count = runLength(bytes, at);
-      if (register + count > registerCount) break;
+      if (register + count > registerCount) {
+        if (this.#refusesExtraRuns) throw new DamagedSketchError('It has too many registers');
+        break;
+      }
       onRun(register, count, runValue(bytes, at));
       register += count;
     }

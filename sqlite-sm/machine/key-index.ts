@@ -24,6 +24,11 @@ export class KeyIndex {
     return this.#state.keyspace.databases.volatileCount(db);
   }
 
+  /** Hashes of a database that have a field with an expiry. */
+  volatileHashCount(db: number): number {
+    return this.#state.keyspace.databases.volatileHashCount(db);
+  }
+
   /** How long the keys with an expiry have left on average, in milliseconds: an estimate. */
   averageTtlMs(db: number, nowMs: number): number {
     return Math.max(0, Math.round(this.#state.keyspace.databases.averageExpiryMs(db) - nowMs));

@@ -37,6 +37,8 @@ export class KeyUsage {
    * now on makes a difference.
    */
   forgetUses(nowMs: number): void {
+    // Every replica knows all writes.
+    if (this.#state.accesses.how.ignoresReads === true) return;
     this.#state.accesses.nowMs = nowMs - 1000;
     this.#state.keyspace.databases.forgetUses();
   }

@@ -18,6 +18,8 @@ const counterOfNewKey = 5;
 
 export interface UseMeasure {
   readonly measure: 'recency' | 'frequency';
+  /** Only a change counts as a use, for the LRM policies. */
+  readonly ignoresReads?: boolean;
   /** The larger, the more uses a counter needs to grow. */
   readonly logFactor: number;
   /** 0: counters never fall. */

@@ -83,6 +83,11 @@ export class KeyOrders {
     return this.#expiries.length;
   }
 
+  /** Keys with elements that expire one by one. */
+  get volatileHashCount(): number {
+    return this.#elementsDue.length;
+  }
+
   /** When keys with an expiry expire on average, of some of them; 0 when there are none. */
   get averageExpiryMs(): number {
     const count = Math.min(this.#expiries.length, expiriesSampled);

@@ -159,7 +159,9 @@ export class Keys {
   /** The key is being used. */
   use(entry: number): void {
     const { entries } = this;
-    entries.setAccess(entry, this.#options.accesses.afterUse(entries.access(entry)));
+    const { accesses } = this.#options;
+    if (accesses.how.ignoresReads === true) return;
+    entries.setAccess(entry, accesses.afterUse(entries.access(entry)));
   }
 
   // ---------------------------------------------------------------------------- one key
@@ -217,7 +219,7 @@ export class Keys {
     id = version,
   ): number {
     const entry = this.#create(name, value, type, expiry, version, id);
-    this.#options.changes.onChange(this, entry);
+    this.#onChange(entry);
     this.#options.undo.push(new Insertion(this, entry));
     return entry;
   }
@@ -298,7 +300,7 @@ export class Keys {
     if (!isInSlab || (value.length !== oldLength && !slabs.isSizeFor(block, byteLength))) {
       return this.setValue(entry, value, version);
     }
-    this.#options.changes.onChange(this, entry);
+    this.#onChange(entry);
     const info = entries.info(entry);
     putBytes(memory.bytes, start + nameLength, value);
     entries.setInfo(entry, (info & ~formFlags) | valueChangedFlag);
@@ -317,7 +319,7 @@ export class Keys {
 
   /** As `setVersion`, with the restrictions of `overwriteValue`. */
   overwriteVersion(entry: number, version: number): void {
-    this.#options.changes.onChange(this, entry);
+    this.#onChange(entry);
     this.entries.setVersion(entry, version);
   }
 
@@ -530,9 +532,8 @@ export class Keys {
    */
   #beforeNewBlock(entry: number): HeadBefore | OwnBlock {
     if (!this.ownsBlock(entry)) return this.#beforeChange(entry);
-    const { changes, undo } = this.#options;
-    changes.onChange(this, entry);
-    undo.push(new ChangeAgain(this, entry));
+    this.#onChange(entry);
+    this.#options.undo.push(new ChangeAgain(this, entry));
     const { entries } = this;
     return {
       block: entries.block(entry),
@@ -550,10 +551,16 @@ export class Keys {
     this.entries.setInfo(entry, this.entries.info(entry) | ownBlockFlag);
   }
 
-  #beforeChange(entry: number): HeadBefore {
-    const { changes, undo } = this.#options;
-    if (this.type(entry) !== stringType) this.blocks.useCollection(entry);
+  #onChange(entry: number): void {
+    const { changes, accesses } = this.#options;
     changes.onChange(this, entry);
+    if (accesses.how.ignoresReads === true) this.entries.setAccess(entry, accesses.ofNewKey);
+  }
+
+  #beforeChange(entry: number): HeadBefore {
+    const { undo } = this.#options;
+    if (this.type(entry) !== stringType) this.blocks.useCollection(entry);
+    this.#onChange(entry);
     if (this.ownsBlock(entry)) this.disownBlock(entry);
     const before = new HeadBefore(this, entry);
     undo.push(before);

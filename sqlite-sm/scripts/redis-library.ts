@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import {
   environmentFunctions,
   exactNumberText,
+  jsonLibraryWithArrays,
   LuaError,
   LuaTable,
   type Machine,
@@ -86,10 +87,19 @@ function aclCheckCmd(machine: Machine, args: Arguments): Value {
   if (calls.keyspace.applyVersion < usersApplyVersion) return true;
   const given = argumentsOf(machine, args);
   if (given instanceof LuaTable) throw new LuaError(given);
-  const isAllowed = calls.mayCall(given);
-  if (isAllowed !== undefined) return isAllowed;
-  throw new LuaError(failure(machine, 'Invalid command passed to redis.acl_check_cmd()'));
+  const verdict = calls.mayCall(given);
+  if (typeof verdict === 'boolean') return verdict;
+  const mistake = verdict === 'unknown' ? 'Invalid command passed to' : 'Wrong number of args for';
+  throw new LuaError(failure(machine, `${mistake} redis.acl_check_cmd()`));
 }
+
+/** A script can wait for five of these seconds before it reaches its step limit. */
+const stepsPerSecond = 10_000_000;
+
+/** Processor time differs between replicas, so `os.clock` counts the steps of the script. */
+const osLibrary = makeLibrary({
+  clock: ({ host }) => (host as ScriptCalls).stepsUsed / stepsPerSecond,
+});
 
 function sha1hex(machine: Machine, args: Arguments): Value {
   if (args.length !== 1) throw new LuaError(failure(machine, 'wrong number of arguments'));
@@ -185,7 +195,13 @@ function globalsWith(version: typeof presentVersion, additions: Readonly<Record<
   return { scripts: scripts!, functions: called! };
 }
 
-export const presentGlobals = globalsWith(presentVersion, environmentFunctions);
+export const presentGlobals = globalsWith(presentVersion, {
+  ...environmentFunctions,
+  cjson: jsonLibraryWithArrays,
+  os: osLibrary,
+});
+/** Below `redis88FixesApplyVersion`. */
+export const globalsWithoutOs = globalsWith(presentVersion, environmentFunctions);
 /** Below `redis88ApplyVersion`. */
 export const globals74 = globalsWith(version74, environmentFunctions);
 /** Below `correctedApplyVersion`. */

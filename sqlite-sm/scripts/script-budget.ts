@@ -63,6 +63,7 @@ export class ScriptBudget {
   /** A script over several groups blocks only the leader, so it gets fewer calls. */
   readonly #chargesCalls: boolean;
   readonly #keepFactor: number;
+  readonly #stepsMax: number;
   /** Lua steps left under the script's own limit, and in the heap, as of the last `settle`. */
   #ownSteps: number;
   #heapSteps: number;
@@ -73,10 +74,15 @@ export class ScriptBudget {
     this.#chargesCalls =
       keyspace.applyVersion >= recordBudgetApplyVersion && keyspace.declared === undefined;
     this.#keepFactor = keyspace.declared === undefined ? 1 : crossingKeepFactor;
+    this.#stepsMax = limits.steps;
     this.#ownSteps = limits.steps;
     this.#heapSteps = limits.steps;
     this.#record?.beginScript();
     this.settle();
+  }
+
+  get stepsUsed(): number {
+    return this.#stepsMax - this.#ownSteps + this.#heapSteps - this.heap.steps;
   }
 
   /** The script calls a command. `settle` follows when the command is done. */

@@ -15,6 +15,7 @@ import {
   type Reply,
 } from '../../resp/index.js';
 import { databaseCount, shortages } from '../command-codec.js';
+import { hasRedis88Fixes } from '../commands/newer-options.js';
 import { hideClaim } from '../commands/streams/reading.js';
 import {
   arityFits,
@@ -163,23 +164,29 @@ export class ScriptCalls {
       : this.#commands.find(Buffer.from(`${container}|${second ?? ''}`));
   }
 
-  /** `redis.acl_check_cmd`. Undefined: there is no such command. */
-  mayCall(given: readonly Buffer[]): boolean | undefined {
+  /** The Lua steps that the script has taken so far. */
+  get stepsUsed(): number {
+    return this.#budget.stepsUsed;
+  }
+
+  /** `redis.acl_check_cmd`. */
+  mayCall(given: readonly Buffer[]): boolean | 'unknown' | 'wrongArity' {
     const args = hideClaim(this.keyspace.applyVersion, given);
     this.#heap.spend(checkSteps);
     const name = (args[0] as Buffer).toString('latin1').toLowerCase();
     const found = this.#find(args);
     const data = found && args.length > 1 ? memberOf(found, args) : found;
-    if (found !== undefined && data === undefined) return undefined;
-    if ((data?.applyVersion ?? 1) > this.keyspace.applyVersion) return undefined;
+    if (found !== undefined && data === undefined) return 'unknown';
+    if ((data?.applyVersion ?? 1) > this.keyspace.applyVersion) return 'unknown';
     const own = data === undefined ? this.#findOwn(name) : undefined;
     const command = data ?? own;
-    if (command === undefined && !commandsOfClients.has(name)) return undefined;
+    if (command === undefined && !commandsOfClients.has(name)) return 'unknown';
+    const fits = data ? arityFits(data, args.length) : own === undefined || fitsOwn(own, args);
+    if (!fits && hasRedis88Fixes(this.keyspace)) return 'wrongArity';
     const user = this.#user;
     if (user === undefined) return true;
     // No script can call it.
     if (command === undefined || data?.isScript === true) return false;
-    const fits = data === undefined ? fitsOwn(own!, args) : arityFits(data, args.length);
     // With another number of arguments, keys cannot be told from others.
     const checked = fits ? command : { name: command.name, keySpecs: [] };
     this.#spendForCheck(user, fits ? data : undefined, args);
@@ -263,7 +270,8 @@ export class ScriptCalls {
     if ((command.applyVersion ?? 1) > keyspace.applyVersion) return unknownCommand;
     if (!arityFits(command, args.length)) return wrongArgumentCount;
     if (command.isScript === true) return notAllowed;
-    const awaited = command.awaits?.(args);
+    // No command waits in a script. Older apply versions refuse the attempt, as Redis 7.0 does.
+    const awaited = hasRedis88Fixes(keyspace) ? undefined : command.awaits?.(args);
     if (awaited !== undefined && 'stream' in awaited) {
       const name = String(args[0]);
       return errorReply(`ERR ${name} command is not allowed with BLOCK option from scripts`);

@@ -34,10 +34,11 @@ import {
   lateChangesApplyVersion,
   recordBudgetApplyVersion,
   redis88ApplyVersion,
+  redis88FixesApplyVersion,
 } from '../schema.js';
 import { errorText, readableText, toReply } from './conversions.js';
 import type { FoundFunction } from './library-store.js';
-import { globals74, presentGlobals, releasedGlobals } from './redis-library.js';
+import { globals74, globalsWithoutOs, presentGlobals, releasedGlobals } from './redis-library.js';
 import { keyOfSource, type Script, ScriptCache } from './script.js';
 import { chargeSource, chargesScripts, chargeTokens, ScriptBudget } from './script-budget.js';
 import { beyondMaxmemory, ScriptCalls, type ScriptMessage } from './script-calls.js';
@@ -315,7 +316,8 @@ function limitsOf(keyspace: Keyspace): HeapLimits {
 }
 
 function globalsOf(keyspace: Keyspace): typeof presentGlobals {
-  if (keyspace.applyVersion >= redis88ApplyVersion) return presentGlobals;
+  if (keyspace.applyVersion >= redis88FixesApplyVersion) return presentGlobals;
+  if (keyspace.applyVersion >= redis88ApplyVersion) return globalsWithoutOs;
   return isCorrected(keyspace) ? globals74 : releasedGlobals;
 }
 

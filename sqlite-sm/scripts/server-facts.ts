@@ -9,10 +9,10 @@ import { databaseCount } from '../command-codec.js';
 import { commandQuestions, describeAll, KnownCommands } from '../commands/introspection.js';
 import { hideClaim } from '../commands/streams/reading.js';
 import { arityFits, type CommandTable } from '../commands/table.js';
-import { withOlderDocs } from '../compat/older-docs.js';
+import { withOlderDocs, withOlderKeyFlags } from '../compat/older-docs.js';
 import type { Keyspace } from '../keyspace.js';
 import { redisVersionAt } from '../redis-version.js';
-import { redis88ApplyVersion } from '../schema.js';
+import { redis88ApplyVersion, redis88FixesApplyVersion } from '../schema.js';
 import { parseInteger } from '../values/integers.js';
 import { partial, seesPartOfDatabase } from './partial-views.js';
 
@@ -36,12 +36,15 @@ const sections: Readonly<
   keyspace: ['Keyspace', databaseLines],
 };
 
-function databaseLines({ databases }: Keyspace): readonly Line[] {
+function databaseLines({ databases, applyVersion }: Keyspace): readonly Line[] {
   const lines: Line[] = [];
   for (let db = 0; db < databaseCount; db++) {
     const keys = databases.count(db);
     // The average of the times to live is an estimate, which replicas need not share.
-    const text = `keys=${keys},expires=${databases.volatileCount(db)},avg_ttl=0`;
+    let text = `keys=${keys},expires=${databases.volatileCount(db)},avg_ttl=0`;
+    if (applyVersion >= redis88FixesApplyVersion) {
+      text += `,subexpiry=${databases.volatileHashCount(db)}`;
+    }
     if (keys > 0) lines.push([`db${db}`, text]);
   }
   return lines;
@@ -128,9 +131,10 @@ export class ScriptedCommands {
     if (this.#known !== undefined && this.#applyVersion === version) return this.#known;
     const has = ({ name, applyVersion = 1 }: { name: string; applyVersion?: number }) =>
       applyVersion <= version && !name.includes('|');
-    const commands = this.#table.commands.filter(has);
-    const isOlder = version < redis88ApplyVersion;
-    this.#known = new KnownCommands(isOlder ? commands.map(withOlderDocs) : commands);
+    let commands = this.#table.commands.filter(has);
+    if (version < redis88FixesApplyVersion) commands = commands.map(withOlderKeyFlags);
+    if (version < redis88ApplyVersion) commands = commands.map(withOlderDocs);
+    this.#known = new KnownCommands(commands);
     this.#applyVersion = version;
     return this.#known;
   }

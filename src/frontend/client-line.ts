@@ -41,14 +41,16 @@ export function clientLine(
     `name=${shown(session.name)} age=${age} idle=${idle} flags=${flagsOf(client)} ` +
     `db=${session.database} sub=${subscriptions?.channel.size ?? 0} ` +
     `psub=${subscriptions?.pattern.size ?? 0} ssub=${subscriptions?.shard.size ?? 0} ` +
-    `multi=${transaction?.count ?? -1} ` +
+    `multi=${transaction?.count ?? -1} watch=${session.watched.count} ` +
     `qbuf=${client.inputBytes} qbuf-free=0 argv-mem=0 ` +
     `multi-mem=${transaction?.byteLength ?? 0} rbs=0 rbp=0 obl=0 oll=${client.pendingCount} ` +
     `omem=${client.outputBytes} tot-mem=${client.inputBytes + client.outputBytes} events=r ` +
     `cmd=${command || 'NULL'} user=${textOf(session.userName)} ` +
     `redir=${redirectOf(session)} ` +
     `resp=${session.protocol} ` +
-    `lib-name=${shown(session.libraryName)} lib-ver=${shown(session.libraryVersion)}`
+    `lib-name=${shown(session.libraryName)} lib-ver=${shown(session.libraryVersion)} ` +
+    `io-thread=0 tot-net-in=${session.bytesIn} tot-net-out=${session.bytesOut} ` +
+    `tot-cmds=${session.commandCount}`
   );
 }
 

@@ -99,7 +99,6 @@ export class Dispatcher {
     this.#outcomes = outcomes;
     this.#pops = keys && new BlockedPops({ ...policy, keys, blocked, isPaused, timers });
     this.#serverCommands = new ServerCommandSteps(this.#parts);
-    this.#transactions = new Transactions(this.#parts);
     this.#writes = new WriteBatch(this.#parts);
     const showScriptCall = (database: number, args: readonly Buffer[]): void => {
       // Followers apply what another replica has taken.
@@ -108,6 +107,7 @@ export class Dispatcher {
     this.#monitors = new Monitors(options.nowMs, () => {
       scripts.onScriptCall = this.#monitors.isWatched ? showScriptCall : undefined;
     });
+    this.#transactions = new Transactions(this.#parts, this.#monitors);
     scripts.onRefusals = (caller, refusals) => {
       if (caller instanceof Session) access.logRefusals(caller, refusals);
     };

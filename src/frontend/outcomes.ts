@@ -54,7 +54,6 @@ export class Outcomes {
   refuse(connection: Connection, reply: Reply): boolean {
     const { session } = connection;
     if (session.transaction !== undefined) session.transaction.isFlawed = true;
-    session.commandCount += 1;
     if (this.commandName !== undefined) this.#statistics.of(this.commandName).rejectedCalls += 1;
     this.commandName = undefined;
     if (isErrorReply(reply)) this.#statistics.countError(reply.text);

@@ -11,6 +11,7 @@ import {
   commandByteLength,
   commandKeys,
   commandSlots,
+  type DecodedCommand,
   encodeTransaction,
   keyInOtherDatabase,
   setShortage,
@@ -46,14 +47,18 @@ import type { WatchedKeys } from './connection/watched-keys.js';
 import type { DispatchParts } from './dispatch-parts.js';
 import type { Outcomes } from './outcomes.js';
 import { lacksOwnWrites, refusalOfScripts } from './routing-policy.js';
+import { fullName, isAdministrative } from './server-command-steps.js';
 import { toShare } from './shared-scripts.js';
+import type { Monitors } from './subscriptions/monitors.js';
 
 export class Transactions {
   readonly #parts: DispatchParts;
   readonly #outcomes: Outcomes;
   readonly #router: Router;
+  readonly #monitors: Monitors;
 
-  constructor(parts: DispatchParts) {
+  constructor(parts: DispatchParts, monitors: Monitors) {
+    this.#monitors = monitors;
     this.#parts = parts;
     this.#outcomes = parts.outcomes;
     this.#router = parts.policy.router;
@@ -138,7 +143,8 @@ export class Transactions {
   }
 
   #answerQueued(connection: Connection): true {
-    connection.session.commandCount += 1;
+    // MONITOR shows it when it runs.
+    this.#outcomes.commandName = undefined;
     connection.reply(queuedReply);
     return true;
   }
@@ -326,7 +332,36 @@ export class Transactions {
       pending.tracked = { names: transaction.readKeys, isUntold: false };
     }
     if (transaction.hasServerCommands) pending.transaction = transaction;
+    if (this.#monitors.isWatched) this.#showMonitors(connection, pending, transaction);
     connection.replyLater(pending);
+  }
+
+  /** With watched keys, only the reply tells whether the commands have run. */
+  #showMonitors({ session }: Connection, pending: PendingCommand, transaction: Transaction): void {
+    const { database, address, watched } = session;
+    if (watched.count === 0) return this.#showQueued(database, address, transaction);
+    this.#outcomes.commandName = undefined;
+    const { onAnswered } = pending;
+    pending.onAnswered = () => {
+      onAnswered?.();
+      if (Array.isArray(pending.reply)) this.#showQueued(database, address, transaction);
+      this.#monitors.show(database, address, [Buffer.from('EXEC')]);
+    };
+  }
+
+  #showQueued(firstDatabase: number, address: string, transaction: Transaction): void {
+    const data = transaction.dataCommands.values();
+    let database = firstDatabase;
+    for (const item of transaction.items) {
+      if (typeof item === 'number') {
+        const [name, ...rest] = (data.next().value as DecodedCommand).args;
+        // MEMORY USAGE is queued under the name `memory|usage`.
+        this.#monitors.show(database, address, [Buffer.from(String(name).split('|')[0]!), ...rest]);
+      } else if (!isAdministrative(fullName(findServerCommand(item[0]!)!, item))) {
+        database = this.#databaseAfter(item, database);
+        this.#monitors.show(database, address, item);
+      }
+    }
   }
 
   /** None of its commands uses data. */
@@ -338,6 +373,7 @@ export class Transactions {
     }
     const pending = new PendingCommand(connection);
     pending.transaction = transaction;
+    if (this.#monitors.isWatched) this.#showMonitors(connection, pending, transaction);
     const counts = this.#outcomes.count(connection, command.name);
     this.#endExec(connection, transaction);
     connection.replyLater(pending);
@@ -352,6 +388,7 @@ export class Transactions {
 
   #endExec(connection: Connection, transaction: Transaction): void {
     connection.session.endTransaction();
+    connection.session.commandCount += transaction.count;
     this.#parts.statistics.commandsProcessed += transaction.count;
     for (const name of transaction.names) this.#parts.statistics.of(name).calls += 1;
   }

@@ -186,6 +186,7 @@ export class ReplicaGate {
       keys: machine.keys.keyCount(database),
       expires: machine.keys.expiresCount(database),
       averageTtlMs: machine.keys.averageTtlMs(database, clock.wallMs()),
+      volatileHashes: machine.keys.volatileHashCount(database),
     };
   }
 

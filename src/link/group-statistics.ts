@@ -9,6 +9,8 @@ export interface KeyCounts {
   readonly expires: number;
   /** How long keys with an expiry have left, on average: an estimate. */
   readonly averageTtlMs: number;
+  /** Hashes that have a field with an expiry. Leaders of earlier releases omit it. */
+  readonly volatileHashes?: number;
 }
 
 /** A leader's report about its snapshots. */

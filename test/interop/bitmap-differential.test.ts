@@ -10,7 +10,7 @@ const keys = ['a', 'b', 'c', '{t}1'];
 describe('Bits in Redis and in the state machine', () => {
   const differential = new Differential();
 
-  before(() => differential.start());
+  before(() => differential.start('Redis 8.8'));
   after(() => differential.stop());
   beforeEach(() => differential.begin());
   afterEach(() => differential.end());

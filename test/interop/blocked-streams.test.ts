@@ -131,6 +131,6 @@ describe('Clients that wait for streams', () => {
     const answers = await client.pipeline([['MULTI'], read, ['EXEC']]);
     assert.deepEqual(answers.at(-1), [null]);
     const script = `return redis.call('${read.join("','")}')`;
-    assert.match(String(await client.call('EVAL', script, '1', 's')), /BLOCK option from scripts/);
+    assert.equal(await client.call('EVAL', script, '1', 's'), null);
   });
 });

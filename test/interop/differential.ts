@@ -24,8 +24,8 @@ import {
   toBuffer,
   writeKind,
 } from '../sqlite-sm/machine-fixture.js';
+import { type OracleName, programOf } from './redis-oracle.js';
 
-const redisServer = '/usr/bin/redis-server';
 /** The two sides run a command within this time of each other, also on a busy machine. */
 const clockTolerance: Record<string, bigint> = {
   ttl: 5n,
@@ -64,13 +64,13 @@ export class Differential {
     return this.#harness!;
   }
 
-  async start(): Promise<void> {
+  async start(name: OracleName = 'Redis 7'): Promise<void> {
+    const redisServer = programOf(name);
     assert(
       existsSync(redisServer),
-      `This test compares with a real Redis: install redis-server 7 (on Debian: apt-get install ` +
-        `redis-server), so that there is ${redisServer}`,
+      `This test compares with ${name}: install it as .ci/run does, as ${redisServer}`,
     );
-    this.#oracle = await Oracle.start();
+    this.#oracle = await Oracle.start(redisServer);
   }
 
   async stop(): Promise<void> {
@@ -265,7 +265,7 @@ export class Oracle {
   #resolve: ((bytes: Buffer) => void) | undefined;
   #reject: ((error: Error) => void) | undefined;
 
-  static async start(): Promise<Oracle> {
+  static async start(redisServer = programOf('Redis 7')): Promise<Oracle> {
     const port = await freePort();
     const options = [
       '--port',

@@ -32,7 +32,9 @@ describe('Housekeeping', () => {
     await leader.call('SET', 'stays', '1');
     for (const server of cluster.servers) {
       await eventually(`one key is left on ${server.address}`, async () => {
-        return (await server.info('keyspace')).get('db0') === 'keys=1,expires=0,avg_ttl=0';
+        return (
+          (await server.info('keyspace')).get('db0') === 'keys=1,expires=0,avg_ttl=0,subexpiry=0'
+        );
       });
     }
     // Clients cannot ask for it.

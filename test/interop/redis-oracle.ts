@@ -17,6 +17,8 @@ const programs = {
   'Valkey 9.1': `${servers}/valkey/bin/valkey-server`,
 };
 
+export const programOf = (name: OracleName): string => programs[name];
+
 export class RedisOracle {
   readonly port: number;
   readonly #process: ChildProcess;

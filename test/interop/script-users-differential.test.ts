@@ -179,6 +179,11 @@ describe('Scripts of users in Redis and in the state machine', () => {
             context,
           );
           if (ofNoScript.test(line)) continue;
+          // Unlike Redis 8, the oracle does not check the number of arguments.
+          if (line === 'GET') {
+            assert.match(String(mayOwn), /^-ERR Wrong number of args/, context);
+            continue;
+          }
           // In Redis `false` is what tostring shows, too.
           assert.equal(mayOwn, await limited.call('EVAL', check, '0', ...words), context);
         }

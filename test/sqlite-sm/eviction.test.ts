@@ -316,6 +316,26 @@ describe('The uses of a key', () => {
     assert.equal(idleSeconds(), 0);
   });
 
+  it('for the LRM policies, only a change is a use', () => {
+    harness.raiseVersion();
+    harness.run('RPUSH', 'list', ...Array.from({ length: 1000 }, (_, at) => `element ${at}`));
+    harness.machine.usage.measureUses({ ...byRecency, ignoresReads: true });
+    const victims = () =>
+      harness.machine.chooseVictims({ policy: 'allkeys-lrm', samples: 5, bytes: 1 });
+    harness.nowMs += 5000;
+    harness.runBatch([1, 2, 3].map((at) => ['RPUSH', 'list', `${at}`]));
+    harness.nowMs += 2000;
+    harness.read('GET', 'k');
+    harness.run('SET', 'k', 'refused', 'NX');
+    // A new leader knows all writes.
+    harness.machine.forgetUses(harness.nowMs);
+    assert.deepEqual([idleSeconds(), harness.read('OBJECT', 'IDLETIME', 'list')], [7, 2]);
+    const [first] = victims();
+    harness.run('SET', 'k', 'w');
+    assert.equal(idleSeconds(), 0);
+    assert.notEqual(victims()[0]!.id, first!.id);
+  });
+
   it('a read does not look old to an entry that was proposed before it', () => {
     harness.run('SET', 'other', 'v');
     const proposedMs = harness.nowMs;

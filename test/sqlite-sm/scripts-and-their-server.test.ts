@@ -19,7 +19,7 @@ describe('Scripts and their server', () => {
       evaluate(`return redis.call('INFO')`),
       `# Server\r\nredis_version:8.6.0\r\nredis_mode:standalone\r\narch_bits:64\r\n\r\n` +
         '# Replication\r\nrole:master\r\n\r\n# Cluster\r\ncluster_enabled:0\r\n\r\n' +
-        '# Keyspace\r\ndb0:keys=2,expires=1,avg_ttl=0\r\n',
+        '# Keyspace\r\ndb0:keys=2,expires=1,avg_ttl=0,subexpiry=0\r\n',
     );
     const replication = '# Replication\r\nrole:master\r\n';
     assert.equal(evaluate(`return redis.call('info', 'Replication')`), replication);

@@ -10,7 +10,9 @@ import { parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { eventsOfEach } from '../event-rules.js';
+import { hasRedis88Fixes } from '../newer-options.js';
 import { type DataCommand, firstKey } from '../table.js';
+import { OptionOrder } from './option-order.js';
 
 /** The latest time that a field can have, in milliseconds since the epoch, as in Redis. */
 const expiresMsMax = 2 ** 46 - 1;
@@ -83,26 +85,43 @@ function hpexpireat(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 }
 
 const conditionWords = ['nx', 'xx', 'gt', 'lt'] as const;
-type Condition = (typeof conditionWords)[number] | undefined;
+type Condition = (typeof conditionWords)[number];
+
+const expireOrder = new OptionOrder({
+  start: 3,
+  flags: conditionWords,
+  valued: [],
+  fieldWidth: 1,
+  optionsMax: 1,
+});
+
+/** One condition, or as in Valkey, XX with GT or LT. */
+function parseConditions(keyspace: Keyspace, args: readonly Buffer[]): readonly Condition[] {
+  const [first, second] = [3, 4].map((at) => conditionWords.find((it) => isWord(args[at]!, it)));
+  if (first === undefined) return [];
+  const isPair = first === 'xx' && (second === 'gt' || second === 'lt');
+  return isPair && hasRedis88Fixes(keyspace) ? [first, second] : [first];
+}
 
 function expireFrom(
   keyspace: Keyspace,
-  args: readonly Buffer[],
+  given: readonly Buffer[],
   commandName: string,
   unitMs: number,
   originMs: number,
 ): Reply {
+  const args = expireOrder.rewriteAt(keyspace, given);
   const hash = keyspace.edit(args[1] as Buffer, hashKind);
   if (hash === null) return errors.wrongType;
   const expiresMs = parseFieldExpiry(args[2] as Buffer, unitMs, originMs, commandName);
   if (typeof expiresMs !== 'number') return expiresMs;
-  const condition = conditionWords.find((word) => isWord(args[3] as Buffer, word));
-  const fields = parseFields(args, condition === undefined ? 3 : 4, notAboveZero);
+  const conditions = parseConditions(keyspace, args);
+  const fields = parseFields(args, 3 + conditions.length, notAboveZero);
   if ('kind' in fields) return fields;
   const replies = fields.map((field) => {
     const old = hash.expiryOf(field);
     if (old === undefined) return noField;
-    if (!isMet(condition, old, expiresMs)) return conditionNotMet;
+    if (!conditions.every((each) => isMet(each, old, expiresMs))) return conditionNotMet;
     return expireAt(hash, field, expiresMs, keyspace.nowMs) ? done : deletedAtOnce;
   });
   keyspace.save(hash, hashKind);
@@ -215,6 +234,7 @@ export const hashExpiryCommands = [
     complexity: 'O(N) for N fields',
     run: hexpire,
     keyEvents: fieldExpiryEvents,
+    applyVersionFor: (args) => expireOrder.versionFor(args),
   },
   {
     name: 'hexpireat',
@@ -231,6 +251,7 @@ export const hashExpiryCommands = [
     complexity: 'O(N) for N fields',
     run: hexpireat,
     keyEvents: fieldExpiryEvents,
+    applyVersionFor: (args) => expireOrder.versionFor(args),
   },
   {
     name: 'hexpiretime',
@@ -277,6 +298,7 @@ export const hashExpiryCommands = [
     complexity: 'O(N) for N fields',
     run: hpexpire,
     keyEvents: fieldExpiryEvents,
+    applyVersionFor: (args) => expireOrder.versionFor(args),
   },
   {
     name: 'hpexpireat',
@@ -293,6 +315,7 @@ export const hashExpiryCommands = [
     complexity: 'O(N) for N fields',
     run: hpexpireat,
     keyEvents: fieldExpiryEvents,
+    applyVersionFor: (args) => expireOrder.versionFor(args),
   },
   {
     name: 'hpexpiretime',

@@ -19,6 +19,7 @@ import { hasNewerOptions, newerVersionIf } from '../newer-options.js';
 import { answerEach } from '../repeated-names.js';
 import { type DataCommand, firstKey } from '../table.js';
 import { expireAt, fieldsArgument, parseFieldExpiry, parseFields } from './expiry.js';
+import { OptionOrder } from './option-order.js';
 
 const noFieldCount = errorReply('ERR invalid number of fields');
 const noExpireTime = errorReply('ERR missing expire time');
@@ -35,6 +36,23 @@ const timeWords = [
   { word: 'exat', unitMs: 1000, isAbsolute: true },
   { word: 'pxat', unitMs: 1, isAbsolute: true },
 ] as const;
+
+const valued = timeWords.map(({ word }) => word);
+const getOrder = new OptionOrder({
+  start: 2,
+  flags: ['persist'],
+  valued,
+  fieldWidth: 1,
+  optionsMax: 1,
+});
+const setOrder = new OptionOrder({
+  start: 2,
+  flags: ['nx', 'xx', 'fnx', 'fxx', 'keepttl'],
+  repeatable: ['nx', 'xx'],
+  valued,
+  fieldWidth: 2,
+  optionsMax: 3,
+});
 
 /** The time that the word at `at` and the number behind it give; undefined: it is another word. */
 function parseTime(
@@ -64,7 +82,8 @@ function hgetdel(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   return values;
 }
 
-function hgetex(keyspace: Keyspace, args: readonly Buffer[]): Reply {
+function hgetex(keyspace: Keyspace, given: readonly Buffer[]): Reply {
+  const args = getOrder.rewriteAt(keyspace, given);
   const hash = keyspace.edit(args[1] as Buffer, hashKind);
   if (hash === null) return errors.wrongType;
   const isPersist = isWord(args[2] as Buffer, 'persist');
@@ -87,7 +106,7 @@ function hgetex(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 }
 
 const hgetexEvents = eventsOfEach(({ args }) =>
-  isWord(args[2] as Buffer, 'persist') ? ['hpersist'] : ['hexpire'],
+  isWord(getOrder.rewrite(args)[2]!, 'persist') ? ['hpersist'] : ['hexpire'],
 );
 
 function copyOf(value: Buffer | undefined): Buffer | null {
@@ -105,7 +124,7 @@ interface SetOptions {
 
 /** Sets all fields or, when they do not meet the condition, none. */
 function hsetex(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const options = parseSetOptions(keyspace, args);
+  const options = parseSetOptions(keyspace, setOrder.rewriteAt(keyspace, args));
   if ('kind' in options) return options;
   const { keyCondition, condition, keepsExpiry, expiresMs, pairs } = options;
   const hash = keyspace.edit(args[1] as Buffer, hashKind);
@@ -174,7 +193,7 @@ function parseKeyCondition(option: Buffer): SetOptions['keyCondition'] {
 }
 
 const hsetexEvents = eventsOfEach(({ args }, { isRemoved }) => {
-  const options = optionsOf(args);
+  const options = optionsOf(setOrder.rewrite(args));
   const hasTime = options.some((each) => timeWords.some(({ word }) => isWord(each, word)));
   return hasTime && !isRemoved ? ['hset', 'hexpire'] : ['hset'];
 });
@@ -219,6 +238,7 @@ export const hashVariantCommands = [
     since: '8.0.0',
     summary: 'Return the values of fields, and change when the fields expire.',
     complexity: 'O(N) for N fields',
+    applyVersionFor: (args) => getOrder.versionFor(args),
     run: hgetex,
     keyEvents: hgetexEvents,
   },
@@ -248,7 +268,8 @@ export const hashVariantCommands = [
     since: '8.0.0',
     summary: 'Set fields of a hash, and when they expire.',
     complexity: 'O(N) for N fields',
-    applyVersionFor: (args) => newerVersionIf(optionsOf(args).some(parseKeyCondition)),
+    applyVersionFor: (args) =>
+      Math.max(setOrder.versionFor(args), newerVersionIf(optionsOf(args).some(parseKeyCondition))),
     run: hsetex,
     keyEvents: hsetexEvents,
   },

@@ -8,11 +8,13 @@ import {
   errors,
   type Reply,
 } from '../../../resp/index.js';
+import type { Keyspace } from '../../keyspace.js';
 import { type ScoredMember, type SortedSet, sortedSetKind } from '../../kinds/sorted-set.js';
 import { parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { unlessRemoved } from '../event-rules.js';
+import { hasRedis88Fixes } from '../newer-options.js';
 import { type DataCommand, firstKey, secondKey } from '../table.js';
 import { parseMemberRange, parseRankRange, parseScoreRange, type Range } from './bounds.js';
 import { scoredMembers, storeMembers } from './replies.js';
@@ -46,7 +48,7 @@ interface Wanted {
 }
 
 /** `args` has the ends of the range and then options. */
-function parse(args: readonly Buffer[], form: Form): Wanted | ErrorReply {
+function parse(keyspace: Keyspace, args: readonly Buffer[], form: Form): Wanted | ErrorReply {
   let { by, isReverse } = form;
   let hasScores = false;
   let offset = 0;
@@ -73,6 +75,8 @@ function parse(args: readonly Buffer[], form: Form): Wanted | ErrorReply {
   by ??= 'rank';
   isReverse ??= false;
   if (limit !== -1 && by === 'rank') return limitNeedsBy;
+  // A range of ranks takes `LIMIT offset -1`, and ignores it.
+  if (by === 'rank' && hasRedis88Fixes(keyspace)) offset = 0;
   if (hasScores && by === 'lex') return noScoresByLex;
   const [from, to] = args as [Buffer, Buffer];
   const isFromMax = isReverse && by !== 'rank';
@@ -103,7 +107,7 @@ function select(set: SortedSet, wanted: Wanted): ScoredMember[] {
 
 function rangeOf(form: Form): DataCommand['run'] {
   return (keyspace, args): Reply => {
-    const wanted = parse(args.slice(2), form);
+    const wanted = parse(keyspace, args.slice(2), form);
     if ('kind' in wanted) return wanted;
     const set = keyspace.read(args[1] as Buffer, sortedSetKind);
     if (set === null) return errors.wrongType;
@@ -120,7 +124,7 @@ function rangeOf(form: Form): DataCommand['run'] {
 }
 
 const zrangestore: DataCommand['run'] = (keyspace, args) => {
-  const wanted = parse(args.slice(3), { isStored: true });
+  const wanted = parse(keyspace, args.slice(3), { isStored: true });
   if ('kind' in wanted) return wanted;
   const set = keyspace.read(args[2] as Buffer, sortedSetKind);
   if (set === null) return errors.wrongType;

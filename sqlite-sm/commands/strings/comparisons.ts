@@ -104,7 +104,7 @@ export const comparisonCommands = [
     flags: ['write', 'fast'],
     categories: ['@write', '@string', '@fast'],
     keySpecs: [firstKey('RW', 'delete', 'variable_flags')],
-    keyFlags: (args) => [args.length > 2 ? 'RW' : 'RM', 'delete'],
+    keyFlags: (args) => [args.slice(2).some(parseComparison) ? 'RW' : 'RM', 'delete'],
     since: '8.4.0',
     summary: 'Delete a key if its value or digest meets a condition.',
     complexity: 'O(N) for N bytes compared',

@@ -20,7 +20,12 @@ import {
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { type ChangingCommand, eventsOfEach, type Tell } from '../event-rules.js';
-import { hasNewerOptions, newerVersionIf } from '../newer-options.js';
+import {
+  fixesVersionIf,
+  hasNewerOptions,
+  hasRedis88Fixes,
+  newerVersionIf,
+} from '../newer-options.js';
 import { answerEach } from '../repeated-names.js';
 import { keyRun, type Run } from '../runs.js';
 import { allKeys, type DataCommand, firstKey, type KeySpecFlag } from '../table.js';
@@ -108,7 +113,8 @@ export function put(keyspace: Keyspace, name: Buffer, value: Buffer, isFinal = f
 }
 
 interface SetOptions {
-  condition: 'nx' | 'xx' | Comparison | undefined;
+  condition: 'nx' | 'xx' | undefined;
+  comparison: Comparison | undefined;
   /** Only with a comparison. */
   operand: Buffer | undefined;
   get: boolean;
@@ -126,7 +132,10 @@ export interface GivenExpiry {
 function setWithOptions(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const options = parseSetOptions(args);
   if (options === undefined) return errors.syntax;
-  if (options.operand !== undefined && !hasNewerOptions(keyspace)) return errors.syntax;
+  if (options.comparison !== undefined) {
+    const isKnown = options.condition ? hasRedis88Fixes(keyspace) : hasNewerOptions(keyspace);
+    if (!isKnown) return errors.syntax;
+  }
   let expiresMs: Expiry = null;
   if (options.expiry !== undefined) {
     const parsed = parseExpiry(options.expiry, keyspace.nowMs, 'set');
@@ -160,17 +169,20 @@ function setWithOptions(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 export function meetsCondition(
   keyspace: Keyspace,
   head: KeyHead | undefined,
-  { condition, operand }: SetOptions,
+  { condition, comparison, operand }: SetOptions,
 ): boolean | ErrorReply {
-  if (condition === undefined) return true;
-  if (condition === 'nx') return head === undefined;
-  return condition === 'xx' ? head !== undefined : compare(keyspace, head, condition, operand!);
+  if (condition === (head === undefined ? 'xx' : 'nx')) return false;
+  return comparison === undefined || compare(keyspace, head, comparison, operand!);
 }
 
-/** An option may be repeated but not contradicted: `EX 1 EX 2` is fine, `EX 1 PX 2` is not. */
+/**
+ * An option may be repeated but not contradicted: `EX 1 EX 2` is fine, `EX 1 PX 2` is not. As in
+ * Redis 8.8, NX or XX may follow a comparison, but not precede it.
+ */
 export function parseSetOptions(args: readonly Buffer[], start = 3): SetOptions | undefined {
   const options: SetOptions = {
     condition: undefined,
+    comparison: undefined,
     operand: undefined,
     get: false,
     keepTtl: false,
@@ -185,8 +197,9 @@ export function parseSetOptions(args: readonly Buffer[], start = 3): SetOptions 
       options.condition = 'nx';
     } else if (isWord(option, 'xx') && (options.condition ?? 'xx') === 'xx') {
       options.condition = 'xx';
-    } else if (comparison !== undefined && (options.condition ?? comparison) === comparison) {
-      options.condition = comparison;
+    } else if (comparison !== undefined && (options.comparison ?? comparison) === comparison) {
+      if (options.condition !== undefined) return undefined;
+      options.comparison = comparison;
       options.operand = args[++i];
       if (options.operand === undefined) return undefined;
     } else if (isWord(option, 'keepttl') && options.expiry === undefined) {
@@ -203,10 +216,17 @@ export function parseSetOptions(args: readonly Buffer[], start = 3): SetOptions 
   return options;
 }
 
-/** As in Redis, the word counts in any position, even as the time of EX. */
+/** As in Redis, a word counts in any position, even as the time of EX. */
 function setKeyFlags(args: readonly Buffer[]): readonly KeySpecFlag[] {
-  const isRead = args.slice(3).some((arg) => isWord(arg, 'get'));
-  return isRead ? ['RW', 'access', 'update'] : ['OW', 'update'];
+  const options = args.slice(3);
+  if (options.some((arg) => isWord(arg, 'get'))) return ['RW', 'access', 'update'];
+  return [options.some(parseComparison) ? 'RW' : 'OW', 'update'];
+}
+
+function versionOfSet(args: readonly Buffer[]): number {
+  const options = args.length > 4 ? parseSetOptions(args) : undefined;
+  if (options?.comparison === undefined) return 1;
+  return Math.max(newerVersionIf(true), fixesVersionIf(options.condition !== undefined));
 }
 
 /**
@@ -216,7 +236,8 @@ function setKeyFlags(args: readonly Buffer[]): readonly KeySpecFlag[] {
 function setReplyAtCommit(args: readonly Buffer[]): boolean {
   if (args.length === 3) return true;
   const options = parseSetOptions(args);
-  if (options === undefined || options.condition !== undefined || options.get) return false;
+  if (options === undefined || options.get) return false;
+  if (options.condition !== undefined || options.comparison !== undefined) return false;
   return options.expiry === undefined || isAlwaysExpiry(options.expiry.amount);
 }
 
@@ -470,8 +491,7 @@ export const stringValueCommands = [
       },
     ],
     keyFlags: setKeyFlags,
-    applyVersionFor: (args) =>
-      newerVersionIf(args.length > 4 && parseSetOptions(args)?.operand !== undefined),
+    applyVersionFor: versionOfSet,
     tips: [],
     group: 'string',
     since: '1.0.0',

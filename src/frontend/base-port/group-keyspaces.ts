@@ -59,15 +59,16 @@ export class GroupKeyspaces {
 
   /** The sum over all groups, from their last answers. */
   of(database: number): KeyCounts {
-    const sum = { keys: 0, expires: 0, ttlMs: 0 };
+    const sum = { keys: 0, expires: 0, ttlMs: 0, volatileHashes: 0 };
     for (const { group } of this.#view.map.groups) {
       const told = this.#counts.get(group)?.[database] ?? noKeys;
       sum.keys += told.keys;
       sum.expires += told.expires;
       sum.ttlMs += told.expires * told.averageTtlMs;
+      sum.volatileHashes += told.volatileHashes ?? 0;
     }
-    const { keys, expires, ttlMs } = sum;
-    return { keys, expires, averageTtlMs: Math.round(ttlMs / Math.max(1, expires)) };
+    const { ttlMs, ...counts } = sum;
+    return { ...counts, averageTtlMs: Math.round(ttlMs / Math.max(1, counts.expires)) };
   }
 
   /** SCRIPT LOAD brings a script to all groups, where it takes memory, but it is one script. */

@@ -22,6 +22,7 @@ import { notMemberReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow } from './containers.js';
+import { migration } from './migration.js';
 import { setSlot, shardOfNode } from './setslot.js';
 import type { Run, ServerCommand, Subcommand, Subcommands } from './table.js';
 
@@ -239,6 +240,8 @@ const helpLines = [
   '    Return the hash slot that a key belongs to.',
   'LINKS',
   '    Describe the connections of this replica with others.',
+  'MIGRATION (IMPORT <first> <last> ...|STATUS (ID <id>|ALL)|CANCEL (ID <id>|ALL))',
+  '    Move hash slots to the group of this replica, show such moves, or cancel them.',
   'MYID',
   '    Return the ID of this replica.',
   'MYSHARDID',
@@ -272,6 +275,8 @@ const administrative = {
   since: '3.0.0',
   complexity: 'O(N) for N replicas in the cluster',
 } as const;
+
+const taskArguments = [arg.string('task-id', { token: 'ID' }), arg.token('ALL')];
 
 const subcommands: Subcommands = {
   addslots: slotsAreGivenOut,
@@ -345,6 +350,26 @@ const subcommands: Subcommands = {
     run: clusterLinks,
   },
   meet: refused('Start the other server with `holt server --join`'),
+  migration: {
+    arity: -4,
+    arguments: [
+      arg.oneOf('subcommand', [
+        arg.block('import', [arg.integer('start-slot'), arg.integer('end-slot')], {
+          token: 'IMPORT',
+          ...arg.multiple,
+        }),
+        arg.oneOf('cancel', taskArguments, { token: 'CANCEL' }),
+        arg.oneOf('status', taskArguments, { token: 'STATUS' }),
+      ]),
+    ],
+    flags: ['no_async_loading', 'admin', 'stale'],
+    categories: ['@admin', '@slow', '@dangerous'],
+    since: '8.4.0',
+    summary: 'Move hash slots to the group of this replica, show such moves, or cancel them.',
+    complexity: 'O(N) for N hash slots',
+    run: () => errorReply('ERR MIGRATION is not allowed in a transaction'),
+    block: migration,
+  },
   myid: {
     ...usual,
     arity: 2,

@@ -180,7 +180,7 @@ function parseClusterRequest([verb, ...words]: readonly Buffer[]): ClusterReques
   return known.read(...numbers);
 }
 
-function clusterReply(answer: Answer): Reply {
+export function clusterReply(answer: Answer): Reply {
   if (answer.kind === 'done') return JSON.stringify(answer.value ?? null);
   const { code, text } = answer;
   if (code === 'noLeader') return errorReply(`CLUSTERDOWN ${text}`);

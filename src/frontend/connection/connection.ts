@@ -417,7 +417,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
     return {
       isClosed: () => socket.destroyed,
       write: (bytes, done) => {
-        this.#owner.onBytesOut(bytes.length);
+        this.#onOutput(bytes.length);
         socket.write(bytes, () => done());
       },
       destroy: () => this.destroy(),
@@ -540,7 +540,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
     const { byteLength } = this.#output;
     if (byteLength === 0) return;
     if (this.#direct !== undefined) this.#output.writeTo(this.#direct);
-    if (this.#output.byteLength === 0) return this.#owner.onBytesOut(byteLength);
+    if (this.#output.byteLength === 0) return this.#onOutput(byteLength);
     const pieces = this.#output.take();
     if (this.#socket.writableLength > limits.outputBytesMax) return this.destroy();
     if (pieces.length === 1) this.#socket.write(pieces[0]!);
@@ -549,9 +549,14 @@ export class Connection implements ReplyTarget, InPlaceReader {
       for (const piece of pieces) this.#socket.write(piece);
       this.#socket.uncork();
     }
-    this.#owner.onBytesOut(byteLength);
+    this.#onOutput(byteLength);
     if (this.#socket.writableLength <= limits.outputPauseBytes) return;
     this.#isOutputFull = true;
+  }
+
+  #onOutput(length: number): void {
+    this.#owner.onBytesOut(length);
+    this.session.bytesOut += length;
   }
 
   // ---------------------------------------------------------------------------- commands
@@ -572,6 +577,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
   /** False when the input is to be ignored. */
   #onInput(length: number): boolean {
     this.#owner.onBytesIn(length);
+    this.session.bytesIn += length;
     this.idleChecks = 0;
     this.hasNewInput = true;
     if (this.session.isClosing) return false;

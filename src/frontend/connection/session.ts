@@ -97,7 +97,10 @@ export class Session implements Caller {
   isClosing = false;
   lastCommand = '';
   lastCommandAtMs: number;
+  /** Commands that were accepted, and the bytes of the connection, for CLIENT LIST. */
   commandCount = 0;
+  bytesIn = 0;
+  bytesOut = 0;
 
   constructor(options: {
     readonly id: number;

@@ -5,6 +5,7 @@
 // It is for debugging: each command is also written to each of these clients, which slows down all
 // others. Administrative commands and passwords are not shown.
 //
+// Queued commands are shown with their EXEC, and only if they run.
 // Commands of scripts follow the one that runs the script, and have `lua` for an address.
 
 import { simpleString } from '../../../resp/index.js';

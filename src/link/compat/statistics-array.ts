@@ -39,6 +39,7 @@ export function packStatistics(statistics: Required<GroupStatistics>): Reply {
     ...singleShard.flatMap(({ keys, expires, averageTtlMs }) => [keys, expires, averageTtlMs]),
     [isTaking ? 1 : 0, index, savedMs, appliedIndex, Buffer.from(error), changes],
     slots.flat(),
+    databases.map(({ volatileHashes = 0 }) => volatileHashes),
   ];
 }
 
@@ -67,6 +68,7 @@ export function unpackStatistics(reply: Reply): GroupStatistics {
   }
   const snapshots = unpackSnapshots(fields.shift());
   const slots = fields.shift() as number[] | undefined;
+  const hashes = fields.shift() as number[] | undefined;
   const activity = commands && {
     keyspace,
     commands: commands.map(([name, microseconds, histogram]) => ({
@@ -77,7 +79,8 @@ export function unpackStatistics(reply: Reply): GroupStatistics {
     slow: slow.map(([number, at, microseconds, args]) => ({ number, at, microseconds, args })),
   };
   return {
-    databases,
+    databases:
+      hashes?.map((count, at) => ({ ...databases[at]!, volatileHashes: count })) ?? databases,
     scripts,
     ...(slots && { slots: rangesOfFlat(slots) }),
     ...(snapshots && { snapshots }),

@@ -79,16 +79,16 @@ export const keyspaceSection: MetricSection = {
     {
       name: 'dbN',
       kind: 'gauge',
-      meaning: 'Keys and expiring keys of each non-empty database',
+      meaning: 'Keys, expiring keys, and hashes with expiring fields of each non-empty database',
       lines: ({ keyspace }) =>
         Array.from({ length: databaseCount }, (_, database) => ({
           database,
           ...keyspace(database),
         }))
           .filter(({ keys }) => keys > 0)
-          .map(({ database, keys, expires, averageTtlMs }) => [
+          .map(({ database, keys, expires, averageTtlMs, volatileHashes = 0 }) => [
             `db${database}`,
-            `keys=${keys},expires=${expires},avg_ttl=${averageTtlMs}`,
+            `keys=${keys},expires=${expires},avg_ttl=${averageTtlMs},subexpiry=${volatileHashes}`,
           ]),
     },
   ],

@@ -352,6 +352,7 @@ export class Replica {
     const { maxmemoryPolicy, lfuLogFactor, lfuDecayTime } = settings.values;
     machine.usage.measureUses({
       measure: maxmemoryPolicy.endsWith('lfu') ? 'frequency' : 'recency',
+      ignoresReads: maxmemoryPolicy.endsWith('lrm'),
       logFactor: lfuLogFactor,
       decayMinutes: lfuDecayTime,
     });

@@ -164,7 +164,7 @@ export const connectionCases: readonly ConformanceCase[] = [
     steps: [
       ['CLIENT SETINFO LIB-NAME ours', ok],
       ['CLIENT SETINFO lib-ver 1.2.3', ok],
-      ['CLIENT INFO', textMatching(/ lib-name=ours lib-ver=1\.2\.3\n$/)],
+      ['CLIENT INFO', textMatching(/ lib-name=ours lib-ver=1\.2\.3\s/)],
       ['CLIENT SETINFO NOPE x', error("ERR Unrecognized option 'NOPE'")],
       [
         'CLIENT SETINFO LIB-NAME "a b"',

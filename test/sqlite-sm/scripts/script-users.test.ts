@@ -242,10 +242,7 @@ describe('redis.acl_check_cmd', () => {
       [`'publish', 'c', 'x'`, 'false'],
       // SORT itself refuses the option.
       [`'sort', 'a1', 'get', '*'`, 'true'],
-      // Without keys, only the command counts.
-      [`'get'`, 'true'],
-      [`'xgroup'`, 'false'],
-      [`'xgroup', 'create'`, 'true'],
+      [`'xgroup', 'create', 'a1', 'g', '$'`, 'true'],
       [`'xgroup', 'create', 'b', 'g', '$'`, 'false'],
       // Scripts cannot call it.
       [`'eval', 'return 1', 0`, 'false'],
@@ -255,6 +252,14 @@ describe('redis.acl_check_cmd', () => {
       assert.equal(check(ada, call), expected, call);
       assert.equal(check(undefined, call), 'true', call);
     }
+  });
+
+  it('checked only the command of an incomplete call in older apply versions', () => {
+    harness().run(...raiseVersionArgs(12));
+    const ada = permissionsOf({ commands: new Set(['get', 'xgroup|create']), keys: [key('a*')] });
+    assert.equal(check(ada, `'get'`), 'true');
+    assert.equal(check(ada, `'xgroup'`), 'false');
+    assert.equal(check(ada, `'xgroup', 'create'`), 'true');
   });
 
   it('refuses what is no command', () => {

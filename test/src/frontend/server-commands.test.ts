@@ -709,7 +709,7 @@ describe('Server commands', () => {
     assert.deepEqual(run('role'), ['slave', '127.0.0.1', 7001, 'connected', 8]);
     const { text: all } = run('info') as { text: string };
     assert.match(all, /^role:slave\r$/m);
-    assert.match(all, /^db0:keys=5,expires=2,avg_ttl=1500\r$/m);
+    assert.match(all, /^db0:keys=5,expires=2,avg_ttl=1500,subexpiry=0\r$/m);
     assert.match(all, /^raft_term:3\r$/m);
     const { text: one } = run('info raft') as { text: string };
     assert.doesNotMatch(one, /^role:/m);

@@ -10,9 +10,9 @@ const empty = { keys: 0, expires: 0, averageTtlMs: 0 };
 const zeros = (length: number): number[] => new Array(length).fill(0);
 const statistics: Required<GroupStatistics> = {
   databases: new Array(32)
-    .fill(empty)
-    .with(0, { keys: 1, expires: 2, averageTtlMs: 3 })
-    .with(16, { keys: 4, expires: 5, averageTtlMs: 6 }),
+    .fill({ ...empty, volatileHashes: 0 })
+    .with(0, { keys: 1, expires: 2, averageTtlMs: 3, volatileHashes: 29 })
+    .with(16, { keys: 4, expires: 5, averageTtlMs: 6, volatileHashes: 0 }),
   slots: [[7, 8]],
   scripts: { count: 9, bytes: 10, libraryCount: 11, functionCount: 12, libraryBytes: 13 },
   snapshots: { isTaking: true, index: 14, savedMs: 15, appliedIndex: 16, error: 'no', changes: 17 },
@@ -41,6 +41,7 @@ describe('The statistics message', () => {
       [
         [1, 14, 15, 16, Buffer.from('no'), 17],
         [7, 8],
+        [29, ...zeros(31)],
       ],
     ];
     assert.deepEqual(packStatistics(statistics), sections.flat());

@@ -21,6 +21,10 @@ export function withAbsoluteTimes(call: Call, arrivalMs: () => number): Call {
       const time = timeOf(args[at + 1]!, String(args[at]), arrivalMs);
       return callOf(db, [...args.slice(0, 3), 'pxat', time]);
     }
+    case 'msetex':
+      return withLastTime(call, 2 + 2 * Number(String(args[1])));
+    case 'hsetex':
+      return withLastTime(call, 2);
     case 'restore': {
       if (isKeyword(args[2], '0') || args.slice(4).some((it) => isKeyword(it, 'absttl')))
         return call;
@@ -30,6 +34,24 @@ export function withAbsoluteTimes(call: Call, arrivalMs: () => number): Call {
     default:
       return call;
   }
+}
+
+/**
+ * Of a repeated time, as in `EX 1 EX 2`, the source makes only the last one absolute. No server
+ * accepts the resulting `EX 1 PXAT 3`. The options begin at `start`.
+ */
+function withLastTime(call: Call, start: number): Call {
+  const { args } = call;
+  const times = new Set<number>();
+  let last = -1;
+  for (let at = start; at < args.length && !isKeyword(args[at], 'fields'); at++) {
+    if (!['ex', 'px', 'exat', 'pxat'].some((unit) => isKeyword(args[at], unit))) continue;
+    last = at++;
+    times.add(last);
+  }
+  times.delete(last);
+  if (times.size === 0) return call;
+  return { ...call, args: args.filter((_, at) => !times.has(at) && !times.has(at - 1)) };
 }
 
 function isUnit(arg: Buffer): boolean {

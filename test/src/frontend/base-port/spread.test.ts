@@ -73,7 +73,8 @@ describe('A proxy before two groups', () => {
 
   it('tells in INFO how many keys all groups have', () => {
     client.ask('MSET a 1 b 2 c 3', 'EXPIRE b 100', 'SELECT 3', 'SET d 1');
-    const keyspace = 'db0:keys=3,expires=1,avg_ttl=90000 db3:keys=1,expires=0,avg_ttl=0';
+    const keyspace =
+      'db0:keys=3,expires=1,avg_ttl=90000,subexpiry=0 db3:keys=1,expires=0,avg_ttl=0,subexpiry=0';
     assert(client.ask('INFO keyspace').endsWith(`# Keyspace ${keyspace}`));
     assert.match(client.ask('INFO cluster'), /cluster_silent_groups:0/);
     // More than a safe integer.

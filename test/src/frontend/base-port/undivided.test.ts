@@ -88,7 +88,8 @@ describe('An undivided database before two groups', () => {
     client.ask('MSET a 1 b 2 c 3', 'EXPIRE a 100', 'SELECT 0', 'SET a 1', 'SELECT 16');
     assert.equal(client.ask('DBSIZE'), ':3');
     assert.match(client.ask('SCAN 0'), /^\*2 \$1 0 \*3 /);
-    const keyspace = 'db0:keys=1,expires=0,avg_ttl=0 db16:keys=3,expires=1,avg_ttl=90000';
+    const keyspace =
+      'db0:keys=1,expires=0,avg_ttl=0,subexpiry=0 db16:keys=3,expires=1,avg_ttl=90000,subexpiry=0';
     assert(client.ask('INFO keyspace').endsWith(keyspace));
     assert.equal(client.ask('FLUSHDB', 'DBSIZE', 'SELECT 0', 'DBSIZE'), '+OK :0 +OK :1');
     assert.equal(client.ask('SELECT 16', 'SET a 1', 'FLUSHALL', 'DBSIZE'), '+OK +OK +OK :0');

@@ -73,6 +73,30 @@ describe('MONITOR', () => {
     assert.equal(await shown(), '"MULTI" "EXEC"');
   });
 
+  it('shows queued commands only when EXEC runs them', async () => {
+    client.send('MULTI', 'SET a 1', 'DISCARD', 'MULTI', 'SET a 2', 'NOSUCH', 'EXEC');
+    assert.equal(await shown(), '"MULTI" "DISCARD" "MULTI" "EXEC"');
+    client.send('MULTI', 'SELECT 2', 'CONFIG GET timeout', 'SET a 3');
+    assert.equal(await shown(), '"MULTI"');
+    client.send('EXEC');
+    await setImmediate();
+    assert.match(
+      monitor.take(),
+      /^\S+ \[2 \S+ "SELECT" "2" \S+ \[2 \S+ "SET" "a" "3" \S+ \S+ \S+ "EXEC"$/,
+    );
+  });
+
+  for (const isChanged of [false, true]) {
+    it(`shows a transaction whose watched key ${isChanged ? 'has changed' : 'stays'}`, async () => {
+      client.send('WATCH a');
+      gate.confirm();
+      if (isChanged) gate.harness.run('SET', 'a', '0');
+      client.send('MULTI', 'SET a 1', 'EXEC');
+      gate.commit();
+      assert.equal(await shown(), `"WATCH" "a" "MULTI" ${isChanged ? '' : '"SET" "a" "1" '}"EXEC"`);
+    });
+  }
+
   it('writes bytes for people', async () => {
     client.send(`SET a "\\\n\x00\xff`);
     assert.equal(await shown(), '"SET" "a" "\\"\\\\\\n\\x00\\xc3\\xbf"');
