@@ -8,7 +8,7 @@ import { readIdentity } from '../datadir/index.js';
 import { DirectoryError, lockForReading, readFileIfExists } from '../disk/index.js';
 
 /** After this time the command says what it waits for. It never gives up: saving takes time. */
-const patienceMs = 5000;
+const patienceMs = 15_000;
 const pollMs = 50;
 
 /** Does nothing when the server does not run. Throws `DirectoryError`. */

@@ -105,7 +105,7 @@ describe('A backup of newer servers', () => {
     await assert.rejects(restoring, /a newer release wrote it, so use the holt program of that/);
   });
 
-  it('takes a newer schema, with one group and with two', async () => {
+  it('takes a newer schema, with one group and with two [slow]', async () => {
     assert.match(await backUp({ sql: newerSchema }), /could not check the hash slots of group 1/);
     await servers.pop()!.stop();
     assert.match(await backUp({ sql: newerSchema }, ...halves), /the hash slots of group 2/);
