@@ -133,9 +133,15 @@ export {
   type Victim,
   type VictimSearch,
 } from './eviction.js';
+export { clampFieldTimes, clampPayload, fieldTimeMax } from './importing/field-times.js';
 export { type ImportState, importingReply } from './importing/import-mode.js';
 export { LargeValue } from './importing/large-value.js';
-export { changesData, isOfImporter } from './importing/replicated-commands.js';
+export {
+  changesData,
+  isLexRangeWrite,
+  isOfImporter,
+  undefinedLexRange,
+} from './importing/replicated-commands.js';
 export { scratchReplica } from './importing/scratch-replica.js';
 export {
   checkDatabaseCopy,

@@ -9,6 +9,7 @@ import {
   defaultDirectory,
   defaultSpool,
   endWithReader,
+  excludeOption,
   exitWith,
   exportOptions,
   membersCommands,
@@ -269,6 +270,7 @@ const program = yargs(hideBin(process.argv))
             defaultDescription: defaultSpool,
           },
           'skip-replica': { ...skipOption['skip-replica'], implies: 'check' },
+          exclude: excludeOption,
           ...importOptions,
         }),
     (args) => runImport(args),
@@ -309,7 +311,7 @@ const program = yargs(hideBin(process.argv))
           default: false,
           describe: 'Make Holt equal to the source. This overwrites and deletes keys in Holt',
         })
-        .options(importOptions),
+        .options({ exclude: excludeOption, ...importOptions }),
     (args) => runCompare(args),
   )
   .command(

@@ -3,9 +3,17 @@
 // expiry times must be absolute.
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../resp/index.js';
+import { errorReply, type Reply } from '../../resp/index.js';
+import { isWord } from '../commands/arguments.js';
 import { type Command, findSubcommand } from '../commands/table.js';
 import type { Keyspace } from '../keyspace.js';
+import { sortedSetKind } from '../kinds/sorted-set.js';
+import { redis88FixesApplyVersion } from '../schema.js';
+
+/** In Redis the result depends on the random heights in a skip list. */
+export const undefinedLexRange = errorReply(
+  'ERR A lexicographical range over different scores has no defined result',
+);
 
 export function runReplicated(
   keyspace: Keyspace,
@@ -19,11 +27,30 @@ export function runReplicated(
   // Streams record when entries were delivered. Their keys expire by `stampMs`.
   if (command.group !== 'stream') keyspace.nowMs = 0;
   try {
+    if (hasUndefinedResult(keyspace, command, args)) return undefinedLexRange;
     return command.run(keyspace, args);
   } finally {
     keyspace.stampMs = stampMs;
     keyspace.nowMs = nowMs;
   }
+}
+
+export function isLexRangeWrite({ name }: Command, args: readonly Buffer[]): boolean {
+  if (name !== 'zrangestore') return name === 'zremrangebylex';
+  return args.slice(5).some((option) => isWord(option, 'bylex'));
+}
+
+function hasUndefinedResult(
+  keyspace: Keyspace,
+  command: Command,
+  args: readonly Buffer[],
+): boolean {
+  if (!isLexRangeWrite(command, args)) return false;
+  if (keyspace.applyVersion < redis88FixesApplyVersion) return false;
+  const set = keyspace.read(args[command.name === 'zrangestore' ? 2 : 1]!, sortedSetKind);
+  if (!set) return false;
+  const [lowest, highest] = [0, set.count - 1].map((rank) => set.slice(rank, rank + 1)[0]!.score);
+  return lowest !== highest;
 }
 
 /** HOLT IMPORT-APPLY and its like. */

@@ -2,6 +2,7 @@
 // servers, because encodings and the order of hash tables differ.
 
 import { Buffer } from 'node:buffer';
+import { DamagedSketchError, isSketch, registerCount, Sketch } from '../hyperloglog/sketch.js';
 import type { Keyspace } from '../keyspace.js';
 import { Hash } from '../kinds/hash.js';
 import type { Collection } from '../kinds/kind.js';
@@ -51,7 +52,7 @@ export class PayloadComparer {
     keyspace.enter(0, nowMs, nowMs);
     try {
       const loaded = loadValue(keyspace, nothing, contents, payloadVersion(payload));
-      if (!('kind' in loaded)) return [nothing, isReplicated ? withoutCachedCount(loaded) : loaded];
+      if (!('kind' in loaded)) return [nothing, isReplicated ? registersOf(loaded) : loaded];
       if (isReplicated && loaded.value instanceof Stream) return replicatedParts(loaded.value);
       return [Buffer.from(loaded.kind.name), ...canonicalParts(loaded.value, nowMs)];
     } catch (error) {
@@ -63,10 +64,17 @@ export class PayloadComparer {
   }
 }
 
-/** PFCOUNT stores its result in bytes 8 to 15 of a HyperLogLog. */
-function withoutCachedCount(value: Buffer): Buffer {
-  const isSketch = value.length >= 16 && value.toString('latin1', 0, 4) === 'HYLL';
-  return isSketch ? Buffer.from(value).fill(0, 8, 16) : value;
+/** The bytes of a HyperLogLog depend on PFCOUNT and on `hll-sparse-max-bytes`. */
+function registersOf(value: Buffer): Buffer {
+  if (!isSketch(value)) return value;
+  const registers = Buffer.alloc(registerCount);
+  try {
+    new Sketch(value, true).mergeInto(registers);
+  } catch (error) {
+    if (error instanceof DamagedSketchError) return value;
+    throw error;
+  }
+  return Buffer.concat([value.subarray(0, 4), registers]);
 }
 
 /** Entries, groups, and who has which pending entry. No times, counters or idle consumers. */

@@ -11,6 +11,7 @@ export { exportOptions, runExport } from './export.js';
 export { runHealth } from './health.js';
 export { runCompare } from './import/compare.js';
 export { runCutover, runEndImport } from './import/cutover.js';
+export { excludeOption } from './import/exclusion.js';
 export { defaultSpool } from './import/follow/follow.js';
 export { runImport } from './import/import.js';
 export { skipOption } from './import/replicas.js';

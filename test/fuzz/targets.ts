@@ -9,6 +9,7 @@ import { importBatch } from './targets/import-batch.js';
 import { log } from './targets/log.js';
 import { machine } from './targets/machine.js';
 import { proxyLink } from './targets/proxy-link.js';
+import { replicationStream } from './targets/replication-stream.js';
 import { reply } from './targets/reply.js';
 import { requestParser } from './targets/request-parser.js';
 import { roundMessage } from './targets/round-message.js';
@@ -30,6 +31,7 @@ export const targets: readonly FuzzTarget[] = [
   machine,
   dumpPayload,
   importBatch,
+  replicationStream,
   proxyLink,
   frameReader,
   roundMessage,

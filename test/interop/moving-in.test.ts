@@ -11,7 +11,7 @@ const avoided: Record<string, string[]> = {
   // 6.2.6 trims entries above the threshold if their ids are weeks apart, and a failed
   // HINCRBYFLOAT leaves an empty hash.
   'Redis 6': ['MINID', 'inf', '-inf'],
-  // Expiry times of fields that are thousands of years ahead are beyond the limit of Holt and Redis.
+  // Holt lowers the times of fields that are thousands of years ahead.
   'Valkey 9.1': ['70368744177664', '99999999999999'],
 };
 

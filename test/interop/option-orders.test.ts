@@ -22,6 +22,7 @@ import {
   makeDirectory,
   toBuffer,
 } from '../sqlite-sm/machine-fixture.js';
+import { scopeOf } from '../src/cli/follow/fixture.js';
 import { eventually } from './eventually.js';
 import { type Family, families, formsOf, startMs, timeStepMs } from './option-orders/forms.js';
 import { type OracleName, RedisOracle } from './redis-oracle.js';
@@ -234,7 +235,7 @@ describe('Options of write commands in any order', function () {
 
   async function checkImport(source: Source, cases: readonly Case[], accepted: Map<Case, Outcome>) {
     const run = scratchReplica(Math.random, startMs);
-    const scope = { only: undefined, ownsSlot: undefined };
+    const scope = scopeOf();
     let at = -1;
     let isChecked = false;
     for (const args of await source.takeStream()) {

@@ -7,6 +7,7 @@ import { limits } from '../../options/index.js';
 import { inMebibytes } from '../progress.js';
 import { type SideArguments, type Sides, withBothSides } from './both-sides.js';
 import { type Endpoint, isError } from './endpoint.js';
+import { excludeHint } from './exclusion.js';
 import { fencesOf } from './fence.js';
 import { batchBytesMax } from './follow/writer.js';
 import type { SkipArguments } from './replicas.js';
@@ -17,6 +18,8 @@ const knownTypes = new Set(['none', 'string', 'list', 'set', 'zset', 'hash', 'st
 /** They are part of the servers, and matter only if keys use them. */
 const builtInModules = new Set(['lua', 'vectorset']);
 const listedKeysMax = 100;
+/** Begins a line that is no problem. */
+export const notePrefix = 'note: ';
 /** The limit of a payload of DUMP, which is smaller than the value in Redis' memory. */
 const collectionBytesMax = 512 * 1024 * 1024;
 
@@ -28,8 +31,9 @@ export async function runCheck(url: string, args: SideArguments & SkipArguments)
     ...(await checkServers(sides)),
     ...(await checkKeys(sides)),
   ]);
-  process.stdout.write(`${lines.join('\n') || 'no problems found'}\n`);
-  if (lines.length > 0) process.exitCode = 1;
+  const hasProblems = lines.some((line) => !line.startsWith(notePrefix));
+  process.stdout.write(`${[...lines, ...(hasProblems ? [] : ['no problems found'])].join('\n')}\n`);
+  if (hasProblems) process.exitCode = 1;
 }
 
 export async function replicationProblems(source: Source): Promise<string[]> {
@@ -64,7 +68,7 @@ export async function checkServers(sides: Sides): Promise<string[]> {
       if (!builtInModules.has(name!)) found.add(`Holt lacks the source's module ${name}`);
     }
     for (const name of await lackingWrites(shard, info)) {
-      found.add(`the source has executed ${name.toUpperCase()}, which Holt lacks`);
+      found.add(lackingText(name, sides.source));
     }
   }
   const roomBytes = await memoryOf(sides.holt);
@@ -73,6 +77,16 @@ export async function checkServers(sides: Sides): Promise<string[]> {
     found.add(`the source has ${used} MiB of data, and Holt has memory for about ${room} MiB`);
   }
   return [...found];
+}
+
+/** The statistics do not tell when a command ran, or on which keys. */
+function lackingText(name: string, { exclusion }: Source): string {
+  const text = `the source has executed ${name.toUpperCase()}, which Holt lacks`;
+  if (!exclusion.isEmpty) return `${notePrefix}${text}. It is skipped only on excluded keys`;
+  return (
+    `${text}. It counts commands since its start: if no client uses this one any more, run ` +
+    `CONFIG RESETSTAT there. Otherwise ${excludeHint}`
+  );
 }
 
 async function lackingWrites(shard: Endpoint, info: string): Promise<string[]> {
@@ -101,7 +115,7 @@ async function checkKeys({ source, databases, keyCount, progress }: Sides): Prom
   for (const db of databases) {
     await source.select(db);
     for (const shard of source.shards) {
-      for await (const names of shard.scan()) {
+      for await (const names of source.scan(shard)) {
         for (const [at, problem] of (await problemsOf(shard, names)).entries()) {
           if (problem === undefined || ++count > listedKeysMax) continue;
           lines.push(`the key ${keyText({ db, name: names[at]! })} ${problem}`);
@@ -110,7 +124,8 @@ async function checkKeys({ source, databases, keyCount, progress }: Sides): Prom
       }
     }
   }
-  return count > listedKeysMax ? [...lines, `and ${count - listedKeysMax} more keys`] : lines;
+  if (count > listedKeysMax) lines.push(`and ${count - listedKeysMax} more keys`);
+  return count > 0 ? [...lines, excludeHint] : lines;
 }
 
 async function problemsOf(shard: Endpoint, names: Buffer[]): Promise<(string | undefined)[]> {

@@ -10,8 +10,9 @@ import { DirectoryError } from '../../disk/index.js';
 import { limits } from '../../options/index.js';
 import { type SideArguments, type Sides, withBothSides } from './both-sides.js';
 import { bySize, type Dumped, type Endpoint } from './endpoint.js';
+import { Exclusion } from './exclusion.js';
 import { catchUp } from './follow/catch-up.js';
-import { isImporting } from './follow/groups.js';
+import { isImporting, readGroups } from './follow/groups.js';
 import { type Key, keyText, Target } from './target.js';
 
 export interface CompareArguments extends SideArguments {
@@ -76,7 +77,12 @@ class Comparison {
     if (this.#isFollowing && this.#args.repair) {
       throw new DirectoryError('--repair cannot write while an import is in progress');
     }
-    if (this.#isFollowing) await this.#catchUp(0);
+    if (this.#isFollowing) {
+      await this.#catchUp(0);
+      await this.#target.select(0);
+      const { exclude = [] } = (await readGroups(holt)).position ?? {};
+      source.exclusion = new Exclusion([...exclude, ...source.exclusion.patterns]);
+    }
     await this.#checkNotEmpty();
     progress.begin('comparing', keyCount, 'keys');
     const all = source.database === undefined ? Array(databaseCount).keys() : [source.database];
@@ -120,7 +126,9 @@ class Comparison {
   async #findExtra(db: number, names: readonly Buffer[]): Promise<void> {
     const { source, holt } = this.#sides;
     for (const shard of source.shards) {
-      const own = names.filter((name) => source.ownerOf(name) === shard);
+      const own = names.filter(
+        (name) => source.ownerOf(name) === shard && !source.exclusion.has(name),
+      );
       // Usually all exist. A cluster or a proxy may refuse several keys.
       if ((await shard.attempt([['EXISTS', ...own]]))[0] === own.length) continue;
       // A key may have expired on both sides since the scan.

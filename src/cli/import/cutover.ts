@@ -13,6 +13,7 @@ import { attemptAll, type Fence, fencesOf, liftCommand } from './fence.js';
 import { catchUp, measureLag } from './follow/catch-up.js';
 import { changeOwner, countKeys, type Groups, isImporting, readGroups } from './follow/groups.js';
 import { HoltConnection } from './follow/holt-connection.js';
+import { countSkippedKeys } from './follow/skipped-keys.js';
 import { hasCode } from './follow/writer.js';
 import type { SkipArguments } from './replicas.js';
 import { Source } from './source.js';
@@ -84,12 +85,13 @@ async function cutOver(
   holt: HoltConnection,
   timeoutMs: number,
 ): Promise<string[]> {
+  const skipped = await countSkippedKeys(source, holt);
   await awaitSmallLag(source, holt, performance.now() + timeoutMs);
   // Stopping now would leave both sides read-only. Each of the next steps has a timeout.
   for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM']) process.on(signal, () => {});
   const begunMs = performance.now();
   const { groups, keyCount } = await Promise.all(fences.map((fence) => fence.raise()))
-    .then(() => verify(source, holt, begunMs + timeoutMs))
+    .then(() => verify(source, holt, begunMs + timeoutMs, skipped))
     .catch(async (error: Error) => {
       // Another cut-over may have opened Holt meanwhile.
       const isOpen = await readGroups(holt).then(
@@ -128,12 +130,17 @@ async function awaitSmallLag(source: Source, holt: HoltConnection, untilMs: numb
 }
 
 /** Keys still expire at the source, so its count is read before and after Holt's. */
-async function verify(source: Source, holt: HoltConnection, untilMs: number) {
+async function verify(source: Source, holt: HoltConnection, untilMs: number, skipped: number) {
   const most = await source.keyCount();
   const groups = await catchUp(source, holt, untilMs);
   if (groups.position?.phase !== 'following') throw new DirectoryError(noImport);
   const keyCount = await countKeys(holt);
-  const least = await source.keyCount();
+  let least = (await source.keyCount()) - skipped;
+  if (keyCount < least) {
+    // Clients may have added excluded keys since they were counted.
+    const recounted = await countSkippedKeys(source, holt);
+    least = (await source.keyCount()) - recounted;
+  }
   if (keyCount > most || keyCount < least) {
     throw new DirectoryError(`The source has ${least} keys, and Holt has ${keyCount}`);
   }

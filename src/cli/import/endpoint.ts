@@ -1,10 +1,16 @@
 // A connection to Redis or Holt that works on batches of keys.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { stringOfPayload } from '../../../sqlite-sm/index.js';
-import { type Access, AdminClient, AdminReplyError, type RawReply } from '../../cluster/index.js';
+import { clampPayload, stringOfPayload } from '../../../sqlite-sm/index.js';
+import {
+  type Access,
+  type AdminClient,
+  AdminReplyError,
+  type RawReply,
+} from '../../cluster/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { type Address, addressText } from '../../options/index.js';
+import { SourceConnection } from './source-connection.js';
 
 export type Words = readonly (string | Buffer)[];
 export type Result = RawReply | AdminReplyError;
@@ -15,6 +21,8 @@ export interface Dumped {
   readonly text?: Buffer | undefined;
   /** Since the epoch. */
   readonly expiresMs: number | undefined;
+  /** The times of some fields were lowered to Holt's limit. */
+  readonly isClamped?: boolean;
 }
 
 /** The size of a batch: enough to hide the round trips. */
@@ -30,12 +38,14 @@ const patienceMs = 60_000;
 const retryMs = 250;
 export const transientCodes = ['CLUSTERDOWN', 'UNCERTAIN', 'TRYAGAIN', 'LOADING'];
 
+type Connection = Pick<AdminClient, 'close' | 'pipeline'>;
+
 /** Commands may be sent twice, so they must be idempotent. */
 export class Endpoint {
   readonly name: string;
   /** False when it lacks PEXPIRETIME, as before Redis 7. Then times depend on the round trip. */
   hasExactTimes = true;
-  readonly #client: AdminClient;
+  readonly #client: Connection;
   readonly #isSource: boolean;
 
   static async ofSource(
@@ -45,17 +55,13 @@ export class Endpoint {
     name = `the source ${addressText(address)}`,
   ): Promise<Endpoint> {
     try {
-      return new Endpoint(
-        await AdminClient.connect(address.host, address.port, access, answerMs),
-        name,
-        true,
-      );
+      return new Endpoint(await SourceConnection.open(address, access, answerMs), name, true);
     } catch (cause) {
       throw new DirectoryError(`Cannot connect to ${name}: ${(cause as Error).message}`, { cause });
     }
   }
 
-  constructor(client: AdminClient, name: string, isSource = false) {
+  constructor(client: Connection, name: string, isSource = false) {
     this.#isSource = isSource;
     this.#client = client;
     this.name = name;
@@ -145,8 +151,10 @@ export class Endpoint {
       if (payload === null || ms === -2) return undefined;
       const value = payload.length <= shortBytesMax ? stringOfPayload(payload) : undefined;
       const text = value !== undefined && value.length <= shortBytesMax ? value : undefined;
+      const clamped = clampPayload(payload);
       return {
-        payload,
+        payload: clamped ?? payload,
+        isClamped: clamped !== undefined,
         text,
         expiresMs: ms === -1 ? undefined : Math.min(originMs + ms, expiresMsMax),
       };

@@ -5,18 +5,19 @@
 // and libraries are kept unless --replace is given, so an interrupted import can be run again.
 // Those that the cluster cannot take are listed at the end.
 
-import { sealPayload } from '../../../sqlite-sm/index.js';
+import { clampFieldTimes, sealPayload } from '../../../sqlite-sm/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { Progress } from '../progress.js';
 import { withReplica } from '../snapshot.js';
 import { type SideArguments, withBothSides } from './both-sides.js';
 import { runCheck } from './check.js';
 import { batchBytes, batchKeys, Endpoint } from './endpoint.js';
+import { Exclusion } from './exclusion.js';
 import { runFollow } from './follow/follow.js';
 import { checkImportFile, recordsOf } from './import-file.js';
 import type { SkipArguments } from './replicas.js';
 import { isSourceUrl } from './source.js';
-import { type Key, Target } from './target.js';
+import { clampedNote, foreignNote, type Key, Target } from './target.js';
 
 export interface ImportArguments extends SideArguments, SkipArguments {
   /** A path or a URL. */
@@ -30,6 +31,7 @@ export interface ImportArguments extends SideArguments, SkipArguments {
 interface Imported {
   readonly from: string;
   readonly target: Target;
+  readonly excludedCount: number;
   readonly notes: readonly string[];
 }
 
@@ -48,7 +50,13 @@ function importServer(args: ImportArguments): Promise<Imported> {
     const target = new Target(holt, args.replace);
     progress.begin(`importing to ${args.to}`, keyCount, 'keys');
     for (const library of (await source.libraries())?.values() ?? []) await target.load(library);
+    let excludedCount = 0;
+    let foreign: string | undefined;
     for (const db of databases) {
+      source.onSkipped = (name, reason) => {
+        if (reason === 'excluded') excludedCount++;
+        else foreign ??= foreignNote({ db, name });
+      };
       if (!(await source.select(db))) throw new DirectoryError(`The source refuses SELECT ${db}`);
       await target.select(args.database ?? db);
       for await (const keys of source.keys(db)) {
@@ -58,7 +66,7 @@ function importServer(args: ImportArguments): Promise<Imported> {
     }
     await target.flush();
     const note = 'writes since the start may be missing: `holt compare --repair` copies them';
-    return { from: source.name, target, notes: [note] };
+    return { from: source.name, target, excludedCount, notes: foreign ? [foreign, note] : [note] };
   });
 }
 
@@ -69,24 +77,26 @@ async function importFile(args: ImportArguments): Promise<Imported> {
     return await withReplica({ ...args, connect: args.to }, async (client) => {
       const target = new Target(new Endpoint(client, args.to), args.replace);
       progress.begin(`importing to ${args.to}`, fileBytes);
-      const count = await sendRecords(args, target, progress);
+      const { moduleCount: count, excludedCount } = await sendRecords(args, target, progress);
       const notes = count > 0 ? [`left out ${count} records of modules that are not keys`] : [];
-      return { from: args.file, target, notes };
+      return { from: args.file, target, excludedCount, notes };
     });
   } finally {
     progress.end();
   }
 }
 
-/** Returns how many records belong to a module and not to a key. */
+/** `moduleCount`: the records that belong to a module and not to a key. */
 async function sendRecords(
   args: ImportArguments,
   target: Target,
   progress: Progress,
-): Promise<number> {
+): Promise<{ moduleCount: number; excludedCount: number }> {
+  const exclusion = new Exclusion(args.exclude);
   const keys: Key[] = [];
   let bytes = 0;
   let moduleCount = 0;
+  let excludedCount = 0;
   const send = async (): Promise<void> => {
     if (keys.length === 0) return;
     await target.select(args.database ?? keys[0]!.db);
@@ -94,10 +104,14 @@ async function sendRecords(
     bytes = 0;
   };
   for await (const record of recordsOf(args.file, (length) => progress.add(length))) {
-    if (record.kind === 'key') {
+    const key = record.kind === 'module' ? record.key : record;
+    if (key !== undefined && 'name' in key && exclusion.has(key.name)) excludedCount++;
+    else if (record.kind === 'key') {
       if (keys.length === batchKeys || bytes >= batchBytes || record.db !== keys[0]?.db)
         await send();
-      keys.push({ payload: sealPayload(record.contents, record.version), ...record });
+      const clamped = clampFieldTimes(record.contents, record.version);
+      const payload = sealPayload(clamped ?? record.contents, record.version);
+      keys.push({ payload, isClamped: clamped !== undefined, ...record });
       bytes += record.name.length + record.contents.length;
     } else if (record.kind === 'functions') await target.load(record.source);
     else if (record.key === undefined) moduleCount++;
@@ -105,10 +119,13 @@ async function sendRecords(
   }
   await send();
   await target.flush();
-  return moduleCount;
+  return { moduleCount, excludedCount };
 }
 
-function summary({ to }: ImportArguments, { from, target, notes }: Imported): string {
+function summary(
+  { to }: ImportArguments,
+  { from, target, excludedCount, notes }: Imported,
+): string {
   const { restored, kept, emptyCount, libraries, keptLibraries, refusals } = target;
   const lines = [`imported ${restored} keys from ${from} to ${to}`];
   if (kept > 0) lines.push(`left ${kept} keys as they are, which were there already`);
@@ -119,5 +136,7 @@ function summary({ to }: ImportArguments, { from, target, notes }: Imported): st
     );
   }
   if (emptyCount > 0) lines.push(`left out ${emptyCount} empty collections, as Redis does`);
+  if (excludedCount > 0) lines.push(`left out ${excludedCount} keys that match --exclude`);
+  if (target.clamped !== undefined) lines.push(clampedNote(target.clamped));
   return [...lines, ...refusals, ...notes].join('\n');
 }

@@ -6,6 +6,7 @@ import type { Access } from '../../cluster/index.js';
 import { DirectoryError, firstLine, readRequiredFile } from '../../disk/index.js';
 import { type Address, addressText, parseAddress } from '../../options/index.js';
 import { bySize, Endpoint, slotsMoved } from './endpoint.js';
+import { Exclusion } from './exclusion.js';
 import type { Key } from './target.js';
 
 /** For yargs. */
@@ -37,6 +38,7 @@ export interface SourceArguments {
   readonly sourceMaster?: string | undefined;
   readonly sentinelPasswordFile?: string | undefined;
   readonly sentinelUser?: string | undefined;
+  readonly exclude?: readonly string[] | undefined;
 }
 
 export function isSourceUrl(text: string): boolean {
@@ -57,6 +59,9 @@ export class Source {
   readonly #sentinelAccess: Access | undefined;
   /** How long a server may take to answer. Undefined: minutes, as a large DUMP may. */
   answerMs: number | undefined;
+  exclusion: Exclusion;
+  /** Called by `scan` for each key that it leaves out. */
+  onSkipped: (name: Buffer, reason: 'excluded' | 'foreign') => void = () => {};
   readonly #masterName: string | undefined;
   readonly #opened = new Map<Endpoint, Address>();
   #sentinel: Endpoint | undefined;
@@ -78,6 +83,7 @@ export class Source {
     this.address = address;
     this.access = accessOf(url, args);
     this.#masterName = args.sourceMaster;
+    this.exclusion = new Exclusion(args.exclude);
     const { sentinelUser: user = '', sentinelPasswordFile: path } = args;
     if (path === undefined) return;
     this.#sentinelAccess = { ...this.access, user, password: firstLine(readRequiredFile(path)) };
@@ -151,10 +157,22 @@ export class Source {
     return (await Promise.all(this.shards.map((shard) => shard.select(db)))).every(Boolean);
   }
 
+  /** Without excluded keys, and those that an abandoned migration has left on the wrong shard. */
+  async *scan(shard: Endpoint): AsyncGenerator<Buffer[], void, void> {
+    for await (const page of shard.scan()) {
+      yield page.filter((name) => {
+        if (this.ownerOf(name) !== shard) this.onSkipped(name, 'foreign');
+        else if (this.exclusion.has(name)) this.onSkipped(name, 'excluded');
+        else return true;
+        return false;
+      });
+    }
+  }
+
   /** The keys of the selected database, which is `db`, in batches. A key may come twice. */
   async *keys(db: number): AsyncGenerator<Key[], void, void> {
     for (const shard of this.shards) {
-      for await (const page of shard.scan()) {
+      for await (const page of this.scan(shard)) {
         for (const names of await bySize(shard, page, (name) => name)) {
           const dumps = await shard.dump(names);
           yield dumps.flatMap((dump, at) => (dump ? { db, name: names[at]!, ...dump } : []));

@@ -21,6 +21,8 @@ export class Target {
   kept = 0;
   emptyCount = 0;
   libraries = 0;
+  /** The first key whose field times were lowered. */
+  clamped: Pick<Key, 'name' | 'db'> | undefined;
   keptLibraries = 0;
   /** A line for each key or library. */
   readonly refusals: string[] = [];
@@ -72,6 +74,7 @@ export class Target {
   }
 
   async #restore(all: readonly Key[]): Promise<void> {
+    this.clamped ??= all.find(({ isClamped }) => isClamped);
     const others = await this.#setTogether(all);
     // A server closes the connection when a command is too long.
     const keys = others.filter(fitsCommand);
@@ -145,6 +148,20 @@ function fitsCommand({ name, payload }: Key): boolean {
 export function keyText({ name, db }: Pick<Key, 'name' | 'db'>): string {
   const shown = name.length > shownBytesMax ? `${name.toString('utf8', 0, shownBytesMax)}…` : name;
   return `${JSON.stringify(String(shown))} of database ${db}`;
+}
+
+export function clampedNote(key: Pick<Key, 'name' | 'db'>): string {
+  return (
+    'hash fields that would expire after the year 4199 expire then, which is the limit of Holt ' +
+    `and Redis. The first is in the key ${keyText(key)}`
+  );
+}
+
+export function foreignNote(key: Pick<Key, 'name' | 'db'>): string {
+  return (
+    'keys on a shard that does not own their slot are left out. An abandoned migration leaves ' +
+    `such keys behind. The first is ${keyText(key)}`
+  );
 }
 
 export const partOfKeys = 'this port has only a part of the keys. Give the base port of a server';

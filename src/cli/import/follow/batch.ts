@@ -7,8 +7,8 @@ import {
   writeKind,
 } from '../../../../sqlite-sm/index.js';
 import { keyOfSlot } from '../slot-keys.js';
-import type { Call } from './calls.js';
-import { keysOf, type Transactions } from './cross-group.js';
+import { type Call, keysOf } from './calls.js';
+import type { Transactions } from './cross-group.js';
 import type { Groups } from './groups.js';
 
 export interface Part {

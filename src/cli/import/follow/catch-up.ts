@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { DirectoryError } from '../../../disk/index.js';
 import type { Source } from '../source.js';
 import { type Caller, type Groups, readGroups } from './groups.js';
-import { continues, layoutOf } from './position.js';
+import { completeOffset, continues, layoutOf } from './position.js';
 
 const pollMs = 5;
 
@@ -44,7 +44,7 @@ export async function measureLag(source: Source, holt: Caller, untilMs: number):
       );
     }
     const lags = infos.map(
-      (info, at) => Number(info.get('master_repl_offset')) - shards[at]!.offset,
+      (info, at) => Number(info.get('master_repl_offset')) - completeOffset(shards[at]!),
     );
     const lag = lags.reduce((sum, each) => sum + Math.max(0, each), 0);
     if (lag === 0) return { groups, lagMs, readMs: performance.now() - askedMs };

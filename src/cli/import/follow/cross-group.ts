@@ -6,16 +6,10 @@
 // results.
 
 import { isErrorReply, type Reply } from '../../../../resp/index.js';
-import {
-  commandKeys,
-  type NamedKey,
-  scratchReplica,
-  slotOf,
-  usedKeys,
-} from '../../../../sqlite-sm/index.js';
-import { type Call, callOf, isKeyword } from './calls.js';
+import { commandKeys, type NamedKey, scratchReplica, slotOf } from '../../../../sqlite-sm/index.js';
+import { type Call, callOf, idOf, isKeyword, keysOf, putCall, writtenKeys } from './calls.js';
 import type { Caller, Groups } from './groups.js';
-import { CannotImportError } from './position.js';
+import { refusalOf } from './position.js';
 
 export type Transactions = readonly (readonly Call[])[];
 
@@ -34,10 +28,6 @@ export function isCrossGroup({ groupOfSlots }: Groups, call: Call): boolean {
   const keys = keysOf(call);
   if (keys.length < 2) return false;
   return new Set(keys.map(({ db, name }) => groupOfSlots[slotOf(db, name)])).size > 1;
-}
-
-export function keysOf({ command, db, args }: Call): NamedKey[] {
-  return usedKeys(command, db, args);
 }
 
 /** Leaves the calls that need values as they are. */
@@ -74,9 +64,8 @@ export async function resolve(
   const replica = scratchReplica(Math.random, Date.now());
   const run = ({ command, db, args }: Call): Reply => {
     const reply = replica(db, args);
-    if (!isErrorReply(reply) && !command.readsOtherKeys?.(args)) return reply;
-    const reason = isErrorReply(reply) ? reply.text : 'its patterns need keys of several groups';
-    throw new CannotImportError(`${command.name.toUpperCase()} cannot be imported: ${reason}`);
+    if (!isErrorReply(reply)) return reply;
+    throw refusalOf(reply.text, `${command.name.toUpperCase()} cannot be imported`);
   };
   for (const call of await fetch(holt, needed)) run(call);
   return transactions.map((calls) =>
@@ -151,28 +140,4 @@ function resultsOf(call: Call, reply: Reply, run: (call: Call) => Reply): Call[]
       Buffer.from(reply as Buffer),
     ]),
   ];
-}
-
-function writtenKeys(call: Call): NamedKey[] {
-  const { name, keySpecs } = call.command;
-  const keys = keysOf(call);
-  if (name === 'copy') return keys.slice(-1);
-  if (keySpecs[0]!.flags.includes('RO')) return keys.slice(1);
-  return keySpecs[1]?.flags.includes('RO') ? keys.slice(0, 1) : keys;
-}
-
-function putCall({ db, name }: NamedKey, payload: Buffer | null, expiry: string): Call {
-  if (payload === null) return callOf(db, ['del', name]);
-  return callOf(db, [
-    'restore',
-    name,
-    expiry === '-1' ? '0' : expiry,
-    payload,
-    'absttl',
-    'replace',
-  ]);
-}
-
-function idOf({ db, name }: NamedKey): string {
-  return `${db} ${name.toString('latin1')}`;
 }

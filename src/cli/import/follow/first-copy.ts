@@ -2,7 +2,9 @@
 // two-phase commit.
 
 import {
+  clampFieldTimes,
   isEmptyCollection,
+  keySlot,
   LargeValue,
   MalformedRdbError,
   prefetchedMax,
@@ -14,7 +16,8 @@ import {
   slotOf,
 } from '../../../../sqlite-sm/index.js';
 import { limits } from '../../../options/index.js';
-import { keyText } from '../target.js';
+import { excludeHint } from '../exclusion.js';
+import { clampedNote, foreignNote, keyText } from '../target.js';
 import { type Call, callOf } from './calls.js';
 import { CannotImportError } from './position.js';
 import { batchBytes } from './stream-reader.js';
@@ -26,16 +29,23 @@ const keyOverhead = 16;
 /** A larger RESTORE would block its group for a second or more. */
 const restoreBytesMax = 8 * 1024 * 1024;
 
-/** Returns the number of keys. */
+export interface CopyCounts {
+  copied: number;
+  excluded: number;
+  /** In slots that their shard does not own. */
+  foreign: number;
+}
+
+/** Adds to the counts. */
 export async function loadCopy(
   chunks: AsyncIterable<Buffer>,
   scope: Scope,
   writer: Writer,
-): Promise<number> {
+  counts: CopyCounts,
+): Promise<void> {
   const { anchors, groupOfSlots } = writer.groups;
   const batches = anchors.map(() => new KeyBatch());
-  const large: [db: number, key: RdbKey, value: LargeValue][] = [];
-  let count = 0;
+  const large: [db: number, key: LargeKey, value: LargeValue][] = [];
   const add = (record: RdbRecord | RdbString): void => {
     if (record.kind === 'functions') {
       batches[0]!.calls.push([callOf(0, ['function|load', 'load', 'replace', record.source])]);
@@ -44,21 +54,28 @@ export async function loadCopy(
     const key = record.kind === 'module' ? record.key : record;
     const db = key && databaseFor(scope, key.db);
     if (key === undefined || db === undefined) return;
+    if (scope.ownsSlot?.(keySlot(key.name)) === false) {
+      scope.note('foreign', `note: ${foreignNote(key)}`);
+      return void counts.foreign++;
+    }
+    if (scope.exclusion.has(key.name)) return void counts.excluded++;
     if (record.kind === 'module') throw refusal(key, 'belongs to a module');
     if (key.name.length > limits.keyBytesMax) throw refusal(key, 'is too long');
     // Redis skips these too.
     if (record.kind === 'key' && isEmptyCollection(record.contents)) return;
-    count++;
-    if (record.kind === 'key' && record.contents.length > restoreBytesMax) {
-      const value = LargeValue.open(record.contents, record.version, Math.random);
-      if (value !== undefined) return void large.push([db, record, value]);
-    }
-    batches[batches.length > 1 ? groupOfSlots[slotOf(db, key.name)]! : 0]!.add(db, record);
+    counts.copied++;
+    const kept = record.kind === 'key' ? withClampedTimes(scope, record) : record;
+    const value = kept.kind === 'key' ? openLarge(kept.contents, kept.version) : undefined;
+    if (value !== undefined) large.push([db, kept, value]);
+    else batches[batches.length > 1 ? groupOfSlots[slotOf(db, key.name)]! : 0]!.add(db, kept);
   };
   try {
     for await (const records of readRdbBatches(chunks)) {
       records.forEach(add);
-      for (const each of large.splice(0)) await loadInPieces(writer, ...each);
+      // An interrupted copy starts again, so a key need not appear at once.
+      for (const each of large.splice(0)) {
+        for (const piece of piecesOf(...each)) await writer.write(piece);
+      }
       for (const batch of batches) if (batch.isFull) await writer.write(batch.take());
     }
   } catch (error) {
@@ -67,16 +84,30 @@ export async function loadCopy(
   }
   for (const batch of batches) await writer.write(batch.take());
   await writer.flush();
-  return count;
 }
 
-/** An interrupted copy starts again, so the key need not appear at once. */
-async function loadInPieces(writer: Writer, db: number, key: RdbKey, value: LargeValue) {
+function withClampedTimes(scope: Scope, key: RdbKey): RdbKey {
+  const contents = clampFieldTimes(key.contents, key.version);
+  if (contents === undefined) return key;
+  scope.note('clamped', `note: ${clampedNote(key)}`);
+  return { ...key, contents };
+}
+
+type LargeKey = Pick<RdbKey, 'name' | 'expiresMs'>;
+
+/** Undefined for a value that is sent as one RESTORE. */
+export function openLarge(contents: Buffer, version: number): LargeValue | undefined {
+  if (contents.length <= restoreBytesMax) return undefined;
+  return LargeValue.open(contents, version, Math.random);
+}
+
+/** Batches that create a key which does not exist. */
+export function* piecesOf(db: number, key: LargeKey, value: LargeValue): Generator<Call[][]> {
   const { name, expiresMs } = key;
   const expiry =
     expiresMs === undefined ? [] : [[['pexpireat', name, `${Math.max(1, expiresMs)}`]]];
   for (const pieces of [value.elements(name), value.fieldTimes(name), expiry]) {
-    for (const piece of pieces) await writer.write(piece.map((words) => [callOf(db, words)]));
+    for (const piece of pieces) yield piece.map((words) => [callOf(db, words)]);
   }
 }
 
@@ -120,5 +151,6 @@ class KeyBatch {
 }
 
 function refusal(key: Pick<RdbKey, 'db' | 'name'>, reason: string): Error {
-  return new CannotImportError(`The key ${keyText(key)} ${reason}. --check lists all such keys`);
+  const remedy = `--check lists all such keys, and ${excludeHint}`;
+  return new CannotImportError(`The key ${keyText(key)} ${reason}. ${remedy}`);
 }

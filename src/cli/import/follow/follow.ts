@@ -7,8 +7,9 @@ import v8 from 'node:v8';
 import { AdminReplyError, type RawReply } from '../../../cluster/index.js';
 import { DirectoryError, lockDirectory } from '../../../disk/index.js';
 import { type SideArguments, withBothSides } from '../both-sides.js';
-import { checkServers, replicationProblems } from '../check.js';
+import { checkServers, notePrefix, replicationProblems } from '../check.js';
 import { SlotsMovedError } from '../endpoint.js';
+import { Exclusion } from '../exclusion.js';
 import { Source } from '../source.js';
 import { type Caller, countKeys, enableImports, type Groups, readGroups } from './groups.js';
 import { HoltConnection } from './holt-connection.js';
@@ -16,12 +17,14 @@ import {
   CannotImportError,
   continues,
   ImportEndedError,
+  LexRangeError,
   layoutOf,
   NeedsCopyError,
   type Position,
 } from './position.js';
 import { Replication, type ReplicationOptions } from './replication.js';
 import { Report } from './report.js';
+import { SourceCommands } from './source-commands.js';
 import { Spool } from './spool.js';
 import { Writer } from './writer.js';
 
@@ -40,11 +43,15 @@ export async function runFollow(args: FollowArguments): Promise<void> {
   // A batch survives a collection, and V8 would create all later ones in the old generation.
   v8.setFlagsFromString('--no-allocation-site-pretenuring');
   const report = new Report();
-  await withBothSides(args.file, args, async (sides) => {
+  const sourceCommands = await withBothSides(args.file, args, async (sides) => {
     const [problem] = await replicationProblems(sides.source);
     if (problem !== undefined) throw new DirectoryError(problem);
-    for (const warning of await checkServers(sides)) report.say(`warning: ${warning}`);
+    for (const line of await checkServers(sides)) {
+      report.say(line.startsWith(notePrefix) ? line : `warning: ${line}`);
+    }
     await enableImports(sides.holt);
+    const { exclusion, shards } = sides.source;
+    return exclusion.isEmpty ? undefined : SourceCommands.read(shards[0]!);
   });
   const directory = args.spool ?? defaultSpool;
   const unlock = lockSpool(directory);
@@ -54,8 +61,16 @@ export async function runFollow(args: FollowArguments): Promise<void> {
   const from = source.database;
   const only = from === undefined ? undefined : { from, to: args.database ?? from };
   try {
-    const writer = await begin(holt, source.name, only ? `${from} ${only.to}` : 'all', directory);
-    await replicate({ source, writer, directory, report, only });
+    const writer = await begin(holt, source, only ? `${from} ${only.to}` : 'all', directory);
+    await replicate({
+      source,
+      writer,
+      directory,
+      report,
+      only,
+      sourceCommands,
+      readsLexRanges: false,
+    });
   } catch (error) {
     if (error instanceof AdminReplyError) throw new DirectoryError(`${args.to}: ${error.message}`);
     if (!(error instanceof ImportEndedError)) throw error;
@@ -89,7 +104,7 @@ function lockSpool(directory: string): () => void {
 
 async function begin(
   holt: Caller,
-  source: string,
+  { name: source, exclusion }: Source,
   databases: string,
   directory: string,
 ): Promise<Writer> {
@@ -97,6 +112,7 @@ async function begin(
     'Holt has keys or function libraries, and --follow needs an empty cluster',
   );
   const found = await readGroups(holt);
+  checkSameExclusion(found.position, exclusion);
   if (found.state !== undefined) await checkAbandoned(holt, found, databases, directory);
   else if (!(await isEmpty(holt))) throw notEmpty;
   const first: Position = {
@@ -117,6 +133,16 @@ async function begin(
   }
   await writer.update({ phase: 'copying' });
   return writer;
+}
+
+/** The next copy may leave out other keys, but the present one has what it has. */
+function checkSameExclusion(position: Position | undefined, given: Exclusion): void {
+  const stored = new Exclusion(position?.exclude);
+  if (position?.phase !== 'following' || String(stored) === String(given)) return;
+  throw new DirectoryError(
+    `Holt has an unfinished import with ${stored}. Resume it like that. To start again, run ` +
+      '`holt end-import`, and FLUSHALL and FUNCTION FLUSH in Holt',
+  );
 }
 
 async function checkAbandoned(
@@ -145,8 +171,9 @@ async function isEmpty(holt: Caller): Promise<boolean> {
   return (libraries as RawReply[]).length === 0 && (await countKeys(holt)) === 0;
 }
 
-async function replicate(options: ReplicationOptions): Promise<never> {
-  const { source, writer, report } = options;
+async function replicate(given: ReplicationOptions): Promise<never> {
+  const { source, writer, report } = given;
+  let options = given;
   for (let reason: string | undefined; ; await sleep(1000)) {
     if (!(await connect(options))) continue;
     const { phase, layout } = writer.position;
@@ -160,8 +187,12 @@ async function replicate(options: ReplicationOptions): Promise<never> {
         `${error.message}. The import has stopped, and takes a new copy when it is run again`,
       );
     }
-    if (!(error instanceof NeedsCopyError)) throw error;
-    reason = error.message;
+    if (error instanceof LexRangeError) {
+      report.say('from now on, the results of lexicographical ranges are read from the source');
+      options = { ...options, readsLexRanges: true };
+      reason = undefined;
+    } else if (error instanceof NeedsCopyError) reason = error.message;
+    else throw error;
   }
 }
 

@@ -1,7 +1,9 @@
 // How far an import has come. Holt stores it together with each batch.
 
 import { createHash } from 'node:crypto';
+import { undefinedLexRange } from '../../../../sqlite-sm/index.js';
 import { DirectoryError } from '../../../disk/index.js';
+import { excludeHint } from '../exclusion.js';
 import type { Source } from '../source.js';
 
 export interface ShardPosition {
@@ -10,6 +12,16 @@ export interface ShardPosition {
   readonly offset: number;
   /** The selected database there. */
   readonly db: number;
+  /** Left out when no key is stale. */
+  readonly stale?: StaleState;
+}
+
+/** The keys whose values must still be read from the source (stale-keys.ts). */
+export interface StaleState {
+  /** Holt has the results of all writes before this offset. */
+  readonly since: number;
+  /** Of `idOf`. Left out when there are too many, and then the stream cannot be resumed. */
+  readonly keys?: readonly string[];
 }
 
 /** Its JSON is stored, so the names of its fields stay. */
@@ -28,6 +40,15 @@ export interface Position {
   /** Of `layoutOf`. */
   readonly layout: string;
   readonly shards: readonly ShardPosition[];
+  /** The patterns of `--exclude`. */
+  readonly exclude?: readonly string[];
+  /** The keys that the copy skipped because their shards do not own their slots. */
+  readonly foreignKeyCount?: number;
+}
+
+/** Holt has the results of all writes before this offset. */
+export function completeOffset({ offset, stale }: ShardPosition): number {
+  return stale?.since ?? offset;
 }
 
 /** Changes when slots move, and not in a failover. */
@@ -52,3 +73,17 @@ export class NeedsCopyError extends Error {}
 export class CannotImportError extends DirectoryError {}
 
 export class ImportEndedError extends Error {}
+
+/** The stream is resumed, and the results of lexicographical ranges are read from the source. */
+export class LexRangeError extends Error {}
+
+/** For an error that Holt gives a replicated command. */
+export function refusalOf(reply: string, context: string): Error {
+  if (reply.startsWith(undefinedLexRange.text)) return new LexRangeError(reply);
+  const hint = reply.includes('(RESTORE ') ? `. ${excludeHint}` : '';
+  return new CannotImportError(`${context}: ${reply}${hint}`);
+}
+
+export function damagedStream(reason: string): Error {
+  return new CannotImportError(`The source's replication stream is damaged: ${reason}`);
+}

@@ -2,6 +2,7 @@
 // that the time which it spends in the spool does not extend them.
 
 import { type Call, callOf, isKeyword } from './calls.js';
+import { damagedStream } from './position.js';
 
 export function withAbsoluteTimes(call: Call, arrivalMs: () => number): Call {
   const { command, db, args } = call;
@@ -18,7 +19,7 @@ export function withAbsoluteTimes(call: Call, arrivalMs: () => number): Call {
       // Newer servers send only absolute times, and may have an operand that looks like a unit.
       if (at < 3 || args.slice(3).some((each) => /^if/i.test(each.toString('latin1', 0, 2))))
         return call;
-      const time = timeOf(args[at + 1]!, String(args[at]), arrivalMs);
+      const time = timeOf(args[at + 1], String(args[at]), arrivalMs);
       return callOf(db, [...args.slice(0, 3), 'pxat', time]);
     }
     case 'msetex':
@@ -59,6 +60,7 @@ function isUnit(arg: Buffer): boolean {
 }
 
 /** A unit that begins with `p` is milliseconds. */
-function timeOf(duration: Buffer, unit: string, arrivalMs: () => number): string {
+function timeOf(duration: Buffer | undefined, unit: string, arrivalMs: () => number): string {
+  if (!/^-?\d{1,19}$/.test(String(duration))) throw damagedStream('a duration is no number');
   return String(BigInt(arrivalMs()) + BigInt(String(duration)) * (/^p/i.test(unit) ? 1n : 1000n));
 }

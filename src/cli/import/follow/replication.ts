@@ -7,19 +7,23 @@ import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { Progress } from '../../progress.js';
-import { SlotsMovedError, slotsMoved } from '../endpoint.js';
+import { batchKeys, SlotsMovedError, slotsMoved } from '../endpoint.js';
 import type { Source } from '../source.js';
 import { callOf } from './calls.js';
 import { loadCopy } from './first-copy.js';
 import { layoutOf } from './position.js';
 import { Receiver } from './receiver.js';
 import type { Report } from './report.js';
+import { readValues } from './source-values.js';
 import { Spool } from './spool.js';
+import { StaleKeys, type StaleRules } from './stale-keys.js';
 import { batchBytes, StreamReader } from './stream-reader.js';
 import type { Scope } from './translation.js';
 import type { Writer } from './writer.js';
 
-export interface ReplicationOptions extends Pick<Scope, 'only'> {
+export interface ReplicationOptions
+  extends Pick<Scope, 'only' | 'sourceCommands'>,
+    Pick<StaleRules, 'readsLexRanges'> {
   /** It is connected. */
   readonly source: Source;
   readonly writer: Writer;
@@ -29,6 +33,8 @@ export interface ReplicationOptions extends Pick<Scope, 'only'> {
 
 /** Small batches cost Holt much more for each command. */
 const lingerMs = 10;
+/** Each batch carries the position, with the names of the stale keys of all shards. */
+const staleNamesBytesMax = 64 * 1024;
 
 export class Replication {
   readonly #options: ReplicationOptions;
@@ -40,9 +46,11 @@ export class Replication {
   readonly #scopes: readonly Scope[];
   /** It ends the attempt once the spool is applied, whose writes the source may have lost. */
   #receiverError: unknown;
+  /** For each shard, the earliest time to read stale keys again. */
+  readonly #nextReadMs: number[] = [];
 
   constructor(options: ReplicationOptions) {
-    const { source, writer, directory, report, only } = options;
+    const { source, writer, directory, report, only, sourceCommands } = options;
     const { shardOfSlots, shards } = source;
     this.#options = options;
     this.#copy = this.#isFollowing ? writer.position.copy : randomBytes(16).toString('hex');
@@ -54,6 +62,9 @@ export class Replication {
     });
     this.#scopes = shards.map((_, at) => ({
       only,
+      sourceCommands,
+      exclusion: source.exclusion,
+      note: (topic, text) => report.note(topic, text),
       ownsSlot: shards.length > 1 ? (slot) => shardOfSlots[slot] === at : undefined,
     }));
     setMaxListeners(0, this.#stopReceiving.signal);
@@ -100,12 +111,12 @@ export class Replication {
     await writer.update({ source: source.name });
     if (!this.#receiverError)
       report.say(`following ${source.name}. \`holt cutover\` completes the move`);
-    const readers = this.#receivers.map(
-      ({ spool }, at) => new StreamReader(spool, this.#scopes[at]!, writer.position.shards[at]!),
-    );
+    const readers = this.#receivers.map((_, at) => this.#readerOf(at));
     for (; !this.#stop.signal.aborted; await nextTurn()) {
-      for (const [at, reader] of readers.entries())
-        if (reader.hasMore) await this.#send(at, reader);
+      for (const [at, reader] of readers.entries()) {
+        await this.#readStale(at, reader);
+        if (reader.hasMore || reader.sourceValues !== undefined) await this.#send(at, reader);
+      }
       if (readers.some(({ isBehind }) => isBehind)) continue;
       if (this.#receiverError && !readers.some(({ hasMore }) => hasMore)) {
         await writer.flush();
@@ -115,17 +126,39 @@ export class Replication {
     }
   }
 
+  #readerOf(shard: number): StreamReader {
+    const { writer, source, readsLexRanges } = this.#options;
+    const position = writer.position.shards[shard]!;
+    const namesBytesMax = staleNamesBytesMax / this.#receivers.length;
+    const rules = { exclusion: source.exclusion, readsLexRanges, namesBytesMax };
+    const stale = new StaleKeys(rules, position.offset, position.stale);
+    return new StreamReader(this.#receivers[shard]!.spool, this.#scopes[shard]!, position, stale);
+  }
+
+  /** The stream waits meanwhile. Otherwise it might pass the offset of a busy key's value. */
+  async #readStale(at: number, reader: StreamReader): Promise<void> {
+    const begunMs = performance.now();
+    const shard = this.#options.source.shards[at];
+    if (reader.sourceValues !== undefined || begunMs < (this.#nextReadMs[at] ?? 0)) return;
+    const keys = reader.stale.oldest(batchKeys);
+    if (keys.length === 0 || shard === undefined || this.#receiverError) return;
+    reader.sourceValues = await readValues(shard, this.#options, keys);
+    // DUMP blocks the source, which keeps most of its time for its clients.
+    const pauseMs = 2 * (performance.now() - begunMs) + (reader.sourceValues ? 0 : 1000);
+    this.#nextReadMs[at] = performance.now() + pauseMs;
+  }
+
   async #idle(): Promise<void> {
     await Promise.all([this.#options.writer.flush(), this.#pause(lingerMs)]);
   }
 
   async #loadCopies(): Promise<void> {
-    const { writer, report } = this.#options;
+    const { writer, report, source } = this.#options;
     const progress = report.beginCopy();
     await writer.write([[callOf(0, ['flushall']), callOf(0, ['function|flush', 'flush'])]]);
-    let count = 0;
+    const counts = { copied: 0, excluded: 0, foreign: 0 };
     for (const [at, receiver] of this.#receivers.entries()) {
-      count += await loadCopy(this.#chunksOf(receiver, progress), this.#scopes[at]!, writer);
+      await loadCopy(this.#chunksOf(receiver, progress), this.#scopes[at]!, writer, counts);
       while (!receiver.hasBegun) await this.#idle();
       receiver.spool.removeRdb();
     }
@@ -134,8 +167,16 @@ export class Replication {
       offset: copyOffset!,
       db: 0,
     }));
-    await writer.update({ phase: 'following', copy: this.#copy, layout: this.#layout, shards });
-    report.say(`copied ${count} keys`);
+    await writer.update({
+      phase: 'following',
+      copy: this.#copy,
+      layout: this.#layout,
+      shards,
+      exclude: source.exclusion.patterns,
+      foreignKeyCount: counts.foreign,
+    });
+    const leftOut = counts.excluded + counts.foreign;
+    report.say(`copied ${counts.copied} keys${leftOut > 0 ? `, and left out ${leftOut}` : ''}`);
   }
 
   /** The file may still be growing. */
@@ -159,13 +200,12 @@ export class Replication {
   async #send(shard: number, reader: StreamReader): Promise<void> {
     const { writer, report } = this.#options;
     const { spool } = this.#receivers[shard]!;
-    const { transactions, offsets, databases } = reader.read();
+    const { transactions, positionAfter } = reader.read();
     if (transactions.length === 0) return;
     report.count(transactions);
     await writer.write(transactions, (at) => {
       const { position } = writer;
-      const own = { replicationId: spool.replicationId!, offset: offsets[at]!, db: databases[at]! };
-      return { ...position, shards: position.shards.with(shard, own) };
+      return { ...position, shards: position.shards.with(shard, positionAfter(at)) };
     });
     spool.trim(writer.position.shards[shard]!.offset);
   }

@@ -8,6 +8,7 @@ const linePeriodMs = 10_000;
 
 export class Report {
   readonly #progress = new Progress();
+  readonly #notedTopics = new Set<string>();
   #isTransferring = false;
   #lastText = '';
   #writeCount = 0;
@@ -19,6 +20,12 @@ export class Report {
     this.#lastText = text;
     this.end();
     process.stdout.write(`${text}\n`);
+  }
+
+  /** Says only the first text of each topic. */
+  note(topic: string, text: string): void {
+    if (!this.#notedTopics.has(topic)) this.say(text);
+    this.#notedTopics.add(topic);
   }
 
   beginTransfer(): void {

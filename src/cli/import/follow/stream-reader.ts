@@ -1,40 +1,55 @@
-// Parses the spooled replication stream of a shard into whole transactions.
+// Parses the spooled replication stream of a shard into whole transactions that Holt can execute.
 
 import { RequestParser } from '../../../../resp/index.js';
 import { type Call, isKeyword } from './calls.js';
-import { CannotImportError, type ShardPosition } from './position.js';
+import { CannotImportError, damagedStream, type ShardPosition } from './position.js';
 import type { Spool } from './spool.js';
+import type { SourceValues, StaleKeys } from './stale-keys.js';
 import { type Scope, translate } from './translation.js';
 import { batchBytesMax } from './writer.js';
 
 export interface Parsed {
   /** A command alone is one too. Some are empty, and only advance the offset. */
   readonly transactions: Call[][];
-  /** The offset and the selected database after each. */
-  readonly offsets: number[];
-  readonly databases: number[];
+  /** The position after the transaction with this index. */
+  positionAfter(at: number): ShardPosition;
 }
+
+export type SpooledStream = Pick<Spool, 'arrivalMsOf' | 'end' | 'read' | 'replicationId'>;
 
 /** A batch of this size takes Holt some milliseconds. */
 export const batchBytes = 512 * 1024;
 
+/** A write to an excluded key is only parsed, and may be as long as Redis allows. */
+const excludedLimits = { argumentsMax: 2 ** 24, commandBytesMax: 2 ** 30 };
+
 export class StreamReader {
-  readonly #spool: Spool;
+  readonly stale: StaleKeys;
+  /** They are written when the stream has reached them. */
+  sourceValues: SourceValues | undefined;
+  readonly #spool: SpooledStream;
   readonly #scope: Scope;
-  readonly #parser = new RequestParser();
+  readonly #parser: RequestParser;
   #readOffset: number;
+  /** After the last command. */
   #offset: number;
   #db: number;
+  /** After the last whole transaction. */
+  #boundary: { readonly offset: number; readonly db: number };
   /** Since MULTI. */
   #open: Call[] | undefined;
-  #openOffset = 0;
+  /** Of the commands in `#open`. */
+  #openBytes = 0;
   readonly #arrivalMs = (): number => this.#spool.arrivalMsOf(this.#offset);
 
-  constructor(spool: Spool, scope: Scope, { offset, db }: ShardPosition) {
+  constructor(spool: SpooledStream, scope: Scope, { offset, db }: ShardPosition, stale: StaleKeys) {
+    this.stale = stale;
     this.#spool = spool;
     this.#scope = scope;
     this.#readOffset = this.#offset = offset;
     this.#db = db;
+    this.#boundary = { offset, db };
+    this.#parser = new RequestParser(scope.exclusion.isEmpty ? {} : excludedLimits);
     this.#parser.authenticated = true;
   }
 
@@ -47,32 +62,66 @@ export class StreamReader {
     return this.#spool.end - this.#readOffset >= batchBytes;
   }
 
+  /** Throws `CannotImportError`, `NeedsCopyError` and `SlotsMovedError`. */
   read(): Parsed {
     const parser = this.#parser;
-    const parsed: Parsed = { transactions: [], offsets: [], databases: [] };
-    const bytes = this.#spool.read(this.#readOffset, batchBytes);
+    const transactions: Call[][] = [];
+    const boundaries: Pick<ShardPosition, 'offset' | 'db'>[] = [];
+    const add = (calls: Call[]): void => {
+      transactions.push(calls);
+      boundaries.push(this.#boundary);
+    };
+    const replicationId = this.#spool.replicationId!;
+    // After a failover, the same offsets may stand for other writes.
+    if (this.sourceValues?.replicationId !== replicationId) this.sourceValues = undefined;
+    this.#refresh(add);
+    const start = this.#readOffset;
+    const bytes = this.hasMore ? this.#spool.read(start, batchBytes) : Buffer.alloc(0);
     this.#readOffset += bytes.length;
     parser.feed(bytes);
-    for (let args = parser.next(); args !== undefined; args = parser.next()) {
-      this.#offset += wireLength(args);
+    for (;;) {
+      if (!beginsArray(bytes, this.#offset - start)) throw damagedStream('it has no command here');
+      const args = parser.next();
+      if (args === undefined) break;
       const calls = this.#take(args);
       if (calls === undefined) continue;
-      parsed.transactions.push(calls);
-      parsed.offsets.push(this.#offset);
-      parsed.databases.push(this.#db);
+      const begun = this.#boundary.offset;
+      this.#boundary = { offset: this.#offset, db: this.#db };
+      add(this.stale.filter(calls, begun, this.#offset));
+      this.#refresh(add);
     }
-    const isTooLong = this.#open !== undefined && this.#offset - this.#openOffset > batchBytesMax;
-    if (parser.error === undefined && !isTooLong) return parsed;
-    const reason = parser.error ?? `a transaction of over ${batchBytesMax} bytes`;
+    this.#checkLimits();
+    const { now, meanwhile } = this.stale.takeStates();
+    const positionAfter = (at: number): ShardPosition => {
+      const stale = at === transactions.length - 1 ? now : meanwhile;
+      return { replicationId, ...boundaries[at]!, ...(stale && { stale }) };
+    };
+    return { transactions, positionAfter };
+  }
+
+  #refresh(add: (calls: Call[]) => void): void {
+    const values = this.sourceValues;
+    if (values === undefined || this.#boundary.offset < values.last) return;
+    this.sourceValues = undefined;
+    for (const calls of this.stale.refresh(values)) add(calls);
+  }
+
+  #checkLimits(): void {
+    const isTooLong = this.#open !== undefined && this.#openBytes > batchBytesMax;
+    if (this.#parser.error === undefined && !isTooLong) return;
+    const reason = this.#parser.error ?? `a transaction of over ${batchBytesMax} bytes`;
     throw new CannotImportError(`The source sent a command beyond Holt's limits: ${reason}`);
   }
 
   /** Returns the transaction that the command completes. */
   #take(args: Buffer[]): Call[] | undefined {
     const open = this.#open;
+    const length = wireLength(args);
+    this.#offset += length;
     if (args.length === 1 && isKeyword(args[0], 'multi')) {
+      if (open !== undefined) throw damagedStream('MULTI is nested');
       this.#open = [];
-      this.#openOffset = this.#offset;
+      this.#openBytes = 0;
       return undefined;
     }
     if (args.length === 1 && isKeyword(args[0], 'exec')) {
@@ -80,14 +129,30 @@ export class StreamReader {
       return open ?? [];
     }
     const isSelect = args.length === 2 && isKeyword(args[0], 'select');
-    if (isSelect) this.#db = Number(String(args[1]));
+    if (isSelect) this.#db = databaseIn(args[1]!);
     const calls = isSelect ? [] : translate(this.#scope, this.#db, args, this.#arrivalMs);
-    open?.push(...calls);
-    return open === undefined ? calls : undefined;
+    if (open === undefined) return calls;
+    open.push(...calls);
+    if (calls.length > 0) this.#openBytes += length;
+    return undefined;
   }
 }
 
-/** A master sends only arrays of bulk strings. */
+/**
+ * A master sends only arrays of bulk strings. The parser also takes inline commands and empty
+ * arrays, after which the offsets would be wrong. Bytes outside the chunk are not checked.
+ */
+function beginsArray(bytes: Buffer, at: number): boolean {
+  const [type = 0x2a, digit = 0x31] = [bytes[at], bytes[at + 1]];
+  return type === 0x2a && digit >= 0x31 && digit <= 0x39;
+}
+
+function databaseIn(text: Buffer): number {
+  if (!/^\d{1,10}$/.test(text.toString('latin1', 0, 11)))
+    throw damagedStream('SELECT has no number');
+  return Number(String(text));
+}
+
 function wireLength(args: readonly Buffer[]): number {
   let length = 3 + digitCount(args.length);
   for (const arg of args) length += 5 + digitCount(arg.length) + arg.length;

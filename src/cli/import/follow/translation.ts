@@ -2,26 +2,38 @@
 
 import {
   arityFits,
+  clampPayload,
   commandKeys,
   databaseCount,
+  fieldTimeMax,
   findCommand,
   idOfFields,
   keySlot,
 } from '../../../../sqlite-sm/index.js';
 import { slotsMoved } from '../endpoint.js';
+import { type Exclusion, excludeHint } from '../exclusion.js';
+import { clampedNote } from '../target.js';
 import { type Call, callOf, isKeyword } from './calls.js';
-import { CannotImportError, NeedsCopyError } from './position.js';
+import { CannotImportError, damagedStream, NeedsCopyError } from './position.js';
 import { withAbsoluteTimes } from './relative-times.js';
+import type { SourceCommands } from './source-commands.js';
 
 export interface Scope {
   /** Only this database of the source is imported, into that one of Holt. */
   readonly only: { readonly from: number; readonly to: number } | undefined;
   /** Undefined unless the source has several shards. */
   readonly ownsSlot: ((slot: number) => boolean) | undefined;
+  readonly exclusion: Exclusion;
+  /** Only with an exclusion. */
+  readonly sourceCommands: SourceCommands | undefined;
+  /** Tells the user the first text of each topic. */
+  note(topic: string, text: string): void;
 }
 
-/** They change no data. PFCOUNT only updates a cached count. */
-const ignored = new Set(['pfcount', 'ping', 'publish', 'replconf', 'script', 'spublish']);
+/** They change no data. PFCOUNT only updates a cached count, and PFDEBUG an encoding. */
+const ignored = new Set('pfcount pfdebug ping publish replconf script spublish'.split(' '));
+/** What a shard sends when a key or a field expires or is evicted. */
+const deletions = new Set(['del', 'hdel', 'unlink']);
 
 /** Undefined: the database is not imported. */
 export function databaseFor({ only }: Pick<Scope, 'only'>, db: number): number | undefined {
@@ -41,26 +53,66 @@ export function translate(
   const name = command?.name ?? args[0]!.toString('latin1', 0, 100).toLowerCase();
   if (ignored.has(name)) return [];
   if (name === 'function') return [functionCall(args)];
-  const { only, ownsSlot } = scope;
+  const { only, ownsSlot, exclusion } = scope;
   const db = databaseFor(scope, sourceDb);
   if (command?.isWrite !== true || command.isScript || !arityFits(command, args.length)) {
     if (db === undefined && command === undefined) return [];
-    throw lacking(name);
+    const keys = scope.sourceCommands?.keysOf(name, args) ?? [];
+    if (keys.length > 0 && keys.every((key) => exclusion.has(key))) return [];
+    throw lacking(name, db === undefined ? undefined : (keys[0] ?? args[1]));
   }
   if (ownsSlot !== undefined) {
     if (name.startsWith('flush')) throw new NeedsCopyError('a shard of the source was flushed');
-    if (!commandKeys(command, args).every((key) => ownsSlot(keySlot(key)))) throw slotsMoved();
+    const keys = commandKeys(command, args);
+    const ownCount = keys.filter((key) => ownsSlot(keySlot(key))).length;
+    // The copy has skipped this key, which an abandoned migration has left behind.
+    if (ownCount === 0 && deletions.has(name)) return [];
+    if (ownCount < keys.length) throw slotsMoved();
+  }
+  if (!exclusion.isEmpty) {
+    const keys = commandKeys(command, args);
+    if (keys.length > 0 && keys.every((key) => exclusion.has(key))) return [];
   }
   const narrowed = only && forOneDatabase(only, { command, db: sourceDb, args });
   if (narrowed !== undefined || db === undefined) return narrowed ?? [];
   const call = { command, db, args };
   return name === 'xadd' || name === 'xtrim'
     ? streamCalls(call)
-    : [withAbsoluteTimes(call, arrivalMs)];
+    : [withClampedTimes(scope, withAbsoluteTimes(call, arrivalMs))];
 }
 
-function lacking(name: string): Error {
-  return new CannotImportError(`The source sent ${name.toUpperCase()}, which cannot be imported`);
+function lacking(name: string, key?: Buffer): Error {
+  const text = `The source sent ${name.toUpperCase()}, which cannot be imported`;
+  if (key === undefined) return new CannotImportError(text);
+  const shown = JSON.stringify(key.toString('utf8', 0, 100));
+  return new CannotImportError(`${text}, for ${shown}. ${excludeHint}`);
+}
+
+/** Valkey sends the times of fields as HPEXPIREAT or PXAT, or in the payload of a RESTORE. */
+function withClampedTimes(scope: Scope, call: Call): Call {
+  const { command, db, args } = call;
+  const at = timePlace(command.name, args);
+  if (args[at] === undefined) return call;
+  const clamped = command.name === 'restore' ? clampPayload(args[at]) : clampTime(args[at]);
+  if (clamped === undefined) return call;
+  scope.note('clamped', `note: ${clampedNote({ db, name: args[1]! })}`);
+  return { command, db, args: args.with(at, clamped) };
+}
+
+function timePlace(name: string, args: readonly Buffer[]): number {
+  if (name === 'hpexpireat') return 2;
+  if (name === 'restore') return 3;
+  if (name !== 'hsetex' && name !== 'hgetex') return -1;
+  const at = args.findIndex(
+    (it, at) => at > 1 && (isKeyword(it, 'pxat') || isKeyword(it, 'fields')),
+  );
+  return isKeyword(args[at], 'pxat') ? at + 1 : -1;
+}
+
+function clampTime(time: Buffer): Buffer | undefined {
+  const text = time.toString('latin1', 0, 20);
+  const isTooLate = /^\d{14,19}$/.test(text) && BigInt(text) > fieldTimeMax;
+  return isTooLate ? Buffer.from(String(fieldTimeMax)) : undefined;
 }
 
 /** Each shard of a cluster sends its own copy of a library. */
@@ -69,7 +121,7 @@ function functionCall(args: readonly Buffer[]): Call {
   const head = [`function|${verb}`, verb];
   if (verb === 'load') return callOf(0, [...head, 'replace', args.at(-1)!]);
   if (verb === 'delete' || verb === 'flush') return callOf(0, [...head, ...args.slice(2)]);
-  if (verb !== 'restore') throw lacking(`function ${verb}`);
+  if (verb !== 'restore' || args.length < 3) throw lacking(`function ${verb}`);
   return callOf(0, [...head, args[2]!, isKeyword(args[3], 'flush') ? 'flush' : 'replace']);
 }
 
@@ -106,6 +158,7 @@ function streamCalls(call: Call): Call[] {
   }
   if (options.length === at - 2) return [call];
   const [key, id, fields] = [args[1]!, args[at]!, args.slice(at + 1)];
+  if (producer !== undefined && fields.length === 0) throw damagedStream('XADD has no entry');
   if (producer === undefined)
     return [callOf(db, [command.name, key, ...options, ...args.slice(at)])];
   // A duplicate, which has added nothing.

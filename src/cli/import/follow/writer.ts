@@ -8,9 +8,10 @@ import { DirectoryError } from '../../../disk/index.js';
 import type { Words } from '../endpoint.js';
 import { keyText } from '../target.js';
 import { type Part, partsOf } from './batch.js';
-import { keysOf, resolve, split, type Transactions } from './cross-group.js';
+import { keysOf } from './calls.js';
+import { resolve, split, type Transactions } from './cross-group.js';
 import { atomically, type Caller, changeOwner, type Groups, readGroups } from './groups.js';
-import { CannotImportError, ImportEndedError, type Position } from './position.js';
+import { CannotImportError, ImportEndedError, type Position, refusalOf } from './position.js';
 
 /** The rest of a command's 64 MiB is for the position and the keys. */
 export const batchBytesMax = 63 * 1024 * 1024;
@@ -146,7 +147,7 @@ export class Writer {
     } catch (error) {
       if (!(error instanceof AdminReplyError) || error.code === 'NOPERM') throw error;
       if ([beyondBudget.text, beyondRound.text].includes(error.message)) return false;
-      if (error.code !== 'APPLIED') throw new CannotImportError(`Holt answers: ${error.message}`);
+      if (error.code !== 'APPLIED') throw refusalOf(error.message, 'Holt answers');
     }
     this.position = position;
     return true;

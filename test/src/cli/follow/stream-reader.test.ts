@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { keySlot } from '../../../../sqlite-sm/index.js';
+import { SlotsMovedError } from '../../../../src/cli/import/endpoint.js';
+import { Exclusion } from '../../../../src/cli/import/exclusion.js';
+import { CannotImportError } from '../../../../src/cli/import/follow/position.js';
+import { SourceCommands } from '../../../../src/cli/import/follow/source-commands.js';
+import type { Scope } from '../../../../src/cli/import/follow/translation.js';
+import { MemorySpool, readerOf } from './fixture.js';
+
+function read(lines: string[], scope: Partial<Scope> = {}) {
+  const { transactions, positionAfter } = readerOf(new MemorySpool().send(...lines), scope).read();
+  const calls = transactions.flat().map(({ args }) => args.join(' '));
+  return { calls, stale: positionAfter(transactions.length - 1).stale?.keys };
+}
+
+describe('The reader of a replication stream', () => {
+  it('leaves a result that depends on an order or on arithmetic to the source', () => {
+    for (const line of [
+      'GEOSEARCHSTORE d g FROMLONLAT 1 2 BYRADIUS 1 km ASC COUNT 5',
+      'GEORADIUS g 1 2 1 km STOREDIST d',
+      'GEORADIUSBYMEMBER g m 1 km COUNT 2 ANY STORE d',
+      'SORT s BY w* ALPHA STORE d',
+      'ZUNIONSTORE d 3 x y z',
+      'XTRIM d MINID = 1-0 LIMIT 4 ACKED',
+      'XADD d DELREF MINID = 7-0 9-0 f v',
+      'ZINTERSTORE d 2 x y WEIGHTS 0.1 0.2',
+    ]) {
+      assert.deepEqual(read([line, 'SET k v']), { calls: ['SET k v'], stale: ['0 d'] }, line);
+    }
+    const exact = ['ZUNIONSTORE d 2 x y', 'ZINTERSTORE d 1 x WEIGHTS 0.1', 'SUNIONSTORE d x y z'];
+    exact.push('XTRIM d MINID 9 ACKED', 'XTRIM d MINID = 9', 'XTRIM d MAXLEN = 9 ACKED');
+    assert.deepEqual(read(exact), { calls: exact, stale: undefined });
+  });
+
+  it('skips the deletion of a key on the wrong shard, and stops at other writes', () => {
+    const scope = { ownsSlot: (slot: number) => slot === keySlot(Buffer.from('b')) };
+    assert.deepEqual(read(['DEL a', 'UNLINK a', 'HDEL a f', 'DEL b'], scope).calls, ['DEL b']);
+    assert.throws(() => read(['SET a 1'], scope), SlotsMovedError);
+  });
+
+  it('skips the writes to excluded keys, also by commands that Holt lacks', () => {
+    const sourceCommands = new SourceCommands([
+      [Buffer.from('VADD'), -5, [], 1, 1, 1],
+      [Buffer.from('json.mset'), -4, [], 1, -1, 3],
+    ]);
+    const scope = { exclusion: new Exclusion(['x*']), sourceCommands };
+    const lines = ['VADD x VALUES 1 1 a', 'JSON.MSET x $ 1 x2 $ 2', 'INCR x', 'DEL x a', 'SET a x'];
+    assert.deepEqual(read(lines, scope), { calls: ['DEL a', 'SET a x'], stale: undefined });
+    assert.deepEqual(read(['RENAME x a', 'MSET x 1 b 2', 'SUNIONSTORE x c'], scope), {
+      calls: [],
+      stale: ['0 a', '0 b'],
+    });
+    assert.throws(() => read(['JSON.MSET x $ 1 a $ 2'], scope), /sent JSON.MSET/);
+    assert.throws(() => read(['VADD a VALUES 1 1 a'], scope), /for "a"\. --exclude PATTERN/);
+  });
+
+  it("lowers Valkey's times of fields to the limit, with a note", () => {
+    const notes: string[] = [];
+    const linesWith = (time: string) => [
+      `HPEXPIREAT h ${time} NX FIELDS 1 f`,
+      `HSETEX h PXAT ${time} FIELDS 1 f v`,
+      'HSETEX h FIELDS 1 PXAT 1798704000000000',
+      'HPEXPIREAT h 70368744177662 FIELDS 1 f',
+    ];
+    const { calls } = read(linesWith('9223372036854775807'), { note: (_, it) => notes.push(it) });
+    assert.deepEqual(calls, linesWith('70368744177663'));
+    assert.match(notes[0]!, /year 4199.*"h" of database 0/);
+  });
+
+  it('refuses bytes that would make its offset wrong', () => {
+    for (const text of ['\n', 'PING\r\n', '*0\r\n', '*-1\r\n']) {
+      const spool = new MemorySpool();
+      spool.bytes = Buffer.from(text);
+      assert.throws(() => readerOf(spool.send('INCR a')).read(), CannotImportError, text);
+    }
+  });
+});
