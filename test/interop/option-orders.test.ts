@@ -292,6 +292,17 @@ describe('Options of write commands in any order', function () {
     expect(title, 'the version before refuses it:', isError(released.run(each).reply), isNewer);
   }
 
+  it('an import takes an index of LSET that its source has cut to 32 bits', async () => {
+    problems = [];
+    const cases = casesOf({
+      setups: [['RPUSH k a b c']],
+      reads: ['LRANGE k 0 -1'],
+      templates: ['LSET k {1: -2 | 4294967297 | 9223372036854775807 | -9223372036854775808} x'],
+    });
+    for (const source of sources) await checkImport(source, cases, await runAt(source, cases));
+    assert.deepEqual(problems, []);
+  });
+
   for (const [name, family] of Object.entries(families)) {
     it(name, async () => {
       problems = [];

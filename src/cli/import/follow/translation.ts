@@ -76,9 +76,17 @@ export function translate(
   const narrowed = only && forOneDatabase(only, { command, db: sourceDb, args });
   if (narrowed !== undefined || db === undefined) return narrowed ?? [];
   const call = { command, db, args };
+  if (name === 'lset') return [withShortIndex(call)];
   return name === 'xadd' || name === 'xtrim'
     ? streamCalls(call)
     : [withClampedTimes(scope, withAbsoluteTimes(call, arrivalMs))];
+}
+
+/** Redis 8 and Valkey may use only the lower 32 bits of the index, and still replicate all 64. */
+function withShortIndex(call: Call): Call {
+  const text = call.args[2]!.toString('latin1', 0, 21);
+  if (!/^-?\d{10,19}$/.test(text)) return call;
+  return { ...call, args: call.args.with(2, Buffer.from(String(BigInt.asIntN(32, BigInt(text))))) };
 }
 
 function lacking(name: string, key?: Buffer): Error {
