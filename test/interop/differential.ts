@@ -144,6 +144,8 @@ export class Differential {
     const tolerance = clockTolerance[name];
     if (name === 'object' && args.length === 2 && args[1]?.toLowerCase() === 'help') {
       assert.equal(formOfHelp(actual), formOfHelp(expected), message);
+    } else if (name === 'xinfo') {
+      assert.equal(withoutProgress(actual), withoutProgress(expected), message);
     } else if (tolerance !== undefined) {
       assertNear(actual, expected, tolerance, message);
     } else if (name === 'keys' && expected[0] === 0x2a) {
@@ -163,6 +165,11 @@ export class Differential {
     }
     return expected;
   }
+}
+
+/** Redis 7.0 miscounts these. newer-differential.test.ts compares them with Redis 8.8. */
+function withoutProgress(reply: Buffer): string {
+  return reply.toString('latin1').replace(/(?<=\n(?:entries-read|lag)\r\n)[^\r]+/g, '');
 }
 
 /** The text of HELP has words of its own in the form of Redis, which this leaves. */

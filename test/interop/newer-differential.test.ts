@@ -64,6 +64,19 @@ describe('Newer commands on Holt, Redis and Valkey', () => {
     compare(lines('INCREX a BYFLOAT 1 LBOUND inf UBOUND inf SATURATE', 'EXISTS a')));
   it('sorted sets', () => compare(some(templates.sortedSets, 300)));
   it('streams', () => compare(some(templates.streams, 3000)));
+  it('the lag of consumer groups', () => {
+    const from = [
+      ...Array<string>(3).fill('XADD $key $next f v'),
+      'XGROUP CREATE $key g|h 0|$id MKSTREAM ENTRIESREAD_0|ENTRIESREAD_9?',
+      'XGROUP SETID $key g|h $id ENTRIESREAD_3|ENTRIESREAD_900?',
+      'XREADGROUP GROUP g|h c COUNT 1|2|9 STREAMS $key >',
+      'XREADGROUP GROUP g|h c COUNT 1|2|9 STREAMS $key >',
+      'XDEL $key $id',
+      'XTRIM $key MAXLEN 0|1|5',
+    ];
+    const infos = keys.map((key) => ['XINFO', 'GROUPS', key]);
+    return compare(some(from, 600).flatMap((command) => [command, ...infos]));
+  });
   it("Valkey's options", () => compare(some(templates.valkey, 800), valkey));
 
   it('idempotent producers', async () => {

@@ -15,6 +15,7 @@ import { helpReply } from '../help.js';
 import { type DataCommand, register, secondKey } from '../table.js';
 import { invalidId, parseAnyId } from './arguments.js';
 import { noGroupReply, runContainer, wrongSubcommand } from './containers.js';
+import { limitReadCount } from './progress.js';
 
 const noStream = errorReply(
   'ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use ' +
@@ -74,7 +75,7 @@ function create(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const lastId = isWord(idText, '$') ? stream.lastId : parseId(idText);
   if (lastId === undefined) return invalidId;
   if (stream.groups.find(name) !== undefined) return groupExists;
-  stream.groups.create(name, lastId, options.readCount);
+  stream.groups.create(name, lastId, limitReadCount(stream, options.readCount));
   keyspace.save(stream, streamKind);
   return okReply;
 }
@@ -102,7 +103,7 @@ function setId(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const idText = args[4] as Buffer;
   const lastId = isWord(idText, '$') ? stream.lastId : parseAnyId(idText);
   if (lastId === undefined) return invalidId;
-  stream.groups.put({ ...group, lastId, readCount: options.readCount });
+  stream.groups.put({ ...group, lastId, readCount: limitReadCount(stream, options.readCount) });
   keyspace.save(stream, streamKind);
   return okReply;
 }

@@ -7,22 +7,43 @@
 import type { Stream, StreamEnds } from '../../kinds/stream.js';
 import { type Group, unknownCount } from '../../kinds/stream-groups.js';
 import { idMin, type StreamId } from '../../kinds/stream-ids.js';
+import { redis88FixesApplyVersion } from '../../schema.js';
 import { add, type Integer, negate } from '../../values/integers.js';
 
 /** The group has got this entry, which is behind its last one. */
 export function advance(stream: Stream, group: Group, id: StreamId): Group {
-  const isCounted = group.readCount !== unknownCount && !hasGapsFrom(stream, id);
+  const isCounted = group.readCount !== unknownCount && isNext(stream, group, id);
   const readCount = isCounted ? (add(group.readCount, 1) ?? unknownCount) : countUpTo(stream, id);
   return { ...group, lastId: id, readCount };
+}
+
+/** Whether no entry that the group has not read was removed before this one. */
+function isNext(stream: Stream, { lastId }: Group, id: StreamId): boolean {
+  if (!isCorrected(stream)) return !hasGapsFrom(stream, id);
+  return lastId >= stream.firstId && !hasGapsFrom(stream, lastId);
 }
 
 /** How many entries are still to be delivered; undefined when that is not known. */
 export function lagOf(stream: Stream, group: Group): Integer | undefined {
   const { addedCount } = stream;
   if (addedCount === 0) return 0;
+  if (isCorrected(stream)) {
+    const { length, firstId, deletedId } = stream;
+    if (length === 0 || (group.lastId < firstId && deletedId < firstId)) return length;
+  }
   const isCounted = group.readCount !== unknownCount && !hasGapsFrom(stream, group.lastId);
   const readCount = isCounted ? group.readCount : countUpTo(stream, group.lastId);
   return readCount === unknownCount ? undefined : add(addedCount, negate(readCount) ?? 0);
+}
+
+/** For ENTRIESREAD: a group cannot have read more entries than were ever added. */
+export function limitReadCount(stream: Stream, readCount: Integer): Integer {
+  return isCorrected(stream) && readCount > stream.addedCount ? stream.addedCount : readCount;
+}
+
+/** Earlier versions count as Redis 7.0 does. */
+function isCorrected({ body }: Stream): boolean {
+  return body.owner.applyVersion() >= redis88FixesApplyVersion;
 }
 
 /** Whether the highest entry that was deleted one by one is at this id or behind it. */

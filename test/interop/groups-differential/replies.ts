@@ -40,11 +40,19 @@ export function comparable(call: Call, answer: Answer, theirs: Answer | undefine
     const isNear = Math.abs(Number(answer) - Number(theirs)) <= toleranceSeconds * units;
     return isNear ? theirs : answer;
   }
+  if (name === 'xinfo' && Array.isArray(answer)) return exact(answer.map(withoutProgress));
   const together = unordered[name];
   if (together === undefined || !Array.isArray(answer)) return exact(answer);
   const [cursor, elements] = answer;
   if (Array.isArray(elements)) return [exact(cursor!), sorted(elements, together)];
   return sorted(answer, together);
+}
+
+/** Redis 7.0 miscounts these. newer-differential.test.ts compares them with Redis 8.8. */
+function withoutProgress(group: Answer): Answer {
+  const isProgress = (name: unknown): boolean => /^(?:entries-read|lag)$/.test(String(name));
+  if (group instanceof Map) return new Map([...group].filter(([name]) => !isProgress(name)));
+  return Array.isArray(group) ? group.filter((_, at) => !isProgress(group[at - 1])) : group;
 }
 
 function isTime(answer: Answer | undefined): answer is number | bigint {
