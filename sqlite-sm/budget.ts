@@ -43,6 +43,13 @@ const lateChangeSteps = 2000;
 const changesPerScriptWrite = 2;
 const bytesPerStep = 64;
 const comparisonsPerStep = 8;
+/** A hash takes much longer than a copy. The price of a search covers a short name. */
+const hashedBytesPerStep = 2;
+const shortNameBytes = 64;
+const removedNameByteSteps = 2;
+/** The work between two calls of `onProgress`, in steps, and the least that a charge counts as. */
+const progressSteps = 20_000;
+const chargeSteps = 20;
 /** The memory of a small JavaScript object, besides the bytes that are in it. */
 const objectBytes = 100;
 
@@ -90,7 +97,10 @@ export class Budget {
   lastSteps = 0;
   /** Scripts of the running entry that were aborted at a limit. Only writes count. */
   abortedScripts = 0;
+  /** Called now and then while a command works, because no timer runs meanwhile. */
+  onProgress: (() => void) | undefined;
   #replacedBytes = 0;
+  #stepsUntilProgress = progressSteps;
 
   /** A record follows. There is no limit between two records. */
   begin(bytes = recordLimits.bytes): void {
@@ -158,6 +168,25 @@ export class Budget {
     const { left } = this;
     left.steps -= steps;
     if (left.steps < 0) throw new BeyondBudgetError();
+    this.noteWork(steps);
+  }
+
+  /** Counts work for `onProgress` only: the apply version has no price for it. */
+  noteWork(steps: number): void {
+    this.#stepsUntilProgress -= chargeSteps + steps;
+    if (this.#stepsUntilProgress > 0) return;
+    this.#stepsUntilProgress = progressSteps;
+    this.onProgress?.();
+  }
+
+  /** An element is looked up by a name of so many bytes. */
+  findName(byteLength: number): void {
+    if (byteLength > shortNameBytes) this.spend(byteLength / hashedBytesPerStep);
+  }
+
+  /** Elements with names of so many bytes leave an index, and an undo may put them back. */
+  removeNames(byteLength: number): void {
+    this.spend(this.left.changeWeight * removedNameByteSteps * byteLength);
   }
 
   /** So many elements are looked at. */

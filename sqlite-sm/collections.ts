@@ -10,11 +10,18 @@ import { damaged } from './disk/page-file.js';
 import { Body, type BodyOwner, numberBytes, numberValue, type StoredValue } from './kinds/body.js';
 import type { Element } from './kinds/element.js';
 import { codeMask, formOf, kindOf, typeOf } from './kinds/index.js';
-import type { Collection, Kind } from './kinds/kind.js';
+import type { Collection, Kind, Size } from './kinds/kind.js';
 import { valueInFileFlag } from './memory/entries.js';
 import type { Keys } from './memory/keys.js';
+import { redis88FixesApplyVersion } from './schema.js';
 
 const noName = Buffer.alloc(0);
+/** What the row of a copied element is charged, besides its name and value. */
+const rowBytes = 16;
+/** No collection with more elements is packed. A short list has the most. */
+const packedListCountMax = 4096;
+const measureSteps = 4;
+const indexSteps = 100;
 
 export class Collections {
   readonly #owner: BodyOwner;
@@ -112,6 +119,31 @@ export class Collections {
     if (body.isChanged) this.#owner.elements.drop(kind.code, body.number);
   }
 
+  /** Packed elements are copied with the value of their key, and an undo keeps the original. */
+  chargeMove(keys: Keys, entry: number): void {
+    const size = this.#measurePacked(keys, entry);
+    if (size !== undefined) this.#owner.budget.write(size.byteLength + size.count);
+  }
+
+  /**
+   * A change of the collection was undone. It may have copied the packed elements or built their
+   * index, and the next script can do that again.
+   */
+  chargeUndo(keys: Keys, entry: number): void {
+    const size = this.#measurePacked(keys, entry);
+    if (size !== undefined) this.#owner.budget.spend(size.byteLength + indexSteps * size.count);
+  }
+
+  /** Undefined when no replica has the elements packed, or the apply version has no such price. */
+  #measurePacked(keys: Keys, entry: number): Size | undefined {
+    if (this.#owner.applyVersion() < redis88FixesApplyVersion) return undefined;
+    const collection = this.at(keys, entry);
+    if (collection.count > packedListCountMax) return undefined;
+    const size = collection.measure();
+    this.#owner.budget.spend(measureSteps * size.count);
+    return size.mayBePacked ? size : undefined;
+  }
+
   /** The collection belongs to another key from now on, maybe in another database. */
   move(keys: Keys, entry: number, target: Keys): void {
     if (target === keys) return;
@@ -130,6 +162,13 @@ export class Collections {
     const expiry = keys.expiry(entry);
     const source = keys.collection(entry);
     const large = keys.large.get(source);
+    keys.blocks.useCollection(entry);
+    if (this.#owner.applyVersion() >= redis88FixesApplyVersion) {
+      // Large collections share their memory, but not their rows, nor the memory after a restart.
+      const { count, byteLength } = this.at(keys, entry).measure();
+      budget.write(byteLength + rowBytes * count);
+      budget.visit(count);
+    }
     if (large !== undefined) {
       elements.copy(type & codeMask, number, source);
       const copy = target.insert(name, numberValue(number), type, expiry, number);
@@ -137,7 +176,6 @@ export class Collections {
       target.orders.setElementsDueMs(copy, keys.entries.elementsDueMs(entry));
       return;
     }
-    keys.blocks.useCollection(entry);
     budget.free(() => {
       this.at(keys, entry).walk(Number.NEGATIVE_INFINITY, (element) => {
         elements.put(type & codeMask, number, element);

@@ -443,6 +443,7 @@ export class Keyspace extends ReleasedStrings {
   move(head: KeyHead, db: number, name: Buffer): void {
     const { keys } = this;
     const entry = head[entryColumn];
+    if (keys.type(entry) !== stringType) this.collections.chargeMove(keys, entry);
     const value = keys.blocks.peekValue(entry);
     if (keys.type(entry) === stringType) this.budget.write(value.length);
     const target = this.#keysIn(db);

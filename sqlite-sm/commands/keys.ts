@@ -7,6 +7,7 @@ import { lengthColumn, typeColumn } from '../key-head.js';
 import type { Keyspace } from '../keyspace.js';
 import { typeNameOf } from '../kinds/index.js';
 import type { Collection } from '../kinds/kind.js';
+import { redis88FixesApplyVersion } from '../schema.js';
 import { firstUndividedDatabase } from '../slot.js';
 import { parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
@@ -198,11 +199,17 @@ function bytesOfElements(collection: Collection, sampleCount: number): number {
     sampled++;
     return sampled !== sampleCount;
   });
+  const { owner } = collection.body;
+  if (owner.applyVersion() >= redis88FixesApplyVersion) {
+    owner.budget.spend(sampleSteps * sampled);
+    owner.budget.read(sampledBytes);
+  }
   return Math.round((sampledBytes / sampled) * collection.count);
 }
 
 /** As Redis without SAMPLES. */
 const samplesDefault = 5;
+const sampleSteps = 60;
 /** The approximate size of an element without its name and value. */
 const elementBytes = 16;
 

@@ -5,7 +5,7 @@ import { Buffer } from 'node:buffer';
 import { alignedApplyVersion } from '../schema.js';
 import type { Body } from './body.js';
 import type { Element, OnStored } from './element.js';
-import type { Collection, Expiring, Kind } from './kind.js';
+import type { Collection, Expiring, Kind, Size } from './kind.js';
 import { NamedElements, walkCounted } from './named-elements.js';
 import type { PackedLayout } from './packed-elements.js';
 
@@ -139,6 +139,10 @@ export class Hash implements Collection, Expiring {
   /** Whether a field that `walk` has found is there for commands. */
   isLive({ detail }: Pick<Element, 'detail'>): boolean {
     return detail === undefined || !this.body.owner.isDue(detail);
+  }
+
+  measure(): Size {
+    return this.#fields.measure();
   }
 
   load(element: Element): void {

@@ -16,7 +16,7 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import { isSameName, type NameHash, putBytes } from '../memory/name-hash.js';
+import { compareName, isSameName, type NameHash, putBytes } from '../memory/name-hash.js';
 import { NameTable } from '../memory/name-table.js';
 import { Prefetch } from '../memory/prefetch.js';
 import { type Memory, Slabs, slabBlockBytesMax } from '../memory/slabs.js';
@@ -337,9 +337,24 @@ export class IndexedElements implements Large {
   /** How many elements of the list come before a name. */
   listedBefore(name: Uint8Array): number {
     if (this.#list === undefined) return 0;
-    return this.#list.countBefore((element) => {
-      return Buffer.compare(this.#elementAt(element).name, name) < 0;
+    return this.#list.countBefore((element) => this.#isNameBelow(element, name));
+  }
+
+  /** How many elements come before this detail and name. */
+  rankedBefore(detail: number, name: Uint8Array): number {
+    if (this.#ranks === undefined) return 0;
+    return this.#ranks.countBefore((element) => {
+      const other = this.#detailOf(element);
+      return other === detail ? this.#isNameBelow(element, name) : other < detail;
     });
+  }
+
+  #isNameBelow(element: number, name: Uint8Array): boolean {
+    const { bytes, words } = this.#locate(this.blockOf(element));
+    const { offset } = this.#slabs;
+    const head = words[offset >>> 2] as number;
+    const start = offset + headBytesOf(head);
+    return compareName(bytes, start, start + (head >>> 1), name) < 0;
   }
 
   /** As `walkRanks`, in the order of the list. */

@@ -39,6 +39,16 @@ export interface Expiring {
   removeDue(limit: number): number;
 }
 
+/** How much a collection stores, whatever its layout in memory. */
+export interface Size {
+  /** With elements that are due. */
+  readonly count: number;
+  /** The names and values of the elements. */
+  readonly byteLength: number;
+  /** Whether so much may be packed into the value of the key, on this or another replica. */
+  readonly mayBePacked: boolean;
+}
+
 /** A value while a command or the keyspace works on it. */
 export interface Collection {
   readonly body: Body;
@@ -58,6 +68,8 @@ export interface Collection {
    * the callback returns.
    */
   walk(from: number, onElement: (element: Element) => boolean): void;
+  /** It may visit all elements, and charges nothing for that. */
+  measure(): Size;
   /** Adds the element at the end: its number is above all others. The change is not reported. */
   load(element: Element): void;
 }

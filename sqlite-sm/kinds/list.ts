@@ -36,7 +36,7 @@ import { putBytes } from '../memory/name-hash.js';
 import { Quicklist } from '../memory/quicklist.js';
 import { type Body, numberBytes, rangeMin } from './body.js';
 import type { Element } from './element.js';
-import type { Collection, Kind } from './kind.js';
+import type { Collection, Kind, Size } from './kind.js';
 
 /**
  * Redis' `list-max-listpack-size` of -2 is 8 KiB. A list that was larger stays `quicklist` down to
@@ -263,6 +263,11 @@ export class List implements Collection, RowLog {
       );
       if (!isGoingOn) return;
     }
+  }
+
+  measure(): Size {
+    const byteLength = this.#byteLength();
+    return { count: this.count, byteLength, mayBePacked: byteLength <= listpackBytesMax };
   }
 
   load({ number, name }: Element): void {

@@ -8,14 +8,25 @@
 import type { Buffer } from 'node:buffer';
 import type { NameHash } from '../memory/name-hash.js';
 import type { Undo } from '../memory/undo.js';
+import { redis88FixesApplyVersion } from '../schema.js';
 import { type Body, rangeMin } from './body.js';
 import type { Element, OnStored } from './element.js';
 import { IndexedElements } from './indexed-elements.js';
-import { PackedElements, type PackedLayout } from './packed-elements.js';
+import type { Size } from './kind.js';
+import {
+  PackedElements,
+  type PackedLayout,
+  packedBytesMax,
+  packedCountMax,
+} from './packed-elements.js';
 import { StreamElements } from './stream-elements.js';
 
 /** When one of so many elements stays, those that stay are made anew. */
 const stayingShare = 16;
+/** Unless they have more than so many bytes for each one that is removed. */
+const stayingBytesMax = 64;
+/** Packed elements get an index when more than this is left by a removal. */
+const removedFromBytesMax = 64 * 1024;
 /** A collection with more elements has an index on every replica. */
 export const smallCountMax = 1024;
 
@@ -74,6 +85,9 @@ export class NamedElements {
     if ((this.indexed?.count ?? 0) > smallCountMax) this.#chargeChange(this.detail !== undefined);
     this.#body.remove(this.#elements.number);
     this.#elements.remove();
+    // Each further removal would copy all that is packed.
+    const { start, end, large } = this.#body;
+    if (large === undefined && end - start > removedFromBytesMax) this.buildIndex();
   }
 
   /** The element with this rank, from 0; views until the next change. */
@@ -115,6 +129,18 @@ export class NamedElements {
   }
 
   /** As in `Collection`. */
+  measure(): Size {
+    let [count, byteLength, longest] = [0, 0, 0];
+    this.#elements.visit((_, start, __, end) => {
+      count++;
+      byteLength += end - start;
+      if (end - start > longest) longest = end - start;
+    });
+    const mayBePacked = count <= packedCountMax && byteLength - longest <= packedBytesMax;
+    return { count, byteLength, mayBePacked };
+  }
+
+  /** As in `Collection`. */
   load(element: Element): void {
     this.#elements.seekEnd(element.name);
     this.#put(element);
@@ -130,7 +156,9 @@ export class NamedElements {
       const kept: Element[] = [];
       indexed.walkRanks(0, (element) => kept.length < first && kept.push(element) > 0);
       indexed.walkRanks(end, (element) => kept.push(element) > 0);
-      return this.keepOnly(kept);
+      let byteLength = 0;
+      for (const { name, value } of kept) byteLength += name.length + (value?.length ?? 0);
+      if (byteLength <= stayingBytesMax * (end - first)) return this.keepOnly(kept);
     }
     indexed.removeRanks(first, end, (numbers) => this.#tellRemoved(numbers));
   }
@@ -149,7 +177,7 @@ export class NamedElements {
     }
     let count = 0;
     for (const name of names) {
-      if (!elements.find(name)) continue;
+      if (!this.find(name)) continue;
       this.remove();
       count++;
     }
@@ -187,19 +215,21 @@ export class NamedElements {
   }
 
   #put(element: Element): void {
-    if (this.#elements instanceof PackedElements && this.#elements.isFull) this.#index(element);
+    if (this.#elements instanceof PackedElements && this.#elements.isFull) {
+      this.buildIndex();
+      this.#elements.find(element.name);
+    }
     this.#elements.put(element);
   }
 
-  /** Makes the index. It stays until a restart, even when the elements become few again. */
-  #index({ name }: Element): void {
+  /** For packed elements. It stays until a restart, even when the elements become few again. */
+  buildIndex(): void {
     const { hash, undo } = this.#body.owner;
     const indexed = makeIndex(hash, undo, this.#layout);
     this.#elements.walk(Number.NEGATIVE_INFINITY, (element) => {
       indexed.load(element);
       return true;
     });
-    indexed.find(name);
     this.#elements = indexed;
     this.#body.large = indexed;
   }
@@ -208,6 +238,11 @@ export class NamedElements {
 function makeIndex(hash: NameHash, undo: Undo, layout: PackedLayout): IndexedElements {
   const isStream = layout.listedFrom !== undefined;
   return new (isStream ? StreamElements : IndexedElements)(hash, undo, layout);
+}
+
+/** For a search by a name that may come from another collection, as in SINTER. */
+export function chargeName({ owner }: Body, { length }: Uint8Array): void {
+  if (owner.applyVersion() >= redis88FixesApplyVersion) owner.budget.findName(length);
 }
 
 /** For commands: walks through a value of this body, and counts what is visited. */

@@ -24,9 +24,13 @@ export interface PackedLayout {
 }
 
 const detailBytes = 8;
-/** Redis packs up to 128 elements of 64 bytes. Beyond these an index is quicker than a search. */
-const elementsMax = 512;
-const bytesMax = 16 * 1024;
+/**
+ * Redis packs up to 128 elements of 64 bytes. Beyond these an index is quicker than a search.
+ * Prices depend on both limits, so changing one needs a new apply version.
+ */
+export const packedCountMax = 512;
+/** The change that exceeds it may add an element of any length. */
+export const packedBytesMax = 16 * 1024;
 /** The most bytes that an element needs besides its name and value. */
 const headBytesMax = 8 + 5 + 5 + detailBytes;
 
@@ -76,7 +80,7 @@ export class PackedElements {
   /** Whether the elements need an index before one more is added, or one becomes longer. */
   get isFull(): boolean {
     if (this.#body.staysPacked) return false;
-    return this.#walked >= elementsMax || this.#body.end - this.#body.start > bytesMax;
+    return this.#walked >= packedCountMax || this.#body.end - this.#body.start > packedBytesMax;
   }
 
   /** Moves behind the last element, to add one whose name does not exist yet. */

@@ -6,17 +6,40 @@
 //
 // Those of the first part come at its end only. When there are many, they are in pages
 // (`StreamElements`).
+//
+// Every search, visit and removal is charged here, so the commands on streams need not. The charge
+// comes first in each public method, because it must not depend on whether there is an index.
 
 import { Buffer } from 'node:buffer';
+import { redis88FixesApplyVersion } from '../schema.js';
 import { type Body, rangeMin } from './body.js';
 import type { Element } from './element.js';
+import type { Size } from './kind.js';
 import { NamedElements } from './named-elements.js';
-import type { OnCopied, StreamElements } from './stream-elements.js';
+import { packedCountMax } from './packed-elements.js';
+import * as packed from './packed-parts.js';
+import { type PartedElement, packedOthersMax } from './packed-parts.js';
+import { isId, type OnCopied, type StreamElements } from './stream-elements.js';
 
 /** The part for what a stream knows of itself: see `stream.ts`. */
 export const headPart = 1;
-/** For a command that searches by rank. Few elements are sorted again after each change. */
-export const searchSteps = 10_000;
+
+// Prices in steps, from `redis88FixesApplyVersion` on.
+const lookupSteps = 100;
+/** An entry is found by going through its page. */
+const entrySteps = 400;
+const rankSteps = 300;
+const visitSteps = 400;
+const copySteps = 200;
+const trimSteps = 10;
+/** For each element of a stream that may be packed: a search passes them all. */
+const passSteps = 4;
+/** The same for a search by rank, which compares them all. */
+const rankPassSteps = 14;
+/** For each element that a visit of such a stream may have to sort. */
+const sortSteps = 100;
+/** The price of all searches by rank of a command, in earlier versions. */
+const releasedSearchSteps = 10_000;
 
 const noName = Buffer.alloc(0);
 /** Fewer elements are deleted one by one. */
@@ -25,24 +48,36 @@ const togetherMin = 16;
 export class PartedElements {
   readonly #body: Body;
   readonly #elements: NamedElements;
-  /** Few elements, in their order, as long as nothing changes. */
-  #ordered: readonly Element[] | undefined;
-
   readonly #listedFrom: number;
+  readonly #isCharged: boolean;
+  /** The count at the first charge, if so many elements may be packed; otherwise 0. */
+  #smallCount: number | undefined;
+  /** Of packed elements: at least as many as there are besides the first part. */
+  #otherCount: number | undefined;
 
   constructor(body: Body, listedFrom: number) {
     this.#body = body;
     this.#listedFrom = listedFrom;
     this.#elements = new NamedElements(body, { hasValues: true, listedFrom });
+    this.#isCharged = body.owner.applyVersion() >= redis88FixesApplyVersion;
   }
 
   get count(): number {
     return this.#elements.count;
   }
 
+  measure(): Size {
+    return this.#elements.measure();
+  }
+
+  has(name: Uint8Array): boolean {
+    this.#charge(isId(name) ? entrySteps : lookupSteps, name.length);
+    return this.#elements.find(name);
+  }
+
   /** The value: a view until the next change. */
   get(name: Uint8Array): Buffer | undefined {
-    return this.#elements.find(name) ? this.#elements.value : undefined;
+    return this.has(name) ? this.#elements.value : undefined;
   }
 
   /** The part of the element that `get` has found just now. */
@@ -52,24 +87,27 @@ export class PartedElements {
 
   /** Names are unique in all parts. An element of this name may come from another one. */
   put(part: number, name: Uint8Array, value: Uint8Array): void {
-    this.#ordered = undefined;
-    this.#elements.find(name);
+    // `NamedElements` charges the change itself.
+    this.#charge(0, name.length);
+    const isNew = !this.#elements.find(name);
     this.#elements.put(name, value, part);
+    if (isNew) this.#onAdded(part);
   }
 
   /** Returns whether it existed. */
   delete(name: Uint8Array): boolean {
-    if (!this.#elements.find(name)) return false;
-    this.#ordered = undefined;
+    if (!this.has(name)) return false;
+    if (this.#isCharged) this.#body.owner.budget.removeNames(name.length);
     this.#elements.remove();
     return true;
   }
 
   /** Deletes elements of the first part. Returns the names of those that existed. */
   deleteFromFirst(names: readonly string[]): readonly string[] {
+    this.#chargeEach(names.length);
     const indexed = this.#indexed;
     if (indexed === undefined || names.length < togetherMin) {
-      return names.filter((name) => this.delete(Buffer.from(name, 'latin1')));
+      return names.filter((name) => this.#remove(Buffer.from(name, 'latin1')));
     }
     const deleted: string[] = [];
     indexed.removeEntries(names.toSorted(), (name, number) => {
@@ -79,21 +117,16 @@ export class PartedElements {
     return deleted;
   }
 
-  /** As `delete`, for many that are not of the first part. Returns how many existed. */
+  /** As `delete`, for many short names outside the first part. Returns how many existed. */
   deleteAll(names: Iterable<Uint8Array>, nameCount: number): number {
-    this.#ordered = undefined;
+    this.#chargeEach(nameCount);
     return this.#elements.removeNamed(names, nameCount);
   }
 
   /** How many elements come before this name of a part, or before the whole part. */
   rankOf(part: number, name: Uint8Array = noName): number {
-    const indexed = this.#indexed;
-    if (indexed !== undefined) return indexed.rankOf(part, name as Buffer);
-    const elements = this.#inOrder();
-    const end = elements.findIndex(({ detail, name: other }) =>
-      detail === part ? Buffer.compare(other, name) >= 0 : (detail as number) > part,
-    );
-    return end < 0 ? elements.length : end;
+    this.#chargeRank(0, name.length);
+    return this.#indexed?.rankOf(part, name) ?? packed.rankOf(this.#elements, part, name);
   }
 
   /** The ranks of a part's elements whose names begin with `prefix`, which ends in ASCII. */
@@ -104,80 +137,92 @@ export class PartedElements {
   }
 
   /** Copies of the elements from one rank up to another, which is excluded. */
-  slice(first: number, end: number): readonly Element[] {
-    const elements: Element[] = [];
-    this.visit(first, end, (element) => elements.push(copyOf(element)));
+  slice(first: number, end: number): readonly PartedElement[] {
+    const elements: PartedElement[] = [];
+    let byteLength = 0;
+    this.visit(first, end, (element) => {
+      elements.push(copyOf(element));
+      byteLength += element.name.length;
+    });
+    this.#charge(copySteps * elements.length, byteLength);
     return elements;
   }
 
   /** As `slice`, with views until the next change. */
-  visit(first: number, end: number, onElement: (element: Element) => void): void {
-    const { indexed } = this.#elements;
-    if (indexed === undefined) return this.#inOrder().slice(first, end).forEach(onElement);
-    let left = end - first;
-    if (left <= 0) return;
-    indexed.walkRanks(first, (element) => {
-      onElement(element);
-      return --left > 0;
-    });
+  visit(first: number, end: number, onElement: (element: PartedElement) => void): void {
+    if (first >= end) return;
+    this.#chargeVisit(end - first);
+    const indexed = this.#indexed;
+    if (indexed !== undefined) indexed.walkRanks(first, upTo(end - first, onElement));
+    else packed.sliceRanks(this.#elements, first, end).forEach(onElement);
+  }
+
+  /** The names of elements of the first part. */
+  namesOfFirstPart(first: number, end: number): string[] {
+    this.#chargeRank();
+    const names = this.#indexed?.entryIds(first, end);
+    return names ?? packed.sliceRanks(this.#elements, first, end).map(({ name }) => String(name));
   }
 
   /** Copies of elements of the first part: their names, and where their values are. */
   copyFirstPart(first: number, end: number, onCopied: OnCopied): void {
+    this.#chargeRank(lookupSteps * Math.max(0, end - first));
     const indexed = this.#indexed;
     if (indexed !== undefined) return indexed.copyEntries(first, end, onCopied);
-    for (const { name, value } of this.#inOrder().slice(first, end)) {
-      const bytes = value as Buffer;
+    for (const { name, value } of packed.sliceRanks(this.#elements, first, end)) {
+      const bytes = Buffer.from(value!);
       onCopied(String(name), bytes, 0, bytes.length);
     }
   }
 
   /** As `rankOf`, in the list. */
   listRankOf(name: Uint8Array): number {
-    const { indexed } = this.#elements;
-    if (indexed !== undefined) return indexed.listedBefore(name);
-    const end = this.#inList().findIndex((other) => Buffer.compare(other.name, name) >= 0);
-    return end < 0 ? this.#inList().length : end;
+    this.#chargeRank(0, name.length);
+    const rank = this.#indexed?.listedBefore(name);
+    return rank ?? packed.listRankOf(this.#elements, this.#listedFrom, name);
   }
 
   /** As `visit`, in the list. */
-  visitList(first: number, end: number, onElement: (element: Element) => void): void {
-    const { indexed } = this.#elements;
-    if (indexed === undefined) return this.#inList().slice(first, end).forEach(onElement);
-    let left = end - first;
-    if (left <= 0) return;
-    indexed.walkList(first, (element) => {
-      onElement(element);
-      return --left > 0;
-    });
+  visitList(first: number, end: number, onElement: (element: PartedElement) => void): void {
+    if (first >= end) return;
+    this.#chargeVisit(end - first);
+    const indexed = this.#indexed;
+    if (indexed !== undefined) indexed.walkList(first, upTo(end - first, onElement));
+    else packed.sliceList(this.#elements, this.#listedFrom, first, end).forEach(onElement);
   }
 
   /** Removes the elements from one rank up to another, which is excluded. */
   removeRanks(first: number, end: number): void {
-    if (this.#elements.indexed !== undefined) return this.#elements.removeRanks(first, end);
-    for (const { name } of this.slice(first, end)) this.delete(name);
+    const { budget } = this.#body.owner;
+    if (this.#isCharged && budget.left.changeWeight !== 0) {
+      let byteLength = 0;
+      this.visit(first, end, ({ name }) => (byteLength += name.length));
+      budget.removeNames(byteLength);
+    }
+    if (this.#indexed !== undefined) this.#elements.removeRanks(first, end);
+    else this.#removePacked(packed.sliceRanks(this.#elements, first, end));
   }
 
-  /** As `removeRanks`, in the list. */
+  /** As `removeRanks`, in the list, whose names are short. */
   removeListed(first: number, end: number): void {
-    if (this.#elements.indexed !== undefined) return this.#elements.removeListed(first, end);
-    for (const { name } of this.#inList().slice(first, end)) this.delete(name);
+    this.#chargeUndoable(visitSteps * (end - first));
+    if (this.#indexed !== undefined) this.#elements.removeListed(first, end);
+    else this.#removePacked(packed.sliceList(this.#elements, this.#listedFrom, first, end));
   }
 
   /** Removes the first `count` elements of the first part. */
   trim(count: number): void {
     const body = this.#body;
+    this.#chargeRank();
+    this.#chargeUndoable(trimSteps * count + lookupSteps * Math.min(count, this.#smallCount ?? 0));
     const indexed = this.#indexed;
-    if (indexed === undefined) return this.removeRanks(0, count);
+    if (indexed === undefined) {
+      return this.#removePacked(packed.sliceRanks(this.#elements, 0, count));
+    }
     indexed.trim(count, (from, to) => {
       if (to - from >= rangeMin) body.removeRange(from, to);
       else for (let number = from; number < to; number++) body.remove(number);
     });
-  }
-
-  /** Many elements. */
-  get #indexed(): StreamElements | undefined {
-    return this.#elements.indexed as StreamElements | undefined;
   }
 
   walk(from: number, onElement: (element: Element) => boolean): void {
@@ -186,25 +231,88 @@ export class PartedElements {
 
   load(element: Element): void {
     this.#elements.load(element);
+    this.#onAdded(element.detail!);
   }
 
-  #inList(): readonly Element[] {
-    return this.#inOrder()
-      .filter(({ detail }) => (detail as number) >= this.#listedFrom)
-      .sort((a, b) => Buffer.compare(a.name, b.name));
+  /** For a command that searches by rank. Later versions charge each search instead. */
+  chargeReleasedSearch(): void {
+    if (!this.#isCharged) this.#body.owner.budget.spend(releasedSearchSteps);
   }
 
-  #inOrder(): readonly Element[] {
-    if (this.#ordered !== undefined) return this.#ordered;
-    const elements: Element[] = [];
-    this.walk(Number.NEGATIVE_INFINITY, (element) => elements.push(copyOf(element)) > 0);
-    this.#ordered = elements.sort((a, b) => {
-      return (a.detail as number) - (b.detail as number) || Buffer.compare(a.name, b.name);
-    });
-    return this.#ordered;
+  // ---------------------------------------------------------------------------- inside
+
+  /** Many elements. */
+  get #indexed(): StreamElements | undefined {
+    return this.#elements.indexed as StreamElements | undefined;
+  }
+
+  #onAdded(part: number): void {
+    if (part === 0 || this.#body.staysPacked || this.#indexed !== undefined) return;
+    const elements = this.#elements;
+    this.#otherCount =
+      this.#otherCount === undefined
+        ? elements.count - packed.rankOf(elements, 1, noName)
+        : this.#otherCount + 1;
+    if (this.#otherCount > packedOthersMax) elements.buildIndex();
+  }
+
+  #remove(name: Uint8Array): boolean {
+    if (!this.#elements.find(name)) return false;
+    this.#elements.remove();
+    return true;
+  }
+
+  #removePacked(views: readonly PartedElement[]): void {
+    for (const name of views.map((view) => Buffer.from(view.name))) this.#remove(name);
+  }
+
+  /** One search, with so many bytes of names. */
+  #charge(steps: number, nameBytes = 0): void {
+    const { budget } = this.#body.owner;
+    if (!this.#isCharged) return budget.noteWork(steps + nameBytes);
+    budget.spend(steps + passSteps * this.#countIfSmall());
+    budget.findName(nameBytes);
+  }
+
+  #chargeRank(steps = 0, nameBytes = 0): void {
+    const passed = this.#isCharged ? this.#countIfSmall() : 0;
+    this.#charge(rankSteps + steps + (rankPassSteps - passSteps) * passed, nameBytes);
+  }
+
+  /** So many searches for short names. */
+  #chargeEach(count: number): void {
+    if (this.#isCharged) this.#charge(count * (lookupSteps + passSteps * this.#countIfSmall()));
+  }
+
+  #chargeVisit(count: number): void {
+    const sorted = this.#isCharged ? Math.min(packedOthersMax, this.#countIfSmall()) : 0;
+    this.#chargeRank(visitSteps * count + sortSteps * sorted);
+  }
+
+  /** A command alone may remove whatever there is. A script that is undone can do it again. */
+  #chargeUndoable(steps: number): void {
+    const { budget } = this.#body.owner;
+    if (this.#isCharged) budget.spend(budget.left.changeWeight * steps);
+  }
+
+  #countIfSmall(): number {
+    if (this.#smallCount === undefined) {
+      const { count } = this;
+      this.#smallCount = count <= packedCountMax ? count : 0;
+    }
+    return this.#smallCount;
   }
 }
 
-function copyOf({ number, name, value, detail }: Element): Element {
-  return { number, name: Buffer.from(name), value: value && Buffer.from(value), detail };
+/** A callback for a walk, which ends after so many elements. */
+function upTo(count: number, onElement: (element: Element) => void): (element: Element) => boolean {
+  let left = count;
+  return (element) => {
+    onElement(element);
+    return --left > 0;
+  };
+}
+
+function copyOf({ name, value, detail }: PartedElement): PartedElement {
+  return { name: Buffer.from(name), value: value && Buffer.from(value), detail };
 }

@@ -5,8 +5,8 @@ import { Buffer } from 'node:buffer';
 import { parseInteger } from '../values/integers.js';
 import type { Body } from './body.js';
 import type { Element, OnStored } from './element.js';
-import type { Collection, Kind } from './kind.js';
-import { NamedElements, walkCounted } from './named-elements.js';
+import type { Collection, Kind, Size } from './kind.js';
+import { chargeName, NamedElements, walkCounted } from './named-elements.js';
 import type { PackedLayout } from './packed-elements.js';
 
 /** Redis' `set-max-intset-entries`, `set-max-listpack-entries` and `set-max-listpack-value`. */
@@ -52,6 +52,7 @@ export class PlainSet implements Collection {
   }
 
   has(member: Uint8Array): boolean {
+    chargeName(this.body, member);
     return this.#members.find(member);
   }
 
@@ -146,6 +147,10 @@ export class PlainSet implements Collection {
 
   walk(from: number, onElement: (element: Element) => boolean): void {
     walkCounted(this.#members, this.body, from, onElement);
+  }
+
+  measure(): Size {
+    return this.#members.measure();
   }
 
   load(element: Element): void {

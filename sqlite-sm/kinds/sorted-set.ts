@@ -5,11 +5,11 @@
 // were added.
 
 import { Buffer } from 'node:buffer';
-import { layoutFixesApplyVersion } from '../schema.js';
+import { layoutFixesApplyVersion, redis88FixesApplyVersion } from '../schema.js';
 import type { Body } from './body.js';
 import type { Element, OnStored } from './element.js';
-import type { Collection, Kind } from './kind.js';
-import { NamedElements, smallCountMax, walkCounted } from './named-elements.js';
+import type { Collection, Kind, Size } from './kind.js';
+import { chargeName, NamedElements, smallCountMax, walkCounted } from './named-elements.js';
 import type { PackedLayout } from './packed-elements.js';
 
 /**
@@ -74,6 +74,7 @@ export class SortedSet implements Collection {
   }
 
   score(member: Uint8Array): number | undefined {
+    chargeName(this.body, member);
     return this.#members.find(member) ? this.#members.detail : undefined;
   }
 
@@ -208,6 +209,7 @@ export class SortedSet implements Collection {
   /** Removes the members from one rank up to another, which is excluded. */
   removeRanks(first: number, end: number): void {
     this.body.owner.notes?.()?.push({ kind: 'ranks', key: this.body.name, first, end });
+    this.#chargeRemoval(first, end);
     if (this.#members.indexed === undefined) {
       const removed: Buffer[] = [];
       this.visit(first, end, (_, member) => removed.push(Buffer.from(member)) > 0);
@@ -228,6 +230,10 @@ export class SortedSet implements Collection {
     walkCounted(this.#members, this.body, from, onElement);
   }
 
+  measure(): Size {
+    return this.#members.measure();
+  }
+
   load(element: Element): void {
     this.#members.load(element);
   }
@@ -246,6 +252,17 @@ export class SortedSet implements Collection {
     if (from !== undefined && indexed.hasDetail(from, 2)) budget.change(tieCost);
     if (from !== undefined && to !== undefined) budget.change(4);
     if (to !== undefined && indexed.hasDetail(to, 1)) budget.change(tieCost);
+  }
+
+  /** No argument names these members, so their length is not limited by that of the command. */
+  #chargeRemoval(first: number, end: number): void {
+    const { owner } = this.body;
+    if (owner.budget.left.changeWeight === 0 || owner.applyVersion() < redis88FixesApplyVersion) {
+      return;
+    }
+    let byteLength = 0;
+    this.visitStored(first, end, false, (_, start, nameEnd) => (byteLength += nameEnd - start));
+    owner.budget.removeNames(byteLength);
   }
 
   #inOrder(): readonly ScoredMember[] {

@@ -5,7 +5,7 @@ import { Buffer } from 'node:buffer';
 import type { NameHash } from '../memory/name-hash.js';
 import { type PageCursor, StreamPages } from '../memory/stream-pages.js';
 import type { Undo } from '../memory/undo.js';
-import type { Element } from './element.js';
+import type { Element, OnStored } from './element.js';
 import { IndexedElements, type OnRemoved } from './indexed-elements.js';
 import type { PackedLayout } from './packed-elements.js';
 import type { StreamId } from './stream-ids.js';
@@ -113,15 +113,30 @@ export class StreamElements extends IndexedElements {
     if (isGoingOn) onEntriesBefore(Number.POSITIVE_INFINITY);
   }
 
+  /** The entries first. */
+  override visit(onStored: OnStored): void {
+    for (const entry = this.#entries.atRank(0); entry.isAtEntry; entry.next()) {
+      onStored(entry.bytes, entry.nameStart, entry.valueStart, entry.end, entriesPart);
+    }
+    super.visit(onStored);
+  }
+
   // ---------------------------------------------------------------------------- ranks
 
   /** How many elements come before this name of a part. */
-  rankOf(part: number, name: Buffer): number {
+  rankOf(part: number, name: Uint8Array): number {
     if (part === entriesPart) return this.#entries.rankOf(name);
-    const before = super.countBefore((other, nameOf) =>
-      other === part ? nameOf().compare(name) < 0 : other < part,
-    );
-    return this.#entries.length + before;
+    return this.#entries.length + this.rankedBefore(part, name);
+  }
+
+  /** Of the entries from one rank up to another, which is excluded. */
+  entryIds(first: number, end: number): StreamId[] {
+    const ids: StreamId[] = [];
+    const entry = this.#entries.atRank(first);
+    for (; ids.length < end - first && entry.isAtEntry; entry.next()) {
+      ids.push(entry.bytes.toString('latin1', entry.nameStart, entry.valueStart));
+    }
+    return ids;
   }
 
   override walkRanks(from: number, onElement: (element: Element) => boolean): void {
@@ -213,7 +228,7 @@ export class StreamElements extends IndexedElements {
 
 const noBytes = Buffer.alloc(0);
 
-function isId(name: Uint8Array): boolean {
+export function isId(name: Uint8Array): boolean {
   return (name[0] as number) >= firstIdLetter;
 }
 

@@ -14,13 +14,13 @@
 // of a time it has a number that rises with each release.
 
 import { Buffer } from 'node:buffer';
-import { redis88ApplyVersion } from '../schema.js';
+import { redis88ApplyVersion, redis88FixesApplyVersion } from '../schema.js';
 import { type Integer, parseInteger } from '../values/integers.js';
 import type { Body, BodyOwner } from './body.js';
 import { ClaimQueue } from './claim-queue.js';
-import type { Element } from './element.js';
-import { headPart, type PartedElements, searchSteps } from './parted-elements.js';
-import { idLengthMax, idMin, type StreamId } from './stream-ids.js';
+import type { PartedElement } from './packed-parts.js';
+import { headPart, type PartedElements } from './parted-elements.js';
+import { idMin, type StreamId } from './stream-ids.js';
 
 export const groupsPart = 2;
 export const consumersPart = 3;
@@ -31,6 +31,8 @@ export const unknownCount = -1;
 export const neverActive = -1;
 /** Pending entries that are read at a time. */
 const pageSize = 100;
+/** Objects for a pending entry in a reply. */
+const objectsOfPending = 3;
 /** The cost of finding a pending entry and updating the claim queue. */
 export const queueSteps = 1000;
 
@@ -191,8 +193,12 @@ export class StreamGroups {
     return this.#parts.rankOf(number + 1) - this.#parts.rankOf(number);
   }
 
+  isPending(group: Group, id: StreamId): boolean {
+    return this.#parts.has(soughtName(group, id));
+  }
+
   findPending(group: Group, id: StreamId): Pending | undefined {
-    const value = this.#parts.get(pendingName(group, id));
+    const value = this.#parts.get(soughtName(group, id));
     return value && pendingOf(id, this.#parts.foundPart, value);
   }
 
@@ -211,7 +217,7 @@ export class StreamGroups {
 
   /** Makes the entry pending without a consumer. */
   release(group: Group, id: StreamId, deliveryCount: Integer): void {
-    if (!this.#parts.get(releaseMark)) this.#parts.put(headPart, releaseMark, Buffer.alloc(0));
+    if (!this.#parts.has(releaseMark)) this.#parts.put(headPart, releaseMark, Buffer.alloc(0));
     const deliveredMs = this.#drawNumber();
     this.putPending(group, { id, consumer: group.number, deliveredMs, deliveryCount });
   }
@@ -259,7 +265,11 @@ export class StreamGroups {
 
   /** As many of them as `limit` allows. */
   firstPending(group: Group, consumer: Owner | undefined, limit: number, id?: StreamId): Pending[] {
-    return [...this.pendingFrom(group, consumer, id, limit)];
+    const isCharged = this.#owner.applyVersion() >= redis88FixesApplyVersion;
+    return Array.from(this.pendingFrom(group, consumer, id, limit), (pending) => {
+      if (isCharged) this.#owner.budget.copy(0, objectsOfPending);
+      return pending;
+    });
   }
 
   /** The pending entry with the highest id. */
@@ -278,7 +288,8 @@ export class StreamGroups {
     const queue = new ClaimQueue(this.#parts, group.number);
     const count = this.countPendingOf(group);
     const first = () => queue.firstIds(limit).map((id) => this.findPending(group, id));
-    this.#owner.budget.spend(searchSteps + queueSteps * Math.min(limit, count));
+    this.#parts.chargeReleasedSearch();
+    this.#owner.budget.spend(queueSteps * Math.min(limit, count));
     const found = queue.exists && queue.count === count ? first() : undefined;
     if (found?.every((pending) => pending && queue.has(pending))) return found as Pending[];
     this.#owner.budget.spend(queueSteps * count);
@@ -379,14 +390,23 @@ function pendingName({ number }: Group, id: StreamId): Buffer {
   return Buffer.from(`P${number} ${id}`);
 }
 
-/** Each name is valid until the next one is taken. */
-function* pendingNames({ number }: Group, ids: readonly StreamId[]): IterableIterator<Buffer> {
+/** By length. Making a buffer would take longer than the search. */
+const soughtNames: Buffer[] = [];
+
+/** As `pendingName`, valid until the next call. */
+function soughtName({ number }: Group, id: StreamId): Buffer {
   const prefix = `P${number} `;
-  const name = Buffer.allocUnsafe(prefix.length + idLengthMax);
-  name.write(prefix, 'latin1');
-  for (const id of ids) {
-    yield name.subarray(0, prefix.length + name.write(id, prefix.length, 'latin1'));
-  }
+  const length = prefix.length + id.length;
+  soughtNames[length] ??= Buffer.alloc(length);
+  const name = soughtNames[length];
+  for (let at = 0; at < prefix.length; at++) name[at] = prefix.charCodeAt(at);
+  for (let at = 0; at < id.length; at++) name[prefix.length + at] = id.charCodeAt(at);
+  return name;
+}
+
+/** Each name is valid until the next one is taken. */
+function* pendingNames(group: Group, ids: readonly StreamId[]): IterableIterator<Buffer> {
+  for (const id of ids) yield soughtName(group, id);
 }
 
 function numbers(...values: (StreamId | Integer)[]): Buffer {
@@ -408,7 +428,7 @@ export function consumerOf(name: Buffer, value: Buffer): Consumer {
 }
 
 /** The part of the element is the number of its consumer; the id begins at `idAt` in its name. */
-function pendingIn({ name, value, detail }: Element, idAt: number): Pending {
+function pendingIn({ name, value, detail }: PartedElement, idAt: number): Pending {
   const id = (name as Buffer).toString('latin1', idAt);
   return pendingOf(id, detail as number, value as Buffer);
 }

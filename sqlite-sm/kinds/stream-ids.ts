@@ -23,8 +23,6 @@ const dash = 0x2d;
 const zero = 0x30;
 const nine = 0x39;
 
-/** Two numbers of twenty digits, two letters and a dash. */
-export const idLengthMax = 43;
 export const idMin = makeId(0, 0);
 export const idMax = makeId(unsignedMax, unsignedMax);
 

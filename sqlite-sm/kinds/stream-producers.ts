@@ -12,7 +12,7 @@
 import { Buffer } from 'node:buffer';
 import type { Budget } from '../budget.js';
 import { packTexts, unpackTexts } from './netstrings.js';
-import { headPart, type PartedElements, searchSteps } from './parted-elements.js';
+import { headPart, type PartedElements } from './parted-elements.js';
 import { makeId, type StreamId } from './stream-ids.js';
 
 export interface ProducerFacts {
@@ -50,6 +50,7 @@ const nothing = Buffer.alloc(0);
 export class StreamProducers {
   readonly #parts: PartedElements;
   readonly #budget: Budget;
+  #facts: ProducerFacts | undefined;
 
   constructor(parts: PartedElements, budget: Budget) {
     this.#parts = parts;
@@ -63,16 +64,18 @@ export class StreamProducers {
   }
 
   get facts(): ProducerFacts {
-    return this.storedFacts ?? defaultFacts;
+    this.#facts ??= this.storedFacts ?? defaultFacts;
+    return this.#facts;
   }
 
   change(changes: Partial<ProducerFacts>): void {
-    const numbers = Object.values({ ...this.facts, ...changes });
+    this.#facts = { ...this.facts, ...changes };
+    const numbers = Object.values(this.#facts);
     this.#parts.put(headPart, factsName, Buffer.from(numbers.join(' ')));
   }
 
   find(producer: Buffer, idempotentId: Buffer, nowMs: number): StreamId | undefined {
-    this.#budget.spend(searchSteps);
+    this.#parts.chargeReleasedSearch();
     const id = this.#parts.get(join('I', [producer, idempotentId]))?.toString();
     return id !== undefined && id >= this.#firstLiveId(nowMs) ? id : undefined;
   }

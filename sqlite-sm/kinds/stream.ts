@@ -14,10 +14,11 @@
 // `H` always exists, so a stream without entries is still there.
 
 import { Buffer } from 'node:buffer';
+import { redis88FixesApplyVersion } from '../schema.js';
 import { add, type Integer, parseInteger } from '../values/integers.js';
 import type { Body } from './body.js';
 import type { Element } from './element.js';
-import type { Collection, Kind } from './kind.js';
+import type { Collection, Kind, Size } from './kind.js';
 import { packTexts, unpackTexts } from './netstrings.js';
 import { headPart, PartedElements } from './parted-elements.js';
 import { StreamGroups } from './stream-groups.js';
@@ -92,7 +93,9 @@ export class Stream implements Collection {
   keepsVersion = true;
   readonly #parts: PartedElements;
   #head: Head | undefined;
+  #firstId: StreamId | undefined;
   #groups: StreamGroups | undefined;
+  #producers: StreamProducers | undefined;
 
   constructor(body: Body) {
     this.body = body;
@@ -119,7 +122,8 @@ export class Stream implements Collection {
   }
 
   get producers(): StreamProducers {
-    return new StreamProducers(this.#parts, this.body.owner.budget);
+    this.#producers ??= new StreamProducers(this.#parts, this.body.owner.budget);
+    return this.#producers;
   }
 
   // ---------------------------------------------------------------------------- the stream itself
@@ -150,13 +154,19 @@ export class Stream implements Collection {
 
   /** The id of the first entry; `idMin` when there is none. */
   get firstId(): StreamId {
-    return this.range(idMin, undefined, 1)[0]?.id ?? idMin;
+    // Earlier versions copy the whole entry, and charge for that.
+    if (this.body.owner.applyVersion() < redis88FixesApplyVersion) {
+      return this.range(idMin, undefined, 1)[0]?.id ?? idMin;
+    }
+    this.#firstId ??= this.length === 0 ? idMin : this.#parts.namesOfFirstPart(0, 1)[0]!;
+    return this.#firstId;
   }
 
   /** Also makes a stream without entries, when nothing is given. */
   change(changes: Partial<Head>): void {
     const head = { ...this.#state, ...changes };
     this.#head = head;
+    this.#firstId = undefined;
     const { length, lastId, addedCount, deletedId, lastNumber, firstNodeGaps } = head;
     const gaps = firstNodeGaps === 0 ? '' : ` ${firstNodeGaps}`;
     const text = `${length} ${lastId} ${addedCount} ${deletedId} ${lastNumber}${gaps}`;
@@ -196,7 +206,7 @@ export class Stream implements Collection {
   }
 
   has(id: StreamId): boolean {
-    return this.#parts.get(nameOf(id)) !== undefined;
+    return this.#parts.has(nameOf(id));
   }
 
   find(id: StreamId): StreamEntry | undefined {
@@ -231,11 +241,9 @@ export class Stream implements Collection {
   /** The ids of the first `count` entries. No entry may be deleted meanwhile. */
   *firstIds(count: number): IterableIterator<StreamId> {
     for (let first = 0; first < count; first += idsPerPage) {
-      const ids: StreamId[] = [];
       const end = Math.min(count, first + idsPerPage);
       this.body.owner.budget.copy(0, end - first);
-      this.#parts.visit(first, end, ({ name }) => ids.push(String(name)));
-      yield* ids;
+      yield* this.#parts.namesOfFirstPart(first, end);
     }
   }
 
@@ -293,6 +301,10 @@ export class Stream implements Collection {
 
   walk(from: number, onElement: (element: Element) => boolean): void {
     this.#parts.walk(from, onElement);
+  }
+
+  measure(): Size {
+    return this.#parts.measure();
   }
 
   load(element: Element): void {

@@ -4,7 +4,7 @@
 // result may depend on the hash, because replicas have different keys.
 // https://github.com/veorq/SipHash
 
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 
 export type NameHash = (name: Uint8Array) => number;
 
@@ -83,6 +83,22 @@ export function isSameName(name: Uint8Array, bytes: Buffer, offset: number): boo
   }
   for (; i < length; i++) if (name[i] !== bytes[offset + i]) return false;
   return true;
+}
+
+/** As `Buffer.compare` of the bytes from `start` to `end` with the name, without making a view. */
+export function compareName(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  name: Uint8Array,
+): number {
+  const length = Math.min(end - start, name.length);
+  if (length > 64) return Buffer.compare(bytes.subarray(start, end), name);
+  for (let i = 0; i < length; i++) {
+    const difference = (bytes[start + i] as number) - (name[i] as number);
+    if (difference !== 0) return difference;
+  }
+  return end - start - name.length;
 }
 
 /** Node.js 20 looks up a method of a typed array at each call, even in optimized code. */

@@ -11,7 +11,7 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { ListNodes } from './list-nodes.js';
-import { putBytes } from './name-hash.js';
+import { compareName, putBytes } from './name-hash.js';
 import type { ListNode } from './node-sequence.js';
 import type { Undo } from './undo.js';
 
@@ -187,7 +187,7 @@ export class StreamPages {
       const start = skipGone(bytes, pageStart);
       const nameStart = start + headBytes;
       const length = bytes[start + nameLengthAt] as number;
-      return compareBytes(bytes, nameStart, nameStart + length, name) <= 0;
+      return compareName(bytes, nameStart, nameStart + length, name) <= 0;
     });
   }
 
@@ -383,7 +383,7 @@ function writeRecord(
 }
 
 function compareNames({ bytes, nameStart, valueStart }: PageCursor, name: Uint8Array): number {
-  return compareBytes(bytes, nameStart, valueStart, name);
+  return compareName(bytes, nameStart, valueStart, name);
 }
 
 /** The text has no characters but those of ids. */
@@ -394,13 +394,4 @@ function compareText({ bytes, nameStart, valueStart }: PageCursor, text: string)
     if (difference !== 0) return difference;
   }
   return valueStart - nameStart - text.length;
-}
-
-function compareBytes(bytes: Buffer, start: number, end: number, name: Uint8Array): number {
-  const length = Math.min(end - start, name.length);
-  for (let i = 0; i < length; i++) {
-    const difference = (bytes[start + i] as number) - (name[i] as number);
-    if (difference !== 0) return difference;
-  }
-  return end - start - name.length;
 }

@@ -30,7 +30,12 @@ import { importingReply } from '../importing/import-mode.js';
 import type { Keyspace } from '../keyspace.js';
 import type { CheckedCommand, Refusal } from '../permissions.js';
 import { movesData } from '../rounds/used-keys.js';
-import { layoutFixesApplyVersion, usersApplyVersion } from '../schema.js';
+import {
+  layoutFixesApplyVersion,
+  redis88FixesApplyVersion,
+  stringType,
+  usersApplyVersion,
+} from '../schema.js';
 import { parseInteger } from '../values/integers.js';
 import {
   canGrowString,
@@ -75,6 +80,8 @@ const commandsOfClients: ReadonlySet<string> = new Set(
 /** For `redis.acl_check_cmd`, besides the patterns. */
 const checkSteps = 60;
 const changesPerSearch = 2;
+/** In steps. A call may take long without paying, so progress is reported every few calls. */
+const callWork = 2000;
 /** For each command that COMMAND tells of. */
 const describedSteps = 400;
 /** A message that a script publishes. */
@@ -117,6 +124,8 @@ export class ScriptCalls {
   readonly #user: LimitedUser | undefined;
   readonly #onRefusal: (refusal: Refusal) => void;
   #hasWritten = false;
+  /** The keys of the writes so far, by database. */
+  readonly #writtenKeys: Buffer[][] = [];
 
   constructor(options: {
     readonly keyspace: Keyspace;
@@ -144,6 +153,7 @@ export class ScriptCalls {
   /** `given` has at least a name. */
   call(given: readonly Buffer[]): Reply {
     const args = hideClaim(this.keyspace.applyVersion, given);
+    this.keyspace.budget.noteWork(callWork);
     this.#budget.beginCall();
     const command = this.#find(args);
     const reply = command === undefined ? this.#callOwn(args) : this.#run(command, args);
@@ -297,7 +307,23 @@ export class ScriptCalls {
       return isDeclaredOnly ? undeclaredKey : foreignKey;
     }
     chargeCall(this.#heap, keyspace, command, keys);
+    if (command.isWrite) {
+      this.#writtenKeys[keyspace.db] ??= [];
+      for (const key of keys) this.#writtenKeys[keyspace.db]!.push(key);
+    }
     return undefined;
+  }
+
+  /** The script has failed, and its writes are undone. */
+  chargeUndo(): void {
+    const { applyVersion, databases, collections } = this.keyspace;
+    if (applyVersion < redis88FixesApplyVersion) return;
+    this.#writtenKeys.forEach((names, db) => {
+      const keys = databases.all[db]!;
+      for (const entry of new Set(names.map((name) => keys.find(name)))) {
+        if (entry >= 0 && keys.type(entry) !== stringType) collections.chargeUndo(keys, entry);
+      }
+    });
   }
 
   /**

@@ -291,6 +291,7 @@ export class ScriptRunner {
       budget.settle();
       keyspace.budget.undoScript(cheapChanges);
       if (!isRead) keyspace.rollBack(counter);
+      calls.chargeUndo();
       return reply;
     } finally {
       keyspace.random = random;

@@ -1,6 +1,7 @@
 // Sequences that random commands hardly ever become, for each way in which one client could stop the
 // others. Each is sent on a connection of its own, with keys of one slot and of two groups.
 
+import { sharedBytes, streamWalks } from './collection-inputs.js';
 import type { Words } from './commands.js';
 import {
   elementMoves,
@@ -142,6 +143,8 @@ const kinds = [
   serverCommands,
   elementMoves,
   manyMoves,
+  streamWalks,
+  sharedBytes,
 ];
 
 export const inputs: readonly Input[] = kinds.flatMap((kind) => [

@@ -17,7 +17,7 @@ export const many = (count: number, make: (at: number) => string | string[]): st
 /** Just below the limit of 64 KiB. */
 export const longName = (key: string): string => key.padEnd(65_000, 'x');
 
-function transaction(count: number, make: (at: number) => Words): Sequence[number] {
+export function transaction(count: number, make: (at: number) => Words): Sequence[number] {
   return () => Array.from({ length: count }, (_, at) => make(at));
 }
 

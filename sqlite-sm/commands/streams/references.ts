@@ -49,7 +49,7 @@ export class References {
     if (id > this.lastId) return false;
     const { groups, body } = this.#stream;
     body.owner.budget.spend(lookupSteps * (1 + this.#groups.length));
-    if (this.#policy === 'acked') return !this.#groups.some((each) => groups.findPending(each, id));
+    if (this.#policy === 'acked') return !this.#groups.some((each) => groups.isPending(each, id));
     for (const group of this.#groups) groups.deletePending(group, id);
     return true;
   }

@@ -6,6 +6,7 @@ import type { Keyspace } from '../../keyspace.js';
 import { streamKind } from '../../kinds/stream.js';
 import { queueSteps } from '../../kinds/stream-groups.js';
 import type { StreamId } from '../../kinds/stream-ids.js';
+import { redis88FixesApplyVersion } from '../../schema.js';
 import { add, type Integer, parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
@@ -61,6 +62,20 @@ function parseOptions(args: readonly Buffer[]): Options | ErrorReply {
   return ids === undefined ? invalidId : { ids, recount, isForced };
 }
 
+/**
+ * Each id with how often it is named, in the order of their last releases. Earlier versions store
+ * each release.
+ */
+function releasesOf(
+  ids: readonly StreamId[],
+  applyVersion: number,
+): readonly (readonly [StreamId, number])[] {
+  if (applyVersion < redis88FixesApplyVersion) return ids.map((id) => [id, 1]);
+  const times = new Map<StreamId, number>();
+  for (const id of ids.toReversed()) times.set(id, (times.get(id) ?? 0) + 1);
+  return [...times].reverse();
+}
+
 function xnack(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const stream = keyspace.edit(args[1]!, streamKind);
   if (stream === null) return errors.wrongType;
@@ -71,11 +86,13 @@ function xnack(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if ('kind' in options) return options;
   keyspace.budget.spend(queueSteps * options.ids.length);
   let count = 0;
-  for (const id of options.ids) {
+  for (const [id, times] of releasesOf(options.ids, keyspace.applyVersion)) {
     const pending = groups.findPending(group, id);
     if (pending === undefined && !(options.isForced && stream.has(id))) continue;
-    groups.release(group, id, options.recount(pending?.deliveryCount ?? 0));
-    count++;
+    let deliveryCount = pending?.deliveryCount ?? 0;
+    for (let left = times; left > 0; left--) deliveryCount = options.recount(deliveryCount);
+    groups.release(group, id, deliveryCount);
+    count += times;
   }
   stream.hasNews = count > 0;
   keyspace.save(stream, streamKind);
