@@ -113,6 +113,8 @@ export class SqliteStateMachine extends ReleasedMachine {
    * conditions.
    */
   onRecord: ((position: number) => void) | undefined;
+  /** Told now and then while a record runs, under the same conditions. It must not throw. */
+  onProgress: (() => void) | undefined;
   /** Told when a command looks for a value that is not there, under the same conditions. */
   onMiss: ((db: number, name: Buffer) => void) | undefined;
 
@@ -147,6 +149,8 @@ export class SqliteStateMachine extends ReleasedMachine {
   #leftOut: readonly RecordPlace[] = [];
   /** For the present keyspace. */
   #runner!: EntryRunner;
+  /** Records are running now, not reads outside the log. */
+  #isApplying = false;
   #propagation: Propagation | undefined;
 
   /**
@@ -191,6 +195,9 @@ export class SqliteStateMachine extends ReleasedMachine {
         });
         keyspace.onScriptCall = (db, args) => {
           if (keyspace.isOutsideLog || this.#runner.isHeard) this.onScriptCall?.(db, args);
+        };
+        keyspace.budget.onProgress = () => {
+          if (this.#isApplying) this.onProgress?.();
         };
         keyspace.wantsMoreCalls = () => {
           this.onScriptChange?.();
@@ -427,10 +434,13 @@ export class SqliteStateMachine extends ReleasedMachine {
     if (entry === undefined || !state.isMidEntry) return true;
     state.assertOpen();
     let isDone: boolean;
+    this.#isApplying = true;
     try {
       isDone = this.#runner.goOn(isPauseDue);
     } catch (error) {
       throw state.fail(error);
+    } finally {
+      this.#isApplying = false;
     }
     if (!isDone) return false;
     state.onApplied(entry);

@@ -1,14 +1,14 @@
-// A directory that release 0.5.0 cannot serve any more, because of one record in its log.
+// Directories that their releases cannot serve any more, because of a record in the log.
 
 import assert from 'node:assert/strict';
-import { endlessScripts, releasedCluster } from '../released/released-directory.js';
+import { endlessScripts, releasedCluster, skippedEntries } from '../released/released-directory.js';
 import { type ClusterUnderTest, runHolt } from './cluster-under-test.js';
 import { within } from './eventually.js';
 import { RespConnection } from './resp-connection.js';
 
 const deadlineMs = 240_000;
 
-describe('A directory of release 0.5.0', function () {
+describe('A directory of an earlier release', function () {
   this.timeout(2 * deadlineMs);
   let cluster: ClusterUnderTest;
 
@@ -48,5 +48,30 @@ describe('A directory of release 0.5.0', function () {
       const replies = (await client.call('EXEC').finally(() => client.close())) as unknown[];
       assert.match(String(replies.at(-1)), /^-ERR This takes more time or memory/);
     }
+  });
+
+  it('with records that skip pending entries says how to leave them out, and then serves', async () => {
+    cluster = await releasedCluster(skippedEntries);
+    const server = cluster.server(1);
+    const done = new Set<string>();
+    server.launch();
+    // The script blocks the whole server, so the two records may be logged one start apart.
+    while (done.size < 2) {
+      const command = await within(deadlineMs, 'the log names the way out', async () => {
+        const named = [...server.log.matchAll(/`holt (cluster leave-out \d \d+)`/g)];
+        return named.map(([, each]) => each!).find((each) => !done.has(each));
+      });
+      await server.kill9();
+      server.launch();
+      done.add(command);
+    }
+    for (const command of done) {
+      await within(deadlineMs, `${command} succeeds`, async () => {
+        return (await runHolt([...command.split(' '), '--connect', server.baseAddress])).code === 0;
+      });
+    }
+    await Promise.all([cluster.leaderOf(2), cluster.leaderOf(3)]);
+    assert.deepEqual([await call('XLEN', '{c}s'), await call('XLEN', '{a}s')], [2000, 20_000]);
+    assert.deepEqual([await call('INCR', '{c}inside'), await call('INCR', '{a}inside')], [1, 1]);
   });
 });

@@ -52,6 +52,13 @@ export const endlessScripts: Released = {
   groupCount: 3,
 };
 
+/** Release 0.11.0 takes minutes for the last entries of groups 2 and 3. */
+export const skippedEntries: Released = {
+  archive: 'skipped-entries.tar.xz',
+  basePorts: [16_100],
+  groupCount: 3,
+};
+
 export function expectedContents(): Contents {
   return JSON.parse(String(gunzipSync(fs.readFileSync(join(folder, 'expected.json.gz')))));
 }

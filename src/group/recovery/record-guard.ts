@@ -31,7 +31,7 @@ export interface RecordGuardOptions {
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly timers: Pick<Timers, 'after'>;
   readonly chance: Pick<Chance, 'random'>;
-  /** As `SlowEntries.onPause`. Left out: no record takes too long. */
+  /** As `SlowEntries.onProgress`. Left out: no record takes too long. */
   readonly isTooSlow?: (index: LogIndex, position: number) => boolean;
   /** The replica waits at this record. */
   readonly onHeld: (record: FatalRecord) => void;
@@ -90,6 +90,14 @@ export class RecordGuard {
     const position = this.#position ?? 0;
     if (this.#options.isTooSlow?.(this.#index, position) === true) this.#waitAtNextStart(position);
     if (this.#index <= this.#notedIndex) this.#write(undefined);
+  }
+
+  /** To be called often while a record runs. A script does not pause, however long it takes. */
+  onProgress(): void {
+    const position = this.#position ?? 0;
+    if (this.#options.isTooSlow?.(this.#index, position) !== true) return;
+    this.#waitAtNextStart(position);
+    this.#write(undefined);
   }
 
   /** To be called before each record of the entry. */

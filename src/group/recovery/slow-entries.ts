@@ -1,10 +1,12 @@
-// Logs the progress of an entry that takes long to apply.
+// Logs the progress of an entry that takes long to apply, and how to skip a record that does not
+// end.
 //
-// Before apply version 7 every script of a transaction had its own step limit, so one record can
-// take an hour. It has to be replayed as it is, unless an operator leaves it out.
+// The budget of a record ends it after some seconds, but older apply versions have gaps in their
+// prices, and so may the present one. Such a record has to be replayed as it is, unless an operator
+// leaves it out.
 
 import type { LogIndex } from '../../../raft/index.js';
-import { recordBudgetApplyVersion, type SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import { applyVersionMax, type SqliteStateMachine } from '../../../sqlite-sm/index.js';
 
 export interface SlowEntriesOptions {
   readonly group: number;
@@ -14,13 +16,15 @@ export interface SlowEntriesOptions {
 }
 
 const reportMs = 10_000;
+/** With today's prices a record is about to be ended by its budget, even on a slow machine. */
+const budgetMsMax = 30_000;
 /** A transaction that will be done sooner is not worth an operator's attention. */
 const remainingMsMax = 60_000;
 
 export class SlowEntries {
   readonly #options: SlowEntriesOptions;
   #entry = { index: 0, sinceMs: 0, reportedMs: 0 };
-  /** The transaction at the last pause, and its progress at its first one. */
+  /** The record at the last call, and its progress at its first one. */
   #record = { position: -1, sinceMs: 0, done: 0 };
 
   constructor(options: SlowEntriesOptions) {
@@ -28,10 +32,11 @@ export class SlowEntries {
   }
 
   /**
-   * To be called when applying pauses in or after the record at `position`. Returns true when the
-   * next start should wait at the record, so that an operator can leave it out.
+   * To be called often while the record at `position` runs, and when applying pauses in or after
+   * it. Returns true when the next start should wait at the record, so that an operator can leave
+   * it out.
    */
-  onPause(index: LogIndex, position: number): boolean {
+  onProgress(index: LogIndex, position: number): boolean {
     const { group, machine, monotonicMs, onWarning } = this.#options;
     const nowMs = monotonicMs();
     const progress = machine.transactionProgress;
@@ -44,24 +49,30 @@ export class SlowEntries {
     this.#entry.reportedMs = nowMs;
     const fields = { index, position, seconds: Math.round((nowMs - this.#entry.sinceMs) / 1000) };
     const commands = progress && { commandsDone: progress.done, commandCount: progress.count };
-    const remainingMs = progress === undefined ? 0 : this.#remainingMs(progress, nowMs);
-    if (machine.applyVersion >= recordBudgetApplyVersion || remainingMs <= remainingMsMax) {
-      onWarning({ ...fields, ...commands }, 'applying this log entry takes long');
+    const elapsedMs = nowMs - this.#record.sinceMs;
+    const remainingMs = progress && this.#remainingMs(progress, elapsedMs);
+    // The estimate is wrong if the last commands are the slow ones, so it is not trusted for ever.
+    const endsSoon = (remainingMs ?? Infinity) <= remainingMsMax && elapsedMs < remainingMsMax;
+    const patienceMs = machine.applyVersion < applyVersionMax ? reportMs : budgetMsMax;
+    if (elapsedMs < patienceMs || endsSoon) {
+      onWarning(
+        { ...fields, ...commands },
+        'applying this log entry takes long. If it goes on, a later line says how to skip it',
+      );
       return false;
     }
+    const estimate = remainingMs !== undefined && { secondsLeft: Math.round(remainingMs / 1000) };
     onWarning(
-      { ...fields, ...commands, secondsLeft: Math.round(remainingMs / 1000) },
-      'applying this transaction takes long, and the group serves no client meanwhile. To skip ' +
-        'it, restart each server of the group once it has logged this, then run ' +
-        `\`holt cluster leave-out ${group} ${index}\`. See docs/operations.md`,
+      { ...fields, ...commands, ...estimate },
+      'applying this command, script or transaction takes long, and the group serves no client ' +
+        'meanwhile. To skip it, restart each server of the group once it has logged this (with ' +
+        `kill -9 if it does not stop), then run \`holt cluster leave-out ${group} ${index}\`. ` +
+        'See docs/operations.md',
     );
     return true;
   }
 
-  /** 0 while the transaction has not run long enough for an estimate. */
-  #remainingMs({ done, count }: { done: number; count: number }, nowMs: number): number {
-    const elapsedMs = nowMs - this.#record.sinceMs;
-    if (elapsedMs < reportMs) return 0;
+  #remainingMs({ done, count }: { done: number; count: number }, elapsedMs: number): number {
     return (elapsedMs * (count - done)) / Math.max(1, done - this.#record.done);
   }
 }

@@ -115,7 +115,7 @@ function withRecovery(parts: ReturnType<typeof withState>) {
     clock: nodeClock,
     timers: nodeTimers,
     chance: nodeChance,
-    isTooSlow: (index, position) => slowEntries.onPause(index, position),
+    isTooSlow: (index, position) => slowEntries.onProgress(index, position),
     onHeld: ({ index, position, ends }) =>
       log.error(
         { index, position, ends },
@@ -123,6 +123,7 @@ function withRecovery(parts: ReturnType<typeof withState>) {
       ),
   });
   machine.onRecord = (position) => guard.onRecord(position);
+  machine.onProgress = () => guard.onProgress();
   const leftOut = new LeftOut({
     files: nodeFiles,
     directory,

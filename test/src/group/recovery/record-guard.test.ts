@@ -169,6 +169,20 @@ describe('RecordGuard', () => {
       }
     });
 
+    it('waits there after a kill, although the record never paused', () => {
+      for (const index of [6, 15]) {
+        const world = new World();
+        world.slow.add(`${index}/1`);
+        assert.equal(world.start().apply(index - 1), 'done');
+        world.guard.onEntry(index);
+        world.guard.onRecord(1);
+        world.guard.onProgress();
+        world.lastIndex = 20;
+        assert.equal(world.start().apply(), `waits at ${index}`);
+        assert.equal(world.guard.held?.position, 1);
+      }
+    });
+
     it('holds the record as soon as the replica stops', () => {
       const world = pausedIn(6);
       assert.equal(world.guard.held, undefined);

@@ -1,5 +1,10 @@
 import assert from 'node:assert/strict';
-import { raiseVersionArgs, roundsApplyVersion } from '../../../../sqlite-sm/index.js';
+import {
+  applyVersionMax,
+  raiseVersionArgs,
+  roundsApplyVersion,
+} from '../../../../sqlite-sm/index.js';
+import { redis88FixesApplyVersion } from '../../../../sqlite-sm/schema.js';
 import { SlowEntries } from '../../../../src/group/recovery/slow-entries.js';
 import {
   encodeBatch,
@@ -29,7 +34,7 @@ describe('An entry that takes long', () => {
     machine.begin(entry);
     while (!machine.goOn(() => true)) {
       nowMs += 1000;
-      if (slow.onPause(entry.index, position)) wouldWait = true;
+      if (slow.onProgress(entry.index, position)) wouldWait = true;
     }
     return { lines, wouldWait };
   }
@@ -45,17 +50,60 @@ describe('An entry that takes long', () => {
     assert.deepEqual([lines.length, wouldWait], [9, true]);
   });
 
-  it('is only logged when it ends soon, has many records, or has one budget', () => {
+  it('is only logged when it ends soon, or has many records', () => {
     harness().run(...raiseVersionArgs(roundsApplyVersion));
     const results = [encodeTransactionRecord(increments(60)), Buffer.concat(increments(100))].map(
       apply,
     );
-    harness().raiseVersion();
-    results.push(apply(encodeTransactionRecord(increments(100))));
     for (const { lines, wouldWait } of results) {
       assert(lines.length >= 5 && !wouldWait);
       for (const { text } of lines) assert.doesNotMatch(text, /leave-out/);
     }
+  });
+
+  it('gives the budget of the newest apply version time to end a record', () => {
+    harness().raiseVersion();
+    const { lines } = apply(encodeTransactionRecord(increments(100)));
+    const hasWayOut = lines.map(({ text }) => text.includes('leave-out'));
+    assert.deepEqual(hasWayOut.slice(0, 3), [false, false, true]);
+  });
+
+  /** The machine never pauses. Each report of its progress takes a second. */
+  function applyWithoutPause(...args: string[]): string[] {
+    const { machine } = harness();
+    const texts: string[] = [];
+    let nowMs = 0;
+    const slow = new SlowEntries({
+      group: 4,
+      machine,
+      monotonicMs: () => nowMs,
+      onWarning: (_, text) => texts.push(text),
+    });
+    machine.onProgress = () => {
+      nowMs += 1000;
+      slow.onProgress(machine.appliedIndex + 1, 0);
+    };
+    harness().run(...args);
+    return texts;
+  }
+
+  for (const version of [roundsApplyVersion, applyVersionMax - 1, applyVersionMax]) {
+    it(`is logged with the way out while a script runs, in apply version ${version}`, () => {
+      harness().run(...raiseVersionArgs(version));
+      const texts = applyWithoutPause('EVAL', "for i=1,500 do redis.call('get','n') end", '0');
+      assert.match(texts.at(-1) ?? '', /`holt cluster leave-out 4 2`/);
+    });
+  }
+
+  it('is logged while one command skips pending entries that cost nothing', () => {
+    harness().run(...raiseVersionArgs(redis88FixesApplyVersion - 1));
+    harness().runBatch([
+      ...Array.from({ length: 2000 }, () => ['XADD', 's', '*', 'f', 'v']),
+      ['XGROUP', 'CREATE', 's', 'g', '0'],
+      ['XREADGROUP', 'GROUP', 'g', 'c', 'STREAMS', 's', '>'],
+    ]);
+    const texts = applyWithoutPause(...'XAUTOCLAIM s g d 1000000000 0 COUNT 1000000'.split(' '));
+    assert.match(texts[0] ?? '', /`holt cluster leave-out 4 3`/);
   });
 
   it('is not logged in its first ten seconds', () => {
