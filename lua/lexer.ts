@@ -67,6 +67,8 @@ const escapes: Readonly<Record<string, string>> = {
 /** Gets the number of tokens that were read, also when the source has an error. Starts at 0. */
 export interface TokenCount {
   tokens: number;
+  /** If given, it receives the names of the global variables that the source uses. */
+  readonly globals?: Set<string>;
 }
 
 export class Lexer {

@@ -49,7 +49,7 @@ const blockEnds: ReadonlySet<string> = new Set(['else', 'elseif', 'end', 'until'
 
 /** Throws a `LuaSyntaxError`. */
 export function parse(source: string, chunkName: string, count?: TokenCount): FunctionBody {
-  return new Parser(new Lexer(source, chunkName, count)).parseChunk();
+  return new Parser(new Lexer(source, chunkName, count), count?.globals).parseChunk();
 }
 
 /** A function while the parser reads it. */
@@ -80,13 +80,15 @@ interface Visible {
 }
 
 class Parser {
+  readonly #globals: Set<string> | undefined;
   readonly #lexer: Lexer;
   #scope = new Scope(undefined, 0);
   /** All variables that can be seen now, by name, the innermost last. */
   readonly #visible = new Map<string, Visible[]>();
   #nesting = 0;
 
-  constructor(lexer: Lexer) {
+  constructor(lexer: Lexer, globals: Set<string> | undefined) {
+    this.#globals = globals;
     this.#lexer = lexer;
   }
 
@@ -178,7 +180,10 @@ class Parser {
 
   #resolve(name: string): Expression {
     const found = this.#visible.get(name)?.at(-1);
-    if (found === undefined) return { kind: 'global', name };
+    if (found === undefined) {
+      this.#globals?.add(name);
+      return { kind: 'global', name };
+    }
     if (found.scope === this.#scope) return { kind: 'local', local: found.local };
     return { kind: 'upvalue', at: this.#capture(this.#scope, found), name };
   }

@@ -209,6 +209,7 @@ export class EntryRunner {
     // The first step, so that a record that cannot be decoded is not taken for the record before
     // it.
     this.#options.onRecord(position);
+    this.#keyspace.propagation?.endRecord();
     underWay.position += 1;
     // Asked for every record, also for a read that is not run here, because the answer is state.
     if (leftOut.passes(entry.index, position)) {
@@ -289,6 +290,7 @@ export class EntryRunner {
     if (this.#options.onKeyChanges() !== undefined) return false;
     if (numbers !== undefined && sessions.refuse(numbers) !== undefined) return false;
     this.#options.onRecord(position);
+    keyspace.propagation?.endRecord();
     // Without a sink, the counts are not used and nothing else has changed since `enter`.
     if (sink !== undefined) {
       keyspace.enter(db, entry.stamp, entry.stamp);

@@ -259,6 +259,7 @@ export {
   undividedApplyVersion,
   usersApplyVersion,
 } from './schema.js';
+export { valkeyLibraryText } from './scripts/library.js';
 export {
   decodePermissions,
   encodePermissions,

@@ -18,7 +18,7 @@ import {
 import { type LoadedCollection, loadValue } from '../rdb/load-value.js';
 import { MalformedRdbError, TooLargeRdbError, UnsupportedRdbError } from '../rdb/rdb-errors.js';
 import { valkeyVersion } from '../rdb/value-types.js';
-import { correctedApplyVersion } from '../schema.js';
+import { correctedApplyVersion, redis88FixesApplyVersion } from '../schema.js';
 import { add, parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
 import { isWord } from './arguments.js';
@@ -39,7 +39,8 @@ function dump(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const collection = keyspace.readOneOf(name, kinds);
   if (collection === undefined) return null;
   try {
-    if (collection !== null) return dumpCollection(collection, keyspace.budget);
+    const streams = keyspace.applyVersion < redis88FixesApplyVersion ? 'legacy' : 'whole';
+    if (collection !== null) return dumpCollection(collection, keyspace.budget, streams);
     const value = keyspace.strings.viewOf(keyspace.peekLength(name) as KeyHead);
     keyspace.budget.write(value.length);
     return dumpString(value);

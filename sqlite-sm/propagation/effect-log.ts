@@ -2,6 +2,8 @@
 // that order them with those of other groups (src/export/follow/merge.ts).
 
 import { Buffer } from 'node:buffer';
+import { encodeReply } from '../../resp/index.js';
+import { databaseCount } from '../command-codec.js';
 import { putBytes } from '../memory/name-hash.js';
 import type { SlotRange } from '../owned-slots.js';
 import type { RdbFormat } from '../rdb/file-parts.js';
@@ -19,14 +21,23 @@ export type EffectMark =
       readonly slots: readonly SlotRange[];
     }
   /** The next bytes, such as a flush, are valid only if the owners of all slots have the same. */
-  | { readonly kind: 'barrier'; readonly slotCount: number };
+  | { readonly kind: 'barrier'; readonly slotCount: number }
+  /** Only at the start, and as the only mark: the commands are no transaction. */
+  | { readonly kind: 'separate' };
 
-/** It travels as JSON. A number stands for so many bytes, which select their own database. */
-export type EntryEffects = readonly [index: number, ...items: (number | EffectMark)[]];
+/**
+ * The effects of one record, which are a transaction, or of consecutive records with one command
+ * each. So an entry may have several. They travel as JSON. A number stands for so many bytes, which
+ * select their own database.
+ */
+export type EntryEffects = readonly [index: number, ...items: Item[]];
+type Item = number | EffectMark;
 
 export interface FollowerAbilities {
   readonly format: RdbFormat;
   readonly hasAllDatabases: boolean;
+  /** Its Lua has the global variable `server`. */
+  readonly isValkey?: boolean;
 }
 
 /** They are called while an entry is applied, and must not call the machine. */
@@ -46,6 +57,10 @@ const idleBytes = 512 * 1024;
 /** `$`, a length, and two line ends. */
 const wordOverhead = 16;
 
+const selections = Array.from({ length: databaseCount }, (_, db) =>
+  encodeReply(['SELECT', String(db)], 2),
+);
+
 const tooLarge = `the effects of an entry have over ${effectBytesMax} bytes`;
 const needsAllDatabases =
   'databases 16 to 31 are in use. Start the follower with `databases 32`, and set ' +
@@ -55,23 +70,35 @@ export class EffectLog {
   readonly format: RdbFormat;
   isClosed = false;
   readonly hasAllDatabases: boolean;
+  readonly isValkey: boolean;
   readonly #events: EffectLogEvents;
   readonly #losses = new Set<string>();
   #bytes = Buffer.allocUnsafeSlow(idleBytes);
   #end = 0;
   #entries: EntryEffects[] = [];
   #entriesEnd = 0;
-  /** Of the running entry, with their offsets from `#entriesEnd`. */
+  /** Of the finished records of the running entry. */
+  readonly #records: Item[][] = [];
+  /** The length of the separate commands that follow `#records`. */
+  #separateBytes = 0;
+  #recordStart = 0;
+  /** The database that was selected when the running record began. */
+  #recordDb = -1;
+  /** Of the running record, with their offsets from `#recordStart`. */
   #marks: [offset: number, mark: EffectMark | undefined][] = [];
+  /** Of the running record, without SELECT. */
+  #commandCount = 0;
+  #settledCount = 0;
   #settledEnd = 0;
   #settledMarks = 0;
   /** In the running entry. They have cost time that no budget counts. */
   #undoneBytes = 0;
   #db = -1;
 
-  constructor({ format, hasAllDatabases }: FollowerAbilities, events: EffectLogEvents) {
-    this.format = format;
-    this.hasAllDatabases = hasAllDatabases;
+  constructor(abilities: FollowerAbilities, events: EffectLogEvents) {
+    this.format = abilities.format;
+    this.hasAllDatabases = abilities.hasAllDatabases;
+    this.isValkey = abilities.isValkey === true;
     this.#events = events;
   }
 
@@ -86,6 +113,7 @@ export class EffectLog {
     const bytes = Buffer.from(old.subarray(0, length));
     this.#end -= length;
     this.#settledEnd -= length;
+    this.#recordStart -= length;
     this.#entriesEnd = 0;
     if (old.length > 8 * idleBytes && this.#end < idleBytes) {
       this.#bytes = Buffer.allocUnsafeSlow(idleBytes);
@@ -117,12 +145,17 @@ export class EffectLog {
 
   /** `count` calls of `addWord` follow. */
   begin(db: number, count: number): void {
-    if (db !== this.#db) {
-      this.checkDatabase(db);
-      this.#db = db;
-      this.add(db, ['SELECT', db]);
-    }
+    this.select(db);
+    this.#commandCount += 1;
     if (this.#reserve(0)) this.#putLength(0x2a, count);
+  }
+
+  /** Also for a database that is only an argument: SELECT shows whether the replica has it. */
+  select(db: number): void {
+    if (db === this.#db) return;
+    this.checkDatabase(db);
+    this.#db = db;
+    this.#insert(this.#end, selections[db]!);
   }
 
   addWord(word: Uint8Array): void {
@@ -139,13 +172,14 @@ export class EffectLog {
 
   /** Without a mark, it only separates bytes. */
   mark(mark?: EffectMark): void {
-    this.#marks.push([this.#end - this.#entriesEnd, mark]);
+    this.#marks.push([this.#end - this.#recordStart, mark]);
     this.#db = -1;
   }
 
   settle(): void {
     this.#settledEnd = this.#end;
     this.#settledMarks = this.#marks.length;
+    this.#settledCount = this.#commandCount;
   }
 
   rollBack(): void {
@@ -153,24 +187,63 @@ export class EffectLog {
     if (this.#undoneBytes > effectBytesMax) this.fail(tooLarge);
     this.#end = this.#settledEnd;
     this.#marks.length = this.#settledMarks;
+    this.#commandCount = this.#settledCount;
     this.#db = -1;
+  }
+
+  /** Between two records. It does nothing unless there were effects since the last call. */
+  endRecord(): void {
+    const length = this.#end - this.#recordStart;
+    if (this.isClosed || (length === 0 && this.#marks.length === 0)) return;
+    if (this.#commandCount <= 1 && this.#marks.length === 0) this.#separateBytes += length;
+    else this.#endTransaction();
+    this.#recordStart = this.#end;
+    this.#recordDb = this.#db;
+    this.#commandCount = 0;
+    this.settle();
   }
 
   endEntry(index: number): void {
     this.#undoneBytes = 0;
-    if (this.isClosed || (this.#end === this.#entriesEnd && this.#marks.length === 0)) return;
+    this.endRecord();
+    this.#endSeparate();
+    if (this.isClosed || this.#records.length === 0) return;
+    for (const items of this.#records.splice(0)) this.#entries.push([index, ...items]);
+    this.#entriesEnd = this.#end;
+    this.#db = -1;
+    this.#recordDb = -1;
+    this.#events.onEntry();
+  }
+
+  #endTransaction(): void {
+    this.#endSeparate();
     this.mark();
-    const entry: [number, ...(number | EffectMark)[]] = [index];
     let start = 0;
+    // The writes of other groups may come between it and the SELECT that it has relied on.
+    if (this.#recordDb >= 0 && this.#marks[0]![0] > 0) {
+      const selection = selections[this.#recordDb]!;
+      this.#insert(this.#recordStart, selection);
+      start = -selection.length;
+    }
+    const items: Item[] = [];
     for (const [offset, mark] of this.#marks.splice(0)) {
-      if (offset > start) entry.push(offset - start);
-      if (mark !== undefined) entry.push(mark);
+      if (offset > start) items.push(offset - start);
+      if (mark !== undefined) items.push(mark);
       start = offset;
     }
-    this.#entries.push(entry);
-    this.#entriesEnd = this.#end;
-    this.settle();
-    this.#events.onEntry();
+    this.#records.push(items);
+  }
+
+  #endSeparate(): void {
+    if (this.#separateBytes > 0) this.#records.push([{ kind: 'separate' }, this.#separateBytes]);
+    this.#separateBytes = 0;
+  }
+
+  #insert(at: number, bytes: Buffer): void {
+    if (!this.#reserve(bytes.length)) return;
+    if (at < this.#end) this.#bytes.copyWithin(at + bytes.length, at, this.#end);
+    putBytes(this.#bytes, at, bytes);
+    this.#end += bytes.length;
   }
 
   #reserve(byteLength: number): boolean {

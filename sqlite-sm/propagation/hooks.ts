@@ -15,6 +15,8 @@ export interface PropagationHooks {
   onExpired(keys: Keys, name: Buffer, fields?: readonly Uint8Array[]): void;
   /** The fields are in `notes`. */
   onExpiredFields(keys: Keys, name: Buffer): void;
+  /** The effects since the last call belong together. */
+  endRecord(): void;
   settle(): void;
   rollBack(): void;
   onApplied(index: number): void;

@@ -14,6 +14,7 @@ import { slotOf } from '../slot.js';
 import { type EffectLog, type EffectMark, effectBytesMax, type Word } from './effect-log.js';
 import { HiddenExpiries } from './hidden-expiries.js';
 import type { PropagationHooks } from './hooks.js';
+import { checkLibrary } from './libraries.js';
 import { markBefore } from './marks.js';
 import { isVerbatim, needsNotes, type Rule, ruleOf } from './rules.js';
 import type { Applied } from './values.js';
@@ -36,6 +37,7 @@ export class Propagation implements PropagationHooks {
     // The source of the import would erase its data.
     if (this.#keyspace.importMode.isOn) return log.fail(importing);
     log.checkDatabase(this.#keyspace.databases.all.findLastIndex(({ orders }) => orders.count > 0));
+    for (const library of this.#keyspace.libraries.libraries.values()) checkLibrary(log, library);
     this.#use([...this.#logs, log]);
   }
 
@@ -56,6 +58,7 @@ export class Propagation implements PropagationHooks {
     const keyspace = this.#keyspace;
     const { db, undo } = keyspace;
     const from = undo.stepCount;
+    const oldLibraries = keyspace.libraries.libraries;
     const mark = markBefore(keyspace, name, args);
     if (mark?.kind === 'commit') this.#mark(mark);
     const notes = needsNotes(name) ? [] : undefined;
@@ -69,7 +72,8 @@ export class Propagation implements PropagationHooks {
     }
     const rule = ruleOf(name);
     if (rule === undefined) return reply;
-    this.#apply(rule, { keyspace, db, name, args, reply, keys: this.#changed(from), notes });
+    const keys = this.#changed(from);
+    this.#apply(rule, { keyspace, db, name, args, reply, keys, notes, oldLibraries });
     return reply;
   }
 
@@ -127,6 +131,10 @@ export class Propagation implements PropagationHooks {
     if (!slotMoves.isHidden(slotOf(db, name))) return this.#add(db, deletion);
     this.#hidden.add(db, name, fields);
     if (this.#hidden.byteLength > effectBytesMax) this.fail('too many keys expire in a slot move');
+  }
+
+  endRecord(): void {
+    for (const log of this.#logs) log.endRecord();
   }
 
   settle(): void {

@@ -6,6 +6,7 @@ import { type Reply, withoutBulks } from '../../resp/index.js';
 import { undividedSlot } from '../slot.js';
 import { parseDouble } from '../values/doubles.js';
 import type { EffectLog, Word } from './effect-log.js';
+import { putLibraries } from './libraries.js';
 import { putStreamChanges } from './streams.js';
 import { type Applied, newerStreams, putExpiry, putFields, putValues } from './values.js';
 
@@ -28,7 +29,7 @@ export function isVerbatim(name: string, args: readonly Buffer[]): boolean {
 /** One command, if a key has changed. */
 function rewrite(wordsOf: (applied: Applied, key: Buffer) => readonly Word[]): Rule {
   return (log, applied) => {
-    for (const { db } of applied.keys) log.checkDatabase(db);
+    for (const { db } of applied.keys) log.select(db);
     const [key] = applied.keys;
     if (key !== undefined) log.add(applied.db, wordsOf(applied, key.name));
   };
@@ -79,6 +80,8 @@ function barrier(log: EffectLog, { keyspace, name, db: selected, args }: Applied
   log.mark({ kind: 'barrier', slotCount });
   log.add(db, words);
   log.mark();
+  // Not before the last mark: these bytes must be the same in all groups and releases.
+  if (name === 'swapdb') for (const each of args.slice(1)) log.select(Number(String(each)));
 }
 
 const table: Record<string, Rule | undefined> = {
@@ -97,10 +100,7 @@ const table: Record<string, Rule | undefined> = {
   'xcfgset xidmprecord': (log, applied) =>
     log.format === 'redis-8.8' ? unchanged(log, applied) : log.lose(newerStreams),
   'flushall flushdb swapdb': barrier,
-  // All groups get these, though not in the same order.
-  'function|delete function|flush function|load function|restore': (log, { keyspace, args }) => {
-    if (keyspace.ownedSlots.has(0)) log.add(0, ['FUNCTION', ...args.slice(1)]);
-  },
+  'function|delete function|flush function|load function|restore': putLibraries,
   'holt|evict holt|put-keys': putValues,
   // The calls of a script have effects of their own.
   'eval evalsha fcall script|flush script|load': undefined,

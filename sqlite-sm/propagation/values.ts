@@ -8,10 +8,12 @@ import { Hash } from '../kinds/hash.js';
 import type { Collection } from '../kinds/kind.js';
 import { Stream } from '../kinds/stream.js';
 import type { Group, Pending } from '../kinds/stream-groups.js';
-import { formatId } from '../kinds/stream-ids.js';
+import { formatId, idMin } from '../kinds/stream-ids.js';
 import { dumpCollection } from '../rdb/dump-value.js';
+import { entryCommands, isUnportable } from '../rdb/unportable-entries.js';
 import type { NamedKey } from '../rounds/named-key.js';
 import { stringType } from '../schema.js';
+import type { Library } from '../scripts/library.js';
 import { type EffectLog, effectBytesMax, type Word } from './effect-log.js';
 
 /** A write that has just run without an error. */
@@ -24,6 +26,8 @@ export interface Applied {
   /** Those that it has changed, in order. */
   readonly keys: readonly NamedKey[];
   readonly notes: readonly ElementNote[] | undefined;
+  /** As they were before it. */
+  readonly oldLibraries: ReadonlyMap<string, Library>;
 }
 
 const fieldTimes = 'expiry times of hash fields';
@@ -70,8 +74,13 @@ function restore(log: EffectLog, key: NamedKey, value: Collection): void {
     if (bytesLeft < 0) throw new Error('its result is too large');
   };
   const isReduced = log.format !== 'redis-8.8';
-  log.add(key.db, ['RESTORE', key.name, 0, dumpCollection(value, { write }, isReduced), 'REPLACE']);
+  const payload = dumpCollection(value, { write }, isReduced ? 'reduced' : 'whole');
+  log.add(key.db, ['RESTORE', key.name, 0, payload, 'REPLACE']);
   if (!isReduced || !(value instanceof Stream)) return;
+  const entries = value.range(idMin);
+  if (entries.some(isUnportable)) {
+    for (const command of entryCommands(key.name, entries, value)) log.add(key.db, command);
+  }
   if (value.producers.storedFacts !== undefined) log.lose(newerStreams);
   for (const group of value.groups.all) {
     for (const pending of value.groups.pendingFrom(group, group))
@@ -124,7 +133,11 @@ export function putFields(log: EffectLog, applied: Applied): void {
     if (seen.size === seen.add(Buffer.from(field).toString('latin1')).size) continue;
     const expiresMs = hash.expiryOf(field);
     if (expiresMs === undefined) deletion.push(field);
-    else fields.add(field, setsValues ? hash.get(field) : undefined, expiresMs ?? undefined);
+    else {
+      // Redis 8.8 ignores HPERSIST for a field whose old time has passed meanwhile, but not HSET.
+      const value = setsValues || expiresMs === null ? hash.get(field) : undefined;
+      fields.add(field, value, expiresMs ?? undefined);
+    }
   }
   fields.write(log, key);
   if (deletion.length > 2) log.add(db, deletion);
@@ -133,12 +146,12 @@ export function putFields(log: EffectLog, applied: Applied): void {
 /** One command for all values, and one for each time. */
 class FieldEffects {
   readonly #pairs: Word[] = [];
-  readonly #byTime = new Map<number | undefined, Word[]>();
+  readonly #byTime = new Map<number, Word[]>();
 
   /** Without a value, only its time has changed. */
   add(field: Uint8Array, value: Buffer | undefined, expiresMs: number | undefined): void {
     if (value !== undefined) this.#pairs.push(field, value);
-    if (value !== undefined && expiresMs === undefined) return;
+    if (expiresMs === undefined) return;
     if (!this.#byTime.has(expiresMs)) this.#byTime.set(expiresMs, []);
     this.#byTime.get(expiresMs)!.push(field);
   }
@@ -147,8 +160,7 @@ class FieldEffects {
     if (this.#pairs.length > 0) log.add(db, ['HSET', name, ...this.#pairs]);
     for (const [ms, fields] of this.#byTime) {
       if (log.format === 'redis-7.2') return log.lose(fieldTimes);
-      const head = ms === undefined ? ['HPERSIST', name] : ['HPEXPIREAT', name, ms];
-      log.add(db, [...head, 'FIELDS', fields.length, ...fields]);
+      log.add(db, ['HPEXPIREAT', name, ms, 'FIELDS', fields.length, ...fields]);
     }
   }
 }

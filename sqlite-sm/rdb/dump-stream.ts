@@ -16,6 +16,7 @@ import { packElement } from '../memory/listpack.js';
 import { formatInteger, type Integer } from '../values/integers.js';
 import { listpackEnd, listpackHeadBytes, uncounted } from './listpack-texts.js';
 import { idBytes, sameFieldsFlag } from './load-stream.js';
+import { emptiedEnds, isUnportable, packForRedis88 } from './unportable-entries.js';
 import { valueTypes } from './value-types.js';
 import type { RdbWriter } from './writer.js';
 
@@ -39,19 +40,31 @@ const withProducers: Form = { type: valueTypes.streamWithProducers, version: 13 
 export const withNacks: Form = { type: valueTypes.streamWithNacks, version: 14 };
 
 /**
- * Returns the version of the format. `isReduced`: for Redis 7.0, without idempotent ids, released
- * entries and the times at which consumers were active.
+ * How a stream is written.
+ *
+ * - `whole`: in the oldest form that has everything.
+ * - `reduced`: for Redis 7.0, without idempotent ids, released entries and the times at which
+ *   consumers were active. If an entry `isUnportable`, all entries are left to `entryCommands`.
+ * - `legacy`: as `whole`, but an entry that `isUnportable` has the encoding of older servers.
  */
-export function dumpStream(writer: RdbWriter, stream: Stream, isReduced = false): number {
+export type StreamDump = 'whole' | 'reduced' | 'legacy';
+
+/** Returns the version of the format. */
+export function dumpStream(writer: RdbWriter, stream: Stream, how: StreamDump): number {
   const { groups, producers } = stream;
   const all = groups.all;
-  const hasReleased = all.some((group) => groups.countPending(group) > 0);
-  const newerForm = isReduced ? undefined : newerFormOf(hasReleased, producers.storedFacts);
+  const nodes = [...nodesOf(stream, how === 'legacy')];
+  const hasUnportable = how !== 'legacy' && nodes.some((node) => node.hasUnportable);
+  const isReduced = how === 'reduced';
+  const isEmptied = isReduced && hasUnportable;
+  const needsRedis88 = hasUnportable || all.some((group) => groups.countPending(group) > 0);
+  const newerForm = isReduced ? undefined : newerFormOf(needsRedis88, producers.storedFacts);
+  const ends = isEmptied ? emptiedEnds(stream) : stream;
   const form =
-    newerForm ?? formOf(stream, all, (group) => (isReduced ? [] : groups.consumersOf(group)));
+    newerForm ?? formOf(ends, all, (group) => (isReduced ? [] : groups.consumersOf(group)));
   writer.byte(form.type);
-  writeNodes(writer, stream);
-  writeEnds(writer, stream, form);
+  writeNodes(writer, isEmptied ? [] : nodes);
+  writeEnds(writer, ends, form);
   writer.unsigned(all.length);
   for (const group of all) {
     writeGroup(writer, group, form);
@@ -62,8 +75,8 @@ export function dumpStream(writer: RdbWriter, stream: Stream, isReduced = false)
 }
 
 /** Undefined unless the stream needs Redis 8.6 or later. */
-export function newerFormOf(hasReleased: boolean, facts?: ProducerFacts): Form | undefined {
-  return hasReleased ? withNacks : facts && withProducers;
+export function newerFormOf(needsRedis88: boolean, facts?: ProducerFacts): Form | undefined {
+  return needsRedis88 ? withNacks : facts && withProducers;
 }
 
 /** Otherwise: the oldest form in which Redis reads the same stream. */
@@ -96,8 +109,7 @@ export function writeEnds(writer: RdbWriter, stream: StreamEnds, form: Form): vo
 
 // ---------------------------------------------------------------------------- entries
 
-function writeNodes(writer: RdbWriter, stream: Stream): void {
-  const nodes = [...nodesOf(stream)];
+function writeNodes(writer: RdbWriter, nodes: readonly Node[]): void {
   writer.unsigned(nodes.length);
   for (const { firstId, listpack } of nodes) {
     writer.string(firstId);
@@ -108,9 +120,10 @@ function writeNodes(writer: RdbWriter, stream: Stream): void {
 interface Node {
   readonly firstId: Buffer;
   readonly listpack: Buffer;
+  readonly hasUnportable: boolean;
 }
 
-function* nodesOf(stream: Stream): IterableIterator<Node> {
+function* nodesOf(stream: Stream, isLegacy: boolean): IterableIterator<Node> {
   let entries = stream.range(idMin, undefined, nodeEntriesMax);
   while (entries.length > 0) {
     let bytes = 0;
@@ -120,17 +133,18 @@ function* nodesOf(stream: Stream): IterableIterator<Node> {
       return isFull;
     });
     const ofNode = end < 0 ? entries : entries.slice(0, end);
-    yield nodeOf(ofNode);
+    yield nodeOf(ofNode, isLegacy);
     entries = stream.rangeBehind((ofNode.at(-1) as StreamEntry).id, nodeEntriesMax);
   }
 }
 
-export function nodeOf(entries: readonly StreamEntry[]): Node {
+export function nodeOf(entries: readonly StreamEntry[], isLegacy = false): Node {
+  const packText = isLegacy ? packElement : packForRedis88;
   const first = entries[0] as StreamEntry;
   const nodeFields = first.fields.filter((_, at) => at % 2 === 0);
   const [time, sequence] = numbersOf(first.id);
   const elements = [entries.length, 0, nodeFields.length].map(packInteger);
-  for (const field of nodeFields) elements.push(packElement(field));
+  for (const field of nodeFields) elements.push(packText(field));
   elements.push(packInteger(0));
   for (const { id, fields } of entries) {
     const [entryTime, entrySequence] = numbersOf(id);
@@ -142,10 +156,11 @@ export function nodeOf(entries: readonly StreamEntry[]): Node {
     elements.push(packInteger(isSame ? sameFieldsFlag : 0));
     elements.push(packInteger(entryTime - time), packInteger(entrySequence - sequence));
     if (!isSame) elements.push(packInteger(fields.length / 2));
-    for (const value of values) elements.push(packElement(value));
+    for (const value of values) elements.push(packText(value));
     elements.push(packInteger(elements.length - before));
   }
-  return { firstId: rawId(first.id), listpack: frame(elements) };
+  const hasUnportable = entries.some(isUnportable);
+  return { firstId: rawId(first.id), listpack: frame(elements), hasUnportable };
 }
 
 function frame(elements: readonly Buffer[]): Buffer {

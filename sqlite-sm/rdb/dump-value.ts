@@ -9,7 +9,7 @@ import { PlainSet } from '../kinds/set.js';
 import { SortedSet } from '../kinds/sorted-set.js';
 import type { Stream } from '../kinds/stream.js';
 import { readElement } from '../memory/listpack.js';
-import { dumpStream } from './dump-stream.js';
+import { dumpStream, type StreamDump } from './dump-stream.js';
 import { sealPayload } from './footer.js';
 import { valueTypes } from './value-types.js';
 import { RdbWriter } from './writer.js';
@@ -24,26 +24,23 @@ export function dumpString(value: Buffer): Buffer {
   return sealPayload(writer.written, versions.redis26);
 }
 
-/**
- * Throws `TooLargeRdbError`. `budget` is told of memory before that is used, and may throw.
- * `isReduced`: as in `dumpStream`.
- */
+/** Throws `TooLargeRdbError`. `budget` is told of memory before that is used, and may throw. */
 export function dumpCollection(
   value: Collection,
   budget?: { write(byteLength: number): void },
-  isReduced = false,
+  streams: StreamDump = 'whole',
 ): Buffer {
   const writer = new RdbWriter(budget);
-  const version = writeCollection(writer, value, isReduced);
+  const version = writeCollection(writer, value, streams);
   return sealPayload(writer.written, version);
 }
 
-function writeCollection(writer: RdbWriter, value: Collection, isReduced: boolean): number {
+function writeCollection(writer: RdbWriter, value: Collection, streams: StreamDump): number {
   if (value instanceof List) return writeList(writer, value);
   if (value instanceof PlainSet) return writeSet(writer, value);
   if (value instanceof SortedSet) return writeSortedSet(writer, value);
   if (value instanceof Hash) return writeHash(writer, value);
-  return dumpStream(writer, value as Stream, isReduced);
+  return dumpStream(writer, value as Stream, streams);
 }
 
 function writeList(writer: RdbWriter, list: List): number {

@@ -36,7 +36,8 @@ export class PayloadComparer {
   }
 
   /**
-   * Ignores the parts that have expired by `nowMs`. An unreadable payload equals nothing.
+   * Ignores the parts that have expired by `nowMs`, and when the consumers of a stream were seen
+   * and got their entries. An unreadable payload equals nothing.
    * `isReplicated`: also ignores what Redis does not keep equal on its replicas.
    */
   areEqual(one: Buffer, other: Buffer, nowMs: number, isReplicated = false): boolean {
@@ -110,6 +111,21 @@ function canonicalParts(collection: Collection, nowMs: number): Buffer[] {
       if (isLive) parts.push(packTexts([producer, idempotentId, Buffer.from(id)]));
     }
     producers.clear();
+    // A duplicate changes nothing else, so no replica hears of it.
+    if (producers.facts.duplicateCount > 0) producers.change({ duplicateCount: 0 });
+    clearTimes(collection);
   }
   return [...parts, dumpCollection(collection)];
+}
+
+/** A Redis replica takes them from its own clock, or limits them to it. */
+function clearTimes({ groups }: Stream): void {
+  for (const group of groups.all) {
+    for (const consumer of groups.consumersOf(group)) {
+      groups.putConsumer(group, { ...consumer, seenMs: 0, activeMs: 0 });
+      for (const pending of groups.firstPending(group, consumer, Number.POSITIVE_INFINITY)) {
+        groups.putPending(group, { ...pending, deliveredMs: 0 });
+      }
+    }
+  }
 }

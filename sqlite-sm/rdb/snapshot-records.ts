@@ -21,10 +21,10 @@ import { sortedSetKind } from '../kinds/sorted-set.js';
 import { streamKind } from '../kinds/stream.js';
 import { type SlotRange, slotsIn } from '../owned-slots.js';
 import { readMeta, stringType } from '../schema.js';
-import { readLibrary } from '../scripts/library.js';
+import { readLibrary, type ValkeyNeed } from '../scripts/library.js';
 import { firstVersions, type RdbFormat } from './file-parts.js';
 import { opcodes } from './file-records.js';
-import { SnapshotStreams } from './snapshot-streams.js';
+import { SnapshotStreams, type StoredStream } from './snapshot-streams.js';
 import { valkeyVersion, valueTypes } from './value-types.js';
 import { RdbWriter } from './writer.js';
 
@@ -51,13 +51,21 @@ export interface SnapshotSurvey {
     readonly digest: string;
     /** In lower case. */
     readonly functions: readonly string[];
+    readonly needsValkey?: ValkeyNeed;
   }[];
+  /**
+   * The streams whose entries the format cannot have (unportable-entries.ts): the name of one, and
+   * the length of all `commands`.
+   */
+  readonly unportable?: { readonly name: string; readonly commandBytes: number };
 }
 
 /** What one snapshot adds to the file. */
 export interface RecordSelection {
   readonly slots: readonly SlotRange[];
   readonly libraries: readonly string[];
+  /** The reader will ask for `commands` afterwards. */
+  readonly takesCommands?: true;
 }
 
 export interface RecordCounts {
@@ -73,6 +81,7 @@ export interface RecordCounts {
 
 /** No chunk is longer. Whoever passes one on holds up nobody for long. */
 const chunkBytes = 256 * 1024;
+const shownNameBytes = 128;
 
 type KeyRow = [
   id: number,
@@ -133,20 +142,47 @@ export class SnapshotRecords {
     const { format, isForFollower } = this.#options;
     let version: number = isForFollower ? followerVersions[format] : firstVersions.keys;
     const types = [hashKind, sortedSetKind, streamKind].map(({ code }) => code);
+    let unportable: SnapshotSurvey['unportable'];
     for (const row of this.#keys(slots, `WHERE type & ${codeMask} IN (${types})`)) {
-      version = Math.max(version, this.#versionOf(row));
+      const stream = this.#streamOf(row);
+      version = Math.max(version, stream?.form.version ?? this.#versionOf(row));
+      if (stream?.isEmptied !== true) continue;
+      let commandBytes = unportable?.commandBytes ?? 0;
+      for (const { length } of this.#commandsOf(row, stream)) commandBytes += length;
+      unportable = { name: row[3].toString('utf8', 0, shownNameBytes), commandBytes };
     }
     const libraries = readLibraries(this.#database).map(describeLibrary);
     const { appliedIndex: index } = readMeta(this.#database, 'the snapshot');
     // It may be long until the records are wanted, and there may be many snapshots.
     this.#database.freeCache();
-    return { at, version, libraries, ...(this.#options.isForFollower && { index }) };
+    const optional = { ...(isForFollower && { index }), ...(unportable && { unportable }) };
+    return { at, version, libraries, ...optional };
+  }
+
+  #streamOf([, , , , type, , value]: KeyRow): StoredStream | undefined {
+    return kindOf(type) === streamKind ? this.#streamRows.read(value as number) : undefined;
+  }
+
+  #commandsOf([, space, , name]: KeyRow, stream: StoredStream): Generator<Buffer, void, void> {
+    return this.#streamRows.commands(this.#databases.get(space) as number, name, stream);
+  }
+
+  /** In RESP: what a replica has to execute after it has loaded the records of these slots. */
+  *commands(slots: readonly SlotRange[]): Generator<Buffer, void, void> {
+    for (const row of this.#keys(slots, `WHERE type & ${codeMask} = ${streamKind.code}`)) {
+      const stream = this.#streamOf(row)!;
+      if (!stream.isEmptied) continue;
+      for (const command of this.#commandsOf(row, stream)) {
+        this.#writer.raw(command);
+        if (this.#writer.byteLength >= chunkBytes) yield* this.#flush();
+      }
+    }
+    yield* this.#flush();
   }
 
   #versionOf([, , , , type, , value]: KeyRow): number {
     const kind = kindOf(type);
     if (kind === sortedSetKind) return firstVersions.sortedSets;
-    if (kind === streamKind) return this.#streamRows.read(value as number).form.version;
     const [, timedCount] = this.#hashRow(value as number);
     if (timedCount === 0) return firstVersions.keys;
     const { format } = this.#options;
@@ -155,7 +191,8 @@ export class SnapshotRecords {
   }
 
   /** The chunks belong to the caller. A record may be in several. */
-  *records({ slots, libraries }: RecordSelection): Generator<Buffer, RecordCounts, void> {
+  *records(selection: RecordSelection): Generator<Buffer, RecordCounts, void> {
+    const { slots, libraries } = selection;
     const writer = this.#writer;
     const counts = { keys: 0, databaseMax: 0, untimedFields: 0, untimedHashes: 0 };
     for (const { name, source } of readLibraries(this.#database)) {
@@ -184,7 +221,9 @@ export class SnapshotRecords {
       } else if (type === stringType) yield* this.#longString(row);
       else {
         const steps =
-          hash === undefined ? this.#collection(row, counts) : this.#hash(row, hash, counts);
+          hash === undefined
+            ? this.#collection(row, selection, counts)
+            : this.#hash(row, hash, counts);
         for (const _ of steps) if (writer.byteLength >= chunkBytes) yield* this.#flush();
       }
       if (writer.byteLength >= chunkBytes) yield* this.#flush();
@@ -239,12 +278,19 @@ export class SnapshotRecords {
 
   // The generators of collections pause after each element, so that the writer can be emptied.
 
-  *#collection(row: KeyRow, counts: RecordCounts): Generator<void, void, void> {
+  *#collection(
+    row: KeyRow,
+    { takesCommands }: RecordSelection,
+    counts: RecordCounts,
+  ): Generator<void, void, void> {
     const writer = this.#writer;
     const kind = kindOf(row[4]) as Kind;
     const collection = row[6] as number;
     if (kind === streamKind) {
       const stream = this.#streamRows.read(collection);
+      // A server of release 0.11.0 does not heed the survey.
+      if (stream.isEmptied && !takesCommands)
+        throw new Error('a stream needs the format redis-8.8');
       if (stream.isReduced) counts.reducedStreams = (counts.reducedStreams ?? 0) + 1;
       this.#beginKey(row, stream.form.type);
       return yield* this.#streamRows.write(writer, stream);
@@ -332,9 +378,11 @@ function* chunksOf(bytes: Buffer): Generator<Buffer, void, void> {
 function describeLibrary({ name, source }: LibraryRow): SnapshotSurvey['libraries'][number] {
   const library = readLibrary(source, true);
   const functions = 'kind' in library ? [] : library.functions;
+  const needsValkey = 'kind' in library ? undefined : library.needsValkey;
   return {
     name,
     digest: createHash('sha256').update(source, 'latin1').digest('hex'),
     functions: functions.map((each) => each.name.toLowerCase()),
+    ...(needsValkey && { needsValkey }),
   };
 }

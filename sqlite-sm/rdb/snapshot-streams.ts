@@ -5,6 +5,7 @@
 // them, in memory: a temporary directory may not exist.
 
 import { Buffer } from 'node:buffer';
+import { encodeReply } from '../../resp/index.js';
 import type { Database, RowStatement } from '../database.js';
 import { unpackTexts } from '../kinds/netstrings.js';
 import { headPart } from '../kinds/parted-elements.js';
@@ -50,6 +51,12 @@ import {
   writeProducers,
   writeReleased,
 } from './dump-stream.js';
+import {
+  emptiedEnds,
+  entryCommands,
+  isUnportable,
+  unportableLengths,
+} from './unportable-entries.js';
 import type { RdbWriter } from './writer.js';
 
 /** A stream without its entries and pending entries. */
@@ -67,6 +74,8 @@ export interface StoredStream {
   readonly producers: ProducerFacts | undefined;
   /** The form lacks its idempotent ids, or gives its released entries a consumer. */
   readonly isReduced: boolean;
+  /** The form lacks its entries, which only `commands` can bring. */
+  readonly isEmptied: boolean;
   readonly form: Form;
 }
 
@@ -77,6 +86,7 @@ const space = 0x20;
 export class SnapshotStreams {
   readonly #fixed: RowStatement<Row>;
   readonly #entries: RowStatement<Row>;
+  readonly #longEntries: RowStatement<Buffer>;
   readonly #firstId: RowStatement<Buffer>;
   readonly #entryLengths: RowStatement<number>;
   readonly #owners: RowStatement<number>;
@@ -99,6 +109,9 @@ export class SnapshotStreams {
       `SELECT id ${from} = ${headPart} AND substr(id, 1, 1) = CAST('O' AS BLOB) ORDER BY id`,
     );
     this.#entries = database.prepareRow(`${row} ${entries}`);
+    this.#longEntries = database.prepareColumn(
+      `SELECT fields ${from} = ${entriesPart} AND length(fields) > ${unportableLengths[0]}`,
+    );
     this.#firstId = database.prepareColumn(`SELECT id ${entries} LIMIT 1`);
     this.#entryLengths = database.prepareColumn(`SELECT length(fields) ${entries}`);
     this.#owners = database.prepareColumn(`SELECT part ${pending}`);
@@ -135,25 +148,51 @@ export class SnapshotStreams {
     const stored = { stream, ends, groups, consumers, pendingCounts };
     const withReleased = groups.filter(({ number }) => pendingCounts.has(number));
     const newerForm = newerFormOf(withReleased.length > 0, facts);
-    if (newerForm !== undefined && this.#hasNewerForms) {
-      return { ...stored, form: newerForm, producers: facts ?? defaultFacts, isReduced: false };
+    const hasUnportable = this.#hasUnportable(stream);
+    if (this.#hasNewerForms && (hasUnportable || newerForm !== undefined)) {
+      const form = hasUnportable ? withNacks : newerForm!;
+      const producers = facts ?? defaultFacts;
+      return { ...stored, form, producers, isReduced: false, isEmptied: false };
     }
     for (const { number } of withReleased) {
       const others = consumers.get(number) ?? [];
       consumers.set(number, [ownerOfReleased(number, others), ...others]);
     }
     const form = formOf(
-      ends,
+      hasUnportable ? emptiedEnds(ends) : ends,
       groups,
       ({ number }) => (this.#hasActiveTimes && consumers.get(number)) || [],
     );
-    return { ...stored, form, producers: undefined, isReduced: newerForm !== undefined };
+    const isReduced = newerForm !== undefined;
+    return { ...stored, form, producers: undefined, isReduced, isEmptied: hasUnportable };
+  }
+
+  #hasUnportable(stream: number): boolean {
+    for (const fields of this.#longEntries.iterate(stream)) {
+      if (isUnportable({ fields: unpackTexts(fields) })) return true;
+    }
+    return false;
+  }
+
+  /** In RESP, for a stream that `isEmptied`. */
+  *commands(db: number, name: Buffer, stored: StoredStream): Generator<Buffer, void, void> {
+    yield encodeReply(['SELECT', String(db)], 2);
+    for (const command of entryCommands(name, this.#entriesIn(stored.stream), stored.ends)) {
+      yield encodeReply(command, 2);
+    }
+  }
+
+  *#entriesIn(stream: number): IterableIterator<StreamEntry> {
+    for (const [id, fields] of this.#entries.iterate(stream)) {
+      yield { id: id.toString('latin1'), fields: unpackTexts(fields) };
+    }
   }
 
   /** Writes what follows the type and the name. Pauses after each node and pending entry. */
   *write(writer: RdbWriter, stored: StoredStream): Generator<void, void, void> {
-    yield* this.#writeNodes(writer, stored.stream);
-    writeEnds(writer, stored.ends, stored.form);
+    if (stored.isEmptied) writer.unsigned(0);
+    else yield* this.#writeNodes(writer, stored.stream);
+    writeEnds(writer, stored.isEmptied ? emptiedEnds(stored.ends) : stored.ends, stored.form);
     writer.unsigned(stored.groups.length);
     if (stored.groups.length > 0) yield* this.#writeGroups(writer, stored);
     if (stored.producers) writeProducers(writer, stored.producers, this.#producedIn(stored.stream));

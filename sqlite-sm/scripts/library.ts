@@ -15,6 +15,7 @@ import {
   Heap,
   LuaError,
   LuaSyntaxError,
+  type LuaTable,
   liveBytes,
   Machine,
   type Prototype,
@@ -29,6 +30,7 @@ import {
   isName,
   type LibraryFunction,
   Registration,
+  redisRegistrationGlobals,
   registrationGlobals,
   releasedRegistrationGlobals,
   wrongName,
@@ -48,6 +50,9 @@ interface Cost extends TokenCount {
   steps: number;
 }
 
+/** What fails in Redis: loading the library, or only calling its functions. */
+export type ValkeyNeed = 'toLoad' | 'toCall';
+
 export class Library {
   readonly name: string;
   /** Its bytes, each as a character. */
@@ -55,6 +60,7 @@ export class Library {
   readonly #isCorrected: boolean;
   #contents: Contents | ErrorReply | undefined;
   readonly #cost: Cost = { tokens: 0, steps: 0 };
+  #valkeyNeed: { readonly value: ValkeyNeed | undefined } | undefined;
 
   /**
    * `source` may turn out to be wrong: see `refusal`. `isCorrected`: the group is at
@@ -97,12 +103,18 @@ export class Library {
     return this.#cost.steps;
   }
 
+  /** Whether it uses `server`, which is Valkey's second name for `redis`. */
+  get needsValkey(): ValkeyNeed | undefined {
+    this.#valkeyNeed ??= { value: valkeyNeedOf(this.source) };
+    return this.#valkeyNeed.value;
+  }
+
   /** Makes one of its functions, for one call. */
   makeFunction(name: string, heap: Heap): Value {
     const contents = this.#read();
     if ('kind' in contents) throw new Error(`The library ${this.name} has no functions`);
-    return register(contents.prototype, heap, this.#isCorrected).functions.get(name.toLowerCase())
-      ?.callback;
+    const { functions } = register(contents.prototype, heap, globalsAt(this.#isCorrected));
+    return functions.get(name.toLowerCase())?.callback;
   }
 
   #read(): Contents | ErrorReply {
@@ -115,8 +127,8 @@ function readContents(source: string, isCorrected: boolean, cost: Cost): Content
   const heap = new Heap(libraryLimits);
   cost.tokens = 0;
   try {
-    const prototype = compile(source.slice(source.indexOf('\n')), '@user_function', cost);
-    const functions = [...register(prototype, heap, isCorrected).functions.values()];
+    const prototype = compileBody(source, cost);
+    const functions = [...register(prototype, heap, globalsAt(isCorrected)).functions.values()];
     if (functions.length === 0) return errorReply('ERR No functions registered');
     return {
       prototype,
@@ -139,11 +151,38 @@ function readContents(source: string, isCorrected: boolean, cost: Cost): Content
   }
 }
 
-function register(prototype: Prototype, heap: Heap, isCorrected: boolean): Registration {
+function valkeyNeedOf(source: string): ValkeyNeed | undefined {
+  if (!source.includes('server')) return undefined;
+  const globals = new Set<string>();
+  try {
+    const prototype = compileBody(source, { tokens: 0, globals });
+    if (!globals.has('server')) return undefined;
+    register(prototype, new Heap(libraryLimits), redisRegistrationGlobals);
+    return 'toCall';
+  } catch (error) {
+    if (error instanceof LuaError || error instanceof BudgetError) return 'toLoad';
+    throw error;
+  }
+}
+
+/** The reason why a Redis does not get the library, and the first remedy. */
+export function valkeyLibraryText(name: string): string {
+  return `the library ${name} uses \`server\`, which Redis lacks. Write \`redis\` in its place`;
+}
+
+function compileBody(source: string, count: TokenCount): Prototype {
+  return compile(source.slice(source.indexOf('\n')), '@user_function', count);
+}
+
+function globalsAt(isCorrected: boolean): LuaTable {
+  return isCorrected ? registrationGlobals : releasedRegistrationGlobals;
+}
+
+function register(prototype: Prototype, heap: Heap, globals: LuaTable): Registration {
   const registration = new Registration();
   const machine = new Machine({
     heap,
-    globals: isCorrected ? registrationGlobals : releasedRegistrationGlobals,
+    globals,
     stringMetatable,
     chooseSeed: () => 0,
     host: registration,

@@ -137,13 +137,15 @@ function readFlags(table: LuaTable): ReadonlySet<string> | undefined {
   }
 }
 
-function globalsWith(version: typeof version74): LuaTable {
+function globalsWith(version: typeof version74, hasServer = true): LuaTable {
   const functions = { log, register_function: registerFunction };
   const redis = makeStrict(makeLibrary(functions, { ...logLevels, ...version }));
-  return makeStrict(makeLibrary({}, { redis, server: redis }));
+  return makeStrict(makeLibrary({}, hasServer ? { redis, server: redis } : { redis }));
 }
 
 /** The version is fixed: a stored library must register the same functions after an upgrade. */
 export const registrationGlobals = globalsWith(version74);
+/** To find out whether a Redis can load a library. */
+export const redisRegistrationGlobals = globalsWith(version74, false);
 /** Below `correctedApplyVersion`. */
 export const releasedRegistrationGlobals = globalsWith(releasedVersion);

@@ -28,6 +28,7 @@ import {
 import { DirectoryError, makeScratch } from '../disk/index.js';
 import {
   counted,
+  ExportRefusal,
   type ExportSummary,
   type Part,
   slotsLackedBy,
@@ -114,6 +115,7 @@ export async function runExport(args: ExportArguments): Promise<void> {
     progress.end();
     report(summary, args.to);
   } catch (error) {
+    if (error instanceof ExportRefusal) throw new DirectoryError(`Cannot export: ${error.message}`);
     throw fullDiskError(parent, error) ?? error;
   } finally {
     progress.end();
@@ -164,7 +166,7 @@ async function exportSources(
       return partOf(sources[position]!.group, records);
     });
     checkWhole(parts);
-    const summary = await writeRdbFile(parts, write);
+    const summary = await writeRdbFile(parts, write, { isValkey: format === 'valkey-9' });
     return { ...summary, warnings: [...warningsOf(groups), ...summary.warnings] };
   } finally {
     for (const each of [...snapshots, ...opened]) each.close();

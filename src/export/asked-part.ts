@@ -1,15 +1,10 @@
 // The side of the exporting server in the connection to one replica (`messages.ts`).
 
 import type { Connection, Timers } from '../../raft/index.js';
-import type {
-  RecordCounts,
-  RecordOptions,
-  RecordSelection,
-  SnapshotSurvey,
-} from '../../sqlite-sm/index.js';
+import type { RecordCounts, RecordOptions, SnapshotSurvey } from '../../sqlite-sm/index.js';
 import type { Answer, Question } from './messages.js';
 import { PartChannel } from './part-channel.js';
-import type { WriteChunk } from './rdb-file.js';
+import type { Part } from './rdb-file.js';
 
 /** Chunks that are requested ahead, to hide the round trip. No more are ever in memory. */
 const chunksAhead = 4;
@@ -46,16 +41,16 @@ export class AskedPart {
     return answer.survey;
   }
 
-  async read(selection: RecordSelection, write: WriteChunk): Promise<RecordCounts> {
+  async read(...[selection, write, onCommands]: Parameters<Part['read']>): Promise<RecordCounts> {
+    let isInCommands = false;
     this.#channel.send({ kind: 'select', selection });
     for (let ahead = 0; ahead < chunksAhead; ahead++) this.#channel.send({ kind: 'next' });
     for (;;) {
       const answer = await this.#next();
-      if (!Buffer.isBuffer(answer)) {
-        if (answer.kind === 'end') return answer.counts;
-        throw new Error('it sends no records');
-      }
-      await write(answer);
+      if (Buffer.isBuffer(answer)) await (isInCommands ? onCommands!(answer) : write(answer));
+      else if (answer.kind === 'end') return answer.counts;
+      else if (answer.kind === 'commands' && onCommands !== undefined) isInCommands = true;
+      else throw new Error('it sends no records');
       this.#channel.send({ kind: 'next' });
     }
   }

@@ -1,7 +1,7 @@
 // The program of the thread that turns snapshots into records: see `export-thread.ts`.
 
 import { type MessagePort, parentPort } from 'node:worker_threads';
-import { type RecordCounts, SnapshotRecords } from '../../sqlite-sm/index.js';
+import { type RecordCounts, type RecordSelection, SnapshotRecords } from '../../sqlite-sm/index.js';
 import type { Opening } from './export-thread.js';
 import type { Answer, Question } from './messages.js';
 
@@ -13,14 +13,14 @@ parentPort!.on('message', (opening: Opening | undefined) => {
 
 function serve({ port, directory, options }: Opening): void {
   let records: SnapshotRecords | undefined;
-  let chunks: Iterator<Buffer, RecordCounts> | undefined;
+  let chunks: Iterator<Answer | Buffer, RecordCounts> | undefined;
   port.on('close', () => {
     chunks?.return?.();
     records?.close();
   });
   port.on('message', (question: Question) =>
     answer(port, () => {
-      if (question.kind === 'select') chunks ??= records?.records(question.selection);
+      if (question.kind === 'select') chunks ??= records && read(records, question.selection);
       const step = question.kind === 'next' ? chunks?.next() : undefined;
       if (step === undefined) return undefined;
       if (step.done !== true) return step.value;
@@ -32,6 +32,18 @@ function serve({ port, directory, options }: Opening): void {
     records = new SnapshotRecords(directory, options);
     return { kind: 'survey', survey: records.survey() };
   });
+}
+
+function* read(
+  records: SnapshotRecords,
+  selection: RecordSelection,
+): Generator<Answer | Buffer, RecordCounts> {
+  const counts = yield* records.records(selection);
+  if (selection.takesCommands) {
+    yield { kind: 'commands' };
+    yield* records.commands(selection.slots);
+  }
+  return counts;
 }
 
 function answer(port: MessagePort, work: () => Answer | Buffer | undefined): void {

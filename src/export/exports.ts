@@ -46,7 +46,7 @@ export class Exports {
     onEvent('info', 'an export begins', who);
     try {
       const parts = group === undefined ? await gathering.all() : [await gathering.one(group)];
-      const written = await writeRdbFile(parts, write);
+      const written = await writeRdbFile(parts, write, { isValkey: format === 'valkey-9' });
       const summary = { ...written, warnings: [...gathering.warnings, ...written.warnings] };
       const { warnings, keys, byteLength } = summary;
       for (const text of warnings) onEvent('warn', `in an export, ${text}`, who);

@@ -166,9 +166,9 @@ export class Gathering {
     try {
       this.#checkOpen();
       const survey = await asked.open(this.#options, cut);
-      const read: Part['read'] = (selection, write) =>
+      const read: Part['read'] = (...args) =>
         asked
-          .read(selection, write)
+          .read(...args)
           .catch((cause: Error) => {
             const where = `group ${group} at server ${replica.serverNumber}`;
             throw new Error(`${where}: ${cause.message}`, { cause });

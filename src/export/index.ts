@@ -7,6 +7,7 @@ export type { ExportsOptions } from './gathering.js';
 export { exportTopic } from './messages.js';
 export {
   counted,
+  ExportRefusal,
   type ExportSummary,
   type Part,
   slotsLackedBy,

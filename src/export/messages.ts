@@ -7,6 +7,7 @@
 //   select  ▶
 //   next    ▶   once for each chunk, and a few ahead
 //           ◀   a chunk of records, as bytes; after the last one: end
+//               If the selection asks for them, `commands` and their chunks come before that
 //           ◀   failed, at any time
 //
 // A connection that begins with `follow` carries effects instead (follow/README.md).
@@ -44,5 +45,6 @@ export type FeedAnswer =
 
 export type Answer =
   | { readonly kind: 'survey'; readonly survey: SnapshotSurvey; readonly isOfCut?: true }
+  | { readonly kind: 'commands' }
   | { readonly kind: 'end'; readonly counts: RecordCounts }
   | { readonly kind: 'failed'; readonly reason: string };

@@ -18,14 +18,28 @@ import {
   rangesOf,
   type SlotRange,
   type SnapshotSurvey,
+  valkeyLibraryText,
 } from '../../sqlite-sm/index.js';
 
 /** The snapshot of one group. */
 export interface Part {
   readonly group: number;
   readonly survey: SnapshotSurvey;
-  /** Called once. */
-  read(selection: RecordSelection, write: WriteChunk): Promise<RecordCounts>;
+  /** Called once. `onCommands` is for a selection that `takesCommands`. */
+  read(
+    selection: RecordSelection,
+    write: WriteChunk,
+    onCommands?: OnCommands,
+  ): Promise<RecordCounts>;
+}
+
+type OnCommands = (chunk: Buffer) => void;
+
+/** The server that will load the file. */
+export interface RdbTarget {
+  readonly isValkey: boolean;
+  /** It is a replica, and will execute these bytes after it has loaded the file. */
+  readonly onCommands?: OnCommands;
 }
 
 /** Resolves when the next chunk may come. */
@@ -64,14 +78,16 @@ function slotsOf(holders: Uint16Array, group: number): SlotRange[] {
   return rangesOf(Uint8Array.from(holders, (holder) => (holder === group ? 1 : 0)));
 }
 
-/** Throws what `write` and the parts throw. */
+/** Throws what `write` and the parts throw, and before the first byte if the target would fail. */
 export async function writeRdbFile(
   parts: readonly Part[],
   write: WriteChunk,
+  target: RdbTarget,
 ): Promise<ExportSummary> {
   const holders = holdersIn(parts);
   const { chosen, warnings: lacks } = chooseLibraries(parts);
-  for (const { group, target } of handOversBeyond(parts)) lacks.push(handedOverText(group, target));
+  lacks.push(...checkTarget(target, parts, chosen));
+  for (const move of handOversBeyond(parts)) lacks.push(handedOverText(move.group, move.target));
   const version = Math.max(
     chosen.size > 0 ? firstVersions.libraries : firstVersions.keys,
     ...parts.map(({ survey }) => survey.version),
@@ -89,7 +105,9 @@ export async function writeRdbFile(
     const libraries = [...chosen].flatMap(([name, { group }]) =>
       group === part.group ? name : [],
     );
-    counts.push(await part.read({ slots: slotsOf(holders, part.group), libraries }, add));
+    const commands = part.survey.unportable && ({ takesCommands: true } as const);
+    const selection = { slots: slotsOf(holders, part.group), libraries, ...commands };
+    counts.push(await part.read(selection, add, target.onCommands));
   }
   const sum = (name: keyof RecordCounts): number =>
     counts.reduce((total, each) => total + (each[name] ?? 0), 0);
@@ -106,6 +124,41 @@ export async function writeRdbFile(
     byteLength: byteLength + end.length,
     warnings: databaseMax < firstUndividedDatabase ? lacks : [...lacks, databasesText(databaseMax)],
   };
+}
+
+/** The target could not load the file. */
+export class ExportRefusal extends Error {}
+
+/** Returns warnings. Throws `ExportRefusal`. */
+function checkTarget(
+  { isValkey, onCommands }: RdbTarget,
+  parts: readonly Part[],
+  libraries: ReadonlyMap<string, Chosen>,
+): string[] {
+  const isReplica = onCommands !== undefined;
+  const stream = parts.find(({ survey }) => survey.unportable)?.survey.unportable;
+  if (stream !== undefined && !isReplica) {
+    throw new ExportRefusal(
+      `${unportableText(stream.name)}, and a server crashes on the wrong encoding. Use ` +
+        '`holt export --for redis-8.8`, or let any other server follow Holt with REPLICAOF',
+    );
+  }
+  const warnings: string[] = [];
+  for (const [name, { needsValkey }] of isValkey ? [] : libraries) {
+    if (needsValkey === undefined) continue;
+    const remedy = isReplica ? 'Valkey 8 or later' : '`holt export --for valkey-9`';
+    const text = `${valkeyLibraryText(name)}, or use ${remedy}`;
+    if (isReplica || needsValkey === 'toLoad') throw new ExportRefusal(text);
+    warnings.push(text);
+  }
+  return warnings;
+}
+
+export function unportableText(name: string): string {
+  return (
+    `the stream ${JSON.stringify(name)} has a field or value of a length (such as 16378 bytes) ` +
+    'that versions of Redis and Valkey encode differently'
+  );
 }
 
 function handedOverText(group: number, target: number): string {
@@ -142,10 +195,7 @@ export function counted(count: number, one: string, several = `${one}s`): string
   return `${count} ${count === 1 ? one : several}`;
 }
 
-interface Chosen {
-  readonly group: number;
-  readonly digest: string;
-}
+type Chosen = SnapshotSurvey['libraries'][number] & { readonly group: number };
 
 /**
  * A base port loads a library into all groups, but the port of a replica only into its own. Redis
@@ -160,12 +210,13 @@ function chooseLibraries(parts: readonly Part[]): {
   const warnings: string[] = [];
   const refused = new Set<string>();
   for (const { group, survey } of parts) {
-    for (const { name, digest, functions } of survey.libraries) {
+    for (const library of survey.libraries) {
+      const { name, digest, functions } = library;
       const known = chosen.get(name);
       if (known?.digest === digest || refused.has(digest)) continue;
       const taken = functions.find((each) => functionGroups.has(each));
       if (known === undefined && taken === undefined) {
-        chosen.set(name, { group, digest });
+        chosen.set(name, { ...library, group });
         for (const each of functions) functionGroups.set(each, group);
         continue;
       }

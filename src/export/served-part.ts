@@ -74,7 +74,7 @@ export function servePart(
   function answer(given: Answer | Buffer): void {
     if (isOver) return;
     if (Buffer.isBuffer(given)) return channel.send(given);
-    if (given.kind !== 'survey') end();
+    if (given.kind === 'end' || given.kind === 'failed') end();
     channel.send(given.kind === 'survey' && isOfCut ? { ...given, isOfCut } : given);
   }
 

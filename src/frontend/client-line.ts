@@ -7,6 +7,7 @@ import type { ClientView } from './server-context.js';
 function flagsOf({ session, isBlocked }: ClientView): string {
   const flags =
     (session.isMonitor ? 'O' : '') +
+    (session.isReplica ? 'S' : '') +
     (session.subscriptions === undefined ? '' : 'P') +
     (session.transaction === undefined ? '' : 'x') +
     (isBlocked ? 'b' : '') +

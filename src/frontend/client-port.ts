@@ -164,7 +164,7 @@ export class ClientPort {
     for (const connection of clients) {
       const { isMonitor, subscriptions } = connection.session;
       if (connection.isWaiting || isMonitor || subscriptions !== undefined) continue;
-      if (connection.session.syncWishes?.onAck !== undefined) continue;
+      if (connection.session.isReplica) continue;
       connection.idleChecks += 1;
       if (connection.idleChecks <= settings.timeout) continue;
       statistics.idleClientsClosed += 1;

@@ -85,6 +85,9 @@ describe(`Being followed, seed ${seed}`, () => {
       () => during(checkAtomicity, () => holt.pipeline(writes.next())),
       async () => {
         await eventually('it has the snapshot', () => log().includes('Finished with success'));
+        // A link that breaks at the very first use of a command costs a new snapshot.
+        const { increments } = writes;
+        await eventually('it has had all commands', () => writes.increments > increments + 200);
         for (let round = 0; round < 3; round++) {
           for (const fault of [move, cut, move, kill]) await fault();
         }

@@ -1,26 +1,34 @@
 import assert from 'node:assert/strict';
 import { RequestParser } from '../../resp/index.js';
-import { dataCommands, EffectLog, slotMoveArgs, takeSlotsArgs } from '../../sqlite-sm/index.js';
+import {
+  dataCommands,
+  EffectLog,
+  type FollowerAbilities,
+  slotMoveArgs,
+  takeSlotsArgs,
+} from '../../sqlite-sm/index.js';
 import { isVerbatim } from '../../sqlite-sm/propagation/rules.js';
 import { RandomWrites } from '../interop/moving/writes.js';
 import { type MachineHarness, useMachine } from './machine-fixture.js';
 
-function follow({ machine }: MachineHarness) {
+function linesOf(bytes: Buffer): string[] {
+  const parser = new RequestParser();
+  parser.authenticated = true;
+  parser.feed(bytes);
+  const lines: string[] = [];
+  for (let args = parser.next(); args; args = parser.next()) lines.push(args.join(' '));
+  return lines;
+}
+
+function follow({ machine }: MachineHarness, abilities: Partial<FollowerAbilities> = {}) {
   const failures: string[] = [];
   const log = new EffectLog(
-    { format: 'redis-8.8', hasAllDatabases: false },
+    { format: 'redis-8.8', hasAllDatabases: false, ...abilities },
     { onEntry() {}, onLoss() {}, onFailure: (reason) => failures.push(reason) },
   );
   machine.propagateTo(log);
-  const take = (): string[] => {
-    const parser = new RequestParser();
-    parser.authenticated = true;
-    parser.feed(log.take().bytes);
-    const lines: string[] = [];
-    for (let args = parser.next(); args; args = parser.next()) lines.push(args.join(' '));
-    return lines.filter((line) => line !== 'SELECT 0');
-  };
-  return { take, failures };
+  const take = () => linesOf(log.take().bytes).filter((line) => line !== 'SELECT 0');
+  return { log, take, failures };
 }
 
 describe('Effects for followers', () => {
@@ -67,6 +75,74 @@ describe('Effects for followers', () => {
     run(one(), "eval redis.call('incr','k')error() 0", 'incr k', 'del none');
     const expiry = `HPEXPIREAT h ${dueMs} FIELDS 1 f`;
     assert.deepEqual(take(), [`SET k 7 PXAT ${dueMs}`, 'hset h f v', expiry, 'DEL k', 'incr k']);
+  });
+
+  it('make a field persistent by setting it, which a replica that lags does not ignore', () => {
+    run(one(), 'hset h f v', 'hpexpire h 5 fields 1 f');
+    const { take } = follow(one());
+    run(one(), 'hpersist h fields 1 f');
+    assert.deepEqual(take(), ['HSET h f v']);
+  });
+
+  it('are a transaction only within a record, and select their database', () => {
+    const { log } = follow(one());
+    const script = "eval redis.call('incr','b')redis.call('incr','c') 0";
+    const failing = "eval redis.call('incr','b')redis.call('incr','c')error() 0";
+    run(one(), 'incr a', 'incr a', script, script, 'del a', failing, 'del b');
+    const { entries, bytes } = log.take();
+    let end = 0;
+    const shown = entries.map(([, ...items]) => {
+      const own = bytes.subarray(end, end + (items.at(-1) as number));
+      end += own.length;
+      return `${items.length === 1 ? 'transaction' : 'separate'}: ${linesOf(own).join(', ')}`;
+    });
+    assert.deepEqual(shown, [
+      'separate: SELECT 0, incr a, incr a',
+      'transaction: SELECT 0, incr b, incr c',
+      'transaction: SELECT 0, incr b, incr c',
+      'separate: SELECT 0, del a, SELECT 0, del b',
+    ]);
+  });
+
+  describe('of libraries', () => {
+    const library = (name: string, api = 'redis', body = '') =>
+      `#!lua name=${name}\n${api}.register_function('${name}', function() ${body} end)`;
+
+    it('have restored ones as source text', () => {
+      one().run('function|load', 'load', library('a'));
+      const payload = Buffer.from(one().run('function|dump', 'dump') as string, 'latin1');
+      one().run('function|load', 'load', library('b'));
+      const { take } = follow(one());
+      const load = `FUNCTION LOAD REPLACE ${library('a')}`;
+      one().run('function|restore', 'restore', payload, 'replace');
+      assert.deepEqual(take(), ['FUNCTION DELETE a', load]);
+      one().run('function|restore', 'restore', payload, 'flush');
+      assert.deepEqual(take(), ['FUNCTION FLUSH', load]);
+    });
+
+    it('drop and refuse a Redis, but not Valkey, if one uses `server`', () => {
+      const [redis, valkey] = [follow(one()), follow(one(), { isValkey: true })];
+      one().run('function|load', 'load', library('a', 'redis', "local server = 'server.call'"));
+      assert.deepEqual(redis.failures, []);
+      one().run('function|load', 'load', library('b', 'redis', "server.call('ping')"));
+      assert.match(String(redis.failures), /the library b uses `server`/);
+      assert.deepEqual(follow(one()).failures, redis.failures);
+      assert.deepEqual(valkey.failures, []);
+    });
+  });
+
+  it('have the entries of a stream as commands if versions encode them differently', () => {
+    const value = 'x'.repeat(16_378);
+    run(one(), `xadd s 1-1 f ${value}`);
+    const payload = Buffer.from(one().run('dump', 's') as string, 'latin1');
+    const { take } = follow(one(), { format: 'valkey-9' });
+    one().run('restore', 't', '0', payload);
+    const [restore, ...rest] = take();
+    assert(restore!.length < 100);
+    assert.deepEqual(rest, [
+      `XADD t 1-1 f ${value}`,
+      'XSETID t 1-1 ENTRIESADDED 1 MAXDELETEDID 0-0',
+    ]);
   });
 
   it('drops the follower when undone effects add up within an entry', () => {

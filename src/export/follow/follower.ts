@@ -9,9 +9,12 @@ import type { ExportsOptions } from '../gathering.js';
 import type { ExportSummary, WriteChunk } from '../rdb-file.js';
 import { Backlog } from './backlog.js';
 import { History } from './history.js';
+import { getAck, Probes } from './probes.js';
 
 export interface FollowerLink {
   readonly address: string;
+  /** At which it takes clients; 0 if it has not said so. */
+  readonly port: number;
   readonly user: string;
   /** Also when the user has lost the right. */
   isClosed(): boolean;
@@ -23,10 +26,12 @@ export interface FollowerLink {
 }
 
 const ping = encodeReply(['PING'], 2);
-const getAck = encodeReply(['REPLCONF', 'GETACK', '*'], 2);
 /** As `repl-timeout` of Redis. */
 const silentSecondsMax = 60;
 const loadingSecondsMax = 3600;
+const leftEarly =
+  'it has left before it had loaded the snapshot. See its log: it needs Redis 7.0 or later, ' +
+  'and enough `databases`';
 
 export class Follower {
   readonly id = randomBytes(20).toString('hex');
@@ -38,22 +43,32 @@ export class Follower {
   offset = -1;
   /** Its format lacks something that the data has. */
   isLossy = false;
-  /** When it last got a piece of its snapshot, on the monotonic clock. */
+  /** When its snapshot last cost work, on the monotonic clock. */
   snapshotMs = Number.NEGATIVE_INFINITY;
   readonly #server: ExportsOptions;
   readonly #history: History;
+  readonly #probes = new Probes(`holt-probe-${this.id}`);
   /** A follower that acknowledges without reading must not free its backlog. */
   #sentOffset = 0;
   #silentSeconds = 0;
-  #waiters: { readonly offset: number; readonly done: () => void }[] = [];
+  #waiters: { readonly offset: number; readonly done: (isEqual: boolean) => void }[] = [];
 
-  constructor(server: ExportsOptions, abilities: FollowerAbilities, link: FollowerLink) {
+  /** `onDrop` returns whether the reason is new, and so worth a warning. */
+  constructor(
+    server: ExportsOptions,
+    abilities: FollowerAbilities,
+    link: FollowerLink,
+    onDrop: (reason: string) => boolean,
+  ) {
     this.#server = server;
     this.abilities = abilities;
     this.link = link;
     const cancelTicks = server.timers.every(1000, () => this.#tick());
     this.#history = new History(server, abilities, {
-      onBytes: (bytes) => this.#append(bytes),
+      onBytes: (bytes) => this.#append(this.#probes.insert(bytes, this.backlog.end)),
+      onSnapshots: () => {
+        this.snapshotMs = server.monotonicMs();
+      },
       onLoss: (what) => this.#onLoss(what),
       onEnd: (reason) => {
         cancelTicks();
@@ -61,19 +76,34 @@ export class Follower {
         if (this.state !== 'snapshot') this.link.destroy();
         this.state = 'dropped';
         this.backlog.trim(this.backlog.end);
-        this.#log('warn', `a follower is dropped: ${reason}`);
+        if (onDrop(reason)) this.#log('warn', `a follower is dropped: ${reason}`);
+        this.#endWaits();
       },
     });
+    this.backlog.append(this.#probes.begin());
+  }
+
+  /** Why its data differs from ours. Only a new snapshot repairs that. */
+  get failure(): string | undefined {
+    return this.#probes.failure;
+  }
+
+  /** As INFO shows it. */
+  get status(): Follower['state'] | 'diverged' {
+    if (this.failure !== undefined) return 'diverged';
+    return this.state === 'online' && this.link.isClosed() ? 'disconnected' : this.state;
   }
 
   /** Rejects with a sentence. */
   async sendSnapshot(write: WriteChunk, delayMs: number): Promise<ExportSummary> {
-    this.#log('info', 'a follower gets a snapshot');
     await new Promise<void>((resolve) => this.#server.timers.after(delayMs, resolve));
+    let isFirst = true;
     const summary = await this.#history.begin((chunk) => {
+      if (isFirst) this.#log('info', 'a follower gets a snapshot');
+      isFirst = false;
       this.snapshotMs = this.#server.monotonicMs();
       return write(chunk);
-    });
+    }, this.link.bytesMax());
     if (this.state === 'dropped') throw new Error('it was dropped');
     this.state = 'loading';
     for (const warning of summary.warnings) this.#log('warn', `for a follower, ${warning}`);
@@ -89,25 +119,47 @@ export class Follower {
     this.offset = offset;
     this.#silentSeconds = 0;
     this.backlog.trim(Math.min(offset, this.#sentOffset));
+    if (this.failure === undefined) this.#checkProbes(offset);
     const waiters = this.#waiters;
     this.#waiters = waiters.filter((waiter) => waiter.offset > offset);
-    for (const waiter of waiters) if (waiter.offset <= offset) waiter.done();
+    for (const waiter of waiters) if (waiter.offset <= offset) waiter.done(true);
+  }
+
+  #checkProbes(offset: number): void {
+    this.#probes.onAck(offset);
+    if (this.failure === undefined) return;
+    this.#log(
+      'warn',
+      `a follower has lost writes: ${this.failure}. Check its rename-command and databases. ` +
+        'CLIENT KILL TYPE replica gives it a new snapshot',
+    );
+    this.#endWaits();
+  }
+
+  #endWaits(): void {
+    for (const { done } of this.#waiters.splice(0)) done(false);
   }
 
   canResume(offset: number): boolean {
-    return this.state !== 'snapshot' && this.state !== 'dropped' && this.backlog.has(offset);
+    if (this.state === 'snapshot' || this.state === 'dropped') return false;
+    return this.backlog.has(offset) && this.#probes.canResume(offset);
   }
 
   resume(link: FollowerLink, offset: number): void {
     this.link.destroy();
     this.link = link;
     this.#log('info', 'a follower resumes');
+    this.#probes.resume(offset);
     this.#goOnline(offset);
   }
 
-  /** Calls back when it has applied all writes acknowledged by now. That may never happen. */
-  whenCurrent(done: () => void): void {
+  /**
+   * Calls back with true when it has applied all writes acknowledged by now, or with false when it
+   * never will. Neither may happen.
+   */
+  whenCurrent(done: (isEqual: boolean) => void): void {
     this.#history.whenCurrent(() => {
+      if (this.failure !== undefined) return done(false);
       this.#waiters.push({ offset: this.backlog.end, done });
       this.#append(getAck);
     });
@@ -149,11 +201,11 @@ export class Follower {
   #tick(): void {
     this.#history.tick();
     if (this.state === 'snapshot' || this.state === 'loading') {
-      if (this.link.isClosed()) this.drop('it has left before it had loaded the snapshot');
+      if (this.link.isClosed()) this.drop(leftEarly);
       const isStuck = this.state === 'loading' && ++this.#silentSeconds > loadingSecondsMax;
       if (isStuck) this.drop('it has not loaded the snapshot in an hour');
     } else if (++this.#silentSeconds > silentSecondsMax) this.drop('it is silent for a minute');
-    else if (this.state === 'online' && this.#history.isBetweenTransactions) this.#append(ping);
+    else if (this.state === 'online') this.#append(ping);
   }
 
   #onLoss(what: string): void {
@@ -162,7 +214,7 @@ export class Follower {
   }
 
   #log(level: 'info' | 'warn', text: string): void {
-    const { address, user } = this.link;
-    this.#server.onEvent(level, text, { address, user, format: this.abilities.format });
+    const { address, port, user } = this.link;
+    this.#server.onEvent(level, text, { address, port, user, format: this.abilities.format });
   }
 }

@@ -7,11 +7,22 @@ import { Follower, type FollowerLink } from './follower.js';
 /** Each costs a replica of every group some time for each write. */
 export const followersMax = 4;
 const recentMs = 60_000;
+const promptSnapshotsMax = 4;
 const delayStepMs = 3000;
+
+const dropsMax = 16;
+
+export interface Drop {
+  readonly link: Pick<FollowerLink, 'address' | 'port'>;
+  readonly reason: string;
+  readonly atMs: number;
+}
 
 export class Followers {
   readonly #server: ExportsOptions;
   #all: Follower[] = [];
+  /** The last one of each replica, oldest first. */
+  #drops: Drop[] = [];
 
   constructor(server: ExportsOptions) {
     this.#server = server;
@@ -21,10 +32,22 @@ export class Followers {
     return this.#all.filter(({ state }) => state !== 'dropped');
   }
 
-  /** Before the next snapshot. A follower that keeps failing asks again at once. */
-  get delayMs(): number {
-    const recent = this.#all.filter((follower) => this.#hasRecentSnapshot(follower));
-    return delayStepMs * Math.max(0, recent.length - followersMax);
+  /** The replicas that were dropped or refused in the last minute, and are not online again. */
+  get drops(): readonly Drop[] {
+    const online = this.all.filter(({ state }) => state === 'online');
+    return this.#drops.filter(
+      ({ link, atMs }) =>
+        this.#server.monotonicMs() - atMs < recentMs &&
+        !online.some((follower) => isSameServer(follower.link, link)),
+    );
+  }
+
+  /** Before its next snapshot. A replica that keeps failing asks again at once. */
+  delayMsOf(link: FollowerLink): number {
+    const recent = this.#all.filter(
+      (follower) => this.#hasRecentSnapshot(follower) && isSameServer(follower.link, link),
+    );
+    return delayStepMs * Math.max(0, recent.length - promptSnapshotsMax);
   }
 
   #hasRecentSnapshot({ snapshotMs }: Follower): boolean {
@@ -41,12 +64,34 @@ export class Followers {
       this.all.find((each) => each.link.isClosed())?.drop('another one needs its place');
     }
     this.#all = this.#all.filter((it) => it.state !== 'dropped' || this.#hasRecentSnapshot(it));
-    const follower = new Follower(this.#server, abilities, link);
+    const follower: Follower = new Follower(this.#server, abilities, link, (reason) =>
+      this.#onDrop(follower, reason),
+    );
     this.#all.push(follower);
     return follower;
+  }
+
+  /** Returns whether the reason is new. A replica that is refused asks again every second. */
+  #onDrop({ link: { address, port }, offset }: Follower, reason: string): boolean {
+    const link = { address, port };
+    const last = this.drops.find((drop) => isSameServer(drop.link, link));
+    const others = this.#drops.filter((drop) => !isSameServer(drop.link, link));
+    this.#drops = [...others, { link, reason, atMs: this.#server.monotonicMs() }].slice(-dropsMax);
+    const wasOnline = offset >= 0;
+    return wasOnline || last === undefined || withoutGroup(last.reason) !== withoutGroup(reason);
   }
 
   close(): void {
     for (const follower of this.#all) follower.drop('the server is stopping');
   }
+}
+
+function isSameServer(one: Drop['link'], other: Drop['link']): boolean {
+  const hostOf = ({ address }: Drop['link']): string => address.replace(/:\d+$/, '');
+  return one.port === other.port && hostOf(one) === hostOf(other);
+}
+
+/** Any group may be the first to give a reason that all have. */
+function withoutGroup(reason: string): string {
+  return reason.replace(/^group \d+( at server \d+)?: /, '');
 }

@@ -5,13 +5,21 @@
 
 import type { EntryEffects, FollowerAbilities } from '../../../sqlite-sm/index.js';
 import { connectTo, type ExportsOptions, Gathering, replicasByPreference } from '../gathering.js';
-import { type ExportSummary, type WriteChunk, writeRdbFile } from '../rdb-file.js';
+import {
+  type ExportSummary,
+  type Part,
+  unportableText,
+  type WriteChunk,
+  writeRdbFile,
+} from '../rdb-file.js';
 import { Feed } from './feed.js';
 import { Merge, MergeError } from './merge.js';
 
 export interface HistoryEvents {
-  /** The next bytes of the stream, if any. `byteLength` may have grown. */
+  /** The next whole commands and transactions, if any. `byteLength` may have grown. */
   onBytes(bytes: Buffer): void;
+  /** The groups have taken their snapshots. */
+  onSnapshots(): void;
   onLoss(reason: string): void;
   onEnd(reason: string): void;
 }
@@ -28,7 +36,10 @@ export class History {
   /** Effects that arrive while the snapshots are taken. */
   readonly #early: Parameters<Merge['add']>[] = [];
   #earlyBytes = 0;
-  readonly #merged: Buffer[] = [];
+  #merged: Buffer[] = [];
+  #mergedBytes = 0;
+  /** The snapshot has commands, which have to come before all effects. */
+  #isHolding = false;
 
   constructor(server: ExportsOptions, abilities: FollowerAbilities, events: HistoryEvents) {
     this.#server = server;
@@ -38,33 +49,39 @@ export class History {
 
   /** The memory of effects that are not in the stream yet. */
   get byteLength(): number {
-    return this.#merge?.byteLength ?? this.#earlyBytes;
+    return (this.#merge?.byteLength ?? this.#earlyBytes) + this.#mergedBytes;
   }
 
-  /** Whether a command that is no effect may be added to the stream. */
-  get isBetweenTransactions(): boolean {
-    return this.#merge?.isInTransaction === false;
-  }
-
-  /** Writes the snapshot as an RDB file. Rejects with a sentence. */
-  async begin(write: WriteChunk): Promise<ExportSummary> {
+  /** Writes the snapshot as an RDB file. Rejects with a sentence. `bytesMax`: for the stream. */
+  async begin(write: WriteChunk, bytesMax: number): Promise<ExportSummary> {
     const { signal } = this.#stop;
-    const { format } = this.#abilities;
+    const { format, isValkey = false } = this.#abilities;
     // Only what has expired by a snapshot's own time is left out: a later entry may extend a key.
     const options = { format, nowMs: 0, isOnlyLibraries: false, isForFollower: true } as const;
     const gathering = new Gathering(this.#server, options, signal);
     try {
       await Promise.all(this.#server.view.map.groups.map(({ group }) => this.#openFeed(group)));
       const parts = await gathering.consistent();
+      this.#events.onSnapshots();
+      this.#isHolding = hasCommands(parts, bytesMax);
       const snapshots = parts.map(({ group, survey: { index, at } }) => {
         if (index === undefined) throw new Error('a server runs a release before 0.11.0');
         if (!this.#feeds.has(group)) throw new Error(`group ${group} is new`);
         return { group, index, at };
       });
-      this.#merge = new Merge(snapshots, (bytes) => this.#merged.push(bytes));
+      this.#merge = new Merge(snapshots, (bytes) => {
+        this.#merged.push(bytes);
+        this.#mergedBytes += bytes.length;
+      });
       for (const effects of this.#early.splice(0)) this.#add(...effects);
       signal.throwIfAborted();
-      return await writeRdbFile(parts, write);
+      const commands: Buffer[] = [];
+      const onCommands = (chunk: Buffer): void => void commands.push(Buffer.from(chunk));
+      const summary = await writeRdbFile(parts, write, { isValkey, onCommands });
+      this.#merged = commands.concat(this.#merged);
+      this.#isHolding = false;
+      this.#flush();
+      return summary;
     } catch (error) {
       this.end((error as Error).message);
       throw signal.reason;
@@ -96,6 +113,7 @@ export class History {
     for (const feed of this.#feeds.values()) feed.close();
     this.#merge = undefined;
     this.#early.length = 0;
+    this.#merged = [];
     this.#events.onEnd(reason);
   }
 
@@ -138,6 +156,20 @@ export class History {
   }
 
   #flush(): void {
-    this.#events.onBytes(Buffer.concat(this.#merged.splice(0)));
+    if (!this.#isHolding) this.#mergedBytes = 0;
+    this.#events.onBytes(Buffer.concat(this.#isHolding ? [] : this.#merged.splice(0)));
   }
+}
+
+/** Throws if they would exceed the limit, after the replica has erased its data. */
+function hasCommands(parts: readonly Part[], bytesMax: number): boolean {
+  const all = parts.flatMap(({ survey }) => survey.unportable ?? []);
+  const byteLength = all.reduce((sum, { commandBytes }) => sum + commandBytes, 0);
+  // The other half is for the writes that arrive meanwhile.
+  if (bytesMax === 0 || 2 * byteLength <= bytesMax) return all.length > 0;
+  throw new Error(
+    `${unportableText(all[0]!.name)}, so it is sent as commands. Raise the replica limit of ` +
+      `client-output-buffer-limit to ${2 * Math.ceil(byteLength / 2 ** 20)}mb, or set ` +
+      'follower-format redis-8.8 for Redis 8.8',
+  );
 }

@@ -1,13 +1,14 @@
-// Merges the effects of all groups into one stream of transactions. It does no I/O.
+// Merges the effects of all groups into one stream of commands and transactions. It does no I/O.
 //
-// Each entry is one MULTI … EXEC, and the entries of a group keep their order. Besides:
+// The records of a group keep their order. Those with several effects are in MULTI … EXEC. Besides:
 //
 //   commit     the transaction stays open until the other commits of its decision are in it
 //   takeOver   waits for the hand-over, so the source's writes to these slots come first
 //   barrier    waits until the owners of all slots are at the same command, which is sent once
 //
 // While a transaction is open, only the groups that it waits for advance. Otherwise it would never
-// end under load.
+// end under load. It is written when it is complete, so that the writes which a group has before
+// its part can go first: Redis discards a whole transaction if it lacks one of its commands.
 
 import {
   type EffectMark,
@@ -27,10 +28,15 @@ export interface SnapshotOfGroup {
   readonly at: SnapshotSlots;
 }
 
-type Item = EffectMark | { readonly kind: 'bytes'; readonly bytes: Buffer } | typeof entryEnd;
+type Item =
+  /** Records without marks. The other kinds are the parts of a record with marks. */
+  | { readonly kind: 'writes'; readonly bytes: Buffer; readonly isTransaction: boolean }
+  | { readonly kind: 'bytes'; readonly bytes: Buffer }
+  | EffectMark
+  | typeof recordEnd;
 type Commits = Extract<EffectMark, { kind: 'decision' }>['commits'];
 
-const entryEnd = { kind: 'end' } as const;
+const recordEnd = { kind: 'end' } as const;
 const multi = Buffer.from('*1\r\n$5\r\nMULTI\r\n');
 const exec = Buffer.from('*1\r\n$4\r\nEXEC\r\n');
 /** The memory of an item besides its bytes. */
@@ -44,7 +50,7 @@ class Queue {
   readonly items = new Map<number, Item>();
   takenCount = 0;
   addedCount = 0;
-  isMidEntry = false;
+  isMidRecord = false;
   stalledTicks = 0;
 
   constructor(snapshot: SnapshotOfGroup) {
@@ -68,7 +74,9 @@ export class Merge {
   readonly #decisions = new Map<string, Commits>();
   /** Those of them that the open transaction needs, with their groups. */
   readonly #outstanding = new Map<string, number>();
-  #hasSentMulti = false;
+  /** The commands of the open transaction, and the groups that have a part in it. */
+  readonly #transaction: Buffer[] = [];
+  readonly #involved = new Set<Queue>();
   #waiters: (() => boolean)[] = [];
 
   /** The snapshots are of one cut, so no transaction is in only some of them. */
@@ -81,16 +89,21 @@ export class Merge {
     }
   }
 
-  get isInTransaction(): boolean {
-    return this.#hasSentMulti;
-  }
-
   /** Throws `MergeError`. */
   add(group: number, entries: readonly EntryEffects[], bytes: Buffer): void {
     const queue = this.#queueOf(group);
     let offset = 0;
     for (const [index, ...items] of entries) {
       const isNew = index > queue.snapshot.index;
+      const isSeparate = typeof items[0] === 'object' && items[0].kind === 'separate';
+      const length = items[Number(isSeparate)];
+      if (typeof length === 'number' && items.length === 1 + Number(isSeparate)) {
+        const own = bytes.subarray(offset, offset + length);
+        offset += length;
+        if (isNew) this.#push(queue, { kind: 'writes', bytes: own, isTransaction: !isSeparate });
+        continue;
+      }
+      const { addedCount } = queue;
       for (const item of items) {
         const start = offset;
         if (typeof item === 'number') offset += item;
@@ -100,7 +113,7 @@ export class Merge {
         } else if (item.kind !== 'decision') this.#push(queue, item);
         else for (const commit of item.commits) this.#decisions.set(idOf(...commit), item.commits);
       }
-      if (isNew) this.#push(queue, entryEnd);
+      if (queue.addedCount > addedCount) this.#push(queue, recordEnd);
     }
     this.#run();
   }
@@ -139,15 +152,28 @@ export class Merge {
   }
 
   #endTransaction(): void {
-    if (this.#hasSentMulti) this.#write(exec);
-    this.#hasSentMulti = false;
+    const commands = this.#transaction.splice(0);
+    for (const { length } of commands) this.byteLength -= length;
+    if (commands.length > 0) this.#writeTransaction(commands);
+    this.#involved.clear();
     if (this.#waiters.length > 0) this.#waiters = this.#waiters.filter((isDone) => !isDone());
+  }
+
+  #writeTransaction(commands: readonly Buffer[]): void {
+    this.#write(multi);
+    for (const bytes of commands) this.#write(bytes);
+    this.#write(exec);
+  }
+
+  #addToTransaction(bytes: Buffer): void {
+    this.#transaction.push(bytes);
+    this.byteLength += bytes.length;
   }
 
   /** The groups that have to advance before the transaction can end. */
   #awaited(): Set<Queue> {
     const awaited = new Set<Queue>();
-    for (const queue of this.#queues.values()) if (queue.isMidEntry) awaited.add(queue);
+    for (const queue of this.#queues.values()) if (queue.isMidRecord) awaited.add(queue);
     for (const group of this.#outstanding.values()) awaited.add(this.#queueOf(group));
     for (const queue of awaited) {
       const item = queue.peek();
@@ -157,12 +183,12 @@ export class Merge {
     return awaited;
   }
 
-  /** At most to the end of an entry. Returns whether it has taken anything. */
+  /** At most to the end of a record. Returns whether it has taken anything. */
   #advance(queue: Queue): boolean {
     const { takenCount } = queue;
     for (let item = queue.peek(); item && this.#pass(queue, item); item = queue.peek()) {
       this.#shift(queue);
-      if (item === entryEnd) break;
+      if (!queue.isMidRecord) break;
     }
     return queue.takenCount > takenCount;
   }
@@ -171,10 +197,13 @@ export class Merge {
   #pass(queue: Queue, item: Item): boolean {
     const { group } = queue.snapshot;
     switch (item.kind) {
+      case 'writes':
+        if (this.#involved.has(queue)) this.#addToTransaction(item.bytes);
+        else if (item.isTransaction) this.#writeTransaction([item.bytes]);
+        else this.#write(item.bytes);
+        return true;
       case 'bytes':
-        if (!this.#hasSentMulti) this.#write(multi);
-        this.#hasSentMulti = true;
-        this.#write(item.bytes);
+        this.#addToTransaction(item.bytes);
         return true;
       case 'commit':
         return this.#passCommit(idOf(group, item.loan));
@@ -240,7 +269,8 @@ export class Merge {
   #shift(queue: Queue): void {
     const item = queue.peek()!;
     queue.items.delete(queue.takenCount++);
-    queue.isMidEntry = item !== entryEnd;
+    if (item.kind !== 'writes') this.#involved.add(queue);
+    queue.isMidRecord = item !== recordEnd && item.kind !== 'writes';
     queue.stalledTicks = 0;
     this.byteLength -= sizeOf(item);
   }
@@ -257,5 +287,5 @@ function idOf(group: number, number: number): string {
 }
 
 function sizeOf(item: Item): number {
-  return itemBytes + (item.kind === 'bytes' ? item.bytes.length : 0);
+  return itemBytes + ('bytes' in item ? item.bytes.length : 0);
 }

@@ -227,17 +227,17 @@ function info(context: ServerContext, session: Session): Reply {
   return clientLines(own, context.nowMs());
 }
 
-const clientTypes = ['normal', 'master', 'slave', 'replica', 'pubsub'] as const;
+const clientTypes = ['normal', 'master', 'replica', 'pubsub'] as const;
 type ClientType = (typeof clientTypes)[number];
 
-/** Replicas use another port. */
-function typeOf({ subscriptions }: Session): ClientType {
+function typeOf({ subscriptions, isReplica }: Session): ClientType {
+  if (isReplica) return 'replica';
   return subscriptions === undefined ? 'normal' : 'pubsub';
 }
 
 function parseType(arg: Buffer): ClientType | undefined {
   const word = lowerCase(arg);
-  return clientTypes.find((type) => type === word);
+  return word === 'slave' ? 'replica' : clientTypes.find((type) => type === word);
 }
 
 function unknownType(arg: Buffer): ErrorReply {

@@ -3,10 +3,15 @@
 
 import { nodeTimers } from '../../../raft/index.js';
 import { errorReply, errors, okReply, type Reply } from '../../../resp/index.js';
-import { arg, databaseCount, type FollowerAbilities } from '../../../sqlite-sm/index.js';
+import {
+  arg,
+  databaseCount,
+  type FollowerAbilities,
+  type RdbFormat,
+} from '../../../sqlite-sm/index.js';
 import { type Follower, type FollowerLink, followersMax } from '../../export/index.js';
 import { outputLimitsOf } from '../../options/index.js';
-import type { Session } from '../connection/session.js';
+import type { Session, SyncWishes } from '../connection/session.js';
 import { type ByteStream, transferRdb } from '../rdb-transfer.js';
 import type { ServerContext } from '../server-context.js';
 import { parseCount } from './numbers.js';
@@ -23,7 +28,7 @@ function psync(context: ServerContext, session: Session, args: readonly Buffer[]
   const { followers } = context.cluster;
   const wishes = session.syncWishes;
   if (followers === undefined || context.replica !== undefined) return noBasePort;
-  if (args.length > 3 || wishes?.onAck !== undefined) return errors.syntax;
+  if (args.length > 3 || session.isReplica) return errors.syntax;
   if (whyToStop(session) !== undefined) return noRight;
   if (wishes?.takesMark !== true) return noLength;
   const abilities = abilitiesOf(context, session);
@@ -38,7 +43,11 @@ function psync(context: ServerContext, session: Session, args: readonly Buffer[]
   if (resumes) {
     link.write(Buffer.from('+CONTINUE\r\n'), () => {});
     follower.resume(link, offset);
-  } else sendSnapshot(follower, followers.delayMs);
+  } else {
+    const mismatch = mismatchOf(abilities.format, wishes);
+    if (mismatch !== undefined) follower.drop(mismatch);
+    sendSnapshot(follower, followers.delayMsOf(link));
+  }
   // It is never sent.
   return okReply;
 }
@@ -49,13 +58,28 @@ function abilitiesOf({ settings }: ServerContext, { syncWishes }: Session): Foll
     format:
       followerFormat === 'auto' ? (syncWishes?.followerFormat ?? 'redis-7.2') : followerFormat,
     hasAllDatabases: followerDatabases >= databaseCount,
+    isValkey: syncWishes?.isValkey === true,
   };
+}
+
+/** A replica erases its data before it finds out that it cannot read the format. */
+function mismatchOf(format: RdbFormat, greeting: SyncWishes): string | undefined {
+  const { isValkey, followerFormat: proven } = greeting;
+  const needs = {
+    'redis-7.2': undefined,
+    // Its greeting is that of Redis 7.0.
+    'redis-7.4': isValkey ? 'Redis 7.4 or later' : undefined,
+    'redis-8.8': proven === 'redis-7.4' ? undefined : 'Redis 8.8 with repl-rdb-channel on',
+    'valkey-9': proven === 'valkey-9' ? undefined : 'Valkey 9 or later',
+  }[format];
+  return needs && `follower-format is ${format}, which needs ${needs}`;
 }
 
 function linkOf({ settings }: ServerContext, session: Session, stream: ByteStream): FollowerLink {
   return {
     ...stream,
     address: session.address,
+    port: session.syncWishes?.listeningPort ?? 0,
     user: session.userName,
     isClosed: () => stream.isClosed() || whyToStop(session) !== undefined,
     bytesMax: () => outputLimitsOf(settings.values.clientOutputBufferLimit, 'slave').hardBytes,
@@ -84,16 +108,18 @@ export function waitForFollowers(
   const timeoutMs = parseCount(args[2]!);
   if (timeoutMs === undefined || timeoutMs < 1 || timeoutMs >= 2 ** 31) return errors.notInteger;
   const all = replica === undefined ? (cluster.followers?.all ?? []) : [];
-  const connected = all.filter(({ state, link }) => state === 'online' && !link.isClosed());
+  const connected = all.filter(({ status }) => status === 'online');
   if (connected.length === 0) return 0;
   let count = 0;
+  let awaited = connected.length;
   for (const follower of connected) {
-    follower.whenCurrent(() => {
-      count += 1;
+    follower.whenCurrent((isEqual) => {
+      awaited -= 1;
+      if (isEqual) count += 1;
       nodeTimers.atTurnEnd(() => blocked.check());
     });
   }
-  return { isDone: () => count === connected.length, reply: () => count, timeoutMs };
+  return { isDone: () => awaited === 0, reply: () => count, timeoutMs };
 }
 
 export const psyncCommands = [

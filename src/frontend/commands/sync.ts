@@ -47,15 +47,18 @@ function takeWish(wishes: SyncWishes, option: Buffer, given: Buffer): Reply | un
       return undefined;
     case 'version':
       // Only Valkey sends it.
+      wishes.isValkey = true;
       if (Number.parseInt(value, 10) >= 9) wishes.followerFormat = 'valkey-9';
       return undefined;
     case 'ack':
       if (wishes.onAck === undefined) return ofReplicas;
       if (/^\d+$/.test(value)) wishes.onAck(Number(value));
       return undefined;
+    case 'listening-port':
+      if (/^\d{1,5}$/.test(value)) wishes.listeningPort = Number(value);
+      return undefined;
     case 'fack':
     case 'ip-address':
-    case 'listening-port':
       return undefined;
     case 'rdb-only':
       if (value !== '0' && value !== '1') return errors.notInteger;

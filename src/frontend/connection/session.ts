@@ -38,6 +38,9 @@ export interface SyncWishes {
   exportFormat?: RdbFormat | undefined;
   /** The newest format that a follower's greeting proves it to have. */
   followerFormat?: RdbFormat;
+  /** Valkey 8 or later. */
+  isValkey?: boolean;
+  listeningPort?: number;
   /** Set by PSYNC. */
   onAck?: (offset: number) => void;
 }
@@ -101,6 +104,11 @@ export class Session implements Caller {
   commandCount = 0;
   bytesIn = 0;
   bytesOut = 0;
+
+  /** It is a Redis or Valkey that follows this server. */
+  get isReplica(): boolean {
+    return this.syncWishes?.onAck !== undefined;
+  }
 
   constructor(options: {
     readonly id: number;

@@ -40,10 +40,20 @@ function linkedSlaves(context: ServerContext): (readonly [string, string])[] {
 
 function followerLines({ cluster, replica }: ServerContext): (readonly [string, string])[] {
   const all = replica === undefined ? (cluster.followers?.all ?? []) : [];
-  return all.map(({ link, state, abilities, backlog, offset, isLossy }, at) => [
+  return all.map(({ id, link, status, failure, abilities, backlog, offset, isLossy }, at) => [
     `holt_follower${at}`,
-    `addr=${link.address},state=${state},format=${abilities.format},` +
-      `lag_bytes=${backlog.end - Math.max(0, offset)},lossy=${Number(isLossy)}`,
+    `addr=${link.address},state=${status},format=${abilities.format},` +
+      `lag_bytes=${backlog.end - Math.max(0, offset)},lossy=${Number(isLossy)},` +
+      `id=${id},port=${link.port}${failure === undefined ? '' : `,reason=${failure}`}`,
+  ]);
+}
+
+function droppedLines({ cluster, replica }: ServerContext): (readonly [string, string])[] {
+  const drops = replica === undefined ? (cluster.followers?.drops ?? []) : [];
+  return drops.map(({ link, reason }, at) => [
+    `holt_dropped_follower${at}`,
+    // Clients split the line at commas and equals signs.
+    `addr=${link.address},port=${link.port},reason=${reason.replace(/,? |[,=\r\n]/g, ' ')}`,
   ]);
 }
 
@@ -173,8 +183,16 @@ export const replicationSection: MetricSection = {
     {
       name: 'holt_followerN',
       kind: 'text',
-      meaning: 'A Redis or Valkey that follows this base port',
+      meaning:
+        'A Redis or Valkey that follows this base port. `state=diverged`: it could not execute ' +
+        'a command, which `reason` names',
       lines: followerLines,
+    },
+    {
+      name: 'holt_dropped_followerN',
+      kind: 'text',
+      meaning: 'One that was dropped or refused in the last minute, with the `reason`',
+      lines: droppedLines,
     },
     {
       name: 'holt_import',

@@ -26,6 +26,7 @@ describe('The merge of effects for a follower', () => {
       ],
     }) as const;
   const barrier = (slotCount: number) => ({ kind: 'barrier', slotCount }) as const;
+  const separate = { kind: 'separate' } as const;
   const move = { number: 7, slots: [[0, 4]] } as const;
 
   beforeEach(() => {
@@ -50,13 +51,36 @@ describe('The merge of effects for a follower', () => {
     assert.equal(merge.byteLength, 0);
   });
 
-  it('sends the commits of a decision as one transaction, without later writes', () => {
+  it('sends the commits of a decision as one transaction, without other writes', () => {
     add(2, commit(1), 'A');
     add(2, 'c');
     add(1, decision(1));
     add(3, 'b');
     add(3, commit(1), 'B');
-    assert.equal(written, '(AbB)(c)');
+    assert.equal(written, '(b)(AB)(c)');
+  });
+
+  it('wraps only transactions', () => {
+    add(1, separate, 'ab');
+    add(1, 'cd');
+    add(1, barrier(10), 'F');
+    add(2, barrier(10), 'F');
+    add(3, separate, 'e');
+    add(3, barrier(16364), 'F');
+    add(3, separate, 'g');
+    assert.equal(written, 'ab(cd)e(F)g');
+    assert.equal(merge.byteLength, 0);
+  });
+
+  it('keeps the order of a group whose writes lie between two joined transactions', () => {
+    add(1, decision(1), decision(2));
+    add(2, commit(1), 'A');
+    add(2, separate, 'b');
+    add(2, commit(2), 'C');
+    add(3, separate, 'd');
+    add(3, commit(2), 'E');
+    add(3, commit(1), 'F');
+    assert.equal(written, 'd(AEbCF)');
   });
 
   it('joins transactions that two groups commit in different orders', () => {
@@ -85,7 +109,7 @@ describe('The merge of effects for a follower', () => {
     add(2, 'x', { kind: 'takeOver', group: 1, ...move }, 'b');
     add(1, 'a');
     add(1, { kind: 'handOver', group: 2, ...move });
-    assert.equal(written, '(xab)');
+    assert.equal(written, '(a)(xb)');
   });
 
   it('gives up at a move that does not fit the snapshots', () => {
