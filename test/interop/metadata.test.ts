@@ -168,7 +168,7 @@ describe('The directory of a cluster', function () {
     await answersAs(firstPort);
   });
 
-  it('without its majority data is served, and changes are refused with the reason', async () => {
+  it('without its majority the status is shown, and changes are refused with the reason', async () => {
     cluster = await ClusterUnderTest.start({ hasElections: true, serverCount: 3, groupCount: 2 });
     const [one, two, three] = cluster.servers;
     await settled('it leads', one!, ({ isCurrent }) => isCurrent);
@@ -179,7 +179,7 @@ describe('The directory of a cluster', function () {
     assert.equal(found.groups.length, 2);
     assert.match(
       await refusal(one!, 'add-group'),
-      /the metadata group has no leader.*Data is served/,
+      /the metadata group has no leader.*which groups still serve/,
     );
     await Promise.all([two!.start(), three!.start()]);
     await settled('it leads again', one!, ({ isCurrent }) => isCurrent);

@@ -58,7 +58,9 @@ describe('holt cluster, while something moves,', () => {
     }
     try {
       const { address } = server;
-      await clusterCommands(yargs([...words, '--connect', addressText(address)])).parseAsync();
+      // Otherwise yargs would end the process when the command fails.
+      const parser = yargs([...words, '--connect', addressText(address)]).fail(false);
+      await clusterCommands(parser).parseAsync();
     } finally {
       for (const [at, output] of outputs.entries()) output.write = writes[at]!;
     }
