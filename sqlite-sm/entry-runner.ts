@@ -47,7 +47,7 @@ import type { Run } from './commands/runs.js';
 import { arityFits, type Command, type CommandTable } from './commands/table.js';
 import { isFatal } from './error-kinds.js';
 import { FatalMachineError } from './errors.js';
-import { importingReply } from './importing/import-mode.js';
+import { importRefusal } from './importing/import-mode.js';
 import { changesData } from './importing/replicated-commands.js';
 import type { ExecutedCommand } from './key-changes.js';
 import type { Keyspace } from './keyspace.js';
@@ -502,7 +502,7 @@ export class EntryRunner {
     if (keyspace.importMode.isOn && changesData(command, args)) {
       // It was admitted just before the import began, which notices it and stops.
       const isAnswered = keyspace.part !== undefined || (isLone && command.replyAtCommit?.(args));
-      if (!isAnswered) return importingReply;
+      if (!isAnswered) return importRefusal(keyspace.importMode.state!);
     }
     if (isLone && command.isScript !== true) keyspace.budget.beginLone();
     const counter = keyspace.numbers.last;

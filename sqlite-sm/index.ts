@@ -134,7 +134,7 @@ export {
   type VictimSearch,
 } from './eviction.js';
 export { clampFieldTimes, clampPayload, fieldTimeMax } from './importing/field-times.js';
-export { type ImportState, importingReply } from './importing/import-mode.js';
+export { failbackOwner, type ImportState, importRefusal } from './importing/import-mode.js';
 export { LargeValue } from './importing/large-value.js';
 export {
   changesData,

@@ -19,6 +19,7 @@ import {
   runCutover,
   runEndImport,
   runExport,
+  runFailback,
   runHealth,
   runImport,
   runInit,
@@ -31,6 +32,7 @@ import {
   runToken,
   runVerify,
   skipOption,
+  sourceAccessOptions,
   sourceOptions,
   startOptions,
 } from './cli/index.js';
@@ -295,8 +297,36 @@ const program = yargs(hideBin(process.argv))
     (args) => runCutover(args),
   )
   .command(
+    'failback <source>',
+    "Go back to a Redis or Valkey: replace its data with Holt's, and move the writes there",
+    (command) =>
+      command
+        .positional('source', {
+          type: 'string',
+          demandOption: true,
+          describe: 'redis[s]://[USER@]HOST[:PORT]',
+        })
+        .options({
+          from: {
+            type: 'string',
+            demandOption: true,
+            describe: "host:port of one of Holt's servers (its base port), as the Redis reaches it",
+          },
+          timeout: { type: 'number', default: 30, describe: 'Seconds to wait without progress' },
+          yes: {
+            type: 'boolean',
+            default: false,
+            describe: 'Also erase data of the Redis that may never have been imported',
+          },
+          ...skipOption,
+          ...accessOptions,
+          ...sourceAccessOptions,
+        }),
+    (args) => runFailback(args),
+  )
+  .command(
     'end-import',
-    'Abandon `import --follow`, and open Holt for writes with the data that it has',
+    'Abandon `import --follow` or end a failback: open Holt for writes with the data that it has',
     (command) => command.options({ to: importOptions.to, ...accessOptions }),
     (args) => runEndImport(args),
   )

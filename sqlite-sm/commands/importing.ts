@@ -15,9 +15,11 @@ import {
 } from '../../resp/index.js';
 import { type DecodedCommand, decodeCommand } from '../command-codec.js';
 import { FatalMachineError } from '../errors.js';
+import { failbackOwner } from '../importing/import-mode.js';
 import { changesData, runReplicated } from '../importing/replicated-commands.js';
 import type { Keyspace } from '../keyspace.js';
 import { prefetchedMax } from '../memory/prefetch.js';
+import { redis88FixesApplyVersion } from '../schema.js';
 import { parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
 import {
@@ -51,16 +53,27 @@ const keyBytesMax = 64 * 1024;
 const commandSteps = 300;
 const argumentSteps = 30;
 
-/** An empty owner stands for no import. `*` is any owner, or none. */
-function own({ importMode, slotMoves, stampMs }: Keyspace, args: readonly Buffer[]): Reply {
+/**
+ * An empty owner stands for no import. `*` is any owner, or none. The position counts only when an
+ * import begins or ends.
+ */
+function own(keyspace: Keyspace, args: readonly Buffer[]): Reply {
+  const { importMode, slotMoves, stampMs } = keyspace;
+  const knowsFailback = keyspace.applyVersion >= redis88FixesApplyVersion;
   if (args[4]!.length > ownerBytesMax || args[5]!.length > positionBytesMax) return errors.syntax;
   const [expected, owner = '', position = ''] = args.slice(3).map(String);
   const { state } = importMode;
   if (expected !== '*' && expected !== (state?.owner ?? '')) return notOwner;
   const isMoving = slotMoves.outgoing.length > 0 || slotMoves.incoming.some((it) => !it.isDone);
-  if (owner === '') importMode.replace(undefined);
-  else if (state === undefined && isMoving) return slotsMoving;
-  else importMode.replace({ batch: 0, position, ...state, owner, seenMs: stampMs });
+  if (owner === '') {
+    const lastPosition = state === undefined ? importMode.lastPosition : position;
+    importMode.replace(undefined, knowsFailback ? lastPosition : '');
+    return okReply;
+  }
+  if (state === undefined && isMoving) return slotsMoving;
+  const isFailback = knowsFailback && state === undefined && owner === failbackOwner;
+  const first = { batch: 0, position, ...(isFailback && { isFailback }) };
+  importMode.replace({ ...first, ...state, owner, seenMs: stampMs });
   return okReply;
 }
 
@@ -71,7 +84,7 @@ function apply(find: Find, keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const { state } = importMode;
   const batch = parseInteger(number);
   if (typeof batch !== 'number' || position.length > positionBytesMax) return errors.syntax;
-  if (state === undefined || state.owner !== String(owner)) return notOwner;
+  if (state === undefined || state.owner !== String(owner) || state.isFailback) return notOwner;
   if (batch <= state.batch) return appliedBefore;
   const counter = keyspace.numbers.last;
   const { cheapChanges, changeWeight } = budget.left;
@@ -127,7 +140,12 @@ function run(find: Find, keyspace: Keyspace, { db, args }: DecodedCommand): Erro
 }
 
 function status({ importMode, ownedSlots, budget }: Keyspace): Reply {
-  const text = JSON.stringify({ slots: ownedSlots.ranges, state: importMode.state });
+  const { state, lastPosition } = importMode;
+  const text = JSON.stringify({
+    slots: ownedSlots.ranges,
+    state,
+    ...(lastPosition !== '' && { lastPosition }),
+  });
   budget.copy(text.length);
   return Buffer.from(text);
 }
@@ -183,6 +201,10 @@ export function importCommands(find: Find): DataCommand[] {
       keySpecs: [secondKey('RW', 'update')],
       summary: 'Begin, take over or end an import in the group of a key.',
       complexity: 'O(1)',
+      applyVersionFor: (args) =>
+        args[4]?.toString('latin1', 0, ownerBytesMax) === failbackOwner
+          ? redis88FixesApplyVersion
+          : 1,
       run: own,
     },
     {

@@ -43,7 +43,8 @@ export function stateDigest(keyspace: Keyspace, { stamp, applyVersion }: DigestN
   for (const range of keyspace.ownedSlots.ranges) addRow(hash, range);
   const { text: slotMoves } = keyspace.slotMoves;
   if (slotMoves !== '') addRow(hash, [Buffer.from(slotMoves)]);
-  if (keyspace.importMode.isOn) addRow(hash, [Buffer.from(keyspace.importMode.text)]);
+  const { text: importMode } = keyspace.importMode;
+  if (importMode !== '') addRow(hash, [Buffer.from(importMode)]);
   const { bytes: rounds } = keyspace.rounds;
   if (rounds.length > 0) addRow(hash, [rounds]);
   for (const { index, position } of keyspace.leftOut.passed) addRow(hash, [index, position]);

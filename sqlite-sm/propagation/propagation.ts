@@ -21,6 +21,7 @@ import type { Applied } from './values.js';
 
 const endsMove = new Set(['holt|abort-move', 'holt|end-hand-over', 'holt|finish-move']);
 const importing = 'an import is in progress';
+const failedBack = '`holt failback` has moved the data to Redis';
 
 export class Propagation implements PropagationHooks {
   notes: ElementNote[] | undefined;
@@ -34,8 +35,9 @@ export class Propagation implements PropagationHooks {
   }
 
   add(log: EffectLog): void {
-    // The source of the import would erase its data.
-    if (this.#keyspace.importMode.isOn) return log.fail(importing);
+    // The source of the import would erase its data, or a Redis the writes since the failback.
+    const { state } = this.#keyspace.importMode;
+    if (state !== undefined) return log.fail(state.isFailback ? failedBack : importing);
     log.checkDatabase(this.#keyspace.databases.all.findLastIndex(({ orders }) => orders.count > 0));
     for (const library of this.#keyspace.libraries.libraries.values()) checkLibrary(log, library);
     this.#use([...this.#logs, log]);
@@ -147,7 +149,8 @@ export class Propagation implements PropagationHooks {
   }
 
   onApplied(index: number): void {
-    if (this.#keyspace.importMode.isOn) this.fail(importing);
+    const { state } = this.#keyspace.importMode;
+    if (state !== undefined && !state.isFailback) this.fail(importing);
     for (const log of this.#logs) log.endEntry(index);
     if (this.#logs.some((log) => log.isClosed)) this.#use(this.#logs);
   }

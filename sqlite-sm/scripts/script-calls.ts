@@ -26,7 +26,7 @@ import {
   findSubcommand,
   needsRoom,
 } from '../commands/table.js';
-import { importingReply } from '../importing/import-mode.js';
+import { importRefusal } from '../importing/import-mode.js';
 import type { Keyspace } from '../keyspace.js';
 import type { CheckedCommand, Refusal } from '../permissions.js';
 import { movesData } from '../rounds/used-keys.js';
@@ -291,7 +291,8 @@ export class ScriptCalls {
     const refused = this.#refuseUser(command, command, args);
     if (refused !== undefined) return refused;
     if (this.#isReadonly && command.isWrite) return readonlyScript;
-    if (command.isWrite && keyspace.importMode.isOn) return importingReply;
+    const { state: importState } = keyspace.importMode;
+    if (command.isWrite && importState !== undefined) return importRefusal(importState);
     const isDeclaredOnly = keyspace.declared !== undefined;
     const mayGrow =
       needsRoom(findSubcommand(command, args) ?? command) || (isDeclaredOnly && movesData(args));

@@ -25,13 +25,14 @@ export async function runSnapshot(args: SnapshotArguments): Promise<void> {
 export async function withReplica<Result>(
   args: AccessArguments & Pick<SnapshotArguments, 'connect'>,
   use: (client: AdminClient) => Promise<Result>,
+  answerMs = 0,
 ): Promise<Result> {
   const address = parseAddress(args.connect);
   if (address === undefined) throw new DirectoryError(`"${args.connect}" is not host:port`);
   const access = accessOf(args);
   let client: AdminClient | undefined;
   try {
-    client = await AdminClient.connect(address.host, address.port, access);
+    client = await AdminClient.connect(address.host, address.port, access, answerMs);
     return await use(client);
   } catch (cause) {
     if (cause instanceof DirectoryError) throw cause;

@@ -26,7 +26,7 @@ export interface ClusterTroubles {
   /** Releases before 0.9.0 do not send it. */
   readonly redundancy?: Redundancy;
   /** Left out: there is no import. `stalled`: its importer is silent. */
-  readonly importing?: 'running' | 'stalled';
+  readonly importing?: 'running' | 'stalled' | 'failback';
 }
 
 export interface Redundancy {

@@ -13,7 +13,6 @@ import {
   commandByteLength,
   type DecodedCommand,
   encodeCommand,
-  importingReply,
   readKind,
   setShortage,
   usersApplyVersion,
@@ -95,14 +94,14 @@ export class Admission implements LocalReplica {
 
   /** No simple write is refused. */
   get takesAllWrites(): boolean {
-    return this.#room.refusal === undefined && this.#room.isImporting !== true;
+    return this.#room.refusal === undefined && this.#room.importRefusal === undefined;
   }
 
   refusalOfTransaction(transaction: {
     readonly dataCommands: readonly DecodedCommand[];
   }): ErrorReply | undefined {
-    if (this.#room.isImporting && transaction.dataCommands.some(isDataChange))
-      return importingReply;
+    const { importRefusal } = this.#room;
+    if (importRefusal && transaction.dataCommands.some(isDataChange)) return importRefusal;
     return this.#versions.refusalOfScripts(transaction);
   }
 

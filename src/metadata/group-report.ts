@@ -46,14 +46,14 @@ export interface GroupReport extends GroupLeadership {
   /** Left out when there are none. */
   readonly heldSlots?: readonly LongLoan[];
   /** Left out: there is no import. `stalled`: its importer has not written here for a while. */
-  readonly importing?: 'running' | 'stalled';
+  readonly importing?: 'running' | 'stalled' | 'failback';
 }
 
 /** An idle importer writes to only one group. */
 export function importingOf(reports: Iterable<GroupReport>): Pick<GroupReport, 'importing'> {
   const states = [...reports].flatMap(({ importing }) => importing ?? []);
   if (states.length === 0) return {};
-  return { importing: states.includes('running') ? 'running' : 'stalled' };
+  return { importing: states.find((state) => state !== 'stalled') ?? 'stalled' };
 }
 
 /** Slots that a command over several groups has held for seconds. They serve no client. */

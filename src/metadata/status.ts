@@ -29,7 +29,7 @@ export interface ClusterStatus {
   /** Left out while the metadata group has no leader. */
   readonly redundancy?: Redundancy;
   /** Left out: there is no import. */
-  readonly importing?: 'running' | 'stalled';
+  readonly importing?: 'running' | 'stalled' | 'failback';
   /** The number of the asked server, if the cluster has removed it. The status is then outdated. */
   readonly removedServer?: number;
 }

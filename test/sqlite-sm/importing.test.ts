@@ -48,6 +48,27 @@ describe('Import mode', () => {
     assert.equal(run('incr k'), 2);
   });
 
+  it('keeps the position with which an import has ended, until the next one', () => {
+    const lastPosition = () => JSON.parse(String(run('holt|import-status - k'))).lastPosition;
+    harness().run('holt|import-own', '', 'k', 'me', '', 'record');
+    own('', '');
+    harness().reopen();
+    assert.equal(lastPosition(), 'record');
+    assert.equal(run('incr k'), 1);
+    own('', 'next');
+    assert.equal(lastPosition(), undefined);
+  });
+
+  it('refuses all writes after a failback, also after a restart', () => {
+    own('me', '');
+    own('', 'failback');
+    harness().reopen();
+    assert.match(String(run('incr k')), /^-READONLY `holt failback`/);
+    assert.match(apply(1, records('incr k'), 'failback'), /^-NOTOWNER/);
+    own('*', '');
+    assert.equal(run('incr k'), 1);
+  });
+
   it('undoes a whole batch that has an error or a command that it must not run', () => {
     for (const [last, error] of [
       [records('lpush k v'), /^-WRONGTYPE.*LPUSH "k"/],

@@ -8,7 +8,7 @@
 
 import { Buffer } from 'node:buffer';
 import { errorReply, errors, type Reply } from '../../../resp/index.js';
-import { importingReply } from '../../importing/import-mode.js';
+import { importRefusal } from '../../importing/import-mode.js';
 import type { Keyspace } from '../../keyspace.js';
 import { putArrivedKeys } from '../../moves/arrived-keys.js';
 import { takeScripts } from '../../moves/moved-scripts.js';
@@ -33,7 +33,7 @@ function beginMove(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const source = readNumber(args[1]);
   const slots = parseSlots(args, 2);
   if (source === undefined || slots === undefined) return errors.syntax;
-  if (keyspace.importMode.isOn) return importingReply;
+  if (keyspace.importMode.state) return importRefusal(keyspace.importMode.state);
   const number = keyspace.numbers.draw();
   return keyspace.slotMoves.begin(number, source, slots) ? number : slotsInUse;
 }
@@ -114,7 +114,7 @@ function handOver(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     return move.target === target && move.number === number;
   });
   if (isKnown) return 1;
-  if (keyspace.importMode.isOn) return importingReply;
+  if (keyspace.importMode.state) return importRefusal(keyspace.importMode.state);
   const given = slotsIn(slots);
   const isLent = keyspace.rounds.loans.some((loan) => loan.slots.some((slot) => given[slot] === 1));
   if (isLent) return slotsInUse;

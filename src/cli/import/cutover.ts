@@ -8,6 +8,7 @@ import { DirectoryError } from '../../disk/index.js';
 import type { AccessArguments } from '../access.js';
 import { withReplica } from '../snapshot.js';
 import { type SideArguments, withBothSides } from './both-sides.js';
+import { recordOf } from './cutover-record.js';
 import { Endpoint } from './endpoint.js';
 import { attemptAll, type Fence, fencesOf, liftCommand } from './fence.js';
 import { catchUp, measureLag } from './follow/catch-up.js';
@@ -39,12 +40,9 @@ const sentinelNote =
 
 /** Throws `DirectoryError`. */
 export async function runCutover(args: CutoverArguments): Promise<void> {
-  if (!(args.timeout > 0 && args.timeout <= 86_400)) {
-    throw new DirectoryError('--timeout must be a positive number of seconds, up to a day');
-  }
+  const timeoutMs = timeoutMsOf(args);
   const isOn = await withBothSides(args.source, args, ({ holt }) => isImporting(holt));
   if (!isOn) throw new DirectoryError(noImport);
-  const timeoutMs = 1000 * args.timeout;
   const holt = connectionTo(args, timeoutMs);
   const source = new Source(args.source, args);
   source.answerMs = timeoutMs;
@@ -66,6 +64,11 @@ export async function runCutover(args: CutoverArguments): Promise<void> {
     source.close();
     holt.close();
   }
+}
+
+export function timeoutMsOf({ timeout }: { readonly timeout: number }): number {
+  if (timeout > 0 && timeout <= 86_400) return 1000 * timeout;
+  throw new DirectoryError('--timeout must be a positive number of seconds, up to a day');
 }
 
 async function checkOnlyDatabase({ database, shards }: Source): Promise<void> {
@@ -104,7 +107,8 @@ async function cutOver(
       if (failures.length > 0) throw stillFenced(error, failures.join(', '));
       throw new DirectoryError(`The cut-over is undone. ${error.message}`);
     });
-  await open(holt, groups, groups.state!.owner).catch((error: Error) => {
+  const record = recordOf(source, fences, groups.position!);
+  await open(holt, groups, groups.state!.owner, record).catch((error: Error) => {
     throw stillFenced(error, source.name);
   });
   const pauseMs = Math.round(performance.now() - begunMs);
@@ -148,8 +152,13 @@ async function verify(source: Source, holt: HoltConnection, untilMs: number, ski
   return { groups, keyCount };
 }
 
-async function open(holt: HoltConnection, { anchors }: Groups, owner: string): Promise<void> {
-  await holt.callAll(changeOwner(anchors, owner, '')).catch((error) => {
+async function open(
+  holt: HoltConnection,
+  { anchors }: Groups,
+  owner: string,
+  record = '',
+): Promise<void> {
+  await holt.callAll(changeOwner(anchors, owner, '', record)).catch((error) => {
     // It may have been sent twice.
     if (!hasCode(error, 'NOTOWNER')) throw error;
   });
@@ -181,7 +190,9 @@ export function runEndImport(args: AccessArguments & { readonly to: string }): P
       await open(holt, groups, '*');
       const isWhole = groups.position?.phase === 'following';
       const data = isWhole ? "may lack the source's latest writes" : 'is incomplete or outdated';
-      process.stdout.write(`Holt accepts writes. Its copy ${data}\n`);
+      const failback = `It lacks what was written to ${groups.position?.source} after the failback`;
+      const text = groups.state.isFailback ? failback : `Its copy ${data}`;
+      process.stdout.write(`Holt accepts writes. ${text}\n`);
     } finally {
       holt.close();
     }

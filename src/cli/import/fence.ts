@@ -4,7 +4,7 @@
 
 import { DirectoryError } from '../../disk/index.js';
 import type { Endpoint } from './endpoint.js';
-import { Replicas, type SkipArguments } from './replicas.js';
+import { type Info, Replicas, type SkipArguments } from './replicas.js';
 import type { Source } from './source.js';
 
 const replicaCount = '1000000';
@@ -24,6 +24,9 @@ export interface WriteSettings {
 /** The fence of one server. */
 export class Fence {
   readonly server: Endpoint;
+  readonly runId: string;
+  /** The server was started with a configuration file. */
+  readonly hasFile: boolean;
   /** An earlier cut-over has left it. */
   readonly wasRaised: boolean;
   /** What `lift` restores. */
@@ -34,18 +37,26 @@ export class Fence {
    * from before an earlier cut-over, which count only if its fence is still there.
    */
   static async at(server: Endpoint, saved?: WriteSettings): Promise<Fence> {
-    const version = (await server.info('server')).get('redis_version') ?? '';
+    const info = await server.info('server');
+    const version = info.get('redis_version') ?? '';
     const present: WriteSettings = {
       minReplicas: await settingOf(server, 'min-replicas-to-write'),
       maxLag: await settingOf(server, 'min-replicas-max-lag'),
       ...(Number.parseInt(version, 10) < 7 && { commandRules: await commandRulesOf(server) }),
     };
     await server.callAll(commandsFor(present));
-    return new Fence(server, present, saved);
+    return new Fence(server, info, present, saved);
   }
 
-  private constructor(server: Endpoint, present: WriteSettings, saved: WriteSettings | undefined) {
+  private constructor(
+    server: Endpoint,
+    info: Info,
+    present: WriteSettings,
+    saved: WriteSettings | undefined,
+  ) {
     this.server = server;
+    this.runId = info.get('run_id') ?? '';
+    this.hasFile = Boolean(info.get('config_file'));
     this.wasRaised = present.minReplicas === replicaCount;
     this.original = this.wasRaised ? (saved ?? { ...present, minReplicas: '0' }) : present;
   }

@@ -10,7 +10,7 @@ import { Exclusion } from './exclusion.js';
 import type { Key } from './target.js';
 
 /** For yargs. */
-export const sourceOptions = {
+export const sourceAccessOptions = {
   'source-password-file': {
     type: 'string',
     describe: "File whose first line is the source's password",
@@ -18,6 +18,10 @@ export const sourceOptions = {
   'source-cacert': { type: 'string', describe: "For rediss://: the source's CA certificate" },
   'source-cert': { type: 'string', describe: 'For rediss://: a client certificate' },
   'source-key': { type: 'string', describe: 'The private key of that certificate' },
+} as const;
+
+export const sourceOptions = {
+  ...sourceAccessOptions,
   'source-master': { type: 'string', describe: 'For a Sentinel with several masters: which one' },
   'sentinel-password-file': {
     type: 'string',
@@ -87,6 +91,10 @@ export class Source {
     const { sentinelUser: user = '', sentinelPasswordFile: path } = args;
     if (path === undefined) return;
     this.#sentinelAccess = { ...this.access, user, password: firstLine(readRequiredFile(path)) };
+  }
+
+  get isCluster(): boolean {
+    return this.#owners !== undefined;
   }
 
   get hasSentinel(): boolean {

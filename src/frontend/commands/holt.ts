@@ -97,7 +97,7 @@ const helpLines = [
   '    Return the members of the group. The leader knows how much of the log each has.',
   'MEMBERS TRANSFER-LEADER [<member>]',
   '    Make another voter the leader.',
-  'WAIT-FOLLOWERS <milliseconds>',
+  'WAIT-FOLLOWERS <milliseconds> [<replication id>]',
   '    Return how many Redis followers of this port have all writes acknowledged so far.',
   'IMPORT-APPLY | IMPORT-OWN | IMPORT-PEEK | IMPORT-STATUS',
   '    Used by `holt import --follow`.',
@@ -168,7 +168,7 @@ const subcommands: Subcommands = {
   },
   'wait-followers': {
     ...usual,
-    arity: 3,
+    arity: -3,
     summary: 'Wait until the Redis followers of this port have all acknowledged writes.',
     complexity: 'O(N) for N groups',
     run: neverInTransaction,

@@ -107,8 +107,12 @@ export function waitForFollowers(
 ): Blocking | Reply {
   const timeoutMs = parseCount(args[2]!);
   if (timeoutMs === undefined || timeoutMs < 1 || timeoutMs >= 2 ** 31) return errors.notInteger;
+  if (args.length > 4) return errors.syntax;
+  const only = args[3]?.toString('latin1', 0, 41);
   const all = replica === undefined ? (cluster.followers?.all ?? []) : [];
-  const connected = all.filter(({ status }) => status === 'online');
+  const connected = all
+    .filter(({ id }) => (only ?? id) === id)
+    .filter(({ status }) => status === 'online');
   if (connected.length === 0) return 0;
   let count = 0;
   let awaited = connected.length;

@@ -8,7 +8,8 @@ import {
   type Command,
   changesData,
   findSubcommand,
-  importingReply,
+  type ImportState,
+  importRefusal,
   type MemoryBudget,
   needsRoom,
   type Shortage,
@@ -35,8 +36,8 @@ export interface Room {
   readonly shortage: Shortage;
   /** The refusal for this command. */
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined;
-  /** Only the importer may write. */
-  readonly isImporting?: boolean;
+  /** Set while only an importer may write, and after a failback. */
+  readonly importRefusal?: ErrorReply | undefined;
   /** Some slots are served by no group just now: writes that concern all keys have to wait. */
   readonly isHandingOver: boolean;
   /** Writes arrive faster than they are applied or saved, and the next one has to wait. */
@@ -59,7 +60,7 @@ export interface RoomOptions {
   readonly voters: { readonly fullServer: number | undefined };
   /** The length of a string, as applied here; 0 when there is none. */
   readonly lengthOf: (db: number, name: Buffer) => number;
-  readonly machine?: { readonly importState?: object | undefined };
+  readonly machine?: { readonly importState?: ImportState | undefined };
   /** Left out: no slots move. */
   readonly handingOver?: () => HandingOver;
   /** Left out: writes never wait. */
@@ -101,7 +102,7 @@ class ReplicaRoom implements Room {
 
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined {
     const { handingOver, lengthOf } = this.#options;
-    if (this.isImporting && changesData(command, args)) return importingReply;
+    if (this.importRefusal && changesData(command, args)) return this.importRefusal;
     const { refusal } = this;
     if (refusal !== undefined && needsRoom(findSubcommand(command, args) ?? command)) {
       return refusal;
@@ -114,8 +115,9 @@ class ReplicaRoom implements Room {
     return length > defaultRequestLimits.commandBytesMax ? stringTooLong : undefined;
   }
 
-  get isImporting(): boolean {
-    return this.#options.machine?.importState !== undefined;
+  get importRefusal(): ErrorReply | undefined {
+    const state = this.#options.machine?.importState;
+    return state && importRefusal(state);
   }
 
   get isHandingOver(): boolean {

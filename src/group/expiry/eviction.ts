@@ -10,6 +10,7 @@ import {
   type EvictionPolicy,
   evictArgs,
   evictCommand,
+  type ImportState,
   type MemoryBudget,
   type SqliteStateMachine,
 } from '../../../sqlite-sm/index.js';
@@ -20,7 +21,7 @@ import type { GroupLimit } from './group-limit.js';
 export interface EvictionOptions {
   readonly machine: {
     readonly dataBytes: number;
-    readonly importState?: object | undefined;
+    readonly importState?: ImportState | undefined;
     readonly usage: Pick<SqliteStateMachine['usage'], 'chooseVictims'>;
   };
   readonly log: ProposalLog & { readonly pendingBytes: number };

@@ -95,6 +95,7 @@ export class MovingSlots {
     const { machine, clock } = this.#options;
     const { importState } = machine;
     const isStalled = clock.wallMs() - (importState?.seenMs ?? 0) > importerSilenceMs;
+    const importing = importState?.isFailback ? 'failback' : isStalled ? 'stalled' : 'running';
     const { progress } = this.#meter;
     const openMoves = this.#mover.openMoves;
     return {
@@ -102,7 +103,7 @@ export class MovingSlots {
       slotTasks: this.#tasks,
       dataBytes: roughly(machine.dataBytes),
       keys: roughly(machine.keys.totalKeyCount),
-      ...(importState && { importing: isStalled ? 'stalled' : 'running' }),
+      ...(importState && { importing }),
       ...(openMoves.length > 0 && { openMoves }),
       ...(progress.length > 0 && { slotProgress: progress }),
     };

@@ -12,7 +12,7 @@ import {
   applyVersionMax,
   type Debt,
   type Decision,
-  importingReply,
+  importRefusal,
   isOfImporter,
   packRelease,
   roundArgs,
@@ -213,7 +213,7 @@ export class Coordinator {
       if (isFull && requests.length > 0) break;
       taken += 1;
       const isLockedOut = machine.importState !== undefined && hasClientWrites(request);
-      const refusal = isLockedOut ? importingReply : division?.refusal;
+      const refusal = isLockedOut ? importRefusal(machine.importState) : division?.refusal;
       if (refusal !== undefined) {
         call.answer(refusal);
         continue;

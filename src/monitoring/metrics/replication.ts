@@ -197,7 +197,9 @@ export const replicationSection: MetricSection = {
     {
       name: 'holt_import',
       kind: 'text',
-      meaning: '`none`, `running`, or `stalled` if the importer has been silent for 15 s',
+      meaning:
+        '`none`, `running`, `stalled` if the importer has been silent for 15 s, or `failback` if ' +
+        '`holt failback` has closed the cluster for writes',
       read: (context) => context.troubles().importing ?? 'none',
     },
     idleMetrics('replication'),

@@ -72,7 +72,7 @@ export class Moving {
 
   /** Runs the program `holt` to its end. */
   async run(line: string, code: number, expected: RegExp): Promise<string> {
-    const option = line.startsWith('cluster') ? '--connect' : '--to';
+    const option = { cluster: '--connect', failback: '--from' }[line.split(' ')[0]!] ?? '--to';
     const result = await runHolt([...line.split(' '), option, `127.0.0.1:${this.port}`]);
     const output = result.stdout + result.stderr;
     assert.equal(result.code, code, output);

@@ -24,9 +24,17 @@ export interface Groups {
   /** Of the group with the last batch. Undefined: there is no import. */
   readonly state: ImportState | undefined;
   readonly position: Position | undefined;
+  /** What the last import has stored when it ended, or empty. */
+  readonly lastPosition: string;
   /** All groups belong to the same importer. */
   readonly isUniform: boolean;
   readonly seenMs: number;
+}
+
+interface Status {
+  readonly slots: SlotRange[];
+  readonly state?: ImportState;
+  readonly lastPosition?: string;
 }
 
 /**
@@ -40,9 +48,11 @@ export async function readGroups(holt: Caller, expected: readonly string[] = [])
   const groupOfSlots = new Int16Array(slotCount).fill(-1);
   const anchors: string[] = [];
   const states: (ImportState | undefined)[] = [];
+  let lastPosition = '';
   for (let slot = 0; slot >= 0; slot = groupOfSlots.indexOf(-1, slot + 1)) {
     const text = replies[expected.indexOf(keyOfSlot(slot))] ?? (await ask([keyOfSlot(slot)]))[0];
-    const status = JSON.parse(String(text)) as { slots: SlotRange[]; state?: ImportState };
+    const status = JSON.parse(String(text)) as Status;
+    lastPosition ||= status.lastPosition ?? '';
     for (const [first, last] of status.slots) groupOfSlots.fill(anchors.length, first, last + 1);
     anchors.push(keyOfSlot(slot));
     states.push(status.state);
@@ -54,6 +64,7 @@ export async function readGroups(holt: Caller, expected: readonly string[] = [])
     groupOfSlots,
     state,
     position: state && positionIn(state),
+    lastPosition,
     isUniform: states.every((each) => each?.owner === state?.owner),
     seenMs: Math.max(0, ...known.map(({ seenMs }) => seenMs)),
   };
@@ -101,11 +112,14 @@ export async function enableImports(holt: Endpoint): Promise<void> {
     }
     return holt.callAll(commands);
   };
-  await readGroups({ callAll });
+  if ((await readGroups({ callAll })).state?.isFailback) {
+    throw new DirectoryError('`holt failback` has closed Holt. Open it with `holt end-import`');
+  }
 }
 
 /** Also for a release without imports. */
 export async function isImporting(holt: Endpoint): Promise<boolean> {
   const status = await holt.callIfKnown('HOLT', 'IMPORT-STATUS', '');
-  return status !== undefined && 'state' in JSON.parse(String(status));
+  const { state } = JSON.parse(String(status ?? '{}')) as Partial<Status>;
+  return state !== undefined && !state.isFailback;
 }

@@ -285,6 +285,15 @@ function noGroups(facts: Facts): Trouble | undefined {
 
 function unfinishedImport({ status: { importing } }: Facts): Trouble | undefined {
   if (importing === undefined) return undefined;
+  if (importing === 'failback') {
+    return {
+      id: 'import',
+      level: 'warning',
+      title: 'A failback has moved the data to Redis',
+      detail: 'Clients cannot write here.',
+      advice: 'Stop this cluster, or open it again with holt end-import.',
+    };
+  }
   return {
     id: 'import',
     level: 'warning',
