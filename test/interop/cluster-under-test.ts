@@ -36,7 +36,8 @@ export const mainPath = fileURLToPath(new URL('../../src/holt.cjs', import.meta.
 /** How long a cluster may take to have a leader that serves, on a busy machine. */
 const leaderDeadlineMs = 60_000;
 const exitDeadlineMs = 60_000;
-const longElectionTimeoutMs = 5000;
+/** A busy machine causes neither an election nor the redirection of a follower read. */
+const longTimeouts = { HOLT_ELECTION_TIMEOUT_MS: '5000', HOLT_FOLLOWER_READ_TIMEOUT_MS: '30000' };
 /** A change of the cluster waits for replicas that have to catch up. */
 const holtDeadlineMs = 90_000;
 
@@ -47,7 +48,7 @@ export interface ClusterOptions {
   readonly serverCount?: number;
   /** With a replica of each on every server; at most 3 servers then. */
   readonly groupCount?: number;
-  /** The test waits for elections, so the servers have the default election timeout. */
+  /** The test waits for elections, so the servers have the default timeouts. */
   readonly hasElections?: boolean;
   /** The test is about the balancing of leaders, which is otherwise off. */
   readonly balancesLeaders?: boolean;
@@ -364,7 +365,7 @@ export class ServerUnderTest {
     return {
       HOLT_THREADS: process.env.HOLT_THREADS ?? '1',
       HOLT_BALANCE_LEADERS: balancesLeaders ? 'yes' : 'no',
-      ...(!hasDefaultTimeout && { HOLT_ELECTION_TIMEOUT_MS: String(longElectionTimeoutMs) }),
+      ...(!hasDefaultTimeout && longTimeouts),
     };
   }
 

@@ -12,16 +12,45 @@ import { runProgram } from './run-program.js';
 
 const programs = fileURLToPath(new URL('../../../test/interop/programs/', import.meta.url));
 
+const opened: RespConnection[] = [];
+
+function closeAll(): void {
+  for (const connection of opened.splice(0)) connection.close();
+}
+
+async function open(server: ServerUnderTest): Promise<RespConnection> {
+  const connection = await server.connect();
+  opened.push(connection);
+  return connection;
+}
+
+/**
+ * A follower that was just started, or leads no more, takes a moment until it knows its leader.
+ */
+async function openReader(server: ServerUnderTest): Promise<RespConnection> {
+  const connection = await open(server);
+  assert.equal(await connection.call('READONLY'), 'OK');
+  await eventually('the follower answers reads', async () => {
+    const answer = await connection.call('GET', 'nothing');
+    assert.equal(answer, null);
+    return true;
+  });
+  return connection;
+}
+
+function movedTo(server: ServerUnderTest): RegExp {
+  return new RegExp(`^-MOVED \\d+ ${server.address}$`);
+}
+
 describe('Reads on followers', () => {
   let cluster: ClusterUnderTest;
   let leader: ServerUnderTest;
   let followers: ServerUnderTest[];
   let writer: RespConnection;
   let readers: RespConnection[];
-  const opened: RespConnection[] = [];
 
   before(async () => {
-    cluster = await ClusterUnderTest.start({ hasElections: true });
+    cluster = await ClusterUnderTest.start();
   });
   beforeEach(async () => {
     leader = await cluster.leader();
@@ -30,34 +59,8 @@ describe('Reads on followers', () => {
     writer = await open(leader);
     readers = await Promise.all(followers.map(openReader));
   });
-  afterEach(() => {
-    for (const connection of opened.splice(0)) connection.close();
-  });
+  afterEach(closeAll);
   after(() => cluster?.dispose());
-
-  async function open(server: ServerUnderTest): Promise<RespConnection> {
-    const connection = await server.connect();
-    opened.push(connection);
-    return connection;
-  }
-
-  /**
-   * A follower that was just started, or leads no more, takes a moment until it knows its leader.
-   */
-  async function openReader(server: ServerUnderTest): Promise<RespConnection> {
-    const connection = await open(server);
-    assert.equal(await connection.call('READONLY'), 'OK');
-    await eventually('the follower answers reads', async () => {
-      const answer = await connection.call('GET', 'nothing');
-      assert.equal(answer, null);
-      return true;
-    });
-    return connection;
-  }
-
-  function movedTo(server: ServerUnderTest): RegExp {
-    return new RegExp(`^-MOVED \\d+ ${server.address}$`);
-  }
 
   async function followerReads(): Promise<number> {
     const infos = await Promise.all(followers.map((server) => server.info('stats')));
@@ -261,30 +264,6 @@ describe('Reads on followers', () => {
     await cluster.converged();
   });
 
-  it('are sent away while the leader is paused, and fresh under the next', async () => {
-    await writer.call('SET', 'fresh', 'old');
-    leader.pause();
-    const answers = await Promise.all(readers.map((reader) => reader.call('GET', 'fresh')));
-    for (const answer of answers) assert.match(String(answer), movedTo(leader));
-
-    const next = await cluster.leader();
-    const at = followers.findIndex((server) => server !== next);
-    assert.equal(await next.call('SET', 'fresh', 'new'), 'OK');
-    assert.equal(await readers[at]!.call('GET', 'fresh'), 'new');
-    const old = leader;
-    old.resume();
-    // What it still believes to be, it answers nothing that is old.
-    const late = await open(old);
-    await late.call('READONLY');
-    await eventually('the old leader answers as a follower', async () => {
-      const answer = await late.call('GET', 'fresh');
-      if (answer === 'new') return true;
-      assert.match(String(answer), /^-(MOVED|CLUSTERDOWN) /);
-      return false;
-    });
-    await cluster.converged();
-  });
-
   it('ioredis reads from them: scaleReads slave', async () => {
     const seeds = cluster.servers.map(({ clientPort }) => ({
       host: '127.0.0.1',
@@ -314,13 +293,51 @@ describe('Reads on followers', () => {
   });
 });
 
+describe('Reads on followers whose leader is paused', () => {
+  let cluster: ClusterUnderTest;
+
+  before(async () => {
+    cluster = await ClusterUnderTest.start({ hasElections: true });
+  });
+  afterEach(closeAll);
+  after(() => cluster?.dispose());
+
+  it('are sent away, and are fresh under the next', async () => {
+    const [leader, followers] = [await cluster.leader(), await cluster.followers()];
+    const readers = await Promise.all(followers.map(openReader));
+    await leader.call('SET', 'fresh', 'old');
+    leader.pause();
+    const answers = await Promise.all(readers.map((reader) => reader.call('GET', 'fresh')));
+    for (const answer of answers) assert.match(String(answer), movedTo(leader));
+
+    const next = await cluster.leader();
+    const at = followers.findIndex((server) => server !== next);
+    assert.equal(await next.call('SET', 'fresh', 'new'), 'OK');
+    await eventually('the other follower answers', async () => {
+      const answer = await readers[at]!.call('GET', 'fresh');
+      return !String(answer).startsWith('-MOVED ') && { answer };
+    }).then(({ answer }) => assert.equal(answer, 'new'));
+    leader.resume();
+    // What it still believes to be, it answers nothing that is old.
+    const late = await open(leader);
+    await late.call('READONLY');
+    await eventually('the old leader answers as a follower', async () => {
+      const answer = await late.call('GET', 'fresh');
+      if (answer === 'new') return true;
+      assert.match(String(answer), /^-(MOVED|CLUSTERDOWN) /);
+      return false;
+    });
+    await cluster.converged();
+  });
+});
+
 describe('read-mode lease', () => {
   let cluster: ClusterUnderTest;
 
   before(async () => {
     cluster = await ClusterUnderTest.start({
       hasElections: true,
-      serverArguments: ['--read-mode', 'lease'],
+      serverArguments: ['--read-mode', 'lease', '--follower-read-timeout-ms', '30000'],
     });
   });
   after(() => cluster?.dispose());

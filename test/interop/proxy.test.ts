@@ -9,10 +9,10 @@ import { ConnectionLost, RespConnection } from './resp-connection.js';
 describe('The proxy', () => {
   let cluster: ClusterUnderTest;
 
-  beforeEach(async () => {
-    cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 3 });
+  before(async () => {
+    cluster = await ClusterUnderTest.start({ groupCount: 3 });
   });
-  afterEach(() => cluster.dispose());
+  after(() => cluster.dispose());
 
   it('is one Redis that stands alone, at every server', async () => {
     for (const [at, { basePort }] of cluster.servers.entries()) {
@@ -97,6 +97,15 @@ describe('The proxy', () => {
     const answer = Buffer.concat(await socket.toArray()).toString();
     assert.match(answer, /redis_mode:standalone\r\n/);
   });
+});
+
+describe('The proxy, while servers are killed', () => {
+  let cluster: ClusterUnderTest;
+
+  beforeEach(async () => {
+    cluster = await ClusterUnderTest.start({ hasElections: true, groupCount: 3 });
+  });
+  afterEach(() => cluster.dispose());
 
   it('has its clients wait for the next leader, and each INCR count once', async () => {
     const keys = ['a', 'b', 'c', 'd'];
