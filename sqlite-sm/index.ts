@@ -255,6 +255,7 @@ export {
   applyVersionMax,
   correctedApplyVersion,
   recordBudgetApplyVersion,
+  redis88FixesApplyVersion,
   roundsApplyVersion,
   undividedApplyVersion,
   usersApplyVersion,
@@ -268,6 +269,7 @@ export {
 } from './scripts/permissions-codec.js';
 export { readFormOf } from './scripts/promised-reads.js';
 export { noScripts, type ScriptCounts } from './scripts/script-store.js';
+export { isServed, waitNumberBase } from './served-waits.js';
 export { firstUndividedDatabase, keySlot, slotCount, slotOf, undividedSlot } from './slot.js';
 export {
   type MachineOptions,

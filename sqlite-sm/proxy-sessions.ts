@@ -13,15 +13,26 @@
 // A reply is kept until the proxy confirms it; confirmations come with later commands. A refused
 // number is never used again, so numbers have gaps.
 //
+// The leader also logs blocking commands for a proxy. They have numbers of their own, and other
+// rules: served-waits.ts.
+//
 // Sessions are few and change with every command. Those that have changed go to the table `doors`
 // with each write-back.
 
 import { Buffer } from 'node:buffer';
-import { errorReply, mapReply, packedReply, type Reply, unpackKept } from '../resp/index.js';
+import {
+  errorReply,
+  mapReply,
+  nullArrayReply,
+  packedReply,
+  type Reply,
+  unpackKept,
+} from '../resp/index.js';
 import type { CommandNumbers } from './command-codec.js';
 import type { SessionRow } from './disk/disk.js';
 import { KeptReplies, keptLength } from './kept-replies.js';
 import type { Undo } from './memory/undo.js';
+import { isServed, ServedWaits, waitNumberBase } from './served-waits.js';
 
 /**
  * The most bytes of replies that are kept for a session. When one does not fit, only the fact that
@@ -40,7 +51,7 @@ export interface ProxySession {
   /** The number of its last command in an entry; 0 before the first. */
   readonly lastTaken: number;
   readonly confirmed: number;
-  /** By number, ascending. All are above `confirmed`. */
+  /** By number, ascending, and all above `confirmed`. Those of served waits follow. */
   readonly replies: ReadonlyMap<number, Reply>;
 }
 
@@ -48,6 +59,7 @@ interface SessionState extends Omit<ProxySession, 'replies'> {
   lastTaken: number;
   confirmed: number;
   readonly replies: KeptReplies;
+  readonly waits: ServedWaits;
   view?: ProxySession;
 }
 
@@ -103,6 +115,7 @@ export class ProxySessions {
       lastTaken: 0,
       confirmed: 0,
       replies: new KeptReplies(),
+      waits: new ServedWaits(),
     });
     this.#changed.add(session);
     return session;
@@ -136,6 +149,10 @@ export class ProxySessions {
   refuse({ session, number, confirmed }: CommandNumbers): Reply | undefined {
     const state = this.#sessions.get(session);
     if (state === undefined) return unknownSession;
+    if (number >= waitNumberBase) {
+      if (state.waits.forget(confirmed)) this.#changed.add(session);
+      return state.waits.replies.has(number) ? nullArrayReply : undefined;
+    }
     if (confirmed > state.confirmed) {
       this.#changed.add(session);
       forgetReplies(state, confirmed);
@@ -148,11 +165,14 @@ export class ProxySessions {
     const state = this.#sessions.get(session);
     // The command itself may have closed the session.
     if (state === undefined) return;
+    const isOfWait = number >= waitNumberBase;
+    if (isOfWait && !isServed(reply)) return;
     this.#changed.add(session);
-    state.lastTaken = number;
+    if (!isOfWait) state.lastTaken = number;
     if (number <= state.confirmed) return;
-    const isLost = isLocal || state.replies.byteLength + keptLength(reply) > keptReplyBytesMax;
-    state.replies.add(number, isLost ? lostReply : reply);
+    const kept = isOfWait ? state.waits : state.replies;
+    const isLost = isLocal || kept.byteLength + keptLength(reply) > keptReplyBytesMax;
+    kept.add(number, isLost ? lostReply : reply);
   }
 
   /**
@@ -195,15 +215,26 @@ function rowOf({
   lastTaken,
   confirmed,
   replies,
+  waits,
 }: SessionState): SessionRow {
-  const packed = packedReply(mapReply(replies.entries()));
+  const packed = packedReply(mapReply([...replies.entries(), ...waits.replies]));
   return { session, incarnation, server, lastTaken, confirmed, replies: packed };
 }
 
+type KeptEntry = ReturnType<typeof unpackKept>['entries'][number];
+
 function readSession(row: SessionRow): SessionState {
   const replies = new KeptReplies();
-  for (const [number, reply] of readReplies(row)) replies.add(number, reply);
-  return { ...row, replies };
+  const waits = new ServedWaits();
+  const { entries, isWhole } = unpackKept(row.replies);
+  const isOfWait = ([number]: KeptEntry): boolean =>
+    typeof number === 'number' && number >= waitNumberBase;
+  const ofCommands = entries.filter((entry) => !isOfWait(entry));
+  for (const [number, reply] of readReplies(row, ofCommands, isWhole)) replies.add(number, reply);
+  for (const [number, reply = lostReply] of entries.filter(isOfWait)) {
+    waits.add(number as number, reply);
+  }
+  return { ...row, replies, waits };
 }
 
 /** Most callers do not look at the replies, so their map is built on access. */
@@ -220,7 +251,7 @@ function viewOf(state: SessionState): ProxySession {
       return state.confirmed;
     },
     get replies() {
-      return new Map(state.replies.entries());
+      return new Map([...state.replies.entries(), ...state.waits.replies]);
     },
   };
   return state.view;
@@ -230,9 +261,12 @@ function viewOf(state: SessionState): ProxySession {
  * A reply that cannot be read is lost, but its command must not be left out: a command without a
  * reply counts as refused, and its client would be told that it had no effect.
  */
-function readReplies({ replies: packed, confirmed, lastTaken }: SessionRow): Map<number, Reply> {
+function readReplies(
+  { confirmed, lastTaken }: SessionRow,
+  entries: readonly KeptEntry[],
+  isWhole: boolean,
+): Map<number, Reply> {
   const replies = new Map<number, Reply>();
-  const { entries, isWhole } = unpackKept(packed);
   let last = confirmed;
   for (const [number, reply = lostReply] of entries) {
     if (typeof number !== 'number' || number <= last || number > lastTaken) break;

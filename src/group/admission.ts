@@ -28,6 +28,7 @@ import {
   type PendingRead,
 } from '../link/index.js';
 import { limits } from '../options/index.js';
+import type { KeyWaiters } from './blocking/key-waiters.js';
 import type { Room } from './capacity/room.js';
 import type { GroupVersion } from './group-version.js';
 import { type RecordBuffer, SharedPermissions } from './shared-permissions.js';
@@ -43,6 +44,8 @@ export interface AdmissionOptions {
   };
   readonly versions: Pick<GroupVersion, 'has' | 'use' | 'isInUse' | 'refusalOfScripts'>;
   readonly room: Room;
+  /** Clients that wait for elements, whose commands follow the writes that may serve them. */
+  readonly waiters?: Pick<KeyWaiters, 'isEmpty' | 'serveBehind'>;
 }
 
 export class Admission implements LocalReplica {
@@ -50,8 +53,10 @@ export class Admission implements LocalReplica {
   readonly #versions: AdmissionOptions['versions'];
   readonly #room: Room;
   readonly #permissions: SharedPermissions;
+  readonly #waiters: AdmissionOptions['waiters'];
 
-  constructor({ log, versions, room }: AdmissionOptions) {
+  constructor({ log, versions, room, waiters }: AdmissionOptions) {
+    this.#waiters = waiters;
     this.#log = log;
     this.#versions = versions;
     this.#room = room;
@@ -115,12 +120,13 @@ export class Admission implements LocalReplica {
     const byteLength = commandByteLength(args);
     const { database } = pending;
     if (permissions === undefined) {
-      return this.#encode(this.#log.reserve(byteLength, pending), command, database, args);
+      const offset = this.#log.reserve(byteLength, pending);
+      this.#encode(offset, command, database, args);
+      return this.#onAppended(offset);
     }
     this.useVersion(usersApplyVersion);
-    this.#permissions.append(byteLength, permissions, pending, (offset) =>
-      this.#encode(offset, command, database, args),
-    );
+    const write = (offset: number): void => this.#encode(offset, command, database, args);
+    this.#onAppended(this.#permissions.append(byteLength, permissions, pending, write));
   }
 
   #encode(offset: number, command: Command, database: number, args: readonly Buffer[]): void {
@@ -134,12 +140,17 @@ export class Admission implements LocalReplica {
     this.useVersion(applyVersion);
     if (permissions === undefined) {
       const offset = this.#log.reserve(byteLength, pending);
-      return record.write(this.#log.batchBuffer, offset, this.#room.shortage);
+      record.write(this.#log.batchBuffer, offset, this.#room.shortage);
+      return this.#onAppended(offset);
     }
     this.useVersion(usersApplyVersion);
-    this.#permissions.append(byteLength, permissions, pending, (offset) =>
-      record.write(this.#log.batchBuffer, offset, this.#room.shortage),
-    );
+    const write = (offset: number): void =>
+      record.write(this.#log.batchBuffer, offset, this.#room.shortage);
+    this.#onAppended(this.#permissions.append(byteLength, permissions, pending, write));
+  }
+
+  #onAppended(offset: number): void {
+    if (this.#waiters?.isEmpty === false) this.#waiters.serveBehind(this.#log.batchBuffer, offset);
   }
 
   requestRead(pending: PendingRead): void {

@@ -75,7 +75,6 @@ export class ReplicaGate {
     const { statistics, times, nowMicroseconds } = options.measurements;
     const monotonicMs = (): number => clock.monotonicMs();
     const owns = (slot: number): boolean => slots?.owns(slot) ?? machine.ownsSlot(slot);
-    this.admission = new Admission({ ...options, log: node });
     this.blocked = options.blocked;
     this.waiting = options.waiting;
     this.scripts = new ScriptWatch({
@@ -135,6 +134,7 @@ export class ReplicaGate {
       },
       atTurnEnd: (callback) => timers.atTurnEnd(callback),
     });
+    this.admission = new Admission({ ...options, log: node, waiters: this.keys });
     machine.onNewElements = (database, name) => this.keys.onChange(database, name);
     machine.onFlush = (database) => this.keys.onFlush(database);
     this.links = new LinkPort({
@@ -160,6 +160,7 @@ export class ReplicaGate {
         onRequest: (call) => (this.rounds ? this.rounds.onRequest(call) : call.link.destroy()),
         onMessage: (call) => (this.rounds ? this.rounds.onMessage(call) : call.link.destroy()),
       },
+      monotonicMs,
       markDirty: (link) => this.waiting.markDirty(link),
       onWantsScripts: () => this.scripts.onUse(),
     });

@@ -36,13 +36,13 @@ export class SharedPermissions {
     this.#log = log;
   }
 
-  /** `write` writes the record at an offset, without the permissions. */
+  /** `write` writes the record at an offset, without the permissions. Returns that offset. */
   append(
     recordBytes: number,
     permissions: Buffer,
     pending: PendingCommand,
     write: (offset: number) => void,
-  ): void {
+  ): number {
     const log = this.#log;
     const place = this.#find(permissions, recordBytes);
     const addedBytes = place === undefined ? permissions.length : sharedPermissionsBytes;
@@ -50,13 +50,14 @@ export class SharedPermissions {
     write(offset);
     if (place !== undefined) {
       sharePermissions(log.batchBuffer, offset, place.start, permissions.length);
-      return;
+      return offset;
     }
     const end = addPermissions(log.batchBuffer, offset, permissions);
     this.#places = [
       { start: end - permissions.length, end },
       ...this.#places.slice(0, placesMax - 1),
     ];
+    return offset;
   }
 
   /** Where the entry has them in which the record will be. */

@@ -35,9 +35,12 @@ import {
   decodeRecord,
   encodeCommand,
   findCommand,
+  isServed,
   numberedKind,
   readKind,
+  redis88FixesApplyVersion,
   roundsApplyVersion,
+  waitNumberBase,
   writeKind,
 } from '../../sqlite-sm/index.js';
 import { memoryShares } from '../options/index.js';
@@ -75,7 +78,6 @@ import {
   readScripts,
   readTermEnd,
   type SlotOwners,
-  waitFrame,
 } from './messages.js';
 import {
   type Caller,
@@ -88,6 +90,7 @@ import { ReadBatch } from './read-batch.js';
 import { unknownReply, versionOf } from './records.js';
 import { framesOf, type SentCommand } from './sent-command.js';
 import { SentCommands } from './sent-commands.js';
+import { SentWaits } from './sent-waits.js';
 import { describe, isDescribable } from './simple-commands.js';
 
 export interface GroupLinkOptions extends LeaderConnectionOptions {
@@ -165,17 +168,14 @@ export class GroupLink {
   #wasTold = false;
   /** Frames that are sent before those in `#sent`. */
   #first: Buffer[] = [];
-  /**
-   * Clients that wait for keys of the group, by the number of the wait: the records of their
-   * commands.
-   */
-  readonly #waits = new Map<number, Buffer>();
+  /** Clients that wait for keys of the group. */
+  readonly #waits = new SentWaits();
 
   constructor(options: GroupLinkOptions) {
     this.#options = options;
     this.#leader = new LeaderConnection(options, {
-      isWanted: () => this.#sent.count > 0 || this.#waits.size > 0 || options.wantsNews(),
-      expectsInput: () => this.#sent.count > 0 || this.#isTold,
+      isWanted: () => this.#sent.count > 0 || this.#waits.records.size > 0 || options.wantsNews(),
+      expectsInput: () => this.#sent.count > 0 || this.#isTold || this.#waits.isAnyDelegated,
       silenceCount: () =>
         this.#sent.list().reduce((most, each) => Math.max(most, each.silences), 0),
       ping: () => this.ping(),
@@ -368,12 +368,22 @@ export class GroupLink {
 
   /**
    * `onCall` of the options tells when there is something. The leader at that time knows of the
-   * wait.
+   * wait. With `delegated`, which needs `takesDelegations`, the leader logs the command itself.
    */
-  wait(number: number, record: Buffer): void {
-    this.#waits.set(number, record);
+  wait(number: number, record: Buffer, delegated?: PendingCommand): void {
+    this.#waits.add(number, record, delegated);
     if (!this.isOpen) this.wake();
-    else if (this.#mayWait(number, record)) this.#sendFirst(waitFrame(number, record));
+    else if (this.#mayWait(number, record)) this.#sendFirst(this.#waits.frameOf(number));
+  }
+
+  get takesDelegations(): boolean {
+    return this.isOpen && this.knows(redis88FixesApplyVersion);
+  }
+
+  /** The delegated command is answered soon: with null, unless it has taken something. */
+  recallWait(number: number): void {
+    const frame = this.#waits.recall(number);
+    if (frame !== undefined && this.isOpen) this.#sendFirst(frame);
   }
 
   /** An older leader would close the link. The client is called, and its command is refused. */
@@ -384,7 +394,7 @@ export class GroupLink {
   }
 
   leaveWait(number: number): void {
-    if (this.#waits.delete(number) && this.isOpen) this.#sendFirst(leaveFrame(number));
+    if (this.#waits.remove(number) && this.isOpen) this.#sendFirst(leaveFrame(number));
   }
 
   #sendFirst(frame: Buffer): void {
@@ -500,20 +510,31 @@ export class GroupLink {
     if (number === 0) onNews(news, undefined, false);
     else if (detail === coordinatorDetail) onNews(news, crossGroupClientOf?.(number), true);
     // Nothing may come between the two: the command may also have read the keys.
-    else if (this.#sent.pendingOf(number) !== undefined) this.#newsOfReply.push(news);
+    else if (this.#sent.pendingOf(number) ?? this.#waits.pendingOf(number))
+      this.#newsOfReply.push(news);
     else onNews(news, this.#sent.sessionOf(number), false);
   }
 
   #settle(number: number, reply: Reply): void {
-    const command = this.#sent.remove(number);
-    if (command === undefined) return;
-    const { pending } = command;
+    const pending =
+      number < waitNumberBase ? this.#sent.remove(number)?.pending : this.#endWait(number, reply);
+    if (pending === undefined) return;
     if (this.#newsOfReply.length > 0) {
       const { session } = pending.connection;
       for (const news of this.#newsOfReply.splice(0)) this.#options.onNews(news, session, true);
     }
     if (pending.tracked !== undefined) pending.tracked.isUntold = !this.#isTold;
     this.#options.settle(pending, pending instanceof WatchRead ? seen(pending, reply) : reply);
+  }
+
+  #endWait(number: number, reply: Reply): PendingCommand | undefined {
+    const pending = this.#waits.end(number);
+    if (isServed(reply) && this.isOpen) {
+      // The leader has removed the wait.
+      this.#waits.remove(number - waitNumberBase);
+      this.#sendFirst(confirmFrame(number));
+    }
+    return pending;
   }
 
   #onNotOwner(number: number, owners: SlotOwners): void {
@@ -543,9 +564,7 @@ export class GroupLink {
       if (isBehindRedirected(command)) this.#onNotOwner(command.number, new Map());
     }
     const again = this.#sent.count;
-    const waits = [...this.#waits]
-      .filter(([number, record]) => this.#mayWait(number, record))
-      .map(([number, record]) => waitFrame(number, record));
+    const waits = this.#resumeWaits(isForgotten ? undefined : replies);
     this.#first = [...waits, ...this.#sent.takeAll()];
     this.#toldConfirmed = 0;
     this.#leader.markOpen(state);
@@ -554,6 +573,20 @@ export class GroupLink {
     this.ping();
     onEvent('info', 'linked to the leader of a group', { group, to: state.to.serverNumber, again });
     onOpen();
+  }
+
+  /** Returns the frames for the new leader. `kept` is undefined if the session is unknown. */
+  #resumeWaits(kept: ReadonlyMap<number, Reply> | undefined): Buffer[] {
+    const waits = this.#waits;
+    let confirmed = 0;
+    for (const [number, reply] of waits.repliesAtOpen(kept, this.knows(redis88FixesApplyVersion))) {
+      this.#settle(number, reply);
+      if (kept?.has(number) === true) confirmed = number;
+    }
+    const frames = [...waits.records]
+      .filter(([number, record]) => this.#mayWait(number, record))
+      .map(([number]) => waits.frameOf(number));
+    return confirmed === 0 ? frames : [confirmFrame(confirmed), ...frames];
   }
 
   /**
@@ -602,7 +635,10 @@ export class GroupLink {
   /** There has been no link for too long. */
   #giveUpLate(lostMs: number): void {
     const { settings, view, group } = this.#options;
-    if (this.#sent.count === 0 || lostMs < settings.electionHoldMs) return;
+    if (lostMs < settings.electionHoldMs) return;
+    const { recalled } = this.#waits;
+    if (this.#sent.count === 0 && recalled.length === 0) return;
+    for (const number of recalled) this.#settle(number, uncertainReply);
     const isHeld = view.troubles.held?.includes(group) === true;
     const downReply = isHeld ? heldReply(group) : clusterDownReply;
     for (const { number, isNumbered } of this.#sent.list()) {

@@ -41,13 +41,14 @@ export {
 } from './group-statistics.js';
 export { connectInProcess, type LinkConnection } from './in-process.js';
 export { type Author, type KeyNews, newsOf, newsOfMiss } from './key-news.js';
-export type { KeyWait, KeyWaiter } from './key-wait.js';
+export type { Attempts, KeyWait, KeyWaiter } from './key-wait.js';
 export { linkTickMs } from './leader-connection.js';
 export type { Connect } from './leader-view.js';
 export { LinkOutput } from './link-output.js';
 export {
   callFrame,
   coordinatorDetail,
+  delegatedDetail,
   frameKind,
   isAtMostOnce,
   isCrossGroup,

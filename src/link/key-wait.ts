@@ -9,6 +9,15 @@ export interface KeyWait {
   /** The type of the values that the client can take elements from. */
   readonly type: string;
   readonly stream?: AwaitedStreams;
+  /** Omitted: the client can only be called. */
+  readonly attempts?: Attempts;
+}
+
+/** Lets the leader log a client's command directly behind a write that may serve it. */
+export interface Attempts {
+  isInLog(): boolean;
+  /** Returns false if it cannot be logged now. Otherwise `waitOn` or `leave` follows. */
+  append(): boolean;
 }
 
 export interface KeyWaiter {
@@ -16,4 +25,6 @@ export interface KeyWaiter {
   waitOn(): void;
   /** It has got something, or has given up. */
   leave(): void;
+  /** At a proxy: asks the leader to end the delegation. */
+  recall?(): void;
 }

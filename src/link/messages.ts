@@ -6,6 +6,8 @@
 //   command, read  1 if the client has CLIENT NO-TOUCH
 //   command,       plus 4 if the client has CLIENT TRACKING: the news of a command is sent before
 //   crossing       its reply, and that of a request names it. Older groups ignore it
+//   wait           8 if the leader is to log the command (`sent-waits.ts`), plus 1 and 4 as above
+//   leave          8 if the wait goes on, and only its delegation is recalled
 //   news           1 if the number is that of this server's request to the coordinator
 //   statistics     2 if the leader is to take a snapshot; older groups ignore it
 //
@@ -18,7 +20,7 @@
 //   read       the same, outside the log
 //   versions   the same, for the versions of keys that a client watches
 //   statistics the same; the reply is `GroupStatistics`
-//   confirm    number: replies up to it have arrived
+//   confirm    number: replies up to it have arrived; those of delegated waits count separately
 //   ping       number and body: what the proxy wants (`PingBody`)
 //   wait       number: of the wait; body: the record of a command that waits for its keys
 //   leave      number: of a wait that is over
@@ -30,7 +32,7 @@
 //
 //   group ─▶ proxy
 //   opened        number: of the last command taken; body: session u64, kept replies
-//   reply         number: of the command; body: the reply
+//   reply         number: of the command, or of a delegation; body: the reply
 //   notLeader     number: term; body: the leader, or none
 //   notOwner      number: of a command for another group; body: its slots (u32), each with the
 //                 group that owns it (u32), or 0 when this one can soon say. Slots of which nothing
@@ -126,6 +128,8 @@ export const savingDetail = 2;
 /** Bits of the detail of a command. */
 export const noTouchDetail = 1;
 export const trackingDetail = 4;
+/** Of `wait` and `leave`. Only for leaders that know `redis88FixesApplyVersion`. */
+export const delegatedDetail = 8;
 /** The detail of news whose number is of a request to the coordinator. */
 export const coordinatorDetail = 1;
 
@@ -377,12 +381,12 @@ export function readLeaderId({ body }: Frame): string | undefined {
 }
 
 /** `record`: of a command with `awaits`. */
-export function waitFrame(number: number, record: Buffer): Buffer {
-  return encodeFrame(frameKind.wait, number, record);
+export function waitFrame(number: number, record: Buffer, detail = 0): Buffer {
+  return encodeFrame(frameKind.wait, number, record, detail);
 }
 
-export function leaveFrame(number: number): Buffer {
-  return encodeFrame(frameKind.leave, number);
+export function leaveFrame(number: number, detail = 0): Buffer {
+  return encodeFrame(frameKind.leave, number, undefined, detail);
 }
 
 export function callFrame(number: number): Buffer {

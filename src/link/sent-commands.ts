@@ -140,6 +140,7 @@ export class SentCommands {
 
   /** Undefined when the command was removed. */
   pendingOf(number: number): PendingCommand | undefined {
+    if (number >= this.#nextNumber) return undefined;
     const at = this.#head + number - this.#firstNumber;
     return at < this.#head ? undefined : this.#commands[at]?.pending;
   }

@@ -12,6 +12,7 @@ import {
 } from '../../sqlite-sm/index.js';
 import { Undo } from '../../sqlite-sm/memory/undo.js';
 import { ProxySessions } from '../../sqlite-sm/proxy-sessions.js';
+import { waitNumberBase } from '../../sqlite-sm/served-waits.js';
 import {
   type Argument,
   encodeBatch,
@@ -195,6 +196,30 @@ describe('The session of a proxy', () => {
     assert.equal(harness().machine.digest(), digest);
     assert(sessionState().incarnation.equals(incarnation) && sessionState().server.equals(server));
     assert.equal(open(incarnation), session);
+  });
+
+  it('runs the command of a wait until it takes something, also after a snapshot', async () => {
+    const [first, second, third] = [7, 3, 5].map((wait) => waitNumberBase + wait) as number[];
+    const pop = (number: number, confirmed = 0) => send(number, ['BLPOP', 'q', '0'], confirmed);
+    harness().raiseVersion();
+    const nothing = pop(first!);
+    assert.deepEqual(kept(), []);
+    send(1, ['RPUSH', 'q', 'a', 'b', 'c']);
+    const [a, b] = [pop(first!), pop(second!)];
+    await readSnapshot(harness().machine, (await takeSnapshot(harness().machine)).directory);
+    assert.deepEqual([pop(first!), pop(second!)], [nothing, nothing]);
+    assert.deepEqual(kept(), [
+      [1, 3],
+      [first, a],
+      [second, b],
+    ]);
+    assert.equal(sessionState().lastTaken, 1);
+    const c = pop(third!, second);
+    assert.notDeepEqual(c, nothing);
+    assert.deepEqual(kept(), [
+      [1, 3],
+      [third, c],
+    ]);
   });
 
   it('is in a snapshot', async () => {

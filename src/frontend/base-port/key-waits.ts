@@ -2,7 +2,8 @@
 //
 // Each wait has a number, by which the leaders of the groups that own its keys call it. Each leader
 // is told of its own keys only. A link that is opened anew tells the leader of all its waits; when
-// a slot has become another group's, the next `waitOn` goes there.
+// a slot has become another group's, the next `waitOn` goes there. A wait whose keys are all in one
+// group is delegated to its leader (`src/link/sent-waits.ts`).
 
 import {
   commandByteLength,
@@ -34,6 +35,7 @@ export class KeyWaits implements KeyQueue {
     wait.waitOn();
     return {
       waitOn: () => wait.waitOn(),
+      recall: () => wait.recall(),
       leave: () => {
         this.#waits.delete(number);
         wait.leave();
@@ -82,9 +84,21 @@ class Wait {
       if (records?.get(link)?.equals(record) !== true) link.leaveWait(this.#number);
     }
     this.#told = records ?? new Map();
-    for (const [link, record] of this.#told) link.wait(this.#number, record);
+    for (const [link, record] of this.#told) {
+      const mayDelegate = this.#told.size === 1 && link.takesDelegations && !hasMissed;
+      const isOfGroup = (slot: number): boolean => this.#linkTo(slot) === link;
+      link.wait(
+        this.#number,
+        record,
+        mayDelegate ? this.#awaited.delegate?.(isOfGroup) : undefined,
+      );
+    }
     // Without an owner its command waits for one, as any other.
     if (records === undefined || hasMissed) this.call();
+  }
+
+  recall(): void {
+    for (const link of this.#told.keys()) link.recallWait(this.#number);
   }
 
   leave(): void {

@@ -180,8 +180,9 @@ export class BlockedClients {
   /** Ends the wait without success. A client that is busy may still get its element. */
   #stop(connection: Connection, reply: () => Reply): void {
     const client = this.#clients.get(connection)!;
-    if (client.blocking.isBusy?.() === true) client.ending = reply;
-    else this.#answer(connection, reply);
+    if (client.blocking.isBusy?.() !== true) return this.#answer(connection, reply);
+    client.ending = reply;
+    client.blocking.recall?.();
   }
 
   /**

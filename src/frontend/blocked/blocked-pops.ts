@@ -9,6 +9,10 @@
 // the way. A client whose time is up while its command is in the log waits for that first: it may
 // have got something.
 //
+// The command also goes into the log directly behind a write that may serve it (decision 84). At a
+// replica port the queue asks for that. A proxy delegates the command to the leader, and has to
+// recall it before it can end the wait or log the command itself.
+//
 // Null is an answer about the state like any other. The server that gives it may have been
 // replaced as leader, or be a proxy whose leader has not called yet, so a read confirms it.
 //
@@ -43,17 +47,20 @@ import {
   PendingCommand,
   PendingRead,
   type ReplyTarget,
+  slotsOf,
   unknownElsewhereReply,
 } from '../../link/index.js';
 import { withFewerKeys } from '../../transactions/index.js';
 import type { Connection } from '../connection/connection.js';
 import type { Session } from '../connection/session.js';
 import { BlockedRead, isNullArray } from './blocked-reads.js';
-import type { BlockedPopsOptions } from './key-queue.js';
+import type { BlockedPopsOptions, PopWait } from './key-queue.js';
 import { type Found, KeySearch } from './key-search.js';
 import { againMs, LeaderWait } from './leader-wait.js';
 
 const existsName = Buffer.from('exists');
+/** The leader may log a delegated command many times. */
+const delegatedBytesMax = 8192;
 
 /** A pop with several keys. When they turn out to be in several groups, it gets `dividedReply`. */
 export class PopOfKeys extends PendingCommand {}
@@ -96,8 +103,8 @@ export class BlockedPops {
     this.#options.replica?.useVersion(version);
     // Views of what arrived would keep all that came with them.
     const copies = names.map((name) => Buffer.from(name));
-    const choices = stream === undefined && copies.length > 1 ? copies : undefined;
-    const pop = new BlockedPop(this.#options, connection, pending, command, record, choices);
+    const keysOfPop = { names: copies, isChoice: stream === undefined && copies.length > 1 };
+    const pop = new BlockedPop(this.#options, connection, pending, command, record, keysOfPop);
     pop.applyVersion = version;
     blocked.block(connection, pending, {
       timeoutMs,
@@ -106,10 +113,19 @@ export class BlockedPops {
       reply: () => nullArrayReply,
       isNew: () => stream !== undefined && !pop.hasLooked,
       isBusy: () => pop.isInLog,
-      onTimeout: () => pop.confirm(copies),
+      recall: () => pop.recall(),
+      onTimeout: () => pop.confirm(),
       onEnd: () => pop.leave(),
     });
-    const wait = { database, names: copies, type, record, ...(stream && { stream }) };
+    const wait: PopWait = {
+      database,
+      names: copies,
+      type,
+      record,
+      ...(stream && { stream }),
+      attempts: { isInLog: () => pop.isInLog, append: () => pop.takeBehindWrite() },
+      delegate: (isOfGroup) => pop.delegate(isOfGroup),
+    };
     pop.isFirstAttemptDue = stream !== undefined;
     pop.waiter = keys.join(wait, () => pop.onCall());
   }
@@ -123,6 +139,7 @@ class BlockedPop implements ReplyTarget {
   readonly #command: Command;
   readonly #record: Buffer;
   readonly #leader: LeaderWait;
+  readonly #names: readonly Buffer[];
   /** The keys, if there are several and it takes from one of them. */
   readonly #choices: readonly Buffer[] | undefined;
   /** The place of the key, when the command in the log has only one of `#choices`. */
@@ -130,8 +147,13 @@ class BlockedPop implements ReplyTarget {
   waiter: KeyWaiter | undefined;
   /** Of the command with its options. */
   applyVersion = 1;
-  /** Its command is in the log, or the search for its key is under way. */
+  /** Its command is in the log or delegated, or the search for its key is under way. */
   isInLog = false;
+  #isDelegated = false;
+  /** It was called while it was delegated. */
+  #isTakeDue = false;
+  /** The command in the log follows a write, and no call. That write may store another type. */
+  #isGuess = false;
   hasLooked = false;
   /**
    * The first attempt may find elements or an error, so a timeout has to wait for it. A pop learns
@@ -151,9 +173,10 @@ class BlockedPop implements ReplyTarget {
     pending: PendingCommand,
     command: Command,
     record: Buffer,
-    choices: readonly Buffer[] | undefined,
+    { names, isChoice }: { readonly names: readonly Buffer[]; readonly isChoice: boolean },
   ) {
-    this.#choices = choices;
+    this.#names = names;
+    this.#choices = isChoice ? names : undefined;
     this.#options = options;
     this.#client = client;
     this.#pending = pending;
@@ -172,13 +195,68 @@ class BlockedPop implements ReplyTarget {
 
   onCall(): void {
     if (!this.hasLooked) this.isFirstAttemptDue = true;
+    this.#isGuess = false;
     this.take();
+  }
+
+  /** At a replica port. Returns whether the command is in the log. */
+  takeBehindWrite(): boolean {
+    const { isPaused, router, replica } = this.#options;
+    // A second attempt could take a second element.
+    if (this.isInLog) return this.#reply === undefined;
+    if (this.#hasLeft || this.#leader.isOver || isPaused()) return false;
+    const { slot, database } = this.#pending;
+    if (router.routeOfSlot(slot, false, this.session).kind !== 'here') return false;
+    const { args } = decodeCommand(this.#record, 0);
+    if (replica!.refusalOf(this.#command, database, args) !== undefined) return false;
+    this.#isGuess = !this.isFirstAttemptDue;
+    this.#append(new PendingCommand(this, database, slot), this.#record);
+    return true;
+  }
+
+  /** As in `PopWait`. A first attempt has to follow the client's writes, so the proxy makes it. */
+  delegate(isOfGroup: (slot: number) => boolean): PendingCommand | undefined {
+    if (!this.#isIdle || this.#record.length > delegatedBytesMax) return undefined;
+    if (!slotsOf(decodeCommand(this.#record, 0)).every(isOfGroup)) return undefined;
+    if (this.#options.isPaused()) return void this.#delegateAfterPause();
+    this.isInLog = true;
+    this.#isDelegated = true;
+    return this.#prepare(new PendingCommand(this, this.#pending.database, this.#pending.slot));
+  }
+
+  get #isIdle(): boolean {
+    return !(this.#hasLeft || this.isInLog || this.isFirstAttemptDue || this.#leader.isOver);
+  }
+
+  #delegateAfterPause(): void {
+    const { isPaused, timers } = this.#options;
+    timers.after(againMs, () => {
+      if (!this.#isIdle) return;
+      if (isPaused()) this.#delegateAfterPause();
+      else this.waiter?.waitOn();
+    });
+  }
+
+  recall(): void {
+    if (this.#isDelegated) this.waiter?.recall?.();
+  }
+
+  /** The leader has taken nothing, and logs the command no more. */
+  #onRecalled(): void {
+    const isTakeDue = this.#isTakeDue;
+    this.#isTakeDue = false;
+    const { isOver } = this.#leader;
+    if (!isOver && this.#options.blocked.endIfOver(this.#client)) return;
+    if (isTakeDue) this.take();
+    else if (isOver) this.confirm();
+    else this.waiter?.waitOn();
   }
 
   /** There may be an element for the client. */
   take(): void {
     const { isPaused, timers } = this.#options;
-    if (this.#hasLeft || this.isInLog) return;
+    this.#isTakeDue = this.#isDelegated;
+    if (this.#hasLeft || this.isInLog) return this.recall();
     // The client keeps its place.
     if (isPaused()) {
       timers.after(againMs, () => this.take());
@@ -191,12 +269,16 @@ class BlockedPop implements ReplyTarget {
     this.#append(new Attempt(this, database, slot), this.#record);
   }
 
-  #append(attempt: PendingCommand, record: Buffer): void {
+  #prepare(attempt: PendingCommand): PendingCommand {
     attempt.isWrite = true;
     attempt.command = this.#command;
     attempt.statistics = this.#pending.statistics;
+    return attempt;
+  }
+
+  #append(attempt: PendingCommand, record: Buffer): void {
     this.isInLog = true;
-    this.#options.log.appendRecord(attempt, {
+    this.#options.log.appendRecord(this.#prepare(attempt), {
       byteLength: record.length,
       applyVersion: this.applyVersion,
       write: (target, offset) => target.set(record, offset),
@@ -249,14 +331,14 @@ class BlockedPop implements ReplyTarget {
   }
 
   /** The client's time is up. */
-  confirm(names: readonly Buffer[]): void {
+  confirm(): void {
     this.#leader.isOver = true;
-    if (this.#hasLeft || this.isInLog) return;
+    if (this.#hasLeft || this.isInLog) return this.recall();
     if (this.isFirstAttemptDue) return this.take();
-    if (this.#leader.route(false, () => this.confirm(names)) === undefined) return;
+    if (this.#leader.route(false, () => this.confirm()) === undefined) return;
     if (this.#isDivided()) return this.#search(0);
     const { slot, database } = this.#pending;
-    const args = [existsName, ...names];
+    const args = [existsName, ...this.#names];
     this.#options.log.requestRead(new PendingRead(this, database, slot, args));
   }
 
@@ -284,7 +366,10 @@ class BlockedPop implements ReplyTarget {
     this.isInLog = false;
     const place = this.#place;
     this.#place = undefined;
+    const wasDelegated = this.#isDelegated;
+    this.#isDelegated = false;
     if (this.#hasLeft) this.#onReply(reply);
+    else if (wasDelegated && isNullArray(reply)) this.#onRecalled();
     else if (reply === dividedReply) this.#search(0);
     else if (place !== undefined && this.#isNothing(reply)) this.#search(place + 1);
     else this.#onReply(reply);
@@ -292,7 +377,8 @@ class BlockedPop implements ReplyTarget {
 
   #onReply(reply: Reply): void {
     const isNothing = this.#isNothing(reply);
-    this.hasLooked = true;
+    this.hasLooked ||= !this.#isGuess;
+    this.#isGuess = false;
     this.isFirstAttemptDue = false;
     const { blocked } = this.#options;
     if (this.#hasLeft) this.waiter?.leave();
@@ -310,18 +396,17 @@ class BlockedPop implements ReplyTarget {
     else this.take();
   }
 
-  /** As in Redis, a key that changed its type during the wait does not make a timeout an error. */
+  /** As in Redis, a key that changed its type during the wait does not end it with an error. */
   #isNothing(reply: Reply): boolean {
-    if (isErrorReply(reply)) {
-      return this.#leader.isOver && !this.isFirstAttemptDue && reply.text === errors.wrongType.text;
-    }
-    return isNullArray(reply);
+    if (!isErrorReply(reply)) return isNullArray(reply);
+    const isUncalled = this.#isGuess || (this.#leader.isOver && !this.isFirstAttemptDue);
+    return isUncalled && reply.text === errors.wrongType.text;
   }
 
   /** The client is answered, or has gone. */
   leave(): void {
     this.#hasLeft = true;
-    if (!this.isInLog) this.waiter?.leave();
+    if (!this.isInLog || this.#isDelegated) this.waiter?.leave();
   }
 
   destroy(): void {}

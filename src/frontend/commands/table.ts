@@ -30,6 +30,8 @@ export interface Wait {
   readonly isNew?: () => boolean;
   /** An element may be on its way. The wait cannot end before that is known. */
   readonly isBusy?: () => boolean;
+  /** Makes sure that `isBusy` ends soon. */
+  readonly recall?: () => void;
   /** The time is up: finds out whether `reply` is right, and ends the wait. Omitted: it is. */
   readonly onTimeout?: () => void;
   /** A data command, as an entry would hold it, for when rights are lost while it waits. */

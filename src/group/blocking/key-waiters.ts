@@ -7,18 +7,26 @@
 // here is state, and a call is only a hint: a needless call does no harm, a missing one would. A
 // called client keeps its place, and counts for one of the elements until it leaves.
 //
+// A call comes when the write is applied, and a later command may have taken the element by then.
+// So the commands of the first clients are also logged directly behind a write that may add
+// elements (`serveBehind`), which is when Redis runs them.
+//
 // Streams keep what they have, so their clients are in another list: stream-waiters.ts.
 
 import type { Buffer } from 'node:buffer';
 import { type KeyContents, slotOf } from '../../../sqlite-sm/index.js';
-import type { KeyWait, KeyWaiter } from '../../link/index.js';
+import type { Attempts, KeyWait, KeyWaiter } from '../../link/index.js';
+import { type Feed, feedsOf, guessedAttemptsMax, seenWaitersMax } from './feeds.js';
 import { type IdleEntries, StreamWaiters } from './stream-waiters.js';
 
 interface Waiter {
   readonly keys: readonly string[];
   readonly type: string;
   readonly onCall: () => void;
+  readonly attempts: Attempts | undefined;
   isCalled: boolean;
+  /** Its command is in the log and should find an element, so later ones are for others. */
+  isPromised: boolean;
 }
 
 interface Queue {
@@ -27,6 +35,8 @@ interface Queue {
   /** In the order in which they came. */
   readonly waiters: Set<Waiter>;
 }
+
+type KeyFeed = Pick<Feed, 'type' | 'count'> & { readonly key: string };
 
 export interface KeyWaitersOptions {
   /** Undefined: there is no such key. */
@@ -51,6 +61,8 @@ export class KeyWaiters {
   readonly #unchecked = new Map<Waiter, KeyWait>();
   readonly #flushed = new Set<number>();
   #isCallScheduled = false;
+  /** Defined during `serveBehind`. */
+  #feeds: KeyFeed[] | undefined;
   readonly #streams: StreamWaiters;
 
   constructor(options: KeyWaitersOptions) {
@@ -62,12 +74,16 @@ export class KeyWaiters {
     );
   }
 
+  get isEmpty(): boolean {
+    return this.#queues.size === 0 && this.#streams.isEmpty;
+  }
+
   /** It may be called before this returns to the loop, and again after `waitOn`. */
   join(wait: KeyWait, onCall: () => void): KeyWaiter {
-    const { database, names, type, stream } = wait;
+    const { database, names, type, stream, attempts } = wait;
     const keys = [...new Set(names.map((name) => keyOf(database, name)))];
     if (stream !== undefined) return this.#joinStreams(keys, wait, onCall);
-    const waiter: Waiter = { keys, type, onCall, isCalled: false };
+    const waiter: Waiter = { keys, type, onCall, attempts, isCalled: false, isPromised: false };
     for (const name of names) this.#queueOf(database, name).waiters.add(waiter);
     this.#look(keys);
     // Its command finds out, and says so, that a key has another type, or is about to have.
@@ -79,6 +95,7 @@ export class KeyWaiters {
     return {
       waitOn: () => {
         waiter.isCalled = false;
+        waiter.isPromised = false;
         if (this.#areHere(database, names)) this.#look(keys);
         else this.#callSoon(waiter);
       },
@@ -87,8 +104,8 @@ export class KeyWaiters {
   }
 
   #joinStreams(keys: readonly string[], wait: KeyWait, onCall: () => void): KeyWaiter {
-    const { database, names, stream } = wait;
-    const { waitOn, leave } = this.#streams.join(keys, stream!, onCall);
+    const { database, names, stream, attempts } = wait;
+    const { waitOn, leave } = this.#streams.join(keys, stream!, onCall, attempts);
     return {
       waitOn: () => {
         waitOn();
@@ -103,8 +120,46 @@ export class KeyWaiters {
     return names.every((name) => this.#options.owns(slotOf(database, name)));
   }
 
-  /** Entries were applied. */
+  /** The record at `offset` has just been appended to the log. */
+  serveBehind(payload: Buffer, offset: number): void {
+    const found = feedsOf(payload, offset);
+    if (found.length === 0) return;
+    const isFirst = this.#feeds === undefined;
+    const feeds = this.#feeds ?? [];
+    // The payload is not valid after the next append.
+    for (const { database, name, type, count } of found) {
+      feeds.push({ key: keyOf(database, name), type, count });
+    }
+    if (!isFirst) return;
+    // The attempt of a BLMOVE adds to the feeds. Each key gets one guess, so cycles end.
+    this.#feeds = feeds;
+    const guessed = new Set<string>();
+    for (const feed of feeds) {
+      if (feed.count === undefined && guessed.has(feed.key)) continue;
+      if (feed.count === undefined) guessed.add(feed.key);
+      if (feed.type !== 'stream') this.#attempt(feed);
+      if ((feed.type ?? 'stream') === 'stream') this.#streams.attempt(feed.key, feed.count);
+    }
+    this.#feeds = undefined;
+  }
+
+  #attempt({ key, type, count }: KeyFeed): void {
+    let left = count ?? guessedAttemptsMax;
+    let seen = 0;
+    for (const waiter of this.#queues.get(key)?.waiters ?? []) {
+      if (left === 0 || ++seen > seenWaitersMax) return;
+      if (waiter.isPromised || (type !== undefined && waiter.type !== type)) continue;
+      // The clients behind it would take its element.
+      if (waiter.attempts?.append() !== true) return;
+      waiter.isPromised = count !== undefined;
+      left -= 1;
+    }
+  }
+
+  /** Entries were applied. Clients are called before commands that have waited for locks go on. */
   onApplied(): void {
+    if (this.#changed.size > 0) this.#call();
+    this.#streams.onApplied();
     if (this.#unchecked.size === 0) return;
     const isCurrent = this.#options.isCurrent();
     for (const [waiter, wait] of this.#unchecked) {
@@ -124,7 +179,7 @@ export class KeyWaiters {
 
   /** The database was emptied or swapped. A script may do that very often in one turn. */
   onFlush(database: number): void {
-    if (this.#flushed.has(database) || (this.#queues.size === 0 && this.#streams.isEmpty)) return;
+    if (this.#flushed.has(database) || this.isEmpty) return;
     this.#flushed.add(database);
     this.#options.atTurnEnd(() => {
       this.#flushed.delete(database);
@@ -183,7 +238,7 @@ export class KeyWaiters {
       if (queue?.waiters.size === 0) this.#queues.delete(key);
     }
     // The elements for which this client was called may still be there.
-    if (waiter.isCalled) this.#look(waiter.keys);
+    if (waiter.isCalled || waiter.isPromised) this.#look(waiter.keys);
   }
 
   #look(keys: readonly string[]): void {
@@ -208,13 +263,16 @@ export class KeyWaiters {
         if (left === 0) break;
         if (waiter.type !== contents.type) continue;
         left -= 1;
-        if (waiter.isCalled) continue;
+        if (waiter.isCalled || waiter.isPromised) continue;
         waiter.isCalled = true;
         called.push(waiter);
       }
     }
     this.#changed.clear();
-    for (const { onCall } of called) onCall();
+    for (const waiter of called) {
+      waiter.onCall();
+      waiter.isPromised = waiter.attempts?.isInLog() === true;
+    }
   }
 }
 

@@ -14,7 +14,8 @@
 
 import { Buffer } from 'node:buffer';
 import type { AwaitedStreams } from '../../../sqlite-sm/index.js';
-import type { KeyWaiter } from '../../link/index.js';
+import type { Attempts, KeyWaiter } from '../../link/index.js';
+import { guessedAttemptsMax, seenWaitersMax } from './feeds.js';
 
 export interface IdleEntries {
   /** For how long the first entry that a group can claim has been pending. */
@@ -28,7 +29,10 @@ interface Waiter {
   readonly keys: readonly string[];
   readonly group: string | undefined;
   readonly onCall: () => void;
+  readonly attempts: Attempts | undefined;
   isCalled: boolean;
+  /** Its command is in the log behind an XADD, so later entries are for others of its group. */
+  isPromised: boolean;
   /** One of its keys has changed since it was called last. */
   hasNews: boolean;
 }
@@ -59,8 +63,21 @@ export class StreamWaiters {
     return this.#queues.size === 0;
   }
 
-  join(keys: readonly string[], { group, claimMs }: AwaitedStreams, onCall: () => void): KeyWaiter {
-    const waiter: Waiter = { keys, group, onCall, isCalled: true, hasNews: false };
+  join(
+    keys: readonly string[],
+    { group, claimMs }: AwaitedStreams,
+    onCall: () => void,
+    attempts?: Attempts,
+  ): KeyWaiter {
+    const waiter: Waiter = {
+      keys,
+      group,
+      onCall,
+      attempts,
+      isCalled: true,
+      isPromised: false,
+      hasNews: false,
+    };
     for (const key of keys) {
       const queue = this.#queues.get(key) ?? new Set();
       this.#queues.set(key, queue.add(waiter));
@@ -71,10 +88,31 @@ export class StreamWaiters {
     return {
       waitOn: () => {
         waiter.isCalled = false;
+        waiter.isPromised = false;
         if (waiter.hasNews) this.#look(keys);
       },
       leave: () => this.#remove(waiter),
     };
+  }
+
+  /** A write that adds `count` entries has just been logged. Undefined: it may add any number. */
+  attempt(key: string, count: number | undefined): void {
+    const leftOf = new Map<string, number>();
+    let seen = 0;
+    for (const waiter of this.#queues.get(key) ?? []) {
+      if (++seen > seenWaitersMax) return;
+      if (waiter.group === undefined || waiter.isPromised) continue;
+      const left = leftOf.get(waiter.group) ?? count ?? guessedAttemptsMax;
+      const isLogged = left > 0 && waiter.attempts?.append() === true;
+      leftOf.set(waiter.group, isLogged ? left - 1 : 0);
+      if (!isLogged) continue;
+      waiter.isCalled = true;
+      waiter.isPromised = count !== undefined;
+    }
+  }
+
+  onApplied(): void {
+    if (this.#changed.size > 0) this.#call();
   }
 
   onChange(key: string): void {

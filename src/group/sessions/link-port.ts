@@ -25,7 +25,8 @@ import {
 } from '../../link/index.js';
 import { propose } from '../proposals.js';
 import type { RecordBuffer } from '../shared-permissions.js';
-import { type LinkGroup, ProxyLink } from './proxy-link.js';
+import type { LinkGroup } from './link-group.js';
+import { ProxyLink } from './proxy-link.js';
 
 export interface LinkPortOptions extends LinkGroup {
   readonly log: LinkGroup['log'] & RecordBuffer & { readonly leaderId: ReplicaId | undefined };

@@ -47,7 +47,12 @@ export class LinkCommand implements PendingCommand {
   readonly tracked = undefined;
   readonly transaction = undefined;
 
-  constructor(link: ReplyTarget, frame: Frame, database: number, repliesAtCommit: boolean) {
+  constructor(
+    link: ReplyTarget,
+    frame: Pick<Frame, 'number' | 'detail'>,
+    database: number,
+    repliesAtCommit: boolean,
+  ) {
     this.connection = link;
     this.number = frame.number;
     this.isTracking = isOfTrackingClient(frame);
@@ -87,7 +92,7 @@ export function numbered<Kind extends NumberedRead>(
   return pending;
 }
 
-export function isOfTrackingClient({ detail }: Frame): boolean {
+export function isOfTrackingClient({ detail }: Pick<Frame, 'detail'>): boolean {
   return (detail & trackingDetail) !== 0;
 }
 

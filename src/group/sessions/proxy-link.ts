@@ -6,7 +6,7 @@
 // they come from this process.
 
 import assert from 'node:assert/strict';
-import type { RaftNode, ReplicaId } from '../../../raft/index.js';
+import type { ReplicaId } from '../../../raft/index.js';
 import { errorReply, isErrorReply, okReply, type Reply } from '../../../resp/index.js';
 import {
   applyVersionMax,
@@ -17,9 +17,8 @@ import {
   numberedKind,
   type ProxySession,
   readKind,
-  slotOf,
   transactionKind,
-  writeKind,
+  waitNumberBase,
 } from '../../../sqlite-sm/index.js';
 import {
   type Caller,
@@ -37,7 +36,6 @@ import {
   isCrossGroup,
   isGrowing,
   type KeyNews,
-  type KeyWaiter,
   type LinkConnection,
   LinkOutput,
   looksAtAllKeys,
@@ -72,12 +70,11 @@ import {
   WatchedKey,
 } from '../../link/index.js';
 import { limits } from '../../options/index.js';
-import type { Executed, Statistics } from '../../statistics/index.js';
+import type { Executed } from '../../statistics/index.js';
 import { readTransaction } from '../../transactions/index.js';
-import type { Admission } from '../admission.js';
-import type { KeyWaiters } from '../blocking/key-waiters.js';
-import { type CrossGroupHandler, MomentRead } from './cross-group-requests.js';
+import { MomentRead } from './cross-group-requests.js';
 import { ExecutedCommands } from './executed-commands.js';
+import type { LinkGroup } from './link-group.js';
 import {
   isOfTrackingClient,
   LinkCommand,
@@ -88,33 +85,8 @@ import {
   numbered,
   StatisticsRead,
 } from './link-requests.js';
-import { type StatisticsSource, stateStatistics } from './state-statistics.js';
-
-/** The parts of a replica that a link needs. */
-export interface LinkGroup extends StatisticsSource {
-  readonly log: Pick<RaftNode, 'isServing' | 'term' | 'appliedIndex'>;
-  readonly admission: Admission;
-  readonly owns: (slot: number) => boolean;
-  /**
-   * The group that a slot has moved to; 0 while that is being decided. Undefined when it is not
-   * known.
-   */
-  readonly ownerOf?: (slot: number) => number | undefined;
-  readonly keys: Pick<KeyWaiters, 'join'>;
-  readonly statistics: Pick<Statistics, 'of' | 'keyspace'>;
-  /** Runs reads that had waited until the proxy took earlier replies. */
-  readonly runReads: (reads: readonly PendingRead[]) => void;
-  /** Omitted: the group takes part in no two-phase commit. */
-  readonly rounds?: CrossGroupHandler;
-  readonly markDirty: (link: ProxyLink) => void;
-  /** A proxy has begun or ceased to want news about keys. */
-  readonly onWantsNews?: () => void;
-  /** News that a proxy may have missed because it came late to this leader. */
-  readonly keptNews?: () => readonly KeyNews[];
-  /** A proxy has begun or ceased to want to know what scripts do. */
-  readonly onWantsScripts?: () => void;
-  readonly onEvent: (level: 'info' | 'warn', text: string, fields: object) => void;
-}
+import { LinkWaits } from './link-waits.js';
+import { stateStatistics } from './state-statistics.js';
 
 export interface ProxyLinkOwner extends LinkGroup {
   /** The proxy has sent `open`. */
@@ -152,8 +124,7 @@ export class ProxyLink implements ReplyTarget {
   readonly #reader = new FrameReader(numberedFrames);
   readonly #output: LinkOutput;
   readonly #executed: ExecutedCommands;
-  /** Clients of the proxy that wait for keys, by the number of the wait. */
-  readonly #waiters = new Map<number, KeyWaiter>();
+  readonly #waits: LinkWaits;
   /** The entry that opens the link; its reply is the session. */
   #opening: PendingCommand | undefined;
   #onSession: ((session: number) => void) | undefined;
@@ -182,6 +153,17 @@ export class ProxyLink implements ReplyTarget {
     this.#output = new LinkOutput(connection, () => this.#onSent());
     this.flow = new ParkedReads(() => this.#output.unsentBytes, owner.runReads);
     this.session = internalCaller(`door:${from}`);
+    this.#waits = new LinkWaits({
+      link: this,
+      group: owner,
+      isLocal: connection.ends !== undefined,
+      session: () => this.#sessionId,
+      call: (number) => {
+        this.#output.addFrame(callFrame(number));
+        owner.markDirty(this);
+      },
+      answer: (number, reply) => this.#answer(number, reply),
+    });
     connection.onClose(() => this.#close());
     connection.onData((chunk) => this.takeInput([chunk], []));
     if (connection.ends !== undefined) connection.ends.leader = this;
@@ -229,8 +211,7 @@ export class ProxyLink implements ReplyTarget {
     this.#waiting = [];
     this.flow.drop();
     this.#output.drop();
-    for (const waiter of this.#waiters.values()) waiter.leave();
-    this.#waiters.clear();
+    this.#waits.clear();
     this.#owner.onClosed(this);
   }
 
@@ -248,6 +229,7 @@ export class ProxyLink implements ReplyTarget {
       const simple = isNext ? (given ?? simpleCommandOf(frame)) : undefined;
       if (simple === undefined || !this.#takeSimple(frame, simple, hasRoom)) this.#onFrame(frame);
     };
+    this.#waits.onInput();
     this.#hear(() => {
       for (const chunk of chunks) this.#reader.feed(chunk, take);
       for (const request of requests) take(request, request.simple);
@@ -323,11 +305,9 @@ export class ProxyLink implements ReplyTarget {
       case frameKind.ping:
         return this.#onPing(frame);
       case frameKind.wait:
-        return this.#wait(frame);
+        return this.#waits.onWait(frame);
       case frameKind.leave:
-        this.#waiters.get(frame.number)?.leave();
-        this.#waiters.delete(frame.number);
-        return;
+        return this.#waits.onLeave(frame);
       case frameKind.confirm:
       case frameKind.command:
       case frameKind.read:
@@ -370,35 +350,17 @@ export class ProxyLink implements ReplyTarget {
   /** `source`: the command that has changed the keys, if a client waits for it. */
   tellNews(news: KeyNews, source: PendingCommand | undefined): void {
     const { author } = news;
-    if (source instanceof LinkCommand && source.connection === this) {
+    if (
+      source instanceof LinkCommand &&
+      source.connection === this &&
+      this.#waits.isAnswered(source)
+    ) {
       const { number, isTracking } = source;
       this.#output.addNews(newsFrame(number, news), isTracking ? number : undefined);
     } else if (author !== undefined && this.server?.equals(author.server) === true) {
       this.#output.addNews(newsFrame(author.number, news, coordinatorDetail));
     } else this.#output.addNews(newsFrame(0, news));
     this.#owner.markDirty(this);
-  }
-
-  /** It is called when there is something for it. The command itself comes by another frame. */
-  #wait({ number, body }: Frame): void {
-    const known = this.#waiters.get(number);
-    if (known !== undefined) return known.waitOn();
-    const { keys, owns } = this.#owner;
-    const record = decodeRecord(body, 0);
-    if (record.kind !== writeKind && record.kind !== readKind)
-      throw new FrameError('a blocking request is malformed');
-    const awaited = commandOf(record).awaits?.(record.args);
-    if (awaited === undefined || 'kind' in awaited) throw new FrameError('it waits for nothing');
-    const { names, type, stream } = awaited;
-    const onCall = (): void => {
-      this.#output.addFrame(callFrame(number));
-      this.#owner.markDirty(this);
-    };
-    // The command finds out whose the slot is.
-    if (!names.every((name) => owns(slotOf(record.db, name)))) return onCall();
-    const copies = names.map((name) => Buffer.from(name));
-    const wait = { database: record.db, names: copies, type, ...(stream && { stream }) };
-    this.#waiters.set(number, keys.join(wait, onCall));
   }
 
   #greet(frame: Frame): void {
@@ -422,7 +384,8 @@ export class ProxyLink implements ReplyTarget {
   #take(frame: Frame): boolean {
     const { log, admission } = this.#owner;
     if (frame.kind === frameKind.confirm) {
-      this.#confirmed = frame.number;
+      if (frame.number < waitNumberBase) this.#confirmed = frame.number;
+      else this.#waits.confirmed = frame.number;
       return true;
     }
     if (this.#sessionId === 0) throw new FrameError('it sends commands before the link is open');
@@ -456,6 +419,7 @@ export class ProxyLink implements ReplyTarget {
     if (number <= Math.max(this.#lastNumber, isNumbered ? this.#lastTaken : 0)) {
       throw new FrameError(`number ${number} comes too late`);
     }
+    if (number >= waitNumberBase) throw new FrameError(`number ${number} is too high`);
     this.#lastNumber = number;
   }
 
@@ -646,6 +610,7 @@ export class ProxyLink implements ReplyTarget {
       return;
     }
     const { number } = pending as Numbered;
+    if (number >= waitNumberBase) return this.#waits.settle(pending as LinkCommand, reply);
     if (pending instanceof StatisticsRead && !isErrorReply(reply)) {
       const state = stateStatistics(this.#owner, pending.startsSnapshot);
       reply = packStatistics({ ...state, activity: this.#executed.take() });

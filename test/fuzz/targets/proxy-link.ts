@@ -18,7 +18,16 @@ import {
 } from '../../../sqlite-sm/index.js';
 import { ProxyLink } from '../../../src/group/sessions/proxy-link.js';
 import { frameHeadBytes, writeFrameHead } from '../../../src/link/frames.js';
-import { confirmFrame, frameKind, openFrame, pingFrame } from '../../../src/link/messages.js';
+import {
+  confirmFrame,
+  delegatedDetail,
+  frameKind,
+  leaveFrame,
+  openFrame,
+  pingFrame,
+  waitFrame,
+} from '../../../src/link/messages.js';
+import { encodedCommand } from '../../../src/link/records.js';
 import { Statistics } from '../../../src/statistics/statistics.js';
 import { randomInteger } from '../../faults/seeded-random.js';
 import { admissionTo } from '../../src/group/open-admission.js';
@@ -35,6 +44,12 @@ const lines = [
   ['holt|close-door', '1'],
 ];
 
+const pop = encodedCommand(
+  writeKind,
+  0,
+  ['BLPOP', 'key', '0'].map((word) => Buffer.from(word)),
+);
+
 function make(random: Random): Buffer {
   const frames = [openFrame(1, Buffer.alloc(16, 1), Buffer.alloc(16, 2))];
   for (let number = 1; number <= randomInteger(random, 0, 6); number += 1) {
@@ -50,6 +65,8 @@ function make(random: Random): Buffer {
         pick(random, [
           pingFrame({ isPaused: random() < 0.5, slowFrom: randomInteger(random, 0, 10) }),
           confirmFrame(number),
+          waitFrame(1, pop, delegatedDetail),
+          leaveFrame(1, pick(random, [0, delegatedDetail])),
         ]),
       );
   }
@@ -101,6 +118,7 @@ function hear(pieces: readonly Buffer[]): Outcome {
     statistics: new Statistics(0),
     runReads: () => {},
     markDirty: () => {},
+    monotonicMs: () => 0,
     onEvent: () => {},
     open: (opening, _number, { incarnation, server }) =>
       opening.opened({

@@ -210,7 +210,13 @@ class ScriptedReplica {
       log: this,
       owns: (slot) => group.owns(slot),
       ownerOf: (slot) => group.ownerOf(slot),
-      admission: new Admission({ log: this, versions: this.#versions, room: this.#room }),
+      admission: new Admission({
+        log: this,
+        versions: this.#versions,
+        room: this.#room,
+        waiters: this.#keyWaiters,
+      }),
+      monotonicMs,
       rounds: {
         held: this.#held,
         lastChangeOf: (keys, nowMs) => machine.rounds.lastChangeOf(keys, nowMs),
@@ -337,6 +343,7 @@ class ScriptedReplica {
   }
 
   #onApplied(): void {
+    this.#keyWaiters.onApplied();
     this.#held.noticeReleases();
     this.#heldReads.goOn();
     this.port.onRoom();
