@@ -1,6 +1,8 @@
 // CLIENT PAUSE: commands of this replica's clients wait until the pause is over. The pause of a
 // leader delays the writes that are sent to it, not those that the next leader takes.
 
+import type { PendingCommand } from '../link/index.js';
+
 export type PauseMode = 'none' | 'write' | 'all';
 
 /** Whether a data command or a server command waits during CLIENT PAUSE WRITE. */
@@ -29,6 +31,8 @@ export class ClientPause {
   #mode: PauseMode = 'none';
   #until = 0;
   #timer: NodeJS.Timeout | undefined;
+  /** Writes of clients that have left, oldest first. */
+  readonly #orphans = new Set<PendingCommand>();
 
   constructor(options: ClientPauseOptions) {
     this.#options = options;
@@ -41,6 +45,24 @@ export class ClientPause {
   /** Read for every command. */
   get mode(): PauseMode {
     return this.#mode;
+  }
+
+  /** A client has left, and these writes of it may still take effect. */
+  onClosed(writes: readonly PendingCommand[]): void {
+    for (const orphan of this.#orphans) {
+      if (!orphan.isSettled) break;
+      this.#orphans.delete(orphan);
+    }
+    for (const write of writes) this.#orphans.add(write);
+  }
+
+  /** The condition that these writes, and those of clients that have left, are all answered. */
+  whenAnswered(writes: readonly PendingCommand[]): () => boolean {
+    const left = [...this.#orphans, ...writes];
+    return () => {
+      while (left.at(-1)?.isSettled === true) left.pop();
+      return left.length === 0;
+    };
   }
 
   /** A pause under way is neither shortened nor weakened. */

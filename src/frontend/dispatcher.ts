@@ -65,6 +65,7 @@ import { type Unfinished, unfinished } from './connection/steps.js';
 import { isQueuedInMulti } from './connection/transaction.js';
 import type { DispatcherOptions, DispatchParts } from './dispatch-parts.js';
 import { Outcomes } from './outcomes.js';
+import { PausedScripts } from './paused-scripts.js';
 import { ReadBatcher } from './read-batcher.js';
 import {
   type RoutingPolicy,
@@ -86,6 +87,7 @@ export class Dispatcher {
   readonly #transactions: Transactions;
   readonly #monitors: Monitors;
   readonly #writes: WriteBatch;
+  readonly #pausedScripts: PausedScripts;
   /** By database. */
   readonly #reads: (ReadBatcher | undefined)[] = [];
 
@@ -100,6 +102,7 @@ export class Dispatcher {
     this.#pops = keys && new BlockedPops({ ...policy, keys, blocked, isPaused, timers });
     this.#serverCommands = new ServerCommandSteps(this.#parts);
     this.#writes = new WriteBatch(this.#parts);
+    this.#pausedScripts = new PausedScripts(this.#parts);
     const showScriptCall = (database: number, args: readonly Buffer[]): void => {
       // Followers apply what another replica has taken.
       if (policy.replica?.isServing !== false) this.#monitors.show(database, 'lua', args);
@@ -271,7 +274,8 @@ export class Dispatcher {
     const outcomes = this.#outcomes;
     const { mode } = this.#parts.holds.pause;
     if (mode === 'all') return outcomes.hold(connection, 'pause');
-    if (mode === 'write' && isPausedAsWrite(command)) return this.#runAsRead(connection, args);
+    if (mode === 'write' && isPausedAsWrite(command))
+      return this.#runAsRead(connection, command, args);
     const keys = commandKeys(command, args);
     for (const key of keys) {
       if (key.length > limits.keyBytesMax) return outcomes.refuse(connection, keyTooLong);
@@ -306,9 +310,9 @@ export class Dispatcher {
   }
 
   /** While writes are paused, a script that declares no writes may still run. */
-  #runAsRead(connection: Connection, args: readonly Buffer[]): boolean {
-    const name = this.#parts.scripts.readFormOf(args);
-    if (name === undefined) return this.#outcomes.hold(connection, 'pause');
+  #runAsRead(connection: Connection, command: Command, args: readonly Buffer[]): boolean {
+    const name = this.#pausedScripts.readFormOrHold(connection, command, args);
+    if (name === undefined) return false;
     const readForm = Buffer.from(name);
     return this.#dispatchData(connection, findCommand(readForm)!, [readForm, ...args.slice(1)]);
   }

@@ -14,7 +14,7 @@ import type { BackupFacts } from '../backups/index.js';
 import type { ClusterTroubles, Shard, Standing, Topology } from '../cluster/index.js';
 import type { DiskWatch } from '../disk/index.js';
 import type { Exports, Followers } from '../export/index.js';
-import type { KeyCounts } from '../link/index.js';
+import type { KeyCounts, PendingCommand } from '../link/index.js';
 import type {
   Answer,
   ClusterRequest,
@@ -66,6 +66,8 @@ export interface ServerContext {
     readonly countKeys: (areNeeded: boolean) => number;
     /** Answers clients whose condition is met. */
     readonly check: () => void;
+    /** See `BlockedClients`. */
+    readonly recallPops: () => () => boolean;
     /** By session id. False when the client is not blocked. See `BlockedClients`. */
     readonly unblock: (sessionId: number, error: ErrorReply | undefined) => boolean;
   };
@@ -280,6 +282,7 @@ export interface AuditRecord {
 export interface ClientView {
   readonly session: Session;
   readonly pendingCount: number;
+  readonly pendingWrites: readonly PendingCommand[];
   readonly inputBytes: number;
   readonly outputBytes: number;
   /** Its command waits for a condition. */

@@ -85,6 +85,7 @@ export class WaitingConnections implements Holds {
     this.#awaitingApply.delete(connection);
     this.#awaitingRoom.delete(connection);
     this.#awaitingPauseEnd.delete(connection);
+    this.pause.onClosed(connection.pendingWrites);
   }
 
   // ---------------------------------------------------------------------------- waiting

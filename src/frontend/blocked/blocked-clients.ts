@@ -149,6 +149,18 @@ export class BlockedClients {
     }
   }
 
+  /** For CLIENT PAUSE. Returns the condition that no pop that was under way is so any more. */
+  recallPops(): () => boolean {
+    const left = [...this.#clients].filter(([, { blocking }]) => blocking.recall !== undefined);
+    for (const [, { blocking }] of left) blocking.recall!();
+    const isBusy = ([connection, client]: (typeof left)[number]): boolean =>
+      this.#clients.get(connection) === client && client.blocking.isBusy!();
+    return () => {
+      while (left.length > 0 && !isBusy(left.at(-1)!)) left.pop();
+      return left.length === 0;
+    };
+  }
+
   /** The data command that waits, if it is one. */
   commandOf(connection: Connection): DecodedCommand | undefined {
     const record = this.#clients.get(connection)?.blocking.record;

@@ -24,6 +24,7 @@ import { container, helpRow, runSubcommand } from './containers.js';
 import { parseCount, parseTimeout } from './numbers.js';
 import { isOpenClientCommand } from './sentinel-access.js';
 import {
+  type Blocking,
   lowerCase,
   type Run,
   type RunEverywhere,
@@ -383,6 +384,22 @@ function pause(context: ServerContext, _session: Session, args: readonly Buffer[
   return okReply;
 }
 
+/** As in Redis, the data stands still from the reply on, so the reply waits for earlier writes. */
+function pauseAndWait(
+  context: ServerContext,
+  session: Session,
+  args: readonly Buffer[],
+): Blocking | Reply {
+  const reply = pause(context, session, args);
+  if (reply !== okReply || context.pause.mode === 'none') return reply;
+  const writes = context.clients().flatMap(({ pendingWrites }) => pendingWrites);
+  const conditions = [context.pause.whenAnswered(writes), context.blocked.recallPops()];
+  const isDone = (): boolean => context.pause.mode === 'none' || conditions.every((each) => each());
+  if (isDone()) return reply;
+  const timeoutMs = Math.max(1, parseTimeout(args[2]!) as number);
+  return { isDone, reply: () => okReply, timeoutMs, isBrief: true, outlivesLeadership: true };
+}
+
 function unpause(context: ServerContext): Reply {
   context.pause.end();
   return okReply;
@@ -661,6 +678,7 @@ const subcommands: Subcommands = {
     summary: 'Hold back the commands of all clients for some time.',
     complexity: 'O(1)',
     run: pause,
+    block: pauseAndWait,
   },
   reply: {
     ...usual,

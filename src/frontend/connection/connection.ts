@@ -241,6 +241,12 @@ export class Connection implements ReplyTarget, InPlaceReader {
     return this.#pendingReads > 0;
   }
 
+  /** Its writes that are under way. A command that blocks is not among them. */
+  get pendingWrites(): readonly PendingCommand[] {
+    const sent = this.#queue.slice(this.#head, this.#isBlocked ? -1 : undefined);
+    return sent.filter(({ isWrite, isSettled }) => isWrite && !isSettled);
+  }
+
   /** Reads that are in entries: their replies come all at once, whether there is room or not. */
   get loggedReadCount(): number {
     return this.#loggedReads;

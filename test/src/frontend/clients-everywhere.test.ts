@@ -52,6 +52,7 @@ class TestedProxy {
         count: 0,
         countKeys: () => 0,
         check: () => {},
+        recallPops: () => () => true,
         unblock: (id) => id === this.blocked,
       },
     };

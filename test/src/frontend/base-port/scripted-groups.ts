@@ -432,14 +432,20 @@ export class PlainClient {
   });
   readonly #world: SimWorld;
 
-  constructor(world: SimWorld, dispatcher: Dispatcher) {
+  readonly connection: Connection;
+
+  constructor(
+    world: SimWorld,
+    dispatcher: Dispatcher,
+    onClosed: (closed: Connection) => void = () => {},
+  ) {
     this.#world = world;
-    new Connection(this.socket as unknown as Socket, this.session, {
+    this.connection = new Connection(this.socket as unknown as Socket, this.session, {
       dispatch: (from, args) => dispatcher.dispatch(from, args),
       batchReads: (from, bytes, length) => dispatcher.batchReads(from, bytes, length),
       runQueued: (from, args) => dispatcher.runQueued(from, args),
       runReads: () => {},
-      onClosed: () => {},
+      onClosed,
       onSubscriberFlushed: () => {},
       onProtocolError: () => {},
       onBytesIn: () => {},
@@ -488,6 +494,7 @@ export class ScriptedProxy {
     slowlogLogSlowerThan: 10_000,
   };
   readonly #gate: ProxyGate;
+  readonly #connections = new Set<Connection>();
   /** So long the events take that the proxy handles before the end of a turn. */
   turnMs = 0;
   /** What becomes of the bytes that a proxy sends, and of those that come back. */
@@ -545,6 +552,8 @@ export class ScriptedProxy {
     const { keyspaces, snapshots } = this.#gate;
     this.dispatcher = this.#gate.dispatcher({
       pause: this.#gate.waiting.pause,
+      blocked: this.#gate.blocked,
+      clients: () => [...this.#connections],
       keyspaces,
       keyspace: (database: number) => keyspaces.of(database),
       groupSnapshots: snapshots,
@@ -601,7 +610,12 @@ export class ScriptedProxy {
   }
 
   client(): PlainClient {
-    return new PlainClient(this.world, this.dispatcher);
+    const client = new PlainClient(this.world, this.dispatcher, (closed) => {
+      this.#connections.delete(closed);
+      this.#gate.waiting.forget(closed);
+    });
+    this.#connections.add(client.connection);
+    return client;
   }
 
   close(): void {
