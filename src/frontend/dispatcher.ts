@@ -36,6 +36,7 @@ import {
 import type { Route } from '../cluster/index.js';
 import {
   concernsAllKeys,
+  isOfKeyspace,
   noArguments,
   PendingCommand,
   PendingRead,
@@ -162,7 +163,9 @@ export class Dispatcher {
   }
 
   #dispatch(connection: Connection, args: Buffer[]): boolean {
-    if (connection.hasOpenTransaction) return this.#outcomes.hold(connection, 'order');
+    if (connection.hasOpenTransaction || connection.barrier?.isSettled === false) {
+      return this.#outcomes.hold(connection, 'order');
+    }
     const name = args[0]!;
     const command = findCommand(name);
     if (command === undefined || command.isOfServerCommand) {
@@ -420,6 +423,7 @@ export class Dispatcher {
     this.#outcomes.timeLater(connection, whole, command);
     this.#outcomes.timeWait(connection, whole);
     connection.replyLater(whole);
+    if (command.isWrite && isOfKeyspace(command)) connection.barrier = whole;
     const gathering = gather(whole);
     for (const { slot, args } of parts) {
       const part = this.#pend(gathering, command, slot, args, isLogged);

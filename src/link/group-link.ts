@@ -21,6 +21,7 @@
 import assert from 'node:assert/strict';
 import {
   type ErrorReply,
+  isErrorReply,
   okReply,
   packedReply,
   type Reply,
@@ -50,6 +51,7 @@ import {
   leadersLostReply,
   linksLostReply,
   refusedUnheardReply,
+  slotsLockedReply,
   uncertainReply,
   unknownElsewhereReply,
 } from './error-replies.js';
@@ -117,6 +119,11 @@ export interface GroupLinkOptions extends LeaderConnectionOptions {
    * The group has not taken the command and never will, because it does not own all of its slots.
    */
   readonly onNotOwner: (link: GroupLink, command: SentCommand, owners: SlotOwners) => void;
+  /**
+   * The group has refused a command without keys because slots stay locked. Returns true if the
+   * caller takes it over. Omitted: the command gets the error.
+   */
+  readonly onLocked?: (link: GroupLink, command: SentCommand) => boolean;
   /** There is something for a client that waits. */
   readonly onCall: (number: number) => void;
   /** Whether the command has to stay behind one that was redirected. */
@@ -517,7 +524,7 @@ export class GroupLink {
 
   #settle(number: number, reply: Reply): void {
     const pending =
-      number < waitNumberBase ? this.#sent.remove(number)?.pending : this.#endWait(number, reply);
+      number < waitNumberBase ? this.#endCommand(number, reply) : this.#endWait(number, reply);
     if (pending === undefined) return;
     if (this.#newsOfReply.length > 0) {
       const { session } = pending.connection;
@@ -525,6 +532,13 @@ export class GroupLink {
     }
     if (pending.tracked !== undefined) pending.tracked.isUntold = !this.#isTold;
     this.#options.settle(pending, pending instanceof WatchRead ? seen(pending, reply) : reply);
+  }
+
+  #endCommand(number: number, reply: Reply): PendingCommand | undefined {
+    const command = this.#sent.remove(number);
+    const isLocked = isErrorReply(reply) && reply.text === slotsLockedReply.text;
+    if (isLocked && command && this.#options.onLocked?.(this, command) === true) return undefined;
+    return command?.pending;
   }
 
   #endWait(number: number, reply: Reply): PendingCommand | undefined {

@@ -45,7 +45,7 @@ const crosses: Route = Object.freeze({ kind: 'here', slot: crossGroupSlot });
 export interface GroupLinksOptions
   extends Omit<
     GroupLinkOptions,
-    'group' | 'nextLinkNumber' | 'onCall' | 'onNotOwner' | 'isBehindRedirected'
+    'group' | 'nextLinkNumber' | 'onCall' | 'onNotOwner' | 'onLocked' | 'isBehindRedirected'
   > {
   readonly view: ClusterView;
   readonly timers: CrossGroupOptions['timers'];
@@ -113,6 +113,7 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
         const isOwnerKnown = [...owners.values()].some((group) => group > 0);
         if (isOwnerKnown) this.#goOnSoon();
       },
+      onLocked: (link, command) => this.#redirects.addLocked(link, command),
       isBehindRedirected: (command) => this.#redirects.isBehind(command),
     };
     let { map } = options.view;

@@ -7,6 +7,8 @@
 // while, at the same group. It was not taken, so it cannot take effect twice. After a time limit
 // the client gets an error.
 //
+// A group's part of a flush also waits here while slots of that group stay locked.
+//
 // The commands of a client for one slot take effect in order. So no command for a slot is sent to a
 // group while another group that was asked before owes replies (`#leaving`), or while earlier
 // commands for the slot wait here.
@@ -20,11 +22,14 @@ import {
   decodeOwn,
   frameKind,
   type GroupLink,
+  linkTickMs,
+  looksAtAllKeys,
   PendingCommand,
   PendingRead,
   type SentCommand,
   type SlotOwners,
   slotNotServedReply,
+  slotsLockedReply,
   slotsOf,
   unansweredBytesMax,
 } from '../../link/index.js';
@@ -82,6 +87,8 @@ export class Redirects {
   #byteLength = 0;
   /** What a command keeps when it is sent back again. */
   readonly #kept = new WeakMap<PendingCommand, Pick<Redirected, 'untilMs' | 'place'>>();
+  /** For the parts of flushes: `#layout` when they were first refused. */
+  readonly #layouts = new WeakMap<PendingCommand, string>();
   #places = 0;
 
   constructor(options: RedirectsOptions) {
@@ -160,8 +167,34 @@ export class Redirects {
     // Its read is divided anew.
     if (kind === frameKind.moment) return this.#options.settle(pending, null);
     const isDecidedSoon = groups.size === 1 && groups.has(0);
-    const againMs = nowMs + (isDecidedSoon ? 0 : againAfterMs);
+    const afterMs = this.#layouts.has(pending) ? linkTickMs : againAfterMs;
+    const againMs = nowMs + (isDecidedSoon ? 0 : afterMs);
     this.#wait({ pending, kind, record, slots, from, againMs, ...kept });
+  }
+
+  /** Returns false unless it is a group's part of a flush, whose client sends nothing meanwhile. */
+  addLocked(from: GroupLink, command: SentCommand): boolean {
+    const { pending, kind, body } = command;
+    if (kind !== frameKind.command || pending.connection.takesParts !== true) return false;
+    if (!looksAtAllKeys(decodeOwn(body))) return false;
+    if (!this.#layouts.has(pending)) this.#layouts.set(pending, this.#layout);
+    this.add(from, command, new Map());
+    return true;
+  }
+
+  get #layout(): string {
+    return JSON.stringify(this.#options.view.map.groups.map(({ slots }) => slots));
+  }
+
+  #flushAgain(command: Redirected): void {
+    const { settle, monotonicMs } = this.#options;
+    const { pending, kind, record, from, againMs, untilMs } = command;
+    // Keys that have moved to a group that has already flushed would stay.
+    const hasMoved = this.#layouts.get(pending) !== this.#layout;
+    if (hasMoved || untilMs <= monotonicMs()) return settle(pending, slotsLockedReply);
+    if (monotonicMs() < againMs) return this.#wait(command);
+    from!.wake();
+    from!.send(kind, record, pending);
   }
 
   #wait(command: Redirected): void {
@@ -189,6 +222,7 @@ export class Redirects {
     const { route, settle, monotonicMs } = this.#options;
     const { pending, slots, untilMs } = command;
     if (command.isCrossing) return pending.isSettled ? undefined : this.#wait(command);
+    if (this.#layouts.has(pending)) return this.#flushAgain(command);
     if (untilMs <= monotonicMs()) return settle(pending, slotNotServedReply);
     const isHeld = slots.some((slot) => this.isHeld(slot));
     if (isHeld || !this.#isWorthTrying(command)) return this.#wait(command);

@@ -174,6 +174,8 @@ export class Connection implements ReplyTarget, InPlaceReader {
   isMidPipeline = false;
   /** It has left a read batch because more input arrived, and is likely to do so again. */
   isMultiplexed = false;
+  /** Later commands wait until this one is answered, because parts of it may be sent again. */
+  barrier: PendingCommand | undefined;
   /** In the owner's list of connections to be flushed. */
   isDirty = false;
 
