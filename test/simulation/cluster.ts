@@ -186,6 +186,8 @@ export class Cluster {
       hasOtherGroups: plan.groups > 1,
       hasSlotMoves: plan.slotPlansPerSecond > 0,
       ...(plan.hasThreads && { hasThreads: true }),
+      ...(plan.hasVariedClients && { hasVariedClients: true }),
+      ...(plan.hasNotifications && { hasNotifications: true }),
       ...(plan.hasFatalCommands && { leftOut: () => this.leftOut }),
       diskMsMax: plan.diskMsMax,
       scratch,

@@ -8,7 +8,6 @@ import { Session } from '../../src/frontend/connection/session.js';
 import type { Dispatcher } from '../../src/frontend/dispatcher.js';
 import { ReplicaPort } from '../../src/frontend/replica-port.js';
 import type { ReplicaContext, ServerContext } from '../../src/frontend/server-context.js';
-import type { KeyWatch } from '../../src/frontend/subscriptions/key-watch.js';
 import { type Room, roomOf } from '../../src/group/capacity/room.js';
 import { GroupVersion } from '../../src/group/group-version.js';
 import { KeyChanges } from '../../src/group/key-changes.js';
@@ -17,7 +16,7 @@ import type { ServedSlots } from '../../src/group/slots/served-slots.js';
 import { Settings } from '../../src/options/settings.js';
 import { defaultOptions } from '../src/options/default-options.js';
 import { simulatedUsers } from './half-user.js';
-import { simulatedKeyWatch } from './sim-key-watch.js';
+import { SimKeyWatch } from './sim-key-watch.js';
 import type { SimSocket } from './sim-socket.js';
 
 export interface GateOptions
@@ -31,20 +30,21 @@ export interface GateOptions
   readonly onTrouble: (text: string) => void;
   /** Free room on the disk is below what must stay free. */
   readonly disk: { readonly isLow: boolean };
+  readonly hasNotifications: boolean;
 }
 
 export class Gate extends ReplicaGate {
   readonly room: Room;
   readonly keyChanges: KeyChanges;
   readonly #port: ReplicaPort;
-  readonly #watch: KeyWatch;
+  readonly #watch: SimKeyWatch;
   readonly #dispatcher: Dispatcher;
   #connections = 0;
 
-  constructor({ onTrouble, disk, ...options }: GateOptions) {
+  constructor({ onTrouble, disk, hasNotifications, ...options }: GateOptions) {
     const { node, machine, topology, measurements, slots, timers } = options;
     const keyChanges = new KeyChanges({ machine, timers });
-    const watch = simulatedKeyWatch(timers, () => keyChanges.onUse());
+    const watch = new SimKeyWatch(timers, hasNotifications, () => keyChanges.onUse());
     const room = roomOf({
       disk,
       data: { isFull: false },
@@ -90,6 +90,7 @@ export class Gate extends ReplicaGate {
       accessLog: measurements.accessLog,
       clients: () => [],
       tracking: watch.tracking,
+      subscriptions: watch.subscriptions,
     };
     this.#dispatcher = port.dispatcher(node, this, context as ServerContext);
   }
@@ -112,6 +113,7 @@ export class Gate extends ReplicaGate {
         this.#port.waiting.forget(closed);
         this.#port.blocked.forget(closed);
         this.#watch.tracking.end(closed.session);
+        this.#watch.subscriptions.forget(closed.session);
       },
       onSubscriberFlushed: () => {},
       onProtocolError: () => {},

@@ -63,6 +63,10 @@ const given = await yargs(hideBin(process.argv))
     type: 'boolean',
     describe: 'Links to a local leader go through small rings, with delays',
   })
+  .option('varied-clients', {
+    type: 'boolean',
+    describe: 'More clients vary their database, user, protocol, tracking and size of values',
+  })
   .strict()
   .parse();
 
@@ -77,6 +81,7 @@ const changes: PlanChanges = {
   ...(given.rounds !== undefined && { rounds: given.rounds }),
   ...(given.fatalCommands === true && { fatalCommands: true }),
   ...(given.threads === true && { threads: true }),
+  ...(given.variedClients === true && { variedClients: true }),
 };
 const firstSeed = given.seed ?? randomInt(1, 2 ** 31);
 const runsMax = given.runs ?? (given.minutes === undefined ? 1 : Number.POSITIVE_INFINITY);

@@ -91,6 +91,10 @@ export interface Plan {
   readonly crossingClients: number;
   /** Two more clients send pipelines with blocking commands, and have a cache. */
   readonly hasPipelineClients?: true;
+  /** Four more clients vary the settings of their connections, and repeat commands. */
+  readonly hasVariedClients?: true;
+  /** Keyspace notifications are on. Such a run has no faults until `safetyMs` is over. */
+  readonly hasNotifications?: true;
   /** Some commands end every replica, until an operator has them left out. */
   readonly hasFatalCommands?: true;
   /** A base port reaches a local leader as if that ran on another thread. */
@@ -115,6 +119,7 @@ export interface PlanChanges {
   /** Left out: none. */
   readonly fatalCommands?: true;
   readonly threads?: true;
+  readonly variedClients?: true;
 }
 
 /** Per second, when it is among the troubles of a run. */
@@ -298,6 +303,46 @@ export function withPipelineClients(plan: Plan, seed: number, { clientsMax }: Pl
   return isWanted && keepsKeys ? { ...plan, hasPipelineClients: true } : plan;
 }
 
+/**
+ * These clients also rely on their keys, and need entries with many records. Odd seeds have no
+ * faults and little work on the disks, so that many pipelines are answered in a short time. Half of
+ * those have keyspace notifications.
+ */
+export function withVariedClients(plan: Plan, seed: number, changes: PlanChanges): Plan {
+  if (changes.variedClients !== true) return plan;
+  const varied: Plan = {
+    ...plan,
+    hasVariedClients: true,
+    mix: { ...plan.mix, flushes: 0 },
+    dataBytesMax: none,
+    raft: { ...plan.raft, entryBytesMax: 64 * KiB, entryCommandsMax: 1024 },
+  };
+  if (seed % 2 === 0) return varied;
+  return {
+    ...varied,
+    ...(seed % 4 === 3 && plan.slotPlansPerSecond === 0 && { hasNotifications: true }),
+    servers: 3,
+    mix: { ...varied.mix, expiring: 0, collections: 0, valueBytesMax: 0 },
+    raft: {
+      ...varied.raft,
+      electionTimeoutMilliseconds: 150,
+      heartbeatPeriodMilliseconds: 25,
+      snapshotMinLogSize: 64 * 1024 * KiB,
+      snapshotPeriodSeconds: 3600,
+    },
+    maxSegmentFileSize: 256 * KiB,
+    writeBack: { unsavedBytesMax: 1024 * KiB, waitMsMax: 1_000, lookMs: 1_000 },
+    writeBackSliceBytes: 256 * KiB,
+    memoryBytes: 1024 ** 3,
+    diskMsMax: 1,
+    delayMsMax: 1,
+    clientDelayMsMax: 0.5,
+    loss: 0,
+    overtaking: 0,
+    rates: Object.fromEntries(troubleNames.map((name) => [name, 0])) as Plan['rates'],
+  };
+}
+
 /** As words of a command line. */
 export function changeWords(changes: PlanChanges): string[] {
   const { groups, theme, without = [], safetyMs, clientsMax, onlyStrings, slotMoves } = changes;
@@ -311,6 +356,7 @@ export function changeWords(changes: PlanChanges): string[] {
   if (onlyStrings) words.push('--only-strings');
   if (fatalCommands) words.push('--fatal-commands');
   if (changes.threads) words.push('--threads');
+  if (changes.variedClients) words.push('--varied-clients');
   if (slotMoves !== undefined) words.push(slotMoves ? '--slot-moves' : '--no-slot-moves');
   if (rounds !== undefined) words.push(rounds ? '--rounds' : '--no-rounds');
   return words;

@@ -197,6 +197,7 @@ export class SimProcess {
       timers,
       clock,
       times: measurements.times,
+      hasNotifications: server.hasNotifications,
       chance: seededChance(world.seed * 1000 + world.eventCount),
       connect: (to, done) => this.#connectProxy(transport, to, done),
       onEvent: (text) => server.tell(`at its proxy: ${text}`),
@@ -271,6 +272,7 @@ export class SimProcess {
       clock,
       timers: guarded,
       disk: server,
+      hasNotifications: server.hasNotifications,
       onTrouble: (text) => server.onViolation(text),
     });
     this.#gate = gate;
@@ -302,9 +304,10 @@ export class SimProcess {
 
   /** A quarter of the runs begin with all commands, the others get them on the way. */
   #raiseVersion(machine: SqliteStateMachine): void {
-    const { world } = this.#server;
-    const fromMs = (world.seed % 4) * 5_000;
-    this.timers.every(versionLookMs, () => {
+    const { world, hasVariedClients } = this.#server;
+    // These simulations are short, and early apply versions have no runs of repeated writes.
+    const fromMs = hasVariedClients ? 0 : (world.seed % 4) * 5_000;
+    this.timers.every(hasVariedClients ? versionLookMs / 10 : versionLookMs, () => {
       if (world.nowMs < fromMs || !this.node.isServing) return;
       versionsOf(machine, this.node).use(applyVersionMax);
     });

@@ -9,14 +9,13 @@ import { Connection } from '../../src/frontend/connection/connection.js';
 import { Session } from '../../src/frontend/connection/session.js';
 import type { Dispatcher } from '../../src/frontend/dispatcher.js';
 import type { ServerContext } from '../../src/frontend/server-context.js';
-import type { KeyWatch } from '../../src/frontend/subscriptions/key-watch.js';
 import { AccessLog } from '../../src/statistics/access-log.js';
 import type { ExecutionTimes } from '../../src/statistics/execution-times.js';
 import { Statistics } from '../../src/statistics/statistics.js';
 import type { SimClock } from '../faults/sim-world.js';
 import { defaultOptions } from '../src/options/default-options.js';
 import { simulatedUsers } from './half-user.js';
-import { simulatedKeyWatch } from './sim-key-watch.js';
+import { SimKeyWatch } from './sim-key-watch.js';
 import type { SimSocket } from './sim-socket.js';
 
 export interface SimProxyOptions {
@@ -27,6 +26,7 @@ export interface SimProxyOptions {
   readonly timers: Timers;
   readonly clock: SimClock;
   readonly times: ExecutionTimes;
+  readonly hasNotifications: boolean;
   /** New with each start. */
   readonly chance: { readonly random: () => number; bytes(length: number): Buffer };
   readonly connect: (
@@ -40,7 +40,7 @@ export class SimProxy {
   readonly #options: SimProxyOptions;
   #gate: ProxyGate | undefined;
   #dispatcher: Dispatcher | undefined;
-  #watch: KeyWatch | undefined;
+  #watch: SimKeyWatch | undefined;
   #connections = 0;
 
   constructor(options: SimProxyOptions) {
@@ -64,13 +64,16 @@ export class SimProxy {
       monotonicMs: () => clock.monotonicMs(),
       onEvent: (_level, text, fields) => onEvent(`${text} ${JSON.stringify(fields)}`),
     });
-    this.#watch = simulatedKeyWatch(timers, () => this.#gate!.links.ping());
+    this.#watch = new SimKeyWatch(timers, this.#options.hasNotifications, () =>
+      this.#gate!.links.ping(),
+    );
     this.#gate.attach(this.#watch);
     const context: Partial<ServerContext> = {
       process: { redisVersion: () => '8.6.0' } as ServerContext['process'],
       // HELLO asks for a role.
       topology: {} as ServerContext['topology'],
       tracking: this.#watch.tracking,
+      subscriptions: this.#watch.subscriptions,
       users: simulatedUsers(),
       accessLog: new AccessLog(
         () => 0,
@@ -101,6 +104,7 @@ export class SimProxy {
         waiting.forget(closed);
         blocked.forget(closed);
         this.#watch!.tracking.end(closed.session);
+        this.#watch!.subscriptions.forget(closed.session);
       },
       onSubscriberFlushed: () => {},
       onProtocolError: () => {},

@@ -88,6 +88,9 @@ export interface SimServerOptions {
   readonly hasOtherGroups: boolean;
   readonly hasSlotMoves: boolean;
   readonly hasThreads?: true;
+  readonly hasVariedClients?: true;
+  /** Keyspace notifications are on. */
+  readonly hasNotifications?: true;
   /** Only where commands may end every replica: those that no replica executes. */
   readonly leftOut?: () => readonly RecordPlace[];
   /** Milliseconds that most operations of the disk take at most. */
@@ -240,6 +243,14 @@ export class SimServer {
 
   get hasThreads(): boolean {
     return this.#options.hasThreads === true;
+  }
+
+  get hasVariedClients(): boolean {
+    return this.#options.hasVariedClients === true;
+  }
+
+  get hasNotifications(): boolean {
+    return this.#options.hasNotifications === true;
   }
 
   get leftOut(): (() => readonly RecordPlace[]) | undefined {

@@ -44,6 +44,7 @@ import {
   withRounds,
   withSlotMoves,
   withUndividedDatabase,
+  withVariedClients,
 } from './plan.js';
 import { requestsFor } from './requests.js';
 import { ScriptedClient } from './scripted-client.js';
@@ -52,6 +53,7 @@ import type { SimServer } from './sim-server.js';
 import { assertNothingLeftOver, SlotMoves } from './slot-moves.js';
 import { Transcript } from './transcript.js';
 import { Troubles } from './troubles.js';
+import { VariedClient } from './varied-client.js';
 import { WaitingLine } from './waiting-line.js';
 import { Watchers } from './watchers.js';
 
@@ -130,7 +132,8 @@ export function simulate(seed: number, directory: string, changes: PlanChanges =
   const world = new SimWorld(seed, realMsMax);
   const drawn = withUndividedDatabase(drawPlan(world.random, changes), seed);
   const moving = withSlotMoves(withOtherTypes(drawn, seed, changes), seed, changes);
-  const plan = withPipelineClients(withRounds(moving, seed, changes), seed, changes);
+  const piping = withPipelineClients(withRounds(moving, seed, changes), seed, changes);
+  const plan = withVariedClients(piping, seed, changes);
   const transcript = new Transcript(world);
   const scratch = fs.mkdtempSync(join(directory, 'run-'));
   try {
@@ -204,7 +207,25 @@ class Simulation {
       return this.#newClient(at + 1, isReader);
     });
     const withCrossing = [...clients, ...this.#newCrossingClients(clients.length + 1)];
-    this.#clients = [...withCrossing, ...this.#newPipelineClients(withCrossing.length + 1)];
+    const others = [...withCrossing, ...this.#newPipelineClients(withCrossing.length + 1)];
+    this.#clients = [...others, ...this.#newVariedClients(others.length + 1)];
+  }
+
+  #newVariedClients(firstNumber: number): readonly Client[] {
+    const { hasVariedClients, hasNotifications, safetyMs, rates, clientDelayMsMax } = this.#plan;
+    if (hasVariedClients !== true) return [];
+    return (['proxy', 'replica', 'proxy', 'replica'] as const).map((port, at) => {
+      return new VariedClient({
+        number: firstNumber + at,
+        world: this.#world,
+        transcript: this.#transcript,
+        servers: () => this.#servers,
+        port,
+        delayMsMax: clientDelayMsMax,
+        hasExactClocks: rates.clock === 0,
+        expectsEvents: () => hasNotifications === true && this.#world.nowMs < safetyMs,
+      });
+    });
   }
 
   #newPipelineClients(firstNumber: number): readonly Client[] {
@@ -331,7 +352,7 @@ class Simulation {
         }),
     );
     // Not drawn: the other runs stay what they were.
-    const hasLong = this.#world.seed % 5 === 2;
+    const hasLong = this.#world.seed % 5 === 2 && this.#plan.hasNotifications !== true;
     const long = hasLong ? this.#groups.map((g) => new LongCommands(this.#world, g.cluster)) : [];
     if (this.#plan.mix.flushes > 0) {
       this.#flushes.onArrival = (group) => this.#flushPerhaps(group);

@@ -138,7 +138,9 @@ describe('Runs of equal commands', () => {
   });
 
   for (let seed = 1; seed <= 6; seed++) {
-    it(`equal record-by-record execution, seed ${seed} [slow]`, () => {
+    // `npm test` has one seed with a small budget, and one without.
+    const mark = seed === 2 || seed === 3 ? '' : ' [slow]';
+    it(`equal record-by-record execution, seed ${seed}${mark}`, () => {
       let decoded = 0;
       RunDecoder.prototype.decode = function (from) {
         const count = decode.call(this, from);

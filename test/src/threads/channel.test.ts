@@ -66,6 +66,24 @@ describe('A channel', () => {
     }
   });
 
+  it('hands out chunks that stay intact while the ring is reused', () => {
+    const world = new SimWorld(1);
+    const timers = world.timersFor(() => true);
+    // A pipeline of replies, which a link keeps until each is complete and has been sent.
+    for (const [ringBytes, replyBytes] of [
+      [512, 20],
+      [1024 * 1024, 30_000],
+    ] as const) {
+      const [writer, reader] = connectOver(simChannel(timers, world.random, ringBytes));
+      const replies = Array.from({ length: 100 }, (_, at) => Buffer.alloc(replyBytes, at));
+      const chunks: Buffer[] = [];
+      reader.onData((chunk) => chunks.push(chunk));
+      for (const reply of replies) writer.write([reply], () => {});
+      world.run(10_000);
+      assert(Buffer.concat(chunks).equals(Buffer.concat(replies)), `replies of ${replyBytes} B`);
+    }
+  });
+
   it('delivers what was written before a close, and then the close', () => {
     const world = new SimWorld(1);
     const [one, other] = connectOver(

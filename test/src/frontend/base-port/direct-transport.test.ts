@@ -253,6 +253,38 @@ describe('A base port with the leader in its process', () => {
       assert.equal(group.leader!.readCount, 2);
     });
 
+    it('holds it during CLIENT PAUSE ALL', () => {
+      const other = proxy.client();
+      assert.equal(other.ask('CLIENT PAUSE 5000 ALL'), '+OK');
+      client.send('GET a', 'GET b');
+      assert.equal(later(), '');
+      assert.equal(group.leader!.readCount, 0);
+    });
+
+    it('shows it to a monitor', () => {
+      const monitor = proxy.client();
+      assert.equal(monitor.ask('MONITOR'), '+OK');
+      assert.equal(client.ask('GET a', 'GET b'), '$1 1 $1 2');
+      monitor.session.client!.sendPushes!(undefined);
+      assert.match(monitor.take(), /"a".*"b"/);
+    });
+
+    it('counts no use of the keys after CLIENT NO-TOUCH', () => {
+      group.harness.machine.usage.measureUses({
+        measure: 'frequency',
+        logFactor: 0,
+        decayMinutes: 0,
+      });
+      const usesAfterReads = (): unknown => {
+        client.ask('GET a', 'GET a');
+        return group.harness.read('OBJECT', 'FREQ', 'a');
+      };
+      const uses = usesAfterReads();
+      assert.notEqual(usesAfterReads(), uses);
+      assert.equal(client.ask('CLIENT NO-TOUCH ON'), '+OK');
+      assert.equal(usesAfterReads(), usesAfterReads());
+    });
+
     it('skips one reply after CLIENT REPLY SKIP', () => {
       client.ask('CLIENT REPLY SKIP');
       assert.equal(client.ask('GET a', 'GET b'), '$1 2');
