@@ -9,6 +9,21 @@ import { counters, RandomWrites } from './moving/writes.js';
 import { RespConnection } from './resp-connection.js';
 
 const exact = { hasExactTimes: true, hasFieldTimes: true, hasDeliveryCounts: true };
+/** Together they cause each command that a replica can get for keys. `#` begins a key. */
+const everyEffect =
+  `SET #s 1; APPEND #s 1; INCR #s; INCRBY #s 2; DECR #s; DECRBY #s 2; SETBIT #s 1 1;
+  SETRANGE #s 0 x; BITFIELD #s SET u8 0 1; EXPIRE #s 9000; PERSIST #s; COPY #s #t; MOVE #t 1;
+  RENAME #s #t; RENAMENX #t #s; GETDEL #s; MSET #s 1 #t 1; DEL #s; UNLINK #t; PFADD #p a;
+  HSET #h f 1; HMSET #h g 1; HEXPIRE #h 9000 FIELDS 1 f; HDEL #h g;
+  RPUSH #l a b c d e f; LPUSH #l a; RPUSHX #l a; LPUSHX #l a; LINSERT #l AFTER a b; LSET #l 0 x;
+  LREM #l 1 x; LTRIM #l 1 -1; LPOP #l; RPOP #l; LMOVE #l #m LEFT LEFT; RPOPLPUSH #l #m;
+  SADD #a 1 2 3; SREM #a 1; SMOVE #a #b 2; SUNIONSTORE #c #a #b; GEOADD #g 1 1 a;
+  ZADD #z 1 a 2 b 3 c 4 d; ZINCRBY #z 1 a; ZREM #z a; ZPOPMIN #z; ZPOPMAX #z; ZREMRANGEBYRANK #z 0 0;
+  XADD #x 1 f v; XADD #x 2 f v; XADD #x 3 f v; XSETID #x 4; XGROUP CREATE #x g 0; XCFGSET #x IDMP-MAXSIZE 9;
+  XADD #x IDMP p i * f v; XREADGROUP GROUP g c STREAMS #x >; XNACK #x g FAIL IDS 1 1; XACK #x g 1;
+  XDEL #x 2; XTRIM #x MAXLEN 1; SET #last 1`
+    .split(/;\s+/)
+    .map((line) => line.replaceAll('#', '{w}').split(' '));
 const snapshotCount = (log: string) => log.match(/Full resync from/g)?.length;
 
 describe(`Being followed, seed ${seed}`, () => {
@@ -86,8 +101,8 @@ describe(`Being followed, seed ${seed}`, () => {
       async () => {
         await eventually('it has the snapshot', () => log().includes('Finished with success'));
         // A link that breaks at the very first use of a command costs a new snapshot.
-        const { increments } = writes;
-        await eventually('it has had all commands', () => writes.increments > increments + 200);
+        await other.pipeline(everyEffect);
+        await moving.replies('EXISTS {w}last', 1, redis);
         for (let round = 0; round < 3; round++) {
           for (const fault of [move, cut, move, kill]) await fault();
         }
