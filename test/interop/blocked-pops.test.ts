@@ -256,15 +256,18 @@ for (const [place, portOf] of Object.entries(ports)) {
 
 describe('Blocked pops when leaders are killed', () => {
   let cluster: ClusterUnderTest;
+  let isOver = false;
 
   before(async () => {
     cluster = await ClusterUnderTest.start({ hasElections: true });
   });
-  after(() => cluster.dispose());
+  after(() => {
+    isOver = true;
+    cluster.dispose();
+  });
 
   it('go on at base ports, and every element comes to one client', async () => {
     const got: string[] = [];
-    let isOver = false;
     const read = async (basePort: number): Promise<void> => {
       while (!isOver) {
         const client = await RespConnection.open(basePort).catch(() => undefined);
@@ -305,5 +308,5 @@ describe('Blocked pops when leaders are killed', () => {
     assert.deepEqual(got.toSorted(), pushed.toSorted());
     assert.equal(await writer.call('EXISTS', 'queue'), 0);
     writer.close();
-  }).timeout(60_000);
+  });
 });

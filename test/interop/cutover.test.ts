@@ -83,7 +83,7 @@ describe('The source of an import', () => {
     await moving.run(`import ${url} --check`, 1, /cutover` would fail: .* refuses CONFIG/);
   });
 
-  it('is cut over to a distant Holt while it takes writes', async () => {
+  it('is cut over to a distant Holt while it takes writes [slow]', async () => {
     const { redis, url } = await moving.redis();
     await moving.importer(url).prints(following);
     const to = `127.0.0.1:${await distantPort(moving, moving.port, 160)}`;
@@ -97,7 +97,7 @@ describe('The source of an import', () => {
     assert.equal(await moving.holt.call('INCR', 'n'), count + 1);
   });
 
-  it('may be named by a Sentinel that has its own password', async () => {
+  it('may be named by a Sentinel that has its own password [slow]', async () => {
     const master = await moving.redis('Redis 7', '--requirepass of-master');
     const settings = [
       `sentinel monitor main 127.0.0.1 ${master.port} 1`,

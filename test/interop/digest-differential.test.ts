@@ -74,6 +74,6 @@ describe('DEBUG DIGEST of Redis and of the state machine', () => {
       await compareDigests(keys, `seed ${seed}`);
       await differential.compare(['MOVE', 'key 3', '5'], false, 'another database');
       await compareDigests(keys, `seed ${seed}, two databases`);
-    }).timeout(60_000);
+    });
   }
 });

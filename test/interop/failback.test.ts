@@ -108,7 +108,7 @@ describe('A failback', () => {
     ]);
   });
 
-  it('erases nothing that Holt lacks, and nothing that cannot follow', async () => {
+  it('erases nothing that Holt lacks, and nothing that cannot follow [slow]', async () => {
     const { redis, url, port } = await moving.redis('Redis 7', '--databases 4');
     await redis.pipeline(lines('SET k 1', 'SELECT 1', 'SET other 1'));
     await moving.importer(`${url}/0`).prints(/^following/m);
@@ -126,7 +126,7 @@ describe('A failback', () => {
     await assertOpen();
   });
 
-  it('does not erase excluded keys unless that is confirmed', async () => {
+  it('does not erase excluded keys unless that is confirmed [slow]', async () => {
     const { redis, url } = await moving.redis();
     await redis.call('MSET', 'kept', 1, 'left', 1);
     await moving.importer(`${url} --exclude left`).prints(/^following/m);
@@ -135,7 +135,7 @@ describe('A failback', () => {
     await moving.run(`failback ${url} --yes`, 0, /has all 1 keys/);
   });
 
-  it('is undone if the Redis would lose data', async () => {
+  it('is undone if the Redis would lose data [slow]', async () => {
     const { holt } = moving;
     await holt.pipeline([
       ['SET', 'large', 'x'.repeat(5e6)],
@@ -149,7 +149,7 @@ describe('A failback', () => {
     await assertOpen();
   });
 
-  it('gives a Redis that has skipped a write a new copy', async () => {
+  it('gives a Redis that has skipped a write a new copy [slow]', async () => {
     const { url, redis } = await replicaOf(
       moving,
       moving.port,
@@ -163,7 +163,7 @@ describe('A failback', () => {
     assert.equal(await redis.call('GET', 'n'), '1');
   });
 
-  it('opens Holt again if a check fails after closing it', async () => {
+  it('opens Holt again if a check fails after closing it [slow]', async () => {
     const { url, redis } = await replicaOf(moving, moving.port, 'Valkey 9.1');
     const readOnly = 'CONFIG SET replica-read-only';
     await redis.pipeline(lines(`${readOnly} no`, 'SET stray 1', `${readOnly} yes`));
@@ -173,7 +173,7 @@ describe('A failback', () => {
     await moving.replies('GET open', '1', redis);
   });
 
-  it('completes a run that was killed after closing Holt', async () => {
+  it('completes a run that was killed after closing Holt [slow]', async () => {
     const { url, redis } = await replicaOf(moving, moving.port);
     await moving.followersAreCurrent();
     await assertOpen();
@@ -192,7 +192,7 @@ describe('A failback', () => {
     assert.equal(await redis.call('INCR', 'open'), 2);
   });
 
-  it('leaves a Redis as it was if that cannot connect to Holt', async () => {
+  it('leaves a Redis as it was if that cannot connect to Holt [slow]', async () => {
     const { ca, cert, key } = files;
     const other = makeAuthority(moving.cluster.directory, 'other').cert;
     const { url, redis } = await moving.redis(
@@ -209,7 +209,7 @@ describe('A failback', () => {
     await assertOpen();
   });
 
-  it('repairs a link that lacks TLS, and chooses the format of Redis 8.8', async () => {
+  it('repairs a link that lacks TLS, and chooses the format of Redis 8.8 [slow]', async () => {
     const { holt } = moving;
     await holt.pipeline(lines('XADD s IDMP p 1 * f v', 'CONFIG SET tls required'));
     moving.atEnd(() => holt.call('CONFIG', 'SET', 'tls', 'optional'));

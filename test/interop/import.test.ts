@@ -24,9 +24,7 @@ const reads = [
   ['DBSIZE'],
 ];
 
-describe('Data of a Redis', function () {
-  this.timeout(60_000);
-
+describe('Data of a Redis', () => {
   let redis: RedisOracle;
   let source: RespConnection;
   let cluster: ClusterUnderTest;

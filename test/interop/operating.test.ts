@@ -26,7 +26,7 @@ describe('An operator', () => {
     await fourth.stop();
   });
 
-  it('is told that the majority is lost, and what to do', async () => {
+  it('is told that the majority is lost, and what to do [slow]', async () => {
     const leader = await cluster.leader();
     const [follower, survivor] = (await cluster.followers()) as [ServerUnderTest, ServerUnderTest];
     await leader.kill9();
