@@ -10,6 +10,8 @@ import type { Command } from './commands/table.js';
 const shortBytesMax = 64 * 1024;
 /** With a count, these may take a whole collection. */
 const pops = new Set(['lpop', 'rpop', 'spop', 'zpopmax', 'zpopmin']);
+/** Redis does not flag these as fast, although they take a single element. */
+const singlePops = new Set(['blpop', 'brpop', 'blmove', 'brpoplpush', 'lmove', 'rpoplpush']);
 
 /**
  * False when the entry only has commands that take some microseconds each, as most commands of most
@@ -35,8 +37,8 @@ export function mayTakeLong(payload: Buffer): boolean {
 }
 
 /** Redis does not flag SET as fast, because it takes longer with a longer value. */
-function isShort({ flags, group, isWrite }: Command): boolean {
-  return flags.includes('fast') || (isWrite && group === 'string');
+function isShort({ name, flags, group, isWrite }: Command): boolean {
+  return flags.includes('fast') || (isWrite && group === 'string') || singlePops.has(name);
 }
 
 /**

@@ -47,6 +47,13 @@ describe('mayTakeLong', () => {
     }
   });
 
+  it('is false for a push and the blocked command that takes its element', () => {
+    for (const text of ['blpop l m 0', 'blmove l m left left 0', 'bzpopmin z 0']) {
+      const entry = Buffer.concat([command('rpush l a'), numbered(command(text))]);
+      assert.equal(mayTakeLong(entry), false, text);
+    }
+  });
+
   it('is false for the entries of rounds, unless they bring much', () => {
     for (const step of ['hold', 'decide', 'release']) {
       assert.equal(mayTakeLong(command(`holt|${step} x`)), false, step);
