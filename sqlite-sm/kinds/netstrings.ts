@@ -2,24 +2,33 @@
 // https://cr.yp.to/proto/netstrings.txt
 
 import { Buffer } from 'node:buffer';
+import { putBytes } from '../memory/name-hash.js';
 
 const zero = 0x30;
 const colon = 0x3a;
 const comma = 0x2c;
 
-export function packTexts(texts: readonly Uint8Array[]): Buffer {
-  let byteLength = 0;
+/** `prefix` is short and in ASCII, and stands before the first text. */
+export function packTexts(texts: readonly Uint8Array[], prefix = ''): Buffer {
+  let byteLength = prefix.length;
   for (const { length } of texts) byteLength += String(length).length + length + 2;
   const packed = Buffer.allocUnsafe(byteLength);
-  let at = 0;
+  let at = putAscii(packed, 0, prefix);
   for (const text of texts) {
-    at += packed.write(`${text.length}:`, at, 'latin1');
-    packed.set(text, at);
+    at = putAscii(packed, at, String(text.length));
+    packed[at++] = colon;
+    putBytes(packed, at, text);
     at += text.length;
     packed[at] = comma;
     at++;
   }
   return packed;
+}
+
+/** Returns the offset after it. For a few characters, this is much faster than `Buffer.write`. */
+function putAscii(target: Buffer, start: number, text: string): number {
+  for (let at = 0; at < text.length; at++) target[start + at] = text.charCodeAt(at);
+  return start + text.length;
 }
 
 /** Views of the bytes. */

@@ -180,5 +180,5 @@ function namesOf({ producer, idempotentId, id }: Produced): [Buffer, Buffer, Buf
 }
 
 function join(prefix: string, texts: readonly Buffer[]): Buffer {
-  return Buffer.concat([Buffer.from(prefix), packTexts(texts)]);
+  return packTexts(texts, prefix);
 }
