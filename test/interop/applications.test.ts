@@ -37,14 +37,14 @@ worksWhileLeaderIsKilled('Libraries', oneGroup, [
   { name: 'Bull', runtime: process.execPath, file: 'bull.mjs' },
 ]);
 
-worksWhileLeaderIsKilled('Queues of jobs in a single-shard database', singleShard, [
+worksWhileLeaderIsKilled('Queues of jobs in a single-shard database [slow]', singleShard, [
   { name: 'BullMQ', runtime: process.execPath, file: 'bullmq.mjs' },
   { name: 'Sidekiq', runtime: ruby, file: 'sidekiq_jobs.rb' },
   { name: 'Celery', runtime: python, file: 'celery_jobs.py' },
   { name: 'RQ', runtime: python, file: 'rq_jobs.py' },
 ]);
 
-worksWhileLeaderIsKilled('Caches', oneGroup, [
+worksWhileLeaderIsKilled('Caches [slow]', oneGroup, [
   { name: "Django's cache", runtime: python, file: 'django_cache.py' },
   { name: "Rails' cache store", runtime: ruby, file: 'rails_cache.rb' },
 ]);

@@ -111,7 +111,7 @@ describe('Backup and restore', () => {
     restored.close();
   });
 
-  it('begins three servers alike, which elect a leader and go on after a restart', async () => {
+  it('begins three servers alike, which elect a leader and go on after a restart [slow]', async () => {
     const backup = await backupFrom((await cluster.leader()).clientPort);
     const basePorts = await freeBasePorts(3);
     const restored = await restore(backup, basePorts);

@@ -94,7 +94,7 @@ describe('Holt as a cache', () => {
     await cluster.converged();
   });
 
-  it('goes on when a server is lost, and when it is back', async () => {
+  it('goes on when a server is lost, and when it is back [slow]', async () => {
     const lost = cluster.server(3);
     await lost.kill9();
     await eventually('writes are taken again', async () => {
@@ -151,7 +151,7 @@ describe('Holt as a cache', () => {
     assert.equal(await write(limitBytes / 10), undefined);
   });
 
-  it('evicts only keys with an expiry by a volatile policy', async () => {
+  it('evicts only keys with an expiry by a volatile policy [slow]', async () => {
     await configure(cluster.servers, 'maxmemory-policy', 'volatile-ttl');
     await client.call('FLUSHALL');
     const first = written;
@@ -163,7 +163,7 @@ describe('Holt as a cache', () => {
     assert.equal(await write(limitBytes), outOfMemory);
   });
 
-  it('has the limit of a single server for all groups, with the policy there', async () => {
+  it('has the limit of a single server for all groups, with the policy there [slow]', async () => {
     await liftLimits();
     await configure([cluster.server(2)], 'maxmemory', '5mb', 'maxmemory-policy', 'allkeys-random');
     assert.equal(await write(2 * limitBytes), undefined);

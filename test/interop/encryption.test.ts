@@ -108,7 +108,7 @@ describe('Between the servers of a new cluster', () => {
     await cluster.converged();
   });
 
-  it('the bus secret is replaced while clients write, and nobody waits', async () => {
+  it('the bus secret is replaced while clients write, and nobody waits [slow]', async () => {
     load = new WriteLoad(cluster, { clientCount: 4 });
     const { server: leader } = await cluster.leaderOf(1);
     const term = (await leader.info('raft')).get('raft_term');

@@ -153,7 +153,7 @@ describe('Exports', () => {
       });
     });
 
-    it('a server without replicas gets the groups from others, while their slots move', async () => {
+    it('a server without replicas gets the groups from others, while their slots move [slow]', async () => {
       const newcomer = await cluster.newServer();
       await newcomer.startJoining(server);
       await eventually('its base port is open', () => newcomer.log.includes('proxy open'));
@@ -206,7 +206,7 @@ describe('Exports', () => {
     });
   });
 
-  describe('of a server with users and TLS', () => {
+  describe('of a server with users and TLS [slow]', () => {
     let cluster: ClusterUnderTest;
     let server: ServerUnderTest;
     let holt: RespConnection;

@@ -95,7 +95,7 @@ describe('Reads on followers', () => {
     for (const reader of readers) assert.equal(await reader.call('DBSIZE'), 0);
   });
 
-  it('see it under load, or are sent to the leader', async () => {
+  it('see it under load, or are sent to the leader [slow]', async () => {
     const load = new WriteLoad(cluster, { clientCount: 20, valueBytes: 1000 });
     let answered = 0;
     try {
@@ -331,7 +331,7 @@ describe('Reads on followers whose leader is paused', () => {
   });
 });
 
-describe('read-mode lease', () => {
+describe('read-mode lease [slow]', () => {
   let cluster: ClusterUnderTest;
 
   before(async () => {

@@ -104,8 +104,9 @@ describe('Redis and a base port of three groups', function () {
 
   for (const seed of seeds) {
     const protocol = seed % 2 === 1 ? 2 : 3;
+    const mark = seed === 2 ? '' : ' [slow]';
 
-    it(`agree in ${stepCount} random steps (RESP${protocol}, seed ${seed})`, async () => {
+    it(`agree in ${stepCount} random steps (RESP${protocol}, seed ${seed})${mark}`, async () => {
       redis = await ObservedServer.open(oracle.port, protocol);
       holt = await ObservedServer.open(cluster.server(1).basePort, protocol);
       const commitsBefore = await twoPhaseCommits();

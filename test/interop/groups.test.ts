@@ -25,7 +25,7 @@ describe('Three groups', () => {
     cluster.dispose();
   });
 
-  it('a cluster client and redis-cli -c reach every key, whichever server they know', async () => {
+  it('a cluster client and redis-cli -c reach every key, whichever server they know [slow]', async () => {
     const keys = Array.from({ length: keyCount }, (_, at) => `key:${at}`);
     const client = new Cluster([{ host: '127.0.0.1', port: cluster.server(3).clientPort }]);
     try {

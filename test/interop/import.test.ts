@@ -69,7 +69,7 @@ describe('Data of a Redis', () => {
     return runHolt(['import', path, '--to', `127.0.0.1:${cluster.servers[0]!.basePort}`, ...more]);
   }
 
-  it('a damaged file is refused before a key is sent', async () => {
+  it('a damaged file is refused before a key is sent [slow]', async () => {
     const whole = fs.readFileSync(file);
     const altered = Buffer.from(whole);
     altered[altered.length - 1]! ^= 1;

@@ -83,7 +83,7 @@ describe('Changes of keys', () => {
     for (const connection of [subscriber, writer, slots]) connection.close();
   });
 
-  it('leave no client with an old value, also when a leader is killed', async () => {
+  it('leave no client with an old value, also when a leader is killed [slow]', async () => {
     const { server: lost } = await cluster.leaderOf(2);
     const [reading, writing] = cluster.servers.filter((server) => server !== lost);
     const reader = await cachingClient(reading!);

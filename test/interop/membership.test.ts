@@ -172,7 +172,7 @@ describe('Membership', function () {
     await verify(writes, left);
   });
 
-  it('a server that lost its disk comes back as a new one', async () => {
+  it('a server that lost its disk comes back as a new one [slow]', async () => {
     await start();
     const writes = startLoad();
     await writes.progresses();
@@ -191,7 +191,7 @@ describe('Membership', function () {
     await verify(writes, left);
   });
 
-  it('the leader is removed: another takes over, and it says that it is out', async () => {
+  it('the leader is removed: another takes over, and it says that it is out [slow]', async () => {
     await start();
     const leader = await cluster.leader();
     assert.equal(await leader.call('SET', 'a', '1'), 'OK');
@@ -239,7 +239,7 @@ describe('Membership', function () {
     assert.notEqual(await cluster.leader(), target);
   });
 
-  it('who takes part by mistake is refused', async () => {
+  it('who takes part by mistake is refused [slow]', async () => {
     await start({ serverCount: 1 });
     const only = cluster.server(1);
     assert.match(await refusal('remove-replica', '1', '9'), /server 9 has no replica of group 1/);
@@ -278,7 +278,7 @@ describe('Membership', function () {
     assert.equal(await only.call('SET', 'a', '1'), 'OK');
   });
 
-  it('a group that has lost its majority is listed all the same, and not changed', async () => {
+  it('a group that has lost its majority is listed all the same, and not changed [slow]', async () => {
     await start();
     const [one, two] = await cluster.followers();
     await one!.kill9();
@@ -294,7 +294,7 @@ describe('Membership', function () {
     assert.match(await refusal('remove-replica', '1', `${one!.number}`), /cannot be changed now/);
   });
 
-  it('with a password, administration and servers that join need it, too', async () => {
+  it('with a password, administration and servers that join need it, too [slow]', async () => {
     const password = 'correct horse';
     await start({ serverCount: 1, environment: { HOLT_REQUIREPASS: password }, password });
     const path = join(cluster.directory, 'password');

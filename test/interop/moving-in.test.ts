@@ -19,7 +19,7 @@ describe(`Following a running server, seed ${seed}`, () => {
   const moving = new Moving({ hasElections: true, groupCount: 3 });
 
   for (const name of ['Redis 6', 'Redis 7', 'Redis 8.8', 'Valkey 9.1'] as const) {
-    it(`ends equal to ${name}`, async () => {
+    it(`ends equal to ${name}${name === 'Redis 8.8' ? '' : ' [slow]'}`, async () => {
       const { redis, url } = await moving.redis(name);
       const writes = new RandomWrites(seed, avoided[name]);
       const write = async (count: number) => {
@@ -100,7 +100,7 @@ describe(`Following a running server, seed ${seed}`, () => {
     await cluster.converged();
   });
 
-  it('shows a transaction in all groups at once', async () => {
+  it('shows a transaction in all groups at once [slow]', async () => {
     const { redis, url } = await moving.redis();
     await moving.importer(url).prints(/^following/m);
     await during(

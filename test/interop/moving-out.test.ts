@@ -36,7 +36,7 @@ describe(`Being followed, seed ${seed}`, () => {
     moving.atEnd(() => moving.holt.call('CONFIG', 'SET', name, before!));
   };
 
-  it('keeps Redis 7, Redis 8.8 and Valkey equal', async () => {
+  it('keeps Redis 7, Redis 8.8 and Valkey equal [slow]', async () => {
     const { holt } = moving;
     const writes = new RandomWrites(seed);
     const write = async (count: number) => {

@@ -99,7 +99,7 @@ describe('A Redis replica', () => {
     assert.equal(await redis.call('FCALL', 'one', 0), 1);
   });
 
-  it('gets a library that uses `server` only if it is Valkey', async () => {
+  it('gets a library that uses `server` only if it is Valkey [slow]', async () => {
     const [old, valkey] = [await follow('Redis 8.8'), await follow('Valkey 9.1')];
     await moving.followersAreCurrent(2);
     await moving.holt.call('FUNCTION', 'LOAD', libraryOf('mine', 'server'));
@@ -128,7 +128,7 @@ describe('A Redis replica', () => {
     await assertRefused('Redis 7', 'client-output-buffer-limit to 6mb');
   });
 
-  it('is equal for `holt compare` after its promotion', async () => {
+  it('is equal for `holt compare` after its promotion [slow]', async () => {
     await configure('follower-format', 'redis-8.8');
     const { redis, url } = await follow('Redis 8.8');
     await moving.followersAreCurrent();

@@ -82,7 +82,7 @@ describe('Snapshot installation', () => {
     await verify(load);
   });
 
-  it('a leader whose snapshot has rotted on its disk takes another one, and sends that', async () => {
+  it('a leader whose snapshot has rotted on its disk takes another one, and sends that [slow]', async () => {
     const { server, load } = await leaveOneBehind();
     // By itself it takes none any more then.
     await load.stop();
@@ -100,7 +100,7 @@ describe('Snapshot installation', () => {
     await verify(load);
   });
 
-  it('a server that is killed while it receives, and while it installs, catches up all the same', async () => {
+  it('a server that is killed while it receives, and while it installs, catches up all the same [slow]', async () => {
     const { server, load } = await leaveOneBehind();
     for (const stage of ['receiving the snapshot', 'installing the snapshot']) {
       server.launch();

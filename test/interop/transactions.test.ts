@@ -155,7 +155,7 @@ describe('Transactions', () => {
   });
 });
 
-describe('Optimistic locking while leaders are killed', () => {
+describe('Optimistic locking while leaders are killed [slow]', () => {
   const clientCount = 6;
   let cluster: ClusterUnderTest;
 

@@ -8,7 +8,7 @@ import { type ProgramResult, runProgram } from '../run-program.js';
 import { leaderAndProxy } from '../uninterrupted.js';
 import { sharedCluster } from './shared-cluster.js';
 
-describe('redis-benchmark', () => {
+describe('redis-benchmark [slow]', () => {
   let cluster: ClusterUnderTest;
 
   before(async () => {
@@ -37,7 +37,7 @@ describe('redis-benchmark', () => {
 
   it('leaves equal replicas', () => cluster.converged());
 
-  it('sees no error when a leader stops, or is killed, behind its proxy [slow]', async () => {
+  it('sees no error when a leader stops, or is killed, behind its proxy', async () => {
     for (const how of ['stop', 'kill9'] as const) {
       const { leader, proxy } = await leaderAndProxy(cluster, 2);
       const args = ['-t', 'set', '-r', '10000', '-c', '50', '-n', '15000'];

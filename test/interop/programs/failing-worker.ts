@@ -10,11 +10,21 @@ if (workerData?.thread === 1) {
   const cell = new Int32Array(new SharedArrayBuffer(4));
   const taken: number[][] = [];
   setInterval(() => {
-    const fault = fs.existsSync(path) && fs.readFileSync(path, 'utf8');
+    const fault = readFault(path);
     if (fault === 'throws') throw new Error('a deliberate fault');
     while (fault === 'runs out of heap') taken.push(new Array<number>(100_000).fill(1));
-    if (fault !== 'hangs') return;
-    fs.writeFileSync(`${path}.hung`, '');
-    while (fs.existsSync(path)) Atomics.wait(cell, 0, 0, 20);
+    // The next test may write its fault before this thread has seen the file vanish.
+    while (readFault(path) === 'hangs') {
+      fs.writeFileSync(`${path}.hung`, '');
+      Atomics.wait(cell, 0, 0, 20);
+    }
   }, 50);
+}
+
+function readFault(path: string): string | undefined {
+  try {
+    return fs.readFileSync(path, 'utf8');
+  } catch {
+    return undefined;
+  }
 }

@@ -56,15 +56,16 @@ def work(ports):
     ]
     jobs = []
     try:
-        # Rounds count once the workers have started.
-        while another_round(is_counted=bool(noted("done"))):
+        while another_round():
             n = len(jobs)
             first = queue.enqueue(double, n)
             jobs.append(first)
             jobs.append(queue.enqueue(double, n + 1, depends_on=first))
             jobs.append(queue.enqueue(double, n + 2, fails=True, retry=Retry(max=2)))
             jobs.append(queue.enqueue_in(timedelta(seconds=1), double, n + 3))
-            time.sleep(0.3)
+            # On a busy machine the workers must not fall further and further behind.
+            while not first.is_finished and another_round(is_counted=False):
+                time.sleep(0.1)
         deadline = time.monotonic() + 60
         while not all(job.is_finished for job in jobs):
             assert time.monotonic() < deadline, [job.get_status() for job in jobs]
