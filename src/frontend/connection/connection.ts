@@ -115,6 +115,12 @@ class QueuedPush extends PendingCommand {
 /** The queue of all connections without a command under way. Nothing is ever added to it. */
 const noCommands: PendingCommand[] = [];
 
+/**
+ * The initial value of a field that will hold fractions. After a 0, the first fraction would make
+ * V8 change the layout of all connections, and code that has seen both layouts stays slower.
+ */
+const floatZero: number = -0;
+
 /** Shared by all ports of this thread. */
 const inputBudget = new InputBudget(memoryShares, nodeTimers);
 
@@ -154,7 +160,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
   #isByteStream = false;
   #isOutputFull = false;
   /** The time of its server commands since it last gave way to other clients. */
-  #spentMicroseconds = 0;
+  #spentMicroseconds = floatZero;
   #isGivingWay = false;
   #isPaused = false;
   /** It has a reservation in the input budget, or waits for one. */
@@ -165,7 +171,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
   /** Why the held command waits. */
   holdReason: HoldReason = 'order';
   /** Since when the held command waits, in microseconds of a monotonic clock; 0: none does. */
-  heldSince = 0;
+  heldSince = floatZero;
   /** How often the owner has checked for idle clients since bytes arrived last. */
   idleChecks = 0;
   /** Bytes have arrived since a command was dispatched. */
