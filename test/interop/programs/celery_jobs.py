@@ -76,7 +76,7 @@ def work(ports, directory):
     ]
     count = 0
     try:
-        while another_round():
+        while another_round(count=4):
             n = count
             count += 7
             plain = double.delay(n)

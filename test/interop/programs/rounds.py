@@ -6,11 +6,12 @@ import os
 import sys
 
 
-def another_round(is_counted=True):
+def another_round(count=1):
+    """A round of several slow jobs may count as several."""
     try:
         with open(sys.argv[1], "r+") as file:
             file.seek(0, os.SEEK_END)
-            file.write("." if is_counted else "")
+            file.write("." * count)
         return True
     except FileNotFoundError:
         return False
