@@ -119,7 +119,8 @@ def survive_in_cluster(leader)
   SURVIVORS.each do |key|
     value = begin
       client.incr(key)
-    rescue Redis::BaseError
+    # The gem passes on a reset by a server that dies while it connects.
+    rescue Redis::BaseError, Errno::ECONNRESET
       raise if Process.clock_gettime(Process::CLOCK_MONOTONIC) > deadline
 
       sleep 0.1
