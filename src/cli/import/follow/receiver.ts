@@ -21,6 +21,8 @@ const silentSecondsMax = 60;
 const retryMs = 250;
 /** A request for an acknowledgement that is followed by silence may come from SHUTDOWN. */
 const quietMs = 50;
+/** During a FAILOVER, the source sends a ping of 14 bytes every second. */
+const pingBytesMax = 3 * 14;
 
 export class Receiver {
   readonly spool: Spool;
@@ -35,6 +37,7 @@ export class Receiver {
   #watch: SourceWatch | undefined;
   #quietTimer: NodeJS.Timeout | undefined;
   #silentSeconds = 0;
+  #bytesSinceTick = 0;
   #isStreaming = false;
   #isLost = false;
 
@@ -140,6 +143,7 @@ export class Receiver {
   async *#heard(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, void> {
     for await (const chunk of chunks) {
       this.#silentSeconds = 0;
+      this.#bytesSinceTick += chunk.length;
       yield chunk;
     }
   }
@@ -147,8 +151,9 @@ export class Receiver {
   #tick(): void {
     if (++this.#silentSeconds > silentSecondsMax) this.#client?.close();
     else if (this.#isStreaming) this.#acknowledge();
-    // A master that has paused its writes sends nothing, but a snapshot goes on.
-    const isPaused = this.#silentSeconds > 1 || this.#watch?.isShuttingDown;
+    // A master that has paused its writes sends only pings, but a snapshot goes on.
+    const isPaused = this.#bytesSinceTick <= pingBytesMax || this.#watch?.isShuttingDown;
+    this.#bytesSinceTick = 0;
     if (isPaused || !this.#isStreaming) void this.#checkSource();
   }
 
