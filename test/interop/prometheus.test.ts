@@ -21,7 +21,7 @@ const leftOut = [
   /^redis_(allocator_|io_threads_active|config_io_threads|cpu_\w+_main_thread_)/,
   /^redis_cluster_(messages_|my_epoch)/,
   // It takes `subexpiry` in INFO keyspace for a field of KeyDB.
-  /^redis_db_keys_cached$/,
+  /^redis_db_keys_cached\b/,
   // What it makes of Holt's own fields in INFO cluster, which are `holt_cluster_…` here.
   /^redis_cluster_(servers|failures_tolerated|(\w+_)?groups|\w+_replicas)$/,
 ];

@@ -90,7 +90,7 @@ export const families: Readonly<Record<string, Family>> = {
     ],
   },
   'sorted sets': {
-    setups: [['ZADD k 1 a 2 b 3 c', 'ZADD e 5 b 6 z', 'ZADD l 0 a 0 b 0 c']],
+    setups: [['ZADD k 1 a 2 b 3 c', 'ZADD e 5 b 5 z']],
     reads: sortedReads,
     templates: [
       `ZADD k {3: ${conditions} | CH | INCR} 5 b`,
@@ -100,7 +100,7 @@ export const families: Readonly<Record<string, Family>> = {
           `${name} d 2 k e {3: WEIGHTS 2 3 | WEIGHTS 1 0 | AGGREGATE MIN | AGGREGATE COUNT | WITHSCORES}`,
       ),
       // A lexicographical range is only defined if all scores are equal.
-      ...['k 1 3', 'k 3 1', 'l [a [b', 'l [c [a'].map(
+      ...['k 1 3', 'k 3 1', 'e [a [z', 'e [z [a'].map(
         (range) => `ZRANGESTORE d ${range} {3: BYSCORE | BYLEX | REV | LIMIT 0 1 | LIMIT 1 -1}`,
       ),
       'ZMPOP 2 d k {3: MIN | MAX | COUNT 1 | COUNT 2}',
