@@ -86,7 +86,7 @@ export async function writeRdbFile(
 ): Promise<ExportSummary> {
   const holders = holdersIn(parts);
   const { chosen, warnings: lacks } = chooseLibraries(parts);
-  lacks.push(...checkTarget(target, parts, chosen));
+  for (const warning of checkTarget(target, parts, chosen)) lacks.push(warning);
   for (const move of handOversBeyond(parts)) lacks.push(handedOverText(move.group, move.target));
   const version = Math.max(
     chosen.size > 0 ? firstVersions.libraries : firstVersions.keys,
