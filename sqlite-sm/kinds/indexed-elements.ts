@@ -175,7 +175,11 @@ export class IndexedElements implements Large {
   }
 
   get value(): Buffer {
-    return this.#elementAt(this.#found).value as Buffer;
+    const { bytes, words } = this.#locate(this.blockOf(this.#found));
+    const { offset } = this.#slabs;
+    const head = words[offset >>> 2] as number;
+    const start = offset + headBytesOf(head) + (head >>> 1);
+    return bytes.subarray(start, start + (words[(offset >>> 2) + 1] as number));
   }
 
   get detail(): number | undefined {
@@ -200,7 +204,7 @@ export class IndexedElements implements Large {
   remove(): void {
     this.#beginChanges(1);
     const element = this.#found;
-    this.#unlink(element, this.#hashOf(element));
+    this.#unlink(element, this.#soughtHash);
     this.#undo.push(new Removal(this, element));
     this.#found = -1;
   }

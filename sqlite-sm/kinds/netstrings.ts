@@ -3,6 +3,7 @@
 
 import { Buffer } from 'node:buffer';
 import { putBytes } from '../memory/name-hash.js';
+import { putAscii } from './stream-texts.js';
 
 const zero = 0x30;
 const colon = 0x3a;
@@ -11,24 +12,33 @@ const comma = 0x2c;
 /** `prefix` is short and in ASCII, and stands before the first text. */
 export function packTexts(texts: readonly Uint8Array[], prefix = ''): Buffer {
   let byteLength = prefix.length;
-  for (const { length } of texts) byteLength += String(length).length + length + 2;
+  for (const text of texts) byteLength += packedLength(text);
   const packed = Buffer.allocUnsafe(byteLength);
   let at = putAscii(packed, 0, prefix);
-  for (const text of texts) {
-    at = putAscii(packed, at, String(text.length));
-    packed[at++] = colon;
-    putBytes(packed, at, text);
-    at += text.length;
-    packed[at] = comma;
-    at++;
-  }
+  for (const text of texts) at = putText(packed, at, text);
   return packed;
 }
 
-/** Returns the offset after it. For a few characters, this is much faster than `Buffer.write`. */
-function putAscii(target: Buffer, start: number, text: string): number {
-  for (let at = 0; at < text.length; at++) target[start + at] = text.charCodeAt(at);
-  return start + text.length;
+export function packedLength({ length }: Uint8Array): number {
+  return digitCount(length) + length + 2;
+}
+
+/** Returns the offset after it. */
+export function putText(target: Buffer, start: number, text: Uint8Array): number {
+  const colonAt = start + digitCount(text.length);
+  for (let at = colonAt - 1, left = text.length; at >= start; at--, left = (left / 10) >>> 0) {
+    target[at] = zero + (left % 10);
+  }
+  target[colonAt] = colon;
+  putBytes(target, colonAt + 1, text);
+  target[colonAt + 1 + text.length] = comma;
+  return colonAt + text.length + 2;
+}
+
+function digitCount(length: number): number {
+  let count = 1;
+  for (let limit = 10; length >= limit; limit *= 10) count++;
+  return count;
 }
 
 /** Views of the bytes. */

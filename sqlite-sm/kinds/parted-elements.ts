@@ -11,6 +11,7 @@
 // comes first in each public method, because it must not depend on whether there is an index.
 
 import { Buffer } from 'node:buffer';
+import { putBytes } from '../memory/name-hash.js';
 import { redis88FixesApplyVersion } from '../schema.js';
 import { type Body, rangeMin } from './body.js';
 import type { Element } from './element.js';
@@ -20,6 +21,7 @@ import { packedCountMax } from './packed-elements.js';
 import * as packed from './packed-parts.js';
 import { type PartedElement, packedOthersMax } from './packed-parts.js';
 import { isId, type OnCopied, type StreamElements } from './stream-elements.js';
+import { ReusedBuffer } from './stream-texts.js';
 
 /** The part for what a stream knows of itself: see `stream.ts`. */
 export const headPart = 1;
@@ -42,6 +44,7 @@ const sortSteps = 100;
 const releasedSearchSteps = 10_000;
 
 const noName = Buffer.alloc(0);
+const reused = new ReusedBuffer();
 /** Fewer elements are deleted one by one. */
 const togetherMin = 16;
 
@@ -131,7 +134,8 @@ export class PartedElements {
 
   /** The ranks of a part's elements whose names begin with `prefix`, which ends in ASCII. */
   ranksOf(part: number, prefix: Buffer): [first: number, end: number] {
-    const end = Buffer.from(prefix);
+    const end = reused.take(prefix.length);
+    putBytes(end, 0, prefix);
     end[end.length - 1]! += 1;
     return [this.rankOf(part, prefix), this.rankOf(part, end)];
   }

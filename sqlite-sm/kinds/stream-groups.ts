@@ -15,12 +15,13 @@
 
 import { Buffer } from 'node:buffer';
 import { redis88ApplyVersion, redis88FixesApplyVersion } from '../schema.js';
-import { type Integer, parseInteger } from '../values/integers.js';
+import type { Integer } from '../values/integers.js';
 import type { Body, BodyOwner } from './body.js';
 import { ClaimQueue } from './claim-queue.js';
 import type { PartedElement } from './packed-parts.js';
 import { headPart, type PartedElements } from './parted-elements.js';
 import { idMin, type StreamId } from './stream-ids.js';
+import { putAscii, ReusedBuffer, WordReader } from './stream-texts.js';
 
 export const groupsPart = 2;
 export const consumersPart = 3;
@@ -366,6 +367,8 @@ export class StreamGroups {
 const releaseMark = Buffer.from('Released');
 const space = 0x20;
 const zero = Buffer.alloc(1);
+const names = new ReusedBuffer();
+const values = new ReusedBuffer();
 
 /** Behind all names with this beginning, which ends with a space. */
 function endOf(prefix: Buffer): Buffer {
@@ -390,17 +393,13 @@ function pendingName({ number }: Group, id: StreamId): Buffer {
   return Buffer.from(`P${number} ${id}`);
 }
 
-/** By length. Making a buffer would take longer than the search. */
-const soughtNames: Buffer[] = [];
-
 /** As `pendingName`, valid until the next call. */
 function soughtName({ number }: Group, id: StreamId): Buffer {
-  const prefix = `P${number} `;
-  const length = prefix.length + id.length;
-  soughtNames[length] ??= Buffer.alloc(length);
-  const name = soughtNames[length];
-  for (let at = 0; at < prefix.length; at++) name[at] = prefix.charCodeAt(at);
-  for (let at = 0; at < id.length; at++) name[prefix.length + at] = id.charCodeAt(at);
+  const digits = String(number);
+  const name = names.take(digits.length + id.length + 2);
+  const end = putAscii(name, putAscii(name, 0, 'P'), digits);
+  name[end] = space;
+  putAscii(name, end + 1, id);
   return name;
 }
 
@@ -409,22 +408,19 @@ function* pendingNames(group: Group, ids: readonly StreamId[]): IterableIterator
   for (const id of ids) yield soughtName(group, id);
 }
 
-function numbers(...values: (StreamId | Integer)[]): Buffer {
-  return Buffer.from(values.join(' '), 'latin1');
+/** Valid until the next call. */
+function numbers(...words: (StreamId | Integer)[]): Buffer {
+  return values.ofText(words.join(' '));
 }
 
 export function groupOf(name: Buffer, value: Buffer): Group {
-  const [number, lastId, readCount] = String(value).split(' ') as [string, StreamId, string];
-  return { name, number: Number(number), lastId, readCount: integerOf(readCount) };
+  const words = new WordReader(value);
+  return { name, number: words.number(), lastId: words.text(), readCount: words.integer() };
 }
 
 export function consumerOf(name: Buffer, value: Buffer): Consumer {
-  const [number, seenMs, activeMs] = String(value).split(' ').map(Number) as [
-    number,
-    number,
-    number,
-  ];
-  return { name, number, seenMs, activeMs };
+  const words = new WordReader(value);
+  return { name, number: words.number(), seenMs: words.number(), activeMs: words.number() };
 }
 
 /** The part of the element is the number of its consumer; the id begins at `idAt` in its name. */
@@ -434,17 +430,6 @@ function pendingIn({ name, value, detail }: PartedElement, idAt: number): Pendin
 }
 
 export function pendingOf(id: StreamId, consumer: number, value: Buffer): Pending {
-  const text = value.toString('latin1');
-  const end = text.indexOf(' ');
-  return {
-    id,
-    consumer,
-    deliveredMs: Number(text.slice(0, end)),
-    deliveryCount: integerOf(text.slice(end + 1)),
-  };
-}
-
-function integerOf(text: string): Integer {
-  const number = Number(text);
-  return Number.isSafeInteger(number) ? number : (parseInteger(Buffer.from(text)) as Integer);
+  const words = new WordReader(value);
+  return { id, consumer, deliveredMs: words.number(), deliveryCount: words.integer() };
 }

@@ -17,6 +17,7 @@ const textLengthMax = 127;
 
 /** Numbers with so many digits are never too high, and usual ids have no longer ones. */
 const usualDigitsMax = 18;
+const exactDigits = 15;
 /** Used again for each. */
 const usualId = Buffer.alloc(2 * usualDigitsMax + 3);
 const dash = 0x2d;
@@ -54,7 +55,7 @@ function digitsOf(id: StreamId): readonly [time: string, sequence: string] {
 export function parseId(text: Uint8Array, missing: number | bigint = 0): StreamId | undefined {
   const usual = parseUsual(text);
   if (usual !== undefined) return usual;
-  if (text.length > textLengthMax) return undefined;
+  if (text.length > textLengthMax || text[0]! > nine) return undefined;
   const characters = String.fromCharCode(...text);
   const dashAt = characters.indexOf('-');
   const time = parseUnsigned(dashAt < 0 ? characters : characters.slice(0, dashAt));
@@ -64,8 +65,9 @@ export function parseId(text: Uint8Array, missing: number | bigint = 0): StreamI
 
 /** `time-sequence` as it is mostly written. */
 function parseUsual(text: Uint8Array): StreamId | undefined {
-  const dashAt = text.indexOf(dash);
-  if (dashAt < 0 || !takeNumber(text, 0, dashAt, 0)) return undefined;
+  let dashAt = 0;
+  while (dashAt <= usualDigitsMax && text[dashAt] !== dash) dashAt++;
+  if (dashAt >= text.length || !takeNumber(text, 0, dashAt, 0)) return undefined;
   if (!takeNumber(text, dashAt + 1, text.length, dashAt + 2)) return undefined;
   usualId[dashAt + 1] = dash;
   return usualId.toString('latin1', 0, text.length + 2);
@@ -99,6 +101,7 @@ function parseUnsigned(text: string): string | undefined {
 /** Undefined after the last possible id. */
 export function idAfter(id: StreamId): StreamId | undefined {
   const [time, sequence] = digitsOf(id);
+  if (sequence.length <= exactDigits) return makeId(time, Number(sequence) + 1);
   if (BigInt(sequence) < unsignedMax) return makeId(time, BigInt(sequence) + 1n);
   return BigInt(time) < unsignedMax ? makeId(BigInt(time) + 1n, 0) : undefined;
 }

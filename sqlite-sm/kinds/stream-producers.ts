@@ -11,9 +11,10 @@
 
 import { Buffer } from 'node:buffer';
 import type { Budget } from '../budget.js';
-import { packTexts, unpackTexts } from './netstrings.js';
+import { packedLength, putText, unpackTexts } from './netstrings.js';
 import { headPart, type PartedElements } from './parted-elements.js';
 import { makeId, type StreamId } from './stream-ids.js';
+import { putAscii, ReusedBuffer, WordReader } from './stream-texts.js';
 
 export interface ProducerFacts {
   readonly durationSeconds: number;
@@ -45,7 +46,11 @@ const expiredPerAddition = 3;
 const changeSteps = 2000;
 const factsName = Buffer.from('N');
 const expiryPrefix = Buffer.from('T');
+const colon = 0x3a;
+const space = 0x20;
 const nothing = Buffer.alloc(0);
+const names = new ReusedBuffer();
+const values = new ReusedBuffer();
 
 export class StreamProducers {
   readonly #parts: PartedElements;
@@ -69,30 +74,38 @@ export class StreamProducers {
   }
 
   change(changes: Partial<ProducerFacts>): void {
-    this.#facts = { ...this.facts, ...changes };
-    const numbers = Object.values(this.#facts);
-    this.#parts.put(headPart, factsName, Buffer.from(numbers.join(' ')));
+    const before = this.facts;
+    const {
+      durationSeconds = before.durationSeconds,
+      idsMax = before.idsMax,
+      addedCount = before.addedCount,
+      duplicateCount = before.duplicateCount,
+      producerCount = before.producerCount,
+    } = changes;
+    this.#facts = { durationSeconds, idsMax, addedCount, duplicateCount, producerCount };
+    const text = `${durationSeconds} ${idsMax} ${addedCount} ${duplicateCount} ${producerCount}`;
+    this.#parts.put(headPart, factsName, values.ofText(text));
   }
 
   find(producer: Buffer, idempotentId: Buffer, nowMs: number): StreamId | undefined {
     this.#parts.chargeReleasedSearch();
-    const id = this.#parts.get(join('I', [producer, idempotentId]))?.toString();
+    const id = this.#parts.get(nameOf('I', producer, '', idempotentId))?.toString();
     return id !== undefined && id >= this.#firstLiveId(nowMs) ? id : undefined;
   }
 
   /** Replaces an equal idempotent id of the producer. */
   add(produced: Produced, nowMs: number): void {
     const parts = this.#parts;
-    const [lookup, ...others] = namesOf(produced);
-    const id = parts.get(lookup)?.toString();
+    const id = parts.get(lookupName(produced))?.toString();
     if (id !== undefined) this.#remove({ ...produced, id });
     this.#expire(nowMs);
     const [first, end] = this.#ranksOf(produced.producer);
     const isFull = end - first >= this.facts.idsMax;
     const [oldest] = isFull ? parts.slice(first, first + 1) : [];
     this.#budget.spend(changeSteps);
-    parts.put(headPart, lookup, Buffer.from(produced.id));
-    for (const name of others) parts.put(headPart, name, nothing);
+    parts.put(headPart, lookupName(produced), values.ofText(produced.id));
+    parts.put(headPart, orderName(produced), nothing);
+    parts.put(headPart, expiryName(produced), nothing);
     const { addedCount, producerCount } = this.facts;
     this.change({
       addedCount: addedCount + 1,
@@ -127,7 +140,7 @@ export class StreamProducers {
     const end = Math.min(this.#firstLiveRank(nowMs), first + expiredPerAddition);
     for (const element of this.#parts.slice(first, end)) {
       const name = element.name as Buffer;
-      const idEnd = name.indexOf(' ');
+      const idEnd = name.indexOf(space);
       const [producer, idempotentId] = unpackTexts(name, idEnd + 1) as [Buffer, Buffer];
       this.#remove({ producer, idempotentId, id: name.toString('latin1', 1, idEnd) });
     }
@@ -135,13 +148,15 @@ export class StreamProducers {
 
   #remove(produced: Produced): void {
     this.#budget.spend(changeSteps);
-    for (const name of namesOf(produced)) this.#parts.delete(name);
+    this.#parts.delete(lookupName(produced));
+    this.#parts.delete(orderName(produced));
+    this.#parts.delete(expiryName(produced));
     const [first, end] = this.#ranksOf(produced.producer);
     if (first === end) this.change({ producerCount: this.facts.producerCount - 1 });
   }
 
   #ranksOf(producer: Buffer): [first: number, end: number] {
-    return this.#parts.ranksOf(headPart, join('O', [producer]));
+    return this.#parts.ranksOf(headPart, nameOf('O', producer));
   }
 
   #firstLiveId(nowMs: number): StreamId {
@@ -149,21 +164,26 @@ export class StreamProducers {
   }
 
   #firstLiveRank(nowMs: number): number {
-    return this.#parts.rankOf(headPart, Buffer.from(`T${this.#firstLiveId(nowMs)}`));
+    return this.#parts.rankOf(headPart, names.ofText(`T${this.#firstLiveId(nowMs)}`));
   }
 }
 
 export function factsOf(value: Buffer): ProducerFacts {
-  const [durationSeconds = 0, idsMax = 0, addedCount = 0, duplicateCount = 0, producerCount = 0] =
-    String(value).split(' ').map(Number);
-  return { durationSeconds, idsMax, addedCount, duplicateCount, producerCount };
+  const words = new WordReader(value);
+  return {
+    durationSeconds: words.number(),
+    idsMax: words.number(),
+    addedCount: words.number(),
+    duplicateCount: words.number(),
+    producerCount: words.number(),
+  };
 }
 
 /** From the name of an `O` element. */
 export function producedOf(name: Buffer): Produced {
-  const start = name.indexOf(':') + 1;
+  const start = name.indexOf(colon) + 1;
   const end = start + Number(name.toString('latin1', 1, start - 1));
-  const idEnd = name.indexOf(' ', end);
+  const idEnd = name.indexOf(space, end);
   return {
     producer: name.subarray(start, end),
     idempotentId: unpackTexts(name, idEnd + 1)[0]!,
@@ -171,14 +191,23 @@ export function producedOf(name: Buffer): Produced {
   };
 }
 
-function namesOf({ producer, idempotentId, id }: Produced): [Buffer, Buffer, Buffer] {
-  return [
-    join('I', [producer, idempotentId]),
-    Buffer.concat([join('O', [producer]), join(`${id} `, [idempotentId])]),
-    join(`T${id} `, [producer, idempotentId]),
-  ];
+function lookupName({ producer, idempotentId }: Produced): Buffer {
+  return nameOf('I', producer, '', idempotentId);
 }
 
-function join(prefix: string, texts: readonly Buffer[]): Buffer {
-  return packTexts(texts, prefix);
+function orderName({ producer, idempotentId, id }: Produced): Buffer {
+  return nameOf('O', producer, `${id} `, idempotentId);
+}
+
+function expiryName({ producer, idempotentId, id }: Produced): Buffer {
+  return nameOf(`T${id} `, producer, '', idempotentId);
+}
+
+/** Valid until the next call. */
+function nameOf(prefix: string, producer: Buffer, infix = '', idempotentId?: Buffer): Buffer {
+  const idLength = idempotentId === undefined ? 0 : packedLength(idempotentId);
+  const name = names.take(prefix.length + packedLength(producer) + infix.length + idLength);
+  const at = putAscii(name, putText(name, putAscii(name, 0, prefix), producer), infix);
+  if (idempotentId !== undefined) putText(name, at, idempotentId);
+  return name;
 }

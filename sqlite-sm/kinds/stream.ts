@@ -15,7 +15,7 @@
 
 import { Buffer } from 'node:buffer';
 import { redis88FixesApplyVersion } from '../schema.js';
-import { add, type Integer, parseInteger } from '../values/integers.js';
+import { add, type Integer } from '../values/integers.js';
 import type { Body } from './body.js';
 import type { Element } from './element.js';
 import type { Collection, Kind, Size } from './kind.js';
@@ -24,6 +24,7 @@ import { headPart, PartedElements } from './parted-elements.js';
 import { StreamGroups } from './stream-groups.js';
 import { idMin, type StreamId } from './stream-ids.js';
 import { StreamProducers } from './stream-producers.js';
+import { ReusedBuffer, WordReader } from './stream-texts.js';
 
 export const entriesPart = 0;
 /** Consumers have the numbers above, as parts of their own. */
@@ -34,6 +35,7 @@ const objectsOfEntry = 3;
 const idsPerPage = 16;
 
 const headName = Buffer.from('H');
+const reused = new ReusedBuffer();
 
 export const streamKind: Kind<Stream> = {
   code: 6,
@@ -164,13 +166,20 @@ export class Stream implements Collection {
 
   /** Also makes a stream without entries, when nothing is given. */
   change(changes: Partial<Head>): void {
-    const head = { ...this.#state, ...changes };
-    this.#head = head;
+    const before = this.#state;
+    const {
+      length = before.length,
+      lastId = before.lastId,
+      addedCount = before.addedCount,
+      deletedId = before.deletedId,
+      lastNumber = before.lastNumber,
+      firstNodeGaps = before.firstNodeGaps,
+    } = changes;
+    this.#head = { length, lastId, addedCount, deletedId, lastNumber, firstNodeGaps };
     this.#firstId = undefined;
-    const { length, lastId, addedCount, deletedId, lastNumber, firstNodeGaps } = head;
     const gaps = firstNodeGaps === 0 ? '' : ` ${firstNodeGaps}`;
     const text = `${length} ${lastId} ${addedCount} ${deletedId} ${lastNumber}${gaps}`;
-    this.#parts.put(headPart, headName, Buffer.from(text, 'latin1'));
+    this.#parts.put(headPart, headName, reused.ofText(text));
   }
 
   get #state(): Head {
@@ -294,7 +303,7 @@ export class Stream implements Collection {
   }
 
   #rankBehind(id: StreamId): number {
-    return this.#parts.rankOf(entriesPart, Buffer.from(`${id}\0`, 'latin1'));
+    return this.#parts.rankOf(entriesPart, nameOf(`${id}\0`));
   }
 
   // --------------------------------------------------------------------------- as every collection
@@ -317,19 +326,20 @@ export function isNewerElement({ detail, name }: Element): boolean {
   return detail === headPart && !headName.equals(name);
 }
 
+/** Valid until the next call, or the next change of the head. */
 function nameOf(id: StreamId): Buffer {
-  return Buffer.from(id, 'latin1');
+  return reused.ofText(id);
 }
 
 export function readHead(text: Buffer | undefined): Head {
   if (text === undefined) return newHead;
-  const [length, lastId, addedCount, deletedId, lastNumber, gaps = 0] = String(text).split(' ');
+  const words = new WordReader(text);
   return {
-    length: Number(length),
-    lastId: lastId as StreamId,
-    addedCount: parseInteger(Buffer.from(addedCount as string)) as Integer,
-    deletedId: deletedId as StreamId,
-    lastNumber: Number(lastNumber),
-    firstNodeGaps: Number(gaps),
+    length: words.number(),
+    lastId: words.text(),
+    addedCount: words.integer(),
+    deletedId: words.text(),
+    lastNumber: words.number(),
+    firstNodeGaps: words.number(),
   };
 }

@@ -11,7 +11,7 @@ import {
 } from '../../../resp/index.js';
 import type { Keyspace } from '../../keyspace.js';
 import { streamKind } from '../../kinds/stream.js';
-import { formatId, idMax, idMin, parseId } from '../../kinds/stream-ids.js';
+import { formatId, idMax, idMin, nextId, parseId } from '../../kinds/stream-ids.js';
 import { type Integer, parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
@@ -40,7 +40,7 @@ function xadd(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     return wrongArity('xadd');
   }
   const { nowMs, applyVersion } = keyspace;
-  if (chooseId(idMin, nowMs) === idMin) return zeroId;
+  if (chooseId !== nextId && chooseId(idMin, nowMs) === idMin) return zeroId;
   const stream = keyspace.edit(args[1] as Buffer, streamKind);
   if (stream === null) return errors.wrongType;
   if (!stream.exists && needsStream) return null;

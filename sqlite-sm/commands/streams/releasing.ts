@@ -70,7 +70,8 @@ function releasesOf(
   ids: readonly StreamId[],
   applyVersion: number,
 ): readonly (readonly [StreamId, number])[] {
-  if (applyVersion < redis88FixesApplyVersion) return ids.map((id) => [id, 1]);
+  const isAscending = ids.every((id, at) => at === 0 || ids[at - 1]! < id);
+  if (isAscending || applyVersion < redis88FixesApplyVersion) return ids.map((id) => [id, 1]);
   const times = new Map<StreamId, number>();
   for (const id of ids.toReversed()) times.set(id, (times.get(id) ?? 0) + 1);
   return [...times].reverse();

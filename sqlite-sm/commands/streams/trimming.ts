@@ -37,6 +37,8 @@ const limitOfExact = errorReply(
 const nodeEntries = 100;
 const limitByDefault = 100 * nodeEntries;
 
+const asterisk = 0x2a;
+
 type Threshold = { readonly length: number } | { readonly id: StreamId };
 
 export interface Trimming {
@@ -141,7 +143,7 @@ export function versionOfOptions(args: readonly Buffer[], isAdd: boolean): numbe
 /** `*`, `time-*` or an id. */
 function parseNewId(text: Buffer): ChooseId | undefined {
   if (isWord(text, '*')) return nextId;
-  const isOfTime = isWord(text.subarray(Math.max(0, text.indexOf('-'))), '-*');
+  const isOfTime = text.at(-1) === asterisk && text.indexOf('-') === text.length - 2;
   const id = parseId(isOfTime ? text.subarray(0, -2) : text);
   if (id === undefined) return undefined;
   return isOfTime ? (last) => nextIdOf(id, last) : () => id;
