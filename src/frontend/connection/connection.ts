@@ -115,12 +115,6 @@ class QueuedPush extends PendingCommand {
 /** The queue of all connections without a command under way. Nothing is ever added to it. */
 const noCommands: PendingCommand[] = [];
 
-/**
- * The initial value of a field that will hold fractions. After a 0, the first fraction would make
- * V8 change the layout of all connections, and code that has seen both layouts stays slower.
- */
-const floatZero: number = -0;
-
 /** Shared by all ports of this thread. */
 const inputBudget = new InputBudget(memoryShares, nodeTimers);
 
@@ -160,7 +154,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
   #isByteStream = false;
   #isOutputFull = false;
   /** The time of its server commands since it last gave way to other clients. */
-  #spentMicroseconds = floatZero;
+  #spentMicroseconds = 0;
   #isGivingWay = false;
   #isPaused = false;
   /** It has a reservation in the input budget, or waits for one. */
@@ -171,7 +165,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
   /** Why the held command waits. */
   holdReason: HoldReason = 'order';
   /** Since when the held command waits, in microseconds of a monotonic clock; 0: none does. */
-  heldSince = floatZero;
+  heldSince = 0;
   /** How often the owner has checked for idle clients since bytes arrived last. */
   idleChecks = 0;
   /** Bytes have arrived since a command was dispatched. */
