@@ -78,6 +78,33 @@ describe('The source of an import', () => {
     );
   });
 
+  const unfenced = 'min-replicas-to-write 0\n';
+  const restarts: Record<string, [options: () => string, keepsFence: boolean, said: RegExp]> = {
+    'its configuration file': [() => fileWith('plain.conf', unfenced), true, /^(?!.*warning)/s],
+    'the setting on its command line [slow]': [
+      () => `${fileWith('flag.conf', '')} --min-replicas-to-write 0`,
+      false,
+      /restarts with min-replicas-to-write on its command line/,
+    ],
+    'the setting in an included file [slow]': [
+      () => fileWith('outer.conf', `${unfenced}include ${fileWith('inner.conf', unfenced)}\n`),
+      false,
+      /or in an included file/,
+    ],
+    'no configuration file [slow]': [() => '', false, /warning: .* accepts writes if it restarts/],
+  };
+  for (const [name, [makeOptions, keepsFence, said]] of Object.entries(restarts)) {
+    it(`does what the cut-over says when it restarts with ${name}`, async () => {
+      const options = makeOptions();
+      const { url, port, kill } = await moving.redis('Redis 8.8', options);
+      await moving.importer(url).prints(following);
+      await moving.run(`cutover ${url}`, 0, said);
+      await kill();
+      const restarted = await moving.redis('Redis 8.8', options, port);
+      assert.equal(await minReplicasOf(restarted), keepsFence ? 1_000_000 : 0);
+    });
+  }
+
   it('is reported by --check if it refuses CONFIG', async () => {
     const { url } = await moving.redis('Redis 7', '--rename-command CONFIG hidden');
     await moving.run(`import ${url} --check`, 1, /cutover` would fail: .* refuses CONFIG/);

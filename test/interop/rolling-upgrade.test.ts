@@ -1,5 +1,5 @@
-// A rolling upgrade of three servers with three groups, under load. It starts from release 0.5.0,
-// the first with two-phase commit, so that transactions also span old and new servers.
+// A rolling upgrade of three servers with three groups, under load. Release 0.5.0 is the first with
+// two-phase commit, so transactions also span old and new servers.
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -20,16 +20,18 @@ import { plain, RespConnection } from './resp-connection.js';
 const fixedAccounts = ['b', 'c', 'a'];
 const movingAccounts = ['f', 'g', 'e'];
 
-describe('A rolling upgrade from release 0.5.0 with three groups', function () {
-  this.timeout(300_000);
+for (const release of ['0.5.0', '0.11.0'] as const) {
+  describe(`A rolling upgrade from release ${release} with three groups`, () => testFrom(release));
+}
 
+function testFrom(release: '0.5.0' | '0.11.0'): void {
   let cluster: ClusterUnderTest;
   let load: TransferLoad;
   let expiringKeyCount = 0;
 
   before(async () => {
     cluster = await ClusterUnderTest.start({
-      program: join(releasedBuild('0.5.0'), 'src/holt.cjs'),
+      program: join(releasedBuild(release), 'src/holt.cjs'),
       groupCount: 3,
       serverArguments: ['--enable-debug-command', 'yes'],
     });
@@ -172,7 +174,7 @@ describe('A rolling upgrade from release 0.5.0 with three groups', function () {
       );
     }
   }
-});
+}
 
 function ownersOf(keys: readonly string[], { groups }: ClusterStatus): (number | undefined)[] {
   return keys.map((key) => {

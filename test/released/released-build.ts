@@ -23,6 +23,8 @@ const commits = {
   '0.6.0': 'f10be6e69d9044f7b7628e1f73463b37103c4509',
   /** Apply version 8. */
   '0.7.0': 'cb879093cf98577221ba0d3760472e8a05d56c81',
+  /** Apply version 12. */
+  '0.11.0': '8dd832a92230ffc284324e068a4a557cd3fa1f2d',
 };
 
 type Release = keyof typeof commits;

@@ -164,6 +164,14 @@ describe('A transaction', () => {
     assert.deepEqual(apply(transaction([['INCR', 'w']], watched)), [[2]]);
   });
 
+  it('runs if a watched key is missing again, as docs/differences.md says', () => {
+    const watched = [watch('w')];
+    harness.run('SET', 'w', '1');
+    assert.deepEqual(apply(transaction([['INCR', 'n']], watched)), ['*-1']);
+    harness.run('DEL', 'w');
+    assert.deepEqual(apply(transaction([['INCR', 'n']], watched)), [[1]]);
+  });
+
   it('compares in the database in which the key was watched', () => {
     harness.runIn(3, 'SET', 'w', '1');
     const watched = [watch('w', 3)];

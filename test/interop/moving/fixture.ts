@@ -61,7 +61,9 @@ export class Moving {
   async redis(name?: OracleName, options = '', givenPort?: number) {
     const directory = fs.mkdtempSync(join(this.cluster.directory, 'redis-'));
     const usual = `--dir ${directory} --repl-diskless-sync-delay 0 --logfile log`;
-    const all = options.includes('--sentinel') ? options : `${usual} ${options}`;
+    const hasFile = /^\S+\.conf\b/.test(options);
+    const ordered = hasFile ? `${options} ${usual}` : `${usual} ${options}`;
+    const all = options.includes('--sentinel') ? options : ordered;
     const oracle = await RedisOracle.start(all.trim().split(' '), name, givenPort);
     const kill = () => oracle.stop('SIGKILL');
     this.atEnd(kill);
