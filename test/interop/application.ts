@@ -44,10 +44,13 @@ export class Application {
   async progresses(rounds: number): Promise<void> {
     const count = () => fs.statSync(this.#rounds, { throwIfNoEntry: false })?.size ?? 0;
     const before = count();
-    await eventually(
-      `${this.#file} goes on`,
-      () => !running.has(this) || count() >= before + rounds,
-    );
+    // Each round has its own deadline, which ends a program that hangs and not one that is slow.
+    for (let round = before + 1; round <= before + rounds; round++) {
+      await eventually(
+        `${this.#file} finishes round ${round}`,
+        () => !running.has(this) || count() >= round,
+      );
+    }
   }
 
   stop(): void {

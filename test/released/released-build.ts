@@ -29,7 +29,7 @@ const commits = {
 
 type Release = keyof typeof commits;
 
-const folders = ['lua', 'resp', 'raft', 'sqlite-sm', 'src'];
+const folders = ['lua', 'resp', 'raft', 'sqlite-sm', 'src', 'scripts'];
 const root = resolve(import.meta.dirname, '../../..');
 
 const made = new Map<Release, string>();
@@ -61,7 +61,7 @@ function make(release: Release, emit: object = { declaration: false }): string {
   const directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-released-'));
   process.on('exit', () => fs.rmSync(directory, { recursive: true, force: true }));
   const wanted = ['package.json', 'tsconfig.json', 'examples', ...folders];
-  // The first releases have no `lua`.
+  // The first releases have neither `lua` nor `scripts`.
   const found = run('git', ['-C', root, 'ls-tree', '--name-only', commit, ...wanted]);
   const sources = found.toString().trim().split('\n');
   const archive = run('git', ['-C', root, 'archive', commit, ...sources]);
@@ -75,6 +75,8 @@ function make(release: Release, emit: object = { declaration: false }): string {
     JSON.stringify({ extends: './tsconfig.json', include: folders, compilerOptions }),
   );
   run(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', project]);
+  const bundler = join(directory, 'dist/scripts/bundle.js');
+  if (fs.existsSync(bundler)) run(process.execPath, [bundler]);
   return join(directory, 'dist');
 }
 
