@@ -103,8 +103,11 @@ function authenticate(
   const userName = name.toString('latin1');
   const user = context.users.find(userName);
   if (user?.accepts(password) === true) {
+    const isRestrictedAnew = user !== session.user && user.permissions !== undefined;
     session.user = user;
     session.isAuthenticated = true;
+    // The client is no longer told of changes to keys that this user may not read.
+    if (isRestrictedAnew && session.tracking !== undefined) context.tracking.makeForget(session);
     return okReply;
   }
   const client = context.clients().find((each) => each.session === session);
@@ -205,6 +208,8 @@ export const connectionCommands = [
     flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth', 'allow_busy'],
     since: '1.0.0',
     summary: 'Log in with a password.',
+    // Their invalidations are filtered by the permissions of the connection.
+    followsWrites: true,
     run: auth,
   },
   {

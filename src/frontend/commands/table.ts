@@ -53,8 +53,8 @@ export interface ServerCommand extends CommandFacts {
   /** It shows the state without being a read, so it waits until its client's writes are applied. */
   readonly showsState?: true;
   /**
-   * Other clients may notice it, so it waits until its client's earlier writes are answered. For a
-   * container: the subcommands that do.
+   * It waits until its client's earlier writes are answered, as when other clients may notice it.
+   * For a container: the subcommands that do.
    */
   readonly followsWrites?: true | readonly string[] | undefined;
   /**

@@ -215,6 +215,26 @@ describe('Users at a port', () => {
     assert.equal(ada.take(), '>2 $10 invalidate *1 $2 b1');
   });
 
+  for (const login of ['AUTH ada pw', 'HELLO 3 AUTH ada pw']) {
+    it(`forget the keys that they have read as another user before ${login}`, () => {
+      setUsers('ada ~a* +@all');
+      const client = gate.connect();
+      client.send('HELLO 3', 'CLIENT TRACKING ON');
+      assert.match(client.send(login), />2 \$10 invalidate _$/);
+      assert.doesNotMatch(client.send(login), /invalidate/);
+    });
+  }
+
+  it('log in only after their earlier writes, whose invalidations need the earlier rights', () => {
+    setUsers('ada ~a* +@all');
+    const client = gate.connect();
+    client.send('SET b 1', 'AUTH ada pw');
+    assert.equal(client.connection.session.userName, 'default');
+    gate.commit();
+    assert.equal(client.take(), '+OK +OK');
+    assert.equal(client.connection.session.userName, 'ada');
+  });
+
   it('hear of keys that they may only write, and have asked for their length', async () => {
     setUsers('ada %W~a* +@all');
     const ada = login('ada');
