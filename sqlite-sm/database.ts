@@ -1,6 +1,6 @@
 // A connection to SQLite.
 //
-// The database is a cache of the log and the snapshots, so it never waits for the disk:
+// The database is a cache of the log and the snapshots, so no commit waits for the disk:
 // `synchronous=OFF`, and the marker next to the file (disk/marker.ts) says whether the kernel's
 // view of it can still be trusted. The other settings are for speed and short pauses:
 //

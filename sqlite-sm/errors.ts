@@ -33,3 +33,14 @@ export class FatalMachineError extends Error {
     this.code = code;
   }
 }
+
+const interrupted = 'a large write-back was interrupted';
+
+/** The file is the state of no entry, and has to be rebuilt (write-back-parts.ts). */
+export class IncompleteDatabaseError extends FatalMachineError {
+  readonly reason = interrupted;
+
+  constructor(name: string) {
+    super('outdated', `Cannot read ${name}: ${interrupted}`);
+  }
+}

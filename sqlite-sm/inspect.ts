@@ -5,7 +5,7 @@ import { findSnapshotDamage } from './disk/integrity.js';
 import { checkMarker, type MarkerVerdict, removeMarker } from './disk/marker.js';
 import { snapshotPath } from './disk/snapshot.js';
 import { readRounds, readSlots } from './disk/stored-state.js';
-import { FatalMachineError } from './errors.js';
+import { FatalMachineError, IncompleteDatabaseError } from './errors.js';
 import { type IncomingMove, type OutgoingMove, readMoves } from './moves/slot-moves.js';
 import type { SlotRange } from './owned-slots.js';
 import { type OpenRounds, readOpenRounds } from './rounds/open-rounds.js';
@@ -29,6 +29,8 @@ export interface DatabaseContents {
   readonly problems: readonly string[];
   /** The last entry applied; undefined when it cannot be read. */
   readonly appliedIndex: number | undefined;
+  /** Why the next start rebuilds the database, although it is not damaged. */
+  readonly rebuildReason?: string;
 }
 
 /**
@@ -47,6 +49,9 @@ export function checkDatabaseCopy(path: string): DatabaseContents {
       database.close();
     }
   } catch (error) {
+    if (error instanceof IncompleteDatabaseError) {
+      return { problems: [], appliedIndex: undefined, rebuildReason: error.reason };
+    }
     return { problems: [verdictOf(error)], appliedIndex: undefined };
   }
 }

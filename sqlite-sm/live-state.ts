@@ -44,6 +44,8 @@ export interface StateOptions extends DiskOptions {
   readonly writeBackLimits?: WriteBackLimits;
   /** As in `WriteBackOptions`. */
   readonly writeBackSliceBytes?: number;
+  /** As in `WriteBackSize`. */
+  readonly writeBackPartBytes?: number | undefined;
 }
 
 export interface StateEvents {
@@ -464,6 +466,8 @@ export class LiveState {
       databases: () => this.#keyspace.databases.all,
       onFileRead: () => this.#valueMemory.look(),
       sliceBytes: this.#options.writeBackSliceBytes,
+      partBytes: this.#options.writeBackPartBytes,
+      dataBytes: () => this.dataBytes,
       observers: this.#observers,
       head: () => ({
         index: this.#appliedIndex,

@@ -37,10 +37,15 @@
 // group's agreement on the meaning of commands, and is in the file only because it is state.
 
 import type { Database } from './database.js';
-import { FatalMachineError } from './errors.js';
+import { FatalMachineError, IncompleteDatabaseError } from './errors.js';
 import { firstUndividedDatabase } from './slot.js';
 
 export const schemaVersion = 3;
+/**
+ * The schema version of live.db between two parts of a write-back. Every release takes it for an
+ * outdated one, and rebuilds the file.
+ */
+const incompleteVersion = 0;
 /** Databases above 15 exist from here on. */
 export const undividedApplyVersion = 3;
 /**
@@ -239,6 +244,7 @@ export function readMetaOfAnyApplyVersion(database: Database, name: string): Met
     throw new FatalMachineError('resource', `Cannot read ${name}: its meta row is missing`);
   }
   const [schema, applyVersion, appliedIndex, appliedTerm, stamp, counter] = row;
+  if (schema === incompleteVersion) throw new IncompleteDatabaseError(name);
   if (schema !== schemaVersion) {
     throw new FatalMachineError(
       schema > schemaVersion ? 'unsupportedVersion' : 'outdated',
@@ -246,6 +252,11 @@ export function readMetaOfAnyApplyVersion(database: Database, name: string): Met
     );
   }
   return { appliedIndex, appliedTerm, stamp, counter, applyVersion };
+}
+
+export function setIncomplete(database: Database, isIncomplete: boolean): void {
+  const version = isIncomplete ? incompleteVersion : schemaVersion;
+  database.execute(`UPDATE meta SET schema_version = ${version}`);
 }
 
 /** Some tables are only made when they are first needed. */

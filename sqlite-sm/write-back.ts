@@ -45,6 +45,7 @@ import { IdList } from './memory/id-list.js';
 import type { ChangeLog, Keys } from './memory/keys.js';
 import { stringType } from './schema.js';
 import type { LongChanges } from './write-back-pace.js';
+import { partBytesDefault, WriteBackParts } from './write-back-parts.js';
 
 /** Size of a slice: a fraction of a millisecond's work. */
 const sliceBytesDefault = 256 * 1024;
@@ -77,6 +78,9 @@ export interface WriteBackOptions {
   readonly onFileRead: () => void;
   /** Size of a slice; a single row may be longer. */
   readonly sliceBytes?: number | undefined;
+  /** As in `WriteBackSize`. */
+  readonly partBytes?: number | undefined;
+  readonly dataBytes: () => number;
   readonly observers: Set<KeyObserver>;
 }
 
@@ -91,7 +95,7 @@ export interface KeyObserver {
 }
 
 /** Keys of one database whose rows are handed over, one after another. */
-interface Part {
+interface KeyRange {
   readonly keys: Keys;
   readonly entries: Uint32Array;
   next: number;
@@ -109,11 +113,14 @@ export class WriteBack implements ChangeLog {
   #deleted = new IdList();
   #generation: number | undefined;
   #changeCount = 0;
+  /** Of the values of the listed keys, as they were when they were listed. */
+  #changedBytes = 0;
   #longBytes = 0;
   #repeatedBytes = 0;
-  #part: Part | undefined;
-  /** The parts after `#part`. */
-  #parts: Iterator<Part, undefined> = partsOf([]);
+  #parts: WriteBackParts | undefined;
+  #range: KeyRange | undefined;
+  /** The ranges after `#range`. */
+  #ranges: Iterator<KeyRange, undefined> = rangesOf([]);
   /** Slices of the log that are still to leave, before the keys. */
   #elementSlices: Buffer[] = [];
   /** Some rows were not handed over yet. */
@@ -180,6 +187,7 @@ export class WriteBack implements ChangeLog {
     keys.entries.setInfo(entry, info | this.#flag);
     keys.changed.add(entry);
     this.#changeCount++;
+    this.#changedBytes += valueLength;
   }
 
   onRemoved(id: number): void {
@@ -222,8 +230,12 @@ export class WriteBack implements ChangeLog {
     assert(!this.isUnderWay, 'One write-back at a time');
     const { disk, head, databases } = this.#options;
     this.#onCommitted = onCommitted;
-    this.#parts = partsOf([...databases()].map((keys) => ({ keys, changed: keys.takeChanged() })));
-    this.#part = this.#parts.next().value;
+    this.#parts = this.#makeParts();
+    this.#changedBytes = 0;
+    this.#ranges = rangesOf(
+      [...databases()].map((keys) => ({ keys, changed: keys.takeChanged() })),
+    );
+    this.#range = this.#ranges.next().value;
     this.#elementSlices = this.elements.take();
     const deleted = this.#deleted.chunks;
     const generation = this.#generation;
@@ -237,6 +249,17 @@ export class WriteBack implements ChangeLog {
     this.#goOn();
   }
 
+  #makeParts(): WriteBackParts {
+    const { disk, dataBytes, partBytes = partBytesDefault } = this.#options;
+    const size = { changedBytes: this.#changedBytes, dataBytes: dataBytes(), partBytes };
+    const parts = new WriteBackParts(disk, size, () => {
+      if (this.#parts !== parts) return;
+      if (this.#isHandingOver) this.#goOn();
+      else this.#commit();
+    });
+    return parts;
+  }
+
   /** For a disk that works synchronously: what `begin` began is committed on return. */
   finish(): void {
     while (this.#isHandingOver) this.#handOverSlice();
@@ -245,49 +268,58 @@ export class WriteBack implements ChangeLog {
 
   /** The file is replaced or closed: nothing more is handed over. */
   abandon(): void {
-    this.#part = undefined;
-    this.#parts = partsOf([]);
+    this.#range = undefined;
+    this.#ranges = rangesOf([]);
     this.#elementSlices = [];
     this.#isHandingOver = false;
     this.#pendingFlag = 0;
     this.#slicesOnTheWay = 0;
+    this.#parts = undefined;
     this.#rows = this.#newSlice();
     this.#onCommitted = undefined;
   }
 
   #goOn(): void {
-    while (this.#isHandingOver && this.#slicesOnTheWay < slicesMax) this.#handOverSlice();
+    const parts = this.#parts!;
+    while (this.#isHandingOver && this.#slicesOnTheWay < slicesMax && !parts.isFull) {
+      parts.commitIfDue();
+      this.#handOverSlice();
+    }
   }
 
   /** Hands over rows until a slice is sent or there are no more. */
   #handOverSlice(): void {
     const elements = this.#elementSlices.shift();
     if (elements !== undefined) {
-      this.#options.disk.write(elements, this.#sliceOnTheWay());
+      this.#options.disk.write(elements, this.#sliceOnTheWay(elements.length));
       return;
     }
     const sliceCount = this.#sliceCount;
     while (this.#sliceCount === sliceCount) {
-      const part = this.#part;
-      if (part === undefined) return this.#commit();
-      if (part.next === part.entries.length) {
-        this.#part = this.#parts.next().value;
-        // Also when it is empty, because commands have handed over all keys of this part. Passing
+      const range = this.#range;
+      if (range === undefined) return this.#endHandingOver();
+      if (range.next === range.entries.length) {
+        this.#range = this.#ranges.next().value;
+        // Also when it is empty, because commands have handed over all keys of this range. Passing
         // over millions of them takes time, too, and clients get their turn between two slices.
         this.#send();
         return;
       }
-      const entry = part.entries[part.next] as number;
-      part.next++;
-      const isPending = part.keys.entries.info(entry) & this.#pendingFlag;
-      if (isPending) this.#handOver(part.keys, entry);
+      const entry = range.entries[range.next] as number;
+      range.next++;
+      const isPending = range.keys.entries.info(entry) & this.#pendingFlag;
+      if (isPending) this.#handOver(range.keys, entry);
     }
   }
 
-  #commit(): void {
+  #endHandingOver(): void {
     if (!this.#rows.isEmpty) this.#send();
     this.#isHandingOver = false;
     this.#pendingFlag = 0;
+    if (!this.#parts!.isSyncing) this.#commit();
+  }
+
+  #commit(): void {
     const onCommitted = this.#onCommitted;
     this.#options.disk.commit(() => this.#complete(onCommitted));
   }
@@ -339,7 +371,7 @@ export class WriteBack implements ChangeLog {
     const valueStart = start + nameLength;
     const value = large.bytes.subarray(valueStart, valueStart + valueLength);
     large.isLent = true;
-    const onDone = this.#sliceOnTheWay();
+    const onDone = this.#sliceOnTheWay(valueLength);
     this.#options.disk.writeLong(rows.take(), value, () => {
       large.isLent = false;
       onDone();
@@ -363,12 +395,13 @@ export class WriteBack implements ChangeLog {
   #send(rowBytes = 0): void {
     const rows = this.#rows;
     this.#rows = this.#newSlice(rowBytes);
-    this.#options.disk.write(rows.take(), this.#sliceOnTheWay(rows));
+    this.#options.disk.write(rows.take(), this.#sliceOnTheWay(rows.byteLength, rows));
   }
 
   /** Returns a function to be called when the slice was written. */
-  #sliceOnTheWay(rows?: RowPacker): () => void {
+  #sliceOnTheWay(byteLength: number, rows?: RowPacker): () => void {
     const onCommitted = this.#onCommitted;
+    this.#parts!.onWritten(byteLength);
     this.#sliceCount++;
     this.#slicesOnTheWay++;
     return () => {
@@ -384,9 +417,9 @@ export class WriteBack implements ChangeLog {
   }
 }
 
-function* partsOf(
+function* rangesOf(
   databases: readonly { readonly keys: Keys; readonly changed: EntrySet }[],
-): Generator<Part, undefined> {
+): Generator<KeyRange, undefined> {
   for (const { keys, changed } of databases) {
     for (const entries of changed.inPieces()) yield { keys, entries, next: 0 };
   }

@@ -75,6 +75,10 @@ class DiskServer {
         this.#writtenBytes += question.value.length;
         this.#openDisk.writeLong(toBuffer(question.row), question.value);
         return port.post({ kind: 'done' });
+      case 'commitPart':
+        return this.#openDisk.commitAndSync((error) => {
+          port.post(error ? { kind: 'failed', error: packError(error) } : { kind: 'synced' });
+        });
       case 'commit':
         this.#openDisk.commit(() => {});
         port.post({ kind: 'done' });

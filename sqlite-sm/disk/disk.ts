@@ -5,12 +5,14 @@
 //
 //   begin(head)   everything but the keys, as of that entry, and the rows to be deleted
 //   write(rows)   new or changed rows, in any order, in any number of slices
+//   commitPart    optional, between slices: the transaction ends, and another one begins
 //   commit(done)  the file is the state as of `head.index`
 //
 // If the process ends between `begin` and `commit`, the transaction is rolled back, and the entries
-// are applied again from the log. The calls are carried out in order, in another thread or in the
-// caller's (SqliteDisk). `begin` and `load` may not be called between `begin` and `commit`;
-// `replace` and `close` give up the write-back under way.
+// are applied again from the log. After a `commitPart` the next start rebuilds the file instead.
+// The calls are carried out in order, in another thread or in the caller's (SqliteDisk). `begin`
+// and `load` may not be called between `begin` and `commit`; `replace` and `close` give up the
+// write-back under way.
 //
 // When live.db cannot be written or read, that is a `FatalMachineError`, and the owner ends the
 // process. In the caller's thread it is thrown by the call in which it happened, or passed to its
@@ -122,6 +124,12 @@ export interface Disk {
    * `done`. They may be in shared memory, which avoids copying them to another thread.
    */
   writeLong(row: Buffer, value: Uint8Array, done?: () => void): void;
+
+  /**
+   * Commits the rows so far, and calls `done` when the file is synced. Rows may be written
+   * meanwhile, but the next commit waits for `done`. Without it, a write-back is one transaction.
+   */
+  commitPart?(done: () => void): void;
 
   /** Calls `done` when the file is the state as of `begin`'s entry. */
   commit(done: () => void): void;

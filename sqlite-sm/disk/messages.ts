@@ -3,6 +3,7 @@
 //   open ─▶            trusted:                                ─▶ opened
 //                      not: ◀─ untrusted, restore ─▶ progress… ─▶ opened
 //   begin, write …, commit ─▶       done for each write and commit, in their order
+//   commitPart ─▶ synced            later writes may be done before
 //   load ─▶ rows, more ─▶ rows, …   ─▶ loaded
 //
 // Every other request has an answer of its own. `failed` may come at any time, and is the last
@@ -26,6 +27,7 @@ export type Question =
   | { readonly kind: 'begin'; readonly head: WriteBackHead }
   | { readonly kind: 'write'; readonly rows: Uint8Array }
   | { readonly kind: 'writeLong'; readonly row: Uint8Array; readonly value: Uint8Array }
+  | { readonly kind: 'commitPart' }
   | { readonly kind: 'commit' }
   | { readonly kind: 'readValues'; readonly ids: Float64Array }
   | { readonly kind: 'sumKeys'; readonly ids: Float64Array }
@@ -48,6 +50,7 @@ export type Answer =
     }
   | { readonly kind: 'notOpened'; readonly error: PackedError }
   | { readonly kind: 'done' }
+  | { readonly kind: 'synced' }
   | { readonly kind: 'values'; readonly rows: Uint8Array }
   | { readonly kind: 'sum'; readonly sum: number }
   | {

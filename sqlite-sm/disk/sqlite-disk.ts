@@ -1,6 +1,6 @@
 // live.db in the caller's thread: each call is carried out before it returns.
 //
-// The file is a cache of the log and the snapshots. It never waits for the disk, and the marker
+// The file is a cache of the log and the snapshots. Its commits are not durable, and the marker
 // next to it (marker.ts) says whether the file of an earlier run can be trusted. If not, it is made
 // again from a snapshot, or empty.
 
@@ -9,7 +9,7 @@ import type { Buffer } from 'node:buffer';
 import type { DatabaseOptions } from '../database.js';
 import type { CopyProgress, MachineClock, MachineFiles, MachineTimers } from '../effects.js';
 import { isDamage, isOfOtherTables, isOutdated } from '../error-kinds.js';
-import { FatalMachineError } from '../errors.js';
+import { FatalMachineError, IncompleteDatabaseError } from '../errors.js';
 import type { Element } from '../kinds/element.js';
 import type { Disk, DiskDone, StoredState, WriteBackHead } from './disk.js';
 import { sumStoredKeys } from './key-sums.js';
@@ -66,6 +66,8 @@ export class SqliteDisk implements Disk {
   #status: 'open' | 'replacing' | 'failed' | 'closed' = 'open';
   /** Between `begin` and `commit`. */
   #isWriting = false;
+  /** What waits for the sync of a part; undefined while there is none. */
+  #whenSynced: (() => void)[] | undefined;
   /** Set until its last row is read. Nothing may be written meanwhile. */
   #reader: StoredRows | undefined;
   /** The last entry that is in the file, and the one that the write-back under way leads to. */
@@ -98,6 +100,7 @@ export class SqliteDisk implements Disk {
       return openStore(options, 'live', reason);
     } catch (error) {
       if (isDamage(error) || isOfOtherTables(error)) return 'the database is damaged';
+      if (error instanceof IncompleteDatabaseError) return error.reason;
       if (isOutdated(error)) return 'the database is of an older version';
       throw error;
     }
@@ -154,6 +157,29 @@ export class SqliteDisk implements Disk {
       this.#store.writeLong(row, value);
     });
     if (done !== undefined) this.#later(done);
+  }
+
+  /**
+   * `Disk.commitPart`, for the thread of a `ThreadDisk`. A caller in this thread cannot wait for
+   * the sync. `done` is not called after `replace` or `close`.
+   */
+  commitAndSync(done: DiskDone): void {
+    this.#attempt(() => {
+      assert(this.#isWriting, 'What is committed has begun');
+      assert(this.#whenSynced === undefined, 'One part at a time');
+      this.#store.commitPart();
+    });
+    this.#snapshot?.onCommit();
+    this.#attempt(() => this.#store.begin());
+    const waiting: (() => void)[] = [];
+    this.#whenSynced = waiting;
+    this.#store.live.file.sync((error) => {
+      this.#whenSynced = undefined;
+      const isWanted = this.#status === 'open';
+      const failure = error && this.#onSyncFailure(error);
+      for (const callback of waiting) callback();
+      if (isWanted) done(failure);
+    });
   }
 
   commit(done: () => void): void {
@@ -296,9 +322,17 @@ export class SqliteDisk implements Disk {
     }
     this.#status = 'replacing';
     this.#stopWork();
-    const replace = (): void => this.#replaceFile(source, done);
-    if (this.#snapshot === undefined) replace();
-    else this.#snapshot.stop(new Error('another snapshot is being installed'), replace);
+    this.#releaseFile('another snapshot is being installed', () => this.#replaceFile(source, done));
+  }
+
+  /** Calls back when no operation on the descriptor of the main file is under way. */
+  #releaseFile(reason: string, callback: () => void): void {
+    const afterSync = (): void => {
+      if (this.#whenSynced === undefined) callback();
+      else this.#whenSynced.push(callback);
+    };
+    if (this.#snapshot === undefined) afterSync();
+    else this.#snapshot.stop(new Error(reason), afterSync);
   }
 
   #replaceFile(
@@ -349,17 +383,15 @@ export class SqliteDisk implements Disk {
     this.#stopWork();
     this.#status = 'closed';
     const { live } = this.#store;
-    const snapshot = this.#snapshot;
-    // Operations on the descriptor that are under way end later.
-    snapshot?.stop(new Error('live.db was closed'), () => {
+    const reason = 'live.db was closed';
+    // A snapshot gives the checkpoints back to the connection.
+    this.#snapshot?.stop(new Error(reason));
+    live.closeDatabase();
+    if (isWhole) markClosed(this.#options.files, this.#path, this.#options.bootId);
+    this.#releaseFile(reason, () => {
       live.closeFile();
       done();
     });
-    live.closeDatabase();
-    if (isWhole) markClosed(this.#options.files, this.#path, this.#options.bootId);
-    if (snapshot !== undefined) return;
-    live.closeFile();
-    done();
   }
 
   /** Closing the file rolls back an open transaction. */

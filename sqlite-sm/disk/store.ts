@@ -3,7 +3,7 @@
 import type { Buffer } from 'node:buffer';
 import type { DatabaseOptions, RowStatement, WriteStatement } from '../database.js';
 import type { MachineFiles } from '../effects.js';
-import { elementsApplyVersion, stringType } from '../schema.js';
+import { elementsApplyVersion, setIncomplete, stringType } from '../schema.js';
 import { DeadRows } from './dead-rows.js';
 import type { StateHead, StoredState, WriteBackHead } from './disk.js';
 import { ElementReader } from './element-reader.js';
@@ -51,6 +51,7 @@ export class Store {
   readonly #begin: WriteStatement;
   readonly #commit: WriteStatement;
   readonly #value: RowStatement<Buffer | null>;
+  #isIncomplete = false;
 
   /** The file must exist. Throws the errors of files, SQLite and `readMeta`. */
   static open(
@@ -96,9 +97,21 @@ export class Store {
     this.#rows.writeLong(row, value);
   }
 
+  /** Ends a write-back. */
   commit(): void {
     this.#rows.flush();
     this.#elements.flush();
+    this.#commitAs(false);
+  }
+
+  /** Rows that are being gathered stay for a later transaction. */
+  commitPart(): void {
+    this.#commitAs(true);
+  }
+
+  #commitAs(isIncomplete: boolean): void {
+    if (isIncomplete !== this.#isIncomplete) setIncomplete(this.live.database, isIncomplete);
+    this.#isIncomplete = isIncomplete;
     this.#commit.run();
   }
 

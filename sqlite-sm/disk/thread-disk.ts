@@ -46,6 +46,7 @@ export class ThreadDisk implements Disk {
   #onOpened: OpenDone | undefined;
   /** Callbacks of writes and commits, in order; undefined when they are no longer needed. */
   #waiting: ((() => void) | undefined)[] = [];
+  #onSynced: (() => void) | undefined;
   #onValues: ((rows: Buffer) => void) | undefined;
   #onSums: ((sum: number) => void)[] = [];
   #onSnapshot: SnapshotDone | undefined;
@@ -99,8 +100,16 @@ export class ThreadDisk implements Disk {
     ]);
   }
 
+  commitPart(done: () => void): void {
+    this.#assertOpen();
+    assert(this.#onSynced === undefined, 'One part at a time');
+    this.#onSynced = done;
+    this.#port.post({ kind: 'commitPart' });
+  }
+
   commit(done: () => void): void {
     this.#assertOpen();
+    assert(this.#onSynced === undefined, 'The last part is synced');
     this.#waiting.push(done);
     this.#port.post({ kind: 'commit' });
   }
@@ -202,6 +211,7 @@ export class ThreadDisk implements Disk {
     this.#onValues = undefined;
     this.#onRows = undefined;
     this.#onLoaded = undefined;
+    this.#onSynced = undefined;
     this.#onSums = [];
     this.#reader?.close();
     this.#reader = undefined;
@@ -223,6 +233,11 @@ export class ThreadDisk implements Disk {
         return this.#giveUpOpening(unpackError(answer.error));
       case 'done':
         return this.#waiting.shift()?.();
+      case 'synced': {
+        const done = this.#onSynced;
+        this.#onSynced = undefined;
+        return done?.();
+      }
       case 'values': {
         const done = this.#onValues;
         this.#onValues = undefined;

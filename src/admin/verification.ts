@@ -191,16 +191,18 @@ function verifyDatabase(directory: string, steps: StepListener): DatabaseFinding
     bootId: bootId(),
     files: machineFiles,
   });
-  if (!isTrusted) {
-    const text = `not trusted, ${reason}: the next start rebuilds it`;
+  const untrusted = (why: string): DatabaseFindings => {
+    const text = `not trusted, ${why}: the next start rebuilds it`;
     return { findings: [note(about, text)], index: 0 };
-  }
+  };
+  if (!isTrusted) return untrusted(reason);
   const contents = onCopyOf(join(directory, about), steps, checkDatabaseCopy);
   if (typeof contents === 'string') {
     const text = `trusted, ${reason}; not checked: ${contents}`;
     return { findings: [note(about, text)], index: undefined };
   }
-  const { problems, appliedIndex } = contents;
+  const { problems, appliedIndex, rebuildReason } = contents;
+  if (rebuildReason !== undefined) return untrusted(rebuildReason);
   if (appliedIndex === undefined) {
     const text =
       `${problems.slice(0, problemsShown).join('; ')}. Without the file live.db.marker the ` +

@@ -179,7 +179,12 @@ export class Cluster {
       watcher,
       raft: plan.raft,
       maxSegmentFileSize: plan.maxSegmentFileSize,
-      writeBack: { writeBackLimits: plan.writeBack, writeBackSliceBytes: plan.writeBackSliceBytes },
+      writeBack: {
+        writeBackLimits: plan.writeBack,
+        writeBackSliceBytes: plan.writeBackSliceBytes,
+        // With the smallest slices, most write-backs have several parts.
+        writeBackPartBytes: plan.writeBackSliceBytes === 1 ? 1 : undefined,
+      },
       memory: plan,
       evictions,
       flushes,

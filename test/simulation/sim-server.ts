@@ -47,7 +47,10 @@ const clusterId = '0'.repeat(32);
 export type DiskPart = 'voteFile' | 'log' | 'snapshots' | 'state';
 
 /** How far live.db may fall behind, and in what pieces it follows. */
-export type WriteBackOptions = Pick<MachineOptions, 'writeBackLimits' | 'writeBackSliceBytes'>;
+export type WriteBackOptions = Pick<
+  MachineOptions,
+  'writeBackLimits' | 'writeBackSliceBytes' | 'writeBackPartBytes'
+>;
 
 /** Whoever looks at the servers while they run. */
 export interface Watcher {

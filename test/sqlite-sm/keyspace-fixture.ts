@@ -18,6 +18,7 @@ export function makeWrittenKeyspace(
   head: () => Omit<WriteBackHead, 'deleted' | 'generation'>,
 ): { readonly keyspace: Keyspace; readonly changes: WriteBack } {
   const changes: WriteBack = new WriteBack({
+    dataBytes: () => 0,
     disk,
     head,
     databases: () => keyspace.databases.all,

@@ -19,13 +19,13 @@ export class SteppedMachine {
   readonly #directory: string;
   readonly #ports = new PortPair();
   readonly #timers = new ManualTimers();
-  readonly #files = new GatedFiles();
+  readonly files = new GatedFiles();
   readonly #disk: ThreadDisk;
 
   /** Opened, and its keys are yet to be loaded. */
   constructor(directory: string, options: Partial<MachineOptions>) {
     this.#directory = directory;
-    const effects = { files: this.#files.files, timers: this.#timers, clock: this.#timers };
+    const effects = { files: this.files.files, timers: this.#timers, clock: this.#timers };
     serveDisk(this.#ports.thread, effects);
     let opened: OpenedDisk<ThreadDisk> | undefined;
     const common = { directory, bootId, ...effects, cacheBytes: 256 * 1024 };
@@ -47,7 +47,12 @@ export class SteppedMachine {
     if (choice === 0) this.#ports.deliver('thread');
     else if (choice === 1) this.#ports.deliver('owner');
     else if (choice === 2 && this.#timers.pending > 0) this.#timers.fire();
-    else if (this.#files.pending > 0) this.#files.step();
+    else if (this.files.pending > 0) this.files.step();
+  }
+
+  /** Delivers all messages. Files and timers wait. */
+  deliverAll(): void {
+    this.#ports.deliverAll();
   }
 
   until(random: SeededRandom, isDone: () => boolean): void {

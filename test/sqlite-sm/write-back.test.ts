@@ -124,6 +124,8 @@ interface Snapshot {
   readonly directory: string;
 }
 
+const isInterrupted = ({ startReason }: { startReason: string }) => /interrupted/.test(startReason);
+
 /** One replica through all its lives. */
 class Replica {
   readonly #random: SeededRandom;
@@ -133,7 +135,12 @@ class Replica {
   #isTakingSnapshot = false;
   #lookedAt = 0;
 
-  constructor(random: SeededRandom, digests: readonly string[]) {
+  readonly #partBytes: number | undefined;
+  /** Starts that found a part of a write-back. */
+  rebuildCount = 0;
+
+  constructor(random: SeededRandom, digests: readonly string[], partBytes?: number) {
+    this.#partBytes = partBytes;
     this.#random = random;
     this.#digests = digests;
     this.#current = this.#open(makeDirectory());
@@ -184,7 +191,8 @@ class Replica {
     const machine = openMachine(this.#current.copy());
     const { appliedIndex } = machine;
     // The news of another commit may be on its way.
-    assert(appliedIndex >= savedIndex, 'What was committed is not there');
+    const isRebuilt = this.#partBytes !== undefined && isInterrupted(machine);
+    assert(isRebuilt || appliedIndex >= savedIndex, 'What was committed is not there');
     assert.equal(machine.digest(), this.#digests[appliedIndex], `live.db is not ${appliedIndex}`);
     machine.close();
   }
@@ -206,7 +214,9 @@ class Replica {
         lookMs: 5,
       },
       writeBackSliceBytes: random.pick([1, 1_000, 256 * 1024]),
+      writeBackPartBytes: this.#partBytes,
     });
+    if (isInterrupted(opened.machine)) this.rebuildCount++;
     this.#current = opened;
     let isLoaded = false;
     opened.machine.load((error) => {
@@ -276,4 +286,20 @@ describe('live.db behind a state in memory', () => {
       replica.end();
     });
   }
+
+  it('is that, or is rebuilt, when write-backs have parts [slow]', () => {
+    let rebuildCount = 0;
+    for (const seed of seedsToRun(4)) {
+      const random = new SeededRandom(seed);
+      const entries = makeEntries(random);
+      const replica = new Replica(random, digestsOf(entries), 1);
+      while (replica.appliedIndex < entryCount) {
+        replica.apply(entries[replica.appliedIndex]!);
+        replica.live();
+      }
+      replica.end();
+      rebuildCount += replica.rebuildCount;
+    }
+    assert(rebuildCount > 0, 'No kill came between two parts');
+  });
 });
