@@ -135,6 +135,8 @@ export class ConnectionModel {
       const isDouble = name === 'ZSCORE' && text !== null && this.session.protocol === 3;
       return read(isDouble ? Number(text) : text);
     }
+    // As in Redis, the same score is no change, and has no notification.
+    if (name === 'ZADD' && fields.get(second) === first) return { reply: 0 };
     const { size } = fields;
     if (name === 'HSET') fields.set(first, second);
     else fields.set(second, first);
