@@ -48,6 +48,8 @@ describe('Scripts in a cluster', () => {
     }
     await cluster.server(2).kill9();
     await cluster.server(2).start();
+    // It may run the endless scripts again, which takes longer than a command waits for a leader.
+    await cluster.converged();
     clients[1] = await eventually('the base port is open', () => {
       return RespConnection.open(cluster.server(2).basePort);
     });
