@@ -106,7 +106,7 @@ function authenticate(
     const isRestrictedAnew = user !== session.user && user.permissions !== undefined;
     session.user = user;
     session.isAuthenticated = true;
-    // The client is no longer told of changes to keys that this user may not read.
+    // Keys that this user may not access get no invalidations, so cached ones would become stale.
     if (isRestrictedAnew && session.tracking !== undefined) context.tracking.makeForget(session);
     return okReply;
   }
