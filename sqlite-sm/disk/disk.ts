@@ -1,7 +1,7 @@
 // The interface between the keyspace in memory and the side that owns live.db.
 //
 // Commands work in memory, and live.db follows. From time to time a *write-back* brings the file to
-// the state as of one entry, in one transaction:
+// the state as of one entry, usually in one transaction:
 //
 //   begin(head)   everything but the keys, as of that entry, and the rows to be deleted
 //   write(rows)   new or changed rows, in any order, in any number of slices
