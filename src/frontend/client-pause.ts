@@ -42,9 +42,13 @@ export class ClientPause {
     return this.#options.waitingCount();
   }
 
-  /** Read for every command. */
   get mode(): PauseMode {
     return this.#mode;
+  }
+
+  /** Whether a data command or a server command has to wait now. Asked for every command. */
+  affects(command: { name: string; isWrite?: boolean }): boolean {
+    return this.#mode !== 'none' && (this.#mode === 'all' || isPausedAsWrite(command));
   }
 
   /** A client has left, and these writes of it may still take effect. */

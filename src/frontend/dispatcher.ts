@@ -14,8 +14,8 @@
 //   7. Does it have to wait for earlier commands of its client?
 //   8. It is sent: to `base-port/group-links.ts`, or at a replica port to `src/group/admission.ts`.
 //
-// Repetitions of a write in a pipeline skip the checks that cannot differ (`write-batch.ts`).
-// Simple reads of idle clients share their checks and their confirmation (`read-batcher.ts`).
+// Every write passes all steps. Simple reads of idle clients can share a confirmation instead
+// (`read-batcher.ts`), if the functions of steps 2, 3, 5 and 6 have no objection.
 //
 // Writes become part of the open entry. Reads are confirmed, by a majority or at a follower by the
 // leader, and then answered from the state. On one connection, a read that follows an unfinished
@@ -54,7 +54,6 @@ import {
   notWhileListening,
   unknownCommand,
 } from './client-errors.js';
-import { isPausedAsWrite } from './client-pause.js';
 import { isListening } from './commands/connection.js';
 import { findServerCommand } from './commands/index.js';
 import { refusalOf } from './commands/refused.js';
@@ -77,7 +76,6 @@ import {
 import { fullName, isAdministrative, ServerCommandSteps } from './server-command-steps.js';
 import { Monitors } from './subscriptions/monitors.js';
 import { Transactions } from './transactions.js';
-import { WriteBatch } from './write-batch.js';
 
 export class Dispatcher {
   readonly #parts: DispatchParts;
@@ -87,7 +85,6 @@ export class Dispatcher {
   readonly #serverCommands: ServerCommandSteps;
   readonly #transactions: Transactions;
   readonly #monitors: Monitors;
-  readonly #writes: WriteBatch;
   readonly #pausedScripts: PausedScripts;
   /** By database. */
   readonly #reads: (ReadBatcher | undefined)[] = [];
@@ -102,7 +99,6 @@ export class Dispatcher {
     this.#outcomes = outcomes;
     this.#pops = keys && new BlockedPops({ ...policy, keys, blocked, isPaused, timers });
     this.#serverCommands = new ServerCommandSteps(this.#parts);
-    this.#writes = new WriteBatch(this.#parts);
     this.#pausedScripts = new PausedScripts(this.#parts);
     const showScriptCall = (database: number, args: readonly Buffer[]): void => {
       // Followers apply what another replica has taken.
@@ -124,8 +120,6 @@ export class Dispatcher {
 
   /** False when the command has to be dispatched again later (see `Holds`). */
   dispatch(connection: Connection, args: Buffer[]): boolean {
-    if (connection.isMidPipeline && this.#writes.take(connection, args)) return true;
-    this.#writes.end();
     // One look at the clock serves all commands that have arrived together.
     if (connection.hasNewInput) connection.session.lastCommandAtMs = this.#parts.nowMs();
     connection.hasNewInput = false;
@@ -255,10 +249,7 @@ export class Dispatcher {
     if (isListening(session) && !commandsWhileListening.has(command.name)) {
       return this.#outcomes.refuse(connection, notWhileListening(this.#outcomes.commandName!));
     }
-    if (this.#parts.holds.pause.mode === 'all') return this.#outcomes.hold(connection, 'pause');
-    if (this.#parts.holds.pause.mode === 'write' && isPausedAsWrite(command)) {
-      return this.#outcomes.hold(connection, 'pause');
-    }
+    if (this.#parts.holds.pause.affects(command)) return this.#outcomes.hold(connection, 'pause');
     if (data !== undefined) {
       return this.#dispatchData(connection, data, [Buffer.from(data.name), ...args.slice(1)]);
     }
@@ -275,10 +266,11 @@ export class Dispatcher {
     const { session } = connection;
     const { log, replica } = this.#policy;
     const outcomes = this.#outcomes;
-    const { mode } = this.#parts.holds.pause;
-    if (mode === 'all') return outcomes.hold(connection, 'pause');
-    if (mode === 'write' && isPausedAsWrite(command))
+    const { pause } = this.#parts.holds;
+    if (pause.affects(command)) {
+      if (pause.mode === 'all') return outcomes.hold(connection, 'pause');
       return this.#runAsRead(connection, command, args);
+    }
     const keys = commandKeys(command, args);
     for (const key of keys) {
       if (key.length > limits.keyBytesMax) return outcomes.refuse(connection, keyTooLong);
@@ -307,7 +299,6 @@ export class Dispatcher {
       return outcomes.hold(connection, 'order');
     }
     this.#parts.statistics.hotKeys.see(session.database, keys);
-    if (!this.#monitors.isWatched) this.#writes.begin(connection, command, args);
     this.#accept(connection, command, route, args);
     return true;
   }

@@ -5,22 +5,18 @@
 //   client 3   HGET d field ──────┘
 //
 // A batch is closed before its confirmation is requested, so every read in it sees all writes that
-// were acknowledged before it arrived. A read that fails a check here is left to the dispatcher.
+// were acknowledged before it arrived. A read that fails a check here is left to the dispatcher,
+// so a batch has no rules for errors or waiting. Only plain sessions get here (`Session.isPlain`).
 
 import { BatchPace } from '../../raft/index.js';
 import { RepeatedRequests } from '../../resp/index.js';
-import {
-  arityFits,
-  type Command,
-  findCommand,
-  undividedSlot,
-  versionOfCommand,
-} from '../../sqlite-sm/index.js';
+import { arityFits, type Command, findCommand, undividedSlot } from '../../sqlite-sm/index.js';
 import { internalCaller, isSimple, ReadBatch, type ReplyTarget } from '../link/index.js';
 import { limits } from '../options/index.js';
 import { BatchedReads } from './batched-reads.js';
 import type { Connection } from './connection/connection.js';
 import type { DispatchParts } from './dispatch-parts.js';
+import { isKnownToGroup } from './routing-policy.js';
 
 export class ReadBatcher {
   readonly #parts: DispatchParts;
@@ -84,11 +80,10 @@ export class ReadBatcher {
 
   #admits({ session }: Connection, command: Command): boolean {
     const { holds, policy } = this.#parts;
-    if (holds.pause.mode === 'all' || session.silentReplies > 0) return false;
-    if (session.tracking !== undefined || session.subscriptions !== undefined) return false;
-    const version = versionOfCommand(command, this.#database);
-    if (version === 1) return this.#open.length > 0 || this.#isLedHere();
-    return this.#isLedHere() && policy.log.hasVersion(version, this.#slot);
+    if (holds.pause.affects(command)) return false;
+    // The leader is checked again when the batch is sent.
+    if (this.#open.length === 0 && !this.#isLedHere()) return false;
+    return isKnownToGroup(policy.log, command, session.database, this.#slot);
   }
 
   #isLedHere(): boolean {

@@ -117,9 +117,20 @@ export function versionRefusal(
     const refusal = refusalOfScripts(session.scriptPermissions, log, slot);
     if (refusal !== undefined) return refusal;
   }
-  const version = versionOfCommand(command, session.selectedDatabase, args);
-  const isKnown = version === applyVersion || log.hasVersion(version, slot);
+  const isKnown = isKnownToGroup(log, command, session.selectedDatabase, slot, args);
   return isKnown ? undefined : unknownElsewhereReply;
+}
+
+/** Whether all members know the command and the database, and any options in `args`. */
+export function isKnownToGroup(
+  log: CommandLog,
+  command: Command,
+  database: number,
+  slot: number,
+  args?: readonly Buffer[],
+): boolean {
+  const version = versionOfCommand(command, database, args);
+  return version === 1 || log.hasVersion(version, slot);
 }
 
 /** The answer where the group cannot run scripts of such a user. */

@@ -1,5 +1,5 @@
 // What a `VariedClient` sends: settings of its connection, and pipelines that repeat one command.
-// Those are what read batches, write batches and runs take (decisions 73, 74 and 76).
+// Those are what read batches and runs take (decisions 73 and 76).
 
 import { limits } from '../../src/options/limits.js';
 import type { ConnectionModel } from '../checkers/connection-model.js';

@@ -317,7 +317,7 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
    * Called only after a route `here`. The group may still refuse a command that its leader knows.
    */
   hasVersion(version: number, slot: number): boolean {
-    return slot === crossGroupSlot || this.#linkTo(slot)!.knows(version);
+    return slot === crossGroupSlot || this.#linkTo(slot)?.knows(version) === true;
   }
 
   /** The link sends what is reserved at the end of the turn. The leader fills in the shortage. */

@@ -34,7 +34,7 @@ import type { ByteStream } from '../rdb-transfer.js';
 import { invalidationOf } from './client-tracking.js';
 import { DirectWrite } from './direct-write.js';
 import { type Claim, ExecReply } from './exec-reply.js';
-import { commandInPlace, endInPlace, mayDispatchInPlace } from './in-place-commands.js';
+import { commandInPlace, endInPlace } from './in-place-commands.js';
 import { InputBudget, unreservedBytes } from './input-budget.js';
 import { copyOfRead, type InPlaceReader, readBuffer, readInPlace } from './read-buffer.js';
 import type { PushTarget, Session } from './session.js';
@@ -170,8 +170,6 @@ export class Connection implements ReplyTarget, InPlaceReader {
   idleChecks = 0;
   /** Bytes have arrived since a command was dispatched. */
   hasNewInput = false;
-  /** The command being dispatched directly follows another, with nothing in between. */
-  isMidPipeline = false;
   /** It has left a read batch because more input arrived, and is likely to do so again. */
   isMultiplexed = false;
   /** Later commands wait until this one is answered, because parts of it may be sent again. */
@@ -604,7 +602,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
   /** Returns whether the bytes were taken. */
   #joinBatch(bytes: Buffer, length: number): boolean {
     if (this.isWaiting || this.parser.bufferedBytes > 0 || !this.#mayDispatch()) return false;
-    if (!mayDispatchInPlace(this.session)) return false;
+    if (!this.session.isPlain) return false;
     this.#batch = this.#owner.batchReads(this, bytes, length);
     return this.#batch !== undefined;
   }
@@ -637,18 +635,16 @@ export class Connection implements ReplyTarget, InPlaceReader {
   /** Returns how many bytes were used. A command that must be held is left to the parser. */
   #dispatchInPlace(length: number): number {
     const hasEarlierInput = this.#held !== undefined || this.parser.bufferedBytes > 0;
-    if (hasEarlierInput || !mayDispatchInPlace(this.session)) return 0;
+    if (hasEarlierInput || !this.session.isPlain) return 0;
     let end = 0;
     this.#isProcessing = true;
     while (end < length && this.#mayDispatch()) {
       const args = commandInPlace(end, length);
       if (args === undefined || !this.#owner.dispatch(this, args)) break;
       end = endInPlace();
-      this.isMidPipeline = true;
       this.#addPushes();
     }
     this.#isProcessing = false;
-    this.isMidPipeline = false;
     return end;
   }
 
@@ -711,12 +707,10 @@ export class Connection implements ReplyTarget, InPlaceReader {
         break;
       }
       this.#onTaken();
-      this.isMidPipeline = true;
       this.#addPushes();
       if (this.#output.byteLength > limits.outputPauseBytes) this.#write();
     }
     this.#isProcessing = false;
-    this.isMidPipeline = false;
     this.#addPushes();
     this.#pauseOrResume();
   }

@@ -3,25 +3,20 @@
 // The next read overwrites that buffer, so nothing may keep a view of it. The dispatcher copies a
 // simple write into the open entry and keeps none of its arguments, so a value is copied once on
 // its way from the socket to the log. A read waits for its confirmation, and gets copies.
+//
+// The session must be plain: a transaction keeps its arguments, and so may a check of permissions.
 
 import { Buffer } from 'node:buffer';
 import { InPlaceParser } from '../../../resp/index.js';
 import { findCommand } from '../../../sqlite-sm/index.js';
 import { isSimple } from '../../link/index.js';
 import { readBuffer } from './read-buffer.js';
-import type { Session } from './session.js';
 
 /** A longer read is copied as a whole, and not argument by argument. */
 const readBytesMax = 256;
 const parser = new InPlaceParser(readBuffer);
 /** The name of the last simple write. The parser returns the same buffer for the same name. */
 let writeName: Buffer = Buffer.alloc(0);
-
-/** A transaction keeps the arguments of its commands, and so may a check of permissions. */
-export function mayDispatchInPlace(session: Session): boolean {
-  const { isAuthenticated, transaction, permissions } = session;
-  return isAuthenticated && transaction === undefined && permissions === undefined;
-}
 
 /** The command at `start` of the `length` bytes that were read, if it is one of these. */
 export function commandInPlace(start: number, length: number): Buffer[] | undefined {

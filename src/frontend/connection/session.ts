@@ -136,6 +136,21 @@ export class Session implements Caller {
     this.permissions = user?.permissions;
   }
 
+  /**
+   * Nothing in this session refuses, queues, tracks or silences a data command. Only then are its
+   * commands parsed in place or its reads batched, so a new mode of that kind belongs here.
+   */
+  get isPlain(): boolean {
+    return (
+      this.isAuthenticated &&
+      this.permissions === undefined &&
+      this.transaction === undefined &&
+      this.subscriptions === undefined &&
+      this.tracking === undefined &&
+      this.silentReplies === 0
+    );
+  }
+
   /** The database of the next command. A SELECT inside MULTI counts. */
   get selectedDatabase(): number {
     return this.transaction?.database ?? this.database;

@@ -23,11 +23,8 @@ describe('A pipeline that repeats a write', () => {
     return `${early} ${client.take()}`.trim();
   }
 
-  it('checks the free space once, and counts and routes each command', () => {
-    let checks = 0;
-    Object.defineProperty(gate.disk, 'isLow', { get: () => ++checks < 0 });
+  it('counts and routes each command', () => {
     client.send('INCR a', 'INCR b', 'INCR a');
-    assert.equal(checks, 1);
     assert.deepEqual(
       gate.taken.map(({ pending }) => pending.slot),
       [...'aba'].map((name) => keySlot(Buffer.from(name))),
@@ -37,10 +34,9 @@ describe('A pipeline that repeats a write', () => {
     assert.equal(gate.statistics.of('incr').calls, 3);
   });
 
-  it('checks it again for later input', () => {
-    client.send('SET a 1', 'SET b 1');
-    gate.disk.isLow = true;
-    client.send('SET c 1', 'SET d 1');
+  it('checks the free space for each command', () => {
+    Object.defineProperty(gate.disk, 'isLow', { get: () => gate.taken.length === 2 });
+    client.send('SET a 1', 'SET b 1', 'SET c 1', 'SET d 1');
     assert.equal(gate.taken.length, 2);
   });
 
