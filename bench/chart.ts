@@ -3,9 +3,9 @@
 //
 // It has its own background, so that it is readable on light and dark pages.
 
+import type { Measurement } from './drive.js';
 import { median } from './median.js';
 import { grouped } from './number-text.js';
-import type { Measurement } from './report.js';
 
 /** In the order of the peers. Lines differ in mark and width as well as in colour. */
 const styles = [
@@ -42,9 +42,9 @@ const panels: readonly Panel[] = [
   { title: 'p99, ms', figure: (one) => one.p99Ms, scaleOf: logarithmicScale },
 ];
 
-/** An SVG of the mixed loads. Undefined when none was measured. */
+/** An SVG of the loads with half SET, half GET. Undefined when none was measured. */
 export function chartText(measurements: readonly Measurement[]): string | undefined {
-  const charted = measurements.filter(({ row }) => Object.keys(row.mix).length > 1);
+  const charted = measurements.filter(({ row }) => row.mix.set === row.mix.get);
   if (charted.length === 0) return undefined;
   const peers = [...new Set(charted.map(({ peer }) => peer))];
   const [what] = charted[0]!.row.name.split(/, \d/) as [string];

@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { Trouble } from '../cluster-scripts/trouble.js';
 import { measureCommands } from './commands.js';
-import { cpuSeconds } from './cpu-time.js';
+import { cpuSeconds, ownCpuSeconds } from './cpu-time.js';
 import { type Driven, drive, loadKeys, type ThroughputRow } from './drive.js';
 import { busyShare, machineSpeed } from './machine.js';
 import type { Figures, Measured, MeasuredFile } from './measured.js';
@@ -132,7 +132,8 @@ async function load(
   { seconds, warmUpSeconds }: Settings,
 ): Promise<Driven> {
   if ('get' in row.mix || row.hasSnapshots) await loadKeys(running, row.valueBytes);
-  const cpuSecondsNow = (): number => cpuSeconds(running.pids);
+  const { pids } = running;
+  const cpuSecondsNow = () => ({ all: cpuSeconds(pids), leader: ownCpuSeconds(pids[0]!) });
   const isLong = 'set' in row.mix && row.valueBytes >= largeValueBytes;
   const duration = { seconds: isLong ? seconds * largeValuesLast : seconds, warmUpSeconds };
   const before = running.snapshotCount();

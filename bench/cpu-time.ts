@@ -32,6 +32,11 @@ export function cpuSeconds(pids: readonly number[]): number {
   return ticks.reduce((sum, each) => sum + each, 0) / ticksPerSecond;
 }
 
+/** Without children that still run, such as the followers of the floor. */
+export function ownCpuSeconds(pid: number): number {
+  return parseStat(fs.readFileSync(`/proc/${pid}/stat`, 'utf8')).ticks / ticksPerSecond;
+}
+
 function withChildren(pid: number, times: ReadonlyMap<number, ProcessTimes>): number {
   let ticks = times.get(pid)!.ticks;
   for (const [child, { parent }] of times) {

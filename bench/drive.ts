@@ -40,8 +40,17 @@ export interface Driven {
   readonly seconds: number;
   /** Processor time of all processes of the peer together, for one request. */
   readonly cpuMicros: number;
+  /** The same of the process that the load connects to. */
+  readonly leaderCpuMicros: number;
   /** The number of snapshots that a server took meanwhile, for rows that are about them. */
   readonly snapshots?: number;
+}
+
+/** One round of one row at one peer. */
+export interface Measurement extends Driven {
+  readonly row: ThroughputRow;
+  /** The peer's title. */
+  readonly peer: string;
 }
 
 /** The target of a load. */
@@ -58,7 +67,7 @@ export async function drive(
   target: Target,
   { mix, valueBytes, clients, pipeline }: ThroughputRow,
   { warmUpSeconds, seconds }: Duration,
-  cpuSecondsNow: () => number,
+  cpuSecondsNow: () => { readonly all: number; readonly leader: number },
 ): Promise<Driven> {
   const options = { mix, valueSize: bytes(valueBytes), clients, pipeline };
   await faultlessLoad(target, { ...options, seconds: warmUpSeconds });
@@ -72,7 +81,8 @@ export async function drive(
     p99Ms,
     maxMs,
     seconds: result.seconds,
-    cpuMicros: ((cpuAfter - cpuBefore) / requests) * 1e6,
+    cpuMicros: ((cpuAfter.all - cpuBefore.all) / requests) * 1e6,
+    leaderCpuMicros: ((cpuAfter.leader - cpuBefore.leader) / requests) * 1e6,
   };
 }
 

@@ -2,7 +2,7 @@
 // the world.
 
 import { type CommandFigures, commandLines } from './commands.js';
-import { type Driven, keyCount, type ThroughputRow } from './drive.js';
+import { type Driven, keyCount, type Measurement } from './drive.js';
 import { type Figure, figureTable } from './group/figure.js';
 import type { MachineSpeed } from './machine.js';
 import type { Measured } from './measured.js';
@@ -12,13 +12,7 @@ import { grouped, threeDigits } from './number-text.js';
 import type { Peer } from './peers/peer.js';
 import type { Row } from './rows.js';
 import type { Settings } from './settings.js';
-
-/** One round of one row at one peer. */
-export interface Measurement extends Driven {
-  readonly row: ThroughputRow;
-  /** The peer's title. */
-  readonly peer: string;
-}
+import { isOfFoundingLoad, writesTable } from './writes-table.js';
 
 export interface Report {
   readonly settings: Settings;
@@ -41,8 +35,10 @@ export function reportTables(report: Report): Map<string, string> {
     memory: memoryTable,
     group: groupTable,
   };
+  const founding = throughputOf(report).filter(({ row }) => isOfFoundingLoad(row));
   return new Map([
     ['conditions', conditionsText(report)],
+    ['writes', founding.length > 0 ? writesTable(founding) : 'Not measured.'],
     ...Object.entries(tables).map(([place, table]): [string, string] => [
       place,
       report.rows.some(({ kind }) => kind === place) ? table(report) : 'Not measured.',
@@ -98,7 +94,7 @@ export function throughputOf({ rows, measured }: Pick<Report, 'rows' | 'measured
 }
 
 function throughputTable(report: Report): string {
-  const measurements = throughputOf(report);
+  const measurements = throughputOf(report).filter(({ row }) => !isOfFoundingLoad(row));
   const { title: first } = report.peers[0]!;
   const lines = report.rows.flatMap((row) => {
     const its = measurements.filter((one) => one.row === row);

@@ -41,7 +41,10 @@ export const rows: readonly Row[] = [
   throughput({ mix: both, valueBytes: 4096, clients: 1, hasFloor: false }),
   throughput({ mix: both, valueBytes: 4096, clients: 50, hasFloor: false }),
   throughput({ mix: both, valueBytes: 4096, clients: 200, wanted: target, hasFloor: false }),
-  throughput({ mix: both, valueBytes: 4096, clients: 1000, wanted: target }),
+  // The table by share of writes has these.
+  ...[get, { set: 1, get: 9 }, { set: 1, get: 3 }, both, set].map((mix) =>
+    throughput({ mix, valueBytes: 4096, clients: 1000 }),
+  ),
   throughput({ mix: set, valueBytes: 64, clients: 50, isForAll: true }),
   { kind: 'commands', name: 'redis-benchmark' },
   { kind: 'memory', name: 'memory' },
@@ -58,9 +61,8 @@ export const rows: readonly Row[] = [
 
 function throughput(load: LoadRow): ThroughputRow {
   const { mix, valueBytes, clients, pipeline = 1, hasSnapshots = false } = load;
-  const commands = Object.keys(mix).map((name) => name.toUpperCase());
   const name = [
-    commands.length === 1 ? commands[0] : `half ${commands.join(', half ')}`,
+    mixText(mix),
     valueBytes < 1024 ? ` ${valueBytes} B` : ` ${valueBytes / 1024} KiB`,
     clients === 1 ? ', 1 client' : `, ${clients} clients`,
     pipeline === 1 ? '' : ` x${pipeline}`,
@@ -76,6 +78,17 @@ function throughput(load: LoadRow): ThroughputRow {
     hasFloor: true,
     ...load,
   };
+}
+
+/** `SET`, `half SET, half GET` or `10 % SET, 90 % GET`. */
+function mixText(mix: LoadRow['mix']): string {
+  const sum = Object.values(mix).reduce((total, weight) => total + weight);
+  const parts = Object.entries(mix).map(([name, weight]) => {
+    const percent = (100 * weight) / sum;
+    const share = percent === 100 ? '' : percent === 50 ? 'half ' : `${percent} % `;
+    return share + name.toUpperCase();
+  });
+  return parts.join(', ');
 }
 
 /** The rows whose name matches, ignoring case. Throws `UsageError` when there is none. */

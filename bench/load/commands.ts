@@ -4,6 +4,7 @@
 // is encoded while the load runs. When values have different sizes, there are templates of many
 // sizes.
 
+import { createHash } from 'node:crypto';
 import { encodeReply } from '../../resp/index.js';
 
 interface Row {
@@ -88,7 +89,9 @@ function sizesOf({ words }: Row, { leastBytes, mostBytes }: ValueSize): number[]
 }
 
 function makeTemplate({ words }: Row, valueBytes: number): Template {
-  const value = 'x'.repeat(valueBytes);
+  // Random characters, which a server cannot compress. None of them marks a number.
+  const noise = createHash('shake128', { outputLength: valueBytes }).digest('base64url');
+  const value = noise.slice(0, valueBytes);
   const args = words
     .split(' ')
     .map((word) => (word === '@' ? value : word.replace('#', numberMark)));

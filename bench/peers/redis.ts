@@ -10,6 +10,9 @@ import { Trouble } from '../../cluster-scripts/trouble.js';
 import { atEnd } from '../cleanup.js';
 import type { Peer, RunningPeer } from './peer.js';
 
+/** The Redis 8.8 that `.ci/run` installs, or else the one on the PATH. */
+const installed = join(import.meta.dirname, '../../../node_modules/.cache/servers/redis/bin');
+const program = fs.existsSync(installed) ? join(installed, 'redis-server') : 'redis-server';
 const startTimeoutMs = 30_000;
 const pollMs = 50;
 const linesShown = 8;
@@ -76,7 +79,7 @@ class RedisProcess {
     fs.mkdirSync(directory);
     this.port = port;
     this.#child = spawn(
-      'redis-server',
+      program,
       [
         '--port',
         String(port),
@@ -176,6 +179,6 @@ async function infoOf(port: number): Promise<Map<string, string>> {
 }
 
 function versionText(): string {
-  const output = execFileSync('redis-server', ['--version'], { encoding: 'utf8' });
+  const output = execFileSync(program, ['--version'], { encoding: 'utf8' });
   return `Redis ${/v=(\S+)/.exec(output)?.[1] ?? 'of an unknown version'}`;
 }

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { chartText } from '../../bench/chart.js';
-import type { ThroughputRow } from '../../bench/drive.js';
-import type { Measurement } from '../../bench/report.js';
+import type { Measurement, ThroughputRow } from '../../bench/drive.js';
 import { rows } from '../../bench/rows.js';
 
 const peers = ['Holt, 3 servers', 'Redis, 1 server'];
@@ -9,7 +8,7 @@ const peers = ['Holt, 3 servers', 'Redis, 1 server'];
 function measurementsOf(requestsPerSecond: (row: ThroughputRow) => number): Measurement[] {
   return rows.flatMap((row) => {
     if (row.kind !== 'throughput') return [];
-    const figures = { p50Ms: 1, p99Ms: 5, maxMs: 9, seconds: 10, cpuMicros: 1 };
+    const figures = { p50Ms: 1, p99Ms: 5, maxMs: 9, seconds: 10, cpuMicros: 1, leaderCpuMicros: 1 };
     return peers.map((peer) => {
       return { ...figures, row, peer, requestsPerSecond: requestsPerSecond(row) };
     });

@@ -18,11 +18,12 @@ describe('bench: one measurement', () => {
     const readings: number[] = [];
     const driven = await drive(server, gets, { warmUpSeconds: 0.05, seconds: 0.1 }, () => {
       readings.push(server.requests.length);
-      return readings.length === 1 ? 5 : 8;
+      return readings.length === 1 ? { all: 5, leader: 2 } : { all: 8, leader: 3 };
     });
     const [before, after] = readings as [number, number];
     assert(before > 0, 'no warm-up');
     assert.equal(driven.cpuMicros, (3 / (after - before)) * 1e6);
+    assert.equal(driven.leaderCpuMicros, (1 / (after - before)) * 1e6);
   });
 
   it('fails when a request is answered with an error', async () => {
@@ -31,7 +32,10 @@ describe('bench: one measurement', () => {
       count += 1;
       return count % 2 === 0 ? '-CLUSTERDOWN no leader\r\n' : '+OK\r\n';
     });
-    const driven = drive(broken, gets, { warmUpSeconds: 0.05, seconds: 0.1 }, () => 0);
+    const driven = drive(broken, gets, { warmUpSeconds: 0.05, seconds: 0.1 }, () => ({
+      all: 0,
+      leader: 0,
+    }));
     await assert.rejects(driven, /answered with errors: CLUSTERDOWN \d+ times/);
     await broken.stop();
   });
@@ -42,7 +46,7 @@ describe('bench: one measurement', () => {
     await loadKeys(server, 3, 1000);
     const expected = Array.from(
       { length: 1000 },
-      (_, key) => `SET key:${String(key).padStart(12, '0')} xxx`,
+      (_, key) => `SET key:${String(key).padStart(12, '0')} f5w`,
     );
     assert.deepEqual(server.requests.toSorted(), expected);
   });

@@ -18,6 +18,7 @@ const measured: Measured = {
     maxMs: 4,
     seconds: 10.5,
     cpuMicros: 6,
+    leaderCpuMicros: 1,
   },
 };
 

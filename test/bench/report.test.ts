@@ -27,7 +27,16 @@ function load(
 ): Measured {
   const [p50Ms, p99Ms, maxMs] = [ms, ms * 10, ms * 100];
   const cpuMicros = 500_000 / requestsPerSecond;
-  const figures = { requestsPerSecond, p50Ms, p99Ms, maxMs, seconds: 11.25, cpuMicros, ...more };
+  const figures = {
+    requestsPerSecond,
+    p50Ms,
+    p99Ms,
+    maxMs,
+    seconds: 11.25,
+    cpuMicros,
+    leaderCpuMicros: cpuMicros / 2,
+    ...more,
+  };
   return measured(row, peer, figures);
 }
 
@@ -81,6 +90,24 @@ describe('bench: report', () => {
     );
     const table = reportTables(reportOf('through snapshots', its)).get('throughput')!;
     assert.match(table, /^\| SET 4 KiB, 200 clients, through snapshots: 4 \| Holt, 3 servers \|/m);
+  });
+
+  it('says for each share of writes whether rate and p99 meet the target', () => {
+    const names = chosenRows('1000 clients').map(({ name }) => name);
+    const its = [
+      ...[19_000, 50_000, 25_000].map((rate) => load(names[0]!, 'Holt, 3 servers', rate, 2)),
+      load(names[1]!, 'Holt, 3 servers', 20_000, 80),
+      load(names[4]!, 'Holt, 3 servers', 10_000, 2),
+      load(names[4]!, 'Redis, 1 server', 20_000, 2),
+    ];
+    const tables = reportTables(reportOf('1000 clients', its));
+    assert.deepEqual(tables.get('writes')!.split('\n').slice(2), [
+      '| 0 % | Holt, 3 servers | 25,000 | 20.0 | 10.0 | 20.0 | met |',
+      '| 10 % | Holt, 3 servers | 20,000 | 800 | 12.5 | 25.0 | missed |',
+      '| 100 % | Holt, 3 servers | 10,000 | 20.0 | 25.0 | 50.0 | missed |',
+      '| 100 % | Redis, 1 server | 20,000 | 20.0 | 12.5 | 25.0 | met |',
+    ]);
+    assert.doesNotMatch(tables.get('throughput')!, /1000 clients/);
   });
 
   it('has the memory in megabytes', () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
+import { deflateSync } from 'node:zlib';
 import { commandNames, makeCommand } from '../../../bench/load/commands.js';
 import { RequestWriter } from '../../../bench/load/request-writer.js';
 import { RequestParser } from '../../../resp/index.js';
@@ -31,9 +32,14 @@ function written(names: readonly (typeof commandNames)[number][], valueSize = si
 }
 
 describe('load: commands', () => {
+  it('have values that do not compress well', () => {
+    const [command] = written(['set'], { leastBytes: 4096, mostBytes: 4096 });
+    assert(deflateSync(command!).length > 3000);
+  });
+
   it('are requests with keys as redis-benchmark calls them', () => {
     assert.deepEqual(written(['set', 'get', 'ping', 'incr']), [
-      'SET key:000000000007 xxx',
+      'SET key:000000000007 f5w',
       'GET key:000000000007',
       'PING',
       'INCR counter:000000000007',
