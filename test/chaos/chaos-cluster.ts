@@ -32,6 +32,8 @@ export interface ClusterOptions {
   readonly network: Network;
   /** The server whose disk is small; undefined: none. */
   readonly smallDiskOf: number | undefined;
+  /** Large values, for which that disk needs more space. */
+  readonly largeMiB: number;
   readonly onDeath: ServerOptions['onDeath'];
 }
 
@@ -65,7 +67,8 @@ export class ChaosCluster {
     const made = await runHolt(['init', '--dir', directory, ...layout, ...addresses]);
     assert.equal(made.code, 0, made.stderr);
     const small = cluster.#servers.find(({ number }) => number === smallDiskOf);
-    if (small !== undefined) await mountSmallDisk(small, `${smallDiskMiB * groupCount}m`);
+    const diskMiB = smallDiskMiB * groupCount + 10 * options.largeMiB;
+    if (small !== undefined) await mountSmallDisk(small, `${diskMiB}m`);
     await cluster.startAll();
     await within(healMsMax, 'a server tells of the cluster', () => cluster.look());
     await cluster.healed();

@@ -42,9 +42,18 @@ const given = await yargs(hideBin(process.argv))
     type: 'number',
     describe: 'Of each group; on all servers when left out',
   })
+  .option('large-values', {
+    type: 'number',
+    default: 0,
+    describe:
+      'MiB of 4 KiB values that a client overwrites; 48 for each group give large write-backs',
+  })
   .strict()
   .version(false)
-  .check(({ seed, minutes, groups, servers, replicas = servers }) => {
+  .check(({ seed, minutes, groups, servers, replicas = servers, 'large-values': largeMiB }) => {
+    if (!(Number.isInteger(largeMiB) && largeMiB >= 0)) {
+      throw new Error('--large-values takes a whole number of MiB');
+    }
     if (seed !== undefined && !Number.isInteger(seed)) throw new Error('--seed takes an integer');
     if (!(minutes > 0)) throw new Error('--minutes takes a number above 0');
     if (!(Number.isInteger(groups) && groups > 0)) throw new Error('--groups takes 1 or more');
@@ -65,11 +74,12 @@ const options: RunOptions = {
   servers: given.servers,
   groups: given.groups,
   replicas: given.replicas ?? given.servers,
+  largeMiB: given.largeValues,
   isEnclosed: 'prefix' in enclosure,
 };
 console.log(
   `chaos: --seed ${seed} --minutes ${given.minutes} --servers ${given.servers} ` +
-    `--groups ${given.groups} --replicas ${options.replicas}; ` +
+    `--groups ${given.groups} --replicas ${options.replicas} --large-values ${options.largeMiB}; ` +
     'the seed makes the same plan, not the same run',
 );
 if ('reason' in enclosure) {

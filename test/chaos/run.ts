@@ -17,6 +17,7 @@ import { ChaosClient } from './chaos-client.js';
 import { ChaosCluster, healMsMax, runHolt } from './chaos-cluster.js';
 import { agreedContents } from './contents.js';
 import { judge } from './judge.js';
+import { LargeValues } from './large-values.js';
 import { Epoch } from './load.js';
 import { LoopbackNetwork, NamespaceNetwork } from './network.js';
 import { Moments } from './recording.js';
@@ -33,6 +34,8 @@ export interface RunOptions {
   readonly groups: number;
   /** Of each group. */
   readonly replicas: number;
+  /** Of large values; 0: none. */
+  readonly largeMiB: number;
   /** It has namespaces of its own. */
   readonly isEnclosed: boolean;
 }
@@ -69,6 +72,7 @@ export class ChaosRun {
   #cluster: ChaosCluster | undefined;
   /** Only with several groups. */
   #bank: Bank | undefined;
+  readonly #largeValues: LargeValues | undefined;
   /** Those of this round. */
   #epochs: Epoch[] = [];
   /** In use, one for each group. */
@@ -79,7 +83,14 @@ export class ChaosRun {
 
   constructor(options: RunOptions) {
     this.#options = options;
-    const { seed, groups } = options;
+    const { seed, groups, largeMiB } = options;
+    const large = new LargeValues({
+      mebibytes: largeMiB,
+      seed,
+      addresses: () => this.#cluster!.addressesFor('plain'),
+      onFinding: (words) => this.#findings.push(words),
+    });
+    this.#largeValues = largeMiB > 0 ? large : undefined;
     this.#random = seededRandom(seed);
     this.#schedule = new Schedule(seed, troubleNames(options));
     const count = kinds.length * clientsOfKind * groups;
@@ -116,6 +127,7 @@ export class ChaosRun {
       replicaCount: replicas,
       network,
       smallDiskOf,
+      largeMiB: this.#options.largeMiB,
       onDeath: ({ number }, words) => {
         this.#findings.push(`server ${number} ended by itself, ${words}`);
       },
@@ -140,11 +152,11 @@ export class ChaosRun {
 
   get summary(): readonly string[] {
     const lines = this.#totals.lines(this.#clients, this.#elapsedMs / 1000);
-    return this.#bank === undefined ? lines : [...lines, this.#bank.summary];
+    return [...lines, ...[this.#bank, this.#largeValues].flatMap((each) => each?.summary ?? [])];
   }
 
   get #allClients(): readonly Pick<ChaosClient, 'start' | 'stop' | 'completed'>[] {
-    return [...this.#clients, ...(this.#bank?.tellers ?? [])];
+    return [this.#clients, this.#bank?.tellers ?? [], this.#largeValues ?? []].flat();
   }
 
   // ---------------------------------------------------------------------------- a round
@@ -237,6 +249,7 @@ export class ChaosRun {
       this.#settled.delete(key);
     }
     await this.#bank?.audit((keys) => this.#agreedContents(keys));
+    await this.#largeValues?.audit((keys) => this.#agreedContents(keys));
     this.#stopIfWrong();
   }
 
@@ -286,6 +299,7 @@ export class ChaosRun {
     for (const name of fs.readdirSync(directory).filter((each) => each.endsWith('.log'))) {
       const lines = fs.readFileSync(join(directory, name), 'utf8').split('\n');
       for (const line of lines.filter((each) => each.startsWith('{'))) {
+        if (line.includes('write-back was interrupted')) this.#totals.interruptedWriteBacks += 1;
         const { level, msg } = JSON.parse(line) as { level: number; msg: string };
         if (msg.startsWith('installed ')) this.#totals.installs += 1;
         // Those of a full disk end the process and are fatal.

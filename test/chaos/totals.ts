@@ -10,6 +10,7 @@ export class Totals {
   /** Epochs of which the search for an order ran out of steps. */
   unknown = 0;
   installs = 0;
+  interruptedWriteBacks = 0;
   /** The longest time in which no client got an answer. Milliseconds. */
   longestSilenceMs = 0;
   longestHealingMs = 0;
@@ -42,6 +43,7 @@ export class Totals {
       `refused: ${counts(refusals)}`,
       `faults: ${counts(this.#troubles)}`,
       `errors in logs: ${counts(this.#errors)}`,
+      `large write-backs interrupted: ${this.interruptedWriteBacks}`,
       `snapshots installed: ${this.installs}; longest time without an answer: ` +
         `${inSeconds(this.longestSilenceMs)}, longest healing: ${inSeconds(this.longestHealingMs)}`,
       `${this.epochs} sets of keys judged` +
