@@ -6,6 +6,7 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
+import { featuresAt } from './base/versions.js';
 import { damaged } from './disk/page-file.js';
 import { Body, type BodyOwner, numberBytes, numberValue, type StoredValue } from './kinds/body.js';
 import type { Element } from './kinds/element.js';
@@ -13,7 +14,6 @@ import { codeMask, formOf, kindOf, typeOf } from './kinds/index.js';
 import type { Collection, Kind, Size } from './kinds/kind.js';
 import { valueInFileFlag } from './memory/entries.js';
 import type { Keys } from './memory/keys.js';
-import { redis88FixesApplyVersion } from './schema.js';
 
 const noName = Buffer.alloc(0);
 /** What the row of a copied element is charged, besides its name and value. */
@@ -136,7 +136,7 @@ export class Collections {
 
   /** Undefined when no replica has the elements packed, or the apply version has no such price. */
   #measurePacked(keys: Keys, entry: number): Size | undefined {
-    if (this.#owner.applyVersion() < redis88FixesApplyVersion) return undefined;
+    if (!featuresAt(this.#owner.applyVersion()).chargedCopies) return undefined;
     const collection = this.at(keys, entry);
     if (collection.count > packedListCountMax) return undefined;
     const size = collection.measure();
@@ -163,7 +163,7 @@ export class Collections {
     const source = keys.collection(entry);
     const large = keys.large.get(source);
     keys.blocks.useCollection(entry);
-    if (this.#owner.applyVersion() >= redis88FixesApplyVersion) {
+    if (featuresAt(this.#owner.applyVersion()).chargedCopies) {
       // Large collections share their memory, but not their rows, nor the memory after a restart.
       const { count, byteLength } = this.at(keys, entry).measure();
       budget.write(byteLength + rowBytes * count);

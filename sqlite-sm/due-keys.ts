@@ -64,7 +64,7 @@ function removeDueKeys(keyspace: Keyspace, limit: number): number {
     for (const entry of dueKeys(keyspace, keys, keyspace.stampMs, limit - count)) {
       if (bytes >= dueBytesMax) return count;
       // Groups with replicas of older releases go on as these do.
-      const isOld = keyspace.applyVersion < 3;
+      const isOld = !keyspace.features.expiryCountsOnlyStrings;
       bytes += isOld ? keys.entries.valueLength(entry) : keys.stringLength(entry);
       keyspace.expireEntry(keys, entry);
       count++;

@@ -29,6 +29,7 @@ import {
   withoutBulks,
   wrongArity,
 } from '../resp/index.js';
+import { featuresAt } from './base/versions.js';
 import { BeyondBudgetError, beyondBudget } from './budget.js';
 import {
   type CommandNumbers,
@@ -59,7 +60,6 @@ import { RecordsAhead } from './records-ahead.js';
 import { HeldSlotError, heldSlot } from './rounds/open-rounds.js';
 import { RowTooLongError, rowTooLong } from './row-limit.js';
 import { RunDecoder } from './run-decoder.js';
-import { correctedApplyVersion, lateChangesApplyVersion } from './schema.js';
 import { TransactionAllowances } from './transaction-allowances.js';
 
 /**
@@ -67,11 +67,13 @@ import { TransactionAllowances } from './transaction-allowances.js';
  * an error: a transaction of a megabyte may ask for a terabyte.
  */
 export const transactionReplyBytesMax = 100 * 1024 * 1024;
-/** Below `correctedApplyVersion`. */
+/** Without the feature `packedReplyLimit`. */
 const releasedReplyBytesMax = 256 * 1024 * 1024;
 
 export function replyBytesMaxAt(applyVersion: number): number {
-  return applyVersion < correctedApplyVersion ? releasedReplyBytesMax : transactionReplyBytesMax;
+  return featuresAt(applyVersion).packedReplyLimit
+    ? transactionReplyBytesMax
+    : releasedReplyBytesMax;
 }
 
 /** One committed entry of the log. */
@@ -227,8 +229,8 @@ export class EntryRunner {
     this.#keyspace.isForProxy = record.kind === numberedKind;
     this.#isHeard = !isSilent;
     this.#isNoTouch = sink?.isNoTouch?.(position) === true;
-    if (applyVersion >= correctedApplyVersion) budget.begin();
-    if (applyVersion >= lateChangesApplyVersion) budget.limitCheapChanges();
+    if (featuresAt(applyVersion).commandBudget) budget.begin();
+    if (featuresAt(applyVersion).cheapChangeLimit) budget.limitCheapChanges();
     const transaction = this.#stepsOf(record, entry.stamp, isSilent);
     if (transaction !== undefined) return this.#goOnWith(transaction, underWay, isPauseDue);
     const reply = this.#runSingle(record as DecodedCommand | DecodedNumbered, entry.stamp);
@@ -248,7 +250,7 @@ export class EntryRunner {
     if (record === undefined || underWay.offset === payload.length) return true;
     const keyspace = this.#keyspace;
     if (record.kind !== writeKind || record.permissions !== undefined) return true;
-    if (keyspace.applyVersion < correctedApplyVersion || keyspace.importMode.isOn) return true;
+    if (!keyspace.features.commandBudget || keyspace.importMode.isOn) return true;
     if (this.#options.onKeyChanges() !== undefined || keyspace.leftOut.concerns(entry.index))
       return true;
     const { db, args } = record;
@@ -399,7 +401,7 @@ export class EntryRunner {
   }
 
   #measure(reply: Reply): number {
-    const isOld = this.#keyspace.applyVersion < correctedApplyVersion;
+    const isOld = !this.#keyspace.features.packedReplyLimit;
     return isOld ? replyBytes(reply) : packedReplyLength(reply, 1);
   }
 

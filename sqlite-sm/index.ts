@@ -1,6 +1,7 @@
 // The replicated state machine of Holt: Redis commands on a keyspace in memory, which SQLite
 // follows. See README.md.
 
+export { applyVersionMax, type Features, featuresAt, featureVersions } from './base/versions.js';
 export { beyondBudget } from './budget.js';
 export {
   addPermissions,
@@ -91,6 +92,14 @@ export {
   SlicedRead,
   versionOfCommand,
 } from './commands/table.js';
+export {
+  correctedApplyVersion,
+  recordBudgetApplyVersion,
+  redis88FixesApplyVersion,
+  roundsApplyVersion,
+  undividedApplyVersion,
+  usersApplyVersion,
+} from './compat/released-versions.js';
 export type { KeyContents } from './databases.js';
 export { DatabaseSums, type PackedSums } from './digests/redis-digest.js';
 export type { SampleOptions, StateSample } from './digests/state-samples.js';
@@ -251,15 +260,6 @@ export {
 } from './rounds/trial.js';
 export { keyInOtherDatabase, movesData, usedKeys } from './rounds/used-keys.js';
 export type { Workbench } from './rounds/workbench.js';
-export {
-  applyVersionMax,
-  correctedApplyVersion,
-  recordBudgetApplyVersion,
-  redis88FixesApplyVersion,
-  roundsApplyVersion,
-  undividedApplyVersion,
-  usersApplyVersion,
-} from './schema.js';
 export { valkeyLibraryText } from './scripts/library.js';
 export {
   decodePermissions,

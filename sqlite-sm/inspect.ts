@@ -1,5 +1,6 @@
 // Checks a database that is not in use.
 
+import { featuresAt } from './base/versions.js';
 import { Database, sqliteErrorCode } from './database.js';
 import { findSnapshotDamage } from './disk/integrity.js';
 import { checkMarker, type MarkerVerdict, removeMarker } from './disk/marker.js';
@@ -9,7 +10,7 @@ import { FatalMachineError, IncompleteDatabaseError } from './errors.js';
 import { type IncomingMove, type OutgoingMove, readMoves } from './moves/slot-moves.js';
 import type { SlotRange } from './owned-slots.js';
 import { type OpenRounds, readOpenRounds } from './rounds/open-rounds.js';
-import { readMeta, readMetaOfAnyApplyVersion, roundsApplyVersion } from './schema.js';
+import { readMeta, readMetaOfAnyApplyVersion } from './schema.js';
 import type { MachineOptions } from './state-machine.js';
 
 /** Whether a machine would go on with the database in this directory, and why. Changes nothing. */
@@ -115,7 +116,7 @@ export function readSnapshotRounds(directory: string): SnapshotRounds {
   const database = Database.openReadOnly(snapshotPath(directory));
   try {
     const { counter, applyVersion } = readMetaOfAnyApplyVersion(database, 'the snapshot');
-    const areKnown = applyVersion >= roundsApplyVersion;
+    const areKnown = featuresAt(applyVersion).twoPhaseCommit;
     return { ...readOpenRounds(readRounds(database).rounds), areKnown, counter };
   } finally {
     database.close();

@@ -12,6 +12,7 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../resp/index.js';
+import { type Features, featuresAt } from './base/versions.js';
 import { type DecodedCommand, databaseCount, type Shortage, shortages } from './command-codec.js';
 import type { DatabaseChanges } from './databases.js';
 import type { StoredState } from './disk/disk.js';
@@ -30,7 +31,7 @@ import { chooseRanks, seededRandom } from './random-ranks.js';
 import { ReleasedStrings } from './released-strings.js';
 import { idOfKey } from './rounds/named-key.js';
 import { HeldSlotError, OpenRounds } from './rounds/open-rounds.js';
-import { correctedApplyVersion, stringType, undividedApplyVersion } from './schema.js';
+import { stringType } from './schema.js';
 import { type FoundFunction, LibraryStore } from './scripts/library-store.js';
 import { ScriptStore } from './scripts/script-store.js';
 import { firstUndividedDatabase, slotOf, undividedSlot } from './slot.js';
@@ -150,9 +151,13 @@ export class Keyspace extends ReleasedStrings {
     return this.#options.changes.observers;
   }
 
+  get features(): Features {
+    return featuresAt(this.applyVersion);
+  }
+
   /** How many databases there are for commands. */
   get databaseCount(): number {
-    const hasAll = this.applyVersion >= undividedApplyVersion;
+    const hasAll = this.features.singleShardDatabases;
     return hasAll ? databaseCount : firstUndividedDatabase;
   }
 
@@ -191,7 +196,7 @@ export class Keyspace extends ReleasedStrings {
       settle: () => {},
     });
     this.applyVersion = version;
-    if (before < correctedApplyVersion && version >= correctedApplyVersion)
+    if (!featuresAt(before).correctedLua && featuresAt(version).correctedLua)
       this.libraries.correct();
   }
 
@@ -207,7 +212,7 @@ export class Keyspace extends ReleasedStrings {
     this.rounds.load(stored.rounds);
     this.sessions.load(sessions);
     this.scripts.load(stored.scripts);
-    this.libraries.load(stored.libraries, applyVersion >= correctedApplyVersion);
+    this.libraries.load(stored.libraries, featuresAt(applyVersion).correctedLua);
     this.leftOut.load(stored.leftOut ?? []);
   }
 
@@ -418,7 +423,7 @@ export class Keyspace extends ReleasedStrings {
   /** Keeps what has changed of a value that `edit` gave. A key without elements is deleted. */
   save(collection: Collection, kind: Kind): void {
     const { body, count, events } = collection;
-    const isCorrected = this.applyVersion >= correctedApplyVersion;
+    const isCorrected = this.features.unchangedKeepsVersion;
     const keepsVersion = isCorrected && collection.keepsVersion === true;
     this.collections.save(this.keys, collection, kind, keepsVersion);
     for (const event of events ?? []) this.addEvent(body.name as Buffer, event);

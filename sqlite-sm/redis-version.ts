@@ -1,6 +1,6 @@
-import { redis88ApplyVersion } from './schema.js';
+import { featuresAt } from './base/versions.js';
 
-/** The version of Redis whose data commands a group has before `redis88ApplyVersion`. */
+/** The version of Redis whose data commands a group has without `redis88Commands`. */
 export const redisVersion = '7.4.0';
 
 /**
@@ -8,5 +8,5 @@ export const redisVersion = '7.4.0';
  * store it, so another one needs a new apply version.
  */
 export function redisVersionAt(applyVersion: number): string {
-  return applyVersion < redis88ApplyVersion ? redisVersion : '8.6.0';
+  return featuresAt(applyVersion).redis88Commands ? '8.6.0' : redisVersion;
 }

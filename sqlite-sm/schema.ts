@@ -36,6 +36,7 @@
 // The schema version changes when an older program could not read the file. `applyVersion` is the
 // group's agreement on the meaning of commands, and is in the file only because it is state.
 
+import { applyVersionMax } from './base/versions.js';
 import type { Database } from './database.js';
 import { FatalMachineError, IncompleteDatabaseError } from './errors.js';
 import { firstUndividedDatabase } from './slot.js';
@@ -46,54 +47,6 @@ export const schemaVersion = 3;
  * outdated one, and rebuilds the file.
  */
 const incompleteVersion = 0;
-/** Databases above 15 exist from here on. */
-export const undividedApplyVersion = 3;
-/**
- * From here on every record has limits that all replicas count alike, and commands that answered
- * otherwise than Redis are corrected. Below it their old results stay, because a member of an older
- * release would come to those.
- */
-export const correctedApplyVersion = 4;
-/** From here on records say what the users of scripts may do, and the group obeys that. */
-export const usersApplyVersion = 5;
-/**
- * From here on a hash has Redis' present limit for its encoding, and SINTERCARD with LIMIT first
- * looks at members from everywhere in a set.
- */
-export const alignedApplyVersion = 5;
-/** From here on groups lend slots to each other, for commands over several of them. */
-export const roundsApplyVersion = 6;
-/**
- * From here on the scripts and commands of a record share one budget, and the results that 0.5.0
- * had wrong are corrected.
- */
-export const recordBudgetApplyVersion = 7;
-/** From here on the budget of a record also pays for searches in sorted sets and for rollbacks. */
-export const fullCostApplyVersion = 8;
-/** From here on the changes of a record cost more after the first two million. */
-export const lateChangesApplyVersion = 9;
-/**
- * From here on a replica's memory layout does not affect lexicographical ranges over different
- * scores, scans of large collections in scripts, or what is left of a record's budget.
- */
-export const layoutFixesApplyVersion = 10;
-/** From here on there are the data commands and options of Redis 8.8 and Valkey 9.1. */
-export const redis88ApplyVersion = 11;
-/** From here on there is an import mode, and a flush counts against the budget. */
-export const importApplyVersion = 12;
-/**
- * From here on skipped pending entries, copies and idempotent ids count against the budget, and the
- * results that 0.11.0 had wrong are corrected.
- */
-export const redis88FixesApplyVersion = 13;
-/**
- * The newest version that this program can apply. A file with a higher one was written by a newer
- * program. Each release that has new commands, or changes what applying one does, has the next
- * number.
- */
-export const applyVersionMax = 13;
-/** From here on there are values with elements, and tables for them: see disk/element-tables.ts. */
-export const elementsApplyVersion = 2;
 
 /** `type` of a string's row in `keys`. Those of others: kinds/index.ts. */
 export const stringType = 1;

@@ -7,7 +7,7 @@
 import { isErrorReply, type Reply } from '../resp/index.js';
 import { keptLength } from './kept-replies.js';
 
-/** Above all numbers of commands. In a log only from `redis88FixesApplyVersion` on. */
+/** Above all numbers of commands. In a log only with the feature `delegatedWaits`. */
 export const waitNumberBase = 2 ** 52;
 
 /** Whether a blocking command with this reply has taken something. */

@@ -4,12 +4,13 @@
 // writes: they delete the key when it is due.
 
 import type { Buffer } from 'node:buffer';
+import { featuresAt } from './base/versions.js';
 import type { KeyFinder } from './key-finder.js';
 import { entryColumn, type KeyHead, type KeyLength, type KeyRow, typeColumn } from './key-head.js';
 import { nameLengthBytes } from './memory/blocks.js';
 import { type Expiry, writtenIntoFlag } from './memory/entries.js';
 import { slabBlockBytesMax } from './memory/slabs.js';
-import { layoutFixesApplyVersion, stringType } from './schema.js';
+import { stringType } from './schema.js';
 
 export class Strings {
   readonly #finder: KeyFinder;
@@ -156,7 +157,7 @@ export class Strings {
     const byteLength = keys.entries.valueLength(entry);
     budget.write(Math.max(piece.length, position + piece.length - byteLength));
     // Whether a large block is copied depends on local reads, so the cost must not depend on it.
-    const countsName = applyVersion >= layoutFixesApplyVersion;
+    const countsName = featuresAt(applyVersion).layoutFreePrices;
     const nameBytes = countsName ? nameLengthBytes + keys.blocks.view(entry).nameLength : 0;
     if (nameBytes + byteLength <= slabBlockBytesMax) {
       if (keys.ownsBlock(entry)) budget.read(byteLength);

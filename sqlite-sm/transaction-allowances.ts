@@ -3,14 +3,10 @@
 // A replica that answers no client skips the reads, so what they use must not count against the
 // writes. Reads get a small allowance of their own, and after the last write what the writes left.
 
+import { featuresAt } from './base/versions.js';
 import type { Allowance } from './budget.js';
 import { type DecodedCommand, readKind } from './command-codec.js';
 import type { Keyspace } from './keyspace.js';
-import {
-  fullCostApplyVersion,
-  layoutFixesApplyVersion,
-  recordBudgetApplyVersion,
-} from './schema.js';
 
 /** The share of a record's steps for reads that a write follows. */
 const earlyReadShare = 1 / 4;
@@ -31,8 +27,8 @@ export class TransactionAllowances {
     this.#ofWrites = budget.left;
     // Only the leader runs a transaction on copied keys, so nothing is skipped there.
     this.#ofReads = declared === undefined ? { ...budget.left } : budget.left;
-    if (declared !== undefined || applyVersion < recordBudgetApplyVersion) return;
-    if (applyVersion >= fullCostApplyVersion) budget.weighChanges(1);
+    if (declared !== undefined || !featuresAt(applyVersion).recordBudget) return;
+    if (featuresAt(applyVersion).fullCost) budget.weighChanges(1);
     this.#takeOverAt = commands.findLastIndex(({ kind }) => kind !== readKind) + 1;
     this.#earlyReadSteps = earlyReadShare * budget.left.steps;
     this.#ofReads.steps = this.#earlyReadSteps;
@@ -42,7 +38,8 @@ export class TransactionAllowances {
   of(position: number): Allowance {
     if (this.#commands[position]?.kind !== readKind) return this.#ofWrites;
     // The steps that a write had used when it ran out of bytes depend on the memory layout.
-    const isRestUnknown = this.#ofWrites.bytes < 0 && this.#applyVersion >= layoutFixesApplyVersion;
+    const isRestUnknown =
+      this.#ofWrites.bytes < 0 && featuresAt(this.#applyVersion).layoutFreePrices;
     if (position === this.#takeOverAt && !isRestUnknown) {
       this.#ofReads.steps += Math.max(0, this.#ofWrites.steps - this.#earlyReadSteps);
     }

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { dataCommands } from '../sqlite-sm/index.js';
+import { applyVersionMax, dataCommands, featureVersions } from '../sqlite-sm/index.js';
 import { serverCommands } from '../src/frontend/commands/index.js';
 import { serverOptionTable } from '../src/options/options.js';
 
@@ -195,6 +195,24 @@ describe('Architecture', () => {
       if (/^(raft\/effects\/nodejs|sqlite-sm\/driver\.ts$)/.test(path)) continue;
       const found = effects.exec(code);
       assert.equal(found, null, `${path} reaches for ${found?.[0]}: take it from the constructor`);
+    }
+  });
+
+  it('code asks for features, and the table of apply versions has no others', () => {
+    const table = 'sqlite-sm/base/versions.ts';
+    const comparison =
+      /[aA]pplyVersion(\(\))? ([<>]=?|[=!]==) ([2-9]|\d\d)|[<>]=? featureVersions\./;
+    const others = sources.filter(({ path }) => path !== table);
+    for (const { path, code } of others) {
+      assert.doesNotMatch(code.replaceAll('=>', ''), comparison, `${path}: ask \`featuresAt\``);
+    }
+    for (const [feature, version] of Object.entries(featureVersions)) {
+      assert(version <= applyVersionMax, `${feature} needs a higher applyVersionMax`);
+      const use = new RegExp(`[.']${feature}\\b`);
+      assert(
+        others.some(({ code }) => use.test(code)),
+        `Nobody asks for ${feature}`,
+      );
     }
   });
 

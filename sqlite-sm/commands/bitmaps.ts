@@ -2,6 +2,7 @@
 
 import { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, errors, type Reply } from '../../resp/index.js';
+import { versionIf } from '../base/versions.js';
 import { lengthColumn, typeColumn } from '../key-head.js';
 import type { Keyspace } from '../keyspace.js';
 import { stringType } from '../schema.js';
@@ -10,7 +11,6 @@ import { type Integer, parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
 import { isWord } from './arguments.js';
 import { unlessRemoved } from './event-rules.js';
-import { hasNewerOptions, hasRedis88Fixes, newerVersionIf } from './newer-options.js';
 import { countNames } from './repeated-names.js';
 import { put } from './strings/values.js';
 import { allKeys, type DataCommand, firstKey, secondKey } from './table.js';
@@ -113,7 +113,7 @@ function parseCountRange(keyspace: Keyspace, args: readonly Buffer[]): GivenRang
   const start = parseInteger(args[2] as Buffer);
   const end = parseInteger(args[3] as Buffer);
   if (start === undefined || end === undefined) return errors.notInteger;
-  const ignoresUnit = isBackwards(start, end) && !hasRedis88Fixes(keyspace);
+  const ignoresUnit = isBackwards(start, end) && !keyspace.features.earlyBitRangeErrors;
   const isInBits = ignoresUnit ? false : parseUnit(args[4]);
   return typeof isInBits === 'object' ? isInBits : { start, end, isInBits };
 }
@@ -125,7 +125,7 @@ function isBackwards(start: Integer, end: Integer): boolean {
 /** Older apply versions look at the key before the range, as Redis 7.0 does. */
 function bitcount(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const given = parseCountRange(keyspace, args);
-  if ('kind' in given && hasRedis88Fixes(keyspace)) return given;
+  if ('kind' in given && keyspace.features.earlyBitRangeErrors) return given;
   const value = keyspace.strings.view(args[1] as Buffer);
   if (value === null) return errors.wrongType;
   if (value === undefined) return 0;
@@ -150,7 +150,7 @@ function bitpos(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (bit === undefined) return errors.notInteger;
   if (bit !== 0 && bit !== 1) return neitherBit;
   const given = parseSearchRange(args);
-  if ('kind' in given && hasRedis88Fixes(keyspace)) return given;
+  if ('kind' in given && keyspace.features.earlyBitRangeErrors) return given;
   const value = keyspace.strings.view(args[1] as Buffer);
   if (value === null) return errors.wrongType;
   if (value === undefined) return bit === 1 ? -1 : 0;
@@ -170,7 +170,7 @@ type Operator = (typeof operators)[number];
 /** The target gets the length of the longest source, and is deleted when that is 0. */
 function bitop(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const [, operation, target, ...sources] = args as [Buffer, Buffer, Buffer, ...Buffer[]];
-  const known = hasNewerOptions(keyspace) ? operators : olderOperators;
+  const known = keyspace.features.redis88Commands ? operators : olderOperators;
   const operator = known.find((word) => isWord(operation, word));
   if (operator === undefined) return errors.syntax;
   const result = applyOperator(keyspace, operator, sources);
@@ -288,7 +288,10 @@ export const bitmapCommands = [
     summary: 'Combine strings bit by bit, and store the result.',
     complexity: 'O(N) for N bytes in all strings',
     applyVersionFor: (args) =>
-      newerVersionIf(args.length > 1 && newerOperators.some((word) => isWord(args[1]!, word))),
+      versionIf(
+        args.length > 1 && newerOperators.some((word) => isWord(args[1]!, word)),
+        'redis88Commands',
+      ),
     run: bitop,
     keyEvents: unlessRemoved('set'),
   },

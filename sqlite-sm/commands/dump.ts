@@ -18,7 +18,6 @@ import {
 import { type LoadedCollection, loadValue } from '../rdb/load-value.js';
 import { MalformedRdbError, TooLargeRdbError, UnsupportedRdbError } from '../rdb/rdb-errors.js';
 import { valkeyVersion } from '../rdb/value-types.js';
-import { correctedApplyVersion, redis88FixesApplyVersion } from '../schema.js';
 import { add, parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
 import { isWord } from './arguments.js';
@@ -39,7 +38,7 @@ function dump(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const collection = keyspace.readOneOf(name, kinds);
   if (collection === undefined) return null;
   try {
-    const streams = keyspace.applyVersion < redis88FixesApplyVersion ? 'legacy' : 'whole';
+    const streams = keyspace.features.wholeStreamDumps ? 'whole' : 'legacy';
     if (collection !== null) return dumpCollection(collection, keyspace.budget, streams);
     const value = keyspace.strings.viewOf(keyspace.peekLength(name) as KeyHead);
     keyspace.budget.write(value.length);
@@ -69,8 +68,7 @@ function restore(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   let value: Buffer | LoadedCollection;
   try {
     // Earlier releases know all types as Valkey has them.
-    const isCorrected = keyspace.applyVersion >= correctedApplyVersion;
-    const version = isCorrected ? payloadVersion(payload) : valkeyVersion;
+    const version = keyspace.features.restoreByRdbVersion ? payloadVersion(payload) : valkeyVersion;
     value = loadValue(keyspace, name, contents, version);
   } catch (error) {
     return refusalOf(error);

@@ -1,8 +1,8 @@
 // HELP of the containers among the data commands.
 
 import { type Reply, simpleString } from '../../resp/index.js';
+import { featuresAt } from '../base/versions.js';
 import type { Keyspace } from '../keyspace.js';
-import { correctedApplyVersion } from '../schema.js';
 import { type HelpedContainer, releasedHelp } from './released-help.js';
 
 /** In the form that Redis gives it. `lines`: about all subcommands but HELP. */
@@ -20,6 +20,6 @@ export function helpReply(
   container: HelpedContainer,
   lines: readonly string[],
 ): Reply {
-  const isReleased = !isOutsideLog && applyVersion < correctedApplyVersion;
+  const isReleased = !isOutsideLog && !featuresAt(applyVersion).presentHelp;
   return isReleased ? releasedHelp(container, applyVersion) : helpText(container, lines);
 }

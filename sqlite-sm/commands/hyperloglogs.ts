@@ -12,7 +12,6 @@ import type { Keyspace } from '../keyspace.js';
 import { stringType } from '../schema.js';
 import { type Integer, narrow } from '../values/integers.js';
 import * as arg from './argument-docs.js';
-import { hasRedis88Fixes } from './newer-options.js';
 import { allKeys, type DataCommand, firstKey } from './table.js';
 
 const noSketch = errorReply('WRONGTYPE Key is not a valid HyperLogLog string value.');
@@ -31,7 +30,7 @@ function refusingDamage(run: DataCommand['run']): DataCommand['run'] {
 }
 
 function sketchOf(keyspace: Keyspace, value: Buffer | undefined): Sketch {
-  return new Sketch(value, hasRedis88Fixes(keyspace));
+  return new Sketch(value, keyspace.features.hyperLogLogAppendedBytes);
 }
 
 function pfadd(keyspace: Keyspace, args: readonly Buffer[]): Reply {

@@ -13,13 +13,13 @@ import {
   type Reply,
   withoutBulks,
 } from '../../resp/index.js';
+import { versionIf } from '../base/versions.js';
 import { type DecodedCommand, decodeCommand } from '../command-codec.js';
 import { FatalMachineError } from '../errors.js';
 import { failbackOwner } from '../importing/import-mode.js';
 import { changesData, runReplicated } from '../importing/replicated-commands.js';
 import type { Keyspace } from '../keyspace.js';
 import { prefetchedMax } from '../memory/prefetch.js';
-import { redis88FixesApplyVersion } from '../schema.js';
 import { parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
 import {
@@ -59,7 +59,7 @@ const argumentSteps = 30;
  */
 function own(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const { importMode, slotMoves, stampMs } = keyspace;
-  const knowsFailback = keyspace.applyVersion >= redis88FixesApplyVersion;
+  const knowsFailback = keyspace.features.failback;
   if (args[4]!.length > ownerBytesMax || args[5]!.length > positionBytesMax) return errors.syntax;
   const [expected, owner = '', position = ''] = args.slice(3).map(String);
   const { state } = importMode;
@@ -202,9 +202,7 @@ export function importCommands(find: Find): DataCommand[] {
       summary: 'Begin, take over or end an import in the group of a key.',
       complexity: 'O(1)',
       applyVersionFor: (args) =>
-        args[4]?.toString('latin1', 0, ownerBytesMax) === failbackOwner
-          ? redis88FixesApplyVersion
-          : 1,
+        versionIf(args[4]?.toString('latin1', 0, ownerBytesMax) === failbackOwner, 'failback'),
       run: own,
     },
     {

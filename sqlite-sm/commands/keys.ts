@@ -3,11 +3,11 @@
 import type { Buffer } from 'node:buffer';
 import type { ErrorReply, Reply } from '../../resp/index.js';
 import { errorReply, errors, okReply, simpleString } from '../../resp/index.js';
+import { featuresAt } from '../base/versions.js';
 import { lengthColumn, typeColumn } from '../key-head.js';
 import type { Keyspace } from '../keyspace.js';
 import { typeNameOf } from '../kinds/index.js';
 import type { Collection } from '../kinds/kind.js';
-import { redis88FixesApplyVersion } from '../schema.js';
 import { firstUndividedDatabase } from '../slot.js';
 import { parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
@@ -200,7 +200,7 @@ function bytesOfElements(collection: Collection, sampleCount: number): number {
     return sampled !== sampleCount;
   });
   const { owner } = collection.body;
-  if (owner.applyVersion() >= redis88FixesApplyVersion) {
+  if (featuresAt(owner.applyVersion()).chargedSamples) {
     owner.budget.spend(sampleSteps * sampled);
     owner.budget.read(sampledBytes);
   }

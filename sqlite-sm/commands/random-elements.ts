@@ -12,9 +12,9 @@ import {
   pairsReply,
   type Reply,
 } from '../../resp/index.js';
+import { featuresAt } from '../base/versions.js';
 import type { Keyspace } from '../keyspace.js';
 import type { Collection, Kind } from '../kinds/kind.js';
-import { correctedApplyVersion } from '../schema.js';
 import { parseInteger } from '../values/integers.js';
 import { isWord } from './arguments.js';
 import { type DataCommand, SlicedRead } from './table.js';
@@ -66,7 +66,7 @@ function parse(
   if (option === undefined && word !== undefined) return errors.syntax;
   const count = parseInteger(countText);
   if (count === undefined) return errors.notInteger;
-  const isCorrected = applyVersion >= correctedApplyVersion;
+  const isCorrected = featuresAt(applyVersion).randomElementLimits;
   if (isCorrected && count === -(2n ** 63n)) return belowRange;
   const hasBeside = word !== undefined;
   if (args.length > 4 || (hasBeside && !isWord(word, option as string))) return errors.syntax;
@@ -94,7 +94,7 @@ class Chosen {
   }
 
   isTooLong({ applyVersion, isOutsideLog }: Keyspace): boolean {
-    const isLimited = isOutsideLog || applyVersion >= correctedApplyVersion;
+    const isLimited = isOutsideLog || featuresAt(applyVersion).randomElementLimits;
     return this.#byteLength > (isLimited ? repeatedBytesMax : releasedBytesMax);
   }
 

@@ -2,6 +2,7 @@
 // all replicas give the same one.
 
 import { type Reply, simpleString } from '../../resp/index.js';
+import { featuresAt } from '../base/versions.js';
 
 const linesOf = {
   OBJECT: [
@@ -48,6 +49,8 @@ export type HelpedContainer = keyof typeof linesOf;
 
 export function releasedHelp(container: HelpedContainer, applyVersion: number): Reply {
   const first = `${container} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`;
-  const last = applyVersion >= 2 ? '    Print this help.' : '    Prints this help.';
+  const last = featuresAt(applyVersion).shortHelpEnding
+    ? '    Print this help.'
+    : '    Prints this help.';
   return [first, ...linesOf[container], 'HELP', last].map(simpleString);
 }

@@ -2,10 +2,10 @@
 
 import type { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, errors, type Reply } from '../../resp/index.js';
+import { featuresAt } from '../base/versions.js';
 import type { Keyspace } from '../keyspace.js';
 import type { Element } from '../kinds/element.js';
 import type { Collection } from '../kinds/kind.js';
-import { layoutFixesApplyVersion } from '../schema.js';
 import { isMatchAll, matchesGlob } from '../values/glob.js';
 import { parseInteger } from '../values/integers.js';
 import { isWord } from './arguments.js';
@@ -102,7 +102,7 @@ export function scanElements(
   replyOf: (element: Element) => readonly Reply[],
 ): Reply {
   // A script cannot continue from a cursor, because cursors differ between replicas.
-  const isWhole = isInScript && applyVersion >= layoutFixesApplyVersion;
+  const isWhole = isInScript && featuresAt(applyVersion).wholeScansInScripts;
   const limit = isWhole ? Number.POSITIVE_INFINITY : count;
   const found: Reply[] = [];
   let examined = 0;

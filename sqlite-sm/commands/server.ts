@@ -3,14 +3,13 @@
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../resp/index.js';
 import { errorReply, errors, okReply } from '../../resp/index.js';
+import { featuresAt, featureVersions } from '../base/versions.js';
 import type { Keyspace } from '../keyspace.js';
 import type { Keys } from '../memory/keys.js';
-import { importApplyVersion } from '../schema.js';
 import { undividedSlot } from '../slot.js';
 import { parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
 import { isWord } from './arguments.js';
-import { hasNewerOptions, newerVersionIf } from './newer-options.js';
 import type { DataCommand } from './table.js';
 
 /** Keys that are due but not yet deleted count, as in Redis. */
@@ -33,7 +32,7 @@ const flushBytes = 512 * 1024;
 
 /** A flush makes new tables, and a script keeps the old ones for its undo. */
 function chargeFlush({ budget, applyVersion }: Keyspace, flushed: readonly Keys[]): void {
-  if (applyVersion < importApplyVersion || flushed.every(({ orders }) => orders.count === 0))
+  if (!featuresAt(applyVersion).chargedFlushes || flushed.every(({ orders }) => orders.count === 0))
     return;
   budget.spend(flushSteps);
   budget.replace(flushBytes);
@@ -99,7 +98,7 @@ const busySlots = errorReply('TRYAGAIN some slots are moving or locked: nothing 
 
 /** With several groups it runs only in a two-phase commit over all of them. */
 function swapdb(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  if (!hasNewerOptions(keyspace)) return swapRefusal;
+  if (!keyspace.features.redis88Commands) return swapRefusal;
   const [first, second] = [parseInteger(args[1]!), parseInteger(args[2]!)];
   if (first === undefined) return wrongFirst;
   if (second === undefined) return wrongSecond;
@@ -175,7 +174,7 @@ export const serverCommands = [
     since: '4.0.0',
     summary: 'Exchange the keys of two databases.',
     complexity: 'O(1)',
-    applyVersionFor: () => newerVersionIf(true),
+    applyVersionFor: () => featureVersions.redis88Commands,
     run: swapdb,
   },
 ] as const satisfies readonly DataCommand[];

@@ -3,7 +3,6 @@
 import type { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply } from '../../resp/index.js';
 import type { Keyspace } from '../keyspace.js';
-import { recordBudgetApplyVersion } from '../schema.js';
 import { keySlot } from '../slot.js';
 
 /** Keys of other groups would look missing. `key`: the one that is sorted. */
@@ -16,7 +15,7 @@ export function refusalOfPattern(
   const star = pattern.indexOf('*');
   if (keyspace.isWhole || (option === 'BY' && star < 0)) return undefined;
   const denied = `ERR ${option} option of SORT denied in Cluster mode`;
-  if (keyspace.applyVersion < recordBudgetApplyVersion) return errorReply(`${denied}.`);
+  if (!keyspace.features.sortPatternsInSlot) return errorReply(`${denied}.`);
   // Without a star it names no key.
   if (star < 0) return undefined;
   if (keyspace.declared !== undefined) {

@@ -8,12 +8,10 @@ import { List, listKind } from '../kinds/list.js';
 import { PlainSet, setKind } from '../kinds/set.js';
 import { type SortedSet, sortedSetKind } from '../kinds/sorted-set.js';
 import { byBytes, byNumbers, ManyTexts } from '../memory/many-texts.js';
-import { recordBudgetApplyVersion } from '../schema.js';
 import { parseInteger } from '../values/integers.js';
 import * as arg from './argument-docs.js';
 import { isWord } from './arguments.js';
 import { unlessRemoved } from './event-rules.js';
-import { hasRedis88Fixes } from './newer-options.js';
 import { refusalOfPattern } from './sort-patterns.js';
 import { type DataCommand, firstKey, type KeySpec, unknownKeys } from './table.js';
 
@@ -67,7 +65,8 @@ function parseOptions(
       const refusal = refusalOfPattern(keyspace, 'BY', value, args[1] as Buffer);
       if (refusal !== undefined) return refusal;
       // A pattern without `*` turns sorting off, and a later one does not turn it on again.
-      const isUnsorted = options.by?.includes(star) === false && hasRedis88Fixes(keyspace);
+      const isUnsorted =
+        options.by?.includes(star) === false && keyspace.features.sortStaysUnsorted;
       if (!isUnsorted) options.by = value;
       i++;
     } else if (isWord(option, 'get')) {
@@ -99,7 +98,7 @@ function choose(
   const end = options.count < 0 ? value.count : Math.min(value.count, start + options.count);
   const isSorted = by === undefined || by.includes(star);
   // A set has no order. As in Redis, it is sorted when it is stored or given to a script.
-  const isForScript = keyspace.isInScript && keyspace.applyVersion >= recordBudgetApplyVersion;
+  const isForScript = keyspace.isInScript && keyspace.features.sortOrdersSetsForScripts;
   const needsOrder = value instanceof PlainSet && (options.target !== undefined || isForScript);
   if (isSorted || needsOrder) {
     const texts = textsOf(keyspace, value, 0, value.count, false);

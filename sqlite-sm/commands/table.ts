@@ -8,10 +8,10 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, type Reply, wrongArity } from '../../resp/index.js';
+import { featureVersions } from '../base/versions.js';
 import { loneCommandFactor, recordLimits } from '../budget.js';
 import type { Keyspace } from '../keyspace.js';
 import { plainArguments } from '../lazy-arguments.js';
-import { undividedApplyVersion } from '../schema.js';
 import { firstUndividedDatabase, keySlot, undividedSlot } from '../slot.js';
 import { parseInteger } from '../values/integers.js';
 import type { Argument } from './argument-docs.js';
@@ -391,7 +391,9 @@ export function versionOfCommand(
   args?: readonly Buffer[],
 ): number {
   const version = Math.max(applyVersion, (args && applyVersionFor?.(args)) ?? 1);
-  return db < firstUndividedDatabase ? version : Math.max(version, undividedApplyVersion);
+  return db < firstUndividedDatabase
+    ? version
+    : Math.max(version, featureVersions.singleShardDatabases);
 }
 
 /** As `commandKeys`, of a command without subcommands. Without key specs, no keys are counted. */

@@ -21,13 +21,13 @@ const olderKeyFlags: Readonly<Record<string, Command['keyFlags']>> = {
   delex: (args) => [args.length > 2 ? 'RW' : 'RM', 'delete'],
 };
 
-/** Below `redis88FixesApplyVersion`. */
+/** Without the feature `redis88Scripts`. */
 export function withOlderKeyFlags(command: Command): Command {
   const keyFlags = olderKeyFlags[command.name];
   return keyFlags === undefined ? command : { ...command, keyFlags };
 }
 
-/** Below `redis88ApplyVersion`. */
+/** Without the feature `redis88Commands`. */
 export function withOlderDocs(command: Command): Command {
   const { name, summary, arguments: all = [] } = command;
   if (name === 'swapdb') {

@@ -3,7 +3,7 @@
 //   keys         … type, value: the number of the collection
 //   hash_fields  hash: that number, number, field, value …
 //
-// A file has these tables from the write-back on that brings it to `elementsApplyVersion`. Before,
+// A file gets these tables with the first write-back that has the feature `collections`. Before,
 // no entry can have made a collection, and a server of release 0.1.0 may go on with the file.
 //
 // Changes of all collections arrive in their order. They are gathered and written by collection and
@@ -12,10 +12,10 @@
 
 import type { Buffer } from 'node:buffer';
 import { viewOf } from '../../resp/index.js';
+import { featuresAt } from '../base/versions.js';
 import type { Database, RowStatement, SqlValue, WriteStatement } from '../database.js';
 import { codeMask, kinds } from '../kinds/index.js';
 import type { ElementTable, Kind } from '../kinds/kind.js';
-import { elementsApplyVersion } from '../schema.js';
 import {
   copyElementsKind,
   dropElementsKind,
@@ -66,7 +66,7 @@ export class ElementTables {
 
   /** Creates the tables that a file of this version has. */
   useVersion(applyVersion: number): void {
-    if (applyVersion < elementsApplyVersion || this.#statements !== undefined) return;
+    if (!featuresAt(applyVersion).collections || this.#statements !== undefined) return;
     const database = this.#database;
     database.execute(deadCollectionsTable);
     const statements: Statements[] = [];

@@ -2,9 +2,10 @@
 // in the table `rounds`, and the rest in `rounds_overflow`.
 
 import { Buffer } from 'node:buffer';
+import { featuresAt } from '../base/versions.js';
 import type { Database } from '../database.js';
 import { rowBytesMax } from '../row-limit.js';
-import { hasTable, recordBudgetApplyVersion, roundsOverflowTable, roundsTable } from '../schema.js';
+import { hasTable, roundsOverflowTable, roundsTable } from '../schema.js';
 
 /**
  * Bytes of a row; only tests change them. Release 0.5.0 reads only `rounds`, so while it may be a
@@ -14,7 +15,7 @@ export const roundsRowLimits = { bytes: 16 * 1024 * 1024, releasedBytes: rowByte
 
 export function saveRounds(database: Database, bytes: Uint8Array, applyVersion: number): void {
   const { bytes: rowBytes, releasedBytes } = roundsRowLimits;
-  const firstBytes = applyVersion < recordBudgetApplyVersion ? releasedBytes : rowBytes;
+  const firstBytes = featuresAt(applyVersion).shortTwoPhaseRow ? rowBytes : releasedBytes;
   database.execute(roundsTable);
   database
     .prepareWrite('INSERT OR REPLACE INTO rounds VALUES (1, ?)')

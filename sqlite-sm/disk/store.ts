@@ -1,9 +1,10 @@
 // The open live.db and its prepared statements. `replace` makes another one.
 
 import type { Buffer } from 'node:buffer';
+import { featuresAt } from '../base/versions.js';
 import type { DatabaseOptions, RowStatement, WriteStatement } from '../database.js';
 import type { MachineFiles } from '../effects.js';
-import { elementsApplyVersion, setIncomplete, stringType } from '../schema.js';
+import { setIncomplete, stringType } from '../schema.js';
 import { DeadRows } from './dead-rows.js';
 import type { StateHead, StoredState, WriteBackHead } from './disk.js';
 import { ElementReader } from './element-reader.js';
@@ -118,7 +119,7 @@ export class Store {
   /** Writes everything but new and changed rows. */
   writeHead(head: WriteBackHead): void {
     this.#writeHead(head);
-    if (head.applyVersion >= elementsApplyVersion) replaceOldIndexes(this.live.database);
+    if (featuresAt(head.applyVersion).collections) replaceOldIndexes(this.live.database);
   }
 
   #writeHead(head: WriteBackHead): void {

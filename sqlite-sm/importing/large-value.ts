@@ -4,6 +4,7 @@
 
 import { Buffer } from 'node:buffer';
 import { doubleText } from '../../resp/index.js';
+import { applyVersionMax } from '../base/versions.js';
 import type { Element } from '../kinds/element.js';
 import { Hash } from '../kinds/hash.js';
 import type { Collection } from '../kinds/kind.js';
@@ -13,7 +14,6 @@ import { dumpCollection } from '../rdb/dump-value.js';
 import { type LoadedCollection, loadValue } from '../rdb/load-value.js';
 import { MalformedRdbError, TooLargeRdbError, UnsupportedRdbError } from '../rdb/rdb-errors.js';
 import { valueTypes } from '../rdb/value-types.js';
-import { applyVersionMax } from '../schema.js';
 import { scratchKeyspace } from '../scratch-keyspace.js';
 
 type Words = (Buffer | string)[];

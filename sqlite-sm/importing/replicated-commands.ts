@@ -8,7 +8,6 @@ import { isWord } from '../commands/arguments.js';
 import { type Command, findSubcommand } from '../commands/table.js';
 import type { Keyspace } from '../keyspace.js';
 import { sortedSetKind } from '../kinds/sorted-set.js';
-import { redis88FixesApplyVersion } from '../schema.js';
 
 /** In Redis the result depends on the random heights in a skip list. */
 export const undefinedLexRange = errorReply(
@@ -46,7 +45,7 @@ function hasUndefinedResult(
   args: readonly Buffer[],
 ): boolean {
   if (!isLexRangeWrite(command, args)) return false;
-  if (keyspace.applyVersion < redis88FixesApplyVersion) return false;
+  if (!keyspace.features.importCopiesLexRanges) return false;
   const set = keyspace.read(args[command.name === 'zrangestore' ? 2 : 1]!, sortedSetKind);
   if (!set) return false;
   const [lowest, highest] = [0, set.count - 1].map((rank) => set.slice(rank, rank + 1)[0]!.score);

@@ -2,8 +2,8 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../resp/index.js';
+import { applyVersionMax } from '../base/versions.js';
 import { findCommand } from '../commands/index.js';
-import { applyVersionMax } from '../schema.js';
 import { scratchKeyspace } from '../scratch-keyspace.js';
 import { runReplicated } from './replicated-commands.js';
 

@@ -2,7 +2,7 @@
 // at which it expires.
 
 import { Buffer } from 'node:buffer';
-import { alignedApplyVersion } from '../schema.js';
+import { featuresAt } from '../base/versions.js';
 import type { Body } from './body.js';
 import type { Element, OnStored } from './element.js';
 import type { Collection, Expiring, Kind, Size } from './kind.js';
@@ -230,7 +230,7 @@ export class Hash implements Collection, Expiring {
   }
 
   #listpackFieldsMax(): number {
-    const isAligned = this.body.owner.applyVersion() >= alignedApplyVersion;
+    const isAligned = featuresAt(this.body.owner.applyVersion()).largerHashListpacks;
     return isAligned ? listpackFieldsMax : releasedListpackFieldsMax;
   }
 }

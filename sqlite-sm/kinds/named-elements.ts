@@ -6,9 +6,9 @@
 // apart.
 
 import type { Buffer } from 'node:buffer';
+import { featuresAt } from '../base/versions.js';
 import type { NameHash } from '../memory/name-hash.js';
 import type { Undo } from '../memory/undo.js';
-import { redis88FixesApplyVersion } from '../schema.js';
 import { type Body, rangeMin } from './body.js';
 import type { Element, OnStored } from './element.js';
 import { IndexedElements } from './indexed-elements.js';
@@ -242,7 +242,7 @@ function makeIndex(hash: NameHash, undo: Undo, layout: PackedLayout): IndexedEle
 
 /** For a search by a name that may come from another collection, as in SINTER. */
 export function chargeName({ owner }: Body, { length }: Uint8Array): void {
-  if (owner.applyVersion() >= redis88FixesApplyVersion) owner.budget.findName(length);
+  if (featuresAt(owner.applyVersion()).chargedNameLookups) owner.budget.findName(length);
 }
 
 /** For commands: walks through a value of this body, and counts what is visited. */

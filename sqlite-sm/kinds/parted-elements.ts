@@ -11,8 +11,8 @@
 // comes first in each public method, because it must not depend on whether there is an index.
 
 import { Buffer } from 'node:buffer';
+import { featuresAt } from '../base/versions.js';
 import { putBytes } from '../memory/name-hash.js';
-import { redis88FixesApplyVersion } from '../schema.js';
 import { type Body, rangeMin } from './body.js';
 import type { Element } from './element.js';
 import type { Size } from './kind.js';
@@ -26,7 +26,7 @@ import { ReusedBuffer } from './stream-texts.js';
 /** The part for what a stream knows of itself: see `stream.ts`. */
 export const headPart = 1;
 
-// Prices in steps, from `redis88FixesApplyVersion` on.
+// Prices in steps, with the feature `streamLookupPrices`.
 const lookupSteps = 100;
 /** An entry is found by going through its page. */
 const entrySteps = 400;
@@ -62,7 +62,7 @@ export class PartedElements {
     this.#body = body;
     this.#listedFrom = listedFrom;
     this.#elements = new NamedElements(body, { hasValues: true, listedFrom });
-    this.#isCharged = body.owner.applyVersion() >= redis88FixesApplyVersion;
+    this.#isCharged = featuresAt(body.owner.applyVersion()).streamLookupPrices;
   }
 
   get count(): number {

@@ -5,7 +5,7 @@
 // were added.
 
 import { Buffer } from 'node:buffer';
-import { layoutFixesApplyVersion, redis88FixesApplyVersion } from '../schema.js';
+import { featuresAt } from '../base/versions.js';
 import type { Body } from './body.js';
 import type { Element, OnStored } from './element.js';
 import type { Collection, Kind, Size } from './kind.js';
@@ -134,7 +134,7 @@ export class SortedSet implements Collection {
   countBeforeByLex(bound: Bound): number {
     const { indexed } = this.#members;
     const isSorted = indexed !== undefined && indexed.firstDetail === indexed.lastDetail;
-    if (isSorted || this.body.owner.applyVersion() < layoutFixesApplyVersion) {
+    if (isSorted || !featuresAt(this.body.owner.applyVersion()).layoutFreeLexRanges) {
       return this.countBefore(bound);
     }
     // Redis searches small sets from the front, too.
@@ -257,7 +257,10 @@ export class SortedSet implements Collection {
   /** No argument names these members, so their length is not limited by that of the command. */
   #chargeRemoval(first: number, end: number): void {
     const { owner } = this.body;
-    if (owner.budget.left.changeWeight === 0 || owner.applyVersion() < redis88FixesApplyVersion) {
+    if (
+      owner.budget.left.changeWeight === 0 ||
+      !featuresAt(owner.applyVersion()).chargedRankRemovals
+    ) {
       return;
     }
     let byteLength = 0;

@@ -14,7 +14,7 @@
 // of a time it has a number that rises with each release.
 
 import { Buffer } from 'node:buffer';
-import { redis88ApplyVersion, redis88FixesApplyVersion } from '../schema.js';
+import { featuresAt } from '../base/versions.js';
 import type { Integer } from '../values/integers.js';
 import type { Body, BodyOwner } from './body.js';
 import { ClaimQueue } from './claim-queue.js';
@@ -181,7 +181,8 @@ export class StreamGroups {
 
   /** A script can undo a removal, so a transaction can repeat it. */
   #chargeRemoval(count: number): void {
-    if (this.#owner.applyVersion() >= redis88ApplyVersion) this.#owner.budget.change(count);
+    if (featuresAt(this.#owner.applyVersion()).chargedPendingRemovals)
+      this.#owner.budget.change(count);
   }
 
   #consumerRanks(group: Group): [first: number, end: number] {
@@ -266,7 +267,7 @@ export class StreamGroups {
 
   /** As many of them as `limit` allows. */
   firstPending(group: Group, consumer: Owner | undefined, limit: number, id?: StreamId): Pending[] {
-    const isCharged = this.#owner.applyVersion() >= redis88FixesApplyVersion;
+    const isCharged = featuresAt(this.#owner.applyVersion()).streamLookupPrices;
     return Array.from(this.pendingFrom(group, consumer, id, limit), (pending) => {
       if (isCharged) this.#owner.budget.copy(0, objectsOfPending);
       return pending;
@@ -323,7 +324,7 @@ export class StreamGroups {
   #queueOf({ number }: Group): ClaimQueue | undefined {
     if (number === this.#queueGroup) return this.#queue;
     const queue = new ClaimQueue(this.#parts, number);
-    const isKept = this.#owner.applyVersion() >= redis88ApplyVersion && queue.exists;
+    const isKept = featuresAt(this.#owner.applyVersion()).redis88Streams && queue.exists;
     this.#queueGroup = number;
     this.#queue = isKept ? queue : undefined;
     return this.#queue;

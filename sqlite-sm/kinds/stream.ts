@@ -14,7 +14,7 @@
 // `H` always exists, so a stream without entries is still there.
 
 import { Buffer } from 'node:buffer';
-import { redis88FixesApplyVersion } from '../schema.js';
+import { featuresAt } from '../base/versions.js';
 import { add, type Integer } from '../values/integers.js';
 import type { Body } from './body.js';
 import type { Element } from './element.js';
@@ -157,7 +157,7 @@ export class Stream implements Collection {
   /** The id of the first entry; `idMin` when there is none. */
   get firstId(): StreamId {
     // Earlier versions copy the whole entry, and charge for that.
-    if (this.body.owner.applyVersion() < redis88FixesApplyVersion) {
+    if (!featuresAt(this.body.owner.applyVersion()).streamLookupPrices) {
       return this.range(idMin, undefined, 1)[0]?.id ?? idMin;
     }
     this.#firstId ??= this.length === 0 ? idMin : this.#parts.namesOfFirstPart(0, 1)[0]!;
@@ -321,7 +321,7 @@ export class Stream implements Collection {
   }
 }
 
-/** Whether groups below `redis88ApplyVersion` would misread a stream with this element. */
+/** Whether groups without the feature `redis88Streams` would misread a stream with this element. */
 export function isNewerElement({ detail, name }: Element): boolean {
   return detail === headPart && !headName.equals(name);
 }

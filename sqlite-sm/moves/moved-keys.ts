@@ -12,11 +12,11 @@ import {
   type TaggedReply,
   unpackReply,
 } from '../../resp/index.js';
+import { featuresAt } from '../base/versions.js';
 import type { Element } from '../kinds/element.js';
 import { kindOf } from '../kinds/index.js';
 import { isNewerElement, streamKind } from '../kinds/stream.js';
 import type { Expiry } from '../memory/entries.js';
-import { redis88ApplyVersion } from '../schema.js';
 
 export type KeyPiece =
   | { readonly kind: 'string'; readonly head: MovedHead; readonly value: Uint8Array }
@@ -47,7 +47,7 @@ export interface MovedHead {
   readonly expiry: Expiry;
 }
 
-/** `moreBytes` is unknown below `correctedApplyVersion`. */
+/** `moreBytes` needs the feature `longRecords`. */
 const kindNumbers = { string: 1, elements: 2, moreElements: 3, removed: 4, moreBytes: 5 } as const;
 
 export function packPieces(pieces: readonly KeyPiece[]): Buffer {
@@ -66,7 +66,7 @@ export function isNewerStream(piece: KeyPiece): boolean {
 
 /** Whether a group at this apply version can store the packed keys. */
 export function canStoreKeys(applyVersion: number, packed: Buffer): boolean {
-  return applyVersion >= redis88ApplyVersion || !unpackPieces(packed).some(isNewerStream);
+  return featuresAt(applyVersion).redis88Streams || !unpackPieces(packed).some(isNewerStream);
 }
 
 function replyOf(piece: KeyPiece): Reply {

@@ -7,7 +7,6 @@ import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { packedReply, unpackReply } from '../../resp/index.js';
 import type { Keyspace } from '../keyspace.js';
-import { correctedApplyVersion } from '../schema.js';
 import { Library } from '../scripts/library.js';
 import { functionsOf } from '../scripts/library-store.js';
 
@@ -28,7 +27,7 @@ export function takeScripts(keyspace: Keyspace, packed: Buffer, hadSlots: boolea
     keyspace.scripts.add(sha1, source.toString('latin1'), true);
   }
   const store = keyspace.libraries;
-  const isCorrected = keyspace.applyVersion >= correctedApplyVersion;
+  const isCorrected = keyspace.features.correctedLua;
   const kept = hadSlots ? [...store.libraries.values()] : [];
   const known = functionsOf(kept);
   const added: Library[] = [];

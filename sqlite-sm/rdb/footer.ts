@@ -6,12 +6,9 @@
 
 import { Buffer } from 'node:buffer';
 import { errorReply } from '../../resp/index.js';
-import { applyVersionMax } from '../schema.js';
+import { applyVersionMax, featureVersions } from '../base/versions.js';
 import { Crc64 } from './crc64.js';
 import { isRedis8Version, redis74Version, valkeyVersion } from './value-types.js';
-
-/** From this apply version on, a group reads what Redis 8.6 to 8.10 and Valkey 9.1 write. */
-export const redis8ApplyVersion = 7;
 
 const versionBytes = 2;
 const checksumBytes = 8;
@@ -50,7 +47,7 @@ export function payloadVersion(payload: Buffer): number {
 /** The lowest apply version at which a group accepts the payload's version of the format. */
 export function applyVersionOfPayload(payload: Buffer | undefined): number {
   if (payload === undefined || payload.length < versionBytes + checksumBytes) return 1;
-  return isRedis8Version(payloadVersion(payload)) ? redis8ApplyVersion : 1;
+  return isRedis8Version(payloadVersion(payload)) ? featureVersions.redis8Payloads : 1;
 }
 
 /** Whether files and payloads of this version can be read. */

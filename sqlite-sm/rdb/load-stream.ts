@@ -9,12 +9,12 @@
 //           flags │ time and sequence above the node's │ number │ field │ value … │ before this
 
 import type { Buffer } from 'node:buffer';
+import { featuresAt } from '../base/versions.js';
 import { countUpTo } from '../commands/streams/progress.js';
 import type { Stream, StreamEntry } from '../kinds/stream.js';
 import type { Group, StreamGroups } from '../kinds/stream-groups.js';
 import { idMin, makeId, type StreamId } from '../kinds/stream-ids.js';
 import { factLimits, type ProducerFacts } from '../kinds/stream-producers.js';
-import { redis88ApplyVersion } from '../schema.js';
 import type { Integer } from '../values/integers.js';
 import type { ListpackTexts } from './listpack-texts.js';
 import { MalformedRdbError, UnsupportedRdbError } from './rdb-errors.js';
@@ -53,7 +53,7 @@ export function loadStream(stream: Stream, reader: ValueReader, type: number): v
     loadConsumers(groups, group, reader, type);
   }
   if (type < valueTypes.streamWithProducers) return;
-  if (reader.applyVersion >= redis88ApplyVersion) loadProducers(stream, reader);
+  if (featuresAt(reader.applyVersion).redis88Streams) loadProducers(stream, reader);
   else if (skipProducers(reader) > 0) {
     throw new UnsupportedRdbError(
       'Streams with idempotent producers (XADD IDMP) are not supported',
@@ -192,7 +192,7 @@ function loadConsumers(
     }
   }
   for (let left = type === valueTypes.streamWithNacks ? reader.count() : 0; left > 0; left--) {
-    if (reader.applyVersion < redis88ApplyVersion) {
+    if (!featuresAt(reader.applyVersion).redis88Streams) {
       throw new UnsupportedRdbError('Streams with entries released by XNACK are not supported');
     }
     const { id, deliveryCount } = takePending();

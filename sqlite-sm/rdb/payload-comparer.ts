@@ -2,6 +2,7 @@
 // servers, because encodings and the order of hash tables differ.
 
 import { Buffer } from 'node:buffer';
+import { applyVersionMax } from '../base/versions.js';
 import { DamagedSketchError, isSketch, registerCount, Sketch } from '../hyperloglog/sketch.js';
 import type { Keyspace } from '../keyspace.js';
 import { Hash } from '../kinds/hash.js';
@@ -10,7 +11,6 @@ import { packTexts } from '../kinds/netstrings.js';
 import { PlainSet } from '../kinds/set.js';
 import { Stream } from '../kinds/stream.js';
 import { idMin } from '../kinds/stream-ids.js';
-import { applyVersionMax } from '../schema.js';
 import { scratchKeyspace } from '../scratch-keyspace.js';
 import { dumpCollection } from './dump-value.js';
 import { openPayload, payloadVersion } from './footer.js';

@@ -1,8 +1,8 @@
 // Reads a value for RESTORE. What it accepts depends on the apply version of the group.
 
 import type { Buffer } from 'node:buffer';
+import { featuresAt } from '../base/versions.js';
 import type { Keyspace } from '../keyspace.js';
-import { redis8ApplyVersion } from './footer.js';
 import { ListpackTexts } from './listpack-texts.js';
 import { RdbReader } from './reader.js';
 
@@ -15,6 +15,6 @@ export class ValueReader extends RdbReader {
   }
 
   listpack(): ListpackTexts {
-    return new ListpackTexts(this.string(), this.applyVersion >= redis8ApplyVersion);
+    return new ListpackTexts(this.string(), featuresAt(this.applyVersion).redis8Payloads);
   }
 }

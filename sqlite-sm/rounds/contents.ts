@@ -6,7 +6,7 @@ import type { Element } from '../kinds/element.js';
 import type { Keys } from '../memory/keys.js';
 import { putPieces } from '../moves/arrived-keys.js';
 import { type KeyPiece, type MovedHead, packPieces, unpackPieces } from '../moves/moved-keys.js';
-import { recordBudgetApplyVersion, stringType } from '../schema.js';
+import { stringType } from '../schema.js';
 import type { NamedKey } from './named-key.js';
 
 /**
@@ -95,7 +95,7 @@ export function putCopies(keyspace: Keyspace, packed: Buffer): void {
 
 /** Replaces keys by those of `ContentPacker.pack`. They get new versions, as after any write. */
 export function putContents(keyspace: Keyspace, packed: Buffer): void {
-  const keepsVersions = keyspace.applyVersion >= recordBudgetApplyVersion;
+  const keepsVersions = keyspace.features.twoPhaseKeepsVersions;
   const pieces = putWithVersions(keyspace, packed, ({ db, name, version }) => {
     const keys = keyspace.databases.all[db] as Keys;
     const entry = keepsVersions && version === unchangedVersion ? keys.find(name) : -1;

@@ -25,8 +25,8 @@ export interface Release {
   /** The places of the parts that take effect, ascending. */
   readonly parts: readonly number[];
   /**
-   * By place: records that run instead of those of the hold. Only for a loan of
-   * `recordBudgetApplyVersion` or later.
+   * By place: records that run instead of those of the hold. Only with the feature
+   * `twoPhaseCorrections`.
    */
   readonly corrected?: ReadonlyMap<number, Buffer>;
   /** Left out: no key is replaced. */

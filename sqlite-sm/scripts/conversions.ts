@@ -134,7 +134,7 @@ export interface Returning {
   readonly heap: Heap;
   /** As for `toValue`. */
   readonly protocol: ProtocolVersion;
-  /** Otherwise as in releases that know no `correctedApplyVersion`. */
+  /** Otherwise as in releases without the feature `correctedLua`. */
   readonly isCorrected: boolean;
   /**
    * The bytes that the reply may still take. The memory of the script does not show it, because a

@@ -73,7 +73,7 @@ export class LibraryStore {
   }
 
   /**
-   * The group is at `correctedApplyVersion`, so their own code may see and register something else.
+   * The group now has `correctedLua`, so their own code may see and register something else.
    */
   correct(): void {
     const before = this.#libraries;
@@ -84,7 +84,7 @@ export class LibraryStore {
     this.#read([...before.values()], true);
   }
 
-  /** As the file has them. `isCorrected`: the group is at `correctedApplyVersion`. */
+  /** As the file has them. `isCorrected`: the group has the feature `correctedLua`. */
   load(rows: readonly LibraryRow[], isCorrected: boolean): void {
     this.#read(rows, isCorrected);
     this.#isChanged = false;

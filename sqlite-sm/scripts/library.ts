@@ -63,8 +63,8 @@ export class Library {
   #valkeyNeed: { readonly value: ValkeyNeed | undefined } | undefined;
 
   /**
-   * `source` may turn out to be wrong: see `refusal`. `isCorrected`: the group is at
-   * `correctedApplyVersion`.
+   * `source` may turn out to be wrong: see `refusal`. `isCorrected`: the group has the
+   * feature `correctedLua`.
    */
   constructor(name: string, source: string, isCorrected: boolean) {
     this.name = name;

@@ -1,8 +1,8 @@
 // The commands that scripts have besides the data commands, as rows for checks.
 
+import { featureVersions } from '../base/versions.js';
 import { commandQuestions } from '../commands/introspection.js';
 import type { CheckedCommand } from '../permissions.js';
-import { correctedApplyVersion, usersApplyVersion } from '../schema.js';
 
 export interface OwnCommand extends CheckedCommand {
   /** With the name. */
@@ -32,20 +32,20 @@ export const pubsubQuestions = ['channels', 'numpat', 'numsub', 'shardchannels',
 export const ownCommands: ReadonlyMap<string, OwnCommand> = new Map(
   [
     row('command', 1, any, {
-      applyVersion: correctedApplyVersion,
+      applyVersion: featureVersions.serverCommandsInScripts,
       ...container('command', Object.keys(commandQuestions)),
     }),
     row('echo', 2, 2),
-    row('info', 1, any, { applyVersion: correctedApplyVersion }),
+    row('info', 1, any, { applyVersion: featureVersions.serverCommandsInScripts }),
     row('ping', 1, 2),
     row('publish', 3, 3, published),
     row('pubsub', 2, any, {
-      applyVersion: usersApplyVersion,
+      applyVersion: featureVersions.scriptUsers,
       ...container('pubsub', pubsubQuestions),
     }),
     row('select', 2, 2),
     row('spublish', 3, 3, published),
     row('time', 1, 1),
-    row('wait', 3, 3, { applyVersion: correctedApplyVersion }),
+    row('wait', 3, 3, { applyVersion: featureVersions.serverCommandsInScripts }),
   ].map((each) => [each.name, each]),
 );

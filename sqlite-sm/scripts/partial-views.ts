@@ -5,9 +5,9 @@
 // group, as at a node of a Redis Cluster.
 
 import { type ErrorReply, errorReply } from '../../resp/index.js';
+import { featuresAt } from '../base/versions.js';
 import type { Command } from '../commands/table.js';
 import type { Keyspace } from '../keyspace.js';
-import { recordBudgetApplyVersion } from '../schema.js';
 import { undividedSlot } from '../slot.js';
 
 const ofAllDatabases: ReadonlySet<string> = new Set(['debug|digest', 'flushall']);
@@ -20,7 +20,7 @@ export function seesPartOfDatabase(keyspace: Keyspace): boolean {
 }
 
 function seesPartOfCluster({ applyVersion, isForProxy, ownedSlots, declared }: Keyspace): boolean {
-  if (applyVersion < recordBudgetApplyVersion) return false;
+  if (!featuresAt(applyVersion).partialViewErrors) return false;
   return declared !== undefined || (isForProxy && !ownedSlots.isAlone);
 }
 

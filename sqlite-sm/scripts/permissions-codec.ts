@@ -16,10 +16,10 @@
 
 import { Buffer } from 'node:buffer';
 import { MalformedReplyError, packedReply, type Reply, unpackReply } from '../../resp/index.js';
+import { applyVersionMax } from '../base/versions.js';
 import { databaseCount } from '../command-codec.js';
 import { commandTable } from '../commands/index.js';
 import type { Grant, KeyPattern, Permissions } from '../permissions.js';
-import { applyVersionMax } from '../schema.js';
 import { ownCommands } from './own-commands.js';
 
 export interface ScriptUser {

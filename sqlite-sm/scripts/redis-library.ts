@@ -17,7 +17,6 @@ import {
   type Value,
 } from '../../lua/index.js';
 import { isErrorReply } from '../../resp/index.js';
-import { usersApplyVersion } from '../schema.js';
 import { tableWith, toValue } from './conversions.js';
 import {
   failure,
@@ -84,7 +83,7 @@ function bytesOf(text: string, position: number): Buffer {
 
 function aclCheckCmd(machine: Machine, args: Arguments): Value {
   const calls = machine.host as ScriptCalls;
-  if (calls.keyspace.applyVersion < usersApplyVersion) return true;
+  if (!calls.keyspace.features.scriptUsers) return true;
   const given = argumentsOf(machine, args);
   if (given instanceof LuaTable) throw new LuaError(given);
   const verdict = calls.mayCall(given);
@@ -200,9 +199,9 @@ export const presentGlobals = globalsWith(presentVersion, {
   cjson: jsonLibraryWithArrays,
   os: osLibrary,
 });
-/** Below `redis88FixesApplyVersion`. */
+/** Without the feature `redis88Scripts`. */
 export const globalsWithoutOs = globalsWith(presentVersion, environmentFunctions);
-/** Below `redis88ApplyVersion`. */
+/** Without the feature `redis88Commands`. */
 export const globals74 = globalsWith(version74, environmentFunctions);
-/** Below `correctedApplyVersion`. */
+/** Without the feature `correctedLua`. */
 export const releasedGlobals = globalsWith(releasedVersion, {});

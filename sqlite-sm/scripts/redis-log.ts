@@ -1,8 +1,8 @@
 // The part of the table `redis` that scripts have in common with libraries that are being loaded.
 
 import { LuaError, type LuaTable, type Machine, type Value } from '../../lua/index.js';
+import { applyVersionMax } from '../base/versions.js';
 import { redisVersion, redisVersionAt } from '../redis-version.js';
-import { applyVersionMax } from '../schema.js';
 import { tableWith } from './conversions.js';
 
 /** An error, as `redis.pcall` returns it. */
@@ -40,7 +40,7 @@ function versionNumbers(version: string) {
 }
 
 export const presentVersion = versionNumbers(redisVersionAt(applyVersionMax));
-/** Below `redis88ApplyVersion`. */
+/** Without the feature `redis88Commands`. */
 export const version74 = versionNumbers(redisVersion);
-/** Below `correctedApplyVersion`. */
+/** Without the feature `correctedLua`. */
 export const releasedVersion = versionNumbers('7.2.0');

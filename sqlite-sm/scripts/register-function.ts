@@ -147,5 +147,5 @@ function globalsWith(version: typeof version74, hasServer = true): LuaTable {
 export const registrationGlobals = globalsWith(version74);
 /** To find out whether a Redis can load a library. */
 export const redisRegistrationGlobals = globalsWith(version74, false);
-/** Below `correctedApplyVersion`. */
+/** Without the feature `correctedLua`. */
 export const releasedRegistrationGlobals = globalsWith(releasedVersion);

@@ -5,8 +5,8 @@
 
 import type { Buffer } from 'node:buffer';
 import { Heap, type HeapLimits } from '../../lua/index.js';
+import { featuresAt } from '../base/versions.js';
 import { BeyondBudgetError, type Budget } from '../budget.js';
-import { recordBudgetApplyVersion } from '../schema.js';
 
 // Prices in steps of a record. Changing one needs a new apply version. A record pays for one script
 // that reaches its own step limit, or for a loop of a million simple writes.
@@ -37,7 +37,7 @@ interface Payer {
  * not have to wait for the apply version.
  */
 export function chargesScripts({ applyVersion, isOutsideLog, declared }: Payer): boolean {
-  return applyVersion >= recordBudgetApplyVersion || isOutsideLog || declared !== undefined;
+  return featuresAt(applyVersion).recordBudget || isOutsideLog || declared !== undefined;
 }
 
 /** To be called before `source` is compiled, even if a cache has it: caches differ by replica. */
@@ -72,7 +72,7 @@ export class ScriptBudget {
     this.heap = new Heap(limits);
     this.#record = chargesScripts(keyspace) ? keyspace.budget : undefined;
     this.#chargesCalls =
-      keyspace.applyVersion >= recordBudgetApplyVersion && keyspace.declared === undefined;
+      featuresAt(keyspace.applyVersion).recordBudget && keyspace.declared === undefined;
     this.#keepFactor = keyspace.declared === undefined ? 1 : crossingKeepFactor;
     this.#stepsMax = limits.steps;
     this.#ownSteps = limits.steps;

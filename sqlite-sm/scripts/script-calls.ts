@@ -14,8 +14,8 @@ import {
   pongReply,
   type Reply,
 } from '../../resp/index.js';
+import { featuresAt, featureVersions } from '../base/versions.js';
 import { databaseCount, shortages } from '../command-codec.js';
-import { hasRedis88Fixes } from '../commands/newer-options.js';
 import { hideClaim } from '../commands/streams/reading.js';
 import {
   arityFits,
@@ -30,12 +30,7 @@ import { importRefusal } from '../importing/import-mode.js';
 import type { Keyspace } from '../keyspace.js';
 import type { CheckedCommand, Refusal } from '../permissions.js';
 import { movesData } from '../rounds/used-keys.js';
-import {
-  layoutFixesApplyVersion,
-  redis88FixesApplyVersion,
-  stringType,
-  usersApplyVersion,
-} from '../schema.js';
+import { stringType } from '../schema.js';
 import { parseInteger } from '../values/integers.js';
 import {
   canGrowString,
@@ -167,7 +162,7 @@ export class ScriptCalls {
     if (command !== undefined && !command.name.includes('|')) return command;
     const container = (name as Buffer).toString('latin1');
     // The commands that the group gives itself are no script's business.
-    const isInternal = /^holt$/i.test(container) && this.keyspace.applyVersion >= usersApplyVersion;
+    const isInternal = /^holt$/i.test(container) && this.keyspace.features.hiddenInternalCommands;
     // MEMORY USAGE is a command of its own.
     return isInternal
       ? undefined
@@ -192,7 +187,7 @@ export class ScriptCalls {
     const command = data ?? own;
     if (command === undefined && !commandsOfClients.has(name)) return 'unknown';
     const fits = data ? arityFits(data, args.length) : own === undefined || fitsOwn(own, args);
-    if (!fits && hasRedis88Fixes(this.keyspace)) return 'wrongArity';
+    if (!fits && this.keyspace.features.redis88Scripts) return 'wrongArity';
     const user = this.#user;
     if (user === undefined) return true;
     // No script can call it.
@@ -281,7 +276,7 @@ export class ScriptCalls {
     if (!arityFits(command, args.length)) return wrongArgumentCount;
     if (command.isScript === true) return notAllowed;
     // No command waits in a script. Older apply versions refuse the attempt, as Redis 7.0 does.
-    const awaited = hasRedis88Fixes(keyspace) ? undefined : command.awaits?.(args);
+    const awaited = keyspace.features.redis88Scripts ? undefined : command.awaits?.(args);
     if (awaited !== undefined && 'stream' in awaited) {
       const name = String(args[0]);
       return errorReply(`ERR ${name} command is not allowed with BLOCK option from scripts`);
@@ -318,7 +313,7 @@ export class ScriptCalls {
   /** The script has failed, and its writes are undone. */
   chargeUndo(): void {
     const { applyVersion, databases, collections } = this.keyspace;
-    if (applyVersion < redis88FixesApplyVersion) return;
+    if (!featuresAt(applyVersion).chargedCopies) return;
     this.#writtenKeys.forEach((names, db) => {
       const keys = databases.all[db]!;
       for (const entry of new Set(names.map((name) => keys.find(name)))) {
@@ -363,7 +358,7 @@ export class ScriptCalls {
 
   describe(args: readonly Buffer[]): Reply {
     // Commands that came later must not raise the price in old entries.
-    const version = Math.max(this.keyspace.applyVersion, layoutFixesApplyVersion);
+    const version = Math.max(this.keyspace.applyVersion, featureVersions.commandInfoPrice);
     const known = this.#commands.commands.filter(({ applyVersion = 1 }) => applyVersion <= version);
     const count = args.length > 2 ? args.length - 2 : known.length;
     this.#heap.spend(describedSteps * count);

@@ -22,20 +22,13 @@ import {
   type Value,
 } from '../../lua/index.js';
 import { type ErrorReply, errorReply, type Reply } from '../../resp/index.js';
+import { featuresAt } from '../base/versions.js';
 import { BeyondBudgetError } from '../budget.js';
 import { shortages } from '../command-codec.js';
 import type { CommandTable } from '../commands/table.js';
 import type { Keyspace } from '../keyspace.js';
 import type { Refusal } from '../permissions.js';
 import { seededRandom } from '../random-ranks.js';
-import {
-  correctedApplyVersion,
-  fullCostApplyVersion,
-  lateChangesApplyVersion,
-  recordBudgetApplyVersion,
-  redis88ApplyVersion,
-  redis88FixesApplyVersion,
-} from '../schema.js';
 import { errorText, readableText, toReply } from './conversions.js';
 import type { FoundFunction } from './library-store.js';
 import { globals74, globalsWithoutOs, presentGlobals, releasedGlobals } from './redis-library.js';
@@ -198,7 +191,7 @@ export class ScriptRunner {
     const known = scripts.find(sha1);
     const isChange = known === undefined || (isLoaded && !known.isLoaded);
     // Apply versions 7 and 8 charge for a copy of the store.
-    const paysCopy = chargesScripts(keyspace) && keyspace.applyVersion < lateChangesApplyVersion;
+    const paysCopy = chargesScripts(keyspace) && !keyspace.features.scriptStoreWithoutCopy;
     if (isChange && paysCopy) budget.visit(scripts.count);
     counts.evictedScripts += scripts.add(sha1, source, isLoaded);
   }
@@ -282,7 +275,7 @@ export class ScriptRunner {
       return reply;
     } catch (error) {
       const isAborted = error instanceof BudgetError || error instanceof BeyondBudgetError;
-      if (isAborted && !isRead && keyspace.applyVersion >= recordBudgetApplyVersion) {
+      if (isAborted && !isRead && keyspace.features.recordBudget) {
         keyspace.budget.abortedScripts += 1;
       }
       const reply = replyOf(error, name, limits);
@@ -302,12 +295,12 @@ export class ScriptRunner {
 }
 
 function isCorrected({ applyVersion }: Keyspace): boolean {
-  return applyVersion >= correctedApplyVersion;
+  return featuresAt(applyVersion).correctedLua;
 }
 
 /** Over several groups a script has a tenth of the budget, and needs no further prices. */
 function paysFullCost({ applyVersion, declared }: Keyspace): boolean {
-  return applyVersion >= fullCostApplyVersion && declared === undefined;
+  return featuresAt(applyVersion).fullCost && declared === undefined;
 }
 
 function limitsOf(keyspace: Keyspace): HeapLimits {
@@ -317,8 +310,8 @@ function limitsOf(keyspace: Keyspace): HeapLimits {
 }
 
 function globalsOf(keyspace: Keyspace): typeof presentGlobals {
-  if (keyspace.applyVersion >= redis88FixesApplyVersion) return presentGlobals;
-  if (keyspace.applyVersion >= redis88ApplyVersion) return globalsWithoutOs;
+  if (keyspace.features.redis88Scripts) return presentGlobals;
+  if (keyspace.features.redis88Commands) return globalsWithoutOs;
   return isCorrected(keyspace) ? globals74 : releasedGlobals;
 }
 

@@ -54,8 +54,8 @@ export class ScriptCache {
   #steps = 0;
 
   /**
-   * An error when it is no valid script. `key`: of `keyOfSource`. `isCorrected`: the group is at
-   * `correctedApplyVersion`, and stays there. `count` is set whether or not the script was cached.
+   * An error when it is no valid script. `key`: of `keyOfSource`. `isCorrected`: the group has
+   * `correctedLua`, and keeps it. `count` is set whether or not the script was cached.
    */
   get(key: string, source: string, isCorrected: boolean, count: TokenCount): Script | ErrorReply {
     const known = this.#scripts.get(key);

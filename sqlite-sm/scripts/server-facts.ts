@@ -5,6 +5,7 @@
 
 import type { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, errors, type Reply, verbatim } from '../../resp/index.js';
+import { featuresAt } from '../base/versions.js';
 import { databaseCount } from '../command-codec.js';
 import { commandQuestions, describeAll, KnownCommands } from '../commands/introspection.js';
 import { hideClaim } from '../commands/streams/reading.js';
@@ -12,7 +13,6 @@ import { arityFits, type CommandTable } from '../commands/table.js';
 import { withOlderDocs, withOlderKeyFlags } from '../compat/older-docs.js';
 import type { Keyspace } from '../keyspace.js';
 import { redisVersionAt } from '../redis-version.js';
-import { redis88ApplyVersion, redis88FixesApplyVersion } from '../schema.js';
 import { parseInteger } from '../values/integers.js';
 import { partial, seesPartOfDatabase } from './partial-views.js';
 
@@ -42,7 +42,7 @@ function databaseLines({ databases, applyVersion }: Keyspace): readonly Line[] {
     const keys = databases.count(db);
     // The average of the times to live is an estimate, which replicas need not share.
     let text = `keys=${keys},expires=${databases.volatileCount(db)},avg_ttl=0`;
-    if (applyVersion >= redis88FixesApplyVersion) {
+    if (featuresAt(applyVersion).redis88Scripts) {
       text += `,subexpiry=${databases.volatileHashCount(db)}`;
     }
     if (keys > 0) lines.push([`db${db}`, text]);
@@ -132,8 +132,8 @@ export class ScriptedCommands {
     const has = ({ name, applyVersion = 1 }: { name: string; applyVersion?: number }) =>
       applyVersion <= version && !name.includes('|');
     let commands = this.#table.commands.filter(has);
-    if (version < redis88FixesApplyVersion) commands = commands.map(withOlderKeyFlags);
-    if (version < redis88ApplyVersion) commands = commands.map(withOlderDocs);
+    if (!featuresAt(version).redis88Scripts) commands = commands.map(withOlderKeyFlags);
+    if (!featuresAt(version).redis88Commands) commands = commands.map(withOlderDocs);
     this.#known = new KnownCommands(commands);
     this.#applyVersion = version;
     return this.#known;

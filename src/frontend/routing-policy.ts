@@ -10,11 +10,11 @@ import type { ErrorReply, Reply } from '../../resp/index.js';
 import {
   type Command,
   concernsDatabase,
+  featureVersions,
   keyInOtherDatabase,
   permissionsBytesMax,
   slotOf,
   undividedSlot,
-  usersApplyVersion,
   versionOfCommand,
 } from '../../sqlite-sm/index.js';
 import type { Route, Router } from '../cluster/index.js';
@@ -141,7 +141,7 @@ export function refusalOfScripts(
 ): ErrorReply | undefined {
   if (permissions === undefined) return undefined;
   if (permissions.length > permissionsBytesMax) return tooManyRulesReply;
-  return log.hasVersion(usersApplyVersion, slot) ? undefined : limitedUserReply;
+  return log.hasVersion(featureVersions.scriptUsers, slot) ? undefined : limitedUserReply;
 }
 
 /** A write may be answered before it is applied, but INFO and its like have to show it. */

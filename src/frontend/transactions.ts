@@ -13,11 +13,11 @@ import {
   commandSlots,
   type DecodedCommand,
   encodeTransaction,
+  featureVersions,
   keyInOtherDatabase,
   setShortage,
   slotOf,
   transactionByteLength,
-  undividedApplyVersion,
   undividedSlot,
   watchedByteLength,
 } from '../../sqlite-sm/index.js';
@@ -170,7 +170,10 @@ export class Transactions {
         ? this.#router.route(keys, true, session)
         : this.#router.routeOfSlot(undivided, true, session);
     if (route.kind !== 'here') return this.#outcomes.redirect(connection, route);
-    if (undivided !== undefined && !log.hasVersion(undividedApplyVersion, undivided)) {
+    if (
+      undivided !== undefined &&
+      !log.hasVersion(featureVersions.singleShardDatabases, undivided)
+    ) {
       return this.#outcomes.refuse(connection, unknownElsewhereReply);
     }
     const [earlier] = watched.slots;

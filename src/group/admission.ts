@@ -13,9 +13,9 @@ import {
   commandByteLength,
   type DecodedCommand,
   encodeCommand,
+  featureVersions,
   readKind,
   setShortage,
-  usersApplyVersion,
   versionOfCommand,
   writeKind,
 } from '../../sqlite-sm/index.js';
@@ -124,7 +124,7 @@ export class Admission implements LocalReplica {
       this.#encode(offset, command, database, args);
       return this.#onAppended(offset);
     }
-    this.useVersion(usersApplyVersion);
+    this.useVersion(featureVersions.scriptUsers);
     const write = (offset: number): void => this.#encode(offset, command, database, args);
     this.#onAppended(this.#permissions.append(byteLength, permissions, pending, write));
   }
@@ -143,7 +143,7 @@ export class Admission implements LocalReplica {
       record.write(this.#log.batchBuffer, offset, this.#room.shortage);
       return this.#onAppended(offset);
     }
-    this.useVersion(usersApplyVersion);
+    this.useVersion(featureVersions.scriptUsers);
     const write = (offset: number): void =>
       record.write(this.#log.batchBuffer, offset, this.#room.shortage);
     this.#onAppended(this.#permissions.append(byteLength, permissions, pending, write));

@@ -15,8 +15,9 @@ import { type ErrorReply, errorReply } from '../../resp/index.js';
 import {
   applyVersionMax,
   type DecodedCommand,
+  featuresAt,
+  featureVersions,
   raiseVersionArgs,
-  recordBudgetApplyVersion,
 } from '../../sqlite-sm/index.js';
 import { allMembers } from '../cluster/index.js';
 import { InternalCommand, type ProposalLog, propose } from './proposals.js';
@@ -92,9 +93,10 @@ export class GroupVersion {
     readonly dataCommands: readonly DecodedCommand[];
   }): ErrorReply | undefined {
     const { applied, passesDryRun } = this.#options;
-    if (applied() >= recordBudgetApplyVersion) return undefined;
+    if (featuresAt(applied()).recordBudget) return undefined;
     const commands = transaction.dataCommands;
-    if (!hasManyScripts(commands) || this.useIfKnown(recordBudgetApplyVersion)) return undefined;
+    if (!hasManyScripts(commands) || this.useIfKnown(featureVersions.recordBudget))
+      return undefined;
     return passesDryRun?.(commands) === false ? tooExpensive : undefined;
   }
 

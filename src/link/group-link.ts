@@ -35,12 +35,11 @@ import {
   commandByteLength,
   decodeRecord,
   encodeCommand,
+  featureVersions,
   findCommand,
   isServed,
   numberedKind,
   readKind,
-  redis88FixesApplyVersion,
-  roundsApplyVersion,
   waitNumberBase,
   writeKind,
 } from '../../sqlite-sm/index.js';
@@ -224,7 +223,7 @@ export class GroupLink {
   /** The answer to a record that the leader does not know. As `knows`. */
   refusalOf(bytes: Buffer, kind: number = frameKind.command): ErrorReply | undefined {
     if (isCrossGroup(kind)) {
-      return this.knows(roundsApplyVersion) ? undefined : unknownElsewhereReply;
+      return this.knows(featureVersions.twoPhaseCommit) ? undefined : unknownElsewhereReply;
     }
     if (this.knows(applyVersionMax)) return undefined;
     const record = decodeRecord(bytes, 0);
@@ -384,7 +383,7 @@ export class GroupLink {
   }
 
   get takesDelegations(): boolean {
-    return this.isOpen && this.knows(redis88FixesApplyVersion);
+    return this.isOpen && this.knows(featureVersions.delegatedWaits);
   }
 
   /** The delegated command is answered soon: with null, unless it has taken something. */
@@ -593,7 +592,10 @@ export class GroupLink {
   #resumeWaits(kept: ReadonlyMap<number, Reply> | undefined): Buffer[] {
     const waits = this.#waits;
     let confirmed = 0;
-    for (const [number, reply] of waits.repliesAtOpen(kept, this.knows(redis88FixesApplyVersion))) {
+    for (const [number, reply] of waits.repliesAtOpen(
+      kept,
+      this.knows(featureVersions.delegatedWaits),
+    )) {
       this.#settle(number, reply);
       if (kept?.has(number) === true) confirmed = number;
     }

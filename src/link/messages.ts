@@ -96,7 +96,7 @@ export const frameKind = Object.freeze({
    */
   wait: 8,
   leave: 9,
-  /** These three are only for leaders that know `roundsApplyVersion`. */
+  /** These three are only for leaders that have the feature `twoPhaseCommit`. */
   moment: 10,
   crossing: 11,
   round: 12,
@@ -128,7 +128,7 @@ export const savingDetail = 2;
 /** Bits of the detail of a command. */
 export const noTouchDetail = 1;
 export const trackingDetail = 4;
-/** Of `wait` and `leave`. Only for leaders that know `redis88FixesApplyVersion`. */
+/** Of `wait` and `leave`. Only for leaders that have the feature `delegatedWaits`. */
 export const delegatedDetail = 8;
 /** The detail of news whose number is of a request to the coordinator. */
 export const coordinatorDetail = 1;

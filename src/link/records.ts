@@ -7,11 +7,11 @@ import {
   commandByteLength,
   commandKeys,
   commandSlots,
-  correctedApplyVersion,
   type DecodedCommand,
   type DecodedTransaction,
   decodeRecord,
   encodeCommand,
+  featureVersions,
   findCommand,
   findSlotMoveCommand,
   findSubcommand,
@@ -22,7 +22,6 @@ import {
   readKind,
   slotOf,
   transactionKind,
-  usersApplyVersion,
   versionOfCommand,
   type writeKind,
 } from '../../sqlite-sm/index.js';
@@ -46,9 +45,11 @@ const releasedRecordBytesMax = releasedPayloadBytesMax - numberedByteLength(0);
  */
 export function versionOf(record: DecodedCommand | DecodedTransaction, byteLength: number): number {
   const commands = record.kind === transactionKind ? record.commands : [record];
-  const ofLength = byteLength > releasedRecordBytesMax ? correctedApplyVersion : 1;
+  const ofLength = byteLength > releasedRecordBytesMax ? featureVersions.longRecords : 1;
   const version = Math.max(ofLength, versionOfCalls(commands));
-  return record.permissions === undefined ? version : Math.max(version, usersApplyVersion);
+  return record.permissions === undefined
+    ? version
+    : Math.max(version, featureVersions.scriptUsers);
 }
 
 export function versionOfCalls(

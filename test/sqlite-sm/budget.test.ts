@@ -10,7 +10,7 @@ import {
 } from '../../sqlite-sm/index.js';
 import { PlainSet } from '../../sqlite-sm/kinds/set.js';
 import { sealPayload } from '../../sqlite-sm/rdb/footer.js';
-import { correctedApplyVersion } from '../../sqlite-sm/schema.js';
+import { correctedApplyVersion } from './apply-versions.js';
 import {
   type Argument,
   encodeBatch,

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { recordLimits } from '../../sqlite-sm/budget.js';
 import { raiseVersionArgs } from '../../sqlite-sm/index.js';
-import { redis88FixesApplyVersion } from '../../sqlite-sm/schema.js';
+import { redis88FixesApplyVersion } from './apply-versions.js';
 import {
   encodeBatch,
   encodeTransactionRecord,

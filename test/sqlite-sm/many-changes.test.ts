@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { recordLimits } from '../../sqlite-sm/budget.js';
 import { raiseVersionArgs, recordBudgetApplyVersion } from '../../sqlite-sm/index.js';
 import { IndexedElements } from '../../sqlite-sm/kinds/indexed-elements.js';
-import { fullCostApplyVersion, lateChangesApplyVersion } from '../../sqlite-sm/schema.js';
+import { fullCostApplyVersion, lateChangesApplyVersion } from './apply-versions.js';
 import {
   encodeBatch,
   encodeTransactionRecord,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
+import { applyVersionMax } from '../../sqlite-sm/base/versions.js';
 import { Sqlite } from '../../sqlite-sm/driver.js';
 import {
   FatalMachineError,
@@ -7,7 +8,6 @@ import {
   type SqliteStateMachine,
   unsavedBytesMax,
 } from '../../sqlite-sm/index.js';
-import { applyVersionMax } from '../../sqlite-sm/schema.js';
 import {
   copyAsAfterKill,
   encodeBatch,

@@ -2,6 +2,7 @@
 
 import { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, errors, type Reply } from '../../../resp/index.js';
+import { versionIf } from '../../base/versions.js';
 import { type Point, pointOf } from '../../geo/points.js';
 import { centroidOf } from '../../geo/polygon.js';
 import {
@@ -20,7 +21,6 @@ import { type Integer, narrow, parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { unlessRemoved } from '../event-rules.js';
-import { hasNewerOptions, newerVersionIf } from '../newer-options.js';
 import { storeMembers } from '../sorted-sets/replies.js';
 import { type DataCommand, firstKey, type KeySpec, keywordKey, secondKey } from '../table.js';
 import { parsePoint, parseUnit, parseVertices, unitArgument } from './arguments.js';
@@ -133,7 +133,7 @@ function parseSearch(
   for (let at = start; at < args.length; ) {
     const isPolygon = form.center === 'option' && isWord(args[at]!, 'bypolygon');
     const taken =
-      isPolygon && hasNewerOptions(keyspace)
+      isPolygon && keyspace.features.redis88Commands
         ? parsePolygon(keyspace, search, args, at)
         : parseOption(search, form, args.slice(at, at + optionLengthMax), set);
     if (typeof taken === 'object') return taken;
@@ -517,10 +517,11 @@ export const geoSearches = [
     summary: 'Store the members in a circle, a box or a polygon.',
     complexity,
     applyVersionFor: (args) =>
-      newerVersionIf(
+      versionIf(
         args.some(
           (word, at) => at > 2 && isWord(word, 'bypolygon') && !isWord(args[at - 1]!, 'frommember'),
         ),
+        'redis88Commands',
       ),
     run: search({ center: 'option', target: 'first' }),
     keyEvents: unlessRemoved('geosearchstore'),

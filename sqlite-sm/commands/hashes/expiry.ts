@@ -10,7 +10,6 @@ import { parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { eventsOfEach } from '../event-rules.js';
-import { hasRedis88Fixes } from '../newer-options.js';
 import { type DataCommand, firstKey } from '../table.js';
 import { OptionOrder } from './option-order.js';
 
@@ -100,7 +99,7 @@ function parseConditions(keyspace: Keyspace, args: readonly Buffer[]): readonly 
   const [first, second] = [3, 4].map((at) => conditionWords.find((it) => isWord(args[at]!, it)));
   if (first === undefined) return [];
   const isPair = first === 'xx' && (second === 'gt' || second === 'lt');
-  return isPair && hasRedis88Fixes(keyspace) ? [first, second] : [first];
+  return isPair && keyspace.features.anyOptionOrder ? [first, second] : [first];
 }
 
 function expireFrom(

@@ -3,9 +3,9 @@
 // rewritten to the documented form before it is parsed.
 
 import type { Buffer } from 'node:buffer';
+import { featuresAt, versionIf } from '../../base/versions.js';
 import { parseInteger } from '../../values/integers.js';
 import { isWord } from '../arguments.js';
-import { fixesVersionIf, hasRedis88Fixes } from '../newer-options.js';
 
 export interface OptionGrammar {
   /** The position of the first option. */
@@ -33,12 +33,12 @@ export class OptionOrder {
 
   /** For `applyVersionFor`. */
   versionFor(args: readonly Buffer[]): number {
-    return fixesVersionIf(this.rewrite(args) !== args);
+    return versionIf(this.rewrite(args) !== args, 'anyOptionOrder');
   }
 
   /** As `rewrite`, if the apply version allows other forms. */
   rewriteAt(state: { readonly applyVersion: number }, args: readonly Buffer[]): readonly Buffer[] {
-    return hasRedis88Fixes(state) ? this.rewrite(args) : args;
+    return featuresAt(state.applyVersion).anyOptionOrder ? this.rewrite(args) : args;
   }
 
   /** Returns `args` itself if it has the documented form, or if it is malformed in any order. */

@@ -9,13 +9,13 @@ import {
   type Reply,
   wrongArity,
 } from '../../../resp/index.js';
+import { versionIf } from '../../base/versions.js';
 import type { Keyspace } from '../../keyspace.js';
 import { hashKind } from '../../kinds/hash.js';
 import { parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { eventsOfEach } from '../event-rules.js';
-import { hasNewerOptions, newerVersionIf } from '../newer-options.js';
 import { answerEach } from '../repeated-names.js';
 import { type DataCommand, firstKey } from '../table.js';
 import { expireAt, fieldsArgument, parseFieldExpiry, parseFields } from './expiry.js';
@@ -162,7 +162,7 @@ function parseSetOptions(keyspace: Keyspace, args: readonly Buffer[]): SetOption
     const isTime = isKeep || timeWords.some(({ word }) => isWord(option, word));
     if (isTime && (keepsExpiry || expiresMs !== undefined)) return twoTimes;
     const given = (['fnx', 'fxx'] as const).find((word) => isWord(option, word));
-    const ofKey = hasNewerOptions(keyspace) ? parseKeyCondition(option) : undefined;
+    const ofKey = keyspace.features.redis88Commands ? parseKeyCondition(option) : undefined;
     if (ofKey !== undefined) {
       if ((keyCondition ?? ofKey) !== ofKey) return errors.syntax;
       keyCondition = ofKey;
@@ -269,7 +269,10 @@ export const hashVariantCommands = [
     summary: 'Set fields of a hash, and when they expire.',
     complexity: 'O(N) for N fields',
     applyVersionFor: (args) =>
-      Math.max(setOrder.versionFor(args), newerVersionIf(optionsOf(args).some(parseKeyCondition))),
+      Math.max(
+        setOrder.versionFor(args),
+        versionIf(optionsOf(args).some(parseKeyCondition), 'redis88Commands'),
+      ),
     run: hsetex,
     keyEvents: hsetexEvents,
   },

@@ -7,7 +7,6 @@ import { BulkWriter, errors } from '../../../resp/index.js';
 import type { Keyspace } from '../../keyspace.js';
 import type { Element, OnStored } from '../../kinds/element.js';
 import { hashKind } from '../../kinds/hash.js';
-import { correctedApplyVersion } from '../../schema.js';
 import * as arg from '../argument-docs.js';
 import { randomElements } from '../random-elements.js';
 import { parseCursor, parseScanOptions, scanElements } from '../scan-options.js';
@@ -61,7 +60,7 @@ function hscan(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const hash = keyspace.read(args[1] as Buffer, hashKind);
   if (hash === undefined) return ['0', []];
   if (hash === null) return errors.wrongType;
-  const noValuesWord = keyspace.applyVersion >= correctedApplyVersion ? 'novalues' : undefined;
+  const noValuesWord = keyspace.features.hscanNoValues ? 'novalues' : undefined;
   const options = parseScanOptions(keyspace, args, 3, { noValuesWord });
   if ('kind' in options) return options;
   const replyOf = (element: Element): readonly Reply[] => {

@@ -2,7 +2,7 @@
 // clients cannot.
 
 import { Buffer } from 'node:buffer';
-import { recordBudgetApplyVersion } from '../../schema.js';
+import { featureVersions } from '../../base/versions.js';
 import type { DataCommand } from '../table.js';
 
 export const keepScriptCommand: DataCommand = {
@@ -13,7 +13,7 @@ export const keepScriptCommand: DataCommand = {
   keySpecs: [],
   tips: [],
   group: 'scripting',
-  applyVersion: recordBudgetApplyVersion,
+  applyVersion: featureVersions.twoPhaseKeyless,
   isLogged: true,
   isScript: true,
   since: '7.2.0',

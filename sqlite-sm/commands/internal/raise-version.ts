@@ -3,9 +3,9 @@
 
 import { Buffer } from 'node:buffer';
 import { errors, type Reply } from '../../../resp/index.js';
+import { applyVersionMax } from '../../base/versions.js';
 import { FatalMachineError } from '../../errors.js';
 import type { Keyspace } from '../../keyspace.js';
-import { applyVersionMax } from '../../schema.js';
 import { parseInteger } from '../../values/integers.js';
 import type { DataCommand } from '../table.js';
 

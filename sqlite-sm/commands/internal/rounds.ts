@@ -5,6 +5,7 @@
 
 import { Buffer } from 'node:buffer';
 import type { Reply } from '../../../resp/index.js';
+import { featureVersions } from '../../base/versions.js';
 import { writeKind } from '../../command-codec.js';
 import type { Keyspace } from '../../keyspace.js';
 import { putContents } from '../../rounds/contents.js';
@@ -19,7 +20,6 @@ import {
   readRelease,
 } from '../../rounds/round-records.js';
 import { decodePart, inLoan } from '../../rounds/trial.js';
-import { roundsApplyVersion } from '../../schema.js';
 import type { KeyEvents } from '../event-rules.js';
 import type { DataCommand } from '../table.js';
 
@@ -105,7 +105,7 @@ function row(name: string, summary: string, run: DataCommand['run']): DataComman
     keySpecs: [],
     tips: [],
     group: 'server',
-    applyVersion: roundsApplyVersion,
+    applyVersion: featureVersions.twoPhaseCommit,
     since: '7.2.0',
     summary,
     complexity: 'O(N) for N commands of the round',

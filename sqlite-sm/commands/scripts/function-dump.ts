@@ -10,7 +10,6 @@ import { MalformedRdbError } from '../../rdb/rdb-errors.js';
 import { RdbReader } from '../../rdb/reader.js';
 import { RdbWriter } from '../../rdb/writer.js';
 import { assertFitsRow } from '../../row-limit.js';
-import { correctedApplyVersion } from '../../schema.js';
 import { type Library, readLibrary } from '../../scripts/library.js';
 import { isWord } from '../arguments.js';
 import { chargeCopy, chargeFunctions, chargeNewLibrary } from './function-costs.js';
@@ -66,7 +65,7 @@ export function restore(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 }
 
 function readAll(keyspace: Keyspace, contents: Buffer): ReadonlyMap<string, Library> | ErrorReply {
-  const isCorrected = keyspace.applyVersion >= correctedApplyVersion;
+  const isCorrected = keyspace.features.correctedLua;
   const bytesMax = isCorrected ? sourceBytesMax : Number.POSITIVE_INFINITY;
   const libraries = new Map<string, Library>();
   /** By the names of their functions, in lower case. */

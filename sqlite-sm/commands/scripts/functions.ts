@@ -9,9 +9,9 @@ import {
   setReply,
   simpleString,
 } from '../../../resp/index.js';
+import { featuresAt } from '../../base/versions.js';
 import type { Keyspace } from '../../keyspace.js';
 import { applyVersionOfPayload } from '../../rdb/footer.js';
-import { correctedApplyVersion } from '../../schema.js';
 import { readLibrary } from '../../scripts/library.js';
 import type { LibraryFunction } from '../../scripts/register-function.js';
 import { scriptFlags } from '../../scripts/script.js';
@@ -58,7 +58,7 @@ function load(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (unknown !== undefined) return errorReply(`ERR Unknown option given: ${unknown}`);
   const library = readLibrary(
     (args.at(-1) as Buffer).toString('latin1'),
-    applyVersion >= correctedApplyVersion,
+    featuresAt(applyVersion).correctedLua,
   );
   if ('kind' in library) return library;
   const { name } = library;

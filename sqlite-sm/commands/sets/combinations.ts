@@ -10,7 +10,6 @@ import {
 } from '../../../resp/index.js';
 import type { Keyspace } from '../../keyspace.js';
 import { type PlainSet, setKind } from '../../kinds/set.js';
-import { alignedApplyVersion } from '../../schema.js';
 import { parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
@@ -156,8 +155,7 @@ const sintercard: DataCommand['run'] = (keyspace, args) => {
   if (typeof limit !== 'number') return limit;
   const sets = readSets(keyspace, args.slice(2, end));
   if (sets === null) return errors.wrongType;
-  const isAligned = keyspace.applyVersion >= alignedApplyVersion;
-  if (limit > 0 && isAligned && hasSoMany(sets, limit)) return limit;
+  if (limit > 0 && keyspace.features.sampledIntersections && hasSoMany(sets, limit)) return limit;
   let count = 0;
   intersection(sets, () => {
     count++;

@@ -10,6 +10,7 @@ import {
   pairsReply,
   type Reply,
 } from '../../../resp/index.js';
+import { versionIf } from '../../base/versions.js';
 import type { Keyspace } from '../../keyspace.js';
 import { type PlainSet, setKind } from '../../kinds/set.js';
 import { compareMembers, SortedSet, sortedSetKind } from '../../kinds/sorted-set.js';
@@ -18,7 +19,6 @@ import { parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { unlessRemoved } from '../event-rules.js';
-import { hasNewerOptions, newerVersionIf } from '../newer-options.js';
 import { countedKeys, type DataCommand, firstKey } from '../table.js';
 import { storeMembers } from './replies.js';
 
@@ -86,7 +86,12 @@ function parse(
     if (!byEntry.has(entry)) byEntry.set(entry, set);
     sets.push(byEntry.get(entry) as Members);
   }
-  const options = parseOptions(args.slice(1 + keyCount), keyCount, form, hasNewerOptions(keyspace));
+  const options = parseOptions(
+    args.slice(1 + keyCount),
+    keyCount,
+    form,
+    keyspace.features.redis88Commands,
+  );
   if ('kind' in options) return options;
   const { weights, ...rest } = options;
   return { ...rest, sources: sets.map((set, i) => ({ set, weight: weights[i] ?? 1 })) };
@@ -140,7 +145,10 @@ function versionFor(countAt: number): (args: readonly Buffer[]) => number {
   return (args) => {
     const keyCount = Number((args[countAt] && parseInteger(args[countAt])) ?? 0);
     const options = args.slice(countAt + 1 + keyCount);
-    return newerVersionIf(options.some((option) => isWord(option, 'count')));
+    return versionIf(
+      options.some((option) => isWord(option, 'count')),
+      'redis88Commands',
+    );
   };
 }
 

@@ -14,7 +14,6 @@ import { parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { unlessRemoved } from '../event-rules.js';
-import { hasRedis88Fixes } from '../newer-options.js';
 import { type DataCommand, firstKey, secondKey } from '../table.js';
 import { parseMemberRange, parseRankRange, parseScoreRange, type Range } from './bounds.js';
 import { scoredMembers, storeMembers } from './replies.js';
@@ -76,7 +75,7 @@ function parse(keyspace: Keyspace, args: readonly Buffer[], form: Form): Wanted 
   isReverse ??= false;
   if (limit !== -1 && by === 'rank') return limitNeedsBy;
   // A range of ranks takes `LIMIT offset -1`, and ignores it.
-  if (by === 'rank' && hasRedis88Fixes(keyspace)) offset = 0;
+  if (by === 'rank' && keyspace.features.rankRangeIgnoresLimit) offset = 0;
   if (hasScores && by === 'lex') return noScoresByLex;
   const [from, to] = args as [Buffer, Buffer];
   const isFromMax = isReverse && by !== 'rank';

@@ -4,7 +4,6 @@ import { Buffer } from 'node:buffer';
 import { double, doubleText, errors, type Reply } from '../../../resp/index.js';
 import { type ScoredMember, sortedSetKind } from '../../kinds/sorted-set.js';
 import * as arg from '../argument-docs.js';
-import { hasNewerOptions } from '../newer-options.js';
 import { randomElements } from '../random-elements.js';
 import { parseCursor, parseScanOptions, scanElements } from '../scan-options.js';
 import { type DataCommand, firstKey } from '../table.js';
@@ -19,7 +18,7 @@ const zscan: DataCommand['run'] = (keyspace, args) => {
   const set = keyspace.read(args[1] as Buffer, sortedSetKind);
   if (set === undefined) return ['0', []];
   if (set === null) return errors.wrongType;
-  const noValuesWord = hasNewerOptions(keyspace) ? 'noscores' : undefined;
+  const noValuesWord = keyspace.features.redis88Commands ? 'noscores' : undefined;
   const options = parseScanOptions(keyspace, args, 3, { noValuesWord });
   if ('kind' in options) return options;
   const replyOf = (member: Uint8Array, score: number): Reply[] =>

@@ -16,7 +16,6 @@ import { type Integer, parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { type KeyEvents, tellOfKey } from '../event-rules.js';
-import { hasNewerOptions } from '../newer-options.js';
 import { type DataCommand, firstKey } from '../table.js';
 import { entryReply, invalidId, parseEnd, parseIds, parseStart } from './arguments.js';
 import { idempotenceArgument, idOfFields } from './idempotence.js';
@@ -32,7 +31,7 @@ const idTooLow = errorReply(
 );
 
 function xadd(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const options = parseTrimOptions(args, true, hasNewerOptions(keyspace));
+  const options = parseTrimOptions(args, true, keyspace.features.redis88Commands);
   if ('kind' in options) return options;
   const { trimming, idempotence, needsStream, chooseId, end } = options;
   const fields = args.slice(end + 1);
@@ -86,7 +85,7 @@ function xdel(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 }
 
 function xtrim(keyspace: Keyspace, args: readonly Buffer[]): Reply {
-  const options = parseTrimOptions(args, false, hasNewerOptions(keyspace));
+  const options = parseTrimOptions(args, false, keyspace.features.redis88Commands);
   if ('kind' in options) return options;
   const stream = keyspace.edit(args[1] as Buffer, streamKind);
   if (stream === null) return errors.wrongType;

@@ -3,6 +3,7 @@
 
 import { Buffer } from 'node:buffer';
 import { errorReply, errors, nullArrayReply, type Reply } from '../../../resp/index.js';
+import { versionIf } from '../../base/versions.js';
 import type { Keyspace } from '../../keyspace.js';
 import { type Stream, streamKind } from '../../kinds/stream.js';
 import {
@@ -15,7 +16,6 @@ import { formatId, idAfter, idMax, parseId, type StreamId } from '../../kinds/st
 import { add } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
-import { newerVersionIf } from '../newer-options.js';
 import type { DataCommand } from '../table.js';
 import { entryReply, invalidId } from './arguments.js';
 import { openConsumer } from './pending.js';
@@ -201,7 +201,7 @@ export const groupReadingCommands = [
       'Deliver new entries to a consumer, or return what it has not acknowledged; ' +
       'wait for new ones if asked to.',
     complexity: 'O(M log N) for M entries returned, N in the streams',
-    applyVersionFor: (args) => newerVersionIf(findClaim(args) > 0),
+    applyVersionFor: (args) => versionIf(findClaim(args) > 0, 'redis88Commands'),
     run: xreadgroup,
     keyEvents: [],
     ...awaitsStreams(true),

@@ -4,10 +4,10 @@
 // They are counts of entries ever added. Where entries were deleted one by one ahead of a group,
 // they cannot be known.
 
+import { featuresAt } from '../../base/versions.js';
 import type { Stream, StreamEnds } from '../../kinds/stream.js';
 import { type Group, unknownCount } from '../../kinds/stream-groups.js';
 import { idMin, type StreamId } from '../../kinds/stream-ids.js';
-import { redis88FixesApplyVersion } from '../../schema.js';
 import { add, type Integer, negate } from '../../values/integers.js';
 
 /** The group has got this entry, which is behind its last one. */
@@ -43,7 +43,7 @@ export function limitReadCount(stream: Stream, readCount: Integer): Integer {
 
 /** Earlier versions count as Redis 7.0 does. */
 function isCorrected({ body }: Stream): boolean {
-  return body.owner.applyVersion() >= redis88FixesApplyVersion;
+  return featuresAt(body.owner.applyVersion()).redis88StreamProgress;
 }
 
 /** Whether the highest entry that was deleted one by one is at this id or behind it. */

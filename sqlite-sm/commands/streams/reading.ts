@@ -12,10 +12,10 @@ import {
   pairMapReply,
   type Reply,
 } from '../../../resp/index.js';
+import { featuresAt } from '../../base/versions.js';
 import type { Keyspace } from '../../keyspace.js';
 import { type Stream, streamKind } from '../../kinds/stream.js';
 import { idBefore, idMin, parseId, type StreamId } from '../../kinds/stream-ids.js';
-import { correctedApplyVersion, redis88ApplyVersion } from '../../schema.js';
 import { parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
@@ -121,7 +121,7 @@ export function hideClaim(
   args: readonly Buffer[],
   start = 0,
 ): readonly Buffer[] {
-  if (applyVersion >= redis88ApplyVersion) return args;
+  if (featuresAt(applyVersion).redis88Commands) return args;
   const isReading = isWord(args[start]!, 'xreadgroup') || isWord(args[start]!, 'xread');
   const at = isReading ? findClaim(args, start) : 0;
   return at === 0 ? args : [...args].with(at, Buffer.from('?????'));
@@ -186,7 +186,7 @@ function beginOf(
   text: Buffer,
 ): StreamId | undefined {
   if (isWord(text, '$')) return stream?.lastId ?? idMin;
-  if (!isWord(text, '+') || keyspace.applyVersion < correctedApplyVersion) return parseId(text);
+  if (!isWord(text, '+') || !keyspace.features.xreadLastEntry) return parseId(text);
   const [last] = stream?.range(idMin, undefined, 1, true) ?? [];
   return last === undefined ? (stream?.lastId ?? idMin) : idBefore(last.id);
 }

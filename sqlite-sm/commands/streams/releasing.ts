@@ -2,11 +2,11 @@
 
 import type { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, errors, type Reply } from '../../../resp/index.js';
+import { featuresAt } from '../../base/versions.js';
 import type { Keyspace } from '../../keyspace.js';
 import { streamKind } from '../../kinds/stream.js';
 import { queueSteps } from '../../kinds/stream-groups.js';
 import type { StreamId } from '../../kinds/stream-ids.js';
-import { redis88FixesApplyVersion } from '../../schema.js';
 import { add, type Integer, parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
@@ -71,7 +71,7 @@ function releasesOf(
   applyVersion: number,
 ): readonly (readonly [StreamId, number])[] {
   const isAscending = ids.every((id, at) => at === 0 || ids[at - 1]! < id);
-  if (isAscending || applyVersion < redis88FixesApplyVersion) return ids.map((id) => [id, 1]);
+  if (isAscending || !featuresAt(applyVersion).mergedReleases) return ids.map((id) => [id, 1]);
   const times = new Map<StreamId, number>();
   for (const id of ids.toReversed()) times.set(id, (times.get(id) ?? 0) + 1);
   return [...times].reverse();

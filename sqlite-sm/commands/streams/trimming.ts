@@ -2,12 +2,11 @@
 
 import type { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, errors } from '../../../resp/index.js';
+import { featuresAt, versionIf } from '../../base/versions.js';
 import type { Stream } from '../../kinds/stream.js';
 import { nextId, nextIdOf, parseId, type StreamId } from '../../kinds/stream-ids.js';
-import { recordBudgetApplyVersion } from '../../schema.js';
 import { parseInteger } from '../../values/integers.js';
 import { isWord } from '../arguments.js';
-import { newerVersionIf } from '../newer-options.js';
 import { invalidId } from './arguments.js';
 import { type Idempotence, parseIdempotence } from './idempotence.js';
 import { type Policy, parsePolicy, References } from './references.js';
@@ -137,7 +136,7 @@ export function versionOfOptions(args: readonly Buffer[], isAdd: boolean): numbe
   // This runs several times for each XADD, so most of them are not parsed.
   if (!args.some(mayBeNewerOption)) return 1;
   const isValid = (isNewer: boolean) => !('kind' in parseTrimOptions(args, isAdd, isNewer));
-  return newerVersionIf(!isValid(false) && isValid(true));
+  return versionIf(!isValid(false) && isValid(true), 'redis88Commands');
 }
 
 /** `*`, `time-*` or an id. */
@@ -182,7 +181,7 @@ export function trim(
     if (deleteEntries(stream, ids, applyVersion) > 0) stream.change({ deletedId });
     return ids.length;
   }
-  const tracksGaps = applyVersion >= recordBudgetApplyVersion && count < length;
+  const tracksGaps = featuresAt(applyVersion).streamNodeGaps && count < length;
   stream.trim(count, tracksGaps ? (stream.firstNodeGaps + count) % nodeEntries : 0);
   return count;
 }
@@ -211,7 +210,7 @@ export function deleteEntries(
   ids: readonly StreamId[],
   applyVersion: number,
 ): number {
-  if (applyVersion < recordBudgetApplyVersion) return stream.delete(ids);
+  if (!featuresAt(applyVersion).streamNodeGaps) return stream.delete(ids);
   const { firstNodeGaps } = stream;
   const inFirstNode = new Set(
     ids.filter((id) => firstNodeGaps + stream.countBefore(id) < nodeEntries && stream.has(id)),

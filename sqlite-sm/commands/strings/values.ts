@@ -5,6 +5,7 @@
 import type { Buffer } from 'node:buffer';
 import type { ErrorReply, Reply } from '../../../resp/index.js';
 import { errorReply, errors, okReply, wrongArity } from '../../../resp/index.js';
+import { featureVersions, versionIf } from '../../base/versions.js';
 import { type KeyHead, lengthColumn, typeColumn, valueColumn } from '../../key-head.js';
 import type { Keyspace } from '../../keyspace.js';
 import type { Expiry } from '../../memory/entries.js';
@@ -20,12 +21,6 @@ import {
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
 import { type ChangingCommand, eventsOfEach, type Tell } from '../event-rules.js';
-import {
-  fixesVersionIf,
-  hasNewerOptions,
-  hasRedis88Fixes,
-  newerVersionIf,
-} from '../newer-options.js';
 import { answerEach } from '../repeated-names.js';
 import { keyRun, type Run } from '../runs.js';
 import { allKeys, type DataCommand, firstKey, type KeySpecFlag } from '../table.js';
@@ -133,7 +128,9 @@ function setWithOptions(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const options = parseSetOptions(args);
   if (options === undefined) return errors.syntax;
   if (options.comparison !== undefined) {
-    const isKnown = options.condition ? hasRedis88Fixes(keyspace) : hasNewerOptions(keyspace);
+    const isKnown = options.condition
+      ? keyspace.features.anyOptionOrder
+      : keyspace.features.redis88Commands;
     if (!isKnown) return errors.syntax;
   }
   let expiresMs: Expiry = null;
@@ -226,7 +223,10 @@ function setKeyFlags(args: readonly Buffer[]): readonly KeySpecFlag[] {
 function versionOfSet(args: readonly Buffer[]): number {
   const options = args.length > 4 ? parseSetOptions(args) : undefined;
   if (options?.comparison === undefined) return 1;
-  return Math.max(newerVersionIf(true), fixesVersionIf(options.condition !== undefined));
+  return Math.max(
+    featureVersions.redis88Commands,
+    versionIf(options.condition !== undefined, 'anyOptionOrder'),
+  );
 }
 
 /**

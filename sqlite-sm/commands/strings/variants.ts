@@ -6,7 +6,7 @@ import type { Reply } from '../../../resp/index.js';
 import { errorReply, errors, okReply, wrongArity } from '../../../resp/index.js';
 import { expiryColumn, typeColumn, valueColumn } from '../../key-head.js';
 import type { Keyspace } from '../../keyspace.js';
-import { recordBudgetApplyVersion, stringType } from '../../schema.js';
+import { stringType } from '../../schema.js';
 import { parseInteger } from '../../values/integers.js';
 import * as arg from '../argument-docs.js';
 import { isWord } from '../arguments.js';
@@ -53,7 +53,7 @@ function getex(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     else keyspace.setExpiry(row, expiresMs);
   } else if (options.isPersist) {
     // Earlier versions also change a key without an expiry, which WATCH and subscribers notice.
-    const isOld = keyspace.applyVersion < recordBudgetApplyVersion;
+    const isOld = !keyspace.features.getexKeepsPersistentKeys;
     if (isOld || row[expiryColumn] !== null) keyspace.setExpiry(row, null);
   }
   return row[valueColumn];

@@ -13,9 +13,9 @@ import {
   type CommandNumbers,
   type DecodedCommand,
   decodeRecord,
+  featureVersions,
   isServed,
   readKind,
-  redis88FixesApplyVersion,
   slotOf,
   waitNumberBase,
   writeKind,
@@ -184,7 +184,7 @@ export class LinkWaits {
     return (
       log.isServing &&
       // No client has asked for this version, so it must not be raised for it.
-      admission.isVersionInUse(Math.max(version, redis88FixesApplyVersion)) &&
+      admission.isVersionInUse(Math.max(version, featureVersions.delegatedWaits)) &&
       slotsOf(record).every((slot) => owns(slot) && rounds?.held.has(slot) !== true) &&
       admission.delayOf(true, false) === undefined &&
       admission.refusalOf(command, record.db, record.args) === undefined

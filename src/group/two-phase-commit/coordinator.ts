@@ -12,11 +12,11 @@ import {
   applyVersionMax,
   type Debt,
   type Decision,
+  featureVersions,
   importRefusal,
   isOfImporter,
   packRelease,
   roundArgs,
-  roundsApplyVersion,
   type SqliteStateMachine,
 } from '../../../sqlite-sm/index.js';
 import type { ClusterView } from '../../cluster/index.js';
@@ -130,8 +130,8 @@ export class Coordinator {
    */
   onAsk(call: CrossGroupCall, { round, group, loan }: AskMessage): void {
     const { log, machine, versions } = this.#options;
-    if (!versions.has(roundsApplyVersion)) return call.answer(uncertainReply);
-    versions.use(roundsApplyVersion);
+    if (!versions.has(featureVersions.twoPhaseCommit)) return call.answer(uncertainReply);
+    versions.use(featureVersions.twoPhaseCommit);
     const wasUndecided = this.#undecided === round;
     log.propose(roundArgs.decide(noDecision), (reply) => {
       if (reply !== 1) return call.answer(uncertainReply);
@@ -169,7 +169,7 @@ export class Coordinator {
     while (this.#waiting.length > 0 && log.isServing) {
       if (this.#unlocking.blocks(this.#waiting)) return;
       const version = this.#neededVersion();
-      if (!versions.has(roundsApplyVersion)) {
+      if (!versions.has(featureVersions.twoPhaseCommit)) {
         for (const { call } of this.#waiting.splice(0)) call.answer(notKnown);
       } else if (machine.applyVersion < version) {
         // The scratch keyspace runs commands in the apply version of the state.
@@ -187,7 +187,7 @@ export class Coordinator {
   /** The highest that a waiting request needs, among those that all members know. */
   #neededVersion(): number {
     const { machine, versions } = this.#options;
-    let needed = roundsApplyVersion;
+    let needed = featureVersions.twoPhaseCommit;
     for (const { transaction } of machine.applyVersion < applyVersionMax ? this.#waiting : []) {
       const version = versionOfCalls(transaction.commands);
       if (version > needed && versions.has(version)) needed = version;

@@ -5,7 +5,7 @@
 // batch. Transactions that are not confirmed in the end are deferred.
 
 import type { Reply } from '../../../resp/index.js';
-import { type PartOutcome, recordBudgetApplyVersion } from '../../../sqlite-sm/index.js';
+import { featuresAt, type PartOutcome } from '../../../sqlite-sm/index.js';
 import { type Division, type Placeholders, recordOf } from '../../transactions/index.js';
 import type { Prepared, RetryMessage } from './messages.js';
 
@@ -97,7 +97,7 @@ export class Corrections {
 
   #mayCorrect({ places }: Guessing): boolean {
     return [...places.keys()].every(
-      (group) => this.#votes.get(group)!.applyVersion >= recordBudgetApplyVersion,
+      (group) => featuresAt(this.#votes.get(group)!.applyVersion).twoPhaseCorrections,
     );
   }
 

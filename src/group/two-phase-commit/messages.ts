@@ -48,7 +48,7 @@ export interface PrepareMessage {
   readonly hasGuesses: boolean;
 }
 
-/** Only for a lock of `recordBudgetApplyVersion` or later. */
+/** Only for a lock with the feature `twoPhaseCorrections`. */
 export interface RetryMessage {
   readonly kind: 'retry';
   readonly loan: number;

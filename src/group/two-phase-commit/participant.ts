@@ -9,13 +9,13 @@
 
 import type { Reply } from '../../../resp/index.js';
 import {
+  featuresAt,
+  featureVersions,
   type Loan,
   type PartOutcome,
   packRelease,
   readRelease,
-  recordBudgetApplyVersion,
   roundArgs,
-  roundsApplyVersion,
   type SqliteStateMachine,
 } from '../../../sqlite-sm/index.js';
 import type { ClusterView } from '../../cluster/index.js';
@@ -82,7 +82,10 @@ export class Participant {
   prepare(call: CrossGroupCall, message: PrepareMessage): void {
     const { log, locks, versions } = this.#options;
     const checked = message.parts.map((part) => this.#check(part));
-    const version = checked.reduce((max, part) => Math.max(max, part.version), roundsApplyVersion);
+    const version = checked.reduce(
+      (max, part) => Math.max(max, part.version),
+      featureVersions.twoPhaseCommit,
+    );
     if (!versions.has(version)) return call.answer(notSupported);
     const places: number[] = [];
     const parts: Buffer[] = [];
@@ -116,8 +119,9 @@ export class Participant {
     if (parts.length === 0) return answer(undefined);
     const { round, crossingGroup, stampMs } = message;
     const list = [...slots];
-    const allowsCorrections = message.hasGuesses && versions.has(recordBudgetApplyVersion);
-    versions.use(Math.max(version, allowsCorrections ? recordBudgetApplyVersion : 0));
+    const allowsCorrections =
+      message.hasGuesses && versions.has(featureVersions.twoPhaseCorrections);
+    versions.use(Math.max(version, allowsCorrections ? featureVersions.twoPhaseCorrections : 0));
     log.hear(stampMs);
     locks.reserve(list);
     log.propose(roundArgs.hold({ round, crossingGroup, slots: list, parts }), (number) => {
@@ -157,13 +161,13 @@ export class Participant {
     const part = readTransaction(record);
     const hasKeyless = part.commands.some(isKeylessCall);
     if (hasKeyless && locked.length === 0) throw new FrameError('a part names no keys');
-    const least = hasKeyless ? recordBudgetApplyVersion : 1;
+    const least = hasKeyless ? featureVersions.twoPhaseKeyless : 1;
     const version = Math.max(least, versionOf(part, record.length));
-    const isNewer = version > recordBudgetApplyVersion;
+    const isNewer = featuresAt(version).versionCheckOverGroups;
     if ((hasKeyless || isNewer) && !versions.has(version)) {
       const reply = isNewer ? needsUpgradeReply : keylessNeedsUpgrade;
       const refusal: PartOutcome = { kind: 'refused', reply };
-      return { slots: [], refusal, version: roundsApplyVersion };
+      return { slots: [], refusal, version: featureVersions.twoPhaseCommit };
     }
     const slots = [...slotsOf(part), ...slotsInRanges(locked)];
     const isFree = slots.every((slot) => owns(slot) && !locks.has(slot));
@@ -176,11 +180,11 @@ export class Participant {
   commitOrAbort(call: CrossGroupCall, { stampMs, release, authors }: CommitMessage): void {
     const { log, machine, versions } = this.#options;
     checkCommit(release);
-    if (!versions.has(roundsApplyVersion)) return call.answer(uncertainReply);
+    if (!versions.has(featureVersions.twoPhaseCommit)) return call.answer(uncertainReply);
     // A commit precedes the next prepare on its link, so no further dry run follows.
     for (const report of this.#reports.values()) report();
     this.#reports.clear();
-    versions.use(roundsApplyVersion);
+    versions.use(featureVersions.twoPhaseCommit);
     log.hear(stampMs);
     const answer = (reply: Reply | undefined): void =>
       call.answer(typeof reply === 'number' ? machine.timeMs : uncertainReply);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { scanRowsMax } from '../../../sqlite-sm/commands/scan-options.js';
 import { raiseVersionArgs } from '../../../sqlite-sm/index.js';
-import { correctedApplyVersion } from '../../../sqlite-sm/schema.js';
+import { correctedApplyVersion } from '../apply-versions.js';
 import { type MachineHarness, SeededRandom, useMachine } from '../machine-fixture.js';
 
 describe('DEL, EXISTS and TYPE', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { needsNewerStamp, raiseVersionArgs, SlicedRead } from '../../../sqlite-sm/index.js';
-import { correctedApplyVersion } from '../../../sqlite-sm/schema.js';
+import { correctedApplyVersion } from '../apply-versions.js';
 import { type ShownReply, show, toBuffer, useMachine } from '../machine-fixture.js';
 import { countSteps } from '../work.js';
 

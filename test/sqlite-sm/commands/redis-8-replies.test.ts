@@ -8,7 +8,7 @@ import {
   raiseVersionArgs,
   versionOfCommand,
 } from '../../../sqlite-sm/index.js';
-import { redis88FixesApplyVersion } from '../../../sqlite-sm/schema.js';
+import { redis88FixesApplyVersion } from '../apply-versions.js';
 import { type ShownReply, toBuffer, useMachine } from '../machine-fixture.js';
 
 type Expected = ShownReply | RegExp;

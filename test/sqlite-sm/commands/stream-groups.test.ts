@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { keyEventsOf, raiseVersionArgs } from '../../../sqlite-sm/index.js';
-import { correctedApplyVersion } from '../../../sqlite-sm/schema.js';
+import { correctedApplyVersion } from '../apply-versions.js';
 import { toBuffer, useMachine } from '../machine-fixture.js';
 
 describe('Groups of consumers, for others', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { raiseVersionArgs } from '../../../sqlite-sm/index.js';
-import { redis88FixesApplyVersion } from '../../../sqlite-sm/schema.js';
+import { redis88FixesApplyVersion } from '../apply-versions.js';
 import { type ShownReply, useMachine } from '../machine-fixture.js';
 
 const readOne = 'XGROUP CREATE x g 0; XREADGROUP GROUP g c COUNT 1 STREAMS x >';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { raiseVersionArgs } from '../../../sqlite-sm/index.js';
-import { recordBudgetApplyVersion } from '../../../sqlite-sm/schema.js';
+import { recordBudgetApplyVersion } from '../apply-versions.js';
 import { useMachine } from '../machine-fixture.js';
 
 describe('Approximate trimming of streams', () => {

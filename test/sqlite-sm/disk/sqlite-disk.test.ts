@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import fs from 'node:fs';
 import { keySlot } from '../../../sqlite-sm/index.js';
-import { elementsApplyVersion } from '../../../sqlite-sm/schema.js';
+import { elementsApplyVersion } from '../apply-versions.js';
 import {
   copyTrustedAsAfterKill,
   makeDirectory,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { raiseVersionArgs } from '../../../sqlite-sm/index.js';
 import { payloadVersion } from '../../../sqlite-sm/rdb/footer.js';
-import { redis88FixesApplyVersion } from '../../../sqlite-sm/schema.js';
+import { redis88FixesApplyVersion } from '../apply-versions.js';
 import { useMachine } from '../machine-fixture.js';
 
 describe('DUMP of a stream entry that versions of Redis encode differently', () => {

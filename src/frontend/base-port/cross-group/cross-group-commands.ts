@@ -16,10 +16,10 @@ import {
   commandByteLength,
   decodeCommand,
   encodeCommand,
+  featuresAt,
+  featureVersions,
   readKind,
-  recordBudgetApplyVersion,
   replyTooLong,
-  roundsApplyVersion,
   transactionKind,
 } from '../../../../sqlite-sm/index.js';
 import { type ClusterView, crossingGroupOf } from '../../../cluster/index.js';
@@ -256,7 +256,7 @@ export class CrossGroupCommands {
   /** A leader closes its link on an unknown command. Undefined until the links are open. */
   #isKnown({ commands }: Asked, { parts }: Division): boolean | undefined {
     const version = versionOfCalls(commands);
-    if (version <= recordBudgetApplyVersion) return true;
+    if (!featuresAt(version).versionCheckOverGroups) return true;
     const links = [this.#crossingLink(), ...[...parts.keys()].map(this.#options.linkOf)];
     for (const link of links) link?.wake();
     if (!links.every((link) => link?.isOpen)) return undefined;
@@ -266,7 +266,9 @@ export class CrossGroupCommands {
   /** As the coordinator will. */
   #divide({ copiesKeys }: Job, asked: Asked): Division | undefined {
     const splitsMoves =
-      !copiesKeys && hasWrites(asked) && this.#crossingLink()?.knows(recordBudgetApplyVersion);
+      !copiesKeys &&
+      hasWrites(asked) &&
+      this.#crossingLink()?.knows(featureVersions.twoPhaseCorrections);
     return divide(asked, this.#options.view, splitsMoves ? new Placeholders() : undefined);
   }
 
@@ -275,7 +277,8 @@ export class CrossGroupCommands {
     const links = [...division.parts.keys()].map(this.#options.linkOf);
     for (const link of links) if (!link.isOpen) link.wake();
     if (!links.every((link) => link.isOpen && link.hasRoom)) return this.#rest(lane);
-    if (!links.every((link) => link.knows(roundsApplyVersion))) return this.#onNotKnown(lane);
+    if (!links.every((link) => link.knows(featureVersions.twoPhaseCommit)))
+      return this.#onNotKnown(lane);
     job.readTries += 1;
     this.#reads.read(job.pending, division, (replies) => {
       if (replies === undefined) return void this.#goOnSoon(lane);
@@ -289,7 +292,8 @@ export class CrossGroupCommands {
     const links = [...division.parts.keys()].map(this.#options.linkOf);
     for (const link of links) link.wake();
     if (!links.every((link) => link.isOpen)) return this.#rest(lane);
-    if (links.every((link) => link.knows(recordBudgetApplyVersion))) this.#ask(lane, [asked]);
+    if (links.every((link) => link.knows(featureVersions.twoPhaseKeyless)))
+      this.#ask(lane, [asked]);
     else this.#answer(lane, [keylessNeedsUpgrade]);
   }
 
@@ -320,7 +324,7 @@ export class CrossGroupCommands {
     if (link?.isOpen !== true) return this.#rest(lane);
     const commands = joined.flatMap((asked) => asked.commands);
     const job = lane.jobs[0]!;
-    const history = link.knows(recordBudgetApplyVersion) ? job : undefined;
+    const history = link.knows(featureVersions.twoPhaseCorrections) ? job : undefined;
     const request = packRequest({ ...joined[0]!, commands }, job.tries, history);
     const onAnswer = (answer: Reply): void => {
       if (answer === putOff) job.conflicts += 1;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { raiseVersionArgs } from '../../../../sqlite-sm/index.js';
-import { alignedApplyVersion } from '../../../../sqlite-sm/schema.js';
+import { alignedApplyVersion } from '../../apply-versions.js';
 import { MachineHarness, useMachine } from '../../machine-fixture.js';
 
 describe('Commands of hashes', () => {

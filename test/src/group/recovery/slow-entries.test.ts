@@ -4,8 +4,8 @@ import {
   raiseVersionArgs,
   roundsApplyVersion,
 } from '../../../../sqlite-sm/index.js';
-import { redis88FixesApplyVersion } from '../../../../sqlite-sm/schema.js';
 import { SlowEntries } from '../../../../src/group/recovery/slow-entries.js';
+import { redis88FixesApplyVersion } from '../../../sqlite-sm/apply-versions.js';
 import {
   encodeBatch,
   encodeTransactionRecord,

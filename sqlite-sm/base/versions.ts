@@ -1,0 +1,157 @@
+// The table of apply versions: which features each of them introduces.
+//
+// All replicas of a group must get the same results from an entry, also those of an older release.
+// So the group raises its apply version through its log, once all members know the new one. Every
+// change of a result, a price or a stored form is a feature here, and the old behaviour stays for
+// lower versions. Code asks `featuresAt` for a feature, and never compares the numbers.
+//
+// A new command needs no feature: its row has an `applyVersion`. A released number never changes.
+
+/** The newest version that this program can apply. A newer program wrote any higher one. */
+export const applyVersionMax = 13;
+
+/** The first apply version of each feature. */
+export const featureVersions = {
+  /** Values with elements, their tables, and the present indexes of the table of keys. */
+  collections: 2,
+  /** HELP ends with "Print this help.". */
+  shortHelpEnding: 2,
+
+  /** Databases 16 to 31. */
+  singleShardDatabases: 3,
+  /** The size of collections does not limit how many keys expire at once. */
+  expiryCountsOnlyStrings: 3,
+
+  /** Each command of the log has a budget. */
+  commandBudget: 4,
+  /** The replies of a transaction are limited by their packed size. */
+  packedReplyLimit: 4,
+  /** Records and moved strings may exceed the limits of earlier releases. */
+  longRecords: 4,
+  /** Scripts and libraries have the corrected globals, conversions and limits. */
+  correctedLua: 4,
+  /** Scripts can call INFO, WAIT and a few more server commands. */
+  serverCommandsInScripts: 4,
+  /** RESTORE reads a type by the RDB version of the payload, and not always as Valkey does. */
+  restoreByRdbVersion: 4,
+  /** A write that leaves a collection as it is keeps the version of its key. */
+  unchangedKeepsVersion: 4,
+  /** Random elements with a negative count have Redis' range, and a lower limit of bytes. */
+  randomElementLimits: 4,
+  /** HELP lists the present subcommands. */
+  presentHelp: 4,
+  hscanNoValues: 4,
+  /** XREAD with `+`. */
+  xreadLastEntry: 4,
+
+  /** Records say what the users of their scripts may do. */
+  scriptUsers: 5,
+  /** Scripts take the subcommands of HOLT for unknown commands. */
+  hiddenInternalCommands: 5,
+  /** A hash reports `listpack` up to 512 fields instead of 128. */
+  largerHashListpacks: 5,
+  /** SINTERCARD with LIMIT first looks at members from everywhere in a set. */
+  sampledIntersections: 5,
+
+  twoPhaseCommit: 6,
+
+  /** The scripts and commands of a record share one budget. */
+  recordBudget: 7,
+  /** A two-phase commit can split element moves, and correct what it has assumed about them. */
+  twoPhaseCorrections: 7,
+  /** A two-phase commit can have commands without keys, and keep its scripts. */
+  twoPhaseKeyless: 7,
+  /** A two-phase commit keeps the versions of copied keys that it has not changed. */
+  twoPhaseKeepsVersions: 7,
+  /** The state of two-phase commits continues in further rows from a smaller size on. */
+  shortTwoPhaseRow: 7,
+  /** A script that sees only a part of the cluster cannot use commands about all keys. */
+  partialViewErrors: 7,
+  /** RESTORE reads what Redis 8.6 to 8.10 and Valkey 9.1 write. */
+  redis8Payloads: 7,
+  /** SORT takes patterns that stay in the slot of its key. */
+  sortPatternsInSlot: 7,
+  /** SORT sorts a set for a script, even with `BY nosort`. */
+  sortOrdersSetsForScripts: 7,
+  /** Approximate trimming counts the deleted entries of a stream's first node. */
+  streamNodeGaps: 7,
+  /** GETEX PERSIST does not change a key without an expiry. */
+  getexKeepsPersistentKeys: 7,
+
+  /** The budget also pays for searches in sorted sets, and for rollbacks. */
+  fullCost: 8,
+  /** A command of this or a later version runs over several groups only if all of them know it. */
+  versionCheckOverGroups: 8,
+
+  /** The changes of a record cost more after the first two million. */
+  cheapChangeLimit: 9,
+  /** Storing a script no longer pays for a copy of the store. */
+  scriptStoreWithoutCopy: 9,
+
+  /** Memory layout does not affect lexicographical ranges over different scores. */
+  layoutFreeLexRanges: 10,
+  /** Nor the price of changing a part of a string, nor the budget that is left for reads. */
+  layoutFreePrices: 10,
+  /** A scan of a collection in a script returns all of it. */
+  wholeScansInScripts: 10,
+  /** COMMAND in a script pays for the commands of its version, and below this one for these. */
+  commandInfoPrice: 10,
+
+  /** The data commands and options of Redis 8.8 and Valkey 9.1, and the version that says so. */
+  redis88Commands: 11,
+  /** Streams store producers, released entries and the queues of XREADGROUP CLAIM. */
+  redis88Streams: 11,
+  chargedPendingRemovals: 11,
+
+  chargedFlushes: 12,
+
+  /** COPY of a collection, and the undo of a script that has copied one. */
+  chargedCopies: 13,
+  /** Searches by a name that comes from another collection, as in SINTER. */
+  chargedNameLookups: 13,
+  chargedRankRemovals: 13,
+  /** The elements that MEMORY USAGE samples. */
+  chargedSamples: 13,
+  /** Streams pay for lookups and skipped pending entries, and not for a copy of their first. */
+  streamLookupPrices: 13,
+  /** XNACK stores an id once, however often it is named. */
+  mergedReleases: 13,
+  /** Consumer groups count read entries and their lag as Redis 8.8 does. */
+  redis88StreamProgress: 13,
+  /** DUMP of a stream includes its producers and released entries. */
+  wholeStreamDumps: 13,
+  /** Writes take their options in every order that Redis 8.8 or Valkey 9.1 accepts. */
+  anyOptionOrder: 13,
+  /** BITCOUNT and BITPOS refuse an invalid range, also for a missing key. */
+  earlyBitRangeErrors: 13,
+  /** A HyperLogLog with appended bytes is read as Redis 8.8 does. */
+  hyperLogLogAppendedBytes: 13,
+  /** A second BY of SORT does not turn sorting on again. */
+  sortStaysUnsorted: 13,
+  /** A range of ranks ignores `LIMIT offset -1`. */
+  rankRangeIgnoresLimit: 13,
+  /** Scripts have `os`, XREAD with BLOCK, and Redis 8.8's INFO, key flags and ACL check. */
+  redis88Scripts: 13,
+  /** An import copies the key if a lexicographical range has no defined result. */
+  importCopiesLexRanges: 13,
+  failback: 13,
+  /** The leader logs blocked commands for their clients. */
+  delegatedWaits: 13,
+} satisfies Record<string, number>;
+
+export type Features = { readonly [Feature in keyof typeof featureVersions]: boolean };
+
+const featuresByVersion = Array.from({ length: applyVersionMax + 1 }, (_, version) => {
+  const entries = Object.entries(featureVersions).map(([name, first]) => [name, version >= first]);
+  return Object.fromEntries(entries) as Features;
+});
+
+/** The version may come from a file or a peer, and be newer than this program. */
+export function featuresAt(applyVersion: number): Features {
+  return featuresByVersion[Math.min(applyVersion, applyVersionMax)] ?? featuresByVersion[0]!;
+}
+
+/** For `applyVersionFor`. A key or value that only looks like an option must not count. */
+export function versionIf(isUsed: boolean, feature: keyof Features): number {
+  return isUsed ? featureVersions[feature] : 1;
+}
