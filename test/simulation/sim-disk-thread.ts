@@ -32,6 +32,8 @@ export interface SimDiskThreadOptions {
   readonly later: (to: 'thread' | 'owner', callback: () => void) => void;
   /** live.db is to be brought to the state as of now. */
   readonly onWriteBack: () => void;
+  /** A part of a large write-back is to be committed. */
+  readonly onPart: () => void;
 }
 
 export class SimDiskThread {
@@ -53,6 +55,7 @@ export class SimDiskThread {
       ...carried,
       post: (question, transfer) => {
         if (question.kind === 'begin') this.#options.onWriteBack();
+        if (question.kind === 'commitPart') this.#options.onPart();
         carried.post(question, transfer);
       },
     };

@@ -440,6 +440,7 @@ export class SimProcess {
       onWriteBack: () => {
         if (!this.#isClosing) server.onState(this.machine);
       },
+      onPart: () => server.onWriteBackPart(),
     });
     const diskOptions = {
       directory,

@@ -44,7 +44,7 @@ const root = '/holt';
 const directory = `${root}/group-1`;
 const clusterId = '0'.repeat(32);
 
-export type DiskPart = 'voteFile' | 'log' | 'snapshots' | 'state';
+export type DiskPart = 'voteFile' | 'log' | 'snapshots' | 'state' | 'writeBackPart';
 
 /** How far live.db may fall behind, and in what pieces it follows. */
 export type WriteBackOptions = Pick<
@@ -432,6 +432,10 @@ export class SimServer {
 
   onState(machine: SqliteStateMachine): void {
     this.#options.watcher.onState(this, machine);
+  }
+
+  onWriteBackPart(): void {
+    this.#options.watcher.onDiskOperation(this, 'writeBackPart');
   }
 
   onApplied(entry: CommittedEntry, machine: SqliteStateMachine, isOwn: boolean): void {

@@ -267,7 +267,10 @@ export class Troubles {
         else this.#holdUp(server, cluster.servers, true, random);
       });
     };
-    this.#ambushes.add({ moment, left: randomInteger(random, 1, 6), strike });
+    const left = randomInteger(random, 1, 6);
+    this.#ambushes.add({ moment, left, strike });
+    // Only some runs have write-backs in parts, and a kill at another moment rarely meets one.
+    if (blow === 'kill') this.#ambushes.add({ moment: 'writeBackPart', left, strike });
   }
 
   #onMoment(server: SimServer, moment: Moment): void {
