@@ -79,8 +79,6 @@ export class ClusterUnderTest {
       await options.prepare?.(cluster.servers);
       await Promise.all(cluster.servers.map((server) => server.start()));
       await Promise.all(cluster.groups.map((group) => cluster.leaderOf(group)));
-      // The base port opens after the replicas' ports.
-      await eventually('the base ports are open', () => cluster.servers.every(isListening));
       if (options.program === undefined) await cluster.balanceLeaders();
     } catch (error) {
       const logs = cluster.logText();
@@ -373,7 +371,8 @@ export class ServerUnderTest {
     this.launch(extraArguments);
     await eventually(`server ${this.number} takes connections`, async () => {
       assert(this.isRunning, `Server ${this.number} ended: ${this.log}`);
-      return (await this.infoIfUp('server')) !== undefined;
+      // The base port opens after the replicas' ports.
+      return isListening(this) && (await this.infoIfUp('server')) !== undefined;
     });
   }
 

@@ -61,6 +61,10 @@ describe('examples/counter.ts', () => {
   before(async () => {
     counter = await CounterUnderTest.start();
     await counter.leader();
+    // A majority is enough for the leader, so the third replica may not have heard of it yet.
+    for (const replica of counter.replicas) {
+      await eventually('it knows the leader', async () => (await replica.status()).leader);
+    }
   });
   after(() => counter.dispose());
 

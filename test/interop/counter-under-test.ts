@@ -18,6 +18,7 @@ export interface CounterStatus {
   readonly lastIndex: number;
   readonly appliedIndex: number;
   readonly isServing: boolean;
+  readonly leader?: object;
   readonly snapshots: { readonly newest?: { readonly manifest: { readonly index: number } } };
 }
 
