@@ -211,7 +211,7 @@ describe('Architecture', () => {
       const use = new RegExp(`[.']${feature}\\b`);
       assert(
         others.some(({ code }) => use.test(code)),
-        `Nobody asks for ${feature}`,
+        `The feature ${feature} is unused`,
       );
     }
   });

@@ -85,16 +85,16 @@ export const featureVersions = {
 
   /** The changes of a record cost more after the first two million. */
   cheapChangeLimit: 9,
-  /** Storing a script no longer pays for a copy of the store. */
+  /** The price of storing a script does not depend on the number of stored scripts. */
   scriptStoreWithoutCopy: 9,
 
   /** Memory layout does not affect lexicographical ranges over different scores. */
   layoutFreeLexRanges: 10,
-  /** Nor the price of changing a part of a string, nor the budget that is left for reads. */
+  /** Memory layout affects neither the price of a partial string write nor the budget of reads. */
   layoutFreePrices: 10,
   /** A scan of a collection in a script returns all of it. */
   wholeScansInScripts: 10,
-  /** COMMAND in a script pays for the commands of its version, and below this one for these. */
+  /** COMMAND in a script is priced by the commands of its version, but at least of this one. */
   commandInfoPrice: 10,
 
   /** The data commands and options of Redis 8.8 and Valkey 9.1, and the version that says so. */
