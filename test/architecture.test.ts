@@ -35,7 +35,7 @@ const serverLevels = [
 /** The same for `sqlite-sm/`. The last level is its public API, whose parts import each other. */
 const machineLevels = [
   ['base'],
-  ['memory'],
+  ['memory', 'simd'],
   ['rdb', 'script-compiler', 'storage'],
   ['keyspace'],
   ['types'],

@@ -2,9 +2,9 @@
 //
 //   hits ─▶ leading APPLY and FILTER ─▶ partial GROUPBY, first rows of SORTBY or LIMIT, or all rows
 
+import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import type { Document } from '../base/document.js';
-import type { Work } from '../base/work.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { DocumentColumns, type Loaded } from './document-columns.js';
 import { Groups } from './groups.js';

@@ -4,8 +4,8 @@
 //   0 [values of the keys]    begins a group
 //   n [piece]                 belongs to the state of its n-th reducer
 
+import type { Work } from '../../base/work.js';
 import { SearchError } from '../base/errors.js';
-import type { Work } from '../base/work.js';
 import { RowBudget } from '../expressions/row-budget.js';
 import {
   type Cell,

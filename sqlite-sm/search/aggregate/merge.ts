@@ -2,8 +2,8 @@
 // remaining steps.
 
 import assert from 'node:assert/strict';
+import type { Work } from '../../base/work.js';
 import { SearchError } from '../base/errors.js';
-import type { Work } from '../base/work.js';
 import { Columns } from './columns.js';
 import { Groups } from './groups.js';
 import { HeldMemory } from './limits.js';

@@ -5,7 +5,7 @@
 //   item          `array` count item…  |  `text` text  |  `null`
 
 import { Buffer } from 'node:buffer';
-import type { Work } from '../base/work.js';
+import type { Work } from '../../base/work.js';
 import { type Cell, JsonMatches, List, numberText, type Value } from '../expressions/values.js';
 import type { Columns } from './columns.js';
 import { Packer } from './packing.js';

@@ -1,6 +1,6 @@
 import { mapReply, type ProtocolVersion, type Reply, simpleString } from '../../../resp/index.js';
+import type { Work } from '../../base/work.js';
 import { EncodedElements } from '../base/encoded-elements.js';
-import type { Work } from '../base/work.js';
 import { itemsPerSlice, itemTags, type PackedRows, rowLengthBytes } from './packed-rows.js';
 import { Unpacker } from './packing.js';
 

@@ -1,4 +1,4 @@
-import type { Work } from './work.js';
+import type { Work } from '../../base/work.js';
 
 export type Compare<T> = (a: T, b: T) => number;
 

@@ -2,10 +2,10 @@
 // part, and the coordinator merges the parts.
 
 import type { Reply } from '../../../resp/index.js';
+import type { Work } from '../../base/work.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import type { PackedRows } from '../aggregate/packed-rows.js';
 import type { Bytes } from '../base/bytes.js';
-import type { Work } from '../base/work.js';
 import type { TermCounts } from '../matching/scoring.js';
 import type { IndexView, Selection } from '../matching/selection.js';
 import type { Indexer } from '../replica/indexer.js';

@@ -2,9 +2,9 @@
 // with 0 for what Holt does not have. https://redis.io/docs/latest/commands/ft.info/
 
 import { double, mapReply, type Reply, simpleString } from '../../../resp/index.js';
+import type { Work } from '../../base/work.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
-import type { Work } from '../base/work.js';
 import { firstDocuments } from '../matching/document-sets.js';
 import { type IndexView, mayHide, visible } from '../matching/selection.js';
 import type { Indexer } from '../replica/indexer.js';

@@ -1,13 +1,13 @@
 // A group's part of FT.SEARCH: it counts the matches, keeps the best ones, and loads their fields.
 
 import type { Reply } from '../../../resp/index.js';
+import type { Work } from '../../base/work.js';
 import { Packer } from '../aggregate/packing.js';
 import { type Bytes, bufferOf, shown } from '../base/bytes.js';
 import { unquoted } from '../base/document.js';
 import { SearchError } from '../base/errors.js';
 import { parseNumber } from '../base/numbers.js';
 import { Best } from '../base/sorting.js';
-import type { Work } from '../base/work.js';
 import { sortKeyOf } from '../contents/segment-writer.js';
 import { heldHitsMax, type Matches, tooManyHits } from '../matching/matches.js';
 import type { TermCounts } from '../matching/scoring.js';

@@ -1,11 +1,11 @@
 // FT.SEARCH, and how its coordinator makes the reply from the hits of the groups.
 
 import { double, doubleText, mapReply, type Reply, simpleString } from '../../../resp/index.js';
+import type { Work } from '../../base/work.js';
 import { resultsReply } from '../aggregate/reply.js';
 import { type Bytes, bufferOf, shown } from '../base/bytes.js';
 import { EncodedElements } from '../base/encoded-elements.js';
 import { Best } from '../base/sorting.js';
-import type { Work } from '../base/work.js';
 import type { ContentsCall } from './call.js';
 import {
   type Hit,

@@ -2,10 +2,10 @@
 
 import type { Buffer } from 'node:buffer';
 import { type Reply, setReply } from '../../../resp/index.js';
+import type { Work } from '../../base/work.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
 import { sortInSlices } from '../base/sorting.js';
-import type { Work } from '../base/work.js';
 import { spaces } from '../contents/dictionary.js';
 import { seek } from '../matching/document-sets.js';
 import { type IndexView, visible } from '../matching/selection.js';

@@ -3,9 +3,9 @@
 // A changed key becomes a new document, and its old one is marked as removed. Segments are never
 // merged. Once most of one is removed, the owner indexes its other keys again, and it is dropped.
 
+import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
-import type { Work } from '../base/work.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { columns, type KeyFacts, outcomes } from './document-table.js';
 import { type Extract, valuesOf } from './field-values.js';

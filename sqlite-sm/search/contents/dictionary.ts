@@ -1,8 +1,8 @@
 // Numbers the terms of a segment. A term is a byte string in a space, such as that of the words or
 // that of the tags of one field.
 
+import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
-import type { Work } from '../base/work.js';
 import { grown, type PartReader, partOf } from './arrays.js';
 import { borrowedBytes, hashOf, Strings } from './strings.js';
 

@@ -1,10 +1,10 @@
 // Turns what was read from a key into the values of the fields of an index.
 
+import type { Work } from '../../base/work.js';
 import { type Bytes, shown } from '../base/bytes.js';
 import { unquoted } from '../base/document.js';
 import { SearchError } from '../base/errors.js';
 import { parseNumber } from '../base/numbers.js';
-import type { Work } from '../base/work.js';
 import type { Field, IndexDefinition } from '../schema/definition.js';
 import { vectorOfBytes, vectorsOfJson } from '../vectors/elements.js';
 import type { KeyFacts } from './document-table.js';

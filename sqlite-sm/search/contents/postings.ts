@@ -3,7 +3,7 @@
 // All lists share two arrays. A list whose length is a power of two is full, and moves to their end
 // to grow. Its old place is not reused, so a paused query can go on reading it.
 
-import type { Work } from '../base/work.js';
+import type { Work } from '../../base/work.js';
 import { grown, type PartReader, partOf } from './arrays.js';
 
 /** A frequency counts the weights of fields, in eighths. */

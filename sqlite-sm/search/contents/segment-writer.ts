@@ -1,7 +1,7 @@
 // Appends documents to a segment, one at a time. Queries see a document once it is committed.
 
+import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
-import type { Work } from '../base/work.js';
 import type { Field, IndexDefinition, TagField, TextField } from '../schema/definition.js';
 import { lowerCase } from '../text/case.js';
 import { stemOf } from '../text/stems.js';

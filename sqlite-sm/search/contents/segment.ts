@@ -10,7 +10,7 @@
 // and can then be saved as it is.
 
 import { Buffer } from 'node:buffer';
-import type { Work } from '../base/work.js';
+import type { Work } from '../../base/work.js';
 import type { IndexDefinition, VectorField } from '../schema/definition.js';
 import { textVersion } from '../text/words.js';
 import { VectorColumn } from '../vectors/column.js';

@@ -4,8 +4,8 @@
 // fewest documents comes first. So a selective query takes little time, however common its other
 // terms are. Removed documents are among the results.
 
+import type { Work } from '../../base/work.js';
 import { SearchError } from '../base/errors.js';
-import type { Work } from '../base/work.js';
 import { spaces } from '../contents/dictionary.js';
 import { allFields, fieldBit } from '../contents/postings.js';
 import type { Segment } from '../contents/segment.js';

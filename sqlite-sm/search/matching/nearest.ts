@@ -1,9 +1,9 @@
 // KNN: keeps the nearest of the matches of all segments. Equal distances are ordered by key, so
 // that every replica and every sharding finds the same ones.
 
+import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import { Best } from '../base/sorting.js';
-import type { Work } from '../base/work.js';
 import type { Segment } from '../contents/segment.js';
 import type { ParsedQuery } from '../query/syntax.js';
 import type { VectorQuery } from '../vectors/column.js';

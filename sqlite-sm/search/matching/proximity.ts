@@ -1,7 +1,7 @@
 // Checks phrases and slop against the tokens of the documents that have all the words.
 
+import type { Work } from '../../base/work.js';
 import { SearchError } from '../base/errors.js';
-import type { Work } from '../base/work.js';
 import { type Segment, tokenBits } from '../contents/segment.js';
 import { type Near, valueGap } from '../query/syntax.js';
 import type { Documents } from './document-sets.js';

@@ -4,7 +4,7 @@
 // which are summed over all groups, so it does not depend on the sharding. A prefix, pattern or
 // fuzzy word counts as one word, which all its expansions are occurrences of.
 
-import type { Work } from '../base/work.js';
+import type { Work } from '../../base/work.js';
 import { columns } from '../contents/document-table.js';
 import { frequencyShift, frequencyUnit } from '../contents/postings.js';
 import type { Segment } from '../contents/segment.js';

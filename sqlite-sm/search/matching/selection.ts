@@ -1,8 +1,8 @@
 // Runs a query on all segments of a view, and reports the documents that a client may see.
 
+import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
-import type { Work } from '../base/work.js';
 import type { ContentsView } from '../contents/contents.js';
 import { columns, outcomes } from '../contents/document-table.js';
 import { allFields } from '../contents/postings.js';

@@ -3,10 +3,10 @@
 
 import { Buffer } from 'node:buffer';
 import { errorReply, okReply, type Reply } from '../../../resp/index.js';
+import type { Work } from '../../base/work.js';
 import { pageRowsMax } from '../aggregate/limits.js';
 import { PackedRows } from '../aggregate/packed-rows.js';
 import type { SchedulerOptions } from '../base/scheduler.js';
-import type { Work } from '../base/work.js';
 import type { CursorFacts, SearchRequest } from '../protocol.js';
 
 interface Cursor extends CursorFacts {

@@ -3,10 +3,10 @@
 // one walks again from the beginning.
 
 import type { Buffer } from 'node:buffer';
+import type { Work } from '../../base/work.js';
 import type { Deletion } from '../../keyspace/group-state/index-catalog.js';
 import { SearchError } from '../base/errors.js';
 import { awaited, type Scheduler, type Task } from '../base/scheduler.js';
-import type { Work } from '../base/work.js';
 import { compileKeyFilter } from '../expressions/key-filter.js';
 import { deleteDocumentsArgs } from '../log-commands.js';
 import type { IndexDefinition } from '../schema/definition.js';

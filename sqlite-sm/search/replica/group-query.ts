@@ -8,10 +8,10 @@
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import { errorReply, packedReplyLength, type Reply } from '../../../resp/index.js';
+import type { Work } from '../../base/work.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import { SearchError } from '../base/errors.js';
 import { Signal, type Task } from '../base/scheduler.js';
-import type { Work } from '../base/work.js';
 import type { Call, Keep, Plan } from '../commands/call.js';
 import { parseCall } from '../commands/calls.js';
 import type { ContentsView } from '../contents/contents.js';

@@ -5,10 +5,10 @@
 // a batch are indexed with the values that they had at that moment, and then the query gets its
 // view. So a query waits for the writes before it, and for no later ones.
 
+import type { Work } from '../../base/work.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import type { Bytes } from '../base/bytes.js';
 import { type Scheduler, Signal, type Task } from '../base/scheduler.js';
-import type { Work } from '../base/work.js';
 import { Contents, type ContentsView } from '../contents/contents.js';
 import type { Extract } from '../contents/field-values.js';
 import type { Segment } from '../contents/segment.js';

@@ -1,8 +1,8 @@
 // Finds the keys in which an index differs from its database: for a new index, after a start, and
 // when more keys have changed than could be noted.
 
+import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
-import type { Work } from '../base/work.js';
 import { type Contents, isVersion } from '../contents/contents.js';
 import type { DocumentSource } from './document-source.js';
 

@@ -1,7 +1,7 @@
 // The files of the sealed segments of one index.
 
+import type { Work } from '../../base/work.js';
 import { awaited, type Task } from '../base/scheduler.js';
-import type { Work } from '../base/work.js';
 import { Segment } from '../contents/segment.js';
 import type { IndexDefinition } from '../schema/definition.js';
 

@@ -1,12 +1,12 @@
 // The vectors that the documents of a segment have in one field.
 
-import type { Work } from '../base/work.js';
+import type { Work } from '../../base/work.js';
+import { paddedLength } from '../../simd/kernels.js';
+import { bytesOf, type Rows } from '../../simd/rows.js';
+import { rowsPerBlock } from '../../simd/scratch.js';
 import type { VectorField } from '../schema/definition.js';
 import { appendVector, decode, type VectorQuery, vectorRows } from './distances.js';
-import { paddedLength } from './kernels.js';
 import { isWorthQuantizing, QuantizedRows, type RowFilter, sampleSize } from './quantized.js';
-import { bytesOf, type Rows } from './rows.js';
-import { rowsPerBlock } from './scratch.js';
 
 export { VectorQuery } from './distances.js';
 

@@ -1,13 +1,13 @@
 // Exact distances. They are computed in float64, or in integers without any rounding.
 
+import { elementTypes, isIntegerType, vectorBytes, viewOf } from '../../simd/element-types.js';
+import { type KernelName, paddedLength } from '../../simd/kernels.js';
+import { bytesOf, Rows, wordsOf } from '../../simd/rows.js';
+import { theScratch } from '../../simd/scratch.js';
 import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
 import type { VectorField } from '../schema/definition.js';
-import { elementTypes, isIntegerType, vectorBytes, viewOf } from './element-types.js';
 import { vectorOfBytes } from './elements.js';
-import { type KernelName, paddedLength } from './kernels.js';
-import { bytesOf, Rows, wordsOf } from './rows.js';
-import { theScratch } from './scratch.js';
 
 /** Below it, squares underflow. For COSINE such a vector is zero, and at distance 1 from all. */
 export const squaredNormMin = 1e-300;

@@ -1,11 +1,11 @@
 // Reads and checks the vectors of documents. A vector is its elements, as in the field of a hash.
 
 import { Buffer } from 'node:buffer';
+import type { Work } from '../../base/work.js';
+import { elementTypes, isIntegerType, vectorBytes, viewOf } from '../../simd/element-types.js';
 import { type Bytes, bufferOf, shown } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
-import type { Work } from '../base/work.js';
 import type { VectorField } from '../schema/definition.js';
-import { elementTypes, isIntegerType, vectorBytes, viewOf } from './element-types.js';
 
 /** In one field of one document. Each is an object on the heap until it is added to a column. */
 export const vectorsPerFieldMax = 16_384;

@@ -13,12 +13,12 @@
 //
 //   r·p ≤ r'·p' + |e| (|p| + |f|) + |r| |f|
 
+import { isIntegerType } from '../../simd/element-types.js';
+import { paddedLength } from '../../simd/kernels.js';
+import { bytesOf, Rows, wordsOf } from '../../simd/rows.js';
+import { theScratch } from '../../simd/scratch.js';
 import type { VectorField } from '../schema/definition.js';
 import { decode, squaredNormMin, type VectorQuery } from './distances.js';
-import { isIntegerType } from './element-types.js';
-import { paddedLength } from './kernels.js';
-import { bytesOf, Rows, wordsOf } from './rows.js';
-import { theScratch } from './scratch.js';
 
 /** The center is the mean of a column's first vectors. Any other one would be correct too. */
 export const sampleSize = 16;

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { isBulks, isErrorReply, type Reply } from '../../../resp/index.js';
+import { finish } from '../../../sqlite-sm/base/work.js';
 import {
   type CatalogChange,
   changeCatalogArgs,
@@ -12,7 +13,6 @@ import {
   type SearchEngine,
   type SearchEngineOptions,
 } from '../../../sqlite-sm/index.js';
-import { finish } from '../../../sqlite-sm/search/base/work.js';
 import { seededRandom } from '../../faults/seeded-random.js';
 import {
   type Argument,

@@ -1,4 +1,4 @@
-import type { Work } from '../../base/work.js';
+import type { Work } from '../../../base/work.js';
 import type { Value } from '../../expressions/values.js';
 import type { Row } from '../rows.js';
 

@@ -1,7 +1,7 @@
 // Reducers of distinct values. The items of a list count one by one, and null does not count.
 
+import type { Work } from '../../../base/work.js';
 import { sortInSlices } from '../../base/sorting.js';
-import type { Work } from '../../base/work.js';
 import {
   compareValues,
   List,

@@ -1,9 +1,9 @@
 // Reducers of numbers. Strings count if they are numbers, and the items of a list count one by one.
 
+import type { Work } from '../../../base/work.js';
 import type { Bytes } from '../../base/bytes.js';
 import { parseNumber } from '../../base/numbers.js';
 import { sortInSlices } from '../../base/sorting.js';
-import type { Work } from '../../base/work.js';
 import { compareValues, List, sizeOf, type Value } from '../../expressions/values.js';
 import type { HeldMemory } from '../limits.js';
 import type { Accumulator } from './accumulator.js';

@@ -1,7 +1,7 @@
 // Reducers that select the values of some rows.
 
+import type { Work } from '../../../base/work.js';
 import { Best } from '../../base/sorting.js';
-import type { Work } from '../../base/work.js';
 import { compareValues, List, objectBytes, sizeOf, type Value } from '../../expressions/values.js';
 import type { HeldMemory } from '../limits.js';
 import { compareForSort, type Row } from '../rows.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { finish } from '../../../../sqlite-sm/base/work.js';
 import { GroupPart } from '../../../../sqlite-sm/search/aggregate/group-part.js';
 import { mergeParts } from '../../../../sqlite-sm/search/aggregate/merge.js';
-import { finish } from '../../../../sqlite-sm/search/base/work.js';
 import { hash, hashIndex, json, jsonIndex } from './documents.js';
 import { aggregate, dealt, partOf, requestOf, shownRows } from './run.js';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { encodeReply } from '../../../../resp/index.js';
+import { finish } from '../../../../sqlite-sm/base/work.js';
 import { PackedRows } from '../../../../sqlite-sm/search/aggregate/packed-rows.js';
 import { aggregateReply } from '../../../../sqlite-sm/search/aggregate/reply.js';
 import { EncodedElements } from '../../../../sqlite-sm/search/base/encoded-elements.js';
-import { finish } from '../../../../sqlite-sm/search/base/work.js';
 import { hash } from './documents.js';
 import { aggregate, merged, shownRows } from './run.js';
 

@@ -1,6 +1,7 @@
 // An aggregation from its arguments to its reply, over documents that are given for each group.
 
 import type { Reply } from '../../../../resp/index.js';
+import { finish } from '../../../../sqlite-sm/base/work.js';
 import { GroupPart } from '../../../../sqlite-sm/search/aggregate/group-part.js';
 import { mergeParts } from '../../../../sqlite-sm/search/aggregate/merge.js';
 import type { PackedRows } from '../../../../sqlite-sm/search/aggregate/packed-rows.js';
@@ -10,7 +11,6 @@ import {
   parseAggregate,
 } from '../../../../sqlite-sm/search/aggregate/request.js';
 import type { Document } from '../../../../sqlite-sm/search/base/document.js';
-import { finish } from '../../../../sqlite-sm/search/base/work.js';
 import type { IndexDefinition } from '../../../../sqlite-sm/search/schema/definition.js';
 import { decoded } from '../decoded.js';
 import { hashIndex } from './documents.js';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { finish } from '../../../../sqlite-sm/base/work.js';
 import { Best, sortInSlices } from '../../../../sqlite-sm/search/base/sorting.js';
-import { finish } from '../../../../sqlite-sm/search/base/work.js';
 import { randomInteger, seededRandom } from '../../../faults/seeded-random.js';
 
 const ascending = (a: number, b: number) => a - b;

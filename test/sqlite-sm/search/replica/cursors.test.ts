@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { isErrorReply } from '../../../../resp/index.js';
+import { finish } from '../../../../sqlite-sm/base/work.js';
 import {
   aggregateReply,
   PackedRows,
@@ -7,7 +8,6 @@ import {
   parseCall,
   readQueryAnswer,
 } from '../../../../sqlite-sm/index.js';
-import { finish } from '../../../../sqlite-sm/search/base/work.js';
 import { type ShownReply, show, toBuffer } from '../../machine-fixture.js';
 import { decoded } from '../decoded.js';
 import type { EngineHarness } from '../engine-fixture.js';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
+import { finish } from '../../../../sqlite-sm/base/work.js';
 import { SearchError } from '../../../../sqlite-sm/search/base/errors.js';
-import { finish } from '../../../../sqlite-sm/search/base/work.js';
 import { VectorColumn, VectorQuery } from '../../../../sqlite-sm/search/vectors/column.js';
-import { elementTypes } from '../../../../sqlite-sm/search/vectors/element-types.js';
+import { elementTypes } from '../../../../sqlite-sm/simd/element-types.js';
 import { seededRandom } from '../../../faults/seeded-random.js';
 import {
   columnOf,

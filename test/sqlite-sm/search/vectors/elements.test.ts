@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
+import { finish } from '../../../../sqlite-sm/base/work.js';
 import { SearchError } from '../../../../sqlite-sm/search/base/errors.js';
-import { finish } from '../../../../sqlite-sm/search/base/work.js';
-import type { ElementType } from '../../../../sqlite-sm/search/vectors/element-types.js';
 import {
   vectorOfBytes,
   vectorsOfJson,
   vectorsPerFieldMax,
 } from '../../../../sqlite-sm/search/vectors/elements.js';
+import type { ElementType } from '../../../../sqlite-sm/simd/element-types.js';
 import { encode, fieldOf, types, valuesOf } from './fixture.js';
 
 function refuses(run: () => unknown, message: RegExp): void {

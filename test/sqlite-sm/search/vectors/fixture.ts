@@ -1,13 +1,13 @@
 // Vectors for tests, and their distances in plain JavaScript.
 
-import { finish } from '../../../../sqlite-sm/search/base/work.js';
+import { finish } from '../../../../sqlite-sm/base/work.js';
 import type { VectorField } from '../../../../sqlite-sm/search/schema/definition.js';
 import { VectorColumn, VectorQuery } from '../../../../sqlite-sm/search/vectors/column.js';
 import {
   type ElementType,
   elementTypes,
   viewOf,
-} from '../../../../sqlite-sm/search/vectors/element-types.js';
+} from '../../../../sqlite-sm/simd/element-types.js';
 
 export const types = Object.keys(elementTypes) as ElementType[];
 export const metrics = ['L2', 'IP', 'COSINE'] as const;

@@ -7,8 +7,8 @@ import {
   decode,
   vectorRows,
 } from '../../../../sqlite-sm/search/vectors/distances.js';
-import { paddedLength } from '../../../../sqlite-sm/search/vectors/kernels.js';
 import { QuantizedRows, sampleSize } from '../../../../sqlite-sm/search/vectors/quantized.js';
+import { paddedLength } from '../../../../sqlite-sm/simd/kernels.js';
 import { seededRandom } from '../../../faults/seeded-random.js';
 import { columnOf, fieldOf, matchesOf, metrics, queryOf, range, vectorOf } from './fixture.js';
 

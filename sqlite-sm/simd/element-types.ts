@@ -1,8 +1,6 @@
 // The formats of a vector's elements. All are little-endian.
 
-import type { VectorField } from '../schema/definition.js';
-
-export type ElementType = VectorField['elementType'];
+export type ElementType = 'FLOAT32' | 'FLOAT64' | 'FLOAT16' | 'BFLOAT16' | 'INT8' | 'UINT8';
 
 interface ElementFormat {
   /** In bytes. */
@@ -84,7 +82,7 @@ export function isIntegerType(type: ElementType): type is 'INT8' | 'UINT8' {
   return type === 'INT8' || type === 'UINT8';
 }
 
-export function vectorBytes(field: VectorField): number {
+export function vectorBytes(field: { dimensions: number; elementType: ElementType }): number {
   return field.dimensions * elementTypes[field.elementType].size;
 }
 
