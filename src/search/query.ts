@@ -62,6 +62,7 @@ export class Query {
   readonly #client: SearchClient;
   readonly #reads: CrossGroupTransaction | undefined;
   readonly #dialect: number;
+  readonly #startMs: number;
   #asked: Asked[] = [];
 
   constructor(context: SearchContext, client: SearchClient, reads?: CrossGroupTransaction) {
@@ -69,6 +70,7 @@ export class Query {
     this.#client = client;
     this.#reads = reads;
     this.#dialect = context.settings.searchDefaultDialect;
+    this.#startMs = context.monotonicMs();
   }
 
   /** An error is the reply to all of it. */
@@ -235,7 +237,8 @@ export class Query {
     const failure = parts.find(isErrorReply);
     if (failure !== undefined) return failure;
     try {
-      const merged = yield* asked.call.merge(parts, client.protocol);
+      const elapsedMs = () => this.#context.monotonicMs() - this.#startMs;
+      const merged = yield* asked.call.merge(parts, client.protocol, elapsedMs);
       if (!(merged instanceof PagedRows)) return merged;
       return yield* firstPage(this.#context, client, merged, asked.groups[0]!);
     } catch (error) {

@@ -15,7 +15,7 @@ import { replicationStream } from './targets/replication-stream.js';
 import { reply } from './targets/reply.js';
 import { requestParser } from './targets/request-parser.js';
 import { roundMessage } from './targets/round-message.js';
-import { searchQuery, searchSchema } from './targets/search-parsers.js';
+import { searchHybrid, searchQuery, searchSchema } from './targets/search-parsers.js';
 import { snapshotManifest } from './targets/snapshot-manifest.js';
 import { transfer } from './targets/transfer.js';
 import { voteFile } from './targets/vote-file.js';
@@ -37,6 +37,7 @@ export const targets: readonly FuzzTarget[] = [
   jsonPath,
   searchQuery,
   searchSchema,
+  searchHybrid,
   importBatch,
   replicationStream,
   proxyLink,

@@ -33,8 +33,8 @@ interface Read {
   convert(texts: readonly Bytes[]): Cell;
 }
 
-/** The key, the score, or the position of a distance. */
-type HitValue = 'key' | 'score' | number;
+/** The key, the score, a value that the coordinator fills in, or the position of a distance. */
+type HitValue = 'key' | 'score' | 'deferred' | number;
 
 const scoreProperty = '__score';
 
@@ -45,7 +45,7 @@ export class DocumentColumns extends Columns {
   /** Dialect 3: a path gives an array of all its values. */
   readonly #returnsArrays: boolean;
   readonly #hitValues = new Map<Bytes, HitValue>([[keyProperty, 'key']]);
-  readonly #copies: (readonly [position: number, value: HitValue])[] = [];
+  readonly #copies: (readonly [position: number, value: Exclude<HitValue, 'deferred'>])[] = [];
   readonly #reads: Read[] = [];
   readonly #budget = new RowBudget();
 
@@ -56,6 +56,7 @@ export class DocumentColumns extends Columns {
     this.#isJson = definition.keyType === 'JSON';
     this.#loadsAll = request.loadsAll;
     this.#returnsArrays = this.#isJson && request.options.dialect >= 3;
+    for (const name of request.deferred ?? []) this.#hitValues.set(name, 'deferred');
     for (const [at, name] of yielded.entries()) this.#addHitValue(name, at);
     if (request.addsScores) this.#addHitValue(scoreProperty, 'score');
     for (const { identifier, name } of request.loads) this.#add(name, identifier, false);
@@ -73,7 +74,7 @@ export class DocumentColumns extends Columns {
   }
 
   #canLoad(name: Bytes, use: Use): boolean {
-    if (name === keyProperty || (this.#loadsAll && !this.#isJson)) return true;
+    if (this.#hitValues.has(name) || (this.#loadsAll && !this.#isJson)) return true;
     const field = this.#fields.get(name);
     if (field === undefined) return false;
     // `LOAD *` gives a JSON document only the property `$`. Redis refuses others in expressions.
@@ -91,7 +92,7 @@ export class DocumentColumns extends Columns {
     const position = this.define(name);
     const hitValue = this.#hitValues.get(identifier);
     if (hitValue !== undefined) {
-      this.#copies.push([position, hitValue]);
+      if (hitValue !== 'deferred') this.#copies.push([position, hitValue]);
       return;
     }
     if (this.#reads.length >= propertiesMax) {

@@ -14,9 +14,11 @@ import type { AggregateRequest } from './request.js';
 import type { Rows } from './rows.js';
 import { Sorter } from './sorter.js';
 
+/** Decides which rows of all groups enter the pipeline, and in which order. */
+export type Choice = (rows: Rows, memory: HeldMemory, columns: PartHeader['columns']) => Rows;
+
 /**
- * There is at least one part. If they have kept all rows, only the `keeps` nearest enter the
- * pipeline, nearest first.
+ * There is at least one part. `choice` is for parts that have kept all rows.
  *
  * The total is the number of rows before the first SORTBY or LIMIT after the last GROUPBY. A LIMIT
  * that ends the search caps it.
@@ -24,7 +26,7 @@ import { Sorter } from './sorter.js';
 export function* mergeParts(
   request: AggregateRequest,
   parts: readonly (readonly Buffer[])[],
-  keeps: number | undefined,
+  choice: Choice | undefined,
 ): Work<{ total: number; rows: PackedRows }> {
   const header = commonHeader(parts);
   const { leading, stages, columns } = planOf(request, new Columns(header.columns));
@@ -36,7 +38,7 @@ export function* mergeParts(
   const [first] = stages;
   if (!header.hasRunSteps) {
     rows = unpackRows(chunks);
-    if (keeps !== undefined) rows = nearest(rows, keeps, memory);
+    if (choice !== undefined) rows = choice(rows, memory, header.columns);
     rows = transformed(rows, leading);
   } else if (first?.kind === 'group') {
     const groups = new Groups(first, memory);
@@ -80,9 +82,10 @@ function after(rows: Rows, stage: Stage, memory: HeldMemory): Rows {
   return transformed(rows, stage.following);
 }
 
-function nearest(rows: Rows, count: number, memory: HeldMemory): Rows {
+/** For KNN, whose distance is the first column. */
+export function nearestRows(count: number): Choice {
   const keys = [{ position: 0, isDescending: false }];
-  return collected(rows, new Sorter({ kind: 'sort', keys, count }, memory));
+  return (rows, memory) => collected(rows, new Sorter({ kind: 'sort', keys, count }, memory));
 }
 
 function* collected(rows: Rows, collector: Groups | Sorter): Rows {

@@ -15,14 +15,24 @@ export function* aggregateReply(
 ): Work<Reply> {
   const results = new EncodedElements(protocol);
   if (protocol === 2) results.add(total);
+  yield* readRows(rows, protocol, (row) => {
+    results.add(protocol === 2 ? row : mapReply([[extraAttributesKey, row], noValues]));
+  });
+  return resultsReply(total, results, protocol);
+}
+
+/** Encodes each row as a map. */
+export function* readRows(
+  rows: PackedRows,
+  protocol: ProtocolVersion,
+  onRow: (row: Reply) => void,
+): Work {
   for (const chunk of rows.rowChunks) {
     for (const unpacker = new Unpacker(chunk); !unpacker.isAtEnd; yield) {
       unpacker.at += rowLengthBytes;
-      const row = (yield* readItems(unpacker, protocol)).reply('map');
-      results.add(protocol === 2 ? row : mapReply([[extraAttributesKey, row], noValues]));
+      onRow((yield* readItems(unpacker, protocol)).reply('map'));
     }
   }
-  return resultsReply(total, results, protocol);
 }
 
 /** Also that of FT.SEARCH. In RESP2, the total is the first of `results`. */

@@ -19,6 +19,8 @@ export interface AggregateRequest {
   readonly loadsAll: boolean;
   readonly loads: readonly Load[];
   readonly steps: readonly Step[];
+  /** Properties that groups leave empty, because the coordinator computes them. */
+  readonly deferred?: readonly Bytes[];
 }
 
 const defaultCursorCount = 1000;

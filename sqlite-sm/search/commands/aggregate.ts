@@ -3,7 +3,7 @@
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../../resp/index.js';
 import { GroupPart } from '../aggregate/group-part.js';
-import { mergeParts } from '../aggregate/merge.js';
+import { mergeParts, nearestRows } from '../aggregate/merge.js';
 import { aggregateReply } from '../aggregate/reply.js';
 import { type AggregateRequest, parseAggregate } from '../aggregate/request.js';
 import type { Bytes } from '../base/bytes.js';
@@ -28,8 +28,8 @@ export function aggregateCall(args: readonly Bytes[], dialect: number): Contents
       const parts = given as readonly RowsPart[];
       const [nearestCount] = parts[0]!;
       const chunks = parts.map(([, ...rest]) => rest);
-      const keeps = nearestCount < 0 ? undefined : nearestCount;
-      const { total, rows } = yield* mergeParts(request, chunks, keeps);
+      const choice = nearestCount < 0 ? undefined : nearestRows(nearestCount);
+      const { total, rows } = yield* mergeParts(request, chunks, choice);
       if (request.cursor !== undefined) return new PagedRows(total, rows, request.cursor);
       return yield* aggregateReply(total, rows, protocol);
     },

@@ -19,8 +19,8 @@ interface CommonCall {
   readonly index: Bytes | undefined;
   /** Undefined: that of the server. */
   readonly timeoutMs?: number | undefined;
-  /** None of the parts is an error. */
-  merge(parts: readonly Reply[], protocol: 2 | 3): Work<Reply | PagedRows>;
+  /** None of the parts is an error. `elapsedMs`: the time since the coordinator began. */
+  merge(parts: readonly Reply[], protocol: 2 | 3, elapsedMs: () => number): Work<Reply | PagedRows>;
 }
 
 /** Any one group can answer it. */

@@ -9,6 +9,7 @@ import { parseQuery } from '../query/parser.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { aggregateCall } from './aggregate.js';
 import type { Call, CatalogCall } from './call.js';
+import { hybridCall } from './hybrid.js';
 import { infoCall } from './info.js';
 import { searchCall } from './search.js';
 import { parseSearch } from './search-arguments.js';
@@ -26,6 +27,7 @@ const argumentBytesMax = 4 * 1024 * 1024;
 const parsers = new Map<string, (args: readonly Bytes[], dialect: number) => Call>([
   ['ft.search', searchCall],
   ['ft.aggregate', aggregateCall],
+  ['ft.hybrid', hybridCall],
   ['ft.info', infoCall],
   ['ft.tagvals', tagValuesCall],
   ['ft.explain', (args, dialect) => explainCall(args, dialect, bufferOf)],

@@ -1,9 +1,12 @@
-// The hits of FT.SEARCH: their order, and their form between a group and the coordinator.
+// The hits of FT.SEARCH and FT.HYBRID: their order, and their form between a group and the
+// coordinator.
 
 import type { Buffer } from 'node:buffer';
 import type { BulksReply } from '../../../resp/index.js';
 import { type Packer, Unpacker } from '../aggregate/packing.js';
 import type { Bytes } from '../base/bytes.js';
+import type { Best } from '../base/sorting.js';
+import type { Matches } from '../matching/matches.js';
 
 /** What a hit is sorted by: its score, a distance, or a field. Null: it lacks the field. */
 export type Rank = number | Bytes | null;
@@ -47,6 +50,32 @@ export function hitOrder(isDescending: boolean): (a: Hit, b: Hit) => number {
   return (a, b) => compareRanks(a.rank, b.rank, isDescending) || (a.key < b.key ? -1 : 1);
 }
 
+/** For `offerHits`, if ranks are at hand. */
+export const hitsPerYield = 2048;
+
+/** Most matches are worse than all that are kept, and get no object. */
+export function offerHits(
+  best: Best<Hit>,
+  { segment, documents, scores, distancesAt }: Matches,
+  from: number,
+  count: number,
+  rankAt: (at: number) => Rank,
+  isDescending: boolean,
+): void {
+  const { keys } = segment.documents;
+  let { worst } = best;
+  for (let at = from, end = Math.min(from + count, documents.length); at < end; at++) {
+    const rank = rankAt(at);
+    if (worst !== undefined) {
+      const order = compareRanks(rank, worst.rank, isDescending);
+      if (order > 0 || (order === 0 && !keys.isBefore(documents[at]!, worst.key))) continue;
+    }
+    const [key, score] = [keys.at(documents[at]!), scores?.[at] ?? 0];
+    best.offer({ key, rank, score, distances: distancesAt(at) });
+    ({ worst } = best);
+  }
+}
+
 export function packHit(packer: Packer, hit: Hit, contents: BulksReply | undefined): void {
   packer.text(hit.key);
   packer.cell(hit.rank);
@@ -57,7 +86,7 @@ export function packHit(packer: Packer, hit: Hit, contents: BulksReply | undefin
   packer.endRecord();
 }
 
-export function* unpackHits([, , , , , ...chunks]: HitsPart): Generator<LoadedHit, undefined> {
+export function* unpackHits(chunks: readonly Buffer[]): Generator<LoadedHit, undefined> {
   for (const chunk of chunks) {
     for (const unpacker = new Unpacker(chunk); !unpacker.isAtEnd; ) {
       const key = unpacker.text();
@@ -74,7 +103,7 @@ export function* unpackHits([, , , , , ...chunks]: HitsPart): Generator<LoadedHi
 
 /** Merges the hits of the groups, and holds only one of each at a time. */
 export function* mergedHits(
-  parts: readonly HitsPart[],
+  parts: readonly (readonly Buffer[])[],
   order: (a: Hit, b: Hit) => number,
 ): Generator<LoadedHit> {
   const readers = parts.map(unpackHits);

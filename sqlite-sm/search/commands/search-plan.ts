@@ -17,7 +17,15 @@ import type { ParsedQuery, Query } from '../query/syntax.js';
 import type { Field, IndexDefinition } from '../schema/definition.js';
 import type { Keep, Plan } from './call.js';
 import { HitContents, type Loaded } from './hit-contents.js';
-import { compareRanks, type Hit, type HitsPart, hitOrder, packHit, type Rank } from './hits.js';
+import {
+  type Hit,
+  type HitsPart,
+  hitOrder,
+  hitsPerYield,
+  offerHits,
+  packHit,
+  type Rank,
+} from './hits.js';
 import type { SearchArguments } from './search-arguments.js';
 
 /** Gives the rank of each of some matches. `isSlow`: it reads the document. */
@@ -25,8 +33,6 @@ interface Ranking {
   readonly isSlow: boolean;
   rankerOf(matches: Matches): (at: number) => Rank;
 }
-
-const hitsPerYield = 2048;
 
 export class SearchPlan implements Plan {
   readonly selection: Selection;
@@ -83,7 +89,7 @@ export class SearchPlan implements Plan {
       const rankAt = ranking.rankerOf(matches);
       const step = ranking.isSlow ? 1 : hitsPerYield;
       for (let at = 0; keptCount > 0 && at < matches.documents.length; at += step) {
-        offer(best, matches, at, step, rankAt, isDescending);
+        offerHits(best, matches, at, step, rankAt, isDescending);
         yield;
       }
       return true;
@@ -148,29 +154,6 @@ export class SearchPlan implements Plan {
 }
 
 const noRank: { readonly rank: Rank; readonly byteLength: number } = { rank: null, byteLength: 0 };
-
-/** Most matches are worse than all that are kept, and get no object. */
-function offer(
-  best: Best<Hit>,
-  { segment, documents, scores, distancesAt }: Matches,
-  from: number,
-  count: number,
-  rankAt: (at: number) => Rank,
-  isDescending: boolean,
-): void {
-  const { keys } = segment.documents;
-  let { worst } = best;
-  for (let at = from, end = Math.min(from + count, documents.length); at < end; at++) {
-    const rank = rankAt(at);
-    if (worst !== undefined) {
-      const order = compareRanks(rank, worst.rank, isDescending);
-      if (order > 0 || (order === 0 && !keys.isBefore(documents[at]!, worst.key))) continue;
-    }
-    const [key, score] = [keys.at(documents[at]!), scores?.[at] ?? 0];
-    best.offer({ key, rank, score, distances: distancesAt(at) });
-    ({ worst } = best);
-  }
-}
 
 function sortedField({ fields }: IndexDefinition, name: Bytes): Field {
   const field = fields.find((each) => each.name === name);

@@ -1,5 +1,6 @@
 // FT.SEARCH, and how its coordinator makes the reply from the hits of the groups.
 
+import type { Buffer } from 'node:buffer';
 import { double, doubleText, mapReply, type Reply, simpleString } from '../../../resp/index.js';
 import type { Work } from '../../base/work.js';
 import { resultsReply } from '../aggregate/reply.js';
@@ -41,12 +42,13 @@ function* merge(search: SearchArguments, parts: readonly HitsPart[], protocol: 2
   const [, nearestCount, isDescending, isNumeric, skippedCount] = parts[0]!;
   const sum = parts.reduce((all, [count]) => all + count, 0);
   const total = Math.min(sum, nearestCount ?? sum);
-  const farthest = total < sum ? yield* farthestOf(parts, total) : undefined;
+  const chunks = parts.map(([, , , , , ...rest]) => rest);
+  const farthest = total < sum ? yield* farthestOf(chunks, total) : undefined;
   const mark = isNumeric === 1 ? '#' : '$';
   const results = new EncodedElements(protocol);
   if (protocol === 2) results.add(total);
   let [position, steps] = [skippedCount, 0];
-  for (const hit of mergedHits(parts, hitOrder(isDescending === 1))) {
+  for (const hit of mergedHits(chunks, hitOrder(isDescending === 1))) {
     if (++steps % hitsPerYield === 0) yield;
     if (farthest !== undefined && byDistance(farthest, hit) < 0) continue;
     if (position++ < search.offset) continue;
@@ -59,7 +61,7 @@ function* merge(search: SearchArguments, parts: readonly HitsPart[], protocol: 2
 }
 
 /** For KNN: the last of the nearest hits of all groups. */
-function* farthestOf(parts: readonly HitsPart[], count: number): Work<Near | undefined> {
+function* farthestOf(parts: readonly Buffer[][], count: number): Work<Near | undefined> {
   const nearest = new Best<Near>(count, byDistance);
   for (const part of parts) {
     for (const { key, distances } of unpackHits(part)) {

@@ -20,7 +20,6 @@ const ofSearch = Object.entries({
   'Holt has no synonyms': 'syndump synupdate',
   'Holt does not check spelling': 'dictadd dictdel dictdump spellcheck',
   'FT.EXPLAIN shows how a query is parsed': 'profile',
-  'use FT.AGGREGATE with KNN and ADDSCORES': 'hybrid',
   'documents are hashes or JSON documents, with their own commands': 'add del get mget',
 }).flatMap(([sentence, names]) =>
   names.split(' ').map((name) => [`ft.${name}`, sentence] as const),

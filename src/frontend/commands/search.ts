@@ -123,6 +123,10 @@ export const searchCommands: readonly ServerCommand[] = [
   change('aliasdel', 2, 'Remove an alias.', alias),
   query('search', -3, 'Return the documents that match a query.', index, text, options),
   query('aggregate', -3, 'Group, compute and sort the matches of a query.', index, text, options),
+  {
+    ...query('hybrid', -7, 'Fuse the hits of a text query and a vector query.', index, options),
+    since: '8.4.0',
+  },
   query('tagvals', 3, 'Return the tags of a field.', index, arg.string('field')),
   { ...query('info', 2, 'Describe an index and its size.', index), ...constant },
   { ...query('_list', 1, 'Return the names of the indexes.'), ...constant },

@@ -3,7 +3,7 @@
 import type { ServerContext } from '../../frontend/index.js';
 import type { MetricSection } from './metric.js';
 
-const queryCommands = ['ft.search', 'ft.aggregate', 'ft.cursor'];
+const queryCommands = ['ft.search', 'ft.aggregate', 'ft.hybrid', 'ft.cursor'];
 
 function ofQueries({ statistics }: ServerContext, count: 'calls' | 'failedCalls'): number {
   return queryCommands.reduce(
@@ -69,7 +69,7 @@ export const searchSection: MetricSection = {
     {
       name: 'search_total_query_commands',
       kind: 'counter',
-      meaning: 'Calls of `FT.SEARCH`, `FT.AGGREGATE` and `FT.CURSOR` at this port',
+      meaning: 'Calls of `FT.SEARCH`, `FT.AGGREGATE`, `FT.HYBRID` and `FT.CURSOR` at this port',
       read: (context) => ofQueries(context, 'calls'),
     },
     {

@@ -109,8 +109,9 @@ export class EngineHarness extends MachineHarness {
       else if (isErrorReply(answer)) asked.reply = show(answer);
       else {
         const { part } = readQueryAnswer(answer).results[0]!;
-        const reply = isErrorReply(part) ? part : (finish(call.merge([part], 2)) as Reply);
-        asked.reply = show(isBulks(reply) ? decoded(reply) : reply);
+        const reply = isErrorReply(part) ? part : (finish(call.merge([part], 2, () => 0)) as Reply);
+        const isEncoded = isBulks(reply) || given[0] === 'FT.HYBRID';
+        asked.reply = show(isEncoded && !isErrorReply(reply) ? decoded(reply) : reply);
       }
     });
     return asked;

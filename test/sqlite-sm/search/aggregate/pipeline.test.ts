@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { finish } from '../../../../sqlite-sm/base/work.js';
 import { GroupPart } from '../../../../sqlite-sm/search/aggregate/group-part.js';
-import { mergeParts } from '../../../../sqlite-sm/search/aggregate/merge.js';
+import { mergeParts, nearestRows } from '../../../../sqlite-sm/search/aggregate/merge.js';
 import { hash, hashIndex, json, jsonIndex } from './documents.js';
 import { aggregate, dealt, partOf, requestOf, shownRows } from './run.js';
 
@@ -260,7 +260,8 @@ describe('Parts of an aggregation', () => {
       }
       return finish(part.finish());
     });
-    return shownRows(finish(mergeParts(request, parts, keeps)).rows);
+    const choice = keeps === undefined ? undefined : nearestRows(keeps);
+    return shownRows(finish(mergeParts(request, parts, choice)).rows);
   }
   const hits: [number, number][][] = [
     [

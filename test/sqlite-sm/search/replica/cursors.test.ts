@@ -27,7 +27,7 @@ describe('The cursors of a group', () => {
     const served = serveCalls(harness, [args]);
     harness.settle();
     const { part } = readQueryAnswer(served.answer!).results[0]!;
-    const merged = finish(parseCall(args.map(toBuffer), 2).merge([part], 2)) as PagedRows;
+    const merged = finish(parseCall(args.map(toBuffer), 2).merge([part], 2, () => 0)) as PagedRows;
     chunks = merged.rows.chunks;
   });
 
