@@ -9,6 +9,8 @@ import type { SearchPlan } from './plan.js';
 
 export const keyPrefix = 'doc:';
 export const colors = ['red', 'green', 'blue'];
+/** Of all hashes, and of queries: four bytes are a FLOAT32. */
+export const vector = 'AAAA';
 
 export class SearchContext {
   readonly checker = new SearchChecker();

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import type { Document, Hit, Index, Query, Result, SearchWindow } from './checker.js';
 import { type Action, isRefused, isUncertain, type Port, type Words } from './client.js';
-import { colors, type SearchContext } from './context.js';
+import { colors, type SearchContext, vector } from './context.js';
 
 export const everything: Query = { text: '*', matches: () => true };
 
@@ -14,7 +14,13 @@ const noIndex = /^-(?:Unknown index name|\S+: no such index)$/;
 export class Searcher {
   readonly #context: SearchContext;
   /** How many answers were checked. */
-  readonly counts = { searches: 0, aggregations: 0, searchTransactions: 0, documentCounts: 0 };
+  readonly counts = {
+    searches: 0,
+    aggregations: 0,
+    hybridSearches: 0,
+    searchTransactions: 0,
+    documentCounts: 0,
+  };
 
   constructor(context: SearchContext) {
     this.#context = context;
@@ -29,6 +35,7 @@ export class Searcher {
     const index = context.pick(context.chance(0.9) ? likely : indexes);
     if (context.chance(0.15)) return yield* this.#count(port, index);
     if (context.chance(0.2)) return yield* this.#aggregate(port, index);
+    if (context.chance(0.15)) return yield* this.#fuse(port, index);
     if (context.chance(0.3)) return yield* this.#transact(port, index, key);
     return yield* this.find(port, index, this.#drawQuery());
   }
@@ -72,7 +79,7 @@ export class Searcher {
     while (reply !== '-Cursor not found' && isAnswer(reply, window, index)) {
       const [[count, ...rows], cursor] = reply as [[number, ...unknown[][]], number];
       total ??= count;
-      for (const row of rows) hits.push([String(fieldsOf(row).get('__key')), documentOf(row)]);
+      for (const row of rows) hits.push(hitOf(row));
       if (cursor === 0) {
         window.checkResults([{ query, total, hits }]);
         this.counts.aggregations += 1;
@@ -81,6 +88,28 @@ export class Searcher {
       reply = yield* this.#ask(context.anyPort(), ['FT.CURSOR', 'READ', index.name, `${cursor}`]);
     }
     return false;
+  }
+
+  /** Both searches of FT.HYBRID must see the same state. */
+  *#fuse(port: Port, index: Index): Action {
+    const window = this.#context.checker.begin();
+    const queries = { text: this.#drawQuery(), near: this.#drawQuery() };
+    const reply = yield* this.#ask(port, [
+      ...['FT.HYBRID', index.name, 'SEARCH', queries.text.text, 'YIELD_SCORE_AS', 'text'],
+      ...['VSIM', '@vector', vector, 'KNN', '2', 'K', '10000', 'FILTER', queries.near.text],
+      ...'YIELD_SCORE_AS near COMBINE RRF 2 WINDOW 10000'.split(' '),
+      ...'LOAD 3 @__key @version @color LIMIT 0 10000'.split(' '),
+    ]);
+    if (!isAnswer(reply, window, index)) return false;
+    const rows = fieldsOf(reply).get('results') as unknown[][];
+    assert.equal(fieldsOf(reply).get('total_results'), rows.length);
+    const results = Object.entries(queries).map(([score, query]) => {
+      const hits = rows.filter((row) => fieldsOf(row).has(score)).map(hitOf);
+      return { query, total: hits.length, hits };
+    });
+    window.checkResults(results);
+    this.counts.hybridSearches += 1;
+    return true;
   }
 
   /** Two searches and the read of a key must see the same state. */
@@ -154,6 +183,10 @@ function resultOfRead(key: string, reply: string | unknown[] | null): Result {
   const hits: Hit[] = fields === null || fields.length === 0 ? [] : [[key, documentOf(fields)]];
   const query: Query = { text: 'its read', matches: (_, each) => each === key };
   return { query, total: hits.length, hits };
+}
+
+function hitOf(row: readonly unknown[]): Hit {
+  return [String(fieldsOf(row).get('__key')), documentOf(row)];
 }
 
 function documentOf(list: readonly unknown[]): Document {

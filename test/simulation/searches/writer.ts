@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import type { Document, KeySet } from './checker.js';
 import { type Action, isRefused, isUncertain, type Port, type Words } from './client.js';
-import { colors, keyPrefix, type SearchContext } from './context.js';
+import { colors, keyPrefix, type SearchContext, vector } from './context.js';
 import type { Searcher } from './searcher.js';
 
 const keySetCount = 3;
@@ -77,8 +77,19 @@ export class Writer {
         const padding = '_'.repeat(context.world.integer(0, context.plan.paddingMax));
         documents.set(key, { version, color });
         return context.isJson
-          ? ['JSON.SET', key, '$', JSON.stringify({ version, color, padding })]
-          : ['HSET', key, 'version', `${version}`, 'color', color, 'padding', padding];
+          ? ['JSON.SET', key, '$', JSON.stringify({ version, color, padding, vector: [1] })]
+          : [
+              'HSET',
+              key,
+              'version',
+              `${version}`,
+              'color',
+              color,
+              'padding',
+              padding,
+              'vector',
+              vector,
+            ];
       }
       case 'edit':
         documents.set(key, { ...old!, version });
