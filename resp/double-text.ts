@@ -26,6 +26,8 @@ export function doubleText(value: number): string {
 }
 
 function positiveText(value: number): string {
+  // Neither has an exponent here.
+  if (value >= 0.001 && value < 10_000) return String(value);
   // Without an argument it returns as many digits as are needed: d.ddde±x.
   const scientific = value.toExponential();
   const [mantissa, exponentText] = scientific.split('e') as [string, string];
