@@ -144,6 +144,8 @@ export const featureVersions = {
   jsonDocuments: 14,
   /** The catalog of indexes. */
   search: 14,
+
+  vectorSets: 15,
 } satisfies Record<string, number>;
 
 /**

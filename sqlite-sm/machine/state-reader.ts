@@ -65,7 +65,12 @@ export class StateReader {
       this.#options.finishEntry();
       this.#state.keyspace.isForProxy = isForProxy;
     }
-    return command.begin?.(args) ?? this.#runRead(db, nowMs, command, args, isNoTouch, permissions);
+    const sliced = command.begin?.(args);
+    if (sliced === undefined)
+      return this.#runRead(db, nowMs, command, args, isNoTouch, permissions);
+    sliced.isInTransaction = this.#isInTransaction;
+    sliced.isNoTouch = isNoTouch;
+    return sliced;
   }
 
   /** As `Databases` does it. */
@@ -102,9 +107,9 @@ export class StateReader {
   ): Reply | typeof needsNewerStamp | undefined {
     this.#enter(db, nowMs);
     this.#state.keyspace.isOutsideLog = true;
-    this.#state.keyspace.isNoTouch = isNoTouch;
-    this.#state.keyspace.permissions = permissions;
     const isSlice = read instanceof SlicedRead;
+    this.#state.keyspace.isNoTouch = isSlice ? read.isNoTouch : isNoTouch;
+    this.#state.keyspace.permissions = permissions;
     const { budget } = this.#state.keyspace;
     if (!this.#isInTransaction) {
       budget.begin(isSlice ? read.bytesLeft : undefined);

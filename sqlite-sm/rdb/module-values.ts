@@ -41,6 +41,11 @@ export class ModuleReader {
     return Number(this.#after(moduleTags.unsigned).unsigned());
   }
 
+  /** All 64 bits. */
+  bits(): bigint {
+    return BigInt(this.#after(moduleTags.unsigned).unsigned());
+  }
+
   double(): number {
     return this.#after(moduleTags.double).double();
   }
@@ -69,7 +74,7 @@ export class ModuleWriter {
     writer.unsigned(1024n * id + BigInt(version));
   }
 
-  unsigned(value: number): void {
+  unsigned(value: number | bigint): void {
     this.#writer.unsigned(moduleTags.unsigned);
     this.#writer.unsigned(value);
   }
@@ -77,6 +82,11 @@ export class ModuleWriter {
   double(value: number): void {
     this.#writer.unsigned(moduleTags.double);
     this.#writer.double(value);
+  }
+
+  string(bytes: Uint8Array): void {
+    this.beginString(bytes.length);
+    this.#writer.raw(bytes);
   }
 
   /** The caller writes its bytes next. */

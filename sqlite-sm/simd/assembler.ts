@@ -70,15 +70,31 @@ export const v128 = {
   load8x8_s: load(simd(0x01)),
   load8x8_u: load(simd(0x02)),
   load16x4_s: load(simd(0x03)),
+  load32_splat: load(simd(0x09)),
   load64_zero: load(simd(0x5d)),
+  store: (address: Code, value: Code): Code => [address, value, simd(0x0b), anyAlignment, 0],
   and: binary(simd(0x4e)),
+  or: binary(simd(0x50)),
 };
+
+export const i8x16 = { narrow_i16x8_s: binary(simd(0x65)) };
+
+export const i16x8 = { narrow_i32x4_s: binary(simd(0x85)) };
 
 export const i32x4 = {
   extract_lane: extractLane(simd(0x1b)),
   shl: binary(simd(0xab)),
   add: binary(simd(0xae)),
   dot_i16x8_s: binary(simd(0xba)),
+  trunc_sat_f32x4_s: unary(simd(0xf8)),
+};
+
+export const f32x4 = {
+  abs: unary(simd(0xe0)),
+  add: binary(simd(0xe4)),
+  mul: binary(simd(0xe6)),
+  div: binary(simd(0xe7)),
+  pmax: binary(simd(0xeb)),
 };
 
 export const f64x2 = {

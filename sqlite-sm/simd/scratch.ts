@@ -4,12 +4,13 @@
 import { assemble } from './assembler.js';
 import { type Kernel, type KernelName, kernelSources } from './kernels.js';
 import type { Rows } from './rows.js';
+import { type UnitKernels, unitKernelSources } from './unit-kernels.js';
 
 declare const WebAssembly: {
   Module: new (bytes: Uint8Array) => object;
   Instance: new (
     module: object,
-  ) => { exports: Record<KernelName, Kernel> & { memory: { buffer: ArrayBuffer } } };
+  ) => { exports: Record<KernelName, Kernel> & UnitKernels & { memory: { buffer: ArrayBuffer } } };
 };
 
 /** 32,768 float64. */
@@ -18,9 +19,9 @@ const operandBytesMax = 256 << 10;
 const blockBytesMax = 257 << 10;
 const blockRowsMax = 256;
 
-const operandAt = 0;
-const blockAt = operandAt + operandBytesMax;
-const resultsAt = blockAt + blockBytesMax;
+export const operandAt = 0;
+export const blockAt = operandAt + operandBytesMax;
+export const resultsAt = blockAt + blockBytesMax;
 
 /** How many rows `compare` can take at once. */
 export function rowsPerBlock(rows: Rows): number {
@@ -33,14 +34,24 @@ class Scratch {
   readonly block: Float64Array;
   /** One for each of these rows. */
   readonly results: Float64Array;
+  /** For callers that place the operands themselves, in these views of the whole memory. */
+  readonly unitKernels: UnitKernels;
+  readonly bytes: Uint8Array;
+  readonly floats: Float32Array;
   readonly #operand: Float64Array;
   readonly #kernels: Record<KernelName, Kernel>;
 
   constructor() {
-    const bytes = assemble(kernelSources(), resultsAt + blockRowsMax * 8);
+    const bytes = assemble(
+      [...kernelSources(), ...unitKernelSources()],
+      resultsAt + blockRowsMax * 8,
+    );
     const { exports } = new WebAssembly.Instance(new WebAssembly.Module(bytes));
     const { buffer } = exports.memory;
     this.#kernels = exports;
+    this.unitKernels = exports;
+    this.bytes = new Uint8Array(buffer);
+    this.floats = new Float32Array(buffer);
     this.#operand = new Float64Array(buffer, operandAt, operandBytesMax / 8);
     this.block = new Float64Array(buffer, blockAt, blockBytesMax / 8);
     this.results = new Float64Array(buffer, resultsAt, blockRowsMax);

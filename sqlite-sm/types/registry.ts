@@ -17,6 +17,7 @@ import { setDefinition } from './set/index.js';
 import { sortedSetDefinition } from './sorted-set/index.js';
 import { streamDefinition } from './stream/index.js';
 import { stringDefinition } from './string/index.js';
+import { vectorSetDefinition } from './vector-set/index.js';
 
 export const collectionDefinitions: readonly CollectionDefinition[] = [
   hashDefinition,
@@ -26,6 +27,7 @@ export const collectionDefinitions: readonly CollectionDefinition[] = [
   streamDefinition,
   bloomDefinition,
   jsonDefinition,
+  vectorSetDefinition,
 ];
 
 export const definitions: readonly TypeDefinition[] = [stringDefinition, ...collectionDefinitions];

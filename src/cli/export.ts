@@ -69,7 +69,7 @@ export const exportOptions = {
   },
   'with-modules': {
     type: 'boolean',
-    describe: 'The server has the modules of Redis 8, which JSON and Bloom filters need',
+    describe: 'The server has the modules of Redis 8, for JSON, Bloom filters and vector sets',
   },
 } as const;
 

@@ -554,7 +554,7 @@ export const serverOptionTable = {
     isMutable: true,
     meaning:
       'Whether such a follower has the modules of Redis 8. Without them it cannot follow while ' +
-      'there are JSON documents or Bloom filters',
+      'there are JSON documents, Bloom filters or vector sets',
   },
   'slot-move-rate': {
     type: 'memory',

@@ -6,7 +6,6 @@ const names = new Set(
   `
   arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset
   arnext arop arring arscan arseek arset
-  vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim
   himport lmovem blmovem sdiffcard sunioncard
   backup clusterscan pfdebug pfselftest sflush trimslots
   host: post stralgo

@@ -19,6 +19,7 @@ import { streamCases } from './cases/streams.js';
 import { stringCases } from './cases/strings.js';
 import { transactionCases } from './cases/transactions.js';
 import { userCases } from './cases/users.js';
+import { vectorSetCases } from './cases/vector-sets.js';
 import { Oracle } from './oracle.js';
 import { runCase } from './run-case.js';
 
@@ -30,6 +31,7 @@ const families = {
   hashes: hashCases,
   lists: listCases,
   streams: streamCases,
+  'vector sets': vectorSetCases,
   keys: keyCases,
   expiry: expiryCases,
   transactions: transactionCases,

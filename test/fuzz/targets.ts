@@ -18,6 +18,7 @@ import { roundMessage } from './targets/round-message.js';
 import { searchHybrid, searchQuery, searchSchema } from './targets/search-parsers.js';
 import { snapshotManifest } from './targets/snapshot-manifest.js';
 import { transfer } from './targets/transfer.js';
+import { vectorFilter, vectorSetPayload } from './targets/vector-set.js';
 import { voteFile } from './targets/vote-file.js';
 
 export const targets: readonly FuzzTarget[] = [
@@ -35,6 +36,8 @@ export const targets: readonly FuzzTarget[] = [
   dumpPayload,
   jsonText,
   jsonPath,
+  vectorSetPayload,
+  vectorFilter,
   searchQuery,
   searchSchema,
   searchHybrid,

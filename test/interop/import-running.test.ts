@@ -197,9 +197,9 @@ describe('Moving from a running server', () => {
 
   it('lists what Holt cannot store', async () => {
     const { source, url } = await start('', 'Redis 8.8');
-    await source.pipeline(lines('VADD vectors VALUES 1 1 a', `MSET k v ${'x'.repeat(70_000)} v`));
+    await source.pipeline(lines('ARSET array 0 v', `MSET k v ${'x'.repeat(70_000)} v`));
     for (const command of ['import', 'compare --repair']) {
-      const report = await holt(`${command} ${url}`, 1, /left out the key "vectors" .*modules/);
+      const report = await holt(`${command} ${url}`, 1, /left out the key "array" .*Arrays/);
       assert.match(report, /left out the key "x+…"/);
     }
     assert.equal(await target.call('GET', 'k'), 'v');

@@ -85,8 +85,8 @@ describe('An import', () => {
 
   it('leaves out the keys that match --exclude', async () => {
     const { redis, url } = await moving.redis('Redis 8.8');
-    await redis.pipeline(lines('VADD x:vectors VALUES 1 1 a', 'ARSET array 0 v', 'SET a 1'));
-    await moving.run(`import ${url} --check`, 1, /VADD.*CONFIG RESETSTAT.*--exclude PATTERN/s);
+    await redis.pipeline(lines('ARSET x:array 0 v', 'ARSET array 0 v', 'SET a 1'));
+    await moving.run(`import ${url} --check`, 1, /ARSET.*CONFIG RESETSTAT.*--exclude PATTERN/s);
     const line = `${url} --exclude x:* --exclude array`;
     await moving.run(`import ${line} --check`, 0, /no problems found/);
     await moving.run(`import ${line}`, 0, /imported 1 keys.*left out 2 keys/s);
@@ -96,7 +96,7 @@ describe('An import', () => {
 
     await moving.importer(line).prints(/copied 1 keys, and left out 2.*^following/ms);
     await redis.pipeline(
-      lines('VADD x:more VALUES 1 1 a', 'ARSET array 1 v', 'RPUSH x:list 1 2', 'RENAME x:list b'),
+      lines('ARSET x:more 0 v', 'ARSET array 1 v', 'RPUSH x:list 1 2', 'RENAME x:list b'),
     );
     await moving.run(`compare ${url}`, 0, /compared 2 keys: no differences/);
     await moving.run(`import ${url} --follow`, 1, /unfinished import with --exclude 'array'/);

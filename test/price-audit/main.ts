@@ -20,8 +20,12 @@ const meter = values.time ? timeMeter : startWorkMeter();
 const { audit, ratioMax } = await import('./audit.js');
 const results = [...audit(meter, values.time ? 5000 : 1100, new RegExp(values.only))];
 
-/** These need two options together, a setting, or bytes that only another command gives. */
-const refused = /^increx key ENX|MAXLEN threshold LIMIT|^xcfgset key$|^object.freq|^bf.loadchunk/;
+/**
+ * These need two options together, a setting, or bytes that only another command gives. VLINKS is
+ * never in the log.
+ */
+const refused =
+  /^increx key ENX|MAXLEN threshold LIMIT|^xcfgset key$|^object.freq|^bf.loadchunk|^vloadchunk|^vlinks/;
 const failures: string[] = [];
 const byRatio = results.toSorted(([, a], [, b]) => b.ratio - a.ratio);
 for (const [at, [title, { ratio, worst }]] of byRatio.entries()) {

@@ -237,6 +237,10 @@ export abstract class SlicedRead {
   abstract readonly commandName: string;
   /** All slices share the bytes of a budget. Each has its own steps. */
   bytesLeft = loneCommandFactor * recordLimits.bytes;
+  /** It is part of a transaction of reads: nothing runs between its slices. */
+  isInTransaction = false;
+  /** It does not count as a use of its keys. */
+  isNoTouch = false;
 
   /**
    * Does some milliseconds of work, and returns the reply at the end. If the keyspace

@@ -73,20 +73,30 @@ export class NamedElements {
     return this.#elements.value;
   }
 
+  /** The number of the element that was found. */
+  get number(): number {
+    return this.#elements.number;
+  }
+
   /** The detail of the element that was found. */
   get detail(): number | undefined {
     return this.#elements.detail;
   }
 
-  /** Replaces the element that was found just now or, when none was, adds one at the end. */
-  put(name: Uint8Array, value?: Uint8Array, detail?: number): void {
+  /**
+   * Replaces the element that was found just now or, when none was, adds one at the end, with a
+   * number above `lastNumber` too.
+   */
+  put(name: Uint8Array, value?: Uint8Array, detail?: number, lastNumber = 0): void {
     const { budget } = this.#data.owner;
     budget.visit(1);
     this.#chargeChange(detail !== undefined);
     budget.write(name.length + (value?.length ?? 0));
     budget.handle(name.length + (value?.length ?? 0));
     const elements = this.#elements;
-    const number = elements.isAtElement ? elements.number : elements.number + 1;
+    const number = elements.isAtElement
+      ? elements.number
+      : Math.max(elements.number, lastNumber) + 1;
     const element = { number, name, value, detail };
     this.#put(element);
     this.#data.put(element);

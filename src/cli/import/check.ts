@@ -18,11 +18,7 @@ import { keyText } from './target.js';
 
 const knownTypes = new Set(['none', ...typeNames]);
 /** These matter only if keys use a type of theirs that Holt lacks. */
-const builtInModules = new Set([
-  'lua',
-  'vectorset',
-  ...modulesAt(applyVersionMax).map(({ name }) => name),
-]);
+const builtInModules = new Set(['lua', ...modulesAt(applyVersionMax).map(({ name }) => name)]);
 const listedKeysMax = 100;
 /** Begins a line that is no problem. */
 export const notePrefix = 'note: ';

@@ -36,7 +36,7 @@ const forms = [
 
 type Run = (...args: readonly (string | Buffer)[]) => Reply;
 
-function begin(): Run {
+export function begin(): Run {
   const keyspace = makeKeyspace();
   keyspace.enter(0, 1_000_000, 1_000_000);
   keyspace.raiseApplyVersion(applyVersionMax);

@@ -12,6 +12,7 @@ import { randomSetCommand } from './set-commands.js';
 import * as shapes from './shapes.js';
 import { randomSortedSetCommand } from './sorted-set-commands.js';
 import { RandomStreamCommands } from './stream-commands.js';
+import { fp32, randomVectorSetCommand } from './vector-set-commands.js';
 
 /** A value on which commands are expensive. */
 export interface Shape {
@@ -164,5 +165,17 @@ export const samplesOfTypes: readonly TypeSamples[] = [
       change: ['JSON.NUMINCRBY', key, '$[5000].at', '1'],
     }),
     shapes: shapes.jsonShapes,
+  },
+  {
+    type: 'vectorset',
+    commandsOf: () => randomVectorSetCommand,
+    large: (key) => ({
+      make: times(300, (at) => {
+        const vector = fp32(times(1000, (place) => Math.sin(at * place)));
+        return ['VADD', key, 'FP32', vector, `e${at}`, 'NOQUANT'];
+      }),
+      change: ['VSETATTR', key, 'e7', '{"n":1}'],
+    }),
+    shapes: shapes.vectorSetShapes,
   },
 ];

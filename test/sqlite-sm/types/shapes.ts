@@ -2,6 +2,7 @@
 
 import type { Argument } from '../machine-fixture.js';
 import type { Shape } from './samples.js';
+import { fp32 } from './vector-set-commands.js';
 
 const times = <Item>(count: number, make: (at: number) => Item): Item[] =>
   Array.from({ length: count }, (_, at) => make(at));
@@ -261,5 +262,63 @@ export function jsonShapes(size: number): Shape[] {
     shapeOf('of many members', wide, '$.n7 $.* $..n7'),
     shapeOf('of many levels', deep, '$..a $..*[0] $..[?(@.n==7)]'),
     shapeOf('of a long string', { s: '\\"'.repeat(10 * size), n: 1 }, '$.n $.s $[?(@=~"a")]'),
+  ];
+}
+
+export function vectorSetShapes(size: number): Shape[] {
+  interface Contents {
+    readonly count: number;
+    readonly dimensions: number;
+    readonly option?: string;
+    readonly reduced?: number;
+    readonly nameLength?: number;
+    readonly attributes?: string;
+    readonly filter?: string;
+  }
+  const shapeOf = (title: string, contents: Contents): Shape => {
+    const { count, dimensions, option = 'Q8', reduced, nameLength = 10 } = contents;
+    const { attributes = '{"s":"text","a":[1,"2"],"n":1}', filter = '.n>0&&2in.a' } = contents;
+    const element = padded(nameLength);
+    const reduce = reduced === undefined ? [] : ['REDUCE', `${reduced}`];
+    return {
+      title: `a vector set ${title}`,
+      count,
+      element,
+      // Equal vectors are compared by name, and here each one is nearer than those before it.
+      make: (key) =>
+        times(count, (at) => [
+          ...['VADD', key, ...reduce, 'FP32', fp32(times(dimensions, () => 1))],
+          ...[element(count - 1 - at), option, 'SETATTR', attributes],
+        ]),
+      values: {
+        // One value, or so many as there are repetitions, makes a new set.
+        'key in ^vadd key (VALUES|REDUCE dim FP32|.*(NOQUANT|BIN))': reduced ? 'k' : 'new',
+        vector: '>>>>'.repeat(dimensions),
+        dim: `${reduced ?? Math.min(dimensions, 16)}`,
+        num: `1 ${Math.min(32, count)} ${Math.min(32, count)}`,
+        value: '0.25 1.5e-3',
+        numlinks: '16',
+        'attributes json': attributes,
+        expression: `${filter} ${filter} .missing`,
+        start: '[$ - (z',
+        end: '+',
+      },
+    };
+  };
+  const members = `{${times(size / 4, (at) => `"m${at}":${at}`)},"n":1}`;
+  return [
+    shapeOf('that is packed', { count: 200, dimensions: 1 }),
+    shapeOf('of many elements', { count: size, dimensions: 32 }),
+    shapeOf('of long floats', { count: 4, dimensions: 4 * size, option: 'NOQUANT' }),
+    shapeOf('of long bits', { count: 4, dimensions: 4 * size, option: 'BIN' }),
+    shapeOf('with long names', { count: 4, dimensions: 1, nameLength: 40 * size }),
+    shapeOf('with a projection', { count: 4, dimensions: size, reduced: 32 }),
+    shapeOf('with many attributes', { count: 4, dimensions: 1, attributes: members, filter: '.n' }),
+    shapeOf('with a long list', {
+      count: 4,
+      dimensions: 1,
+      attributes: `{"a":[${times(size / 4, (at) => `"${at}e0"`)}]}`,
+      filter: `${'"1"in.a||2**0.3<0||'.repeat(size / 20)}1`,
+    }),
   ];
 }

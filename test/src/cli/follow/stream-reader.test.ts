@@ -40,18 +40,18 @@ describe('The reader of a replication stream', () => {
 
   it('skips the writes to excluded keys, also by commands that Holt lacks', () => {
     const sourceCommands = new SourceCommands([
-      [Buffer.from('VADD'), -5, [], 1, 1, 1],
+      [Buffer.from('ARSET'), -4, [], 1, 1, 1],
       [Buffer.from('ts.madd'), -4, [], 1, -1, 3],
     ]);
     const scope = { exclusion: new Exclusion(['x*']), sourceCommands };
-    const lines = ['VADD x VALUES 1 1 a', 'TS.MADD x * 1 x2 * 2', 'INCR x', 'DEL x a', 'SET a x'];
+    const lines = ['ARSET x 0 v', 'TS.MADD x * 1 x2 * 2', 'INCR x', 'DEL x a', 'SET a x'];
     assert.deepEqual(read(lines, scope), { calls: ['DEL a', 'SET a x'], stale: undefined });
     assert.deepEqual(read(['RENAME x a', 'MSET x 1 b 2', 'SUNIONSTORE x c'], scope), {
       calls: [],
       stale: ['0 a', '0 b'],
     });
     assert.throws(() => read(['TS.MADD x * 1 a * 2'], scope), /sent TS.MADD/);
-    assert.throws(() => read(['VADD a VALUES 1 1 a'], scope), /for "a"\. --exclude PATTERN/);
+    assert.throws(() => read(['ARSET a 0 v'], scope), /for "a"\. --exclude PATTERN/);
   });
 
   it('skips the commands of indexes, and tells of them when their transaction is whole', () => {

@@ -74,8 +74,8 @@ describe('A file of users', () => {
 
   it('keeps rules for commands of Redis and Valkey that Holt lacks', () => {
     const rules = '-arset -pfdebug +client|capa -@array +json.get +@timeseries -hotkeys|start';
-    const { user } = loaded(`user ada +get ${rules} (+VADD)`);
-    assert(userText(user).endsWith(`+get ${rules} (resetchannels -@all +vadd)`));
+    const { user } = loaded(`user ada +get ${rules} (+ARGET)`);
+    assert(userText(user).endsWith(`+get ${rules} (resetchannels -@all +arget)`));
     assert.deepEqual(commands.allowedBy(user.grants[0].commands), new Set(['get']));
     for (const misspelt of ['-delx', '-@arrays', '+jsn.get']) {
       assert.match(problem(`user ada ${misspelt}`), /Unknown command or category/);

@@ -1,0 +1,65 @@
+// The FILTER of VSIM: an expression over the attributes of an element.
+
+import type { Buffer } from 'node:buffer';
+import type { Budget } from '../../../base/budget.js';
+import type { Work } from '../../../base/work.js';
+import { QueryError } from '../query-error.js';
+import { selectMembers } from './attributes.js';
+import { type Program, parseFilter, Selector } from './parser.js';
+import { isTrue, type Meter, not, Operator, type Value } from './values.js';
+
+const filterBytesMax = 2 * 1024 * 1024;
+/** A search cannot pause within an element. */
+const elementStepsMax = 1_000_000;
+const parsedByteSteps = 20;
+const callSteps = 30;
+const termSteps = 2;
+const attributeBytesPerStep = 4;
+
+export class Filter implements Meter {
+  /** The cost of the last `matches`. */
+  steps = 0;
+  readonly #program: Program;
+  readonly #stack: Value[] = [];
+
+  /** Throws `QueryError`. */
+  static *parse(text: Buffer, budget: Pick<Budget, 'spend'>): Work<Filter> {
+    if (text.length > filterBytesMax) throw new QueryError('FILTER may have at most 2 MiB');
+    budget.spend(parsedByteSteps * text.length);
+    return new Filter(yield* parseFilter(text));
+  }
+
+  private constructor(program: Program) {
+    this.#program = program;
+  }
+
+  /** False without attributes, and without one of the selected members. Throws `QueryError`. */
+  matches(attributes: Buffer): boolean {
+    this.steps = 0;
+    if (attributes.length === 0) return false;
+    const { terms, selectors } = this.#program;
+    this.spend(callSteps);
+    let members: Value[] | undefined = [];
+    if (selectors.size > 0) {
+      this.spend(Math.ceil(attributes.length / attributeBytesPerStep));
+      members = selectMembers(attributes.toString('latin1'), selectors, this);
+    }
+    if (members === undefined) return false;
+    this.spend(termSteps * terms.length);
+    const stack = this.#stack;
+    let top = -1;
+    for (const term of terms) {
+      if (term instanceof Operator) {
+        const second = term === not ? null : stack[top--]!;
+        stack[top] = Number(term.apply(stack[top]!, second, this));
+      } else stack[++top] = term instanceof Selector ? members[term.index]! : term;
+    }
+    return isTrue(stack[0]!);
+  }
+
+  spend(steps: number): void {
+    this.steps += steps;
+    if (this.steps > elementStepsMax)
+      throw new QueryError('FILTER takes too long for the attributes of one element');
+  }
+}

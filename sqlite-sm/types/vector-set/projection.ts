@@ -1,0 +1,87 @@
+// REDUCE. The standard matrix is that of Redis 8.8: the first rows and columns of a Hadamard
+// matrix, divided by the root of the number of columns. It is computed, and only another one is
+// stored.
+
+import type { Buffer } from 'node:buffer';
+import type { Work } from '../../base/work.js';
+import { bytesOf } from '../../simd/rows.js';
+import { matrixEntries, type Shape } from './shape.js';
+import { bitCount, floatsOf } from './vectors.js';
+
+const { fround } = Math;
+/** Between two pauses. */
+const sliceEntries = 100_000;
+
+function weightOf({ inputDimensions }: Shape): number {
+  return fround(1 / Math.sqrt(inputDimensions));
+}
+
+function signAt(row: number, column: number): number {
+  return 1 - 2 * (bitCount(row & column) & 1);
+}
+
+/** The rows of the standard matrix. Each is valid until the next one. */
+export function* standardRows(shape: Shape): Generator<Uint8Array, void, void> {
+  const entries = new Float32Array(shape.inputDimensions);
+  const weight = weightOf(shape);
+  for (let row = 0; row < shape.dimensions; row++) {
+    for (let column = 0; column < entries.length; column++)
+      entries[column] = signAt(row, column) * weight;
+    yield bytesOf(entries);
+  }
+}
+
+export function isStandardMatrix(shape: Shape, matrix: Buffer): boolean {
+  let at = 0;
+  for (const row of standardRows(shape)) {
+    if (matrix.compare(row, 0, row.length, at, at + row.length) !== 0) return false;
+    at += row.length;
+  }
+  return true;
+}
+
+export function projectionSteps(shape: Shape): number {
+  return matrixEntries(shape) / 2;
+}
+
+/** Both vectors are float32. Each sum is rounded after every column, as in Redis. */
+export function* project(
+  shape: Shape,
+  matrix: Uint8Array | undefined,
+  input: Uint8Array,
+): Work<Uint8Array> {
+  const values = floatsOf(input);
+  const entries = matrix && floatsOf(matrix);
+  const sums = new Float32Array(shape.dimensions);
+  const weight = weightOf(shape);
+  const sliceColumns = Math.ceil(sliceEntries / sums.length);
+  for (let column = 0; column < values.length; column++) {
+    if (entries === undefined) addSigned(sums, column, fround(values[column]! * weight));
+    else addColumn(sums, entries, column, values);
+    if ((column + 1) % sliceColumns === 0) yield;
+  }
+  return bytesOf(sums);
+}
+
+function addSigned(sums: Float32Array, column: number, term: number): void {
+  for (let row = 0; row < sums.length; row++) sums[row]! += signAt(row, column) * term;
+}
+
+function addColumn(
+  sums: Float32Array,
+  entries: Float32Array,
+  column: number,
+  values: Float32Array,
+): void {
+  const value = values[column]!;
+  for (let row = 0; row < sums.length; row++)
+    sums[row]! += fround(entries[row * values.length + column]! * value);
+}
+
+/** Whether a matrix from outside has the right size, and only finite entries. */
+export function isSoundMatrix(shape: Shape, matrix: Buffer): boolean {
+  if (matrix.length !== 4 * matrixEntries(shape)) return false;
+  for (let at = 0; at < matrix.length; at += 4)
+    if ((matrix[at + 3]! & 0x7f) === 0x7f && matrix[at + 2]! >= 0x80) return false;
+  return true;
+}

@@ -1,0 +1,200 @@
+// Vector sets in RDB files and in payloads of DUMP, as values of a module:
+//
+//   │ dimensions │ elements │ M × 256 + quantization │ flags │ projection │ element │ …
+//
+//   projection   │ input dimensions │ matrix │                       if the flags say so
+//   element      │ name │ attributes, if the flags say so │ vector │ n │ n numbers │
+//   numbers      │ id │ format × 2^24 + highest level │ level │ … │ range × 2^32 + norm │
+//   level        │ k │ most links │ k ids │ in format 1: the worst link │
+//
+// Holt reads no links, and writes those of links.ts in format 0.
+
+import { Buffer } from 'node:buffer';
+import type { Work } from '../../base/work.js';
+import { firstVersions } from '../../rdb/file-parts.js';
+import { ModuleReader, ModuleWriter } from '../../rdb/module-values.js';
+import { MalformedRdbError, UnsupportedRdbError } from '../../rdb/rdb-errors.js';
+import { valueTypes } from '../../rdb/value-types.js';
+import type { RdbWriter } from '../../rdb/writer.js';
+import type { ExportedValue, ExportSource } from '../shared/export.js';
+import { assertElements, assertNew, type ValueReader } from '../shared/value-reader.js';
+import { Links, linkSteps } from './links.js';
+import { isSoundMatrix, isStandardMatrix, projectionSteps, standardRows } from './projection.js';
+import {
+  defaultEf,
+  defaultM,
+  type Header,
+  headRowCount,
+  isValidShape,
+  matrixEntries,
+  matrixEntriesMax,
+  matrixTooLargeText,
+  nameOf,
+  quantizations,
+  readHeader,
+  type Shape,
+} from './shape.js';
+import { type VectorSet, vectorSetType } from './vector-set.js';
+import { isSound, noAttributes, vectorEnd, vectorStart } from './vectors.js';
+
+const encodingVersion = 0;
+const flags = { projection: 1, attributes: 2 };
+const elementFormatMax = 1;
+const numberSteps = 2;
+const elementSteps = 100;
+
+const damaged = (): Error => new MalformedRdbError('A vector set is damaged');
+const newer = (): Error => new UnsupportedRdbError('This encoding of vector sets is not supported');
+
+export function loadVectorSet(source: ValueReader, version: number): VectorSet {
+  if (version !== encodingVersion) throw newer();
+  const reader = new ModuleReader(source);
+  const dimensions = reader.unsigned();
+  const count = reader.unsigned();
+  const options = reader.unsigned();
+  const given = reader.unsigned();
+  if (given > flags.projection + flags.attributes) throw newer();
+  const isProjected = (given & flags.projection) !== 0;
+  const standard = {
+    dimensions,
+    quantization: quantizations[options % 256]!,
+    m: Math.floor(options / 256) || defaultM,
+    ef: defaultEf,
+    inputDimensions: isProjected ? reader.unsigned() : 0,
+    hasMatrix: isProjected,
+  };
+  if (!isValidShape(standard)) throw damaged();
+  if (matrixEntries(standard) > matrixEntriesMax) throw new UnsupportedRdbError(matrixTooLargeText);
+  assertElements(count);
+  const set = source.create(vectorSetType);
+  const { budget } = set.data.owner;
+  const matrix = isProjected ? reader.string() : undefined;
+  if (matrix !== undefined && !isSoundMatrix(standard, matrix)) throw damaged();
+  budget.spend(projectionSteps(standard));
+  const hasMatrix = matrix !== undefined && !isStandardMatrix(standard, matrix);
+  const shape = { ...standard, hasMatrix };
+  set.create(shape, hasMatrix ? matrix : undefined);
+  for (let left = count; left > 0; left--) {
+    const name = reader.string();
+    const attributes = given & flags.attributes ? reader.string() : noAttributes;
+    const vector = reader.string();
+    const numberCount = reader.unsigned();
+    if (vectorStart + vector.length !== vectorEnd(shape) || numberCount < 5) throw damaged();
+    reader.unsigned();
+    if (reader.unsigned() >= (elementFormatMax + 1) * 2 ** 24) throw newer();
+    for (let at = 3; at < numberCount; at++) reader.unsigned();
+    budget.spend(elementSteps + numberSteps * numberCount + Math.ceil(dimensions / 8));
+    const value = Buffer.concat([Buffer.alloc(vectorStart), vector, attributes]);
+    value.writeBigUInt64LE(reader.bits());
+    // Redis writes whatever is in its memory as the range of other vectors.
+    if (shape.quantization !== 'int8') value.writeFloatLE(0, 4);
+    if (!isSound(shape, value))
+      throw new UnsupportedRdbError('Vectors with infinity or NaN are not supported');
+    assertNew(set.find(name) === undefined);
+    set.put(name, value, undefined);
+  }
+  reader.end();
+  return set;
+}
+
+type Row = readonly [name: Uint8Array, value: Uint8Array];
+
+/** A set, whether it is a key or comes from a snapshot. */
+interface Contents {
+  readonly header: Header;
+  readonly matrix: Uint8Array | undefined;
+  readonly count: number;
+  rows(): Iterable<Row>;
+}
+
+function* rowsOf({ view }: VectorSet): Generator<Row, void, void> {
+  const pageLength = 256;
+  for (let from = 0; ; ) {
+    const page: Row[] = [];
+    view.walk(from, ({ number, name, value }) => {
+      from = number + 1;
+      return page.push([name, value!]) < pageLength;
+    });
+    yield* page;
+    if (page.length < pageLength) return;
+  }
+}
+
+export function dumpVectorSet(writer: RdbWriter, set: VectorSet): number {
+  const { header, matrix, count } = set.view;
+  writer.byte(valueTypes.module);
+  const { budget } = set.data.owner;
+  for (const _ of writeSet(writer, { header, matrix, count, rows: () => rowsOf(set) }))
+    budget.noteWork(elementSteps);
+  return firstVersions.modules;
+}
+
+/** The price of `dumpVectorSet`, besides that of its bytes. */
+export function dumpSteps({ view }: VectorSet): number {
+  return projectionSteps(view.shape) + view.count * linkSteps(view.shape);
+}
+
+/** It keeps the links of a set in memory, and reads its vectors twice. */
+export function exportVectorSets({ database }: ExportSource): (set: number) => ExportedValue {
+  const from = 'FROM elements WHERE collection = ? AND number';
+  const valueAt = database.prepareColumn<Buffer>(`SELECT value ${from} = ?`);
+  const countAfter = database.prepareColumn<number>(`SELECT count(*) ${from} > ?`);
+  const rowsAfter = database.prepareRow<Row>(`SELECT name, value ${from} > ? ORDER BY number`);
+  return (set) => ({
+    rdbType: valueTypes.module,
+    version: firstVersions.modules,
+    write(writer) {
+      const header = readHeader(valueAt.get(set, 1)!);
+      return writeSet(writer, {
+        header,
+        matrix: header.hasMatrix ? valueAt.get(set, 2)! : undefined,
+        count: countAfter.get(set, headRowCount(header))!,
+        rows: () => rowsAfter.iterate(set, headRowCount(header)),
+      });
+    },
+  });
+}
+
+function* writeSet(target: RdbWriter, { header, matrix, count, rows }: Contents): Work {
+  const links = new Links(header, count);
+  yield* links.build(function* () {
+    for (const [, value] of rows()) yield value;
+  });
+  const writer = new ModuleWriter(target, { name: vectorSetType.name, version: encodingVersion });
+  const isProjected = header.inputDimensions > 0;
+  const hasAttributes = header.attributeCount > 0;
+  writer.unsigned(header.dimensions);
+  writer.unsigned(count);
+  writer.unsigned(256 * header.m + quantizations.indexOf(header.quantization));
+  writer.unsigned((isProjected ? flags.projection : 0) + (hasAttributes ? flags.attributes : 0));
+  if (isProjected) {
+    writer.unsigned(header.inputDimensions);
+    writer.beginString(4 * matrixEntries(header));
+    for (const part of matrix === undefined ? standardRows(header) : [matrix]) {
+      target.raw(part);
+      yield;
+    }
+  }
+  const end = vectorEnd(header);
+  let element = 0;
+  for (const [name, value] of rows()) {
+    writer.string(nameOf(name));
+    if (hasAttributes) writer.string(value.subarray(end));
+    writer.string(value.subarray(vectorStart, end));
+    writeLinks(writer, header, element + 1, links.of(element++));
+    writer.unsigned((value as Buffer).readBigUInt64LE(0));
+    yield;
+  }
+  writer.end();
+}
+
+function writeLinks(writer: ModuleWriter, { m }: Shape, id: number, levels: Uint32Array[]): void {
+  writer.unsigned(levels.reduce((sum, { length }) => sum + 2 + length, 3));
+  writer.unsigned(id);
+  writer.unsigned(levels.length - 1);
+  for (const [level, neighbours] of levels.entries()) {
+    writer.unsigned(neighbours.length);
+    writer.unsigned(level === 0 ? 2 * m : m);
+    for (const neighbour of neighbours) writer.unsigned(neighbour);
+  }
+}
