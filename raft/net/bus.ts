@@ -58,6 +58,7 @@ import {
   helloBytes,
   isSameProof,
   nonceBytes,
+  otherReplica,
   type Purpose,
   proof,
   proofBytes,
@@ -361,8 +362,10 @@ export class Bus implements Transport {
   }
 
   #tellRefusal(reason: string, peer: ReplicaId | undefined): void {
+    // A replacement may have the address of its predecessor, whom peers dial until it is removed.
+    const level = reason.startsWith(otherReplica) ? 'info' : 'warn';
     this.#refusals.passText(`refused a connection: ${reason}`, (text) =>
-      this.#event('warn', text, peer),
+      this.#event(level, text, peer),
     );
   }
 
@@ -633,8 +636,11 @@ class DialledLink {
 
   #redial(reason: string): void {
     if (this.#isStopped) return;
+    // A peer at this replica's own address is its predecessor, which cannot answer.
+    const { host, port } = this.#options;
+    const level = this.#peer.host === host && this.#peer.port === port ? 'info' : 'warn';
     // A peer that is down is dialled for hours, and the same reason is reported once.
-    if (reason !== this.#lastProblem) this.#event('warn', `no connection to the peer: ${reason}`);
+    if (reason !== this.#lastProblem) this.#event(level, `no connection to the peer: ${reason}`);
     this.#lastProblem = reason;
     const { timers, chance } = this.#options;
     const ms = this.#redialMs * (0.5 + chance.random() / 2);

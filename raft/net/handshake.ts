@@ -77,6 +77,9 @@ export function encodeHello(hello: HelloFields, spoken = version): Buffer {
   return bytes;
 }
 
+/** How the reason begins when a peer of the same group has dialled another replica. */
+export const otherReplica = 'it looks for replica';
+
 /** Returns the sender, or what is wrong with the hello, as the end of a sentence. */
 export function decodeHello(bytes: Buffer, self: ReplicaIdentity): Hello | string {
   if (bytes.compare(magic, 0, magic.length, 0, magic.length) !== 0) {
@@ -95,7 +98,7 @@ export function decodeHello(bytes: Buffer, self: ReplicaIdentity): Hello | strin
   }
   if (identity.group !== self.group)
     return `it belongs to group ${identity.group}, not ${self.group}`;
-  if (to !== self.replicaId) return `it looks for replica ${to}, this is ${self.replicaId}`;
+  if (to !== self.replicaId) return `${otherReplica} ${to}, this is ${self.replicaId}`;
   const purpose = purposeOf(bytes.readUInt8(purposeOffset));
   if (purpose === undefined) return 'its connection type is unknown';
   return {
