@@ -57,7 +57,8 @@ export function accessHint(message: string): string {
 }
 
 const hints: readonly (readonly [RegExp, string])[] = [
-  [/^NOAUTH /, ' (use --password-file)'],
+  [/^NOAUTH /, " (use --password-file with Holt's password)"],
+  [/^WRONGPASS /, " (use --user and --password-file with Holt's user and password)"],
   [new RegExp(onlyTls), ' (use --tls)'],
   [/wants a client certificate/, ' (use --cert and --key)'],
   [/^no answer .*(self-signed|unable to)/, ' (use --cacert with its CA certificate)'],

@@ -11,17 +11,18 @@ import { resolveOptions } from '../config/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { ClusterStatus, Preview } from '../metadata/index.js';
 import type { Diagnosis } from '../monitoring/index.js';
-import { type AccessArguments, accessOf, accessOptions } from './access.js';
+import { accessOf } from './access.js';
 import { movesText, previewText, problemsText, statusText } from './cluster-text.js';
-import { defaultConnection } from './data-directory.js';
+import { withExitCode1 } from './exit.js';
+import { connectOptions, findServer, type Search, type ServerArguments } from './find-server.js';
 import { freedText, freeSlots } from './free-slots.js';
 import { initFirstServer, initOwnServer } from './init.js';
 import { requireAddress } from './members.js';
 
-interface ConnectArguments extends AccessArguments {
-  readonly connect?: string | undefined;
+interface ConnectArguments extends ServerArguments {
+  readonly connect: string;
   readonly json: boolean;
-  readonly wait: boolean;
+  readonly wait?: boolean;
   /** Only where a change may move much. */
   readonly dryRun?: boolean;
 }
@@ -69,11 +70,7 @@ function initServer(
 
 export function clusterCommands(command: Argv): Argv {
   return command
-    .option('connect', {
-      type: 'string',
-      describe: 'host:port of any server; by default the one in ./holt-data',
-    })
-    .options(accessOptions)
+    .options(connectOptions)
     .option('json', { type: 'boolean', default: false, describe: 'Print JSON' })
     .option('wait', {
       type: 'boolean',
@@ -110,7 +107,7 @@ export function clusterCommands(command: Argv): Argv {
       'status',
       'Show servers, groups, replicas, and problems with their remedies',
       (status) => status,
-      async (args) => printStatus(connectArguments(args)),
+      async (args) => printStatus(connectArguments(args, 'reads')),
     )
     .command(
       'create',
@@ -216,7 +213,7 @@ export function clusterCommands(command: Argv): Argv {
           default: false,
           describe: 'Show changes until nothing moves',
         }),
-      async (args) => showMoves(connectArguments(args), args.watch),
+      async (args) => showMoves(connectArguments(args, 'reads'), args.watch),
     )
     .command(
       'pause-moves',
@@ -268,19 +265,17 @@ function parseRange(text: string): readonly [first: string, last: string] {
 }
 
 /** The options of `cluster` itself, as yargs returns them. */
-function connectArguments(args: object): ConnectArguments {
-  const given = args as ConnectArguments;
-  return given.connect === undefined ? { ...defaultConnection(), ...given } : given;
+function connectArguments(args: object, effect: Search['effect'] = 'changes'): ConnectArguments {
+  const given = args as Omit<ConnectArguments, 'connect'>;
+  return withExitCode1(() => findServer(given, { effect, prefersDefault: true }));
 }
 
 async function askCluster(
   args: ConnectArguments,
   words: readonly (string | number)[],
 ): Promise<unknown> {
-  const { connect } = args;
-  if (connect === undefined) throw new AdminError('Give --connect host:port of any server');
   const text = await ask(
-    requireAddress(connect),
+    requireAddress(args.connect),
     accessOf(args),
     ['HOLT', 'CLUSTER', ...words.map(String)],
     requestMs,
@@ -430,7 +425,7 @@ async function diagnosisOf(args: ConnectArguments): Promise<Diagnosis | ClusterS
   }
 }
 
-async function printStatus(args: ConnectArguments): Promise<void> {
+export async function printStatus(args: ConnectArguments): Promise<void> {
   const status = await diagnosisOf(args);
   process.stdout.write(
     args.json ? `${JSON.stringify(status, undefined, 2)}\n` : statusText(status),

@@ -1,27 +1,14 @@
-// The server that a command means when it is given no directory.
+// The directories and files that `holt start` creates.
 
-import fs from 'node:fs';
 import { join } from 'node:path';
-import { serverIn } from '../datadir/index.js';
-import { addressText } from '../options/index.js';
 
-/** Where `holt start` keeps its data. */
+/** Where `holt start` keeps its data. Servers that join on the same machine append their port. */
 export const defaultDirectory = 'holt-data';
+
+/** Where `holt start --servers` keeps the directories of its servers. */
+export const localClusterDirectory = 'holt-cluster';
 
 /** The password that `holt start` generated, or took from a join token. */
 export function passwordPath(directory: string): string {
   return join(directory, 'password');
-}
-
-/** How to reach the server in `defaultDirectory`. Empty when there is none. */
-export function defaultConnection(): { connect?: string; passwordFile?: string } {
-  const server = serverIn(defaultDirectory);
-  if (server === undefined) return {};
-  const passwordFile = passwordPath(defaultDirectory);
-  const { HOLT_REQUIREPASS, HOLT_REQUIREPASS_FILE } = process.env;
-  const isGenerated = !HOLT_REQUIREPASS && !HOLT_REQUIREPASS_FILE && fs.existsSync(passwordFile);
-  return {
-    connect: addressText({ host: server.host, port: server.basePort }),
-    ...(isGenerated && { passwordFile }),
-  };
 }

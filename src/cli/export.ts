@@ -53,10 +53,9 @@ export interface ExportArguments extends AccessArguments {
   readonly withModules?: boolean | undefined;
 }
 
-/** For yargs, with `accessOptions`. */
+/** For yargs, with `connectOptions`. */
 export const exportOptions = {
   to: { type: 'string', demandOption: true, describe: 'The file to create, such as dump.rdb' },
-  connect: { type: 'string', describe: 'host:port of any server of a running cluster' },
   from: {
     type: 'string',
     array: true,

@@ -2,10 +2,16 @@
 
 import http from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ask as askServer } from '../cluster/index.js';
 import { type Address, addressText, parseAddress, parseBind } from '../options/index.js';
+import { accessHint, accessOf } from './access.js';
+import { UsageError } from './exit.js';
+import { findServer, type ServerArguments } from './find-server.js';
+import { fieldsOf } from './reply-fields.js';
 
-export interface HealthArguments {
-  readonly connect: string | undefined;
+export interface HealthArguments extends ServerArguments {
+  /** `host:port` of the HTTP port. */
+  readonly connect?: string | undefined;
   readonly live: boolean;
   /** Seconds for which it is asked again, until the answer is good. */
   readonly wait: number;
@@ -14,26 +20,25 @@ export interface HealthArguments {
 const answerMs = 3000;
 const askAgainMs = 200;
 
-/** Prints one word. Exit codes: 0 good, 1 not good or no answer, 2 a mistake in the arguments. */
-export async function runHealth({ connect, live, wait }: HealthArguments): Promise<void> {
-  const address = connect === undefined ? ownAddress(process.env) : parseAddress(connect);
-  if (address === undefined) {
-    return refuse(
-      connect === undefined
-        ? 'Give --connect host:port of the HTTP port (http-port), or set HOLT_HTTP_PORT'
-        : `Option connect is "${connect}", expected host:port of the HTTP port (http-port)`,
-    );
+/** Prints one word. Exit codes: 0 good, 1 not good or no answer. Throws `UsageError`. */
+export async function runHealth(args: HealthArguments): Promise<void> {
+  if (!(args.wait >= 0)) {
+    throw new UsageError('Option wait is a number of seconds, or a duration such as 10m');
   }
-  if (!(wait >= 0)) return refuse('Option wait is a number of seconds');
-  const endMs = performance.now() + wait * 1000;
-  let outcome = await ask(address, live ? '/livez' : '/readyz');
+  const given = givenAddress(args);
+  const path = args.live ? '/livez' : '/readyz';
+  const check = () => (given === undefined ? askLocal(args, path) : ask(given, path));
+  const endMs = performance.now() + args.wait * 1000;
+  let outcome = await check();
   while (!outcome.isGood && performance.now() < endMs) {
     await sleep(askAgainMs);
-    outcome = await ask(address, live ? '/livez' : '/readyz');
+    outcome = await check();
   }
+  if (outcome.error instanceof UsageError) throw outcome.error;
   process.stdout.write(`${outcome.word}\n`);
-  if (outcome.why !== undefined) {
-    process.stderr.write(`holt: no answer from ${addressText(address)}: ${outcome.why}\n`);
+  if (outcome.error !== undefined) {
+    const { message } = outcome.error;
+    process.stderr.write(`holt: ${message}${accessHint(message)}\n`);
   }
   // Scripts may compare all output with the word.
   if (outcome.warning !== undefined && process.stderr.isTTY) {
@@ -42,23 +47,47 @@ export async function runHealth({ connect, live, wait }: HealthArguments): Promi
   process.exitCode = outcome.isGood ? 0 : 1;
 }
 
-function refuse(text: string): void {
-  process.stderr.write(`holt: ${text}\n`);
-  process.exitCode = 2;
+/** From --connect, or where a server with the same variables listens. */
+function givenAddress({ connect, dir }: HealthArguments): Address | undefined {
+  if (connect === undefined) {
+    const { HOLT_HTTP_PORT, HOLT_HTTP_BIND = '' } = process.env;
+    return dir === undefined ? httpAddress(HOLT_HTTP_BIND, Number(HOLT_HTTP_PORT)) : undefined;
+  }
+  if (dir !== undefined) throw new UsageError('Give either an address or --dir, not both');
+  const address = parseAddress(connect);
+  if (address !== undefined) return address;
+  throw new UsageError(
+    `Option connect is "${connect}", expected host:port of the HTTP port (http-port)`,
+  );
 }
 
-/** Where a server with the same variables listens. */
-function ownAddress({ HOLT_HTTP_PORT, HOLT_HTTP_BIND = '' }: NodeJS.ProcessEnv) {
-  const [{ host } = { host: '0.0.0.0' }] = parseBind(HOLT_HTTP_BIND);
+function httpAddress(bind: string, port: number): Address | undefined {
+  const [{ host } = { host: '0.0.0.0' }] = parseBind(bind);
   const reached = { '0.0.0.0': '127.0.0.1', '::': '::1' }[host] ?? host;
-  return parseAddress(addressText({ host: reached, port: Number(HOLT_HTTP_PORT) }));
+  return parseAddress(addressText({ host: reached, port }));
+}
+
+/** A directory does not record the HTTP port, so the server is asked for it. It may be starting. */
+async function askLocal(args: HealthArguments, path: string): Promise<Outcome> {
+  try {
+    const server = findServer(args, { effect: 'reads' });
+    const words = ['CONFIG', 'GET', 'http-bind', 'http-port'];
+    const options = fieldsOf(
+      await askServer(parseAddress(server.connect)!, accessOf(server), words, answerMs),
+    );
+    const address = httpAddress(String(options['http-bind']), Number(options['http-port']));
+    if (address !== undefined) return await ask(address, path);
+    throw new UsageError(`The server in "${server.dir}" was started without an http-port`);
+  } catch (error) {
+    return { isGood: false, word: 'unreachable', error: error as Error };
+  }
 }
 
 interface Outcome {
   readonly isGood: boolean;
   readonly word: string;
   /** Why there is no answer. */
-  readonly why?: string;
+  readonly error?: Error;
   readonly warning?: string | undefined;
 }
 
@@ -66,7 +95,10 @@ const otherPort = 'it closed the connection, or does not speak HTTP. Is this its
 
 function ask({ host, port }: Address, path: string): Promise<Outcome> {
   return new Promise((resolve) => {
-    const fail = (why: string): void => resolve({ isGood: false, word: 'unreachable', why });
+    const fail = (why: string): void => {
+      const error = new Error(`no answer from ${addressText({ host, port })}: ${why}`);
+      resolve({ isGood: false, word: 'unreachable', error });
+    };
     const signal = AbortSignal.timeout(answerMs);
     // A server on loopback answers under no other name.
     const options = { host, port, path, signal, agent: false, headers: { host: 'localhost' } };

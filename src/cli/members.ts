@@ -7,8 +7,9 @@ import type { Argv } from 'yargs';
 import type { Access, AdminReply } from '../cluster/index.js';
 import { AdminError, ask, askLeader } from '../cluster/index.js';
 import { type Address, parseAddress } from '../options/index.js';
-import { type AccessArguments, accessOf, accessOptions } from './access.js';
+import { type AccessArguments, accessOf } from './access.js';
 import { table } from './cluster-text.js';
+import { findReplica, groupOption, replicaOptions } from './find-server.js';
 import { fieldsOf } from './reply-fields.js';
 
 interface ConnectArguments extends AccessArguments {
@@ -31,18 +32,13 @@ export interface ListedMember {
 
 export function membersCommands(command: Argv): Argv {
   return command
-    .option('connect', {
-      type: 'string',
-      demandOption: true,
-      describe: 'host:port where clients reach a member',
-    })
-    .options(accessOptions)
+    .options({ ...replicaOptions, group: groupOption })
     .option('json', { type: 'boolean', default: false, describe: 'Print JSON' })
     .command(
       'list',
       'Show the members, and how much of the log each has',
       (list) => list,
-      listMembers,
+      (args) => listMembers(findReplica(args, { effect: 'reads' }, args.group)),
     )
     .command(
       'transfer-leader [member]',
@@ -52,7 +48,7 @@ export function membersCommands(command: Argv): Argv {
           type: 'string',
           describe: 'Id of the replica, or number of its server',
         }),
-      (args) => transferLeader(args, args.member),
+      (args) => transferLeader(findReplica(args, { effect: 'changes' }, args.group), args.member),
     )
     .demandCommand(1, 'Give a command: list or transfer-leader');
 }

@@ -29,9 +29,10 @@ import {
   warningsOf,
   writeGroups,
 } from '../admin/index.js';
-import { groupDirectory } from '../datadir/index.js';
+import { groupDirectory, hasServer } from '../datadir/index.js';
 import { DirectoryError, makeScratch, type Scratch, writeFileDurably } from '../disk/index.js';
 import { restoredUsersName, type User } from '../users/index.js';
+import { passwordPath } from './data-directory.js';
 import { fullDiskError } from './disk-error.js';
 import { type InitArguments, layoutSize, serverAddresses } from './init.js';
 import { intactSources } from './intact-sources.js';
@@ -87,7 +88,9 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
       );
     }
     for (const text of warningsOf(groups)) process.stderr.write(`warning: ${text}\n`);
-    if (users === undefined && localUsers === undefined) process.stderr.write(noUsersWarning);
+    if (users === undefined && localUsers === undefined) {
+      process.stderr.write(`warning: ${noUsersWarning(args.from)}\n`);
+    }
   } catch (error) {
     throw fullDiskError(args.dir, error) ?? error;
   } finally {
@@ -97,9 +100,21 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
   }
 }
 
-const noUsersWarning =
-  'warning: the source has no users and no password, so the new cluster accepts every client ' +
-  'unless its servers are started with requirepass or aclfile\n';
+/** Unlike a backup, a server's directory does not tell whether its options set a password. */
+function noUsersWarning(sources: readonly string[]): string {
+  const servers = sources.filter(hasServer);
+  const stored = servers.map(passwordPath).find((path) => fs.existsSync(path));
+  const cause =
+    stored !== undefined
+      ? `the password in "${stored}" is not restored`
+      : servers.length > 0
+        ? "a server's directory does not record requirepass or aclfile"
+        : 'the source has no users and no password';
+  return (
+    `${cause}, so the new cluster accepts every client unless its servers are started with ` +
+    'requirepass or aclfile'
+  );
+}
 
 /** No server becomes visible before all have their snapshots. */
 async function makeRestoredServers(

@@ -54,14 +54,20 @@ function runningPid(dir: string): number | undefined {
     return undefined;
   } catch (error) {
     if (!(error instanceof DirectoryError)) throw error;
-    const pid = Number(readFileIfExists(join(dir, 'pid'))?.toString());
-    if (Number.isSafeInteger(pid) && pid > 0 && hasDirectory(pid, dir)) return pid;
+    const pid = runningProcess(dir);
+    if (pid !== undefined) return pid;
     throw new DirectoryError(
       `${error.message}, but its pid file names no process on this machine: was it started ` +
         'in a container? Stop it there',
       { cause: error },
     );
   }
+}
+
+/** The server's process on this machine. It takes no lock, which would make a start fail. */
+export function runningProcess(dir: string): number | undefined {
+  const pid = Number(readFileIfExists(join(dir, 'pid'))?.toString());
+  return Number.isSafeInteger(pid) && pid > 0 && hasDirectory(pid, dir) ? pid : undefined;
 }
 
 /**

@@ -16,4 +16,10 @@ export {
   serverOf,
   writeIdentity,
 } from './identity.js';
-export { groupDirectory, hasServer, serverDirectory, serverIn } from './server-directory.js';
+export {
+  groupDirectory,
+  hasServer,
+  serverDirectory,
+  serverIn,
+  serversIn,
+} from './server-directory.js';

@@ -8,6 +8,7 @@ export {
   networkOn,
   parseBind,
 } from './bind-addresses.js';
+export { parseDuration } from './duration.js';
 export { canonicalHost, isLoopback, isUnspecified, parseHost } from './host.js';
 export { limits } from './limits.js';
 export { type MemoryShares, memoryShares, memorySharesOf } from './memory-shares.js';

@@ -1,12 +1,13 @@
 // Parses and checks the value of an option.
 
+import { isTimeUnit, parseDuration } from './duration.js';
 import { normalizedEventClasses } from './event-classes.js';
 import { parseHost } from './host.js';
 import type { OptionRow, OptionValue } from './options.js';
 import { mergeOutputLimits } from './output-limits.js';
 
 /** The values that an option may have, as in `an integer from 100 to 60000`. */
-export function rangeText({ type, min, max, choices }: OptionRow): string {
+export function rangeText({ type, unit, min, max, choices }: OptionRow): string {
   switch (type) {
     case 'text':
       return 'a text';
@@ -15,7 +16,9 @@ export function rangeText({ type, min, max, choices }: OptionRow): string {
     case 'choice':
       return `one of ${choices!.join(', ')}`;
     case 'integer':
-      return `an integer from ${min} to ${max}`;
+      return isTimeUnit(unit)
+        ? `a whole number of ${unit} from ${min} to ${max}, or a duration such as 500ms, 30s or 1d`
+        : `an integer from ${min} to ${max}`;
     case 'memory':
       return `a size from ${min} to ${max} bytes, as in 64mb`;
     case 'outputLimits':
@@ -54,11 +57,12 @@ export function parseOption(
       throw new OptionValueError(
         `argument(s) must be one of the following: ${row.choices!.join(', ')}`,
       );
-    case 'integer':
-      if (!/^(0|-?[1-9]\d*)$/.test(text)) {
-        throw new OptionValueError("argument couldn't be parsed into an integer");
-      }
-      return inRange(row, Number(text));
+    case 'integer': {
+      if (/^(0|-?[1-9]\d*)$/.test(text)) return inRange(row, Number(text));
+      const duration = isTimeUnit(row.unit) ? parseDuration(text, row.unit) : undefined;
+      if (duration !== undefined && Number.isInteger(duration)) return inRange(row, duration);
+      throw new OptionValueError("argument couldn't be parsed into an integer");
+    }
     case 'memory': {
       const bytes = parseMemory(text);
       if (bytes !== undefined) return inRange(row, bytes);

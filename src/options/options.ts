@@ -24,7 +24,7 @@ export interface OptionRow {
   readonly default: OptionValue;
   /** The server does not start without this option. */
   readonly isRequired?: true;
-  readonly unit?: 'ms' | 's' | 'µs' | 'bytes';
+  readonly unit?: 'min' | 's' | 'ms' | 'µs' | 'bytes';
   /** For numbers, inclusive. */
   readonly min?: number;
   readonly max?: number;
@@ -410,7 +410,7 @@ export const serverOptionTable = {
     unit: 'ms',
     min: 10,
     max: 60_000,
-    meaning: 'How long a follower read waits before it is redirected to the leader',
+    meaning: 'How long a read at a Raft follower waits before it is redirected to the leader',
     whyDefault: 'enough to resend a lost request to the leader',
   },
   'search-timeout': {
@@ -537,7 +537,7 @@ export const serverOptionTable = {
     default: 'auto',
     choices: ['auto', ...rdbFormats],
     isMutable: true,
-    meaning: 'What a Redis or Valkey that follows this server can store (docs/from-redis.md)',
+    meaning: 'What a Redis or Valkey replica of this server can store (docs/from-redis.md)',
   },
   'follower-databases': {
     type: 'integer',
@@ -545,7 +545,8 @@ export const serverOptionTable = {
     min: 16,
     max: 32,
     isMutable: true,
-    meaning: 'The `databases` of such a follower. It must be 32 if databases above 15 are in use',
+    meaning:
+      'The `databases` of such a Redis replica. It must be 32 if databases above 15 are in use',
   },
   'follower-modules': {
     type: 'choice',
@@ -553,8 +554,8 @@ export const serverOptionTable = {
     choices: ['yes', 'no'],
     isMutable: true,
     meaning:
-      'Whether such a follower has the modules of Redis 8. Without them it cannot follow while ' +
-      'there are JSON documents, Bloom filters or vector sets',
+      'Whether such a Redis replica has the modules of Redis 8. Without them it cannot follow ' +
+      'while there are JSON documents, Bloom filters or vector sets',
   },
   'slot-move-rate': {
     type: 'memory',
@@ -628,6 +629,7 @@ export const serverOptionTable = {
   'lfu-decay-time': {
     type: 'integer',
     default: 1,
+    unit: 'min',
     min: 0,
     max: intMax,
     isMutable: true,

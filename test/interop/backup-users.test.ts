@@ -111,6 +111,6 @@ describe('The users of a restored cluster', () => {
     // The directory of a server does not have its options.
     const target = ['--dir', join(directory, 'open'), '--server', server.baseAddress];
     const { stderr } = await runHolt(['restore', '--from', server.directory, ...target]);
-    assert.match(stderr, /warning: the source has no users and no password/);
+    assert.match(stderr, /warning: a server's directory does not record requirepass or aclfile/);
   });
 });

@@ -72,7 +72,9 @@ export async function runCutover(args: CutoverArguments): Promise<void> {
 
 export function timeoutMsOf({ timeout }: { readonly timeout: number }): number {
   if (timeout > 0 && timeout <= 86_400) return 1000 * timeout;
-  throw new DirectoryError('--timeout must be a positive number of seconds, up to a day');
+  throw new DirectoryError(
+    '--timeout must be a positive number of seconds or a duration such as 5m, up to a day',
+  );
 }
 
 async function checkOnlyDatabase({ database, shards }: Source): Promise<void> {

@@ -45,6 +45,9 @@ export interface SourceArguments {
   readonly exclude?: readonly string[] | undefined;
 }
 
+const escapingHint =
+  'In a password, write # as %23, / as %2F, ? as %3F and @ as %40, or use --source-password-file';
+
 export function isSourceUrl(text: string): boolean {
   return /^(?:redis|valkey)s?:\/\//.test(text);
 }
@@ -80,7 +83,10 @@ export class Source {
     const url = isSourceUrl(text) && URL.canParse(text) ? new URL(text) : undefined;
     const address = url && parseAddress(`${url.hostname}:${url.port || 6379}`);
     if (!url || !address || !/^\/?\d*$/.test(url.pathname + url.search + url.hash)) {
-      throw new DirectoryError('The source must be redis[s]://[USER[:PASSWORD]@]HOST[:PORT][/DB]');
+      throw new DirectoryError(
+        'The source must be redis[s]://[USER[:PASSWORD]@]HOST[:PORT][/DB]' +
+          (text.includes('@') ? `. ${escapingHint}` : ''),
+      );
     }
     this.name = `${url.protocol}//${url.host}${url.pathname}`;
     this.database = url.pathname.length > 1 ? Number(url.pathname.slice(1)) : undefined;
@@ -238,7 +244,11 @@ export class Source {
       const anonymous = { password: '', tls: this.access.tls };
       const first = await openWithInfo(this.address, sentinel, anonymous).catch(() => undefined);
       if (first?.[1].has('sentinel_masters')) return first;
-      throw withHint(error, 'For a Sentinel with its own password, use --sentinel-password-file');
+      throw withHint(
+        error,
+        "Give the source's password in its URL or with --source-password-file. For a Sentinel " +
+          'with its own password, use --sentinel-password-file',
+      );
     }
   }
 

@@ -7,6 +7,7 @@ import { givenText, type Source } from '../../config/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { optionRows, variableOf } from '../../options/index.js';
 import { watchNpmParent } from '../../server/index.js';
+import { localClusterDirectory } from '../data-directory.js';
 import { defaultPort } from './address.js';
 
 const script = fileURLToPath(new URL('../../../../cluster-scripts/cluster', import.meta.url));
@@ -27,7 +28,7 @@ export async function runLocalCluster(
     env[variableOf(name)] = text;
   }
   const args = ['start', '--servers', size.servers, '--port', port ?? defaultPort];
-  args.push('--dir', givenText(sources, 'dir') ?? 'holt-cluster');
+  args.push('--dir', givenText(sources, 'dir') ?? localClusterDirectory);
   if (size.groups !== undefined) args.push('--groups', size.groups);
   const child = spawn(process.execPath, [script, ...args.map(String)], { env, stdio: 'inherit' });
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {

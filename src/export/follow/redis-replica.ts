@@ -76,7 +76,7 @@ export class RedisReplica {
         if (this.state !== 'snapshot') this.link.destroy();
         this.state = 'dropped';
         this.backlog.trim(this.backlog.end);
-        if (onDrop(reason)) this.#log('warn', `a follower is dropped: ${reason}`);
+        if (onDrop(reason)) this.#log('warn', `a Redis replica is dropped: ${reason}`);
         this.#endWaits();
       },
     });
@@ -99,14 +99,14 @@ export class RedisReplica {
     await new Promise<void>((resolve) => this.#server.timers.after(delayMs, resolve));
     let isFirst = true;
     const summary = await this.#history.begin((chunk) => {
-      if (isFirst) this.#log('info', 'a follower gets a snapshot');
+      if (isFirst) this.#log('info', 'a Redis replica gets a snapshot');
       isFirst = false;
       this.snapshotMs = this.#server.monotonicMs();
       return write(chunk);
     }, this.link.bytesMax());
     if (this.state === 'dropped') throw new Error('it was dropped');
     this.state = 'loading';
-    for (const warning of summary.warnings) this.#log('warn', `for a follower, ${warning}`);
+    for (const warning of summary.warnings) this.#log('warn', `for a Redis replica, ${warning}`);
     // No other format would help with these two.
     this.isLossy ||= summary.warnings.some(
       (text) => !text.startsWith('database ') && text !== indexesText,
@@ -133,7 +133,7 @@ export class RedisReplica {
     if (this.failure === undefined) return;
     this.#log(
       'warn',
-      `a follower has lost writes: ${this.failure}. Check its rename-command and databases. ` +
+      `a Redis replica has lost writes: ${this.failure}. Check its rename-command and databases. ` +
         'CLIENT KILL TYPE replica gives it a new snapshot',
     );
     this.#endWaits();
@@ -151,7 +151,7 @@ export class RedisReplica {
   resume(link: RedisReplicaLink, offset: number): void {
     this.link.destroy();
     this.link = link;
-    this.#log('info', 'a follower resumes');
+    this.#log('info', 'a Redis replica resumes');
     this.#probes.resume(offset);
     this.#goOnline(offset);
   }
@@ -213,7 +213,7 @@ export class RedisReplica {
 
   #onLoss(what: string): void {
     this.isLossy = true;
-    this.#log('warn', `a follower does not get ${what}: see the option follower-format`);
+    this.#log('warn', `a Redis replica does not get ${what}: see the option follower-format`);
   }
 
   #log(level: 'info' | 'warn', text: string): void {

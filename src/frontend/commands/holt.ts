@@ -90,7 +90,8 @@ function isOfServer({ cluster }: ServerContext, args: readonly Buffer[]): boolea
   return cluster.isServer(args[2]!.toString('latin1'), args[3]!.toString('latin1'));
 }
 
-const helpLines = [
+/** docs/cli.md is made from these lines too. */
+export const holtHelp = [
   'IDENTITY <nonce> [<proof>]',
   '    Return cluster and metadata group, and a proof of the bus secret.',
   'MEMBERS LIST',
@@ -98,9 +99,13 @@ const helpLines = [
   'MEMBERS TRANSFER-LEADER [<member>]',
   '    Make another voter the leader.',
   'WAIT-FOLLOWERS <milliseconds> [<replication id>]',
-  '    Return how many Redis followers of this port have all writes acknowledged so far.',
+  '    Return how many Redis replicas of this port have all writes acknowledged so far.',
   'IMPORT-APPLY | IMPORT-OWN | IMPORT-PEEK | IMPORT-STATUS',
   '    Used by `holt import --follow`.',
+  ...clusterHelp,
+  ...snapshotHelp,
+  ...backupHelp,
+  ...locksHelp,
 ];
 
 /** The columns that most subcommands have in common. */
@@ -112,13 +117,7 @@ const usual = {
 } as const;
 
 const subcommands: Subcommands = {
-  help: helpRow('holt', '-', [
-    ...helpLines,
-    ...clusterHelp,
-    ...snapshotHelp,
-    ...backupHelp,
-    ...locksHelp,
-  ]),
+  help: helpRow('holt', '-', holtHelp),
   backup: {
     ...usual,
     arity: -3,
@@ -169,7 +168,7 @@ const subcommands: Subcommands = {
   'wait-followers': {
     ...usual,
     arity: -3,
-    summary: 'Wait until the Redis followers of this port have all acknowledged writes.',
+    summary: 'Wait until the Redis replicas of this port have all acknowledged writes.',
     complexity: 'O(N) for N groups',
     run: neverInTransaction,
     block: waitForRedisReplicas,

@@ -21,8 +21,10 @@ import type { Blocking, ServerCommand } from './table.js';
 const noBasePort = errorReply(
   'ERR PSYNC is not supported: this port has only a part of the keys. Follow a base port',
 );
-const noRight = errorReply('NOPERM A follower also needs the right to use SYNC');
-const tooMany = errorReply(`NOMASTERLINK This server has ${redisReplicasMax} followers already`);
+const noRight = errorReply('NOPERM A Redis replica also needs the right to use SYNC');
+const tooMany = errorReply(
+  `NOMASTERLINK This server has ${redisReplicasMax} Redis replicas already`,
+);
 
 function psync(context: ServerContext, session: Session, args: readonly Buffer[]): Reply {
   const { redisReplicas } = context.cluster;

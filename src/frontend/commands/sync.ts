@@ -12,8 +12,8 @@ import { replication } from './refused.js';
 import { lowerCase, type ServerCommand } from './table.js';
 
 const noReplica = errorReply(
-  'ERR SYNC is not supported: a follower has to use PSYNC at a base port. For a copy of the data ' +
-    'use `holt export`, or `redis-cli --rdb` of version 6.2 or later',
+  'ERR SYNC is not supported: a Redis replica has to use PSYNC at a base port. For a copy of the ' +
+    'data use `holt export`, or `redis-cli --rdb` of version 6.2 or later',
 );
 const ofReplicas = errorReply(`ERR REPLCONF is not supported: ${replication}`);
 export const noLength = errorReply(

@@ -10,7 +10,7 @@ export const decisionLimits = { bytes: 256 * 1024 * 1024 };
 
 export const decisionTooLong = errorReply(
   'ERR The changes of this command are too large for a commit over several groups. Nothing was ' +
-    'done. Give its keys one hash tag, or use an undivided database (16 to 31)',
+    'done. Give its keys one hash tag, or use a single-shard database (16 to 31)',
 );
 
 /** `args`: of `twoPhaseArgs.decide`. */

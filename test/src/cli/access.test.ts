@@ -44,7 +44,8 @@ describe('The access of the holt program', () => {
 
   it('is refused with the name of the option that is missing', () => {
     const cases = [
-      ['NOAUTH Authentication required.', '--password-file'],
+      ['NOAUTH Authentication required.', "--password-file with Holt's"],
+      ['WRONGPASS invalid username-password pair', "--user and --password-file with Holt's"],
       [onlyTls, '--tls'],
       ['this server wants a client certificate', '--cert and --key'],
       ['no answer from a:1: self-signed certificate in certificate chain', '--cacert'],

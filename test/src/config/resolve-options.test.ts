@@ -158,7 +158,7 @@ describe('Options of a server', () => {
       ],
       [
         () => resolve([], { HOLT_ELECTION_TIMEOUT_MS: 'soon' }),
-        'Option HOLT_ELECTION_TIMEOUT_MS is "soon", expected an integer from 100 to 60000',
+        'Option HOLT_ELECTION_TIMEOUT_MS is "soon", expected a whole number of ms from 100 to 60000, or a duration such as 500ms, 30s or 1d',
       ],
       [
         () => resolve(['--config', config]),

@@ -109,7 +109,7 @@ interface Lane {
 const keysMax = 100_000;
 const tooManyKeys = errorReply(
   `ERR A command or transaction over several groups can have up to ${keysMax} keys. Nothing was ` +
-    'done. Give its keys one hash tag, or use an undivided database (16 to 31)',
+    'done. Give its keys one hash tag, or use a single-shard database (16 to 31)',
 );
 /** Each is copied several times without a pause. As many as one command may have. */
 const argumentsMax = 1024 * 1024;

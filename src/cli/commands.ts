@@ -1,0 +1,249 @@
+// The commands of the program `holt`, with their options. `--help`, shell completion and
+// docs/cli.md are made from them.
+
+import type { Argv } from 'yargs';
+import { runAdopt } from './adopt.js';
+import { runBackup } from './backup.js';
+import { clusterCommands, printStatus } from './cluster.js';
+import { commandsOf } from './command-tree.js';
+import { completionScript, shells } from './completion.js';
+import { withExitCode1 } from './exit.js';
+import { exportOptions, runExport } from './export.js';
+import {
+  connectOptions,
+  directoryOption,
+  findDirectory,
+  findReplica,
+  findServer,
+  groupOption,
+  replicaOptions,
+} from './find-server.js';
+import { runHealth } from './health.js';
+import { importCommands } from './import/commands.js';
+import { runInit } from './init.js';
+import { membersCommands } from './members.js';
+import { runRecover } from './recover.js';
+import { runRestore } from './restore.js';
+import { secondsOption } from './seconds-option.js';
+import { commandLineOptions, runServer } from './server.js';
+import { runSnapshot } from './snapshot.js';
+import { runToken } from './start/secrets.js';
+import { runStart, startOptions } from './start/start.js';
+import { runStop } from './stop.js';
+import { runVerify } from './verify.js';
+
+/** For commands that rewrite a directory, and therefore never look for one. */
+const requiredDirectory = {
+  type: 'string',
+  demandOption: true,
+  describe: "The server's directory",
+} as const;
+
+const newServerOptions = {
+  dir: {
+    type: 'string',
+    demandOption: true,
+    describe: 'Where to make the directories server-1, server-2, …',
+  },
+  server: {
+    type: 'string',
+    array: true,
+    demandOption: true,
+    describe: 'host:port of a server (its base port), once per server',
+  },
+} as const;
+
+const placementOptions = {
+  replicas: {
+    type: 'number',
+    describe: 'Replicas of each group; by default one on each server, and three at most',
+  },
+  announce: {
+    type: 'string',
+    array: true,
+    describe: 'host:port to announce to clients instead, once per server in the same order',
+  },
+  zone: {
+    type: 'string',
+    array: true,
+    describe: 'Zone of a server, such as its rack, once per server in the same order',
+  },
+} as const;
+
+export function holtCommands(program: Argv): Argv {
+  program
+    .command(
+      'start [file]',
+      'Start a server, and create or join a cluster if its directory is new',
+      (command) =>
+        command
+          .positional('file', { type: 'string', describe: 'A redis.conf' })
+          .options({ ...commandLineOptions({ hidden: true }), ...startOptions })
+          .epilog('All options of `holt server --help` work here too.'),
+      (args) => runStart(args),
+    )
+    .command(
+      'token',
+      'Print the secret token with which servers on other machines join',
+      (command) => command.option('dir', directoryOption),
+      (args) =>
+        runToken({ dir: findDirectory(args.dir, { effect: 'reads', prefersDefault: true }) }),
+    )
+    .command(
+      'server',
+      'Run a server without the defaults of `start`, as in a service or container',
+      // yargs formats a help text at every start, which takes long when all options are in it.
+      (command: Argv, isHelpWanted = false) =>
+        command.options(commandLineOptions({ hidden: !isHelpWanted })),
+      runServer,
+    )
+    .command(
+      'stop',
+      'Stop the server in a directory, and wait until it has exited',
+      (command) => command.option('dir', directoryOption),
+      (args) =>
+        runStop({ dir: findDirectory(args.dir, { effect: 'changes', prefersDefault: true }) }),
+    )
+    .command(
+      'status',
+      'Show servers, groups, replicas, and problems with their remedies',
+      (command) =>
+        command
+          .options(connectOptions)
+          .option('json', { type: 'boolean', default: false, describe: 'Print JSON' }),
+      (args) => printStatus(findServer(args, { effect: 'reads' })),
+    )
+    .command(
+      'health',
+      'Check whether a server is ready. Exit codes: 0 ready, 1 not ready or unreachable',
+      (command) =>
+        command
+          .options(connectOptions)
+          .option('connect', {
+            type: 'string',
+            describe: 'host:port of its HTTP port. Default: HOLT_HTTP_PORT on this machine',
+          })
+          .option('live', {
+            type: 'boolean',
+            default: false,
+            describe: 'Only ask whether its process answers',
+          })
+          .option('wait', secondsOption(0, 'How long to wait until it is ready')),
+      (args) => runHealth(args),
+    )
+    .command(
+      'init',
+      'Create the directories of a new cluster, one per server',
+      (command) =>
+        command
+          .options(newServerOptions)
+          .option('groups', {
+            type: 'number',
+            default: 1,
+            describe: 'How many Raft groups share the hash slots',
+          })
+          .options(placementOptions),
+      (args) => runInit(args),
+    )
+    .command(
+      'adopt',
+      'Confirm that a directory was moved to another disk, and that no other copy of it has run',
+      (command) => command.option('dir', requiredDirectory),
+      (args) => runAdopt(args),
+    )
+    .command(
+      'verify [dir]',
+      'Check a backup, or the directory of a stopped server. Exit codes: 0 intact, 1 damaged, ' +
+        '2 not checked',
+      (command) =>
+        command.option('dir', {
+          type: 'string',
+          describe: "The backup, or the server's directory",
+        }),
+      (args) => runVerify({ dir: findDirectory(args.dir, { effect: 'reads' }) }),
+    )
+    .command(
+      'cluster',
+      'Show and change the servers, groups and replicas of a cluster',
+      clusterCommands,
+    )
+    .command(
+      'members',
+      'Show the members of a group, and make another one the leader',
+      membersCommands,
+    )
+    .command(
+      'snapshot',
+      'Take a snapshot of a replica now',
+      (command) =>
+        command.options({ ...replicaOptions, group: groupOption }).option('hold', {
+          type: 'boolean',
+          default: false,
+          describe: 'Keep it until the file "held" in its directory is removed',
+        }),
+      (args) => runSnapshot(findReplica(args, { effect: 'changes' }, args.group)),
+    )
+    .command(
+      'backup',
+      'Copy all data of a running cluster into a new directory',
+      (command) =>
+        command.options(replicaOptions).option('to', {
+          type: 'string',
+          demandOption: true,
+          describe: 'The directory to make',
+        }),
+      (args) => runBackup(findReplica(args, { effect: 'reads' }, 'first')),
+    )
+    .command(
+      'restore',
+      'Create the directories of a new cluster from a backup',
+      (command) =>
+        command
+          .option('from', {
+            type: 'string',
+            array: true,
+            demandOption: true,
+            describe: 'A backup, or the directory of a stopped server. Several, if each has a part',
+          })
+          .option('until', {
+            type: 'string',
+            describe:
+              'Leave out what is later: ' +
+              'the index of an entry, or a time such as 2026-03-01T12:00:00Z',
+          })
+          .options(newServerOptions)
+          .options(placementOptions),
+      (args) => runRestore(args),
+    )
+    .command(
+      'export',
+      'Write all data into an RDB file, which Redis and Valkey load',
+      (command) => command.options(exportOptions).options(connectOptions),
+      (args) =>
+        runExport(
+          args.from?.length && args.dir === undefined
+            ? args
+            : withExitCode1(() => findServer(args, { effect: 'reads' })),
+        ),
+    )
+    .command(
+      'recover',
+      'Turn the only surviving server into a new cluster',
+      (command) =>
+        command.option('dir', requiredDirectory).option('yes', {
+          type: 'boolean',
+          default: false,
+          describe: 'Do not ask for confirmation',
+        }),
+      (args) => runRecover(args),
+    );
+  return importCommands(program).command(
+    'completion <shell>',
+    'Print a script that completes commands and options in a shell',
+    (command) =>
+      command.positional('shell', { choices: shells, demandOption: true, describe: 'The shell' }),
+    (args) => {
+      process.stdout.write(completionScript(args.shell, commandsOf(holtCommands)));
+    },
+  );
+}

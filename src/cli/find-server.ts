@@ -1,0 +1,177 @@
+// How a command finds its server: by --connect or --dir, else by HOLT_DIR, else in the current
+// directory. docs/cli.md has the rules for users.
+
+import fs from 'node:fs';
+import { hasServer, ownMember, readIdentity, serverOf, serversIn } from '../datadir/index.js';
+import { DirectoryError } from '../disk/index.js';
+import { addressText } from '../options/index.js';
+import { type AccessArguments, accessOptions } from './access.js';
+import { defaultDirectory, localClusterDirectory, passwordPath } from './data-directory.js';
+import { UsageError } from './exit.js';
+import { shellWord } from './shell-word.js';
+import { runningProcess } from './stop.js';
+
+/** For yargs. */
+export const directoryOption = {
+  type: 'string',
+  describe: "The server's directory. Default: HOLT_DIR, or the server in the current directory",
+} as const;
+
+export const connectOptions = {
+  connect: { type: 'string', describe: 'host:port of a server, instead of its directory' },
+  dir: directoryOption,
+  ...accessOptions,
+} as const;
+
+export const replicaOptions = {
+  ...connectOptions,
+  connect: { type: 'string', describe: 'host:port of a replica port, instead of a directory' },
+} as const;
+
+export const groupOption = {
+  type: 'number',
+  describe: "Which of the server's replicas, if it has several",
+} as const;
+
+export interface ServerArguments extends AccessArguments {
+  readonly connect?: string | undefined;
+  readonly dir?: string | undefined;
+}
+
+export interface Search {
+  /**
+   * What the command does to its server. One that changes it accepts no choice between clusters,
+   * and one that overwrites data accepts only a flag.
+   */
+  readonly effect: 'reads' | 'changes' | 'overwrites';
+  /**
+   * The command has always taken `defaultDirectory` if that has a server, and scripts rely on it.
+   */
+  readonly prefersDefault?: boolean;
+}
+
+export type Connected<Arguments> = Arguments & ServerArguments & { readonly connect: string };
+
+/** Adds the base port, and the password that is stored with the server. Throws `DirectoryError`. */
+export function findServer<Arguments extends ServerArguments>(
+  args: Arguments,
+  search: Search,
+): Connected<Arguments> {
+  if (args.connect !== undefined) {
+    if (args.dir !== undefined) throw new UsageError('Give either an address or --dir, not both');
+    return { ...args, connect: args.connect };
+  }
+  const dir = runningDirectory(args.dir, search);
+  const { host, basePort } = serverOf(readIdentity(dir));
+  const { HOLT_REQUIREPASS, HOLT_REQUIREPASS_FILE } = process.env;
+  const isGiven = args.passwordFile !== undefined || HOLT_REQUIREPASS || HOLT_REQUIREPASS_FILE;
+  const isStored = !isGiven && fs.existsSync(passwordPath(dir));
+  return {
+    ...args,
+    dir,
+    connect: addressText({ host, port: basePort }),
+    ...(isStored && { passwordFile: passwordPath(dir) }),
+  };
+}
+
+/** As `findServer`, with the port of a replica. With `first`, any group will do. */
+export function findReplica<Arguments extends ServerArguments>(
+  args: Arguments,
+  search: Search,
+  group: number | 'first' | undefined,
+): Connected<Arguments> {
+  const found = findServer(args, search);
+  if (found.dir === undefined) {
+    if (typeof group !== 'number') return found;
+    throw new UsageError('The port in --connect already names a group: leave out --group');
+  }
+  const identity = readIdentity(found.dir);
+  const groups = identity.replicas.map((replica) => replica.group);
+  if (groups.length === 0) throw new DirectoryError(`The server in "${found.dir}" has no replicas`);
+  const chosen =
+    group === 'first' || (group === undefined && groups.length === 1) ? groups[0] : group;
+  if (chosen === undefined || !groups.includes(chosen)) {
+    throw new UsageError(
+      `Choose one of the groups of the server in "${found.dir}" with --group: ${groups.join(', ')}`,
+    );
+  }
+  const { host, clientPort } = ownMember(identity, chosen);
+  return { ...found, connect: addressText({ host, port: clientPort }) };
+}
+
+/** For a command that works on the files of one server, running or not. Throws `DirectoryError`. */
+export function findDirectory(given: string | undefined, search: Search): string {
+  if (given !== undefined) return given;
+  const found = candidates(undefined, search, '--dir');
+  if (found.includes(defaultDirectory)) return defaultDirectory;
+  if (found.length > 1) throw choiceError('servers', found);
+  return found[0]!;
+}
+
+function runningDirectory(given: string | undefined, search: Search): string {
+  const found = candidates(given, search, '--connect HOST:PORT or --dir');
+  if (given === undefined && search.prefersDefault && found.includes(defaultDirectory)) {
+    return defaultDirectory;
+  }
+  // The port of a stopped server may now belong to another cluster.
+  const running = found.filter((directory) => runningProcess(directory) !== undefined);
+  if (running.includes(defaultDirectory)) return defaultDirectory;
+  const [first] = running;
+  if (first === undefined) {
+    throw new DirectoryError(
+      `No server is running in ${found.map((each) => `"${each}"`).join(', ')}. Start it, or give ` +
+        '--connect HOST:PORT',
+    );
+  }
+  const rivals = search.effect === 'reads' ? running : found;
+  if (new Set(rivals.map((each) => readIdentity(each).clusterId)).size > 1) {
+    throw choiceError('clusters', rivals);
+  }
+  if (given === undefined && search.effect === 'changes') {
+    process.stderr.write(`holt: using the server in "${first}"\n`);
+  }
+  return first;
+}
+
+/** The directories of the servers that may be meant. Never empty. */
+function candidates(given: string | undefined, search: Search, flags: string): string[] {
+  if (given !== undefined) return namedServers(given, '--dir');
+  if (search.effect === 'overwrites') {
+    throw new UsageError(`This command can overwrite data, so name its server: give ${flags}`);
+  }
+  // Variables from a file with CRLF line ends contain the CR.
+  const variable = process.env.HOLT_DIR?.replace(/\r$/, '');
+  if (!variable) return localServers(flags);
+  if (!hasServer(defaultDirectory)) return namedServers(variable, 'HOLT_DIR');
+  if (!isSamePath(variable, defaultDirectory)) {
+    // Some commands cannot follow the variable here, and no two may pick different servers.
+    const conflict = `HOLT_DIR is "${variable}", but "${defaultDirectory}" also has a server`;
+    if (!search.prefersDefault) throw new UsageError(`${conflict}. Choose one with --dir`);
+    process.stderr.write(`holt: warning: ${conflict}. Using "${defaultDirectory}"\n`);
+  }
+  return [defaultDirectory];
+}
+
+function namedServers(directory: string, origin: string): string[] {
+  const found = serversIn(directory);
+  if (found.length === 0) throw new UsageError(`There is no server in "${directory}" (${origin})`);
+  return found;
+}
+
+/** In the directories that `holt start` creates. */
+function localServers(flags: string): string[] {
+  const numbered = new RegExp(`^${defaultDirectory}-\\d+$`);
+  const others = fs.readdirSync('.').filter((name) => numbered.test(name));
+  const found = [defaultDirectory, ...others.sort(), localClusterDirectory].flatMap(serversIn);
+  if (found.length > 0) return found;
+  throw new UsageError(`There is no server in the current directory. Give ${flags}`);
+}
+
+function isSamePath(one: string, other: string): boolean {
+  return fs.existsSync(one) && fs.realpathSync(one) === fs.realpathSync(other);
+}
+
+function choiceError(what: string, directories: readonly string[]): UsageError {
+  const flags = directories.map((directory) => `--dir ${shellWord(directory)}`);
+  return new UsageError(`Found several ${what}. Choose one: ${flags.join(', ')}`);
+}

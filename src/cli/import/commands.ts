@@ -1,0 +1,145 @@
+// The commands that move data between Redis and Holt, with their options.
+
+import type { Argv } from 'yargs';
+import { UsageError } from '../exit.js';
+import { connectOptions, findServer, type ServerArguments } from '../find-server.js';
+import { secondsOption } from '../seconds-option.js';
+import { runCompare } from './compare.js';
+import { runCutover, runEndImport } from './cutover.js';
+import { excludeOption } from './exclusion.js';
+import { runFailback } from './failback/failback.js';
+import { defaultSpool } from './follow/follow.js';
+import { runImport } from './import.js';
+import { skipOption } from './replicas.js';
+import { sourceAccessOptions, sourceOptions } from './source.js';
+
+const sourceUrl = 'redis[s]://[USER@]HOST[:PORT][/DB]';
+
+const holtOptions = {
+  ...connectOptions,
+  dir: { type: 'string', describe: "The directory of one of Holt's servers" },
+} as const;
+
+const toOption = {
+  type: 'string',
+  describe: 'The same as --connect: a base port of Holt',
+} as const;
+
+const importOptions = {
+  to: toOption,
+  database: { type: 'number', describe: "Holt's database for a file or URL that has only one" },
+  ...holtOptions,
+  ...sourceOptions,
+} as const;
+
+/** `address`: of --to or --from, which these commands have besides --connect. */
+function findHolt<Arguments extends ServerArguments>(
+  args: Arguments,
+  address: string | undefined,
+  effect: 'reads' | 'overwrites' = 'overwrites',
+) {
+  if (address !== undefined && args.connect !== undefined) {
+    throw new UsageError("Give Holt's address only once: leave out --connect");
+  }
+  const found = findServer({ ...args, connect: address ?? args.connect }, { effect });
+  return { ...found, to: found.connect, from: found.connect };
+}
+
+export function importCommands(program: Argv): Argv {
+  return program
+    .command(
+      'import <file>',
+      'Import an RDB file, or a running Redis or Valkey, into a running cluster',
+      (command) =>
+        command
+          .positional('file', {
+            type: 'string',
+            demandOption: true,
+            describe: `A file such as redis-cli --rdb writes, or ${sourceUrl}`,
+          })
+          .option('replace', {
+            type: 'boolean',
+            default: false,
+            describe: 'Replace existing keys instead of leaving them as they are',
+          })
+          .options({
+            check: { type: 'boolean', describe: 'Only list what would not come from a server' },
+            follow: { type: 'boolean', describe: 'Also copy later writes, until `holt cutover`' },
+            spool: {
+              type: 'string',
+              implies: 'follow',
+              describe: 'A directory for the writes that Holt has not applied yet',
+              defaultDescription: defaultSpool,
+            },
+            'skip-replica': { ...skipOption['skip-replica'], implies: 'check' },
+            exclude: excludeOption,
+            ...importOptions,
+          }),
+      (args) => runImport(findHolt(args, args.to, args.check ? 'reads' : 'overwrites')),
+    )
+    .command(
+      'cutover <source>',
+      'Complete `import --follow`: make the source refuse writes, and open Holt for them',
+      (command) =>
+        command
+          .positional('source', { type: 'string', demandOption: true, describe: sourceUrl })
+          .option(
+            'timeout',
+            secondsOption(10, 'How long to wait for a small lag, and again for the last writes'),
+          )
+          .option('yes', {
+            type: 'boolean',
+            default: false,
+            describe: 'Go on even if some databases or indexes are not imported',
+          })
+          .options({ ...skipOption, ...importOptions }),
+      (args) => runCutover(findHolt(args, args.to)),
+    )
+    .command(
+      'failback <source>',
+      "Go back to a Redis or Valkey: replace its data with Holt's, and move the writes there",
+      (command) =>
+        command
+          .positional('source', {
+            type: 'string',
+            demandOption: true,
+            describe: 'redis[s]://[USER@]HOST[:PORT]',
+          })
+          .options({
+            from: {
+              type: 'string',
+              describe: 'The same as --connect: a base port of Holt, as the Redis reaches it',
+            },
+            timeout: secondsOption(30, 'How long to wait without progress'),
+            yes: {
+              type: 'boolean',
+              default: false,
+              describe: 'Also erase data of the Redis that may never have been imported',
+            },
+            ...skipOption,
+            ...holtOptions,
+            ...sourceAccessOptions,
+          }),
+      (args) => runFailback(findHolt(args, args.from)),
+    )
+    .command(
+      'end-import',
+      'Abandon `import --follow` or end a failback: open Holt for writes with the data that it has',
+      (command) => command.options({ to: toOption, ...holtOptions }),
+      (args) => runEndImport(findHolt(args, args.to)),
+    )
+    .command(
+      'compare <source>',
+      'Compare all data with a running Redis or Valkey. Exit codes: 0 equal, 1 otherwise',
+      (command) =>
+        command
+          .positional('source', { type: 'string', demandOption: true, describe: sourceUrl })
+          .option('repair', {
+            type: 'boolean',
+            default: false,
+            describe: 'Make Holt equal to the source. This overwrites and deletes keys in Holt',
+          })
+          .options({ exclude: excludeOption, ...importOptions }),
+      (args) => runCompare(findHolt(args, args.to, args.repair ? 'overwrites' : 'reads')),
+    );
+}
