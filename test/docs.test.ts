@@ -4,8 +4,11 @@
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { dataCommands } from '../sqlite-sm/index.js';
+import { commandsOf, flagsOf } from '../src/cli/command-tree.js';
+import { holtCommands } from '../src/cli/commands.js';
+import { holtHelp } from '../src/frontend/commands/holt.js';
 import { serverCommands } from '../src/frontend/commands/index.js';
 import { idleFamilies } from '../src/monitoring/metrics/families/idle.js';
 import { metricFamilies, metricSections } from '../src/monitoring/metrics/index.js';
@@ -13,6 +16,8 @@ import { defaultText, sizeText, topicOf } from '../src/options/option-text.js';
 import { type OptionRow, optionRows } from '../src/options/options.js';
 import { redisParameters } from '../src/options/redis-parameters.js';
 import { alerts } from './deploy/boards.js';
+import { holtReference, subcommandReference } from './manual/cli-reference.js';
+import { manualPages } from './manual/examples.js';
 import { ownPaths } from './own-paths.js';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -133,9 +138,33 @@ function familyTable(): string {
   return `| Metric | Type | Meaning |\n|---|---|---|\n${rows.join('')}\nAlways 0: ${zeros}.\n`;
 }
 
+function decisionTable(): string {
+  const folders = { 'docs/decisions': '', 'bench/tuning': ' (tuning)' };
+  const rows = Object.entries(folders).flatMap(([folder, note]) =>
+    fs
+      .readdirSync(join(root, folder))
+      .filter((name) => /^\d{4}-/.test(name))
+      .map((name) => {
+        const path = join(folder, name);
+        const [, number, title] =
+          /^# (\d+)\. (.*)/.exec(fs.readFileSync(join(root, path), 'utf8')) ?? [];
+        assert.equal(Number(number), Number.parseInt(name, 10), `${path} begins with its number`);
+        const text = `| ${number} | [${title}](${relative('docs/decisions', path)})${note} |\n`;
+        return { number: Number(number), text };
+      }),
+  );
+  assert.equal(
+    new Set(rows.map(({ number }) => number)).size,
+    rows.length,
+    'A number is used twice',
+  );
+  const sorted = rows.sort((one, other) => one.number - other.number).map(({ text }) => text);
+  return `| Number | Decision |\n|--:|---|\n${sorted.join('')}`;
+}
+
 /** All pages that are written by hand, from the root. */
 function pages(): string[] {
-  const folders = ['docs', 'raft', 'resp', 'sqlite-sm', 'cluster-scripts', 'src', 'test'];
+  const folders = ['bench', 'docs', 'raft', 'resp', 'sqlite-sm', 'cluster-scripts', 'src', 'test'];
   const below = folders.flatMap((folder) =>
     ownPaths(join(root, folder)).map((name) => `${folder}/${name}`),
   );
@@ -201,6 +230,43 @@ describe('Documentation', () => {
 
   it('docs/commands.md lists the commands of the tables', () => {
     checkGenerated('docs/commands.md', 'commands', commandRows());
+  });
+
+  it('docs/cli.md lists the commands of the program, and those of HOLT', () => {
+    checkGenerated('docs/cli.md', 'subcommands', subcommandReference(commandsOf(holtCommands)[0]!));
+    const reference = holtReference(holtHelp);
+    checkGenerated('docs/cli.md', 'holt', reference);
+    const { subcommands = {} } = serverCommands.find(({ name }) => name === 'holt')!;
+    for (const name of Object.keys(subcommands).filter((each) => each !== 'help')) {
+      assert(reference.includes(`HOLT ${name.toUpperCase()}`), `HOLT HELP lacks ${name}`);
+    }
+  });
+
+  it('uses only flags that the commands of the program have', () => {
+    const commands = commandsOf(holtCommands).slice(1);
+    const unknown: string[] = [];
+    for (const page of manualPages) {
+      const text = fs.readFileSync(join(root, page), 'utf8').replaceAll('\\\n', '');
+      for (const [, line] of text.matchAll(/(?:^|[` ])holt ([a-z][^`#|;&)\n]*)/gm)) {
+        const command = commands.findLast(({ path }) => `${line} `.startsWith(`${path} `));
+        // Text that only begins like a command, or a shell function that adds the subcommand.
+        if (command === undefined || line!.includes('$@')) continue;
+        const flags = line!.match(/(?<= )--[a-z-]+/g) ?? [];
+        const wrong = flags.filter((flag) => flag !== '--help' && !flagsOf(command).has(flag));
+        unknown.push(...wrong.map((flag) => `${page}: holt ${command.path} ${flag}`));
+      }
+    }
+    assert.deepEqual(unknown, []);
+  });
+
+  it('docs/decisions/README.md lists all decisions', () => {
+    checkGenerated('docs/decisions/README.md', 'decisions', decisionTable());
+  });
+
+  it('CHANGELOG.md has a date for every release but the newest', () => {
+    const headings = fs.readFileSync(join(root, 'CHANGELOG.md'), 'utf8').match(/^## .*/gm)!;
+    for (const heading of headings.slice(1))
+      assert.match(heading, /^## [\d.]+ \(\d{4}-\d\d-\d\d\)$/);
   });
 
   it('docs/options.md lists the options of the table', () => {

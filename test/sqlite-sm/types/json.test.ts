@@ -302,7 +302,8 @@ describe('JSON documents', () => {
     const examples = [...page.matchAll(/^> (.*)\n(.*)/gm)];
     assert(examples.length > 0);
     for (const [, line, reply] of examples) {
-      assert.equal(String(run(...line!.match(/\{.*|\S+/g)!)).replace('+OK', 'OK'), reply);
+      const words = line!.match(/'.*?'|\S+/g)!.map((word) => word.replaceAll("'", ''));
+      assert.equal(String(run(...words)).replace('+OK', 'OK'), reply);
     }
     const name = 'é'.repeat(5000);
     set(utf8(JSON.stringify({ embedding, name, visits: 9 })));
