@@ -6,6 +6,8 @@ import type { Undo } from './undo.js';
 export interface Large {
   /** Memory that it takes. */
   readonly usedBytes: number;
+  /** It is worth a graph, which finds it in `LargeValues.watched`. */
+  readonly isWatched?: boolean;
   /** In no time, however large it is. */
   copy(): Large;
 }
@@ -18,6 +20,8 @@ interface Counted {
 }
 
 export class LargeValues {
+  /** The numbers of the values that have had `isWatched` at a `count`. */
+  readonly watched = new Set<number>();
   readonly #values = new Map<number, Counted>();
   #usedBytes = 0;
 
@@ -69,13 +73,15 @@ export class LargeValues {
   #restore(number: number, counted: Counted): void {
     this.#values.set(number, counted);
     this.#usedBytes += counted.usedBytes;
+    if (counted.large.isWatched === true) this.watched.add(number);
   }
 
   /** Called when the memory of the collection may have grown or shrunk. */
   count(number: number): void {
     const counted = this.#values.get(number);
     if (counted === undefined) return;
-    const { usedBytes } = counted.large;
+    const { usedBytes, isWatched } = counted.large;
+    if (isWatched === true) this.watched.add(number);
     this.#usedBytes += usedBytes - counted.usedBytes;
     counted.usedBytes = usedBytes;
   }
@@ -98,5 +104,6 @@ export class LargeValues {
   #delete(number: number): void {
     this.#usedBytes -= this.#values.get(number)?.usedBytes ?? 0;
     this.#values.delete(number);
+    this.watched.delete(number);
   }
 }

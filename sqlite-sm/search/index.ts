@@ -5,9 +5,12 @@ export { aggregateReply } from './aggregate/reply.js';
 export { Arguments } from './base/arguments.js';
 export { SearchError } from './base/errors.js';
 export { awaited, type Guard, Scheduler, type Task } from './base/scheduler.js';
+export type { SegmentFiles } from './base/segment-files.js';
 export { type Call, PagedRows } from './commands/call.js';
 export { bytesOfArguments, entryCallName, parseCall } from './commands/calls.js';
 export { compileKeyFilter } from './expressions/key-filter.js';
+export type { LinkThreads } from './graph/builder.js';
+export { Linker, type LinkJob } from './graph/linker.js';
 export {
   type CatalogChange,
   changeCatalogArgs,
@@ -28,7 +31,6 @@ export {
   type SearchRequest,
 } from './protocol.js';
 export { unknownIndex } from './replica/group-query.js';
-export type { SegmentFiles } from './replica/saved-segments.js';
 export type { SearchEngine, SearchEngineOptions } from './replica/search-engine.js';
 export {
   noSearchStatistics,

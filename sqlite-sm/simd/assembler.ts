@@ -50,9 +50,12 @@ export const local = {
 
 export const i32 = {
   const: (value: number): Code => [0x41, signed(value)],
+  load: load(0x28),
+  store: (address: Code, value: Code): Code => [address, value, 0x36, anyAlignment, 0],
   lt_u: binary(0x49),
   add: binary(0x6a),
   sub: binary(0x6b),
+  shl: binary(0x74),
 };
 
 export const f64 = {
@@ -124,16 +127,23 @@ function sized(code: Code): Code {
   return list(flatten(code));
 }
 
-/** A module that exports the functions, and as `memory` a memory that cannot grow. */
-export function assemble(functions: readonly FunctionSource[], memoryBytes: number): Uint8Array {
-  const sections = { type: 1, function: 3, memory: 5, export: 7, code: 10 };
+/**
+ * A module that exports the functions and its `memory`. That has so many bytes and cannot grow, or
+ * is `shared` and imported as `graph.memory`.
+ */
+export function assemble(
+  functions: readonly FunctionSource[],
+  memory: number | 'shared',
+): Uint8Array {
+  const sections = { type: 1, import: 2, function: 3, memory: 5, export: 7, code: 10 };
   const section = (name: keyof typeof sections, items: readonly Code[]): Code => [
     sections[name],
     sized(list(items)),
   ];
-  const [functionType, withMaximum] = [0x60, 0x01];
+  const [functionType, withMaximum, sharedWithMaximum] = [0x60, 0x01, 0x03];
   const kinds = { function: 0, memory: 2 };
-  const pages = unsigned(Math.ceil(memoryBytes / 65536));
+  const isShared = memory === 'shared';
+  const pages = unsigned(isShared ? 65536 : Math.ceil(memory / 65536));
   const nameOf = (name: string): Code => list([...Buffer.from(name)]);
 
   const types = functions.map(({ parameterCount }) => [
@@ -141,6 +151,7 @@ export function assemble(functions: readonly FunctionSource[], memoryBytes: numb
     list(new Array<Code>(parameterCount).fill(valueTypes.i32)),
     list([]),
   ]);
+  const imported = [nameOf('graph'), nameOf('memory'), kinds.memory, sharedWithMaximum, 0, pages];
   const typeIndexes = functions.map((_, index) => unsigned(index));
   const exported = functions.map(({ name }, at) => [nameOf(name), kinds.function, unsigned(at)]);
   const bodies = functions.map(({ locals, body }) =>
@@ -150,8 +161,9 @@ export function assemble(functions: readonly FunctionSource[], memoryBytes: numb
     flatten([
       [...Buffer.from('\0asm\x01\0\0\0')],
       section('type', types),
+      section('import', isShared ? [imported] : []),
       section('function', typeIndexes),
-      section('memory', [[withMaximum, pages, pages]]),
+      section('memory', isShared ? [] : [[withMaximum, pages, pages]]),
       section('export', [...exported, [nameOf('memory'), kinds.memory, 0]]),
       section('code', bodies),
     ]),

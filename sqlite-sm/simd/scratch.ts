@@ -71,6 +71,20 @@ class Scratch {
     this.#kernels[kernel](operandAt, blockAt, resultsAt, count, elementWords * 8, rowWords * 8);
   }
 
+  /** Runs a kernel on one row, which it pads to `elementBytes`. */
+  compareOne(
+    kernel: KernelName,
+    operand: Float64Array,
+    row: Uint8Array,
+    elementBytes: number,
+  ): number {
+    this.#operand.set(operand);
+    this.bytes.set(row, blockAt);
+    if (row.length < elementBytes) this.bytes.fill(0, blockAt + row.length, blockAt + elementBytes);
+    this.#kernels[kernel](operandAt, blockAt, resultsAt, 1, elementBytes, elementBytes);
+    return this.results[0]!;
+  }
+
   /** Of two padded vectors. It has the same bits as a `dot` kernel of any type would give. */
   dot(a: Float64Array, b: Float64Array): number {
     this.#operand.set(a);

@@ -23,6 +23,7 @@ export { ReplicaGate } from './replica-gate.js';
 export { ReplicaListener } from './replica-listener.js';
 export { type CommandContext, ReplicatedMachine } from './replicated-machine.js';
 export { passesDryRun } from './script-screen.js';
+export { linkThreads } from './search/link-threads.js';
 export { SegmentDirectory } from './search/segment-directory.js';
 export { MovingSlots } from './slots/moving-slots.js';
 export { ServedSlots } from './slots/served-slots.js';

@@ -35,6 +35,7 @@ export function replicaConfig(
   hosted: HostedReplica,
   map: ClusterMap,
   server: ProcessFacts,
+  linkThreadCount: number,
 ): ReplicaConfig {
   const { group, replicaId, born } = hosted;
   return {
@@ -61,6 +62,7 @@ export function replicaConfig(
     }),
     bootId: bootId(),
     process: server,
+    linkThreadCount,
     memoryBytes: availableMemoryBytes() + getHeapStatistics().heap_size_limit,
   };
 }

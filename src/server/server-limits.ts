@@ -29,6 +29,13 @@ export function threadCountOf({ threads }: ServerOptions, groupCount: number): n
   return automaticThreads({ cores, memoryBytes: availableMemoryBytes() }, groupCount);
 }
 
+/** The threads that build graphs of vectors. They run only while there is something to build. */
+export function linkThreadCountOf({ threads }: ServerOptions): number {
+  if (threads > 0) return threads;
+  const byMemory = availableMemoryBytes() / (8 * bytesOfWorker);
+  return Math.max(1, Math.floor(Math.min(availableParallelism(), cgroupCores(), byMemory, 64)));
+}
+
 export function limitMemory(
   { valueMemory, maxmemory, threads }: Pick<ServerOptions, 'valueMemory' | 'maxmemory' | 'threads'>,
   groupCount: number,

@@ -62,7 +62,7 @@ import { clientsMaxOf, serverProcess } from './process-facts.js';
 import { checkProtection, openCertificates } from './protection.js';
 import { metadataOptions, replicaConfig } from './raft-configs.js';
 import { ServerBackups } from './server-backups.js';
-import { limitMemory, threadCountOf, warnOfLimit } from './server-limits.js';
+import { limitMemory, linkThreadCountOf, threadCountOf, warnOfLimit } from './server-limits.js';
 import { type Caller, connectTo, messagesBetween, serverExports } from './server-links.js';
 import { sizeThreadPool } from './thread-pool.js';
 import { ServerThreads } from './threads/server-threads.js';
@@ -329,7 +329,14 @@ export class Server {
         identity,
         log,
         configOf: (now, hosted, known) =>
-          replicaConfig(this.#settings, now, hosted, known, this.#process),
+          replicaConfig(
+            this.#settings,
+            now,
+            hosted,
+            known,
+            this.#process,
+            linkThreadCountOf(options),
+          ),
         directoryOf: (group) => groupDirectory(options.dir, group),
         cluster: this.#access,
         network,

@@ -46,6 +46,7 @@ function planOf(request: AggregateRequest, definition: IndexDefinition, isAlone:
   return {
     selection,
     begin(keep) {
+      selection.begin(keep);
       const load = part.needsDocuments ? keep((document) => part.load(document)) : undefined;
       return function* (view, counts) {
         yield* selection.run(view, counts, function* ({ segment, documents, scores, distancesAt }) {

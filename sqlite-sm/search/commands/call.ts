@@ -7,10 +7,10 @@ import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import type { PackedRows } from '../aggregate/packed-rows.js';
 import type { Bytes } from '../base/bytes.js';
 import type { TermCounts } from '../matching/scoring.js';
-import type { IndexView, Selection } from '../matching/selection.js';
+import type { Selection } from '../matching/selection.js';
+import type { IndexView } from '../matching/visibility.js';
 import type { Indexer } from '../replica/indexer.js';
-import type { Sized } from '../replica/kept-values.js';
-import type { StoredDocument } from '../replica/stored-document.js';
+import type { Keep } from '../replica/kept-values.js';
 
 export type Call = CatalogCall | ContentsCall;
 
@@ -44,11 +44,6 @@ export interface Plan {
   /** Called at the moment whose state the call reads. */
   begin(keep: Keep): (view: IndexView, counts: TermCounts | undefined) => Work<Reply>;
 }
-
-/** Returns a function that gives what `load` makes of a key of the view, as of the moment. */
-export type Keep = <Value extends Sized>(
-  load: (document: StoredDocument) => Value,
-) => (key: Bytes) => Value;
 
 /** The result of a call WITHCURSOR. */
 export class PagedRows {

@@ -1,18 +1,15 @@
 // Parses the commands that read indexes. Those that read only the catalog are here too.
 
 import type { Buffer } from 'node:buffer';
-import { type Reply, setReply } from '../../../resp/index.js';
+import { setReply } from '../../../resp/index.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
-import { explain } from '../query/explain.js';
-import { parseQuery } from '../query/parser.js';
-import type { IndexDefinition } from '../schema/definition.js';
 import { aggregateCall } from './aggregate.js';
 import type { Call, CatalogCall } from './call.js';
+import { explainCall } from './explain.js';
 import { hybridCall } from './hybrid.js';
 import { infoCall } from './info.js';
 import { searchCall } from './search.js';
-import { parseSearch } from './search-arguments.js';
 import { tagValuesCall } from './tag-values.js';
 
 /**
@@ -30,8 +27,8 @@ const parsers = new Map<string, (args: readonly Bytes[], dialect: number) => Cal
   ['ft.hybrid', hybridCall],
   ['ft.info', infoCall],
   ['ft.tagvals', tagValuesCall],
-  ['ft.explain', (args, dialect) => explainCall(args, dialect, bufferOf)],
-  ['ft.explaincli', (args, dialect) => explainCall(args, dialect, linesOf)],
+  ['ft.explain', (args, dialect) => explainCall(args, dialect, false)],
+  ['ft.explaincli', (args, dialect) => explainCall(args, dialect, true)],
   [
     'ft._list',
     () => catalogCall(undefined, (all) => setReply(all.map(({ name }) => bufferOf(name)))),
@@ -53,22 +50,6 @@ export function bytesOfArguments(args: readonly Buffer[]): Bytes[] {
     throw new SearchError(`A search command can have at most ${argumentsMax} arguments and 4 MiB`);
   }
   return args.map((arg) => arg.toString('latin1'));
-}
-
-function explainCall(
-  args: readonly Bytes[],
-  dialect: number,
-  replyOf: (text: Bytes) => Reply,
-): Call {
-  const { index, query, options } = parseSearch(args, dialect);
-  return catalogCall(index, ([entry]) => {
-    const definition = JSON.parse(entry!.definition) as IndexDefinition;
-    return replyOf(explain(parseQuery(query, definition, options), definition));
-  });
-}
-
-function linesOf(text: Bytes): Reply {
-  return text.split('\n').map(bufferOf);
 }
 
 function catalogCall(index: Bytes | undefined, answer: CatalogCall['answer']): Call {

@@ -11,12 +11,14 @@ import { type Bytes, shown } from '../base/bytes.js';
 import { SearchError, unsupported } from '../base/errors.js';
 import { Best } from '../base/sorting.js';
 import { scoredTerms, type TermCounts } from '../matching/scoring.js';
-import { type IndexView, Selection } from '../matching/selection.js';
+import { Selection } from '../matching/selection.js';
+import type { IndexView } from '../matching/visibility.js';
 import { defaultQueryOptions } from '../query/options.js';
 import { parseQuery } from '../query/parser.js';
 import type { Nearest, Query } from '../query/syntax.js';
+import type { Keep } from '../replica/kept-values.js';
 import type { IndexDefinition, VectorField } from '../schema/definition.js';
-import type { Keep, Plan } from './call.js';
+import type { Plan } from './call.js';
 import { type Hit, hitOrder, hitsPerYield, offerHits, packHit } from './hits.js';
 import type { HybridRequest, VectorSearch } from './hybrid-arguments.js';
 
@@ -57,6 +59,8 @@ export class HybridPlan implements Plan {
   }
 
   begin(keep: Keep) {
+    this.selection.begin(keep);
+    this.#vectorSelection.begin(keep);
     const rows = this.#rows;
     const load = rows.needsDocuments ? keep((document) => rows.load(document)) : undefined;
     return (view: IndexView, counts: TermCounts | undefined) => this.#run(view, counts, load);

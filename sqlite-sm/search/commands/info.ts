@@ -6,7 +6,7 @@ import type { Work } from '../../base/work.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
 import { firstDocuments } from '../matching/document-sets.js';
-import { type IndexView, mayHide, visible } from '../matching/selection.js';
+import { type IndexView, mayHide, visible } from '../matching/visibility.js';
 import type { Indexer } from '../replica/indexer.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { describeIndex, describeStopWords } from '../schema/description.js';
@@ -54,6 +54,7 @@ export function infoCall([, index]: readonly Bytes[]): ContentsCall {
 function* partOf(entry: CatalogEntry, { contents }: Indexer, view: IndexView): Work<Reply> {
   const { segments, lastCount, indexedCount, failedCount } = view.contents;
   const sizes = { ...noSizes, failures: failedCount, bytes: contents.byteLength };
+  sizes.vectorBytes = contents.graphs.byteLength;
   const isCounted = segments.every((segment) => !mayHide(view, segment));
   if (isCounted) sizes.documents = indexedCount;
   for (const segment of segments) {

@@ -11,11 +11,13 @@ import { Best } from '../base/sorting.js';
 import { sortKeyOf } from '../contents/segment-writer.js';
 import { heldHitsMax, type Matches, tooManyHits } from '../matching/matches.js';
 import type { TermCounts } from '../matching/scoring.js';
-import { type IndexView, Selection } from '../matching/selection.js';
+import { Selection } from '../matching/selection.js';
+import type { IndexView } from '../matching/visibility.js';
 import { parseQuery } from '../query/parser.js';
 import type { ParsedQuery, Query } from '../query/syntax.js';
+import type { Keep } from '../replica/kept-values.js';
 import type { Field, IndexDefinition } from '../schema/definition.js';
-import type { Keep, Plan } from './call.js';
+import type { Plan } from './call.js';
 import { HitContents, type Loaded } from './hit-contents.js';
 import {
   type Hit,
@@ -62,6 +64,7 @@ export class SearchPlan implements Plan {
   }
 
   begin(keep: Keep) {
+    this.selection.begin(keep);
     const ranking = this.#rankingOf(keep);
     const contents = this.#contents;
     const load = contents && keep((document) => contents.load(document));

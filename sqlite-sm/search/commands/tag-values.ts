@@ -8,7 +8,7 @@ import { SearchError } from '../base/errors.js';
 import { sortInSlices } from '../base/sorting.js';
 import { spaces } from '../contents/dictionary.js';
 import { seek } from '../matching/document-sets.js';
-import { type IndexView, visible } from '../matching/selection.js';
+import { type IndexView, visible } from '../matching/visibility.js';
 import type { ContentsCall } from './call.js';
 
 const tagsMax = 100_000;

@@ -6,10 +6,12 @@
 import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
+import { KeyTable } from '../base/key-table.js';
+import type { Task } from '../base/scheduler.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { columns, type KeyFacts, outcomes } from './document-table.js';
+import type { FieldGraphs } from './field-graphs.js';
 import { type Extract, valuesOf } from './field-values.js';
-import { KeyTable } from './key-table.js';
 import { Segment, segmentDocumentsMax } from './segment.js';
 import { SegmentWriter } from './segment-writer.js';
 
@@ -20,14 +22,24 @@ export interface ContentsView {
   readonly lastCount: number;
   /** Documents with a higher `removedAt` were still there. */
   readonly removalCount: number;
+  /** Its `next` is the first removal after the moment. */
+  readonly lastRemoval: Removal;
+  /** By the upper half of a location. */
+  readonly places: readonly (Segment | undefined)[];
   readonly indexedCount: number;
   readonly failedCount: number;
   /** Of all indexed documents, as in `columns`. */
   readonly totalLength: number;
 }
 
+/** A list to which only views refer, so it is as long as the oldest of them needs. */
+export interface Removal {
+  next?: Removal & { readonly segment: Segment; readonly document: number };
+}
+
 export interface ContentsOptions {
   readonly definition: IndexDefinition;
+  readonly graphs: FieldGraphs;
   readonly seed: number;
   /** For tests. */
   readonly segmentDocumentsMax?: number | undefined;
@@ -45,12 +57,14 @@ export class Contents {
   /** Each change makes a new list. */
   segments: readonly Segment[] = [];
   lastFailure: { readonly key: Bytes; readonly reason: string } | undefined;
+  readonly definition: IndexDefinition;
+  readonly graphs: FieldGraphs;
   readonly #options: ContentsOptions;
   /** The upper half of a location is a position here, and the lower one a document. */
-  readonly #places: (Segment | undefined)[] = [];
+  #places: readonly (Segment | undefined)[] = [];
   readonly #keys: KeyTable;
   #writer: SegmentWriter | undefined;
-  #writerPlace = 0;
+  #lastRemoval: Removal = {};
   #removalCount = 0;
   #indexedCount = 0;
   #failedCount = 0;
@@ -59,13 +73,16 @@ export class Contents {
 
   constructor(options: ContentsOptions) {
     this.#options = options;
+    this.definition = options.definition;
+    this.graphs = options.graphs;
     this.#keys = new KeyTable(options.seed, (location, bytes, length) =>
       this.#places[location >>> 16]!.documents.keys.equals(location & 0xffff, bytes, length),
     );
   }
 
   get byteLength(): number {
-    return this.#sealedBytes + (this.#writer?.segment.byteLength ?? 0) + this.#keys.byteLength;
+    const openBytes = this.#writer?.segment.byteLength ?? 0;
+    return this.#sealedBytes + openBytes + this.#keys.byteLength + this.graphs.byteLength;
   }
 
   get view(): ContentsView {
@@ -73,18 +90,30 @@ export class Contents {
       segments: this.segments,
       lastCount: this.segments.at(-1)?.documents.count ?? 0,
       removalCount: this.#removalCount,
+      lastRemoval: this.#lastRemoval,
+      places: this.#places,
       indexedCount: this.#indexedCount,
       failedCount: this.#failedCount,
       totalLength: this.#totalLength,
     };
   }
 
-  /** A sealed segment of which at least half is removed. */
-  get sparseSegment(): Segment | undefined {
+  /** A sealed segment of which at least half is removed, or whose vectors belong in a graph. */
+  get obsoleteSegment(): Segment | undefined {
+    return this.segments.find((each) => {
+      const { currentCount, count } = each.documents;
+      return (
+        each !== this.#writer?.segment &&
+        (2 * currentCount <= count || this.graphs.isOutdated(each))
+      );
+    });
+  }
+
+  /** Not during `put`, and not before all saved segments are adopted. */
+  *growGraphs(): Task {
+    yield* this.graphs.grow(this.segments, this.#indexedCount);
     const open = this.#writer?.segment;
-    return this.segments.find(
-      (each) => each !== open && 2 * each.documents.currentCount <= each.documents.count,
-    );
+    if (open !== undefined && this.graphs.isOutdated(open)) yield* this.#seal(open);
   }
 
   /** Whether it has this version of the key. */
@@ -112,7 +141,7 @@ export class Contents {
     }
     const document = writer.commit(extract, outcome);
     this.#count(writer.segment, document, 1);
-    this.#removeAt(this.#keys.set(key, (this.#writerPlace << 16) | document));
+    this.#removeAt(this.#keys.set(key, (writer.place << 16) | document));
   }
 
   remove(key: Bytes): void {
@@ -129,12 +158,13 @@ export class Contents {
       const key = documents.keys.at(document);
       const facts = factsOf(key);
       // The reason for a failure is not saved.
+      const location = (place << 16) | document;
       const isValid =
         facts !== undefined &&
         isVersion(segment, document, facts.id, facts.version) &&
-        documents.get(document, columns.outcome) !== outcomes.failed;
+        documents.get(document, columns.outcome) !== outcomes.failed &&
+        segment.claim(document, location);
       this.#count(segment, document, 1);
-      const location = (place << 16) | document;
       this.#removeAt(isValid ? this.#keys.set(key, location) : location);
       if (document % 256 === 255) yield;
     }
@@ -143,8 +173,7 @@ export class Contents {
   #open(): SegmentWriter {
     const { definition, seed } = this.#options;
     const segment = new Segment(seed);
-    this.#writer = new SegmentWriter(segment, definition);
-    this.#writerPlace = this.#takePlace(segment);
+    this.#writer = new SegmentWriter(segment, definition, this.graphs, this.#takePlace(segment));
     this.segments = [...this.segments, segment];
     return this.#writer;
   }
@@ -152,7 +181,7 @@ export class Contents {
   #takePlace(segment: Segment): number {
     const free = this.#places.indexOf(undefined);
     const place = free < 0 ? this.#places.length : free;
-    this.#places[place] = segment;
+    this.#places = this.#places.toSpliced(place, 1, segment);
     return place;
   }
 
@@ -171,7 +200,8 @@ export class Contents {
     this.#writer = undefined;
     this.#sealedBytes += segment.byteLength;
     const { count, currentCount } = segment.documents;
-    if (2 * currentCount > count) this.#options.onSealed(segment);
+    if (2 * currentCount > count && !this.graphs.isOutdated(segment))
+      this.#options.onSealed(segment);
   }
 
   #removeAt(location: number | undefined): void {
@@ -179,13 +209,15 @@ export class Contents {
     const segment = this.#places[location >>> 16]!;
     segment.remove(location & 0xffff, ++this.#removalCount);
     this.#count(segment, location & 0xffff, -1);
+    this.#lastRemoval.next = { segment, document: location & 0xffff };
+    this.#lastRemoval = this.#lastRemoval.next;
     if (segment.documents.currentCount === 0) this.#drop(segment);
   }
 
   #drop(segment: Segment): void {
     if (segment === this.#writer?.segment) this.#writer = undefined;
     else this.#sealedBytes -= segment.byteLength;
-    this.#places[this.#places.indexOf(segment)] = undefined;
+    this.#places = this.#places.map((each) => (each === segment ? undefined : each));
     this.segments = this.segments.filter((each) => each !== segment);
     this.#options.onDropped(segment);
   }

@@ -2,9 +2,10 @@
 // that of the tags of one field.
 
 import type { Work } from '../../base/work.js';
+import { grown, type PartReader, partOf } from '../base/arrays.js';
 import type { Bytes } from '../base/bytes.js';
-import { grown, type PartReader, partOf } from './arrays.js';
-import { borrowedBytes, hashOf, Strings } from './strings.js';
+import { doubledTable } from '../base/key-table.js';
+import { borrowedBytes, hashOf, Strings } from '../base/strings.js';
 
 export const spaces = {
   word: 0,
@@ -107,19 +108,4 @@ export class Dictionary {
   parts(): Uint8Array[] {
     return [...this.terms.parts(), partOf(this.#spaces), partOf(this.#table)];
   }
-}
-
-/** Of a table with pairs of a hash and a value. */
-export function doubledTable(table: Int32Array): Int32Array {
-  const larger = new Int32Array(2 * table.length);
-  const mask = larger.length - 1;
-  for (let from = 0; from < table.length; from += 2) {
-    const hash = table[from]!;
-    if (hash === 0) continue;
-    let place = (hash << 1) & mask;
-    while (larger[place] !== 0) place = (place + 2) & mask;
-    larger[place] = hash;
-    larger[place + 1] = table[from + 1]!;
-  }
-  return larger;
 }

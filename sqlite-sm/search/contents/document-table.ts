@@ -1,8 +1,8 @@
 // What a segment knows about each of its documents besides their fields.
 
+import { grown, type PartReader, partOf } from '../base/arrays.js';
 import type { Bytes } from '../base/bytes.js';
-import { grown, type PartReader, partOf } from './arrays.js';
-import { borrowedBytes, Strings } from './strings.js';
+import { borrowedBytes, Strings } from '../base/strings.js';
 
 /** One version of a key. */
 export interface KeyFacts {

@@ -1,7 +1,7 @@
 // The values of a NUMERIC or GEO field in a segment, by document and by value. A document may have
 // several. A place is sorted by its latitude, and has its longitude beside it.
 
-import { grown, type PartReader, partOf } from './arrays.js';
+import { grown, type PartReader, partOf } from '../base/arrays.js';
 
 /** So many of the newest values are searched one by one. */
 const unsortedMax = 512;

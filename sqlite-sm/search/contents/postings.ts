@@ -4,7 +4,7 @@
 // to grow. Its old place is not reused, so a paused query can go on reading it.
 
 import type { Work } from '../../base/work.js';
-import { grown, type PartReader, partOf } from './arrays.js';
+import { grown, type PartReader, partOf } from '../base/arrays.js';
 
 /** A frequency counts the weights of fields, in eighths. */
 export const frequencyUnit = 8;

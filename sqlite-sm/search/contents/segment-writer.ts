@@ -1,17 +1,25 @@
 // Appends documents to a segment, one at a time. Queries see a document once it is committed.
 
 import type { Work } from '../../base/work.js';
+import { grown } from '../base/arrays.js';
 import type { Bytes } from '../base/bytes.js';
-import type { Field, IndexDefinition, TagField, TextField } from '../schema/definition.js';
+import type {
+  Field,
+  IndexDefinition,
+  TagField,
+  TextField,
+  VectorField,
+} from '../schema/definition.js';
 import { lowerCase } from '../text/case.js';
 import { stemOf } from '../text/stems.js';
 import { stopWordsOf } from '../text/stop-words.js';
 import { tagsOf } from '../text/tags.js';
 import { Words } from '../text/words.js';
 import { VectorColumn } from '../vectors/column.js';
-import { grown } from './arrays.js';
 import { spaces } from './dictionary.js';
+import type { FieldGraphs } from './field-graphs.js';
 import type { Extract, FieldValues } from './field-values.js';
+import { GraphColumn } from './graph-column.js';
 import { NumberColumn } from './number-column.js';
 import { allFields, fieldBit, frequencyMax, frequencyUnit } from './postings.js';
 import { type Segment, tokenBits } from './segment.js';
@@ -34,7 +42,9 @@ export function sortKeyOf({ isSortable, isUnnormalized }: Field, value: Bytes): 
 
 export class SegmentWriter {
   readonly segment: Segment;
+  readonly place: number;
   readonly #definition: IndexDefinition;
+  readonly #graphs: Pick<FieldGraphs, 'get'>;
   readonly #stopWords: ReadonlySet<Bytes>;
   readonly #countsRepeats: boolean;
   readonly #words = new Words();
@@ -46,7 +56,15 @@ export class SegmentWriter {
   #length = 0;
   #frequencyMax = 0;
 
-  constructor(segment: Segment, definition: IndexDefinition) {
+  /** `place`: as in `Contents`. The labels in graphs are the locations of documents. */
+  constructor(
+    segment: Segment,
+    definition: IndexDefinition,
+    graphs: Pick<FieldGraphs, 'get'>,
+    place: number,
+  ) {
+    this.#graphs = graphs;
+    this.place = place;
     this.segment = segment;
     this.#definition = definition;
     this.#stopWords = stopWordsOf(definition);
@@ -104,8 +122,9 @@ export class SegmentWriter {
   #addNumbers(at: number, field: Field, values: FieldValues, from: number): number {
     const { vectors } = this.segment;
     if (field.type === 'VECTOR') {
-      if (!vectors.has(at)) vectors.set(at, new VectorColumn(field));
-      vectors.get(at)!.add(this.#document, values[from] as Uint8Array);
+      if (!vectors.has(at)) vectors.set(at, this.#newColumn(at, field));
+      const location = (this.place << 16) | this.#document;
+      vectors.get(at)!.add(this.#document, values[from] as Uint8Array, location);
       return from + 1;
     }
     const numbers = values as readonly number[];
@@ -116,6 +135,17 @@ export class SegmentWriter {
       else column.add(this.#document, numbers[next + 1]!, numbers[next++]!);
     }
     return end;
+  }
+
+  #newColumn(at: number, field: VectorField): VectorColumn | GraphColumn {
+    const index = this.#graphs.get(at);
+    if (index === undefined) return new VectorColumn(field);
+    return new GraphColumn(
+      field,
+      index,
+      this.segment.documents,
+      this.#definition.keyType === 'JSON',
+    );
   }
 
   #columnOf(field: number): NumberColumn {

@@ -4,19 +4,21 @@
 //   postings     term ─▶ documents, with frequencies
 //   tokens       document ─▶ its terms in order: for phrases, and to count them out at a removal
 //   numbers      field ─▶ values, by document and sorted
-//   vectors      field ─▶ vectors
+//   vectors      field ─▶ vectors, or their nodes in the graph of the field
 //
 // Documents are only appended (segment-writer.ts) and marked as removed. A full segment is sealed,
 // and can then be saved as it is.
 
 import { Buffer } from 'node:buffer';
 import type { Work } from '../../base/work.js';
+import { bufferView, PartReader, partOf } from '../base/arrays.js';
 import type { IndexDefinition, VectorField } from '../schema/definition.js';
 import { textVersion } from '../text/words.js';
 import { VectorColumn } from '../vectors/column.js';
-import { bufferView, PartReader, partOf } from './arrays.js';
 import { Dictionary } from './dictionary.js';
 import { columns, DocumentTable } from './document-table.js';
+import type { FieldGraphs } from './field-graphs.js';
+import { GraphColumn } from './graph-column.js';
 import { NumberColumn } from './number-column.js';
 import { Postings } from './postings.js';
 
@@ -34,14 +36,17 @@ export const tokenBits = {
 } as const;
 
 /** Raise the number when the parts change. Segments of another format are built again. */
-const format = `1 ${textVersion}`;
+const format = `2 ${textVersion}`;
 
 interface Header {
   readonly format: string;
   readonly seed: number;
   readonly numberFields: readonly number[];
-  /** Each with the number of its parts. */
-  readonly vectorFields: readonly (readonly [field: number, partCount: number])[];
+  readonly vectorFields: readonly (readonly [
+    field: number,
+    partCount: number,
+    isInGraph: boolean,
+  ])[];
 }
 
 export class Segment {
@@ -51,7 +56,7 @@ export class Segment {
   tokens: Uint32Array = new Uint32Array(0);
   /** By field. A sortable text or tag field has the terms of its sort keys here. */
   readonly numbers = new Map<number, NumberColumn>();
-  readonly vectors = new Map<number, VectorColumn>();
+  readonly vectors = new Map<number, VectorColumn | GraphColumn>();
   readonly #seed: number;
 
   constructor(seed: number) {
@@ -59,8 +64,14 @@ export class Segment {
     this.dictionary = new Dictionary(seed);
   }
 
-  /** Undefined if it has another format. None of its documents is removed. */
-  static from(definition: IndexDefinition, saved: readonly Uint8Array[]): Segment | undefined {
+  /**
+   * Undefined if it has another format, or a graph of it is lost. None of its documents is removed.
+   */
+  static from(
+    definition: IndexDefinition,
+    saved: readonly Uint8Array[],
+    graphs: Pick<FieldGraphs, 'get'>,
+  ): Segment | undefined {
     const parts = new PartReader(saved);
     const header = JSON.parse(bufferView(parts.take(Uint8Array)).toString()) as Header;
     if (header.format !== format) return undefined;
@@ -70,9 +81,19 @@ export class Segment {
     segment.postings = Postings.from(parts);
     segment.tokens = parts.take(Uint32Array);
     for (const field of header.numberFields) segment.numbers.set(field, NumberColumn.from(parts));
-    for (const [field, partCount] of header.vectorFields) {
-      const ofVectors = definition.fields[field] as VectorField;
-      segment.vectors.set(field, VectorColumn.from(ofVectors, parts.takeMany(partCount)));
+    for (const [at, partCount, isInGraph] of header.vectorFields) {
+      const [field, index] = [definition.fields[at] as VectorField, graphs.get(at)];
+      if (!isInGraph) segment.vectors.set(at, VectorColumn.from(field, parts.takeMany(partCount)));
+      else if (index === undefined) return undefined;
+      else {
+        const column = new GraphColumn(
+          field,
+          index,
+          segment.documents,
+          definition.keyType === 'JSON',
+        );
+        segment.vectors.set(at, column.restore(parts, partCount));
+      }
     }
     return segment;
   }
@@ -90,12 +111,23 @@ export class Segment {
     return document === 0 ? 0 : this.documents.get(document - 1, columns.tokenEnd);
   }
 
+  /** For a document of a saved segment. Returns false if a graph lacks one of its vectors. */
+  claim(document: number, location: number): boolean {
+    for (const column of this.vectors.values()) {
+      if (column instanceof GraphColumn && !column.claim(document, location)) return false;
+    }
+    return true;
+  }
+
   /** As in `DocumentTable`. */
   remove(document: number, removalCount: number): void {
     const { tokens } = this;
     const { liveCounts } = this.postings;
     for (let at = this.tokenStart(document), end = this.tokenStart(document + 1); at < end; at++) {
       if ((tokens[at]! & tokenBits.first) !== 0) liveCounts[tokens[at]! & tokenBits.number]!--;
+    }
+    for (const column of this.vectors.values()) {
+      if (column instanceof GraphColumn) column.remove(document);
     }
     this.documents.remove(document, removalCount);
   }
@@ -104,7 +136,8 @@ export class Segment {
   *seal(): Work {
     this.tokens = this.tokens.slice(0, this.tokenStart(this.documents.count));
     yield;
-    for (const part of [this.documents, this.dictionary, ...this.numbers.values()]) {
+    const inGraphs = [...this.vectors.values()].filter((each) => each instanceof GraphColumn);
+    for (const part of [this.documents, this.dictionary, ...this.numbers.values(), ...inGraphs]) {
       part.trim();
       yield;
     }
@@ -118,7 +151,11 @@ export class Segment {
       format,
       seed: this.#seed,
       numberFields: [...this.numbers.keys()],
-      vectorFields: vectors.map(([field, parts]) => [field, parts.length]),
+      vectorFields: vectors.map(([field, parts]) => [
+        field,
+        parts.length,
+        this.vectors.get(field) instanceof GraphColumn,
+      ]),
     };
     return [
       Buffer.from(JSON.stringify(header)),

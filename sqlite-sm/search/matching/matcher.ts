@@ -11,7 +11,7 @@ import { allFields, fieldBit } from '../contents/postings.js';
 import type { Segment } from '../contents/segment.js';
 import type { Circle, Near, Query, Range, Term, TextTerm, VectorRange } from '../query/syntax.js';
 import type { IndexDefinition } from '../schema/definition.js';
-import type { VectorQuery } from '../vectors/column.js';
+import type { VectorQuery } from '../vectors/distances.js';
 import {
   copyOfScratch,
   type Documents,

@@ -1,14 +1,25 @@
 // KNN: keeps the nearest of the matches of all segments. Equal distances are ordered by key, so
-// that every replica and every sharding finds the same ones.
+// that every replica and every sharding finds the same ones, as far as they scan.
 
 import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import { Best } from '../base/sorting.js';
+import { GraphColumn, graphQueryOf } from '../contents/graph-column.js';
 import type { Segment } from '../contents/segment.js';
-import type { ParsedQuery } from '../query/syntax.js';
-import type { VectorQuery } from '../vectors/column.js';
+import type { GraphIndex } from '../graph/graph-index.js';
+import {
+  type Collector,
+  defaultEf,
+  plannedWidth,
+  searchGraphs,
+  type Wanted,
+} from '../graph/search.js';
+import type { Nearest } from '../query/syntax.js';
+import type { VectorField } from '../schema/definition.js';
+import type { VectorQuery } from '../vectors/distances.js';
 import { seek } from './document-sets.js';
 import { heldHitsMax, type Matches, tooManyHits } from './matches.js';
+import { type IndexView, isVisible, visible } from './visibility.js';
 
 interface Neighbour {
   readonly segment: Segment;
@@ -18,43 +29,152 @@ interface Neighbour {
   readonly distances: readonly [number, ...(number | undefined)[]];
 }
 
-export class NearestMatches {
-  readonly #field: number;
+export class NearestMatches implements Collector {
+  readonly #nearest: Nearest;
+  readonly #ef: number;
   readonly #vector: VectorQuery;
-  readonly #best: Best<Neighbour>;
-  readonly #count: number;
-  #offered = 0;
+  readonly #view: IndexView;
+  /** Those with vectors in a graph, and the others. */
+  readonly #inGraph = new Map<Segment, Matches>();
+  readonly #others: Matches[] = [];
+  #index: GraphIndex | undefined;
+  #best!: Best<Neighbour>;
+  /** The keys that the graph has led to. A document may have several nodes. */
+  #found = new Set<Bytes>();
+  /** The exact distance of the node that is being offered, once it is known. */
+  #nodeDistance: number | undefined;
+  #offerCount = 0;
 
-  constructor({ nearest }: ParsedQuery, vector: VectorQuery) {
-    this.#field = nearest!.field;
-    this.#count = nearest!.count;
+  constructor(nearest: Nearest, field: VectorField, vector: VectorQuery, view: IndexView) {
+    const { EF_RUNTIME = defaultEf } = field.settings;
+    this.#nearest = nearest;
+    this.#ef = nearest.ef ?? EF_RUNTIME;
     this.#vector = vector;
-    vector.limit = Number.POSITIVE_INFINITY;
-    this.#best = new Best<Neighbour>(
-      this.#count,
-      (a, b) => a.distances[0] - b.distances[0] || (a.key < b.key ? -1 : 1),
-    );
+    this.#view = view;
+    this.clear();
   }
 
-  *add({ segment, documents, scores, distancesAt }: Matches): Work {
-    const column = segment.vectors.get(this.#field);
-    if (column === undefined || this.#count === 0) return;
-    yield* column.scan(this.#vector, documents, (document, distance) => {
-      if (Math.min(++this.#offered, this.#count) > heldHitsMax) throw tooManyHits();
-      const at = seek(documents, 0, documents.length, document);
-      const key = segment.documents.keys.at(document);
-      const distances = [distance, ...distancesAt(at)] as const;
-      this.#best.offer({ segment, document, key, score: scores?.[at], distances });
-      this.#vector.limit = this.#best.worst?.distances[0] ?? Number.POSITIVE_INFINITY;
-    });
+  /** For FT.EXPLAIN, after `add`. */
+  get plan(): string {
+    const wanted = this.#wanted;
+    const width = wanted && plannedWidth(this.#index!, wanted);
+    const count = countOf([...this.#inGraph.values(), ...this.#others]);
+    return `${width === undefined ? 'exact scan' : `graph, EF ${width}`}, about ${count} matches`;
+  }
+
+  /** They need not be visible. */
+  *add(matches: Matches): Work<boolean> {
+    const column = matches.segment.vectors.get(this.#nearest.field);
+    if (column instanceof GraphColumn) {
+      this.#index = column.index;
+      this.#inGraph.set(matches.segment, matches);
+    } else if (column !== undefined) this.#others.push(matches);
+    yield;
+    return true;
   }
 
   /** Reports them one by one, the nearest first, until `onMatches` returns false. */
   *finish(onMatches: (matches: Matches) => Work<boolean>): Work {
+    if (this.#nearest.count === 0) return;
+    const scanned = (yield* this.#searchGraph()) ? [] : [...this.#inGraph.values()];
+    for (const matches of [...scanned, ...this.#others]) {
+      const { segment, documents } = matches;
+      const column = segment.vectors.get(this.#nearest.field)!;
+      yield* column.scan(
+        this.#vector,
+        visible(this.#view, segment, documents),
+        (document, distance) =>
+          this.#keep(matches, seek(documents, 0, documents.length, document), distance),
+      );
+    }
     for (const { segment, document, score, distances } of yield* this.#best.sorted()) {
       const documents = Uint16Array.of(document);
       const scores = score === undefined ? undefined : [score];
       if (!(yield* onMatches({ segment, documents, scores, distancesAt: () => distances }))) return;
     }
   }
+
+  get limit(): number {
+    return this.#vector.limit;
+  }
+
+  offer(location: number, isRepeated: boolean): boolean {
+    if (!isRepeated) this.#nodeDistance = undefined;
+    const segment = this.#view.contents.places[location >>> 16];
+    if (segment !== undefined) this.#offerDocument(segment, location & 0xffff);
+    // A JSON document may have thousands of vectors, and a hash may have to be read from the disk.
+    return ++this.#offerCount % 4 === 0;
+  }
+
+  clear(): void {
+    this.#vector.limit = Number.POSITIVE_INFINITY;
+    this.#found = new Set();
+    this.#best = new Best<Neighbour>(
+      this.#nearest.count,
+      (a, b) => a.distances[0] - b.distances[0] || (a.key < b.key ? -1 : 1),
+    );
+  }
+
+  /** Undefined: the graph is not to be used. */
+  get #wanted(): Wanted | undefined {
+    const { count, policy, field } = this.#nearest;
+    if (this.#index === undefined || policy === 'adhoc_bf') return undefined;
+    let matchCount = 0;
+    for (const { segment, documents } of this.#inGraph.values()) {
+      const { count: storedCount, currentCount } = segment.documents;
+      const vectorCount = segment.vectors.get(field)!.count;
+      matchCount += documents.length * (currentCount / storedCount) * (vectorCount / storedCount);
+    }
+    return { count, ef: this.#ef, matchCount, prefersGraph: policy === 'batches' };
+  }
+
+  *#searchGraph(): Work<boolean> {
+    const [wanted, index] = [this.#wanted, this.#index!];
+    if (wanted === undefined) return false;
+    if (!(yield* searchGraphs(index, graphQueryOf(index, this.#vector), wanted, this)))
+      return false;
+    // These have left the graph, but belong to the view. The list may grow as fast as it is read.
+    const removals = [];
+    for (let each = this.#view.contents.lastRemoval.next; each; each = each.next)
+      removals.push(each);
+    for (const { segment, document } of removals) {
+      this.#nodeDistance = undefined;
+      this.#offerDocument(segment, document);
+      yield;
+    }
+    return true;
+  }
+
+  #offerDocument(segment: Segment, document: number): void {
+    const matches = this.#inGraph.get(segment);
+    if (matches === undefined) return;
+    const { documents } = matches;
+    const isDense = documents[document] === document;
+    const at = isDense ? document : seek(documents, 0, documents.length, document);
+    if (documents[at] !== document || !isVisible(this.#view, segment, document)) return;
+    const column = segment.vectors.get(this.#nearest.field) as GraphColumn;
+    const distance = this.#nodeDistance ?? column.distanceOf(this.#vector, document);
+    if (column.hasOneVectorEach) this.#nodeDistance = distance;
+    if (!(distance <= this.limit && Number.isFinite(distance))) return;
+    const key = segment.documents.keys.at(document);
+    if (this.#found.has(key)) return;
+    this.#found.add(key);
+    this.#keep(matches, at, distance, key);
+  }
+
+  #keep(
+    { segment, documents, scores, distancesAt }: Matches,
+    at: number,
+    distance: number,
+    key = segment.documents.keys.at(documents[at]!),
+  ): void {
+    const distances = [distance, ...distancesAt(at)] as const;
+    this.#best.offer({ segment, document: documents[at]!, key, score: scores?.[at], distances });
+    if (this.#best.items.length > heldHitsMax) throw tooManyHits();
+    this.#vector.limit = this.#best.worst?.distances[0] ?? Number.POSITIVE_INFINITY;
+  }
+}
+
+function countOf(all: readonly Matches[]): number {
+  return all.reduce((sum, { documents }) => sum + documents.length, 0);
 }

@@ -3,32 +3,19 @@
 import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
-import type { ContentsView } from '../contents/contents.js';
-import { columns, outcomes } from '../contents/document-table.js';
 import { allFields } from '../contents/postings.js';
-import type { Segment } from '../contents/segment.js';
 import type { QueryOptions } from '../query/options.js';
 import type { ParsedQuery, Query, TextTerm, VectorRange } from '../query/syntax.js';
+import type { Keep } from '../replica/kept-values.js';
+import type { StoredDocument, StoredHash } from '../replica/stored-document.js';
 import type { IndexDefinition, VectorField } from '../schema/definition.js';
-import { VectorQuery } from '../vectors/column.js';
-import { type Documents, filtered } from './document-sets.js';
+import { VectorQuery } from '../vectors/distances.js';
+import { filtered } from './document-sets.js';
 import { type MatchContext, Matcher } from './matcher.js';
 import type { Matches } from './matches.js';
 import { NearestMatches } from './nearest.js';
 import { Scorer, scoredTerms, type TermCounts } from './scoring.js';
-
-/** An index as of one state of its group. */
-export interface IndexView {
-  readonly contents: ContentsView;
-  /** As in `KeyFinder`: keys have expired up to the stamp, and may have by the leader's clock. */
-  readonly stampMs: number;
-  readonly nowMs: number;
-  /** Undefined: the group serves the slots of all its keys. */
-  readonly isHidden: ((slot: number) => boolean) | undefined;
-}
-
-/** A match has expired by the clock, but not by the stamp. The query has to run again. */
-export class NeedsNewerStamp extends Error {}
+import { type IndexView, visible } from './visibility.js';
 
 const vectorRangesMax = 16;
 const noDistances: readonly number[] = [];
@@ -43,6 +30,8 @@ export class Selection {
   readonly #context: MatchContext;
   readonly #namedRanges: readonly VectorRange[];
   readonly #nearest: VectorQuery | undefined;
+  /** For the queries of fields that may have a graph. */
+  readonly #comparers = new Map<VectorQuery, ((key: Bytes) => { compared: number }) | undefined>();
 
   /** `scorer`: undefined if no scores are needed. `keys`: only these can match. */
   constructor(
@@ -70,6 +59,22 @@ export class Selection {
     this.#namedRanges = ranges.filter(({ alias }) => alias !== undefined);
     this.#nearest = nearest && vectorOf(nearest);
     this.aliases = [...(nearest ? [nearest] : []), ...this.#namedRanges].map(({ alias }) => alias!);
+  }
+
+  /** To be called at the moment of the view. */
+  begin(keep: Keep): void {
+    const { definition, vectorQueries } = this.#context;
+    const all = [...vectorQueries].map(([{ field }, query]) => ({ field, query }));
+    if (this.#nearest) all.push({ field: this.query.nearest!.field, query: this.#nearest });
+    for (const { field, query } of all) {
+      const { identifier, algorithm } = definition.fields[field] as VectorField;
+      if (algorithm !== 'HNSW') continue;
+      const load = (document: StoredDocument) => ({
+        compared: query.compare((document as StoredHash).view(identifier)),
+        byteLength: 0,
+      });
+      this.#comparers.set(query, definition.keyType === 'JSON' ? undefined : keep(load));
+    }
   }
 
   /** Whether its scores depend on other documents. */
@@ -109,13 +114,41 @@ export class Selection {
   ): Work {
     const used = counts ?? (this.needsCounts ? yield* this.countTerms(view) : []);
     const scorer = this.#scorer && new Scorer(this.#scorer, this.#terms, used);
-    const { filter } = this.query;
-    const nearest = this.#nearest && new NearestMatches(this.query, this.#nearest);
+    const nearest = this.#nearestIn(view);
+    yield* this.#match(view, scorer, nearest ? (matches) => nearest.add(matches) : onMatches);
+    if (nearest !== undefined) yield* nearest.finish(onMatches);
+  }
+
+  /** For a query with KNN: how it would find the nearest matches. */
+  *explainNearest(view: IndexView): Work<string> {
+    const nearest = this.#nearestIn(view)!;
+    yield* this.#match(view, undefined, (matches) => nearest.add(matches));
+    return nearest.plan;
+  }
+
+  #nearestIn(view: IndexView): NearestMatches | undefined {
+    const { nearest } = this.query;
+    const field = nearest && (this.#context.definition.fields[nearest.field] as VectorField);
+    return field && new NearestMatches(nearest!, field, this.#nearest!, view);
+  }
+
+  /** KNN also gets documents that are not visible, because it looks at few of them. */
+  *#match(
+    view: IndexView,
+    scorer: Scorer | undefined,
+    onMatches: (matches: Matches) => Work<boolean>,
+  ): Work {
+    const { filter, nearest } = this.query;
+    const { removalCount } = view.contents;
+    for (const [query, load] of this.#comparers) {
+      query.documents = { removalCount, compare: (key) => load!(key).compared };
+    }
     const matchers = this.#matchers(view);
     for (let matcher = matchers.pop(); matcher !== undefined; matcher = matchers.pop()) {
       const { segment } = matcher;
       if (matcher.estimate(filter) === 0) continue;
-      const found = visible(view, segment, yield* matcher.match(filter));
+      const matched = yield* matcher.match(filter);
+      const found = nearest === undefined ? visible(view, segment, matched) : matched;
       const keys = this.#keys;
       const documents = keys
         ? filtered(found, (at) => keys.has(segment.documents.keys.at(at)))
@@ -125,11 +158,8 @@ export class Selection {
       const ofRanges = this.#namedRanges.map((range) => matcher.distances?.get(range));
       const distancesAt = (at: number) =>
         ofRanges.length === 0 ? noDistances : ofRanges.map((each) => known(each?.[documents[at]!]));
-      const matches = { segment, documents, scores, distancesAt };
-      if (nearest !== undefined) yield* nearest.add(matches);
-      else if (!(yield* onMatches(matches))) return;
+      if (!(yield* onMatches({ segment, documents, scores, distancesAt }))) return;
     }
-    if (nearest !== undefined) yield* nearest.finish(onMatches);
   }
 
   /** The newest segment comes first. */
@@ -138,30 +168,6 @@ export class Selection {
       return new Matcher(segment, at === 0 ? lastCount : segment.documents.count, this.#context);
     });
   }
-}
-
-/** Whether indexed documents of the segment may have expired, or be in transit. */
-export function mayHide({ nowMs, isHidden }: IndexView, { documents }: Segment): boolean {
-  return documents.firstExpiryMs <= nowMs || isHidden !== undefined;
-}
-
-/** Without the documents that were removed, are not indexed, have expired, or are in transit. */
-export function visible(view: IndexView, segment: Segment, documents: Documents): Documents {
-  const { stampMs, nowMs, isHidden } = view;
-  const table = segment.documents;
-  const mayBeDue = table.firstExpiryMs <= nowMs;
-  const isWhole = table.hasOnlyIndexed && table.currentCount === table.count;
-  if (isWhole && !mayHide(view, segment)) return documents;
-  const { removalCount } = view.contents;
-  return filtered(documents, (document) => {
-    if (table.removedAt[document]! <= removalCount) return false;
-    if (!table.hasOnlyIndexed && table.get(document, columns.outcome) !== outcomes.indexed)
-      return false;
-    if (isHidden?.(table.get(document, columns.slot)) === true) return false;
-    if (!mayBeDue || table.get(document, columns.expiresMs) > nowMs) return true;
-    if (table.get(document, columns.expiresMs) > stampMs) throw new NeedsNewerStamp();
-    return false;
-  });
 }
 
 function known(distance: number | undefined): number | undefined {

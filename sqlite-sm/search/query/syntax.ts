@@ -16,6 +16,10 @@ export interface Nearest {
   readonly vector: Bytes;
   /** The name under which hits have their distance. */
   readonly alias: Bytes;
+  /** EF_RUNTIME. */
+  readonly ef?: number;
+  /** HYBRID_POLICY: `batches` asks for the graph, and `adhoc_bf` for a scan. */
+  readonly policy?: 'batches' | 'adhoc_bf';
 }
 
 export type Query =

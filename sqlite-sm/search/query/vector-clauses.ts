@@ -13,7 +13,7 @@ const aliasBytesMax = 1024;
 const checkCount = (attribute: Attribute) =>
   numberOf(attribute, (value) => Number.isInteger(value) && value > 0);
 
-/** These only trade recall for speed, and an exact answer satisfies them all. */
+/** These trade recall for speed. Those that `tuningOf` does not read have no effect. */
 const tuningChecks = new Map<Bytes, (attribute: Attribute) => void>([
   ['ef_runtime', checkCount],
   ['batch_size', checkCount],
@@ -24,6 +24,16 @@ const tuningChecks = new Map<Bytes, (attribute: Attribute) => void>([
   ['hybrid_policy', (attribute) => choiceOf(attribute, ['batches', 'adhoc_bf'])],
   ['use_search_history', (attribute) => choiceOf(attribute, ['on', 'off', 'auto'])],
 ]);
+
+/** The attributes are checked. */
+export function tuningOf(attributes: readonly Attribute[]): Pick<Nearest, 'ef' | 'policy'> {
+  const ef = attributes.findLast(({ name }) => name === 'ef_runtime');
+  const policy = attributes.findLast(({ name }) => name === 'hybrid_policy');
+  return {
+    ...(ef && { ef: checkCount(ef) }),
+    ...(policy && { policy: policy.value.toLowerCase() as 'batches' | 'adhoc_bf' }),
+  };
+}
 
 export class VectorClauses {
   readonly #scanner: Scanner;
@@ -52,10 +62,17 @@ export class VectorClauses {
       const value = readValue(scanner);
       options.push({ name: option === 'as' ? 'yield_distance_as' : option, value });
     }
-    const { alias, others } = this.#sift(options.concat(readAttributes(scanner) ?? []));
+    const attributes = options.concat(readAttributes(scanner) ?? []);
+    const { alias, others } = this.#sift(attributes);
     if (others.length > 0) throw new SearchError(`Invalid option \`${shown(others[0]!.name)}\``);
     const field = reference.position!;
-    return { field, count, vector, alias: alias ?? this.#claim(`__${name}_score`) };
+    return {
+      field,
+      count,
+      vector,
+      alias: alias ?? this.#claim(`__${name}_score`),
+      ...tuningOf(attributes),
+    };
   }
 
   /** `radius $vector]` behind VECTOR_RANGE. */

@@ -12,10 +12,10 @@ import type { Work } from '../../base/work.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import { SearchError } from '../base/errors.js';
 import { Signal, type Task } from '../base/scheduler.js';
-import type { Call, Keep, Plan } from '../commands/call.js';
+import type { Call, Plan } from '../commands/call.js';
 import { parseCall } from '../commands/calls.js';
 import type { ContentsView } from '../contents/contents.js';
-import { type IndexView, NeedsNewerStamp } from '../matching/selection.js';
+import { type IndexView, NeedsNewerStamp } from '../matching/visibility.js';
 import {
   askAgain,
   type CallResult,
@@ -25,7 +25,7 @@ import {
 } from '../protocol.js';
 import { Abort, type SearchHost } from './host.js';
 import type { Indexer } from './indexer.js';
-import { type KeptTotal, KeptValues } from './kept-values.js';
+import { type Keep, type KeptTotal, KeptValues } from './kept-values.js';
 import type { LocalIndexes } from './local-indexes.js';
 
 export interface QueryEnvironment {

@@ -9,19 +9,23 @@ import type { Work } from '../../base/work.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import type { Bytes } from '../base/bytes.js';
 import { type Scheduler, Signal, type Task } from '../base/scheduler.js';
+import type { SegmentFiles } from '../base/segment-files.js';
 import { Contents, type ContentsView } from '../contents/contents.js';
+import { FieldGraphs } from '../contents/field-graphs.js';
 import type { Extract } from '../contents/field-values.js';
 import type { Segment } from '../contents/segment.js';
+import type { ReplicaGraphs } from '../graph/replica-graphs.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import type { DocumentSource } from './document-source.js';
 import { Extractor } from './extraction.js';
 import { type KeptTotal, KeptValues, TooManyChanges } from './kept-values.js';
 import { KeyScan, keysPerStep } from './key-scan.js';
-import { SavedSegments, type SegmentFiles } from './saved-segments.js';
+import { SavedSegments } from './saved-segments.js';
 
 export interface IndexerOptions {
   readonly scheduler: Scheduler;
   readonly files: SegmentFiles;
+  readonly graphs: ReplicaGraphs;
   readonly kept: KeptTotal;
   readonly random: () => number;
   /** The time up to which keys have expired. */
@@ -98,15 +102,14 @@ export class Indexer {
     this.#extractor = new Extractor(source, definition);
     this.contents = new Contents({
       definition,
+      graphs: new FieldGraphs(id, definition, options.graphs),
       seed: Math.floor(random() * 2 ** 30),
       segmentDocumentsMax: sizes?.segmentDocumentsMax,
       onSealed: (segment) => saved.add(segment),
       onDropped: (segment) => saved.remove(segment),
     });
     this.#scan = this.#newScan(true);
-    this.#loading = saved.load(definition, (segment) =>
-      this.contents.adopt(segment, (key) => source.findFacts(key)),
-    );
+    this.#loading = saved.load(this.contents, (key) => source.findFacts(key));
     this.#wake();
   }
 
@@ -152,6 +155,7 @@ export class Indexer {
 
   stop(): void {
     this.isStopped = true;
+    this.contents.graphs.stop();
     this.#abandonBatches();
     this.#backlog.clear();
     this.#options.onProgress();
@@ -179,6 +183,7 @@ export class Indexer {
   *#work(): Task {
     for (let count = 1; count > 0; ) {
       count = this.#batches.length > 0 ? yield* this.#indexBatch() : yield* this.#indexBacklog();
+      if (this.#loading === undefined) yield* this.contents.growGraphs();
       if (this.#scan === undefined) count += yield* this.#clean(Math.max(count, keysPerTurn));
       // A batch adds old versions of keys, whose later changes may have been forgotten.
       else if (this.#batches.length === 0) count += yield* this.#goOnScanning(this.#scan);
@@ -221,7 +226,7 @@ export class Indexer {
 
   *#clean(countMax: number): Work<number> {
     if (this.#cleaned === undefined) {
-      const segment = this.contents.sparseSegment;
+      const segment = this.contents.obsoleteSegment;
       if (segment === undefined) return 0;
       this.#cleaned = { segment, next: 0 };
     }

@@ -6,10 +6,16 @@ import { isFatal } from '../../storage/error-kinds.js';
 import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
 import type { DocumentSource } from './document-source.js';
+import type { StoredDocument } from './stored-document.js';
 
 export interface Sized {
   readonly byteLength: number;
 }
+
+/** Returns a function that gives what `load` makes of a key of the view, as of the moment. */
+export type Keep = <Value extends Sized>(
+  load: (document: StoredDocument) => Value,
+) => (key: Bytes) => Value;
 
 /** What all readers of a replica keep together. */
 export interface KeptTotal {

@@ -10,6 +10,7 @@ import type { IndexDefinition } from '../schema/definition.js';
 import { DocumentSource } from './document-source.js';
 import { backlogMax, Indexer, type IndexerOptions } from './indexer.js';
 import { PrefixTree } from './prefix-tree.js';
+import { removeOtherFiles } from './set-graphs.js';
 
 /** All backlogs together may have as many keys as so many full ones. */
 const fullBacklogsMax = 5;
@@ -40,7 +41,7 @@ export class LocalIndexes implements ChangeSubscriber {
     const { entries } = keyspace.indexes;
     const databases = keyspace.databases.all;
     if (entries === this.#entries && databases === this.#databases) return;
-    if (entries !== this.#entries) this.#options.files.keepOnly(entries.map(({ id }) => id));
+    if (entries !== this.#entries) removeOtherFiles(keyspace, this.#options.files);
     [this.#keyspace, this.#entries, this.#databases] = [keyspace, entries, databases];
     const wanted = new Map(entries.map((entry) => [entry.id, databases[entry.db]]));
     const gone = [...this.indexers].filter(([id, { source }]) => wanted.get(id) !== source.keys);

@@ -1,25 +1,11 @@
 // The files of the sealed segments of one index.
 
-import type { Work } from '../../base/work.js';
+import type { Bytes } from '../base/bytes.js';
 import { awaited, type Task } from '../base/scheduler.js';
+import type { SegmentFiles } from '../base/segment-files.js';
+import type { Contents } from '../contents/contents.js';
+import type { KeyFacts } from '../contents/document-table.js';
 import { Segment } from '../contents/segment.js';
-import type { IndexDefinition } from '../schema/definition.js';
-
-/**
- * Saves sealed segments, so that a start need not index all keys again. It is a cache: whatever
- * fails or is damaged is just not there. Calls take effect in order, and call back in a later turn.
- */
-export interface SegmentFiles {
-  /** The names that begin with the id of an index. */
-  list(indexId: string, done: (names: readonly string[]) => void): void;
-  /** The parts as they were written, each aligned to 8 bytes. */
-  read(name: string, done: (parts: readonly Uint8Array[] | undefined) => void): void;
-  /** The parts never change. */
-  write(name: string, parts: readonly Uint8Array[]): void;
-  remove(name: string): void;
-  /** Removes the segments of all other indexes. */
-  keepOnly(indexIds: readonly string[]): void;
-}
 
 export class SavedSegments {
   readonly #indexId: string;
@@ -46,21 +32,23 @@ export class SavedSegments {
   }
 
   /** Those of an earlier run, or from before a snapshot was installed. */
-  *load(definition: IndexDefinition, adopt: (segment: Segment) => Work): Task {
+  *load(contents: Contents, factsOf: (key: Bytes) => KeyFacts | undefined): Task {
+    yield* contents.graphs.load();
     const files = this.#files;
     const names = yield* awaited<readonly string[]>((done) => files.list(this.#indexId, done));
+    // Those with a dot belong to graphs.
     const own = new Set(this.#names.values());
-    for (const name of names.filter((each) => !own.has(each))) {
+    for (const name of names.filter((each) => !own.has(each) && !each.includes('.'))) {
       const parts = yield* awaited<readonly Uint8Array[] | undefined>((done) =>
         files.read(name, done),
       );
-      const segment = parts && Segment.from(definition, parts);
+      const segment = parts && Segment.from(contents.definition, parts, contents.graphs);
       if (segment === undefined) {
         files.remove(name);
         continue;
       }
       this.#names.set(segment, name);
-      yield* adopt(segment);
+      yield* contents.adopt(segment, factsOf);
     }
   }
 }

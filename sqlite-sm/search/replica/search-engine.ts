@@ -5,7 +5,8 @@ import { errorReply, okReply, type Reply } from '../../../resp/index.js';
 import { isFatal } from '../../storage/error-kinds.js';
 import { SearchError } from '../base/errors.js';
 import { Scheduler, type SchedulerOptions, Signal, type Task } from '../base/scheduler.js';
-import { NeedsNewerStamp } from '../matching/selection.js';
+import { ReplicaGraphs, type ReplicaGraphsOptions } from '../graph/replica-graphs.js';
+import { NeedsNewerStamp } from '../matching/visibility.js';
 import { askAgain, packAnswer, type SearchRequest } from '../protocol.js';
 import { Cursors } from './cursors.js';
 import { deleteDocuments, type Propose } from './deletion.js';
@@ -13,11 +14,13 @@ import { backlogLimit, GroupQuery, type QueryEnvironment } from './group-query.j
 import { Abort, type SearchHost } from './host.js';
 import type { IndexerOptions } from './indexer.js';
 import { LocalIndexes } from './local-indexes.js';
+import { SetGraphs } from './set-graphs.js';
 import type { SearchStatistics } from './statistics.js';
 
 export interface SearchEngineOptions
   extends SchedulerOptions,
-    Pick<IndexerOptions, 'files' | 'random' | 'sizes'> {
+    Pick<IndexerOptions, 'files' | 'random' | 'sizes'>,
+    Pick<ReplicaGraphsOptions, 'linkThreads' | 'graphSizes'> {
   readonly isLeader: () => boolean;
   /** The log of an earlier run is being applied. Saved segments may be newer than the state. */
   readonly isRecovering: () => boolean;
@@ -44,6 +47,8 @@ export class SearchEngine {
   readonly #options: SearchEngineOptions;
   readonly #scheduler: Scheduler;
   readonly #indexes: LocalIndexes;
+  readonly #graphs: ReplicaGraphs;
+  readonly #sets: SetGraphs;
   readonly #cursors: Cursors;
   readonly #environment: QueryEnvironment;
   /** By token: whether a query was cancelled. */
@@ -59,9 +64,12 @@ export class SearchEngine {
     this.#scheduler = new Scheduler(options);
     this.#cursors = new Cursors(options.timers, () => this.#updateSoon());
     const kept = { bytes: 0 };
+    this.#graphs = new ReplicaGraphs({ ...options, scheduler: this.#scheduler });
+    this.#sets = new SetGraphs(host, this.#graphs, () => this.#updateSoon());
     this.#indexes = new LocalIndexes({
       ...options,
       kept,
+      graphs: this.#graphs,
       scheduler: this.#scheduler,
       timeMs: () => host.stampMs,
       isReadable: () => host.isReadable,
@@ -90,11 +98,13 @@ export class SearchEngine {
       documentCount: sum(({ contents }) => contents.view.indexedCount),
       failureCount: sum(({ contents }) => contents.view.failedCount),
       backlogCount: sum(({ backlogCount }) => backlogCount),
-      byteLength: sum(({ contents }) => contents.byteLength) + this.#cursors.byteLength,
+      byteLength: sum(({ contents }) => contents.byteLength) + this.#otherBytes,
       cursorCount: this.#cursors.count,
       queryCount: this.#queryCount,
       runningCount: this.#environment.running.size,
       timeoutCount: this.#timeoutCount,
+      graphVectorCount: this.#graphs.sum(({ nodeCount }) => nodeCount),
+      unlinkedCount: this.#graphs.sum(({ unlinkedCount }) => unlinkedCount),
     };
   }
 
@@ -102,7 +112,10 @@ export class SearchEngine {
   onProgress(): void {
     const host = this.#host;
     if (!host.isReadable || host.isMidTransaction) return;
-    if (!this.#options.isRecovering()) this.#indexes.follow(host.keyspace);
+    if (!this.#options.isRecovering()) {
+      this.#indexes.follow(host.keyspace);
+      this.#sets.follow();
+    }
     if (this.#indexes.indexers.size > 0) this.#updateSoon();
     this.#deleteDocuments();
     this.#environment.progress.wakeAll();
@@ -150,7 +163,12 @@ export class SearchEngine {
   stop(): void {
     this.#cursors.clear();
     this.#indexes.stop();
+    this.#sets.stop();
     this.#scheduler.stop();
+  }
+
+  get #otherBytes(): number {
+    return this.#cursors.byteLength + this.#sets.byteLength;
   }
 
   *#query(query: GroupQuery, token: string): Task<Reply> {
@@ -225,7 +243,7 @@ export class SearchEngine {
     this.#isUpdateDue = true;
     this.#options.timers.atTurnEnd(() => {
       this.#isUpdateDue = false;
-      let [bytes, backlog] = [this.#cursors.byteLength, 0];
+      let [bytes, backlog] = [this.#otherBytes, 0];
       for (const { contents, backlogCount } of this.#indexes.indexers.values()) {
         bytes += contents.byteLength;
         backlog += backlogCount;

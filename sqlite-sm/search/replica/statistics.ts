@@ -16,6 +16,9 @@ export const noSearchStatistics = {
   queryCount: 0,
   runningCount: 0,
   timeoutCount: 0,
+  /** The nodes of all graphs, and of these the ones that are still scanned. */
+  graphVectorCount: 0,
+  unlinkedCount: 0,
 };
 
 export type SearchStatistics = Readonly<typeof noSearchStatistics>;

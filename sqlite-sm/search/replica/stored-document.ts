@@ -35,8 +35,13 @@ export class StoredHash implements StoredDocument {
     this.#nameOf = nameOf;
   }
 
+  /** It is valid until the hash changes. */
+  view(identifier: Bytes): Buffer | undefined {
+    return this.#hash.get(this.#nameOf(identifier));
+  }
+
   read(identifier: Bytes): readonly Bytes[] {
-    const value = this.#hash.get(this.#nameOf(identifier));
+    const value = this.view(identifier);
     if (value === undefined) return [];
     this.#budget.write(value.length);
     return [value.toString('latin1')];

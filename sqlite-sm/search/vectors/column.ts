@@ -1,12 +1,19 @@
 // The vectors that the documents of a segment have in one field.
 
 import type { Work } from '../../base/work.js';
-import { paddedLength } from '../../simd/kernels.js';
 import { bytesOf, type Rows } from '../../simd/rows.js';
 import { rowsPerBlock } from '../../simd/scratch.js';
 import type { VectorField } from '../schema/definition.js';
-import { appendVector, decode, type VectorQuery, vectorRows } from './distances.js';
+import {
+  appendVector,
+  borrowedVector,
+  type Decoded,
+  decodedRows,
+  type VectorQuery,
+  vectorRows,
+} from './distances.js';
 import { isWorthQuantizing, QuantizedRows, type RowFilter, sampleSize } from './quantized.js';
+import { RowSelection } from './row-selection.js';
 
 export { VectorQuery } from './distances.js';
 
@@ -14,17 +21,17 @@ export { VectorQuery } from './distances.js';
 const filteredDocumentsMin = 16;
 
 const noOwners = new Uint16Array(0);
-/** For `add`, which would otherwise allocate more than it stores. */
-let decoded = new Float64Array(0);
 
 export class VectorColumn {
   readonly #field: VectorField;
+  readonly #quantizes: boolean;
   readonly #rows: Rows;
   /** The document of each row. */
   #owners: Uint16Array = noOwners;
   #quantized: QuantizedRows | undefined;
 
-  constructor(field: VectorField) {
+  constructor(field: VectorField, quantizes = isWorthQuantizing(field)) {
+    this.#quantizes = quantizes;
     this.#field = field;
     this.#rows = vectorRows(field);
   }
@@ -39,6 +46,15 @@ export class VectorColumn {
     column.#rows.restore(count, rest);
     if (rest.length > 0) column.#quantized = QuantizedRows.from(field, count, rest);
     return column;
+  }
+
+  get count(): number {
+    return this.#rows.count;
+  }
+
+  /** Each is valid until the next one is taken. */
+  get vectors(): Iterable<Decoded> {
+    return decodedRows(this.#field, this.#rows);
   }
 
   /** The memory that it holds outside V8's heap. */
@@ -57,13 +73,10 @@ export class VectorColumn {
     }
     this.#owners[row] = document;
 
-    const length = paddedLength(field.dimensions);
-    if (decoded.length < length) decoded = new Float64Array(length);
-    const elements = decoded.subarray(0, length);
-    const squaredNorm = decode(field, vector, elements);
-    appendVector(this.#rows, vector, squaredNorm);
-    this.#quantized?.add(elements, squaredNorm);
-    if (this.#rows.count === sampleSize && isWorthQuantizing(field)) {
+    const decoded = borrowedVector(field, vector);
+    appendVector(this.#rows, vector, decoded.squaredNorm);
+    this.#quantized?.add(decoded);
+    if (this.#rows.count === sampleSize && this.#quantizes) {
       this.#quantized = QuantizedRows.ofSample(field, this.#rows);
     }
   }
@@ -81,7 +94,7 @@ export class VectorColumn {
     if (rows.count === 0) return;
     const owners = this.#owners.subarray(0, rows.count);
     const quantized = documents.length >= filteredDocumentsMin ? this.#quantized : undefined;
-    const selection = new Selection(owners, documents);
+    const selection = new RowSelection(owners, documents);
     const selected = new Uint32Array(Math.min(rowsPerBlock(rows), rows.count));
     const distances: number[] = [];
     let filter: RowFilter | undefined;
@@ -115,45 +128,4 @@ export class VectorColumn {
     const owners = bytesOf(this.#owners.subarray(0, this.#rows.count));
     return [owners, ...this.#rows.parts(), ...(this.#quantized?.parts() ?? [])];
   }
-}
-
-/** Walks through the rows of some documents. */
-class Selection {
-  readonly #owners: Uint16Array;
-  readonly #documents: ArrayLike<number>;
-  #row = 0;
-  #inDocuments = 0;
-
-  constructor(owners: Uint16Array, documents: ArrayLike<number>) {
-    this.#owners = owners;
-    this.#documents = documents;
-  }
-
-  /** Puts the next rows into `selected`, and returns their number. */
-  fill(selected: Uint32Array): number {
-    const owners = this.#owners;
-    const documents = this.#documents;
-    let row = this.#row;
-    let at = this.#inDocuments;
-    let count = 0;
-    while (count < selected.length && row < owners.length && at < documents.length) {
-      const document = documents[at]!;
-      const owner = owners[row]!;
-      if (owner === document) selected[count++] = row++;
-      else if (owner > document) at++;
-      else row = firstRowFrom(owners, row, document);
-    }
-    this.#row = row;
-    this.#inDocuments = at;
-    return count;
-  }
-}
-
-/** The first row after `before` whose owner is at least `document`, by exponential search. */
-function firstRowFrom(owners: Uint16Array, before: number, document: number): number {
-  const isBefore = (row: number): boolean => row < owners.length && owners[row]! < document;
-  let step = 1;
-  for (; isBefore(before + step); step *= 2) before += step;
-  for (step >>= 1; step > 0; step >>= 1) if (isBefore(before + step)) before += step;
-  return before + 1;
 }

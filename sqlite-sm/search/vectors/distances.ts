@@ -4,6 +4,7 @@ import { elementTypes, isIntegerType, vectorBytes, viewOf } from '../../simd/ele
 import { type KernelName, paddedLength } from '../../simd/kernels.js';
 import { bytesOf, Rows, wordsOf } from '../../simd/rows.js';
 import { theScratch } from '../../simd/scratch.js';
+import { shortLived } from '../base/arrays.js';
 import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
 import type { VectorField } from '../schema/definition.js';
@@ -11,6 +12,12 @@ import { vectorOfBytes } from './elements.js';
 
 /** Below it, squares underflow. For COSINE such a vector is zero, and at distance 1 from all. */
 export const squaredNormMin = 1e-300;
+
+/** A vector in float64, padded. */
+export interface Decoded {
+  readonly elements: Float64Array;
+  readonly squaredNorm: number;
+}
 
 /** Fills `elements`, which has the padded length, and returns their squared norm. */
 export function decode(
@@ -37,12 +44,38 @@ export function appendVector(rows: Rows, vector: Uint8Array, squaredNorm: number
   row[rows.elementWords] = squaredNorm;
 }
 
+let decoded = new Float64Array(0);
+
+/** It is valid until the next call. */
+export function borrowedVector(field: VectorField, vector: ArrayBufferView): Decoded {
+  const length = paddedLength(field.dimensions);
+  if (decoded.length < length) decoded = new Float64Array(length);
+  const elements = decoded.subarray(0, length);
+  return { elements, squaredNorm: decode(field, vector, elements) };
+}
+
+/** Each is valid until the next one is taken. */
+export function* decodedRows(field: VectorField, rows: Rows): Iterable<Decoded> {
+  for (let row = 0; row < rows.count; row++) yield borrowedVector(field, rows.at(row));
+}
+
+/** The documents of a view, as a query needs them whose vectors are not in the index. */
+export interface GraphDocuments {
+  /** As in `ContentsView`. */
+  readonly removalCount: number;
+  /** `VectorQuery.compare` with the vector that a hash has in the view. */
+  compare(key: Bytes): number;
+}
+
 export class VectorQuery {
   /** Scans leave out documents that are farther away. */
   limit = Number.POSITIVE_INFINITY;
   /** Padded. */
   readonly elements: Float64Array;
   readonly squaredNorm: number;
+  /** For columns that are in a graph. */
+  documents: GraphDocuments | undefined;
+  readonly #field: VectorField;
   readonly #kernel: KernelName;
   readonly #operand: Float64Array;
   readonly #distanceOf: Formula;
@@ -54,7 +87,8 @@ export class VectorQuery {
           `does not match index's expected size (${vectorBytes(field)}).`,
       );
     }
-    this.elements = new Float64Array(paddedLength(field.dimensions));
+    this.#field = field;
+    this.elements = shortLived(Float64Array, paddedLength(field.dimensions));
     this.squaredNorm = decode(field, vectorOfBytes(field, bytes), this.elements);
     const { elementType: type, metric } = field;
     this.#operand = isIntegerType(type) ? wordsOf(new Int16Array(this.elements)) : this.elements;
@@ -62,6 +96,18 @@ export class VectorQuery {
     const isDirect = metric === 'L2' && !isIntegerType(type);
     this.#kernel = isDirect ? `L2 ${type}` : `dot ${type}`;
     this.#distanceOf = isDirect ? unchanged : formulas[metric];
+  }
+
+  /** What `distanceOf` needs of the vector in a hash. NaN if it is no vector. */
+  compare(vector: Uint8Array | undefined): number {
+    const field = this.#field;
+    if (vector?.length !== vectorBytes(field)) return Number.NaN;
+    const elementBytes = this.elements.length * elementTypes[field.elementType].size;
+    return theScratch().compareOne(this.#kernel, this.#operand, vector, elementBytes);
+  }
+
+  distanceOf(compared: number, squaredNorm: number): number {
+    return this.#distanceOf(compared, squaredNorm, this.squaredNorm);
   }
 
   /** Puts the distances of the first `count` rows that `selected` names into `distances`. */

@@ -56,6 +56,18 @@ export class Nearest {
     return this.#hits.length;
   }
 
+  /** No element that is farther away is a hit. Infinite while any may be. */
+  get limit(): number {
+    const { count, distanceMax } = this.wanted;
+    if (this.#hits.length === count) return this.#hits[0]!.distance;
+    return distanceMax < 2 ? distanceMax : Number.POSITIVE_INFINITY;
+  }
+
+  /** All elements may be offered again. */
+  clear(): void {
+    this.#hits.length = 0;
+  }
+
   /** True once for every half millisecond of work. The caller yields then. */
   shouldPause(): boolean {
     if (this.#stepsUntilPause > 0) return false;

@@ -14,7 +14,14 @@ import { InternalCommand, propose } from '../proposals.js';
 /** What the server or the simulator provides. */
 export type SearchSurroundings = Pick<
   SearchEngineOptions,
-  'files' | 'random' | 'isRecovering' | 'onFailure' | 'sizes' | 'yieldsMax'
+  | 'files'
+  | 'random'
+  | 'isRecovering'
+  | 'onFailure'
+  | 'sizes'
+  | 'yieldsMax'
+  | 'linkThreads'
+  | 'graphSizes'
 >;
 
 export interface ReplicaSearchOptions extends SearchSurroundings {

@@ -1,9 +1,9 @@
-// The saved segments of a replica's indexes: one file each, in `search/` of its directory.
+// The saved segments and graphs of a replica's indexes: files in `search/` of its directory.
 //
 //   │ length of the header u32 │ header: JSON │ parts, each padded to 8 bytes │ CRC-32 │
 //
-// They are a cache, so nothing is synced. A file that is incomplete, damaged or of another replica
-// is not used, and its keys are indexed again.
+// They are a cache. A file that is incomplete, damaged or of another replica is not used, and its
+// keys are indexed again. That may take long for a graph, so files are synced and then renamed.
 
 import fs from 'node:fs/promises';
 import { join } from 'node:path';
@@ -19,6 +19,7 @@ interface Header {
 }
 
 const alignment = 8;
+const unfinishedName = 'unfinished.tmp';
 /** The checksum of so many bytes takes about a millisecond. */
 const sliceBytes = 1024 * 1024;
 
@@ -53,8 +54,10 @@ export class SegmentDirectory implements SegmentFiles {
     void this.#inTurn(() => this.#read(name)).then(done);
   }
 
-  write(name: string, parts: readonly Uint8Array[]): void {
-    void this.#inTurn(() => this.#write(name, parts));
+  write(name: string, parts: readonly Uint8Array[], done?: (isWritten: boolean) => void): void {
+    void this.#inTurn(() => this.#write(name, parts)).then((isWritten) =>
+      done?.(isWritten === true),
+    );
   }
 
   remove(name: string): void {
@@ -93,19 +96,21 @@ export class SegmentDirectory implements SegmentFiles {
     }
   }
 
-  async #write(name: string, parts: readonly Uint8Array[]): Promise<void> {
-    if (!this.#hasSpace()) return;
+  async #write(name: string, parts: readonly Uint8Array[]): Promise<boolean> {
+    if (!this.#hasSpace()) return false;
     const header: Header = { owner: this.#owner, name, lengths: parts.map(({ length }) => length) };
     const text = Buffer.from(JSON.stringify(header));
     const padded = [Buffer.concat([uint32(text.length), text]), ...parts].flatMap((part) => [
       part,
       Buffer.alloc(aligned(part.length) - part.length),
     ]);
-    const path = join(this.#path, name);
+    const path = join(this.#path, unfinishedName);
     await fs.mkdir(this.#path, { recursive: true });
     try {
       const pieces = padded.filter(({ length }) => length > 0);
-      await fs.writeFile(path, [...pieces, uint32(await checksumOf(pieces))]);
+      await fs.writeFile(path, [...pieces, uint32(await checksumOf(pieces))], { flush: true });
+      await fs.rename(path, join(this.#path, name));
+      return true;
     } catch (error) {
       await fs.rm(path, { force: true });
       throw error;

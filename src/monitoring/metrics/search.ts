@@ -55,6 +55,19 @@ export const searchSection: MetricSection = {
       read: ({ search }) => search().backlogCount,
     },
     {
+      name: 'search_graph_vectors',
+      kind: 'gauge',
+      meaning:
+        'Vectors in the graphs of indexes and vector sets, removed ones until they are reused',
+      read: ({ search }) => search().graphVectorCount,
+    },
+    {
+      name: 'search_unlinked_vectors',
+      kind: 'gauge',
+      meaning: 'Of these, the ones that are not linked yet. Each query of their graph scans them',
+      read: ({ search }) => search().unlinkedCount,
+    },
+    {
       name: 'search_total_active_queries',
       kind: 'gauge',
       meaning: 'Queries that are running, once for each group',

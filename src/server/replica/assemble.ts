@@ -27,6 +27,7 @@ import {
   KeyChanges,
   LeftOut,
   type Logger,
+  linkThreads,
   MovingSlots,
   OwnCapacity,
   passesDryRun,
@@ -295,6 +296,7 @@ function withAdmission(parts: ReturnType<typeof withRaft>) {
     keptEvents: () => keyChanges.kept,
     search: {
       files: segments,
+      linkThreads: linkThreads(parts.config.linkThreadCount),
       random: () => nodeChance.random(),
       isRecovering: parts.isRecovering,
       onFailure: (error) => log.error({ err: error }, 'a search or an index has failed'),

@@ -37,6 +37,8 @@ export interface ReplicaConfig {
   readonly process: ProcessFacts;
   /** The memory that the process may use. */
   readonly memoryBytes: number;
+  /** So many threads of the process may build graphs of vectors. */
+  readonly linkThreadCount: number;
 }
 
 export interface ReplicaEvents extends FailureEvents {

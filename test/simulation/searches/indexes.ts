@@ -9,7 +9,7 @@ const fields = [
   ['version', 'AS', 'version', 'NUMERIC', 'SORTABLE'],
   ['color', 'AS', 'color', 'TAG'],
   ['color', 'AS', 'word', 'TEXT'],
-  'vector AS vector VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2'.split(' '),
+  'vector AS vector VECTOR HNSW 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2'.split(' '),
 ] as const;
 
 export function certainlyExists({ timeline }: Index): boolean {

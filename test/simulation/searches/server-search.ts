@@ -38,7 +38,7 @@ export class ServerSearch {
   start(
     machine: SqliteStateMachine,
     timers: Timers,
-  ): Pick<SearchSurroundings, 'files' | 'sizes' | 'yieldsMax'> {
+  ): Pick<SearchSurroundings, 'files' | 'sizes' | 'graphSizes' | 'yieldsMax'> {
     const { random } = this.#world;
     const { segmentDocumentsMax, backlogMax, yieldsMax, yieldMsMax, hasStalls } = this.#plan;
     this.#files.later = (callback) => timers.after(readMsMax * random(), callback);
@@ -51,7 +51,13 @@ export class ServerSearch {
     const open = machine.openSearch.bind(machine);
     const slowTimers = { after: timers.after.bind(timers), atTurnEnd };
     machine.openSearch = (options) => open({ ...options, timers: slowTimers });
-    return { files: this.#files, sizes: { segmentDocumentsMax, backlogMax }, yieldsMax };
+    const graphSizes = { vectorsMin: segmentDocumentsMax };
+    return {
+      files: this.#files,
+      sizes: { segmentDocumentsMax, backlogMax },
+      graphSizes,
+      yieldsMax,
+    };
   }
 }
 

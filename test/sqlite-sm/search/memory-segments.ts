@@ -19,11 +19,12 @@ export class MemorySegments implements SegmentFiles {
     this.later(() => done(parts));
   }
 
-  write(name: string, parts: readonly Uint8Array[]): void {
+  write(name: string, parts: readonly Uint8Array[], done?: (isWritten: boolean) => void): void {
     this.saved.set(
       name,
       parts.map((part) => new Uint8Array(part)),
     );
+    if (done !== undefined) this.later(() => done(true));
   }
 
   remove(name: string): void {

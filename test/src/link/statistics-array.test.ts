@@ -28,6 +28,8 @@ const statistics: Required<GroupStatistics> = {
     queryCount: 38,
     runningCount: 39,
     timeoutCount: 40,
+    graphVectorCount: 41,
+    unlinkedCount: 42,
   },
   activity: {
     keyspace: {

@@ -6,22 +6,9 @@ import { errorReply, errors, type Reply } from '../../../../resp/index.js';
 import { finish, type Work } from '../../../base/work.js';
 import { SlicedRead } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
-import type { Nearest } from '../nearest.js';
 import { QueryError } from '../query-error.js';
 import { type VectorSet, vectorSetType } from '../vector-set.js';
-
-/** What a command says about the way to its result. An exact search has no use for it. */
-export interface Effort {
-  /** TRUTH. */
-  readonly isExact: boolean;
-  readonly ef: number | undefined;
-  readonly filterEf: number | undefined;
-}
-
-/** Offers the elements that may be hits. */
-export type Finder = (nearest: Nearest, effort: Effort) => Work;
-
-export const scanAll: Finder = (nearest) => nearest.scan(0);
+import type { IndexedVectors, SetGraph } from '../view.js';
 
 export interface Search {
   readonly name: string;
@@ -32,8 +19,11 @@ export interface Search {
   prepare(set: VectorSet, args: readonly Buffer[]): Reply | Prepared;
 }
 
-/** Each call begins the search anew. It reads only `set.view`, and may throw `QueryError`. */
-export type Prepared = (find: Finder) => Work<Reply>;
+/**
+ * Each call begins the search anew. It reads only `set.view`, and may throw `QueryError`. Without a
+ * graph it is exact.
+ */
+export type Prepared = (graph?: SetGraph) => Work<Reply>;
 
 /** A `Work` yields after half a millisecond. */
 const yieldsPerSlice = 4;
@@ -48,7 +38,7 @@ export function searchAtOnce(search: Search, keyspace: Keyspace, args: readonly 
   if (!set) return set === null ? errors.wrongType : search.withoutKey;
   const prepared = search.prepare(set, args);
   try {
-    return typeof prepared === 'function' ? finish(prepared(scanAll)) : prepared;
+    return typeof prepared === 'function' ? finish(prepared()) : prepared;
   } catch (error) {
     return replyOfError(error);
   }
@@ -77,9 +67,9 @@ export class SearchRead extends SlicedRead {
     if (!set) return set === null ? errors.wrongType : this.#search.withoutKey;
     const prepared = this.#search.prepare(set, this.#args);
     if (typeof prepared !== 'function') return prepared;
-    const work = prepared(scanAll);
+    const work = prepared((set.data.large as IndexedVectors | undefined)?.graph);
     const reply = runSlice(work);
-    if (reply === undefined) this.#work = set.keepView() ? work : prepared(scanAll);
+    if (reply === undefined) this.#work = set.keepView() ? work : prepared();
     return reply;
   }
 }

@@ -43,7 +43,6 @@ interface Options {
   filter: Filter | undefined;
   isExact: boolean;
   ef: number | undefined;
-  filterEf: number | undefined;
 }
 
 const syntaxError = errorReply('ERR syntax error in VSIM command');
@@ -59,7 +58,6 @@ function defaultOptions(): Options {
     filter: undefined,
     isExact: false,
     ef: undefined,
-    filterEf: undefined,
   };
 }
 
@@ -86,8 +84,9 @@ function* parseOptions(
       options.ef = parseWithin(args[at], 1, efMax);
       if (options.ef === undefined) return errorReply('ERR invalid EF');
     } else if (isWord(word, 'filter-ef')) {
-      options.filterEf = parseWithin(args[at], 1, Number.POSITIVE_INFINITY);
-      if (options.filterEf === undefined) return errorReply('ERR invalid FILTER-EF');
+      // It limits the effort of Redis, whose answer may then be short. Here it is always whole.
+      if (parseWithin(args[at], 1, Number.POSITIVE_INFINITY) === undefined)
+        return errorReply('ERR invalid FILTER-EF');
     } else if (isWord(word, 'epsilon')) {
       budget.spend(args[at]!.length);
       const epsilon = parseDouble(args[at]!) ?? 0;
@@ -121,7 +120,7 @@ function prepareSimilar(set: VectorSet, args: readonly Buffer[]): Reply | Prepar
     const mismatch = shape.inputDimensions === 0 ? dimensionMismatch : inputMismatch;
     return mismatch(given.dimensions, shape);
   }
-  return function* (find) {
+  return function* (graph) {
     const options = yield* parseOptions(args, given.end, budget);
     if ('kind' in options) return options;
     if (needsProjection) budget.spend(projectionSteps(shape));
@@ -132,7 +131,7 @@ function prepareSimilar(set: VectorSet, args: readonly Buffer[]): Reply | Prepar
     const query = new Query(shape, value);
     const wanted = { query, count, distanceMax, filter, excluded: undefined };
     const nearest = new Nearest(view, wanted, budget);
-    yield* find(nearest, options);
+    yield* graph && !options.isExact ? graph.offerNearest(nearest, options.ef) : nearest.scan(0);
     return yield* replyOfHits(nearest, options, budget);
   };
 }
@@ -144,12 +143,22 @@ function prepareLinks(set: VectorSet, args: readonly Buffer[]): Reply | Prepared
   const { shape } = view;
   const { budget } = set.data.owner;
   const query = new Query(shape, Buffer.from(element.value!.subarray(0, vectorEnd(shape))));
-  const options = { ...defaultOptions(), hasScores: args.length === 4, isExact: true };
+  const options = { ...defaultOptions(), hasScores: args.length === 4 };
   const wanted = { ...options, query, count: 2 * shape.m, excluded: element.number };
-  return function* (find) {
-    const nearest = new Nearest(view, wanted, budget);
-    yield* find(nearest, options);
-    return [yield* replyOfHits(nearest, options, budget)];
+  return function* (graph) {
+    const levels: Reply[] = [];
+    for (const numbers of graph?.neighboursOf(element) ?? [undefined]) {
+      const count = numbers === undefined ? wanted.count : Math.max(1, numbers.length);
+      const nearest = new Nearest(view, { ...wanted, count }, budget);
+      if (numbers === undefined) yield* nearest.scan(0);
+      for (const number of numbers ?? []) {
+        const neighbour = view.elementAt(number);
+        if (neighbour !== undefined) nearest.offer(neighbour);
+      }
+      // The highest level comes first.
+      levels.unshift(yield* replyOfHits(nearest, options, budget));
+    }
+    return levels;
   };
 }
 

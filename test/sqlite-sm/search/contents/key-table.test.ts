@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { KeyTable } from '../../../../sqlite-sm/search/contents/key-table.js';
+import { KeyTable } from '../../../../sqlite-sm/search/base/key-table.js';
 import { randomInteger, seededRandom } from '../../../faults/seeded-random.js';
 
 describe('A key table', () => {

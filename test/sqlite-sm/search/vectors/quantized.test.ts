@@ -17,7 +17,8 @@ function quantizedOf(field: VectorField, sample: Buffer[], others: Buffer[]): Qu
   const rows = vectorRows(field);
   for (const vector of sample) appendVector(rows, vector, decode(field, vector, elements));
   const quantized = QuantizedRows.ofSample(field, rows);
-  for (const vector of others) quantized.add(elements, decode(field, vector, elements));
+  for (const vector of others)
+    quantized.add({ elements, squaredNorm: decode(field, vector, elements) });
   return quantized;
 }
 

@@ -1,10 +1,9 @@
-// Finds the current document of a key, in whatever segment. A location is a number of 32 bits that
-// the owner gives a meaning.
+// Finds the location of a key: a number of 32 bits that the owner gives a meaning, such as a
+// document in a segment. The owner stores the keys.
 //
 // It has many small hash tables, so that none takes long to grow.
 
-import type { Bytes } from '../base/bytes.js';
-import { doubledTable } from './dictionary.js';
+import type { Bytes } from './bytes.js';
 import { borrowedBytes, hashOf } from './strings.js';
 
 const tableBits = 7;
@@ -82,4 +81,19 @@ export class KeyTable {
     this.#place = place;
     return table;
   }
+}
+
+/** Of a table with pairs of a hash and a value. */
+export function doubledTable(table: Int32Array): Int32Array {
+  const larger = new Int32Array(2 * table.length);
+  const mask = larger.length - 1;
+  for (let from = 0; from < table.length; from += 2) {
+    const hash = table[from]!;
+    if (hash === 0) continue;
+    let place = (hash << 1) & mask;
+    while (larger[place] !== 0) place = (place + 2) & mask;
+    larger[place] = hash;
+    larger[place + 1] = table[from + 1]!;
+  }
+  return larger;
 }

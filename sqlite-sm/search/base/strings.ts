@@ -1,8 +1,8 @@
 // A list of byte strings outside V8's heap, to which strings are only appended.
 
 import { Buffer } from 'node:buffer';
-import { type Bytes, bufferOf } from '../base/bytes.js';
 import { bufferView, grown, type PartReader, partOf } from './arrays.js';
+import { type Bytes, bufferOf } from './bytes.js';
 
 export class Strings {
   bytes: Buffer = Buffer.alloc(0);

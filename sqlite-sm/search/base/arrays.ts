@@ -2,7 +2,7 @@
 
 import { Buffer } from 'node:buffer';
 
-type Numbers = Uint8Array | Uint16Array | Uint32Array | Int32Array | Float64Array;
+type Numbers = Uint8Array | Int16Array | Uint16Array | Uint32Array | Int32Array | Float64Array;
 
 interface NumbersClass<Array extends Numbers> {
   new (length: number): Array;
@@ -16,6 +16,27 @@ export function grown<Array extends Numbers>(array: Array, length: number): Arra
   const larger = new Class(Math.max(length, 2 * array.length, 8));
   larger.set(array);
   return larger;
+}
+
+const pieceBytes = 96 * 1024;
+let piece = new ArrayBuffer(0);
+let pieceEnd = 0;
+
+/**
+ * Zeros for one query. They are cut from a larger piece, because an array of its own takes
+ * microseconds to allocate and to collect.
+ */
+export function shortLived<Array extends Numbers>(
+  Class: NumbersClass<Array>,
+  length: number,
+): Array {
+  const byteLength = 8 * Math.ceil((length * Class.BYTES_PER_ELEMENT) / 8);
+  if (pieceEnd + byteLength > piece.byteLength) {
+    piece = new ArrayBuffer(Math.max(pieceBytes, byteLength));
+    pieceEnd = 0;
+  }
+  pieceEnd += byteLength;
+  return new Class(piece, pieceEnd - byteLength, length);
 }
 
 export function partOf({ buffer, byteOffset, byteLength }: Numbers): Uint8Array {

@@ -1,0 +1,69 @@
+// The graphs of the HNSW fields of one index. A field gets its graph when it has enough vectors.
+// The documents that came before are then indexed again.
+
+import type { Task } from '../base/scheduler.js';
+import type { GraphIndex } from '../graph/graph-index.js';
+import { GraphSlot, type ReplicaGraphs } from '../graph/replica-graphs.js';
+import type { IndexDefinition } from '../schema/definition.js';
+import { VectorColumn } from '../vectors/column.js';
+import type { Decoded } from '../vectors/distances.js';
+import type { Segment } from './segment.js';
+
+export class FieldGraphs {
+  /** By field. */
+  readonly #slots = new Map<number, GraphSlot>();
+
+  constructor(indexId: string, { fields }: IndexDefinition, graphs: ReplicaGraphs) {
+    for (const [at, field] of fields.entries()) {
+      if (field.type !== 'VECTOR' || field.algorithm !== 'HNSW') continue;
+      const { metric, dimensions } = field;
+      const { M: linkCount = 16, EF_CONSTRUCTION: buildWidth = 200 } = field.settings;
+      const settings = { metric, dimensions, linkCount, buildWidth };
+      this.#slots.set(at, new GraphSlot(graphs, `${indexId}-${at}`, settings));
+    }
+  }
+
+  get byteLength(): number {
+    let bytes = 0;
+    for (const { index } of this.#slots.values()) bytes += index?.byteLength ?? 0;
+    return bytes;
+  }
+
+  get(field: number): GraphIndex | undefined {
+    return this.#slots.get(field)?.index;
+  }
+
+  /** Whether it has vectors of a field that has got a graph since. */
+  isOutdated({ vectors }: Segment): boolean {
+    for (const [field, { index }] of this.#slots) {
+      if (index !== undefined && vectors.get(field) instanceof VectorColumn) return true;
+    }
+    return false;
+  }
+
+  *load(): Task {
+    for (const slot of this.#slots.values()) yield* slot.load();
+  }
+
+  /** Creates the graphs that have become worthwhile, and has all of them built. */
+  *grow(segments: readonly Segment[], documentCount: number): Task {
+    for (const [field, slot] of this.#slots) {
+      const columns = slot.index ? [] : segments.flatMap(({ vectors }) => vectors.get(field) ?? []);
+      const vectorCount = columns.reduce((sum, { count }) => sum + count, 0);
+      // Most of them may belong to removed documents.
+      const storedCount = segments.reduce((sum, { documents }) => sum + documents.count, 0);
+      if (slot.isWorth((vectorCount * documentCount) / storedCount)) {
+        yield* slot.create(vectorsOf(columns as VectorColumn[]));
+      }
+      slot.build();
+    }
+  }
+
+  stop(): void {
+    for (const slot of this.#slots.values()) slot.stop();
+  }
+}
+
+function* vectorsOf(columns: readonly VectorColumn[]): Iterable<Decoded> {
+  for (const column of columns) yield* column.vectors;
+}

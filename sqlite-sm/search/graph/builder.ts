@@ -1,0 +1,227 @@
+// Keeps the graphs of an index in shape, in the background: it has new nodes linked and dead ones
+// removed by other threads, and saves the result.
+
+import { type Guard, type Scheduler, Signal, type Task } from '../base/scheduler.js';
+import type { Graph } from './graph.js';
+import { type GraphIndex, idOf } from './graph-index.js';
+import type { LinkJob } from './linker.js';
+import { states } from './pages.js';
+import type { SavedGraphs } from './saved-graphs.js';
+
+/** Runs jobs with a `Linker`, each thread with a workspace of its own from 1 on. */
+export interface LinkThreads {
+  /** So many jobs are worth running at once. */
+  readonly count: number;
+  /** Calls back in a later turn. */
+  run(job: LinkJob, done: (error?: unknown) => void): void;
+}
+
+export interface BuilderOptions {
+  readonly scheduler: Scheduler;
+  readonly threads: LinkThreads;
+  readonly guard: Guard;
+  /** With what the guard or a job has thrown. */
+  readonly onError: (error: unknown) => void;
+}
+
+/** A job takes some 20 ms. */
+const jobBytes = 96 * 1024;
+/**
+ * Removing dead nodes takes a pass over all others. With this share, that costs less for each dead
+ * node than linking it did.
+ */
+const deadShareMax = 1 / 5;
+/** With more, linking the others again is about as fast as a repair, and gives a better graph. */
+const repairedShareMax = 1 / 2;
+/** A crash loses the links of about this share of the nodes. */
+const unsavedShareMax = 1 / 32;
+/** Fewer changes are saved after a while, unless they take no time to repeat. */
+const unsavedMin = 256;
+const unsavedMsMax = 60_000;
+/** Saving pauses so that it writes no more than this on average. */
+const savedBytesPerMs = 50_000;
+
+export class Builder {
+  readonly #index: GraphIndex;
+  readonly #saved: SavedGraphs;
+  readonly #options: BuilderOptions;
+  #isBuilding = false;
+  #isSaving = false;
+  /** Saving and the removal of dead nodes exclude each other. */
+  #isBusy = false;
+  readonly #idle = new Signal();
+  #unsavedCount = 0;
+
+  /** All owners of loaded nodes must have claimed them. */
+  constructor(index: GraphIndex, saved: SavedGraphs, options: BuilderOptions) {
+    this.#index = index;
+    this.#saved = saved;
+    this.#options = options;
+    index.onChange = () => this.#wake();
+    this.#wake();
+  }
+
+  #wake(): void {
+    if (this.#isBuilding) return;
+    this.#isBuilding = true;
+    this.#start(this.#build());
+  }
+
+  #start(task: Task): void {
+    const { scheduler, guard, onError } = this.#options;
+    scheduler.startLater(task, guard, (error) => error !== undefined && onError(error));
+  }
+
+  *#build(): Task {
+    for (;;) {
+      const { graphs } = this.#index;
+      const graph = graphs.find((each) => hasManyDead(each) || each.countOf(states.waiting) > 0);
+      if (graph === undefined) break;
+      if (hasManyDead(graph)) yield* this.#exclusively(this.#removeDead(graph));
+      else yield* this.#linkWaiting(graph);
+    }
+    this.#isBuilding = false;
+  }
+
+  *#linkWaiting(graph: Graph): Task {
+    const index = this.#index;
+    // The jobs that run together must agree on how far the memory reaches.
+    const { capacity } = graph.pages;
+    let next = 1;
+    const take = (): number => {
+      const node = hasManyDead(graph) ? 0 : graph.find(states.waiting, next);
+      if (node === 0 || node >= capacity) return 0;
+      next = node + 1;
+      if (index.hasOwners(graph, node)) {
+        graph.setState(node, states.linking);
+        return node;
+      }
+      index.unregister(graph, node);
+      graph.setState(node, states.free);
+      return -1;
+    };
+    yield* this.#runJobs(graph, 'link', take, (node) => {
+      graph.setState(node, states.linked);
+      if (index.isDead(idOf(graph, node))) graph.deadCount++;
+      this.#noteChanges(1);
+    });
+  }
+
+  *#removeDead(graph: Graph): Task {
+    const index = this.#index;
+    const startsAnew = graph.deadCount > repairedShareMax * graph.countOf(states.linked);
+    yield* graph.each(states.linked, (node) => {
+      if (index.hasOwners(graph, node)) return;
+      index.unregister(graph, node);
+      graph.setState(node, states.doomed);
+      graph.deadCount--;
+    });
+    if (startsAnew) yield* this.#unlinkAll(graph);
+    else {
+      yield* graph.chooseEntry();
+      let next = 1;
+      const take = (): number => {
+        const node = graph.find(states.linked, next);
+        if (node > 0) next = node + 1;
+        return node;
+      };
+      yield* this.#runJobs(graph, 'repair', take, () => {});
+    }
+    const doomedCount = graph.countOf(states.doomed);
+    yield* graph.each(states.doomed, (node) => graph.setState(node, states.free));
+    this.#noteChanges(doomedCount);
+  }
+
+  /** The links stay until all nodes are scanned, so that searches miss none meanwhile. */
+  *#unlinkAll(graph: Graph): Task {
+    yield* graph.each(states.linked, (node) => {
+      if (!this.#index.hasOwners(graph, node)) graph.deadCount--;
+      graph.setState(node, states.waiting);
+    });
+    graph.generation++;
+    yield* graph.chooseEntry();
+    yield* graph.each(states.waiting, (node) => graph.unlink(node));
+  }
+
+  /** `take` gives the next node: 0 at the end, or -1 for one that needs no work. */
+  *#runJobs(
+    graph: Graph,
+    kind: LinkJob['kind'],
+    take: () => number,
+    onDone: (node: number) => void,
+  ): Task {
+    const { threads } = this.#options;
+    const { memory, shape, capacity: nodeCount } = graph.pages;
+    const takenMax = Math.ceil(jobBytes / (256 + shape.length));
+    const ended: { readonly nodes: readonly number[]; readonly error: unknown }[] = [];
+    const progress = new Signal();
+    let [runningCount, isAtEnd] = [0, false];
+    while (!isAtEnd || runningCount > 0) {
+      const job = ended.shift();
+      if (job !== undefined) {
+        if (job.error !== undefined) throw job.error;
+        runningCount--;
+        for (const node of job.nodes) onDone(node);
+      } else if (isAtEnd || runningCount >= 2 * threads.count) yield progress.wait;
+      else {
+        const nodes: number[] = [];
+        for (let count = 0; count < takenMax && !isAtEnd; count++) {
+          const node = take();
+          if (node > 0) nodes.push(node);
+          isAtEnd = node === 0;
+        }
+        if (nodes.length > 0) {
+          runningCount++;
+          threads.run({ memory, shape, nodeCount, kind, nodes }, (error) => {
+            ended.push({ nodes, error });
+            progress.wakeAll();
+          });
+        }
+        yield;
+      }
+    }
+  }
+
+  #noteChanges(count: number): void {
+    this.#unsavedCount += count;
+    if (this.#isSaving || this.#unsavedCount <= Math.min(unsavedMin, this.#unsavedMax)) return;
+    this.#isSaving = true;
+    this.#start(this.#save());
+  }
+
+  get #unsavedMax(): number {
+    return unsavedShareMax * this.#index.nodeCount;
+  }
+
+  *#save(): Task {
+    const { scheduler } = this.#options;
+    const stepMs = 1000;
+    for (
+      let ms = 0;
+      ms === 0 || (ms < unsavedMsMax && this.#unsavedCount < this.#unsavedMax);
+      ms += stepMs
+    ) {
+      yield scheduler.sleep(stepMs);
+    }
+    this.#unsavedCount = 0;
+    const byteLength = yield* this.#exclusively(this.#saved.save(this.#index));
+    yield scheduler.sleep(byteLength / savedBytesPerMs);
+    this.#isSaving = false;
+    this.#noteChanges(0);
+  }
+
+  *#exclusively<Result>(task: Task<Result>): Task<Result> {
+    while (this.#isBusy) yield this.#idle.wait;
+    this.#isBusy = true;
+    const result = yield* task;
+    this.#isBusy = false;
+    this.#idle.wakeAll();
+    // The other one gets its turn.
+    yield this.#options.scheduler.sleep(0);
+    return result;
+  }
+}
+
+function hasManyDead(graph: Graph): boolean {
+  return graph.deadCount > deadShareMax * graph.countOf(states.linked);
+}

@@ -1,0 +1,169 @@
+// Makes and repairs the links of a graph. Several threads do this at once, each with its own job.
+
+import { Beam, upperWidth } from './beam.js';
+import { Estimator } from './estimator.js';
+import { type GraphMemory, rowsAtOnce } from './kernel.js';
+import { batchMax, type GraphShape, levelOf, Pages, states } from './pages.js';
+
+/** It can be sent to another thread. */
+export interface LinkJob {
+  readonly memory: GraphMemory;
+  readonly shape: GraphShape;
+  /** No job that runs meanwhile has a node from here on. */
+  readonly nodeCount: number;
+  /** `link`: the nodes are new. `repair`: their links to doomed nodes are replaced. */
+  readonly kind: 'link' | 'repair';
+  readonly nodes: readonly number[];
+}
+
+/** A node, with its distance from the one whose links are chosen. */
+interface Candidate {
+  readonly node: number;
+  readonly distance: number;
+}
+
+export class Linker {
+  readonly #job: LinkJob;
+  readonly #pages: Pages;
+  readonly #estimator: Estimator;
+  readonly #beam: Beam;
+
+  /** No other linker or query uses this workspace meanwhile. */
+  constructor(job: LinkJob, workspace: number) {
+    this.#job = job;
+    this.#pages = new Pages(job.memory, job.shape);
+    this.#estimator = new Estimator(this.#pages, workspace);
+    this.#beam = new Beam(this.#pages, this.#estimator);
+  }
+
+  /** Does the job for one of its nodes. */
+  run(node: number): void {
+    if (this.#job.kind === 'link') this.#link(node);
+    else for (let level = levelOf(node); level >= 0; level--) this.#repair(node, level);
+  }
+
+  #link(node: number): void {
+    const pages = this.#pages;
+    if (pages.replaceEntry(0, node)) return;
+    const chosen = this.#search(node, 0).map((near) =>
+      this.#choose(near, [], pages.shape.linkCount),
+    );
+    // Others may find the node as soon as one link leads to it.
+    for (const [level, links] of chosen.entries()) pages.setLinks(node, level, links);
+    for (const [level, links] of chosen.entries()) {
+      for (const link of links) this.#addLink(link, node, level);
+    }
+    for (let { entry } = pages; levelOf(node) > levelOf(entry); { entry } = pages) {
+      pages.replaceEntry(entry, node);
+    }
+  }
+
+  /**
+   * Gives the place of each lost link to a node that the lost ones link to, as FreshDiskANN does.
+   */
+  #repair(node: number, level: number): void {
+    const pages = this.#pages;
+    const { nodeCount } = this.#job;
+    const links = pages.linksOf(node, level, nodeCount);
+    const kept = links.filter((link) => this.#isUsable(link));
+    if (kept.length === links.length) return;
+    const others = new Set<number>();
+    for (const lost of links.filter((link) => !kept.includes(link))) {
+      for (const link of pages.linksOf(lost, level, nodeCount)) others.add(link);
+    }
+    // Where most nodes are gone, the remaining ones may not know each other.
+    if (2 * kept.length < links.length) {
+      for (const near of this.#search(node, level)[level] ?? []) others.add(near.node);
+    }
+    for (const known of [node, ...kept]) others.delete(known);
+    const usable = [...others].filter((other) => this.#isUsable(other));
+    const chosen = this.#choose(this.#ranked(node, usable), kept, links.length);
+    pages.setLinks(node, level, chosen);
+    // The lost nodes may have had the only links to this one.
+    for (const link of chosen.length > kept.length ? chosen.slice(kept.length) : kept.slice(0, 1)) {
+      this.#addLink(link, node, level);
+    }
+  }
+
+  /** For each level of the node from `lowest` on: the nearest nodes, in order. */
+  #search(node: number, lowest: number): Candidate[][] {
+    const beam = this.#beam;
+    const { entry, shape } = this.#pages;
+    const ownLevel = levelOf(node);
+    const found: Candidate[][] = [];
+    this.#estimator.from(node);
+    beam.reset(this.#job.nodeCount, this.#job.kind === 'repair');
+    for (let level = levelOf(entry); level >= lowest; level--) {
+      beam.enter(level, level > ownLevel ? upperWidth(shape.buildWidth) : shape.buildWidth);
+      beam.seed(entry);
+      beam.advance(Number.POSITIVE_INFINITY);
+      if (level > ownLevel) continue;
+      const near: Candidate[] = [];
+      for (let at = 0; at < beam.count; at++) {
+        const other = beam.nodes[at]!;
+        if (other !== node && this.#isUsable(other))
+          near.push({ node: other, distance: beam.distances[at]! });
+      }
+      found[level] = near;
+    }
+    return found;
+  }
+
+  /**
+   * Extends `kept` by the candidates that no chosen node is nearer to: they lie in new directions.
+   */
+  #choose(candidates: readonly Candidate[], kept: readonly number[], countMax: number): number[] {
+    const chosen = [...kept];
+    for (let at = 0; at < candidates.length && chosen.length < countMax; at++) {
+      if (!this.#isCovered(candidates[at]!, chosen)) chosen.push(candidates[at]!.node);
+    }
+    return chosen;
+  }
+
+  #isCovered({ node, distance }: Candidate, chosen: readonly number[]): boolean {
+    const estimator = this.#estimator;
+    estimator.from(node);
+    for (let start = 0; start < chosen.length; start += rowsAtOnce) {
+      const count = Math.min(rowsAtOnce, chosen.length - start);
+      for (let at = 0; at < count; at++) estimator.batch[at] = chosen[start + at]!;
+      estimator.estimate(count);
+      for (let at = 0; at < count; at++) if (estimator.results[at]! <= distance) return true;
+    }
+    return false;
+  }
+
+  #addLink(from: number, to: number, level: number): void {
+    const pages = this.#pages;
+    const { words } = pages;
+    const start = pages.listOf(from, level);
+    const length = pages.listLength(level);
+    for (let at = start; at < start + length; at++) {
+      const link = words[at] || Atomics.compareExchange(words, at, 0, to);
+      if (link === 0 || link === to) return;
+    }
+    const links = pages
+      .linksOf(from, level, this.#job.nodeCount)
+      .filter((link) => this.#isUsable(link));
+    pages.setLinks(from, level, this.#choose(this.#ranked(from, [...links, to]), [], length));
+  }
+
+  #ranked(origin: number, nodes: readonly number[]): Candidate[] {
+    const estimator = this.#estimator;
+    const candidates: Candidate[] = [];
+    estimator.from(origin);
+    for (let start = 0; start < nodes.length; start += batchMax) {
+      const count = Math.min(batchMax, nodes.length - start);
+      for (let at = 0; at < count; at++) estimator.batch[at] = nodes[start + at]!;
+      estimator.estimate(count);
+      for (let at = 0; at < count; at++) {
+        candidates.push({ node: nodes[start + at]!, distance: estimator.results[at]! });
+      }
+    }
+    return candidates.sort((a, b) => a.distance - b.distance);
+  }
+
+  #isUsable(node: number): boolean {
+    const state = this.#pages.stateOf(node);
+    return state === states.linked || state === states.linking;
+  }
+}

@@ -1,0 +1,112 @@
+// Finds the nearest labels that pass a filter, or leaves that to a scan.
+//
+// The graph is searched without the filter, so much wider as the filter is selective. Its nodes are
+// then offered in order. If too few of them pass, the search is repeated with a larger width, until
+// a scan is cheaper. So a filter does not cost recall, even if it rejects all that is near.
+
+import type { Work } from '../../base/work.js';
+import { sortInSlices } from '../base/sorting.js';
+import type { GraphQuery } from './estimator.js';
+import type { Near } from './graph.js';
+import { type GraphIndex, idOf } from './graph-index.js';
+
+/** Keeps the nearest labels by their exact distances. */
+export interface Collector {
+  /** The distance of the last one, once it has as many as are wanted. Infinite before. */
+  readonly limit: number;
+  /** `isRepeated`: it has the same vector as the label before. Returns whether a pause is due. */
+  offer(label: number, isRepeated: boolean): boolean;
+  clear(): void;
+}
+
+export interface Wanted {
+  readonly count: number;
+  /** EF_RUNTIME: the width of a search without a filter. */
+  readonly ef: number;
+  /** So many vectors pass the filter, at most. A scan compares them all. */
+  readonly matchCount: number;
+  /** Use the graph even if a scan seems cheaper. */
+  readonly prefersGraph: boolean;
+}
+
+/** Its recall is above 0.95 on usual data. */
+export const defaultEf = 100;
+/** Keeping more nodes in order takes longer than comparing them. */
+const widthMax = 8192;
+/** A unit of width takes as long as scanning so many vectors. */
+const scannedPerWidth = 12;
+/** Estimates are not exact, so some more nodes than are wanted have to be looked at. */
+const spareShare = 0.25;
+/** The owners of a node are listed without a pause. */
+const equalVectorsMax = 16_384;
+
+/** The width of the first attempt. Undefined: a scan is cheaper. */
+export function plannedWidth(index: GraphIndex, wanted: Wanted): number | undefined {
+  const { count, ef, matchCount } = wanted;
+  const unfiltered = Math.max(ef, Math.ceil(count * (1 + spareShare)) + 1);
+  const width = Math.round(unfiltered * Math.max(1, index.nodeCount / matchCount));
+  return isCheap(index, wanted, width) ? width : undefined;
+}
+
+function isCheap(index: GraphIndex, { matchCount, prefersGraph }: Wanted, width: number): boolean {
+  const cost = width * scannedPerWidth * index.graphs.length + index.unlinkedCount;
+  return width <= widthMax && (prefersGraph || cost < matchCount);
+}
+
+/** Returns false, with an empty collector, if the caller has to scan. */
+export function* searchGraphs(
+  index: GraphIndex,
+  query: GraphQuery,
+  wanted: Wanted,
+  collector: Collector,
+): Work<boolean> {
+  let width = plannedWidth(index, wanted) ?? Number.POSITIVE_INFINITY;
+  for (; isCheap(index, wanted, width); width *= 4) {
+    const found = yield* nearestOfAll(index, query, width);
+    const usedCount = yield* offerInOrder(index, query, found, collector);
+    // What is wanted lies well within the width, as it would without a filter.
+    if (usedCount * Math.max(1, wanted.ef / wanted.count / 2) <= width) return true;
+    collector.clear();
+    if (found.length < width) break;
+  }
+  return false;
+}
+
+function* nearestOfAll(index: GraphIndex, query: GraphQuery, width: number): Work<Near[]> {
+  const { graphs } = index;
+  let all: Near[] = [];
+  for (const graph of graphs) all = all.concat(yield* graph.nearest(query, width));
+  const isSorted = all.every((near, at) => at === 0 || all[at - 1]!.estimate < near.estimate);
+  if (isSorted) return all.slice(0, width);
+  const sorted = yield* sortInSlices(all, (a, b) => a.estimate - b.estimate || a.node - b.node);
+  const isNew = (near: Near, at: number): boolean =>
+    near.node !== sorted[at - 1]?.node || near.graph !== sorted[at - 1]!.graph;
+  return sorted.filter(isNew).slice(0, width);
+}
+
+/**
+ * Stops at a node that is too far even if its estimate is wrong. Returns how many nodes it took to
+ * fill the collector, or infinity if there is no such node.
+ */
+function* offerInOrder(
+  index: GraphIndex,
+  query: GraphQuery,
+  found: readonly Near[],
+  collector: Collector,
+): Work<number> {
+  let usedCount = 0;
+  for (const { graph, node, estimate } of found) {
+    if (collector.limit === Number.POSITIVE_INFINITY) usedCount++;
+    else {
+      const error = graph.pages.floats[graph.pages.factsOf(node) + 1]!;
+      if (estimate - index.quantizer.marginOf(query, estimate, error) > collector.limit)
+        return usedCount;
+    }
+    const labels = index.labelsOf(idOf(graph, node), equalVectorsMax);
+    if (labels === undefined) break;
+    for (let at = 0; at < labels.length; at++) {
+      if (collector.offer(labels[at]!, at > 0)) yield;
+    }
+  }
+  return Number.POSITIVE_INFINITY;
+}

@@ -1,0 +1,112 @@
+// Gives the large vector sets of a replica their graphs, and takes those of deleted sets away.
+
+import type { Keyspace } from '../../keyspace/keyspace.js';
+import { IndexedVectors } from '../../types/vector-set/view.js';
+import type { Task } from '../base/scheduler.js';
+import type { SegmentFiles } from '../base/segment-files.js';
+import type { ReplicaGraphs } from '../graph/replica-graphs.js';
+import type { SearchHost } from './host.js';
+import { SetIndexer } from './set-indexer.js';
+
+/** What is added meanwhile is scanned. */
+const pauseMs = 10;
+const setsPerYield = 256;
+const fullMemoryWaitMs = 1000;
+
+/** Removes the files of the indexes and vector sets that the keyspace does not have. */
+export function removeOtherFiles({ indexes, databases }: Keyspace, files: SegmentFiles): void {
+  const ofSets = databases.all.flatMap(({ large }) => [...large.watched].map(idOf));
+  files.keepOnly([...indexes.entries.map(({ id }) => id), ...ofSets]);
+}
+
+/** The number of a collection is the same on every replica, and stays when its key is renamed. */
+function idOf(collection: number): string {
+  return `set${collection}`;
+}
+
+export class SetGraphs {
+  readonly #host: SearchHost;
+  readonly #graphs: ReplicaGraphs;
+  readonly #onProgress: () => void;
+  readonly #indexers = new Map<IndexedVectors, SetIndexer>();
+  #isRunning = false;
+  #isDue = false;
+
+  /** `onProgress`: `byteLength` may have changed. */
+  constructor(host: SearchHost, graphs: ReplicaGraphs, onProgress: () => void) {
+    this.#host = host;
+    this.#graphs = graphs;
+    this.#onProgress = onProgress;
+  }
+
+  get byteLength(): number {
+    let bytes = 0;
+    for (const indexer of this.#indexers.values()) bytes += indexer.byteLength;
+    return bytes;
+  }
+
+  /** To be called after entries were applied. */
+  follow(): void {
+    this.#isDue = true;
+    if (this.#isRunning) return;
+    const { all } = this.#host.keyspace.databases;
+    if (this.#indexers.size === 0 && all.every(({ large }) => large.watched.size === 0)) return;
+    const { scheduler, onFailure } = this.#graphs.options;
+    this.#isRunning = true;
+    // After a failure it stays marked as running, so that the failure is not repeated.
+    scheduler.startLater(
+      this.#run(),
+      () => undefined,
+      (error) => error !== undefined && onFailure(error),
+    );
+  }
+
+  stop(): void {
+    for (const indexer of this.#indexers.values()) indexer.stop();
+    this.#indexers.clear();
+  }
+
+  *#run(): Task {
+    const { scheduler } = this.#graphs.options;
+    while (this.#isDue && this.#host.isReadable) {
+      this.#isDue = this.#host.isMidTransaction || this.#host.isMemoryFull;
+      if (!this.#host.isMidTransaction) yield* this.#visitAll();
+      this.#onProgress();
+      yield scheduler.sleep(this.#host.isMemoryFull ? fullMemoryWaitMs : pauseMs);
+    }
+    this.#isRunning = false;
+  }
+
+  *#visitAll(): Task {
+    const { keyspace } = this.#host;
+    const present = new Map<IndexedVectors, number>();
+    for (const { large } of keyspace.databases.all) {
+      for (const number of large.watched) {
+        const rows = large.get(number);
+        if (rows instanceof IndexedVectors && rows.isWatched) present.set(rows, number);
+        else large.watched.delete(number);
+      }
+    }
+    const gone = [...this.#indexers].filter(([rows]) => !present.has(rows));
+    for (const [rows, indexer] of gone) {
+      indexer.stop();
+      this.#indexers.delete(rows);
+    }
+    if (gone.length > 0) removeOtherFiles(keyspace, this.#graphs.options.files);
+    let count = 0;
+    for (const [rows, number] of present) {
+      if (!this.#indexers.has(rows)) {
+        const indexer = new SetIndexer(
+          rows,
+          idOf(number),
+          this.#host,
+          this.#graphs,
+          this.#onProgress,
+        );
+        this.#indexers.set(rows, indexer);
+      }
+      this.#indexers.get(rows)!.wake();
+      if (++count % setsPerYield === 0) yield;
+    }
+  }
+}
