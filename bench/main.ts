@@ -27,6 +27,7 @@ import { redis, redisWithReplicas } from './peers/redis.js';
 import { reportTables, throughputOf, withoutWanted, withTable } from './report.js';
 import { chosenRows, type Row } from './rows.js';
 import { fullRun, quickRun, type Settings } from './settings.js';
+import { measureVectors } from './vectors/main.js';
 
 const root = resolve(import.meta.dirname, '../..');
 const page = join(root, 'docs/benchmarks.md');
@@ -55,7 +56,9 @@ const args = await yargs(hideBin(process.argv))
   .option('rows', {
     type: 'string',
     default: '',
-    describe: 'Only the rows whose name matches this regular expression, in any case',
+    describe:
+      'Only the rows whose name matches this regular expression, in any case. ' +
+      '`vectors` measures vector search instead, and `vectors:REGEXP` some parts of that',
   })
   .option('holt', {
     type: 'string',
@@ -105,6 +108,8 @@ try {
 async function main(): Promise<void> {
   const deadlineMs = performance.now() + args.minutes * 60_000;
   const settings = checkedSettings();
+  const vectors = /^vectors(?::(.*))?$/i.exec(args.rows);
+  if (vectors !== null) return measureVectors(vectors[1] ?? '', args.port, args.quick);
   const peersOf = contestants();
   const turns = turnsOf(chosenRows(args.rows), peersOf, settings);
   const directory = makeDirectory(root);

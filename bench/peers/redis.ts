@@ -12,7 +12,7 @@ import type { Peer, RunningPeer } from './peer.js';
 
 /** The Redis 8.8 that `.ci/run` installs, or else the one on the PATH. */
 const installed = join(import.meta.dirname, '../../../node_modules/.cache/servers/redis/bin');
-const program = fs.existsSync(installed) ? join(installed, 'redis-server') : 'redis-server';
+export const program = fs.existsSync(installed) ? join(installed, 'redis-server') : 'redis-server';
 const startTimeoutMs = 30_000;
 const pollMs = 50;
 const linesShown = 8;

@@ -65,6 +65,15 @@ export class MeasuredServer {
     return new MeasuredServer(port, ['redis-server', '--save', '', ...module]).start();
   }
 
+  /** Without persistence. */
+  static redis(port: number, program: string): Promise<MeasuredServer> {
+    return new MeasuredServer(port, [program, '--save', '']).start();
+  }
+
+  get pid(): number {
+    return this.#process!.pid!;
+  }
+
   /** Resolves when it answers a read. */
   async start(): Promise<this> {
     const [program, ...args] = this.#command;
