@@ -65,7 +65,8 @@ export async function replacements(store: HoltStore, { stored, queries }: DataSe
   const nodes = (await store.figure('graph_vectors')) / count;
   report(
     store,
-    `recall after five replacements: ${after.toFixed(3)} ÷ ${before.toFixed(3)} = ${(after / before).toFixed(3)}, with ${nodes.toFixed(2)} nodes for each vector`,
+    `recall after five replacements: ${after.toFixed(3)} ÷ ${before.toFixed(3)} = ` +
+      `${(after / before).toFixed(3)}, with ${nodes.toFixed(2)} nodes for each vector`,
   );
 }
 
@@ -119,6 +120,7 @@ export async function crash(
   ].map((ms) => (ms / 1000).toFixed(1));
   report(
     store,
-    `kill -9: the restart takes ${restart} s; beyond that, the first answer ${first} s, and full speed ${full} s`,
+    `kill -9: the restart takes ${restart} s; beyond that, ` +
+      `the first answer ${first} s, and full speed ${full} s`,
   );
 }

@@ -116,7 +116,8 @@ async function million(data: DataSet, port: number, writeSeconds: number): Promi
       const megabytes = (await store.figure('used_memory_indexes')) / 2 ** 20;
       report(
         store,
-        `${grouped(stored.count)} vectors: ${wall.toFixed(0)} s, ${seconds.toFixed(0)} s of processor time, ${megabytes.toFixed(0)} MiB`,
+        `${grouped(stored.count)} vectors: ${wall.toFixed(0)} s, ` +
+          `${seconds.toFixed(0)} s of processor time, ${megabytes.toFixed(0)} MiB`,
       );
       await sleep(settleMs);
     });
@@ -126,7 +127,8 @@ async function million(data: DataSet, port: number, writeSeconds: number): Promi
       const recall = recallOf(await clients.ask(queries, {}), truth);
       report(
         store,
-        `default EF: recall ${recall.toFixed(3)}, ${(await clients.rate(queries, {})).toFixed(0)} queries/s`,
+        `default EF: recall ${recall.toFixed(3)}, ` +
+          `${(await clients.rate(queries, {})).toFixed(0)} queries/s`,
       );
     });
     await crash(store, data, writeSeconds);

@@ -38,7 +38,10 @@ function yOf(rate: number): number {
 
 function line(path: string, at: number): string {
   const [colour, width, dashes] = styles[at]!;
-  return `<path d="${path}" fill="none" stroke="${colour}" stroke-width="${width}" stroke-dasharray="${dashes || 'none'}"/>`;
+  return (
+    `<path d="${path}" fill="none" stroke="${colour}" stroke-width="${width}" ` +
+    `stroke-dasharray="${dashes || 'none'}"/>`
+  );
 }
 
 function text(x: number, y: number, anchor: string, content: string): string {
@@ -46,6 +49,7 @@ function text(x: number, y: number, anchor: string, content: string): string {
 }
 
 function panelText({ title, curves }: Panel, column: number): string[] {
+  const left = margin.left + column * (plot.width + margin.column);
   const grid = [
     ...recalls.map((recall) => `M${xOf(recall)} 0v${plot.height}`),
     ...rates.map((rate) => `M0 ${yOf(rate)}h${plot.width}`),
@@ -55,7 +59,7 @@ function panelText({ title, curves }: Panel, column: number): string[] {
     return line(`M${shown.map(({ recall, rate }) => `${xOf(recall)} ${yOf(rate)}`).join('L')}`, at);
   });
   return [
-    `<g transform="translate(${margin.left + column * (plot.width + margin.column)} ${margin.top})">`,
+    `<g transform="translate(${left} ${margin.top})">`,
     text(0, -14, 'start', `${title}: queries per second of processor time`),
     `<path d="${grid.join('')}" stroke="#e5e7eb"/>`,
     ...recalls.map((recall) => text(xOf(recall), plot.height + 16, 'middle', `${recall}`)),

@@ -47,7 +47,8 @@ export const searchIndex: Dialect = {
   write: (at, vector) => ['HSET', `v:${at}`, 'vector', vector, 'share', `${shareOf(at)}`],
   search(vector, { ef, below }) {
     const filter = below === undefined ? '*' : `@share:[0 (${below}]`;
-    const query = `${filter}=>[KNN ${neighbourCount} @vector $vector${ef ? ` EF_RUNTIME ${ef}` : ''}]`;
+    const tuning = ef === undefined ? '' : ` EF_RUNTIME ${ef}`;
+    const query = `${filter}=>[KNN ${neighbourCount} @vector $vector${tuning}]`;
     return [
       'FT.SEARCH',
       'index',

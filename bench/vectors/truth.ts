@@ -1,42 +1,47 @@
 // The true nearest neighbours by cosine, from a scan at full precision.
 
-import { bytesOf, Rows } from '../../sqlite-sm/simd/rows.js';
-import { rowsPerBlock, theScratch } from '../../sqlite-sm/simd/scratch.js';
 import { neighbourCount, type Vectors } from './data.js';
 
 /** For each query: the positions of its neighbours. */
 export type Truth = readonly (readonly number[])[];
 
-/** The dimensions are a multiple of 16. */
+/** The number of queries is a multiple of 4. */
 export function truthOf(stored: Vectors, queries: Vectors, isWanted = (_: number) => true): Truth {
   const { dimensions } = stored;
-  const operandOf = ({ all }: Vectors, at: number) =>
-    new Float64Array(all.subarray(at * dimensions, (at + 1) * dimensions));
-  const operands = Array.from({ length: queries.count }, (_, at) => operandOf(queries, at));
-  const best = operands.map((): { position: number; score: number }[] => []);
-  const positions = Array.from({ length: stored.count }, (_, at) => at).filter(isWanted);
-  const scratch = theScratch();
-  const step = rowsPerBlock(new Rows(4 * dimensions, 0));
-  const selected = new Uint32Array(step).map((_, at) => at);
-  for (let start = 0; start < positions.length; start += step) {
-    const block = positions.slice(start, start + step);
-    const rows = new Rows(4 * dimensions, 0);
-    const norms = block.map((position) => {
-      bytesOf(rows.append()).set(stored.at(position));
-      const elements = operandOf(stored, position);
-      return Math.sqrt(scratch.dot(elements, elements));
-    });
-    for (const [query, own] of best.entries()) {
-      scratch.compare('dot FLOAT32', operands[query]!, rows, selected, block.length);
-      for (let at = 0; at < block.length; at++) {
-        const score = scratch.results[at]! / norms[at]!;
+  const best = Array.from({ length: queries.count }, (): { at: number; score: number }[] => []);
+  const asked = new Float64Array(queries.all);
+  const vector = new Float64Array(dimensions);
+  for (let at = 0; at < stored.count; at++) {
+    if (!isWanted(at)) continue;
+    vector.set(stored.all.subarray(at * dimensions, (at + 1) * dimensions));
+    const norm = Math.sqrt(vector.reduce((sum, element) => sum + element * element, 0));
+    for (let first = 0; first < queries.count; first += 4) {
+      for (const [offset, product] of fourProducts(vector, asked, first).entries()) {
+        const [own, score] = [best[first + offset]!, product / norm];
         if (own.length === neighbourCount && score <= own.at(-1)!.score) continue;
-        own.push({ position: block[at]!, score });
+        own.push({ at, score });
         own.sort((a, b) => b.score - a.score).splice(neighbourCount);
       }
     }
   }
-  return best.map((own) => own.map(({ position }) => position));
+  return best.map((own) => own.map(({ at }) => at));
+}
+
+/** Four at once, so that an addition does not wait for the one before it. */
+function fourProducts(vector: Float64Array, queries: Float64Array, first: number): number[] {
+  const { length } = vector;
+  let a = 0;
+  let b = 0;
+  let c = 0;
+  let d = 0;
+  for (let at = 0, from = first * length; at < length; at++, from++) {
+    const element = vector[at]!;
+    a += element * queries[from]!;
+    b += element * queries[from + length]!;
+    c += element * queries[from + 2 * length]!;
+    d += element * queries[from + 3 * length]!;
+  }
+  return [a, b, c, d];
 }
 
 export function recallOf(found: Truth, truth: Truth): number {

@@ -110,8 +110,8 @@ export class Contents {
   }
 
   /** Not during `put`, and not before all saved segments are adopted. */
-  *growGraphs(): Task {
-    yield* this.graphs.grow(this.segments, this.#indexedCount);
+  *growGraphs(isComplete: boolean): Task {
+    yield* this.graphs.grow(this.segments, this.#indexedCount, isComplete);
     const open = this.#writer?.segment;
     if (open !== undefined && this.graphs.isOutdated(open)) yield* this.#seal(open);
   }

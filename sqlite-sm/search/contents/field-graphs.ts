@@ -3,7 +3,7 @@
 
 import type { Task } from '../base/scheduler.js';
 import type { GraphIndex } from '../graph/graph-index.js';
-import { GraphSlot, type ReplicaGraphs } from '../graph/replica-graphs.js';
+import { GraphSlot, graphVectorsMin, type ReplicaGraphs } from '../graph/replica-graphs.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { VectorColumn } from '../vectors/column.js';
 import type { Decoded } from '../vectors/distances.js';
@@ -33,10 +33,12 @@ export class FieldGraphs {
     return this.#slots.get(field)?.index;
   }
 
-  /** Whether it has vectors of a field that has got a graph since. */
+  /** Whether it has vectors of a field that has got or lost a graph since. */
   isOutdated({ vectors }: Segment): boolean {
     for (const [field, { index }] of this.#slots) {
-      if (index !== undefined && vectors.get(field) instanceof VectorColumn) return true;
+      const column = vectors.get(field);
+      if (column && (column instanceof VectorColumn ? undefined : column.index) !== index)
+        return true;
     }
     return false;
   }
@@ -45,17 +47,19 @@ export class FieldGraphs {
     for (const slot of this.#slots.values()) yield* slot.load();
   }
 
-  /** Creates the graphs that have become worthwhile, and has all of them built. */
-  *grow(segments: readonly Segment[], documentCount: number): Task {
+  /** Creates the graphs that have become worthwhile. `isComplete`: as in `Indexer`. */
+  *grow(segments: readonly Segment[], documentCount: number, isComplete: boolean): Task {
     for (const [field, slot] of this.#slots) {
-      const columns = slot.index ? [] : segments.flatMap(({ vectors }) => vectors.get(field) ?? []);
+      if (slot.isOversized) yield* slot.discard();
+      const all = slot.index ? [] : segments.map(({ vectors }) => vectors.get(field));
+      const columns = all.filter((each) => each instanceof VectorColumn);
       const vectorCount = columns.reduce((sum, { count }) => sum + count, 0);
       // Most of them may belong to removed documents.
       const storedCount = segments.reduce((sum, { documents }) => sum + documents.count, 0);
-      if (slot.isWorth((vectorCount * documentCount) / storedCount)) {
-        yield* slot.create(vectorsOf(columns as VectorColumn[]));
+      if (slot.isWorth(vectorCount * Math.min(1, documentCount / storedCount))) {
+        yield* slot.create(() => vectorsOf(columns));
       }
-      slot.build();
+      slot.build(isComplete);
     }
   }
 
@@ -65,5 +69,11 @@ export class FieldGraphs {
 }
 
 function* vectorsOf(columns: readonly VectorColumn[]): Iterable<Decoded> {
-  for (const column of columns) yield* column.vectors;
+  let count = 0;
+  for (const column of columns) {
+    for (const vector of column.vectors) {
+      if (++count > graphVectorsMin) return;
+      yield vector;
+    }
+  }
 }

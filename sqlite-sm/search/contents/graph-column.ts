@@ -18,6 +18,10 @@ import type { DocumentTable } from './document-table.js';
 /** Documents that the int8 copies do not rule out are collected from so many batches. */
 const batchesPerRound = 16;
 
+export interface GraphsByField {
+  get(field: number): GraphIndex | undefined;
+}
+
 const graphQueries = new WeakMap<VectorQuery, GraphQuery>();
 
 export function graphQueryOf(index: GraphIndex, query: VectorQuery): GraphQuery {

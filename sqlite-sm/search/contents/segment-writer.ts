@@ -17,9 +17,8 @@ import { tagsOf } from '../text/tags.js';
 import { Words } from '../text/words.js';
 import { VectorColumn } from '../vectors/column.js';
 import { spaces } from './dictionary.js';
-import type { FieldGraphs } from './field-graphs.js';
 import type { Extract, FieldValues } from './field-values.js';
-import { GraphColumn } from './graph-column.js';
+import { GraphColumn, type GraphsByField } from './graph-column.js';
 import { NumberColumn } from './number-column.js';
 import { allFields, fieldBit, frequencyMax, frequencyUnit } from './postings.js';
 import { type Segment, tokenBits } from './segment.js';
@@ -44,7 +43,7 @@ export class SegmentWriter {
   readonly segment: Segment;
   readonly place: number;
   readonly #definition: IndexDefinition;
-  readonly #graphs: Pick<FieldGraphs, 'get'>;
+  readonly #graphs: GraphsByField;
   readonly #stopWords: ReadonlySet<Bytes>;
   readonly #countsRepeats: boolean;
   readonly #words = new Words();
@@ -57,12 +56,7 @@ export class SegmentWriter {
   #frequencyMax = 0;
 
   /** `place`: as in `Contents`. The labels in graphs are the locations of documents. */
-  constructor(
-    segment: Segment,
-    definition: IndexDefinition,
-    graphs: Pick<FieldGraphs, 'get'>,
-    place: number,
-  ) {
+  constructor(segment: Segment, definition: IndexDefinition, graphs: GraphsByField, place: number) {
     this.#graphs = graphs;
     this.place = place;
     this.segment = segment;

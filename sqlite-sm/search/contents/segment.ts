@@ -17,8 +17,7 @@ import { textVersion } from '../text/words.js';
 import { VectorColumn } from '../vectors/column.js';
 import { Dictionary } from './dictionary.js';
 import { columns, DocumentTable } from './document-table.js';
-import type { FieldGraphs } from './field-graphs.js';
-import { GraphColumn } from './graph-column.js';
+import { GraphColumn, type GraphsByField } from './graph-column.js';
 import { NumberColumn } from './number-column.js';
 import { Postings } from './postings.js';
 
@@ -70,7 +69,7 @@ export class Segment {
   static from(
     definition: IndexDefinition,
     saved: readonly Uint8Array[],
-    graphs: Pick<FieldGraphs, 'get'>,
+    graphs: GraphsByField,
   ): Segment | undefined {
     const parts = new PartReader(saved);
     const header = JSON.parse(bufferView(parts.take(Uint8Array)).toString()) as Header;

@@ -20,12 +20,13 @@ export interface BuilderOptions {
   readonly scheduler: Scheduler;
   readonly threads: LinkThreads;
   readonly guard: Guard;
-  /** With what the guard or a job has thrown. */
+  /** With what the guard has thrown, or a job, which is then repeated. */
   readonly onError: (error: unknown) => void;
 }
 
 /** A job takes some 20 ms. */
 const jobBytes = 96 * 1024;
+const retryMs = 3000;
 /**
  * Removing dead nodes takes a pass over all others. With this share, that costs less for each dead
  * node than linking it did.
@@ -150,16 +151,25 @@ export class Builder {
     take: () => number,
     onDone: (node: number) => void,
   ): Task {
-    const { threads } = this.#options;
+    const { threads, scheduler, onError } = this.#options;
     const { memory, shape, capacity: nodeCount } = graph.pages;
     const takenMax = Math.ceil(jobBytes / (256 + shape.length));
     const ended: { readonly nodes: readonly number[]; readonly error: unknown }[] = [];
     const progress = new Signal();
+    const run = (nodes: readonly number[]): void =>
+      threads.run({ memory, shape, nodeCount, kind, nodes }, (error) => {
+        ended.push({ nodes, error });
+        progress.wakeAll();
+      });
     let [runningCount, isAtEnd] = [0, false];
     while (!isAtEnd || runningCount > 0) {
       const job = ended.shift();
-      if (job !== undefined) {
-        if (job.error !== undefined) throw job.error;
+      if (job?.error !== undefined) {
+        // The process may have been unable to start a thread.
+        onError(job.error);
+        yield scheduler.sleep(retryMs);
+        run(job.nodes);
+      } else if (job !== undefined) {
         runningCount--;
         for (const node of job.nodes) onDone(node);
       } else if (isAtEnd || runningCount >= 2 * threads.count) yield progress.wait;
@@ -172,10 +182,7 @@ export class Builder {
         }
         if (nodes.length > 0) {
           runningCount++;
-          threads.run({ memory, shape, nodeCount, kind, nodes }, (error) => {
-            ended.push({ nodes, error });
-            progress.wakeAll();
-          });
+          run(nodes);
         }
         yield;
       }
@@ -203,9 +210,12 @@ export class Builder {
     ) {
       yield scheduler.sleep(stepMs);
     }
-    this.#unsavedCount = 0;
-    const byteLength = yield* this.#exclusively(this.#saved.save(this.#index));
-    yield scheduler.sleep(byteLength / savedBytesPerMs);
+    const savedCount = this.#unsavedCount;
+    let byteLength = 0;
+    const saving = this.#saved.save(this.#index, (written) => (byteLength += written));
+    const isSaved = yield* this.#exclusively(saving);
+    if (isSaved) this.#unsavedCount -= savedCount;
+    yield scheduler.sleep(isSaved ? byteLength / savedBytesPerMs : unsavedMsMax);
     this.#isSaving = false;
     this.#noteChanges(0);
   }

@@ -1,4 +1,7 @@
 // Makes and repairs the links of a graph. Several threads do this at once, each with its own job.
+//
+// **Twins** are nodes that 8 bits cannot tell apart, such as those of a text that was embedded
+// twice. No direction leads from one to another, so they are linked in a ring.
 
 import { Beam, upperWidth } from './beam.js';
 import { Estimator } from './estimator.js';
@@ -21,6 +24,13 @@ interface Candidate {
   readonly node: number;
   readonly distance: number;
 }
+
+/** The distance of twins is at most this share of the squared error of their integers. */
+const twinShare = 1 / 4;
+/**
+ * A node leads to a candidate only if it is nearer by this share, which a near duplicate is not.
+ */
+const gainMin = 0.01;
 
 export class Linker {
   readonly #job: LinkJob;
@@ -45,17 +55,27 @@ export class Linker {
   #link(node: number): void {
     const pages = this.#pages;
     if (pages.replaceEntry(0, node)) return;
-    const chosen = this.#search(node, 0).map((near) =>
-      this.#choose(near, [], pages.shape.linkCount),
-    );
+    const levels = this.#search(node, 0).map((near) => {
+      const { twins, others } = this.#separate(node, near);
+      return { twin: twins[0], links: this.#choose(node, others, [], pages.shape.linkCount) };
+    });
     // Others may find the node as soon as one link leads to it.
-    for (const [level, links] of chosen.entries()) pages.setLinks(node, level, links);
-    for (const [level, links] of chosen.entries()) {
+    for (const [level, { links }] of levels.entries()) pages.setLinks(node, level, links);
+    for (const [level, { twin, links }] of levels.entries()) {
+      if (twin !== undefined) this.#joinRing(node, twin, level);
       for (const link of links) this.#addLink(link, node, level);
     }
     for (let { entry } = pages; levelOf(node) > levelOf(entry); { entry } = pages) {
       pages.replaceEntry(entry, node);
     }
+  }
+
+  /** Puts the node behind its twin. */
+  #joinRing(node: number, twin: number, level: number): void {
+    const pages = this.#pages;
+    const { twins, others } = this.#separate(twin, this.#ranked(twin, this.#linksOf(twin, level)));
+    pages.setLinks(node, level, [twins[0] ?? twin, ...this.#linksOf(node, level)]);
+    pages.setLinks(twin, level, [node, ...twins.slice(1), ...others.map((each) => each.node)]);
   }
 
   /**
@@ -67,17 +87,16 @@ export class Linker {
     const links = pages.linksOf(node, level, nodeCount);
     const kept = links.filter((link) => this.#isUsable(link));
     if (kept.length === links.length) return;
-    const others = new Set<number>();
-    for (const lost of links.filter((link) => !kept.includes(link))) {
-      for (const link of pages.linksOf(lost, level, nodeCount)) others.add(link);
-    }
+    const lost = links.filter((link) => !kept.includes(link));
+    const reached = new Set(lost.flatMap((link) => this.#linksOf(link, level)));
     // Where most nodes are gone, the remaining ones may not know each other.
-    if (2 * kept.length < links.length) {
-      for (const near of this.#search(node, level)[level] ?? []) others.add(near.node);
+    if (lost.length > kept.length) {
+      for (const near of this.#search(node, level)[level] ?? []) reached.add(near.node);
     }
-    for (const known of [node, ...kept]) others.delete(known);
-    const usable = [...others].filter((other) => this.#isUsable(other));
-    const chosen = this.#choose(this.#ranked(node, usable), kept, links.length);
+    for (const known of [node, ...kept]) reached.delete(known);
+    const { twins, others } = this.#separate(node, this.#ranked(node, [...reached]));
+    const withTwin = [...kept, ...twins.slice(0, 1)];
+    const chosen = this.#choose(node, others, withTwin, links.length);
     pages.setLinks(node, level, chosen);
     // The lost nodes may have had the only links to this one.
     for (const link of chosen.length > kept.length ? chosen.slice(kept.length) : kept.slice(0, 1)) {
@@ -109,25 +128,43 @@ export class Linker {
     return found;
   }
 
+  #separate(origin: number, near: readonly Candidate[]): { twins: number[]; others: Candidate[] } {
+    const own = this.#ownDistanceOf(origin);
+    const error = this.#pages.errorOf(origin);
+    const isTwin = ({ distance }: Candidate) =>
+      Math.abs(distance - own) <= twinShare * error * error;
+    const twins = near.filter(isTwin).map(({ node }) => node);
+    return { twins, others: near.filter((each) => !isTwin(each)) };
+  }
+
   /**
    * Extends `kept` by the candidates that no chosen node is nearer to: they lie in new directions.
    */
-  #choose(candidates: readonly Candidate[], kept: readonly number[], countMax: number): number[] {
+  #choose(
+    origin: number,
+    candidates: readonly Candidate[],
+    kept: readonly number[],
+    countMax: number,
+  ): number[] {
+    const own = this.#ownDistanceOf(origin);
     const chosen = [...kept];
     for (let at = 0; at < candidates.length && chosen.length < countMax; at++) {
-      if (!this.#isCovered(candidates[at]!, chosen)) chosen.push(candidates[at]!.node);
+      const { node, distance } = candidates[at]!;
+      if (!this.#isWithin(node, distance - gainMin * Math.abs(distance - own), chosen))
+        chosen.push(node);
     }
     return chosen;
   }
 
-  #isCovered({ node, distance }: Candidate, chosen: readonly number[]): boolean {
+  /** Whether the node is so near to one of the others. */
+  #isWithin(node: number, distance: number, others: readonly number[]): boolean {
     const estimator = this.#estimator;
     estimator.from(node);
-    for (let start = 0; start < chosen.length; start += rowsAtOnce) {
-      const count = Math.min(rowsAtOnce, chosen.length - start);
-      for (let at = 0; at < count; at++) estimator.batch[at] = chosen[start + at]!;
+    for (let start = 0; start < others.length; start += rowsAtOnce) {
+      const count = Math.min(rowsAtOnce, others.length - start);
+      for (let at = 0; at < count; at++) estimator.batch[at] = others[start + at]!;
       estimator.estimate(count);
-      for (let at = 0; at < count; at++) if (estimator.results[at]! <= distance) return true;
+      for (let at = 0; at < count; at++) if (estimator.results[at]! < distance) return true;
     }
     return false;
   }
@@ -141,10 +178,20 @@ export class Linker {
       const link = words[at] || Atomics.compareExchange(words, at, 0, to);
       if (link === 0 || link === to) return;
     }
-    const links = pages
-      .linksOf(from, level, this.#job.nodeCount)
+    const ranked = this.#ranked(from, [...this.#linksOf(from, level), to]);
+    const { twins, others } = this.#separate(from, ranked);
+    pages.setLinks(from, level, this.#choose(from, others, twins.slice(0, length / 2), length));
+  }
+
+  /** About 0, except with IP. */
+  #ownDistanceOf(node: number): number {
+    return this.#ranked(node, [node])[0]!.distance;
+  }
+
+  #linksOf(node: number, level: number): number[] {
+    return this.#pages
+      .linksOf(node, level, this.#job.nodeCount)
       .filter((link) => this.#isUsable(link));
-    pages.setLinks(from, level, this.#choose(this.#ranked(from, [...links, to]), [], length));
   }
 
   #ranked(origin: number, nodes: readonly number[]): Candidate[] {

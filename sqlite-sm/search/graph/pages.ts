@@ -189,6 +189,10 @@ export class Pages {
       this.bytes[start + at] = fingerprint.charCodeAt(at);
   }
 
+  errorOf(node: number): number {
+    return this.floats[this.factsOf(node) + 1]!;
+  }
+
   /** False for a node that has never had one. */
   hasVector(node: number): boolean {
     return this.floats[this.rowAt(node) >>> 3] !== 0;

@@ -36,6 +36,7 @@ export interface GraphSettings {
 export const graphVectorsMin = 1024;
 /** Each graph takes some gigabytes of address space. With so many more, the minimum doubles. */
 const graphsPerDoubling = 64;
+const oversize = 6;
 
 export class ReplicaGraphs {
   readonly options: ReplicaGraphsOptions;
@@ -70,6 +71,8 @@ export class GraphSlot {
   readonly #shape: GraphShape;
   readonly #saved: SavedGraphs;
   #builder: Builder | undefined;
+  /** Its nodes are not all claimed yet. */
+  #isLoaded = false;
   #isStopped = false;
 
   /** `name`: as for `SavedGraphs`. */
@@ -90,23 +93,44 @@ export class GraphSlot {
   *load(): Task {
     const { metric } = this.#settings;
     this.#take(yield* this.#saved.load(this.#shape, metric, (each) => this.#newIndex(each)));
+    this.#isLoaded = this.index !== undefined;
   }
 
-  *create(sample: Iterable<Decoded>): Task {
+  *create(sample: () => Iterable<Decoded>): Task {
     const { metric, dimensions } = this.#settings;
     this.#take(this.#newIndex(yield* Quantizer.ofSample(metric, dimensions, sample)));
   }
 
-  /** From now on, nodes without owners are removed. */
-  build(): void {
-    if (this.index === undefined) return;
+  /**
+   * Begins to link new nodes and to remove those without owners. A loaded graph waits until its
+   * user `isComplete`, because its nodes have no owners before they are claimed.
+   */
+  build(isComplete: boolean): void {
+    const { index } = this;
+    if (index === undefined || (this.#isLoaded && !isComplete)) return;
     const { options, threads } = this.#graphs;
-    this.#builder ??= new Builder(this.index, this.#saved, {
+    this.#isLoaded = false;
+    this.#builder ??= new Builder(index, this.#saved, {
       scheduler: options.scheduler,
       threads,
-      guard: () => (this.#isStopped ? new Stopped() : undefined),
+      guard: () => (this.#isStopped || this.index !== index ? new Stopped() : undefined),
       onError: (error) => error instanceof Stopped || options.onFailure(error),
     });
+  }
+
+  /** Its memory cannot shrink, so it is replaced when most of that is unused. */
+  get isOversized(): boolean {
+    const { index } = this;
+    if (index === undefined || this.#isLoaded) return false;
+    const slotCount = index.graphs.reduce((sum, { nodeCount }) => sum + nodeCount, 0);
+    return slotCount > oversize * (index.owners.count + this.#graphs.vectorsMin);
+  }
+
+  *discard(): Task {
+    this.#graphs.all.delete(this.index!);
+    this.index = undefined;
+    this.#builder = undefined;
+    yield* this.#saved.discard();
   }
 
   stop(): void {

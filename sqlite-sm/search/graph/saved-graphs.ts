@@ -1,12 +1,11 @@
 // The files of the graphs of one index.
 //
-//   NAME.G.C.vectors    the rows and facts of some pages of graph G; written when they have changed
-//   NAME.G.C.links      their lists; written each time
-//   NAME.manifest       the center, and which nodes were linked when the saving began; written last
+//   NAME.TOKEN.vectors   the rows and facts of some pages; written again when one has changed
+//   NAME.TOKEN.links     their lists; written each time
+//   NAME.manifest        the center, the names of these files, and which nodes are linked
 //
-// Linking goes on while a graph is saved, and a crash can leave newer files beside the manifest.
-// That does no harm: a node counts as linked only if the manifest says so, for the vector that it
-// has now.
+// The manifest is replaced last, so a crash leaves the files of the previous one. Linking goes on
+// while a graph is saved: a node counts as linked only if it was before the first list was copied.
 
 import { Buffer } from 'node:buffer';
 import type { Work } from '../../base/work.js';
@@ -24,23 +23,17 @@ const format = 1;
 const chunkBytes = 8 * 1024 * 1024;
 
 interface Manifest {
-  readonly format: number;
-  readonly metric: Metric;
-  readonly shape: GraphShape;
-  /** Tells these files from those of an earlier graph with the same name. */
-  readonly id: number;
-  /** Counts the attempts to save. */
-  readonly serial: number;
-  readonly graphs: readonly { readonly nodeCount: number; readonly generation: number }[];
+  /** The format, the metric and the shape. */
+  readonly layout: string;
+  /** By graph. */
+  readonly nodeCounts: readonly number[];
+  /** By the key of a chunk. */
+  readonly files: readonly (readonly [key: string, name: string])[];
 }
 
-/** The first part of a file of pages. */
-interface ChunkHeader extends Pick<Manifest, 'id' | 'serial'> {
-  readonly generation: number;
-}
-
+/** The vectors or the links of some pages. */
 interface Chunk {
-  readonly name: string;
+  readonly key: string;
   readonly kind: 'vectors' | 'links';
   readonly firstPage: number;
   readonly endPage: number;
@@ -49,51 +42,54 @@ interface Chunk {
 export class SavedGraphs {
   readonly #name: string;
   readonly #files: SegmentFiles;
-  #id: number;
-  #serial = 0;
+  readonly #random: () => number;
+  /** By the key of a chunk: the file that the manifest names. */
+  #saved = new Map<string, string>();
 
   /** `name` begins with the id of an index and a hyphen, and has no dot. */
   constructor(name: string, files: SegmentFiles, random: () => number) {
     this.#name = name;
     this.#files = files;
-    this.#id = Math.floor(random() * 2 ** 52);
+    this.#random = random;
   }
 
-  /** Returns how many bytes it has written. No dead nodes may be removed meanwhile. */
-  *save(index: GraphIndex): Task<number> {
-    const [id, serial] = [this.#id, ++this.#serial];
-    const graphs = index.graphs.map(({ nodeCount, generation }) => ({ nodeCount, generation }));
-    const checks: Uint8Array[] = [];
-    for (const [at, { nodeCount }] of graphs.entries()) {
-      checks.push(partOf(yield* checksOf(index.graphs[at]!, nodeCount)));
-    }
-    let byteLength = 0;
-    for (const [at, { nodeCount, generation }] of graphs.entries()) {
-      const graph = index.graphs[at]!;
-      for (const chunk of this.#chunksOf(graph, nodeCount)) {
-        const { kind, firstPage, endPage } = chunk;
-        const { changedPages } = graph;
-        if (kind === 'vectors' && !changedPages.slice(firstPage, endPage).includes(true)) continue;
-        const parts = [jsonPart({ id, serial, generation } satisfies ChunkHeader)];
-        for (let page = firstPage; page < endPage; page++) {
-          if (kind === 'vectors') changedPages[page] = false;
-          parts.push(new Uint8Array(partOfPage(graph.pages, page, kind)));
-          byteLength += parts.at(-1)!.length;
-          yield;
-        }
-        if (yield* this.#write(chunk.name, parts)) continue;
-        if (kind === 'vectors') changedPages[firstPage] = true;
-        return byteLength;
+  /** Returns whether it has succeeded. No dead nodes may be removed meanwhile. */
+  *save(index: GraphIndex, onWritten: (byteLength: number) => void): Task<boolean> {
+    const { shape, quantizer, graphs } = index;
+    const nodeCounts = graphs.map(({ nodeCount }) => nodeCount);
+    const linked: Uint8Array[] = [];
+    const files = new Map(this.#saved);
+    let isWritten = true;
+    for (const [at, nodeCount] of nodeCounts.entries()) {
+      const graph = graphs[at]!;
+      const flags = new Uint8Array(nodeCount);
+      linked.push(flags);
+      yield* graph.each(states.linked, (node) => {
+        if (node < nodeCount) flags[node] = 1;
+      });
+      for (const chunk of chunksOf(graph, nodeCount)) {
+        const hasChanged = graph.changedPages.slice(chunk.firstPage, chunk.endPage).includes(true);
+        if (!isWritten || (chunk.kind === 'vectors' && !hasChanged && files.has(chunk.key)))
+          continue;
+        const token = Math.floor(this.#random() * 2 ** 52).toString(36);
+        const name = `${this.#name}.${token}.${chunk.kind}`;
+        const parts = yield* copyOf(graph, chunk);
+        files.set(chunk.key, name);
+        isWritten = yield* this.#write(name, parts);
+        onWritten(parts.length * parts[0]!.length);
       }
     }
-    const { shape, quantizer } = index;
-    const manifest: Manifest = { format, metric: quantizer.metric, shape, id, serial, graphs };
-    yield* this.#write(`${this.#name}.manifest`, [
-      jsonPart(manifest),
-      partOf(quantizer.center),
-      ...checks,
-    ]);
-    return byteLength;
+    const manifest: Manifest = {
+      layout: layoutOf(shape, quantizer.metric),
+      nodeCounts,
+      files: [...files],
+    };
+    const parts = [Buffer.from(JSON.stringify(manifest)), partOf(quantizer.center), ...linked];
+    isWritten &&= yield* this.#write(`${this.#name}.manifest`, parts);
+    if (isWritten) this.#saved = files;
+    else for (const { changedPages } of graphs) changedPages.fill(true);
+    this.#removeUnused(yield* this.#list());
+    return isWritten;
   }
 
   /** Undefined if none is saved with this shape and metric. Its nodes have no owners. */
@@ -102,74 +98,56 @@ export class SavedGraphs {
     metric: Metric,
     create: (quantizer: Quantizer) => GraphIndex | undefined,
   ): Task<GraphIndex | undefined> {
-    const name = `${this.#name}.manifest`;
-    const names = yield* this.#list();
-    const saved = names.includes(name) ? yield* this.#read(name) : undefined;
+    const [names, own] = [yield* this.#list(), `${this.#name}.manifest`];
+    const saved = names.includes(own) ? yield* this.#read(own) : undefined;
     const parts = saved && new PartReader(saved);
-    const manifest = parts && jsonOf<Manifest>(parts.take(Uint8Array));
-    const wanted = JSON.stringify([format, metric, shape]);
-    if (
-      !manifest ||
-      JSON.stringify([manifest.format, manifest.metric, manifest.shape]) !== wanted
-    ) {
-      for (const each of names) this.#files.remove(each);
-      return undefined;
-    }
-    const index = create(new Quantizer(metric, parts.take(Float64Array).slice()));
-    if (index === undefined) return undefined;
-    this.#id = manifest.id;
-    // The last attempt may have left files with the next number.
-    this.#serial = manifest.serial + 1;
-    for (const [at, { nodeCount, generation }] of manifest.graphs.entries()) {
-      const graph = index.graphs[at] ?? index.addGraph();
-      const checks = parts.take(Int32Array);
+    const manifest =
+      parts && (JSON.parse(bufferView(parts.take(Uint8Array)).toString()) as Manifest);
+    const fits = manifest?.layout === layoutOf(shape, metric);
+    const index = fits
+      ? create(new Quantizer(metric, parts!.take(Float64Array).slice()))
+      : undefined;
+    if (index !== undefined) this.#saved = new Map(manifest!.files);
+    this.#removeUnused(names);
+    for (const [at, nodeCount] of index ? manifest!.nodeCounts.entries() : []) {
+      const graph = index!.graphs[at] ?? index!.addGraph();
+      const linked = parts!.take(Uint8Array);
       while (graph.nodeCount < nodeCount) {
         graph.extend(Math.min(nodeCount, graph.nodeCount + 64 * pageNodes));
         yield;
       }
-      const isWhole = yield* this.#loadPages(graph, { ...manifest, generation });
-      graph.generation = isWhole ? generation : generation + 1;
-      yield* restoreNodes(index, graph, isWhole ? checks : undefined);
+      const isWhole = yield* this.#loadPages(graph);
+      yield* restoreNodes(index!, graph, isWhole ? linked : undefined);
     }
     return index;
   }
 
-  /**
-   * Returns false if a file is missing, damaged or too old, so that the links cannot be trusted.
-   */
-  *#loadPages(graph: Graph, expected: ChunkHeader): Task<boolean> {
+  *discard(): Task {
+    this.#saved = new Map();
+    this.#removeUnused(yield* this.#list());
+  }
+
+  /** Returns false if a file is missing or damaged, so that the links cannot be trusted. */
+  *#loadPages(graph: Graph): Task<boolean> {
     let isWhole = true;
-    for (const { name, kind, firstPage, endPage } of this.#chunksOf(graph, graph.nodeCount)) {
-      const [first, ...parts] = (yield* this.#read(name)) ?? [];
-      const header = first && jsonOf<ChunkHeader>(first);
-      const isOwn = header?.id === expected.id && parts.length >= endPage - firstPage;
-      const isFit =
-        kind === 'vectors' ||
-        (isOwn && header.serial >= expected.serial && header.generation === expected.generation);
-      if (!isOwn || !isFit) {
+    for (const { key, kind, firstPage, endPage } of chunksOf(graph, graph.nodeCount)) {
+      const parts = yield* this.#read(this.#saved.get(key)!);
+      if (parts === undefined) {
         isWhole = false;
-        if (kind === 'vectors') graph.changedPages[firstPage] = true;
-        continue;
+        this.#saved.delete(key);
       }
-      for (let page = firstPage; page < endPage; page++) {
-        partOfPage(graph.pages, page, kind).set(parts[page - firstPage]!);
+      for (const [at, part] of parts?.slice(0, endPage - firstPage).entries() ?? []) {
+        partOfPage(graph.pages, firstPage + at, kind).set(part);
         yield;
       }
     }
     return isWhole;
   }
 
-  #chunksOf({ pages, position }: Graph, nodeCount: number): Chunk[] {
-    const pageCount = Math.ceil(nodeCount / pageNodes);
-    return (['vectors', 'links'] as const).flatMap((kind) => {
-      const step = Math.ceil(chunkBytes / partOfPage(pages, 0, kind).length);
-      return Array.from({ length: Math.ceil(pageCount / step) }, (_, at) => ({
-        name: `${this.#name}.${position}.${at}.${kind}`,
-        kind,
-        firstPage: at * step,
-        endPage: Math.min(pageCount, (at + 1) * step),
-      }));
-    });
+  #removeUnused(names: readonly string[]): void {
+    const used = new Set(this.#saved.values());
+    if (used.size > 0) used.add(`${this.#name}.manifest`);
+    for (const name of names) if (!used.has(name)) this.#files.remove(name);
   }
 
   *#list(): Task<string[]> {
@@ -187,29 +165,42 @@ export class SavedGraphs {
   }
 }
 
+function layoutOf(shape: GraphShape, metric: Metric): string {
+  return JSON.stringify([format, metric, shape]);
+}
+
+function chunksOf({ pages, position }: Graph, nodeCount: number): Chunk[] {
+  const pageCount = Math.ceil(nodeCount / pageNodes);
+  // The lists come first, so that they have few links to nodes that the manifest lacks.
+  return (['links', 'vectors'] as const).flatMap((kind) => {
+    const step = Math.ceil(chunkBytes / partOfPage(pages, 0, kind).length);
+    return Array.from({ length: Math.ceil(pageCount / step) }, (_, at) => ({
+      key: `${position} ${kind} ${at}`,
+      kind,
+      firstPage: at * step,
+      endPage: Math.min(pageCount, (at + 1) * step),
+    }));
+  });
+}
+
 function partOfPage(pages: Pages, page: number, kind: Chunk['kind']): Uint8Array {
   const [start, end] = kind === 'vectors' ? [0, pages.listsAt] : [pages.listsAt, pages.listsEnd];
   return new Uint8Array(pages.bytes.buffer, pages.pageAt(page * pageNodes) + start, end - start);
 }
 
-/** A part of the fingerprint that is never 0. */
-function checkOf({ pages }: Graph, node: number): number {
-  return pages.words[pages.fingerprintAt(node) >>> 2]! | 1;
+function* copyOf(graph: Graph, { kind, firstPage, endPage }: Chunk): Work<Uint8Array[]> {
+  const parts: Uint8Array[] = [];
+  for (let page = firstPage; page < endPage; page++) {
+    if (kind === 'vectors') graph.changedPages[page] = false;
+    parts.push(new Uint8Array(partOfPage(graph.pages, page, kind)));
+    yield;
+  }
+  return parts;
 }
 
-/** By node: its check if it is linked, or 0. */
-function* checksOf(graph: Graph, nodeCount: number): Work<Int32Array> {
-  const checks = new Int32Array(nodeCount);
-  yield* graph.each(states.linked, (node) => {
-    if (node < nodeCount) checks[node] = checkOf(graph, node);
-  });
-  return checks;
-}
-
-function* restoreNodes(index: GraphIndex, graph: Graph, checks: Int32Array | undefined): Work {
+function* restoreNodes(index: GraphIndex, graph: Graph, linked: Uint8Array | undefined): Work {
   yield* graph.each(states.free, (node) => {
-    const isLinked = graph.pages.hasVector(node) && checks?.[node] === checkOf(graph, node);
-    if (!isLinked || !index.register(graph, node)) return;
+    if (linked?.[node] !== 1 || !index.register(graph, node)) return;
     graph.setState(node, states.linked);
     graph.deadCount++;
   });
@@ -217,12 +208,4 @@ function* restoreNodes(index: GraphIndex, graph: Graph, checks: Int32Array | und
     if (graph.pages.hasVector(node) && index.register(graph, node)) graph.unlink(node);
   });
   yield* graph.chooseEntry();
-}
-
-function jsonPart(value: object): Uint8Array {
-  return Buffer.from(JSON.stringify(value));
-}
-
-function jsonOf<Value>(part: Uint8Array): Value {
-  return JSON.parse(bufferView(part).toString()) as Value;
 }

@@ -98,7 +98,7 @@ function* offerInOrder(
   for (const { graph, node, estimate } of found) {
     if (collector.limit === Number.POSITIVE_INFINITY) usedCount++;
     else {
-      const error = graph.pages.floats[graph.pages.factsOf(node) + 1]!;
+      const error = graph.pages.errorOf(node);
       if (estimate - index.quantizer.marginOf(query, estimate, error) > collector.limit)
         return usedCount;
     }

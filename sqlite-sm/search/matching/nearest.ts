@@ -40,7 +40,7 @@ export class NearestMatches implements Collector {
   #index: GraphIndex | undefined;
   #best!: Best<Neighbour>;
   /** The keys that the graph has led to. A document may have several nodes. */
-  #found = new Set<Bytes>();
+  #offered = new Set<Bytes>();
   /** The exact distance of the node that is being offered, once it is known. */
   #nodeDistance: number | undefined;
   #offerCount = 0;
@@ -65,7 +65,8 @@ export class NearestMatches implements Collector {
   /** They need not be visible. */
   *add(matches: Matches): Work<boolean> {
     const column = matches.segment.vectors.get(this.#nearest.field);
-    if (column instanceof GraphColumn) {
+    // An index has two graphs for a field only while one replaces the other.
+    if (column instanceof GraphColumn && column.index === (this.#index ?? column.index)) {
       this.#index = column.index;
       this.#inGraph.set(matches.segment, matches);
     } else if (column !== undefined) this.#others.push(matches);
@@ -100,15 +101,16 @@ export class NearestMatches implements Collector {
 
   offer(location: number, isRepeated: boolean): boolean {
     if (!isRepeated) this.#nodeDistance = undefined;
-    const segment = this.#view.contents.places[location >>> 16];
-    if (segment !== undefined) this.#offerDocument(segment, location & 0xffff);
+    const [segment, document] = [this.#view.contents.places[location >>> 16], location & 0xffff];
+    // Otherwise the label is of a later segment in the same place, or follows among the removals.
+    if (segment?.documents.isCurrent(document)) this.#offerDocument(segment, document);
     // A JSON document may have thousands of vectors, and a hash may have to be read from the disk.
-    return ++this.#offerCount % 4 === 0;
+    return this.#nodeDistance === undefined || ++this.#offerCount % 4 === 0;
   }
 
   clear(): void {
     this.#vector.limit = Number.POSITIVE_INFINITY;
-    this.#found = new Set();
+    this.#offered = new Set();
     this.#best = new Best<Neighbour>(
       this.#nearest.count,
       (a, b) => a.distances[0] - b.distances[0] || (a.key < b.key ? -1 : 1),
@@ -152,14 +154,13 @@ export class NearestMatches implements Collector {
     const isDense = documents[document] === document;
     const at = isDense ? document : seek(documents, 0, documents.length, document);
     if (documents[at] !== document || !isVisible(this.#view, segment, document)) return;
+    const key = segment.documents.keys.at(document);
+    if (this.#offered.has(key)) return;
+    this.#offered.add(key);
     const column = segment.vectors.get(this.#nearest.field) as GraphColumn;
     const distance = this.#nodeDistance ?? column.distanceOf(this.#vector, document);
     if (column.hasOneVectorEach) this.#nodeDistance = distance;
-    if (!(distance <= this.limit && Number.isFinite(distance))) return;
-    const key = segment.documents.keys.at(document);
-    if (this.#found.has(key)) return;
-    this.#found.add(key);
-    this.#keep(matches, at, distance, key);
+    if (distance <= this.limit && Number.isFinite(distance)) this.#keep(matches, at, distance, key);
   }
 
   #keep(

@@ -183,7 +183,7 @@ export class Indexer {
   *#work(): Task {
     for (let count = 1; count > 0; ) {
       count = this.#batches.length > 0 ? yield* this.#indexBatch() : yield* this.#indexBacklog();
-      if (this.#loading === undefined) yield* this.contents.growGraphs();
+      if (this.#loading === undefined) yield* this.contents.growGraphs(this.isComplete);
       if (this.#scan === undefined) count += yield* this.#clean(Math.max(count, keysPerTurn));
       // A batch adds old versions of keys, whose later changes may have been forgotten.
       else if (this.#batches.length === 0) count += yield* this.#goOnScanning(this.#scan);

@@ -95,6 +95,8 @@ export class SetGraphs {
     if (gone.length > 0) removeOtherFiles(keyspace, this.#graphs.options.files);
     let count = 0;
     for (const [rows, number] of present) {
+      // It may have changed during a pause, and is then visited again.
+      if (!rows.isWatched) continue;
       if (!this.#indexers.has(rows)) {
         const indexer = new SetIndexer(
           rows,

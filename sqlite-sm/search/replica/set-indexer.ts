@@ -7,9 +7,10 @@
 import type { Element } from '../../base/element.js';
 import type { Work } from '../../base/work.js';
 import { paddedLength } from '../../simd/kernels.js';
+import { type SetGraph, setGraphs } from '../../types/vector-set/graph.js';
 import type { Nearest } from '../../types/vector-set/nearest.js';
 import { decode } from '../../types/vector-set/vectors.js';
-import { type IndexedVectors, type SetGraph, VectorSetView } from '../../types/vector-set/view.js';
+import { type IndexedVectors, VectorSetView } from '../../types/vector-set/view.js';
 import { grown } from '../base/arrays.js';
 import type { Task } from '../base/scheduler.js';
 import { bytesPerYield } from '../graph/graph.js';
@@ -64,7 +65,7 @@ export class SetIndexer implements SetGraph {
       buildWidth,
     });
     this.#step = Math.ceil(bytesPerYield / 16 / (256 + dimensions));
-    rows.graph = this;
+    setGraphs.set(rows, this);
   }
 
   get byteLength(): number {
@@ -85,7 +86,7 @@ export class SetIndexer implements SetGraph {
   stop(): void {
     this.#isStopped = true;
     this.#slot.stop();
-    this.#rows.graph = undefined;
+    setGraphs.delete(this.#rows);
   }
 
   *offerNearest(nearest: Nearest, ef = defaultEf): Work {
@@ -135,13 +136,17 @@ export class SetIndexer implements SetGraph {
     if (!this.#isLoaded) yield* this.#slot.load();
     this.#isLoaded = true;
     while (this.#hasWork) {
-      if (this.#slot.index === undefined) yield* this.#slot.create(this.#sample());
+      if (this.#slot.index === undefined) yield* this.#slot.create(() => this.#sample());
       const { index } = this.#slot;
       if (index === undefined) break;
       const { lastNumber } = this.#rows;
       yield* this.#walk(this.#lastNumber + 1, lastNumber, (element) => this.#add(index, element));
       if (this.#hasManyStale(index)) yield* this.#removeStale(index);
-      this.#slot.build();
+      this.#slot.build(true);
+      if (this.#slot.isOversized) {
+        [this.#lastNumber, this.#owners] = [0, new Int32Array(0)];
+        yield* this.#slot.discard();
+      }
       yield;
     }
     this.#isWorking = false;
@@ -176,7 +181,8 @@ export class SetIndexer implements SetGraph {
   /** Visits the elements with numbers from `from` to `to`, only between two records. */
   *#walk(from: number, to: number, visit: (element: Element) => void): Task {
     for (let next = from, left = 0; left === 0; yield) {
-      while (this.#host.isMidTransaction) yield this.#graphs.options.scheduler.sleep(1);
+      while (this.#host.isMidTransaction || !this.#host.isReadable)
+        yield this.#graphs.options.scheduler.sleep(10);
       left = this.#step;
       this.#view.walk(next, (element) => {
         if (element.number > to) return false;

@@ -33,7 +33,9 @@ export class QuantizedRows {
   /** Begins with the rows of `sample`. Their bias is minus infinity, which saves quantizing. */
   static ofSample(field: VectorField, sample: Rows): QuantizedRows {
     const { metric, dimensions } = field;
-    const quantizer = finish(Quantizer.ofSample(metric, dimensions, decodedRows(field, sample)));
+    const quantizer = finish(
+      Quantizer.ofSample(metric, dimensions, () => decodedRows(field, sample)),
+    );
     const quantized = new QuantizedRows(quantizer);
     const rows = quantized.#rows;
     for (let row = 0; row < sample.count; row++) {

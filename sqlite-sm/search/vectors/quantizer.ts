@@ -48,6 +48,8 @@ const rounding = 1e-9;
 const underflow = 1e-150;
 /** An estimate is rarely off by more than so many standard deviations. */
 const deviations = 3;
+/** So much longer than the median, a vector is left out of the center. */
+const outlier = 8;
 
 let centered = new Float64Array(0);
 
@@ -63,15 +65,26 @@ export class Quantizer {
     this.#squaredCenterNorm = center.reduce((sum, element) => sum + element * element, 0);
   }
 
-  /** The center is the mean of some vectors. Any other one would be correct too. */
-  static *ofSample(metric: Metric, dimensions: number, sample: Iterable<Decoded>): Work<Quantizer> {
+  /**
+   * The center is the mean of some vectors. Any other one would be correct too, but one huge vector
+   * would move it so far that all others look alike.
+   */
+  static *ofSample(
+    metric: Metric,
+    dimensions: number,
+    sample: () => Iterable<Decoded>,
+  ): Work<Quantizer> {
+    const squaredNorms: number[] = [];
+    for (const { squaredNorm } of sample()) yield void squaredNorms.push(squaredNorm);
+    const median = squaredNorms.sort((a, b) => a - b)[squaredNorms.length >>> 1] ?? 0;
     const sums = new Float64Array(paddedLength(dimensions));
     let count = 0;
-    for (const { elements, squaredNorm } of sample) {
+    for (const { elements, squaredNorm } of sample()) {
+      yield;
+      if (squaredNorm > outlier * outlier * median) continue;
       const scale = scaleOf(metric, squaredNorm);
       for (let at = 0; at < sums.length; at++) sums[at]! += elements[at]! * scale;
       count++;
-      yield;
     }
     return new Quantizer(
       metric,
@@ -133,7 +146,10 @@ export class Quantizer {
     const across = this.metric === 'IP' ? query.norm : Math.sqrt(2 * Math.max(0, estimate));
     // Errors point in any direction, so only a small part of them lies along the difference.
     const share = Math.min(1, deviations / Math.sqrt(this.center.length));
-    return errors * (share * across + errors / 2);
+    return (
+      errors * (share * across + errors / 2) +
+      rounding * (Math.abs(query.bias) + query.norm * query.norm)
+    );
   }
 }
 

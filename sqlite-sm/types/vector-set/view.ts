@@ -6,34 +6,19 @@
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import type { Element } from '../../base/element.js';
-import type { Work } from '../../base/work.js';
 import { IndexedElements } from '../../keyspace/containers/indexed-elements.js';
 import type { PackedLayout } from '../../keyspace/containers/packed-elements.js';
 import type { Large } from '../../memory/large-values.js';
 import type { NameHash } from '../../memory/name-hash.js';
 import type { Undo } from '../../memory/undo.js';
-import type { Nearest } from './nearest.js';
 import { type Header, headRowCount, readHeader, type Shape } from './shape.js';
 import { decode, vectorEnd, vectorStart } from './vectors.js';
-
-/**
- * The graph that a replica has built for a set (search/replica/set-indexer.ts). It is no part of
- * the state, so only reads outside scripts and transactions may use it.
- */
-export interface SetGraph {
-  /** Offers the elements that are probably the nearest. */
-  offerNearest(nearest: Nearest, ef: number | undefined): Work;
-  /** For each level from 0 on, the numbers of its neighbours. Undefined if it is not linked yet. */
-  neighboursOf(element: Element): number[][] | undefined;
-}
 
 /** A set gets its graph with twice as many elements, and loses it below this. */
 const watchedCountMin = 512;
 
 /** The rows of a large vector set. */
 export class IndexedVectors extends IndexedElements {
-  /** A copy does not have it. */
-  graph: SetGraph | undefined;
   readonly #copy: () => IndexedVectors;
 
   constructor(hash: NameHash, undo: Undo, layout: PackedLayout, source?: IndexedVectors) {

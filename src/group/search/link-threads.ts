@@ -65,24 +65,30 @@ const queue: (readonly [LinkJob, Done])[] = [];
 
 /** `count`: how many threads the server may use. */
 export function linkThreads(count: number): LinkThreads {
-  const dispatch = (): void => {
-    while (queue.length > 0) {
-      const thread = nextThread(count);
-      if (thread === undefined) return;
-      const [job, done] = queue.shift()!;
-      thread.run(job, (error) => {
-        dispatch();
-        done(error);
-      });
-    }
-  };
   return {
     count,
     run(job, done) {
       queue.push([job, done]);
-      dispatch();
+      dispatch(count);
     },
   };
+}
+
+function dispatch(countMax: number): void {
+  while (queue.length > 0) {
+    const [job, done] = queue[0]!;
+    try {
+      const thread = nextThread(countMax);
+      if (thread === undefined) return;
+      thread.run(job, (error) => {
+        dispatch(countMax);
+        done(error);
+      });
+    } catch (error) {
+      setImmediate(done, error);
+    }
+    queue.shift();
+  }
 }
 
 /** The one with the fewest jobs, or a new one. Undefined if all are busy. */

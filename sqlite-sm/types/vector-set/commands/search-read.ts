@@ -6,9 +6,9 @@ import { errorReply, errors, type Reply } from '../../../../resp/index.js';
 import { finish, type Work } from '../../../base/work.js';
 import { SlicedRead } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
+import { type SetGraph, setGraphs } from '../graph.js';
 import { QueryError } from '../query-error.js';
 import { type VectorSet, vectorSetType } from '../vector-set.js';
-import type { IndexedVectors, SetGraph } from '../view.js';
 
 export interface Search {
   readonly name: string;
@@ -67,7 +67,7 @@ export class SearchRead extends SlicedRead {
     if (!set) return set === null ? errors.wrongType : this.#search.withoutKey;
     const prepared = this.#search.prepare(set, this.#args);
     if (typeof prepared !== 'function') return prepared;
-    const work = prepared((set.data.large as IndexedVectors | undefined)?.graph);
+    const work = prepared(set.data.large && setGraphs.get(set.data.large));
     const reply = runSlice(work);
     if (reply === undefined) this.#work = set.keepView() ? work : prepared();
     return reply;

@@ -1,6 +1,7 @@
 // KNN and ranges on a field that has a graph.
 
 import assert from 'node:assert/strict';
+import { Linker, type LinkThreads } from '../../../../sqlite-sm/index.js';
 import { removeDirectories } from '../../machine-fixture.js';
 import { fieldOf, metrics, plainDistance, range, valuesOf, vectorOf } from '../vectors/fixture.js';
 import { GraphHarness, keysOf, type Settings, settleFully } from './fixture.js';
@@ -123,6 +124,72 @@ describe('An HNSW field', () => {
     const vector = near();
     const narrow = 'EF_RUNTIME 10 HYBRID_POLICY BATCHES';
     assert.deepEqual(harness.nearest(vector, '*', narrow), harness.truth(vector));
+  });
+
+  for (const metric of ['COSINE', 'IP'] as const) {
+    it(`finds all of many vectors that differ only by rounding: ${metric}`, () => {
+      const harness = open({ field: fieldOf('FLOAT32', 8, metric) });
+      const originals = range(24).map(() => valuesOf(harness.field, harness.draw()));
+      for (const at of range(600)) {
+        const noisy = (index: number) => originals[at % 24]![index]! + 1e-7 * harness.random();
+        harness.put(at, vectorOf(harness.field, noisy));
+      }
+      settleFully(harness);
+      assert.equal(harness.recall(), 1);
+    });
+  }
+
+  it('is not misled by one huge vector among its first', () => {
+    const harness = open();
+    harness.put(
+      1000,
+      vectorOf(harness.field, () => 3e38),
+    );
+    assert(harness.fill(300).recall() >= 0.95);
+  });
+
+  it('does not take a label for that of the segment that had its place before', () => {
+    const harness = open({ yieldsMax: 1 }).fill(200);
+    // One of these documents is alone in a new segment.
+    for (let at = 1000; at < 1000 + 128; at++) {
+      harness.put(at);
+      harness.settle();
+      const vector = harness.model.get(7)!;
+      const asked = harness.ask(['FT.SEARCH', ...harness.argsOf(vector)]);
+      harness.turn();
+      harness.delete(at);
+      harness.put(at, vector);
+      harness.settle();
+      assert.equal(keysOf(asked.reply)[0], 7);
+      harness.put(at);
+    }
+  });
+
+  it('repeats a job whose thread has failed', () => {
+    const failures: unknown[] = [];
+    const linkThreads: LinkThreads = {
+      count: 1,
+      run(job, done) {
+        if (failures.length === 0) return harness.files.later(() => done('no thread'));
+        const linker = new Linker(job, 1);
+        for (const node of job.nodes) linker.run(node);
+        harness.files.later(done);
+      },
+    };
+    const harness = open({ linkThreads, onFailure: (error) => failures.push(error) });
+    harness.fill(200);
+    assert.deepEqual([failures, harness.engine.statistics.unlinkedCount], [['no thread'], 0]);
+  });
+
+  it('gets a smaller graph when most vectors are gone', () => {
+    const harness = open().fill(1000);
+    const { byteLength } = harness.engine.statistics;
+    for (const at of range(920)) harness.delete(at);
+    assert.equal(harness.recall(), 1);
+    settleFully(harness);
+    assert.equal(harness.engine.statistics.graphVectorCount, 80);
+    assert(harness.engine.statistics.byteLength < byteLength / 3);
+    assert.equal(harness.recall(), 1);
   });
 
   it('keeps the node of a document whose other fields change', () => {

@@ -59,7 +59,8 @@ describe('A saved graph', () => {
     assert.equal(restart(), 20);
   });
 
-  it('is used without the segments', () => {
+  it('is used without the segments, although its nodes are claimed only slowly', () => {
+    harness.fill(1500);
     for (const name of namesOf('')) if (!name.includes('.')) harness.files.saved.delete(name);
     assert.equal(restart(), 0);
   });
@@ -71,15 +72,22 @@ describe('A saved graph', () => {
     });
   }
 
-  it('is not trusted with links that are older than its manifest', () => {
-    const old = namesOf('.links').map((name) => [name, harness.files.saved.get(name)!] as const);
-    replace(20);
+  it('writes only the vectors that have changed, and removes the files that it replaces', () => {
+    const [vectors, links] = [namesOf('.vectors'), namesOf('.links')];
+    for (const at of range(20)) harness.put(1000 + at);
     settleFully(harness);
-    for (const [name, parts] of old) harness.files.saved.set(name, parts);
-    assert(restart() >= 300);
+    assert.deepEqual(
+      namesOf('.vectors').map((name) => vectors.includes(name)),
+      [true, false],
+    );
+    assert.deepEqual(
+      namesOf('.links').map((name) => links.includes(name)),
+      [false, false],
+    );
+    assert.equal(restart(), 0);
   });
 
-  for (const writeCount of range(4)) {
+  for (const writeCount of range(5)) {
     it(`is used after a crash behind file ${writeCount} of the next saving`, () => {
       const { files } = harness;
       const write = files.write.bind(files);
@@ -93,8 +101,8 @@ describe('A saved graph', () => {
       }
       settleFully(harness);
       assert(left < 0);
-      const unlinkedCount = restart();
-      assert(unlinkedCount >= 70 && unlinkedCount <= 140, `${unlinkedCount} are unlinked`);
+      assert.equal(restart(), 70);
+      assert.equal(namesOf('.links').length, 2);
     });
   }
 
