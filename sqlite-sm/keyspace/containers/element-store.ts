@@ -103,6 +103,7 @@ export class ElementStore {
     return length;
   }
 
+  /** NaN for a free one. */
   numberOf(element: number): number {
     return (this.#chunks[element >>> chunkShift] as Float64Array)[
       2 * (element & chunkMask)
@@ -137,6 +138,7 @@ export class ElementStore {
   free(element: number): void {
     this.freeBlock(this.blockOf(element));
     this.setBlock(element, this.#free);
+    this.#ownChunk(element)[2 * (element & chunkMask)] = Number.NaN;
     this.#free = element + 1;
   }
 

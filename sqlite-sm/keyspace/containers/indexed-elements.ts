@@ -244,6 +244,26 @@ export class IndexedElements implements Large {
     );
   }
 
+  /**
+   * As `walk`. An element keeps its place until it is removed, also in a copy. Places are dense,
+   * and differ between replicas.
+   */
+  walkPlaces(from: number, onElement: (element: Element, place: number) => boolean): void {
+    this.#order.walk(
+      (element) => this.#store.numberOf(element) < from,
+      (element) => onElement(this.#store.elementAt(element), element),
+    );
+  }
+
+  /** Between two commands: whether the element with this number is still in this place. */
+  isIn(place: number, number: number): boolean {
+    return place < this.#store.end && this.#store.numberOf(place) === number;
+  }
+
+  elementIn(place: number): Element {
+    return this.#store.elementAt(place);
+  }
+
   visit(onStored: OnStored): void {
     this.#order.walkFrom(0, (element) => this.#store.show(element, onStored));
   }

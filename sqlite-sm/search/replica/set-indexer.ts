@@ -1,14 +1,15 @@
 // Keeps the graph of one vector set up to date, and searches it.
 //
-// The labels are the numbers of elements, and a new vector has a higher number than all before it.
-// So nothing has to be noted while commands are applied: the elements behind the last one that the
-// graph has are scanned, and a label whose element is gone is passed over until it is removed.
+// A new vector has a higher number than all before it. So nothing has to be noted while commands
+// are applied: the elements behind the last one that the graph has are scanned. The labels are the
+// places of elements, and one whose element is gone is passed over until it is removed.
 
 import type { Element } from '../../base/element.js';
 import type { Work } from '../../base/work.js';
 import { paddedLength } from '../../simd/kernels.js';
 import { type SetGraph, setGraphs } from '../../types/vector-set/graph.js';
 import type { Nearest } from '../../types/vector-set/nearest.js';
+import { headRowCount } from '../../types/vector-set/shape.js';
 import { decode } from '../../types/vector-set/vectors.js';
 import { type IndexedVectors, VectorSetView } from '../../types/vector-set/view.js';
 import { grown } from '../base/arrays.js';
@@ -21,7 +22,8 @@ import type { Decoded } from '../vectors/distances.js';
 import type { SearchHost } from './host.js';
 
 /** Finding the removed elements takes a pass over all. */
-const staleShareMax = 1 / 32;
+const staleShareMax = 1 / 128;
+const placesPerYield = 2048;
 
 let floats = new Float32Array(0);
 let elements = new Float64Array(0);
@@ -39,8 +41,9 @@ export class SetIndexer implements SetGraph {
   readonly #step: number;
   /** The graph has the elements up to this number. */
   #lastNumber = 0;
-  /** In the order of their labels. */
+  /** By place: its owner or 0, and the number of the element that the graph has for it. */
   #owners: Int32Array = new Int32Array(0);
+  #numbers: Float64Array = new Float64Array(0);
   #isLoaded = false;
   #isWorking = false;
   #isStopped = false;
@@ -69,7 +72,7 @@ export class SetIndexer implements SetGraph {
   }
 
   get byteLength(): number {
-    return (this.#slot.index?.byteLength ?? 0) + this.#owners.byteLength;
+    return (this.#slot.index?.byteLength ?? 0) + this.#owners.byteLength + this.#numbers.byteLength;
   }
 
   /** The set may have changed. */
@@ -97,10 +100,11 @@ export class SetIndexer implements SetGraph {
       get limit() {
         return nearest.limit;
       },
-      offer(number: number): boolean {
-        const element = number <= lastNumber ? view.elementAt(number) : undefined;
+      offer: (place: number): boolean => {
+        const number = this.#numbers[place]!;
+        const element = number <= lastNumber ? view.elementIn(place, number) : undefined;
         if (element !== undefined) nearest.offer(element);
-        return element === undefined || nearest.shouldPause();
+        return nearest.shouldPause();
       },
       clear: () => nearest.clear(),
     };
@@ -116,7 +120,8 @@ export class SetIndexer implements SetGraph {
   }
 
   neighboursOf(element: Element): number[][] | undefined {
-    return this.#slot.index?.neighboursOf(this.#fingerprintOf(element));
+    const levels = this.#slot.index?.neighboursOf(this.#fingerprintOf(element));
+    return levels?.map((places) => places.map((place) => this.#numbers[place]!));
   }
 
   get #hasWork(): boolean {
@@ -133,65 +138,69 @@ export class SetIndexer implements SetGraph {
   }
 
   *#work(): Task {
-    if (!this.#isLoaded) yield* this.#slot.load();
+    const slot = this.#slot;
+    if (!this.#isLoaded) yield* slot.load();
     this.#isLoaded = true;
     while (this.#hasWork) {
-      if (this.#slot.index === undefined) yield* this.#slot.create(() => this.#sample());
-      const { index } = this.#slot;
+      if (slot.index === undefined) yield* slot.create(() => this.#sample());
+      const { index } = slot;
       if (index === undefined) break;
-      const { lastNumber } = this.#rows;
-      yield* this.#walk(this.#lastNumber + 1, lastNumber, (element) => this.#add(index, element));
+      yield* this.#addNew(index);
       if (this.#hasManyStale(index)) yield* this.#removeStale(index);
-      this.#slot.build(true);
-      if (this.#slot.isOversized) {
-        [this.#lastNumber, this.#owners] = [0, new Int32Array(0)];
-        yield* this.#slot.discard();
-      }
-      yield;
+      slot.build(true);
+      if (!slot.isOversized) continue;
+      this.#lastNumber = 0;
+      this.#owners.fill(0);
+      yield* slot.discard();
     }
     this.#isWorking = false;
   }
 
-  #add(index: GraphIndex, element: Element): void {
-    const { number, value } = element;
-    const fingerprint = this.#fingerprintOf(element);
-    const at = index.owners.count;
-    if (at === this.#owners.length) this.#owners = grown(this.#owners, 0);
-    this.#owners[at] =
-      index.claim(fingerprint, number) || index.add(fingerprint, number, this.#decoded(value!));
-    this.#lastNumber = number;
-  }
-
-  *#removeStale(index: GraphIndex): Task {
-    const owners = this.#owners;
-    const { count } = index.owners;
-    const stale: number[] = [];
-    let [at, keptCount] = [0, 0];
-    yield* this.#walk(0, this.#lastNumber, ({ number }) => {
-      while (index.owners.labelOf(owners[at]!) < number) stale.push(owners[at++]!);
-      owners[keptCount++] = owners[at++]!;
-    });
-    for (; at < count; at++) stale.push(owners[at]!);
-    for (const [position, owner] of stale.entries()) {
-      index.remove(owner);
-      if (position % 1024 === 1023) yield;
-    }
-  }
-
-  /** Visits the elements with numbers from `from` to `to`, only between two records. */
-  *#walk(from: number, to: number, visit: (element: Element) => void): Task {
-    for (let next = from, left = 0; left === 0; yield) {
-      while (this.#host.isMidTransaction || !this.#host.isReadable)
-        yield this.#graphs.options.scheduler.sleep(10);
+  /** Up to the element that is the last one now. */
+  *#addNew(index: GraphIndex): Task {
+    const { lastNumber } = this.#rows;
+    for (let left = 0; left === 0; ) {
+      yield* this.#pause();
       left = this.#step;
-      this.#view.walk(next, (element) => {
-        if (element.number > to) return false;
-        visit(element);
-        next = element.number + 1;
+      const from = Math.max(this.#lastNumber, headRowCount(this.#view.shape)) + 1;
+      this.#rows.walkPlaces(from, (element, place) => {
+        if (element.number > lastNumber) return false;
+        this.#add(index, element, place);
         return --left > 0;
       });
       this.#onProgress();
     }
+  }
+
+  #add(index: GraphIndex, element: Element, place: number): void {
+    const { number, value } = element;
+    if (place >= this.#owners.length) {
+      this.#owners = grown(this.#owners, place + 1);
+      this.#numbers = grown(this.#numbers, place + 1);
+    }
+    const [fingerprint, before] = [this.#fingerprintOf(element), this.#owners[place]!];
+    this.#owners[place] =
+      index.claim(fingerprint, place) || index.add(fingerprint, place, this.#decoded(value!));
+    this.#numbers[place] = number;
+    this.#lastNumber = number;
+    if (before > 0) index.remove(before);
+  }
+
+  *#removeStale(index: GraphIndex): Task {
+    const owners = this.#owners;
+    for (let place = 0; place < owners.length; place++) {
+      if (place % placesPerYield === 0) yield* this.#pause();
+      if (owners[place] === 0 || this.#rows.isIn(place, this.#numbers[place]!)) continue;
+      index.remove(owners[place]!);
+      owners[place] = 0;
+    }
+  }
+
+  /** Returns between two records: a change in the middle of one may be undone. */
+  *#pause(): Task {
+    const { scheduler } = this.#graphs.options;
+    yield;
+    while (this.#host.isMidTransaction || !this.#host.isReadable) yield scheduler.sleep(10);
   }
 
   *#sample(): Iterable<Decoded> {

@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import type { Element } from '../../base/element.js';
 import { IndexedElements } from '../../keyspace/containers/indexed-elements.js';
+import type { NamedElements } from '../../keyspace/containers/named-elements.js';
 import type { PackedLayout } from '../../keyspace/containers/packed-elements.js';
 import type { Large } from '../../memory/large-values.js';
 import type { NameHash } from '../../memory/name-hash.js';
@@ -35,7 +36,7 @@ export class IndexedVectors extends IndexedElements {
   }
 }
 
-type Rows = Pick<IndexedElements, 'count' | 'at' | 'walk'>;
+type Rows = IndexedElements | NamedElements;
 
 /** It shows later changes too. The elements that it gives are views until the next change. */
 export class VectorSetView {
@@ -77,6 +78,12 @@ export class VectorSetView {
 
   elementAt(number: number): Element | undefined {
     return number > headRowCount(this.shape) ? this.#rowAt(number) : undefined;
+  }
+
+  /** For a large set, as `elementAt`, with the place that `walkPlaces` has given. */
+  elementIn(place: number, number: number): Element | undefined {
+    const rows = this.#rows instanceof IndexedElements ? this.#rows : this.#rows.indexed!;
+    return rows.isIn(place, number) ? rows.elementIn(place) : undefined;
   }
 
   /** The float32, int8 or bits, as VEMB RAW answers them. */
