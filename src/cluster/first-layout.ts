@@ -26,15 +26,25 @@ export interface LayoutSize {
   readonly slots?: readonly (readonly SlotRange[])[];
 }
 
+/** A cluster as its first founder has made it. Each founder derives its identity from this. */
+export interface FoundingPlan {
+  readonly clusterId: string;
+  readonly servers: readonly ServerRecord[];
+  /** The number of groups. */
+  readonly groups: number;
+}
+
 /** The client port of a replica is the base port plus 1 to this number. */
 export const replicasPerServerMax = 99;
 
 /** More than any server gets here: the caller has checked that there are ports enough. */
 const placedMax = slotCount;
 
+/** Without `replicaIdOf`, the ids are random. */
 export function firstGroups(
   servers: readonly ServerRecord[],
   { groups, replicas, slots }: LayoutSize,
+  replicaIdOf?: (group: number, serverNumber: number) => string,
 ): GroupRecord[] {
   assert(replicas >= 1 && replicas <= servers.length);
   const counts = new Map<number, number>();
@@ -47,7 +57,7 @@ export function firstGroups(
       // Ports are given out in order, so the next one is the lowest that is free.
       const offset = replicasOn(server.serverNumber) + 1;
       counts.set(server.serverNumber, offset);
-      const member = newMember(server, offset);
+      const member = newMember(server, offset, replicaIdOf?.(at + 1, server.serverNumber));
       return { ...member, role: 'voter' as const, isFounder: true, isBorn: false };
     });
     return { group: at + 1, slots: slots?.[at] ?? [slotsOf(at, groups)], replicas: placed };

@@ -27,6 +27,7 @@ export { ClusterView } from './cluster-view.js';
 export { cutName, cutsMax, haveCommonSlots, isNoCut, noCut, sizeOfCut } from './cut.js';
 export { ephemeralPortsWarning } from './ephemeral-ports.js';
 export {
+  type FoundingPlan,
   firstGroups,
   type LayoutSize,
   newMember,
@@ -43,12 +44,15 @@ export {
 } from './health.js';
 export {
   askIntroduction,
+  candidateText,
   type Introduction,
   IntroductionError,
   introductionText,
   isNonce,
   isProofOfAsking,
   newBusSecret,
+  readCandidate,
+  readIntroduction,
 } from './introduction.js';
 export { allMembers, groupMemberOf, memberOf } from './members.js';
 export { type LockedSlots, ReplicaRouter, type Route, type Router } from './route.js';

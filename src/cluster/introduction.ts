@@ -20,6 +20,7 @@ import type { EncryptedNetwork, Introduced, PeerAddress } from '../../raft/index
 import { type Address, addressText } from '../options/index.js';
 import { type Access, AdminClient, AdminReplyError, onlyTls } from './admin-client.js';
 import { busPortOffset } from './cluster-map.js';
+import type { FoundingPlan } from './first-layout.js';
 
 /** The facts that a server tells about itself. */
 export interface Introduction {
@@ -31,6 +32,10 @@ export interface Introduction {
   readonly clusterId: string;
   /** The server's replica of the metadata group, which knows its leader. */
   readonly directory: PeerAddress;
+  /** Told by founders, for those among them that have not begun yet. */
+  readonly plan?: FoundingPlan;
+  /** The numbers of the servers in its map. Told with the option `founders`. */
+  readonly map?: { readonly revision: number; readonly servers: readonly number[] };
 }
 
 /** The introduction failed. The message is a sentence without a full stop. */
@@ -97,7 +102,19 @@ export function readIntroduction(
   return { introduction: introduction as Introduction };
 }
 
-function parseObject(text: string): Partial<Introduction & { proof: unknown }> | undefined {
+/** What a founder without a cluster answers. The bus has proved that it knows the secret. */
+export function candidateText(candidate: object): string {
+  return JSON.stringify({ candidate });
+}
+
+/** Undefined when the text is not from `candidateText`. */
+export function readCandidate(text: string): object | undefined {
+  return parseObject(text)?.candidate;
+}
+
+function parseObject(
+  text: string,
+): Partial<Introduction & { proof: unknown; candidate: object }> | undefined {
   let parsed: unknown;
   try {
     parsed = JSON.parse(text);
@@ -140,6 +157,9 @@ export async function askIntroduction(
   credentials: Credentials,
 ): Promise<Introduction> {
   const atBus = await askBusPort(address, credentials);
+  if (atBus.kind === 'introduced' && readCandidate(atBus.text) !== undefined) {
+    throw new IntroductionError(`the server at ${addressText(address)} has no cluster yet`, true);
+  }
   const { text, nonce } =
     atBus.kind === 'introduced' ? atBus : await askClientPort(address, credentials, atBus);
   const read = readIntroduction(text, credentials.busSecrets, nonce);

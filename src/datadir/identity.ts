@@ -7,7 +7,7 @@
 // The fields have the names of release 0.1.0: `directory` stands for the metadata group, and `born`
 // for initialized.
 
-import { randomBytes } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import type { FileIdentity, Membership, ReplicaId } from '../../raft/index.js';
@@ -16,8 +16,10 @@ import {
   asMember,
   busPortOffset,
   type ClusterMap,
+  type FoundingPlan,
   firstGroups,
   type GroupMember,
+  type GroupRecord,
   type LayoutSize,
   memberOf,
   type ServerAddress,
@@ -62,6 +64,8 @@ export interface Identity {
   readonly isEncrypted?: true;
   /** As in the first map. */
   readonly desiredReplicas?: number;
+  /** Only for a server that began from a `FoundingPlan`: the number of groups in it. */
+  readonly foundingGroups?: number;
 }
 
 /** The first state of a group. */
@@ -90,7 +94,34 @@ export function newIdentities(
     serverId: randomBytes(16).toString('hex'),
     directoryReplicaId: randomBytes(20).toString('hex'),
   }));
-  const records = firstGroups(servers, { ...more, groups, replicas });
+  return identitiesOf(clusterId, servers, firstGroups(servers, { ...more, groups, replicas }));
+}
+
+/** All founders must get the same layout from a plan, so it has nothing random. */
+export function foundingIdentity(plan: FoundingPlan, serverId: string): Identity {
+  const { clusterId, servers, groups } = plan;
+  const replicas = 3;
+  const records = firstGroups(servers, { groups, replicas }, (group, serverNumber) =>
+    createHash('sha256')
+      .update(`${clusterId} ${group} ${serverNumber}`)
+      .digest()
+      .toString('hex', 0, 20),
+  );
+  const own = identitiesOf(clusterId, servers, records).find((each) => each.serverId === serverId)!;
+  return { ...own, desiredReplicas: replicas, foundingGroups: groups };
+}
+
+/** The plan from which the server began, if it did. */
+export function foundingPlanOf(identity: Identity): FoundingPlan | undefined {
+  const { clusterId, servers, foundingGroups: groups } = identity;
+  return groups === undefined ? undefined : { clusterId, servers, groups };
+}
+
+function identitiesOf(
+  clusterId: string,
+  servers: readonly ServerRecord[],
+  records: readonly GroupRecord[],
+): Identity[] {
   const firsts = records.map(({ group, slots, replicas: placed }) => ({
     group,
     members: placed.map(asMember),

@@ -2,6 +2,8 @@
 
 export {
   firstMap,
+  foundingIdentity,
+  foundingPlanOf,
   type HostedReplica,
   hostedReplica,
   type Identity,

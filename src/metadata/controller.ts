@@ -38,7 +38,12 @@ import {
 import { previewOf } from './preview.js';
 import { redundancyOf } from './redundancy.js';
 import { planMissingReplicas, planRepairs } from './repair.js';
-import { isAwaitingSuccessor, whyNotReplaceable } from './replace-server.js';
+import {
+  isAwaitingSuccessor,
+  predecessorOf,
+  whyNotAutomatic,
+  whyNotReplaceable,
+} from './replace-server.js';
 import {
   type Answer,
   type ChangeRequest,
@@ -347,7 +352,11 @@ export class MetadataController {
       if (Math.abs(errorMs) > clockErrorMsMax) return done(wrongClock(errorMs));
       const least = leastVersionOf(log.standing.state);
       if (applyVersion < least) return done(tooOldToJoin(least));
-      if (request.replaces !== undefined) return this.#replace(request, request.replaces, done);
+      const lost = request.mayReplace
+        ? predecessorOf(log.standing.state, request.server)
+        : undefined;
+      const replaces = request.replaces ?? lost;
+      if (replaces !== undefined) return this.#replace({ ...request, replaces }, replaces, done);
     }
     const asked = request.kind === 'preview' ? request.request : request;
     if (asked.kind === 'status' || asked.kind === 'preview') return done(noPreview);
@@ -374,8 +383,11 @@ export class MetadataController {
     if (isRepeated) return this.#plan(plain, done, 0);
     // The asking server repeats the request.
     if (!hub.isUp(old) && hub.awayMs(old) < replaceableMs) return done(noLeader);
+    const observed = this.#observe();
     const text =
-      whyNotReplaceable(state, this.#observe(), old) ?? this.#whyTooOld(repairVersion, old);
+      whyNotReplaceable(state, observed, old) ??
+      (request.mayReplace ? whyNotAutomatic(state, observed, request.server) : undefined) ??
+      this.#whyTooOld(repairVersion, old);
     if (text === undefined) this.#plan(request, done, 0);
     else done(refused('impossible', text));
   }

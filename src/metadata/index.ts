@@ -2,6 +2,8 @@
 
 export { fitsMessage } from './channel.js';
 export { backupTopic, dialMetadata, messagesTopic } from './dial.js';
+export { Founder, founderStatePath } from './founder.js';
+export { baseAddressText, type Candidate, membersIn, type Reply, type Survey } from './founding.js';
 export {
   type GroupReport,
   type GroupStep,
@@ -20,6 +22,7 @@ export { slotMovesVersion, usersVersion } from './least-version.js';
 export { readMap, writeMap } from './map-file.js';
 export { Metadata, metadataDirectory, setUpMetadata } from './metadata.js';
 export type { Preview } from './preview.js';
+export { isSucceeding } from './replace-server.js';
 export type { Answer, ClusterRequest } from './requests.js';
 export type { ReplicaSample } from './state-comparison.js';
 export type { ClusterStatus, GroupStatus, ServerStatus, SlotMoveStatus } from './status.js';

@@ -23,10 +23,12 @@ export interface JoinRequest {
   readonly newcomer: ServerRecord;
   /** The number of a dead server whose replicas it takes over. */
   readonly replaces?: number;
+  /** It takes over from a dead server with its address, if all others are healthy. */
+  readonly mayReplace?: boolean;
 }
 
 export function askToJoin(
-  { clusterId, directory, busSecret: secret, newcomer, replaces }: JoinRequest,
+  { clusterId, directory, busSecret: secret, newcomer, replaces, mayReplace }: JoinRequest,
   effects: RaftEffects,
 ): Promise<Answer> {
   const { clock, timers, chance } = effects;
@@ -48,7 +50,8 @@ export function askToJoin(
       onRemoved: () => {},
     });
     const request = { kind: 'join', server: newcomer, wallMs: clock.wallMs() } as const;
-    link.ask({ ...request, ...(replaces !== undefined && { replaces }) }, (answer) => {
+    const replacing = replaces === undefined ? mayReplace && { mayReplace } : { replaces };
+    link.ask({ ...request, ...replacing }, (answer) => {
       link.stop();
       resolve(answer);
     });

@@ -3,7 +3,7 @@
 // It gets new ids, so it never votes as its predecessor (decision 39). The old replicas stay
 // members until their successors vote, as in any other move.
 
-import type { ServerRecord } from '../cluster/index.js';
+import type { ClusterMap, ServerRecord } from '../cluster/index.js';
 import type { MetadataStep } from './changes.js';
 import type { MetadataState } from './metadata-state.js';
 import { Placement } from './placement.js';
@@ -25,6 +25,60 @@ export function whyNotReplaceable(
     `group ${leaderless.group} has no leader to copy its data from: start a majority of its ` +
       'servers, or see docs/backup.md if they are lost'
   );
+}
+
+/** The number of the server whose address the newcomer has, unless that one is leaving already. */
+export function predecessorOf(
+  { map, leavingServers }: MetadataState,
+  newcomer: ServerRecord,
+): number | undefined {
+  return namesakesOf(map, newcomer).find((number) => !leavingServers.includes(number));
+}
+
+/**
+ * Returns the reason why a person has to decide on the replacement. A replaced server is down until
+ * it is dropped from the map, so servers are replaced one at a time.
+ */
+export function whyNotAutomatic(
+  { map }: MetadataState,
+  { reports, isUp }: Observed,
+  newcomer: ServerRecord,
+): string | undefined {
+  const lost = namesakesOf(map, newcomer);
+  const rule = `server ${lost.at(-1)} is replaced only while all others are healthy`;
+  const down = map.servers.find(({ serverNumber: n }) => !lost.includes(n) && !isUp(n));
+  if (down !== undefined) {
+    return (
+      `${rule}, and server ${down.serverNumber} is down. Start it. If it is lost too, see ` +
+      'docs/containers.md'
+    );
+  }
+  for (const { group, replicas } of map.groups) {
+    const { current = [] } = reports.get(group) ?? {};
+    const behind = replicas.find(
+      ({ serverNumber, role, replicaId }) =>
+        !lost.includes(serverNumber) && role !== 'leaving' && !current.includes(replicaId),
+    );
+    if (behind !== undefined) {
+      return `${rule}, and server ${behind.serverNumber} has not caught up in group ${group}`;
+    }
+  }
+  return undefined;
+}
+
+/** Whether the server has yet to take over from an earlier one with its address. */
+export function isSucceeding(map: ClusterMap, serverNumber: number): boolean {
+  const self = map.servers.find((server) => server.serverNumber === serverNumber);
+  return self !== undefined && namesakesOf(map, self).some((number) => number < serverNumber);
+}
+
+/** The numbers of the other servers with the same address. */
+function namesakesOf({ servers }: ClusterMap, { serverId, host, basePort }: ServerRecord) {
+  return servers
+    .filter(
+      (each) => each.serverId !== serverId && each.host === host && each.basePort === basePort,
+    )
+    .map(({ serverNumber }) => serverNumber);
 }
 
 /** Returns the steps, or the reason why there are none. */

@@ -77,6 +77,8 @@ export type ClusterRequest =
       readonly wallMs: number;
       /** The number of a dead server whose replicas it takes over. */
       readonly replaces?: number;
+      /** The leader sets `replaces`, if that is safe. Those before 0.14.0 ignore it. */
+      readonly mayReplace?: boolean;
     }
   /** Sent by a server before a replica takes part for the first time: see the step `born`. */
   | {

@@ -7,8 +7,9 @@ import type { IncomingMessage } from 'node:http';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { nodeClock, nodeTimers } from '../../raft/index.js';
 import { type Standing, StandingWatch } from '../cluster/index.js';
+import { isFoundingPermitted } from '../config/index.js';
 import type { ProcessFacts, ServerContext } from '../frontend/index.js';
-import type { ClusterStatus } from '../metadata/index.js';
+import { type ClusterStatus, isSucceeding } from '../metadata/index.js';
 import { exposedHost, parseBind, type ServerOptions } from '../options/index.js';
 import { Collector } from './collector.js';
 import { expositionOf, expositionType } from './exposition.js';
@@ -173,7 +174,9 @@ export class Monitor {
   /** Only after `attach`. */
   async vitals(): Promise<Vitals> {
     const collected = await this.#collector.collect(true);
-    return ownVitals(collected, this.#monitored!.proxy.context, this.#readiness(), monotonicMs());
+    const { context } = this.#monitored!.proxy;
+    const vitals = ownVitals(collected, context, this.#readiness(), monotonicMs());
+    return isFoundingPermitted(this.#options.settings()) ? { ...vitals, mayFound: true } : vitals;
   }
 
   /** For HOLT CLUSTER DIAGNOSE. Never rejects: looking at a server must not end it. */
@@ -198,7 +201,15 @@ export class Monitor {
     if (this.#phase === 'running' && this.#isHung) return { word: 'stuck', isReady: false };
     const ofReplicas = this.#monitored?.replicas.standings() ?? [];
     const standings = ofReplicas.length > 0 ? ofReplicas : [this.#ofMetadata.standing];
-    const readiness = readinessOf({ phase: this.#phase, wasReady: this.#wasReady, standings });
+    const { view, proxy } = this.#monitored ?? {};
+    const readiness = readinessOf({
+      phase: this.#phase,
+      wasReady: this.#wasReady,
+      standings,
+      knowsGroup: ofReplicas.length > 0 || (view?.leaderships.length ?? 0) > 0,
+      isSucceeding:
+        view !== undefined && isSucceeding(view.map, proxy!.context.topology.self.serverNumber),
+    });
     this.#wasReady ||= readiness.isReady;
     return readiness;
   }

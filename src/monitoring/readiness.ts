@@ -15,13 +15,21 @@ export interface ServerState {
   /** It was ready before. */
   readonly wasReady: boolean;
   readonly standings: readonly Standing[];
+  /** A replica votes here, or a leader of some group has been heard of. */
+  readonly knowsGroup: boolean;
+  /** It replaces a server, whose replicas still count in their groups. */
+  readonly isSucceeding: boolean;
 }
 
-export function readinessOf({ phase, wasReady, standings }: ServerState): Readiness {
+export function readinessOf(state: ServerState): Readiness {
+  const { phase, wasReady, standings } = state;
   if (phase !== 'running') return { word: phase, isReady: false };
   for (const word of ['stuck', 'leaderless', 'behind'] as const) {
     if (standings.includes(word)) return { word, isReady: false };
   }
+  // Restarting another server now would leave their groups without a majority.
+  if (state.isSucceeding) return { word: 'behind', isReady: false };
+  if (!state.knowsGroup && !wasReady) return { word: 'starting', isReady: false };
   // A group that is added begins on several servers at once, and has no clients yet.
   if (standings.includes('starting') && !wasReady) return { word: 'starting', isReady: false };
   return { word: standings.includes('electing') ? 'leaderless' : 'ready', isReady: true };

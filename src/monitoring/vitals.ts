@@ -60,6 +60,8 @@ export interface Vitals {
     readonly hasFailed: boolean;
     readonly hasHookFailed: boolean;
   };
+  /** Its `founding-permit-file` exists. */
+  readonly mayFound?: true;
   readonly replicas: readonly ReplicaVitals[];
   /** The newest ones of all its ports, first. */
   readonly slowCommands: readonly SlowCommand[];

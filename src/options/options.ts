@@ -88,6 +88,37 @@ export const serverOptionTable = {
       'With `join` and an empty directory: the number of a dead server. This server takes over ' +
       'its replicas and may reuse its address; 0: none',
   },
+  'auto-replace': {
+    type: 'choice',
+    default: 'no',
+    choices: ['no', 'yes'],
+    meaning:
+      'With `join`: whether an empty server replaces the dead one whose address it has, while ' +
+      'all others are healthy. With `founders`, a removed server also joins anew when it starts',
+  },
+  founders: {
+    type: 'text',
+    default: '',
+    isList: true,
+    meaning:
+      'With `join`: the `join-as` of 3 to 15 servers, separated by spaces. If all are empty and ' +
+      'permitted to, they found a cluster. An empty server waits until it has one',
+  },
+  'founding-permit-file': {
+    type: 'text',
+    default: '',
+    meaning:
+      'The founders may found a cluster while this file exists. A server that has a cluster ' +
+      'deletes it, if it can',
+  },
+  'founding-groups': {
+    type: 'integer',
+    default: 1,
+    min: 1,
+    max: 99,
+    meaning:
+      'The number of groups of the cluster that the founders found, with three replicas each',
+  },
   zone: {
     type: 'text',
     default: '',

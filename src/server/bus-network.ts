@@ -1,8 +1,8 @@
 // How a thread connects to other servers, and proves that it belongs to the cluster.
 
 import { EncryptedNetwork } from '../../raft/index.js';
-import { introductionText, isProofOfAsking } from '../cluster/index.js';
-import { type Identity, serverOf } from '../datadir/index.js';
+import { type ClusterMap, introductionText, isProofOfAsking } from '../cluster/index.js';
+import { foundingPlanOf, type Identity, serverOf } from '../datadir/index.js';
 import type { ClusterAccess } from '../frontend/index.js';
 import type { Logger } from '../group/index.js';
 import { metadataMember } from '../metadata/index.js';
@@ -15,19 +15,27 @@ export function busNetwork(secrets: readonly string[], log: Logger): EncryptedNe
   });
 }
 
+/** `mapOf`: for a server with the option `founders`, whose peers need to know more. */
 export function introductions(
   identity: Identity,
   network: EncryptedNetwork,
   secrets: () => readonly string[],
+  mapOf?: () => ClusterMap,
 ): Pick<ClusterAccess, 'introduce' | 'isServer'> {
   const { clusterId } = identity;
   const { replicaId, host, port } = metadataMember(serverOf(identity));
   const directory = { replicaId, host, port };
+  const plan = foundingPlanOf(identity);
   return {
     introduce(nonce) {
       const format = network.isEncrypted ? 2 : 1;
-      return introductionText({ format, clusterId, directory }, secrets()[0]!, nonce);
+      const more = { ...(plan && { plan }), ...(mapOf && { map: summaryOf(mapOf()) }) };
+      return introductionText({ format, clusterId, directory, ...more }, secrets()[0]!, nonce);
     },
     isServer: (nonce, proof) => secrets().some((secret) => isProofOfAsking(secret, nonce, proof)),
   };
+}
+
+function summaryOf({ revision, servers }: ClusterMap) {
+  return { revision, servers: servers.map(({ serverNumber }) => serverNumber) };
 }

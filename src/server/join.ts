@@ -43,7 +43,7 @@ const idsName = 'joining.json';
 const retryMs = 1000;
 
 /** Unlike a wrong option or directory, this may pass. */
-class NotJoinedError extends DirectoryError {}
+export class NotJoinedError extends DirectoryError {}
 
 /** Takes messages for the server's log. */
 interface JoinLog {
@@ -52,7 +52,7 @@ interface JoinLog {
 }
 
 export type JoinOptions = OwnOptions &
-  Pick<ServerOptions, 'join' | 'joinWait' | 'replace' | 'requirepass'> &
+  Pick<ServerOptions, 'join' | 'joinWait' | 'replace' | 'autoReplace' | 'requirepass'> &
   Pick<ServerOptions, 'tlsCertFile' | 'tlsKeyFile' | 'tlsKeyFilePass'> & {
     readonly busSecrets: readonly string[];
     readonly network?: EncryptedNetwork;
@@ -119,8 +119,16 @@ async function tryToJoin(options: JoinOptions, log: JoinLog, ask: AskToJoin): Pr
   const known = readKnown();
   if (known === undefined) return makeIdentity(options, member, log, ask);
   if (known.clusterId === member.clusterId) return known;
-  throw new DirectoryError(
-    `Cannot join the cluster of ${options.join} with "${dir}": ` +
+  throw otherClusterError(options, known, member);
+}
+
+export function otherClusterError(
+  options: Pick<JoinOptions, 'dir' | 'join'>,
+  known: Identity,
+  member: Introduction,
+): DirectoryError {
+  return new DirectoryError(
+    `Cannot join the cluster of ${options.join} with "${options.dir}": ` +
       `it holds server ${known.serverNumber} of cluster ${known.clusterId}, ` +
       `and the other one is ${member.clusterId}. ` +
       'Keep this one, which may have data, and check who answers at the address of the option ' +
@@ -128,7 +136,8 @@ async function tryToJoin(options: JoinOptions, log: JoinLog, ask: AskToJoin): Pr
   );
 }
 
-async function makeIdentity(
+/** Asks the cluster of a member to record this server. Throws `NotJoinedError`. */
+export async function makeIdentity(
   options: JoinOptions,
   { clusterId, directory }: Introduction,
   log: JoinLog,
@@ -147,6 +156,7 @@ async function makeIdentity(
     busSecret: busSecrets[0]!,
     newcomer,
     ...(options.replace > 0 && { replaces: options.replace }),
+    ...(options.autoReplace === 'yes' && { mayReplace: true }),
   };
   let answer = await ask(request);
   // A number is given out once, and a directory that replaces a lost server often has the same
@@ -165,7 +175,7 @@ async function makeIdentity(
   setUpMetadata(dir, clusterId, server, []);
   const identity = joinedIdentity(clusterId, server);
   writeIdentity(dir, identity);
-  fs.rmSync(join(dir, idsName), { force: true });
+  fs.rmSync(joinIdsPath(dir), { force: true });
   const { serverNumber } = server;
   if (wanted !== 0 && wanted !== serverNumber) {
     log.warn(
@@ -182,7 +192,7 @@ async function makeIdentity(
  * next one uses the same ids and gets the same answer.
  */
 function ownIds(dir: string): Pick<ServerRecord, 'serverId' | 'directoryReplicaId'> {
-  const path = join(dir, idsName);
+  const path = joinIdsPath(dir);
   const known = readFileIfExists(path);
   if (known !== undefined) return JSON.parse(known.toString());
   const ids = {
@@ -191,6 +201,11 @@ function ownIds(dir: string): Pick<ServerRecord, 'serverId' | 'directoryReplicaI
   };
   writeFileDurably(path, Buffer.from(JSON.stringify(ids)));
   return ids;
+}
+
+/** The file exists once the server has asked a cluster to take it. */
+export function joinIdsPath(directory: string): string {
+  return join(directory, idsName);
 }
 
 async function askMember(options: JoinOptions): Promise<Introduction> {
@@ -266,7 +281,7 @@ function numberOf(directory: string): number | undefined {
 const neutralName = /^(bus-secret|password|log|pid|lock.*|lost\+found)$/;
 /** Files of an attempt to join that did not come to its end. */
 const attemptName =
-  /^(joining\.json|map\.json|directory|(identity|joining|map)\.json(\..*)?\.tmp)$/;
+  /^((founding|joining|map)\.json|directory|(founding|identity|joining|map)\.json(\..*)?\.tmp)$/;
 
 /** Throws `DirectoryError` unless a server can join with the directory. */
 export function assertUnused(directory: string): void {

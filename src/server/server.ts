@@ -22,6 +22,7 @@ import {
   type Redundancy,
   type ServerRecord,
 } from '../cluster/index.js';
+import { assertFounders } from '../config/index.js';
 import {
   firstMap,
   groupDirectory,
@@ -56,8 +57,9 @@ import { warnOfAddresses } from './address-warnings.js';
 import { busNetwork, introductions } from './bus-network.js';
 import { BusSecrets } from './bus-secrets.js';
 import { askAfterFirstUsers, bringFirstUsers, readFirstUsers } from './first-users.js';
+import { formCluster } from './forming.js';
 import { HostedReplicas } from './hosted-replicas.js';
-import { joinCluster } from './join.js';
+import { type AskToJoin, joinCluster } from './join.js';
 import { clientsMaxOf, serverProcess } from './process-facts.js';
 import { checkProtection, openCertificates } from './protection.js';
 import { metadataOptions, replicaConfig } from './raft-configs.js';
@@ -115,12 +117,14 @@ export class Server {
     onFatal: (error: Error) => void,
   ): Promise<Server> {
     checkProtection(options);
+    assertFounders(options);
     const { dir: directory } = options;
     const isJoining = options.join !== '';
     // Read before the lock is taken, which is a file in the directory, so that a wrong directory
     // gets its own message.
     const isNew = isJoining && !fs.existsSync(identityPath(directory));
-    const replicaCount = isNew ? 0 : readIdentity(directory).replicas.length;
+    const firstCount = options.founders === '' ? 0 : options.foundingGroups;
+    const replicaCount = isNew ? firstCount : readIdentity(directory).replicas.length;
     // Each worker thread takes a share of the pool, even before it has a replica.
     sizeThreadPool(Math.max(replicaCount, 2 * (threadCountOf(options, replicaCount) - 1)));
     if (isJoining) nodeFiles.makeDirectory(directory);
@@ -131,11 +135,12 @@ export class Server {
       const network = busNetwork(secrets.values, log);
       secrets.watch((values) => network.changeSecrets(values));
       const certificates = openCertificates(options, log);
+      const ask: AskToJoin = (request) => askToJoin(request, { ...nodeEffects, network });
       const identity = isJoining
         ? await aliveWhileWaiting(options, certificates, log, () =>
-            joinCluster({ ...options, busSecrets: secrets.values, network }, log, (request) =>
-              askToJoin(request, { ...nodeEffects, network }),
-            ),
+            options.founders === ''
+              ? joinCluster({ ...options, busSecrets: secrets.values, network }, log, ask)
+              : formCluster({ options, network, secrets, ask, log }),
           )
         : readIdentity(directory);
       const map = readMap(nodeFiles, options.dir, identity.clusterId) ?? firstMap(identity);
@@ -244,10 +249,11 @@ export class Server {
   }
 
   #clusterAccess(caller: Caller): ClusterAccess {
-    const { identity, network, log, secrets, firstUsers } = this.#opened;
+    const { identity, options, network, log, secrets, firstUsers } = this.#opened;
+    const mapOf = options.founders === '' ? undefined : () => this.#view.map;
     const auditLog = log.child({}, { level: 'info' });
     return {
-      ...introductions(identity, network, () => secrets.values),
+      ...introductions(identity, network, () => secrets.values, mapOf),
       ask: (request, done) => {
         const cluster = this.#cluster;
         if (cluster === undefined) done(stillStarting);

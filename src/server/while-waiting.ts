@@ -15,7 +15,8 @@ export async function aliveWhileWaiting(
   log: Logger,
   join: () => Promise<Identity>,
 ): Promise<Identity> {
-  if (options.joinWait === 'no' || fs.existsSync(identityPath(options.dir))) return join();
+  const isJoinSlow = options.joinWait === 'yes' && !fs.existsSync(identityPath(options.dir));
+  if (options.founders === '' && !isJoinSlow) return join();
   const monitor = new Monitor({ settings: () => options, ownNames: [], certificates, log });
   try {
     await monitor.listen();

@@ -8,6 +8,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import {
+  assertFounders,
   givenText,
   optionSources,
   optionsFrom,
@@ -175,6 +176,7 @@ function isExposed({ bind }: ServerOptions): boolean {
 }
 
 async function create(options: ServerOptions, groups: number, isAsked: boolean): Promise<void> {
+  assertFounders(options);
   if (options.replace !== 0) throw new DirectoryError('--replace needs --join HOST:PORT');
   const wasMeantToJoin = Boolean(process.env.HOLT_TOKEN) || hasForeignSecret(options.dir);
   if ((isExposed(options) || wasMeantToJoin) && !isAsked) {

@@ -166,7 +166,7 @@ export class Server {
         },
         effects,
       );
-      if (answer.kind === 'done') return this.#setUp(answer.value as JoinValue);
+      if (answer.kind === 'done') return this.setUp(answer.value as JoinValue);
       this.tell(`may not join yet: ${answer.code}`);
       if (answer.code === 'serverRemoved') {
         this.#removedNumber = this.#options.numberOf(this.#record.serverId);
@@ -177,7 +177,8 @@ export class Server {
     }
   }
 
-  #setUp({ server, map }: JoinValue): void {
+  /** With the answer to its request to join. */
+  setUp({ server, map }: JoinValue): void {
     const files = this.#files;
     writeMap(files, directory, map);
     files.removeTreeSync(metadataDirectory(directory));

@@ -13,10 +13,13 @@ describe('readinessOf', () => {
     [{ standings: ['leaderless', 'stuck'] }, 'stuck', false],
     [{ standings: ['ready', 'starting'] }, 'starting', false],
     [{ standings: ['ready', 'starting'], wasReady: true }, 'ready', true],
+    [{ standings: ['ready'], knowsGroup: false }, 'starting', false],
+    [{ standings: ['ready'], isSucceeding: true }, 'behind', false],
   ];
   for (const [state, word, isReady] of cases) {
     it(`says ${word} for ${JSON.stringify(state)}`, () => {
-      const whole = { phase: 'running', wasReady: false, standings: [], ...state } as const;
+      const usual = { wasReady: false, standings: [], knowsGroup: true, isSucceeding: false };
+      const whole = { phase: 'running', ...usual, ...state } as const;
       assert.deepEqual(readinessOf(whole), { word, isReady });
     });
   }

@@ -104,6 +104,7 @@ describe('A server that joins', () => {
       joinWait: 'no' as const,
       zone: '',
       replace: 0,
+      autoReplace: 'no' as const,
       announceHost: '',
       announceBasePort: 0,
       busSecrets: ['secret'],

@@ -101,6 +101,14 @@ const rules: readonly Rule[] = [
     title: (servers) => `The data is near maxmemory on ${servers}`,
   },
   {
+    id: 'founding-permit',
+    level: 'warning',
+    applies: ({ mayFound }) => mayFound === true,
+    title: (servers) => `Founding a cluster is still permitted on ${servers}`,
+    detail: () => 'If all founders lose their volumes, they found an empty cluster and serve it.',
+    advice: 'Delete the founding-permit-file. With the Helm chart, run helm upgrade once.',
+  },
+  {
     id: 'clients',
     level: 'warning',
     applies: ({ clients }) => isFilled(clients.count, clients.max, nearlyFull),

@@ -1,0 +1,122 @@
+// An empty server on its way into a cluster: asks the others, and takes the steps of `founding.ts`.
+
+import { join } from 'node:path';
+import { type RaftEffects, readText, replaceText } from '../../raft/index.js';
+import type { FoundingPlan, Introduction, ServerAddress } from '../cluster/index.js';
+import { DirectoryError } from '../disk/index.js';
+import { type Candidate, type FounderState, nextFoundingStep, type Survey } from './founding.js';
+
+export interface FounderOptions {
+  /** The server's data directory. */
+  readonly directory: string;
+  readonly address: ServerAddress;
+  /** Each as `host:port`. */
+  readonly founders: readonly string[];
+  /** The number of groups, if this server founds the cluster. */
+  readonly groups: number;
+  readonly effects: Pick<RaftEffects, 'files' | 'timers' | 'chance'>;
+  readonly isPermitted: () => boolean;
+  readonly survey: () => Promise<Survey>;
+  /** Stores the identity that this server has in the plan. Nobody is told the plan before that. */
+  readonly begin: (plan: FoundingPlan, serverId: string) => void;
+  /** Asks the cluster to take this server, and stores its identity. Returns why it did not. */
+  readonly join: (member: Introduction) => Promise<string | undefined>;
+  /** Called when the reason changes. */
+  readonly onWaiting: (reason: string) => void;
+}
+
+/** Founding takes three surveys after the last founder has started. */
+const foundingPauseMs = 250;
+const pauseMs = 1000;
+
+export function founderStatePath(directory: string): string {
+  return join(directory, 'founding.json');
+}
+
+export class Founder {
+  readonly #options: FounderOptions;
+  #state: FounderState;
+
+  /** `hasSeenCluster`: the directory has other traces of a cluster. Throws `DirectoryError`. */
+  constructor(options: FounderOptions, hasSeenCluster = false) {
+    this.#options = options;
+    this.#state = readState(options) ?? newState(options);
+    // Also an unchanged state is written: a process that was killed may not have synced it.
+    this.#store(hasSeenCluster ? { hasSeenCluster } : {});
+  }
+
+  /** The answer to servers that ask. */
+  get candidate(): Candidate {
+    const { address, founders, isPermitted } = this.#options;
+    return { ...this.#state, address, founders, isPermitted: isPermitted() };
+  }
+
+  /** Resolves when the server has an identity. */
+  async run(): Promise<void> {
+    const { survey, effects, onWaiting } = this.#options;
+    for (let told = ''; ; ) {
+      const reason = await this.#step(await survey());
+      if (reason === undefined) return;
+      if (reason !== told) onWaiting(reason);
+      told = reason;
+      const { isPermitted, hasSeenCluster } = this.candidate;
+      const ms = isPermitted && !hasSeenCluster ? foundingPauseMs : pauseMs;
+      await new Promise<void>((resolve) => effects.timers.after(ms, resolve));
+    }
+  }
+
+  /** Returns why the server has no identity yet. */
+  async #step(survey: Survey): Promise<string | undefined> {
+    const { begin, join: joinAt, groups, effects } = this.#options;
+    const { chance } = effects;
+    const step = nextFoundingStep(this.candidate, survey);
+    switch (step.kind) {
+      case 'wait':
+        return step.reason;
+      case 'agree':
+        this.#store({ agreesTo: step.serverId });
+        return this.#step(survey);
+      case 'found': {
+        const clusterId = chance.bytes(16).toString('hex');
+        return void begin({ clusterId, servers: step.servers, groups }, this.#state.serverId);
+      }
+      case 'begin':
+        return void begin(step.plan, this.#state.serverId);
+      case 'join':
+        if (!this.#state.hasSeenCluster) this.#store({ hasSeenCluster: true });
+        // Always the same one might be cut off from the others.
+        return joinAt(step.members[Math.floor(chance.random() * step.members.length)]!);
+    }
+  }
+
+  #store(change: Partial<FounderState>): void {
+    const { directory, effects } = this.#options;
+    const state = { ...this.#state, ...change };
+    replaceText(effects.files, founderStatePath(directory), JSON.stringify(state));
+    this.#state = state;
+  }
+}
+
+function newState({ effects: { chance } }: FounderOptions): FounderState {
+  return {
+    serverId: chance.bytes(16).toString('hex'),
+    directoryReplicaId: chance.bytes(20).toString('hex'),
+  };
+}
+
+function readState({ directory, effects }: FounderOptions): FounderState | undefined {
+  const path = founderStatePath(directory);
+  const text = readText(effects.files, path);
+  if (text === undefined) return undefined;
+  try {
+    const state = JSON.parse(text) as FounderState | null;
+    if (state !== null && hasIds(state)) return state;
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+  }
+  throw new DirectoryError(`Cannot read "${path}": it is damaged. Give an empty directory`);
+}
+
+function hasIds({ serverId, directoryReplicaId }: FounderState): boolean {
+  return /^[0-9a-f]{32}$/.test(serverId) && /^[0-9a-f]{40}$/.test(directoryReplicaId);
+}

@@ -1,0 +1,86 @@
+// Real servers with the option `founders`. Each test goes on from the one before. The simulation in
+// test/simulation/metadata/ has faults at every step, and `container.test.ts` the usual life.
+
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import os from 'node:os';
+import { join } from 'node:path';
+import { ask } from '../../src/cluster/index.js';
+import type { ClusterStatus } from '../../src/metadata/index.js';
+import { mainPath, runHolt } from './cluster-under-test.js';
+import { eventually } from './eventually.js';
+import { freeBasePorts } from './free-ports.js';
+import { StartedProgram } from './started-program.js';
+
+describe('Three founders', () => {
+  let directory: string;
+  let ports: number[];
+  const servers: StartedProgram[] = [];
+  const addressOf = (at: number): string => `127.0.0.1:${ports[at]}`;
+  const volumeOf = (at: number): string => join(directory, `volume-${at}`);
+  const call = (at: number, ...words: string[]) =>
+    ask({ host: '127.0.0.1', port: ports[at]! }, { password: '' }, words);
+
+  before(async () => {
+    directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-founding-'));
+    ports = await freeBasePorts(3);
+    fs.writeFileSync(join(directory, 'permit'), '');
+  });
+  after(async () => {
+    await Promise.all(servers.map((server) => server.stop()));
+    fs.rmSync(directory, { recursive: true, force: true });
+  });
+
+  function start(at: number): void {
+    const env = {
+      HOLT_DIR: volumeOf(at),
+      HOLT_JOIN: addressOf(0),
+      HOLT_JOIN_AS: addressOf(at),
+      HOLT_FOUNDERS: [0, 1, 2].map(addressOf).join(' '),
+      HOLT_FOUNDING_PERMIT_FILE: join(directory, 'permit'),
+      HOLT_AUTO_REPLACE: 'yes',
+      HOLT_BUS_SECRET: 'secret of servers',
+    };
+    servers[at] = new StartedProgram([process.execPath, mainPath, 'server'], { env });
+  }
+
+  it('wait while the address of one leads to another cluster', async () => {
+    const other = join(directory, 'other');
+    assert.equal((await runHolt(['init', '--dir', other, '--server', addressOf(2)])).code, 0);
+    servers[2] = new StartedProgram([process.execPath, mainPath, 'server', '--dir', other], {});
+    for (const at of [0, 1]) start(at);
+    for (const at of [0, 1]) await servers[at]!.prints(/waiting: .* has another bus secret/);
+    await servers[2].stop();
+  });
+
+  it('form a cluster although the first one is killed when it has founded', async () => {
+    start(2);
+    await servers[0]!.prints(/a founder of a new cluster/);
+    await servers[0]!.stop();
+    start(0);
+    await eventually('a write is acknowledged', () => call(0, 'SET', 'key', 'value'));
+    assert.equal(await eventually('the last one serves', () => call(2, 'GET', 'key')), 'value');
+    assert(!fs.existsSync(join(directory, 'permit')));
+    assert(!fs.existsSync(join(volumeOf(0), 'founding.json')));
+  });
+
+  it('wait when two volumes are lost, and join the survivor after `holt recover`', async () => {
+    await eventually('the survivor has the write', async () => {
+      const follower = { host: '127.0.0.1', port: ports[2]! + 1 };
+      return /keys=1/.test(String(await ask(follower, { password: '' }, ['INFO', 'keyspace'])));
+    });
+    await Promise.all([0, 1].map((at) => servers[at]!.stop()));
+    for (const at of [0, 1]) fs.rmSync(volumeOf(at), { recursive: true });
+    for (const at of [0, 1]) start(at);
+    for (const at of [0, 1]) await servers[at]!.prints(/waiting: .*holt recover/);
+
+    await servers[2]!.stop('SIGTERM');
+    assert.equal((await runHolt(['recover', '--dir', volumeOf(2), '--yes'])).code, 0);
+    start(2);
+    await eventually('the group has three voters again', async () => {
+      const status: ClusterStatus = JSON.parse(String(await call(0, 'HOLT', 'CLUSTER', 'STATUS')));
+      return status.redundancy?.failuresTolerated === 1;
+    });
+    assert.equal(await call(0, 'GET', 'key'), 'value');
+  });
+});
