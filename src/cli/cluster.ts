@@ -18,6 +18,7 @@ import { connectOptions, findServer, type Search, type ServerArguments } from '.
 import { freedText, freeSlots } from './free-slots.js';
 import { initFirstServer, initOwnServer } from './init.js';
 import { requireAddress } from './members.js';
+import { setServers } from './set-servers.js';
 
 interface ConnectArguments extends ServerArguments {
   readonly connect: string;
@@ -177,6 +178,24 @@ export function clusterCommands(command: Argv): Argv {
       'Add replicas to any group with fewer voters than this, now and later. 0: add none',
       (set) => set.positional('replicas', { ...number, describe: 'Voters in each group' }),
       (args) => change(args, ['SET-REPLICAS', args.replicas]),
+    )
+    .command(
+      'set-servers <addresses..>',
+      'Wait until these servers have joined, remove all others, and rebalance',
+      (set) =>
+        set
+          .positional('addresses', {
+            type: 'string',
+            array: true,
+            demandOption: true,
+            describe: 'host:port of each server, as `status` shows it',
+          })
+          .option('shrink-only', {
+            type: 'boolean',
+            default: false,
+            describe: 'Do nothing unless there is a server to remove',
+          }),
+      (args) => runSetServers(connectArguments(args), args.addresses, args.shrinkOnly),
     )
     .command(
       'rebalance',
@@ -352,6 +371,13 @@ function removedError({ removedServer }: ClusterStatus): AdminError {
     `server ${removedServer} is removed, and no longer hears of the cluster: ` +
       'give --connect host:port of another server to see what still moves',
   );
+}
+
+function runSetServers(args: ConnectArguments, addresses: string[], isShrinkOnly: boolean) {
+  if (args.json || !args.wait) throw new AdminError('set-servers has no --json and no --no-wait');
+  const status = () => statusOf(args);
+  const cluster = { status, change: askCluster.bind(undefined, args), isSettled };
+  return setServers(cluster, addresses, isShrinkOnly);
 }
 
 async function runFreeSlots(args: ConnectArguments, lostGroup: number): Promise<void> {

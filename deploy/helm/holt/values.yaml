@@ -1,0 +1,66 @@
+# docs/containers.md explains how to install, scale and repair a cluster.
+
+image:
+  # Build the Containerfile, and push the image to your registry.
+  repository: holt
+  # Empty: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# The number of servers. Change it with `helm upgrade`, which moves the data first.
+servers: 3
+
+founding:
+  # The first so many servers found the cluster. Keep the number afterwards.
+  founders: 3
+  # Raft groups of the new cluster, with three replicas each.
+  groups: 1
+  # Whether empty founders may found a cluster. `install`: until the first `helm upgrade`. Tools
+  # that use `helm template` always install, so set `never` there once the cluster exists.
+  permit: install
+
+# Whether a server with an empty volume replaces its predecessor, while all others are healthy.
+autoReplace: true
+
+# A secret with the keys `password` and `bus-secret`, and for the ServiceMonitor `username`.
+# Empty: the chart generates one. Tools that use `helm template` need an existing one.
+existingSecret: ""
+
+storage:
+  size: 20Gi
+  # Empty: the default class.
+  className: ""
+
+resources:
+  requests: { cpu: 1, memory: 2Gi }
+  limits: { memory: 2Gi }
+
+# Whether servers must be, or should be, on different nodes and spread evenly over zones.
+spread:
+  nodes: required
+  zones: preferred
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}
+
+tls:
+  # A secret with `tls.crt`, `tls.key` and `ca.crt`. Empty: clients do not use TLS.
+  secretName: ""
+  required: true
+  requireClientCertificates: false
+
+backups:
+  # A ReadWriteMany claim whose file system has locks. Empty: no scheduled backups.
+  claimName: ""
+  everySeconds: 86400
+  keep: 7
+
+# For the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+
+# More options of docs/options.md, such as `maxmemory: 1gb`. Quote "yes" and "no".
+options: {}
