@@ -1,5 +1,5 @@
 // The image of the Containerfile: built, and run as a cluster. It takes root, and the packages
-// debootstrap and dnsmasq-base.
+// debootstrap and dnsmasq-base. The files of deploy/ also need Helm and Docker Compose.
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -30,7 +30,14 @@ describe('The image', function () {
     }
   });
 
-  it('runs as a cluster whose addresses change', async () => {
+  it('runs as a cluster whose addresses change', () => runScenario('scenario'));
+
+  for (const name of ['compose', 'chart']) {
+    it(`runs as deploy/ has it: ${name}`, () =>
+      runScenario('deployment-scenario', { DEPLOYMENT: name }));
+  }
+
+  async function runScenario(file: string, variables = {}): Promise<void> {
     const enclosure = findEnclosure();
     if ('reason' in enclosure) assert.fail(`No namespaces can be made: ${enclosure.reason}`);
     const [program, ...args] = [
@@ -43,10 +50,10 @@ describe('The image', function () {
       '--exit',
       '--timeout',
       '300000',
-      join(import.meta.dirname, 'container/scenario.js'),
+      join(import.meta.dirname, `container/${file}.js`),
     ];
-    const env = { ...process.env, IMAGE_ROOT: root, HOST_DIRECTORY: directory };
+    const env = { ...process.env, ...variables, IMAGE_ROOT: root, HOST_DIRECTORY: directory };
     const scenario = spawn(program!, args, { env, stdio: ['ignore', 'inherit', 'inherit'] });
     assert.deepEqual(await once(scenario, 'close'), [0, null]);
-  });
+  }
 });

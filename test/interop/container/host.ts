@@ -24,7 +24,7 @@ const silentAddress = '10.78.0.253';
 const config = readConfig();
 
 /** As process 1 of a new container. The arguments: image, volume, Host's, name, command. */
-const enterImage = `
+const enterImage = (mounts: readonly Mount[]): string => `
 set -e
 root=$1 volume=$2 host=$3
 hostname "$4"
@@ -33,12 +33,19 @@ mount --bind "$root" "$root"
 mount -t proc proc "$root/proc"
 mount -t sysfs -o ro sysfs "$root/sys"
 mount --bind /dev/null "$root/dev/null"
+mount --bind /dev/urandom "$root/dev/urandom"
 mount --bind "$host/resolv.conf" "$root/etc/resolv.conf"
 mount --bind "$volume" "$root${config.volume}"
 mount --bind -o ro "$host/secrets" "$root/run/secrets"
+${mounts.map(mountCommand).join('\n')}
 mount -o remount,bind,ro "$root"
 exec chroot "$root" "$@"
 `;
+
+function mountCommand({ source, target, isReadOnly }: Mount): string {
+  const path = `"$root${target}"`;
+  return `mkdir -p ${path} && mount --bind -o ${isReadOnly ? 'ro' : 'rw'} "${source}" ${path}`;
+}
 
 export class Host {
   readonly #root: string;
@@ -50,7 +57,8 @@ export class Host {
   /** `root` is that of the image. Volumes and other files are made in `directory`. */
   static async create(root: string, directory: string): Promise<Host> {
     assert.deepEqual(os.networkInterfaces(), {}, 'This is not a network of its own');
-    for (const path of [join(root, 'run/secrets'), join(directory, 'secrets')]) fs.mkdirSync(path);
+    for (const path of [join(root, 'run/secrets'), join(directory, 'secrets')])
+      fs.mkdirSync(path, { recursive: true });
     fs.writeFileSync(join(directory, 'resolv.conf'), `nameserver ${ownAddress}\n`);
     fs.writeFileSync(join(directory, 'names'), '');
     fs.copyFileSync(join(directory, 'resolv.conf'), join(directory, 'clients.conf'));
@@ -117,7 +125,17 @@ export class Host {
     return volume;
   }
 
+  /** Starts a server. */
   async start(options: ContainerOptions): Promise<Container> {
+    const container = await this.launch(options);
+    await eventually('Holt runs in the container', () =>
+      /^\S*node\0/.test(container.read('cmdline')),
+    );
+    return container;
+  }
+
+  async launch(options: ContainerOptions): Promise<Container> {
+    const { entrypoint = config.entrypoint, command = config.command, mounts = [] } = options;
     this.#startCount += 1;
     const link = `link${this.#startCount}`;
     await run(`ip netns add ${link}`);
@@ -135,17 +153,13 @@ export class Host {
       '--fork',
       'sh',
       '-c',
-      enterImage,
+      enterImage(mounts),
       'sh',
       ...paths,
       options.name,
-      ...asUser(options, [...config.entrypoint, ...config.command]),
+      ...asUser(options, [...entrypoint, ...command]),
     ]);
-    const container = new Container(options, link, child);
-    await eventually('Holt runs in the container', () =>
-      /^\S*node\0/.test(container.read('cmdline')),
-    );
-    return container;
+    return new Container(options, link, child);
   }
 }
 
@@ -154,6 +168,16 @@ export interface ContainerOptions {
   readonly address: string;
   readonly volume: string;
   readonly variables: Readonly<Record<string, string>>;
+  readonly mounts?: readonly Mount[];
+  /** By default those of the image. */
+  readonly entrypoint?: readonly string[];
+  readonly command?: readonly string[];
+}
+
+interface Mount {
+  readonly source: string;
+  readonly target: string;
+  readonly isReadOnly: boolean;
 }
 
 export class Container {
@@ -200,8 +224,13 @@ export class Container {
   }
 
   /** Returns the exit code. */
-  async stop(): Promise<unknown> {
+  stop(): Promise<unknown> {
     process.kill(this.#pid, config.stopSignal);
+    return this.finish();
+  }
+
+  /** Waits until it has ended, and returns the exit code. */
+  async finish(): Promise<unknown> {
     await eventually('the container has ended', () => this.#child.exitCode !== null);
     await this.#unplug();
     return (await this.#closed)[0];

@@ -1,4 +1,4 @@
-// The life of a cluster of three containers, as docs/containers.md tells it. Each test goes on from
+// The life of a cluster of three containers that an operator forms by hand. Each test goes on from
 // the one before. `container.test.ts` runs this file in an enclosure.
 
 import assert from 'node:assert/strict';
@@ -169,6 +169,8 @@ describe('Three containers', () => {
     const { code, stdout, stderr } = await containers[0]!.exec('holt', 'cluster', 'init');
     assert.deepEqual([code, stdout, stderr], [0, '/data\n', '']);
     for (const at of names.keys()) await eventually(`${names[at]} is up`, () => numberOf(at));
+    const health = await containers[0]!.exec('holt', 'health', '--wait', '2');
+    assert.equal(health.stdout, 'starting\n', 'It is ready without groups');
     await change('create', '--groups', '2');
     clusterClient = new Cluster([{ host: serviceName, port: 7001 }], {
       redisOptions: { password, commandTimeout: 2000, connectTimeout: 2000, socketTimeout: 2000 },
