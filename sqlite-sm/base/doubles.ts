@@ -6,8 +6,9 @@
 import type { Buffer } from 'node:buffer';
 import { parseInteger } from './integers.js';
 
-const decimalPattern = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
-const hexPattern = /^([+-]?)0x([\da-f]*)\.?([\da-f]*)(?:p([+-]?\d+))?$/i;
+// No digit can match in two places, which would take quadratic time for a long text.
+const decimalPattern = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
+const hexPattern = /^([+-]?)0x([\da-f]*)(?:\.([\da-f]*))?(?:p([+-]?\d+))?$/i;
 const infinityPattern = /^([+-]?)inf(?:inity)?$/i;
 
 /** `undefined`: no number, NaN, or out of range at either end. */

@@ -5,13 +5,14 @@
 import type { LoadHook } from 'node:module';
 
 const counted = /\/dist\/(sqlite-sm|resp|lua)\//;
-const count = '++work[0]';
+/** No variable of the state machine may hide it. */
+const count = '++$work[0]';
 
 export const load: LoadHook = async (url, context, nextLoad) => {
   const loaded = await nextLoad(url, context);
   if (!counted.test(url)) return loaded;
   const lines = String(loaded.source).split('\n').map(instrument);
-  return { ...loaded, source: `const work = globalThis.auditedWork; ${lines.join('\n')}` };
+  return { ...loaded, source: `const $work = globalThis.auditedWork; ${lines.join('\n')}` };
 };
 
 function instrument(original: string): string {

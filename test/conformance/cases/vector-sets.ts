@@ -54,7 +54,20 @@ const cases: readonly ConformanceCase[] = [
         'VADD k VALUES 2 1 2 b NOQUANT',
         error('ERR Vector dimension mismatch - got 2 but set has 2'),
       ],
+      [
+        'VADD k REDUCE 2 VALUES 3 1 2 3 b NOQUANT',
+        error('ERR Input dimension mismatch for projection - got 3 but projection expects 4'),
+      ],
       ['VADD new REDUCE 3 VALUES 2 1 2 a', invalidVector],
+      ['VADD new VALUES 2 1 2 a', 1],
+      [
+        'VADD new REDUCE 1 VALUES 2 1 2 b',
+        error('ERR cannot add projection to existing set without projection'),
+      ],
+      [
+        'VADD new REDUCE 2 VALUES 3 1 2 3 b',
+        error('ERR Vector dimension mismatch - got 3 but set has 2'),
+      ],
     ],
   },
   {

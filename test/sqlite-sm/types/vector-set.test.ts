@@ -87,6 +87,14 @@ describe('Vector sets', () => {
     assert.equal(run('EXISTS k'), 0);
   });
 
+  it('refuse a megabyte of digits that is no number', () => {
+    for (const start of ['', '0x'])
+      assert.match(
+        String(run('VADD k VALUES 1', `${start}${'1'.repeat(1 << 20)}z`, 'a')),
+        /invalid vector/,
+      );
+  });
+
   it('keep every name apart from their own rows, and go with the last element', () => {
     const names = ['', 'a', '\xff', '\xffheader', '\xffweights', '\xff\xff'];
     for (const name of names.toReversed()) run('VADD k VALUES 1 1', name, 'SETATTR', 'x');

@@ -117,10 +117,13 @@ function mismatchOf(asked: Shape, present: Shape): ErrorReply | undefined {
   if (asked.m !== present.m)
     return errorReply('ERR asked M value mismatch with existing vector set');
   const given = asked.inputDimensions || asked.dimensions;
-  if (asked.dimensions !== present.dimensions) return dimensionMismatch(given, present);
-  if (asked.inputDimensions === present.inputDimensions) return undefined;
-  if (asked.inputDimensions === 0) return dimensionMismatch(given, present);
-  if (present.inputDimensions > 0) return inputMismatch(given, present);
+  if (present.inputDimensions > 0) {
+    if (asked.inputDimensions === 0 || asked.dimensions !== present.dimensions)
+      return dimensionMismatch(given, present);
+    return given === present.inputDimensions ? undefined : inputMismatch(given, present);
+  }
+  if (given !== present.dimensions) return dimensionMismatch(given, present);
+  if (asked.inputDimensions === 0) return undefined;
   return errorReply('ERR cannot add projection to existing set without projection');
 }
 

@@ -17,7 +17,8 @@ import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { bytesOf } from '../../../simd/rows.js';
 import { Filter } from '../filter/filter.js';
-import { Nearest } from '../nearest.js';
+import type { SetGraph } from '../graph.js';
+import { Nearest, type Wanted } from '../nearest.js';
 import { project, projectionSteps } from '../projection.js';
 import { efMax, nameOf } from '../shape.js';
 import type { VectorSet } from '../vector-set.js';
@@ -112,54 +113,73 @@ function givenVector(set: VectorSet, args: readonly Buffer[]): GivenVector | Err
 function prepareSimilar(set: VectorSet, args: readonly Buffer[]): Reply | Prepared {
   const given = givenVector(set, args);
   if ('kind' in given) return given;
-  const { view } = set;
+  const { shape } = set.view;
+  if (given.dimensions === shape.dimensions || given.dimensions === shape.inputDimensions)
+    return (graph) => findSimilar(set, given, args, graph);
+  const mismatch = shape.inputDimensions === 0 ? dimensionMismatch : inputMismatch;
+  return mismatch(given.dimensions, shape);
+}
+
+function* findSimilar(
+  { view, data }: VectorSet,
+  given: GivenVector,
+  args: readonly Buffer[],
+  graph: SetGraph | undefined,
+): Work<Reply> {
   const { shape } = view;
-  const { budget } = set.data.owner;
-  const needsProjection = given.dimensions !== shape.dimensions;
-  if (needsProjection && given.dimensions !== shape.inputDimensions) {
-    const mismatch = shape.inputDimensions === 0 ? dimensionMismatch : inputMismatch;
-    return mismatch(given.dimensions, shape);
+  const { budget } = data.owner;
+  const options = yield* parseOptions(args, given.end, budget);
+  if ('kind' in options) return options;
+  let vector = given.bytes;
+  if (given.dimensions !== shape.dimensions) {
+    budget.spend(projectionSteps(shape));
+    vector = yield* project(shape, view.matrix, vector);
   }
-  return function* (graph) {
-    const options = yield* parseOptions(args, given.end, budget);
-    if ('kind' in options) return options;
-    if (needsProjection) budget.spend(projectionSteps(shape));
-    const vector = needsProjection ? yield* project(shape, view.matrix, given.bytes) : given.bytes;
-    const value = encode(shape, vector);
-    if (value === undefined) return notFinite;
-    const { count, distanceMax, filter } = options;
-    const query = new Query(shape, value);
-    const wanted = { query, count, distanceMax, filter, excluded: undefined };
-    const nearest = new Nearest(view, wanted, budget);
-    yield* graph && !options.isExact ? graph.offerNearest(nearest, options.ef) : nearest.scan(0);
-    return yield* replyOfHits(nearest, options, budget);
-  };
+  const value = encode(shape, vector);
+  if (value === undefined) return notFinite;
+  const { count, distanceMax, filter } = options;
+  const query = new Query(shape, value);
+  const wanted = { query, count, distanceMax, filter, excluded: undefined };
+  const nearest = new Nearest(view, wanted, budget);
+  yield* graph && !options.isExact ? graph.offerNearest(nearest, options.ef) : nearest.scan(0);
+  return yield* replyOfHits(nearest, options, budget);
 }
 
 function prepareLinks(set: VectorSet, args: readonly Buffer[]): Reply | Prepared {
   const element = set.find(args[2]!);
   if (element === undefined) return null;
-  const { view } = set;
-  const { shape } = view;
-  const { budget } = set.data.owner;
+  const { shape } = set.view;
   const query = new Query(shape, Buffer.from(element.value!.subarray(0, vectorEnd(shape))));
-  const options = { ...defaultOptions(), hasScores: args.length === 4 };
-  const wanted = { ...options, query, count: 2 * shape.m, excluded: element.number };
-  return function* (graph) {
-    const levels: Reply[] = [];
-    for (const numbers of graph?.neighboursOf(element) ?? [undefined]) {
-      const count = numbers === undefined ? wanted.count : Math.max(1, numbers.length);
-      const nearest = new Nearest(view, { ...wanted, count }, budget);
-      if (numbers === undefined) yield* nearest.scan(0);
-      for (const number of numbers ?? []) {
-        const neighbour = view.elementAt(number);
-        if (neighbour !== undefined) nearest.offer(neighbour);
-      }
-      // The highest level comes first.
-      levels.unshift(yield* replyOfHits(nearest, options, budget));
+  const excluded = element.number;
+  const wanted = { query, count: 2 * shape.m, distanceMax: 2, filter: undefined, excluded };
+  const hasScores = args.length === 4;
+  return (graph) => findLinks(set, wanted, hasScores, graph?.neighboursOf(element));
+}
+
+/** Without `levels`, the nearest elements stand for the links. */
+function* findLinks(
+  { view, data }: VectorSet,
+  wanted: Wanted,
+  hasScores: boolean,
+  levels: readonly (readonly number[])[] | undefined,
+): Work<Reply> {
+  const { budget } = data.owner;
+  const replies: Reply[] = [];
+  for (const numbers of levels ?? [undefined]) {
+    const nearest = new Nearest(
+      view,
+      { ...wanted, count: numbers?.length || wanted.count },
+      budget,
+    );
+    if (numbers === undefined) yield* nearest.scan(0);
+    for (const number of numbers ?? []) {
+      const neighbour = view.elementAt(number);
+      if (neighbour !== undefined) nearest.offer(neighbour);
     }
-    return levels;
-  };
+    // The highest level comes first.
+    replies.unshift(yield* replyOfHits(nearest, { ...defaultOptions(), hasScores }, budget));
+  }
+  return replies;
 }
 
 function* replyOfHits(nearest: Nearest, options: Options, budget: Budget): Work<Reply> {
