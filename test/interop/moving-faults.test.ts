@@ -107,7 +107,7 @@ describe('An import that follows', () => {
     await fails(importer, /The source sent ARSET/);
     assert.equal(await moving.holt.call('DBSIZE'), 0);
     await moving.run(`cutover ${url}`, 1, /no complete copy/);
-    await fails(moving.importer(url), /"array" of database 0 is an array/);
+    await fails(moving.importer(url), /Arrays are not supported \(RESTORE "array" in database 0/);
     await redis.call('SETRANGE', 'large', 2 ** 26, 'x');
     const report = await moving.run(`import ${url} --check`, 1, /has executed ARSET/);
     assert.match(report, /"array" .* type array/);

@@ -100,6 +100,17 @@ describe('Vector sets of Redis and of the state machine', () => {
     });
   }
 
+  it('are dumped as a chain where links would exceed the budget', async () => {
+    const { harness, oracle } = differential;
+    const count = 170_000;
+    harness.runBatch(
+      Array.from({ length: count }, (_, at) => ['VADD', 'k', 'VALUES', '1', '1', `${at}`]),
+    );
+    await oracle.ask(['RESTORE', 'k', '0', harness.run('DUMP', 'k') as string]);
+    assert.equal(String(await oracle.ask(['VCARD', 'k'])), `:${count}\r\n`);
+    assert.deepEqual(parse(await oracle.ask(['VLINKS', 'k', '7'])), [['6', '8']]);
+  });
+
   it('are dumped with links by which Redis finds the nearest elements', async () => {
     const { harness, oracle } = differential;
     const random = new SeededRandom(firstSeed);
@@ -115,7 +126,12 @@ describe('Vector sets of Redis and of the state machine', () => {
     await oracle.ask(['RESTORE', 'k', '0', harness.run('DUMP', 'k') as string]);
     const search = async (...args: string[]) =>
       parse(await oracle.ask(['VSIM', 'k', ...args])) as string[];
-    assert.equal((await search('ELE', '0', 'COUNT', '5000')).length, 5000);
+    const reached = new Set(['0']);
+    for (const name of reached) {
+      const levels = parse(await oracle.ask(['VLINKS', 'k', name])) as string[][];
+      for (const neighbour of levels.at(-1)!) reached.add(neighbour);
+    }
+    assert.equal(reached.size, 5000);
     let found = 0;
     for (let left = 100; left > 0; left--) {
       const query = vector();

@@ -10,7 +10,7 @@ import { type Piece, pagesOf } from '../shared/rebuild.js';
 import { changingCommands } from './commands/changing.js';
 import { readingCommands } from './commands/reading.js';
 import { searchingCommands } from './commands/searching.js';
-import { dumpSteps, dumpVectorSet, exportVectorSets, loadVectorSet } from './rdb.js';
+import { dumpVectorSet, dumpWithinBudget, exportVectorSets, loadVectorSet } from './rdb.js';
 import { dumpedHeader, headerName, nameOf, readHeader, writeHeader } from './shape.js';
 import { type VectorSet, vectorSetType } from './vector-set.js';
 
@@ -50,10 +50,7 @@ export const vectorSetDefinition: CollectionDefinition<VectorSet> = {
   applyVersionOf: () => featureVersions.vectorSets,
   rdbTypes: [],
   load: loadVectorSet,
-  dump(writer, set) {
-    set.data.owner.budget.spend(dumpSteps(set));
-    return dumpVectorSet(writer, set);
-  },
+  dump: dumpWithinBudget,
   exporter: exportVectorSets,
   comparedParts,
   rebuild(load) {

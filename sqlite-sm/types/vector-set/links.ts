@@ -27,6 +27,11 @@ export function linkSteps({ dimensions }: Shape): number {
   return 3000 + 4 * dimensions;
 }
 
+/** As `Links.of`, for a single path in the order of the elements. Only a full search finds them. */
+export function chainLinks(element: number, count: number): Uint32Array[] {
+  return [Uint32Array.of(element, element + 2).filter((end) => end >= 1 && end <= count)];
+}
+
 interface Level {
   /** It has the elements that are multiples of this. */
   readonly stride: number;

@@ -18,7 +18,7 @@ import { valueTypes } from '../../rdb/value-types.js';
 import type { RdbWriter } from '../../rdb/writer.js';
 import type { ExportedValue, ExportSource } from '../shared/export.js';
 import { assertElements, assertNew, type ValueReader } from '../shared/value-reader.js';
-import { Links, linkSteps } from './links.js';
+import { chainLinks, Links, linkSteps } from './links.js';
 import { isSoundMatrix, isStandardMatrix, projectionSteps, standardRows } from './projection.js';
 import {
   defaultEf,
@@ -42,6 +42,9 @@ const flags = { projection: 1, attributes: 2 };
 const elementFormatMax = 1;
 const numberSteps = 2;
 const elementSteps = 100;
+/** Half the budget of a command. */
+const linkStepsMax = 500_000_000;
+const chainedSteps = 200;
 
 const damaged = (): Error => new MalformedRdbError('A vector set is damaged');
 const newer = (): Error => new UnsupportedRdbError('This encoding of vector sets is not supported');
@@ -120,18 +123,22 @@ function* rowsOf({ view }: VectorSet): Generator<Row, void, void> {
   }
 }
 
-export function dumpVectorSet(writer: RdbWriter, set: VectorSet): number {
+/** For DUMP, which an import needs to compare a set, however large that is. */
+export function dumpWithinBudget(writer: RdbWriter, set: VectorSet): number {
+  const { shape, count } = set.view;
+  const isChained = count * linkSteps(shape) > linkStepsMax;
+  const steps = isChained ? chainedSteps : linkSteps(shape);
+  set.data.owner.budget.spend(projectionSteps(shape) + count * steps);
+  return dumpVectorSet(writer, set, isChained);
+}
+
+export function dumpVectorSet(writer: RdbWriter, set: VectorSet, isChained = false): number {
   const { header, matrix, count } = set.view;
   writer.byte(valueTypes.module);
   const { budget } = set.data.owner;
-  for (const _ of writeSet(writer, { header, matrix, count, rows: () => rowsOf(set) }))
+  for (const _ of writeSet(writer, { header, matrix, count, rows: () => rowsOf(set) }, isChained))
     budget.noteWork(elementSteps);
   return firstVersions.modules;
-}
-
-/** The price of `dumpVectorSet`, besides that of its bytes. */
-export function dumpSteps({ view }: VectorSet): number {
-  return projectionSteps(view.shape) + view.count * linkSteps(view.shape);
 }
 
 /** It keeps the links of a set in memory, and reads its vectors twice. */
@@ -155,11 +162,10 @@ export function exportVectorSets({ database }: ExportSource): (set: number) => E
   });
 }
 
-function* writeSet(target: RdbWriter, { header, matrix, count, rows }: Contents): Work {
-  const links = new Links(header, count);
-  yield* links.build(function* () {
-    for (const [, value] of rows()) yield value;
-  });
+function* writeSet(target: RdbWriter, contents: Contents, isChained = false): Work {
+  const { header, matrix, count, rows } = contents;
+  const links = isChained ? undefined : new Links(header, count);
+  if (links !== undefined) yield* links.build(() => valuesOf(rows()));
   const writer = new ModuleWriter(target, { name: vectorSetType.name, version: encodingVersion });
   const isProjected = header.inputDimensions > 0;
   const hasAttributes = header.attributeCount > 0;
@@ -181,11 +187,16 @@ function* writeSet(target: RdbWriter, { header, matrix, count, rows }: Contents)
     writer.string(nameOf(name));
     if (hasAttributes) writer.string(value.subarray(end));
     writer.string(value.subarray(vectorStart, end));
-    writeLinks(writer, header, element + 1, links.of(element++));
+    const levels = links?.of(element) ?? chainLinks(element, count);
+    writeLinks(writer, header, ++element, levels);
     writer.unsigned((value as Buffer).readBigUInt64LE(0));
     yield;
   }
   writer.end();
+}
+
+function* valuesOf(rows: Iterable<Row>): Generator<Uint8Array, void, void> {
+  for (const [, value] of rows) yield value;
 }
 
 function writeLinks(writer: ModuleWriter, { m }: Shape, id: number, levels: Uint32Array[]): void {
