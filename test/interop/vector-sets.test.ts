@@ -63,7 +63,7 @@ describe('Vector sets in a cluster', () => {
     await moving.run(`cluster move-slots ${slot} --to 1`, 0, /./);
     await assertFinds(holt, 300);
     const [, links] = await holt.pipeline(lines('VREM a e299', 'VLINKS a e0'));
-    assert.equal((links as string[][])[0]!.length, 32);
+    assert.equal((links as string[][])[0]!.length, 16);
   });
 
   it('are imported from a running Redis, also in chunks', async () => {

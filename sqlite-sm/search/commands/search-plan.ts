@@ -86,16 +86,10 @@ export class SearchPlan implements Plan {
     const isDescending = this.#isDescending;
     const best = new Best<Hit>(keptCount, hitOrder(isDescending));
     let total = 0;
-    yield* this.selection.run(view, counts, function* (matches) {
+    yield* this.selection.run(view, counts, (matches) => {
       total += matches.documents.length;
       if (Math.min(total, keptCount) > heldHitsMax) throw tooManyHits();
-      const rankAt = ranking.rankerOf(matches);
-      const step = ranking.isSlow ? 1 : hitsPerYield;
-      for (let at = 0; keptCount > 0 && at < matches.documents.length; at += step) {
-        offerHits(best, matches, at, step, rankAt, isDescending);
-        yield;
-      }
-      return true;
+      return this.#offer(keptCount > 0 ? best : undefined, matches, ranking);
     });
     const packer = new Packer();
     const skippedCount = this.#isAlone ? offset : 0;
@@ -105,6 +99,17 @@ export class SearchPlan implements Plan {
     }
     const head = [total, nearest?.count ?? null, isDescending ? 1 : 0, this.#isNumeric] as const;
     return [...head, skippedCount, ...packer.finish()] satisfies HitsPart;
+  }
+
+  *#offer(best: Best<Hit> | undefined, matches: Matches, ranking: Ranking): Work<boolean> {
+    const rankAt = ranking.rankerOf(matches);
+    const step = ranking.isSlow ? 1 : hitsPerYield;
+    for (let at = 0; best !== undefined && at < matches.documents.length; at += step) {
+      offerHits(best, matches, at, step, rankAt, this.#isDescending);
+      // KNN reports its matches one by one.
+      if (ranking.isSlow || matches.documents.length > 1) yield;
+    }
+    return true;
   }
 
   /** Redis takes the value of a hash for a string if it has loaded it for the reply. */

@@ -92,6 +92,7 @@ export class NearestMatches implements Collector {
       const documents = Uint16Array.of(document);
       const scores = score === undefined ? undefined : [score];
       if (!(yield* onMatches({ segment, documents, scores, distancesAt: () => distances }))) return;
+      if (++this.#offerCount % 64 === 0) yield;
     }
   }
 

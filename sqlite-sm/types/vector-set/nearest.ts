@@ -26,7 +26,7 @@ export interface Hit {
 }
 
 /** Each hit has some objects on V8's heap. */
-const hitsMax = 100_000;
+export const hitsMax = 100_000;
 /** Half a millisecond. */
 const stepsBetweenPauses = 50_000;
 const elementSteps = 30;

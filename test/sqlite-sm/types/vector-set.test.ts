@@ -193,7 +193,7 @@ describe('Vector sets', () => {
 
   it('have links only outside scripts and transactions', () => {
     onCircle(20, 'M', '4');
-    assert.deepEqual(read('VLINKS k e0'), [times(8, (at) => `e${at + 1}`)]);
+    assert.deepEqual(read('VLINKS k e0'), [times(4, (at) => `e${at + 1}`)]);
     const refusal = /VLINKS is not allowed in scripts and transactions/;
     assert.match(String(read('EVAL_RO', 'return redis.call("VLINKS", "k", "e0")', '0')), refusal);
     const commands = ['VLINKS k e0', 'VSIM k ELE e0 COUNT 1'].map((line) => line.split(' '));

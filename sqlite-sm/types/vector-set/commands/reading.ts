@@ -32,9 +32,11 @@ function reading(withoutKey: Reply, read: (set: VectorSet, args: readonly Buffer
   };
 }
 
-/** `maxLevel` belongs to a graph, which is no part of the state. */
-export function infoReply(view: VectorSetView, maxLevel = 0): Reply {
-  const { header } = view;
+function infoReply(view: VectorSetView): Reply {
+  const { header, count } = view;
+  // The graph of a replica is no part of the state. This is the level of the one in a dump.
+  let maxLevel = 0;
+  for (let stride = header.m; stride < count; stride *= header.m) maxLevel++;
   const facts: [string, Reply][] = [
     ['quant-type', simpleString(header.quantization)],
     ['hnsw-m', header.m],

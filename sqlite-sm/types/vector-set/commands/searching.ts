@@ -18,7 +18,7 @@ import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { bytesOf } from '../../../simd/rows.js';
 import { Filter } from '../filter/filter.js';
 import type { SetGraph } from '../graph.js';
-import { Nearest, type Wanted } from '../nearest.js';
+import { hitsMax, Nearest, type Wanted } from '../nearest.js';
 import { project, projectionSteps } from '../projection.js';
 import { efMax, nameOf } from '../shape.js';
 import type { VectorSet } from '../vector-set.js';
@@ -44,6 +44,7 @@ interface Options {
   filter: Filter | undefined;
   isExact: boolean;
   ef: number | undefined;
+  filterEf: number | undefined;
 }
 
 const syntaxError = errorReply('ERR syntax error in VSIM command');
@@ -59,6 +60,7 @@ function defaultOptions(): Options {
     filter: undefined,
     isExact: false,
     ef: undefined,
+    filterEf: undefined,
   };
 }
 
@@ -85,9 +87,8 @@ function* parseOptions(
       options.ef = parseWithin(args[at], 1, efMax);
       if (options.ef === undefined) return errorReply('ERR invalid EF');
     } else if (isWord(word, 'filter-ef')) {
-      // It limits the effort of Redis, whose answer may then be short. Here it is always whole.
-      if (parseWithin(args[at], 1, Number.POSITIVE_INFINITY) === undefined)
-        return errorReply('ERR invalid FILTER-EF');
+      options.filterEf = parseWithin(args[at], 1, Number.POSITIVE_INFINITY);
+      if (options.filterEf === undefined) return errorReply('ERR invalid FILTER-EF');
     } else if (isWord(word, 'epsilon')) {
       budget.spend(args[at]!.length);
       const epsilon = parseDouble(args[at]!) ?? 0;
@@ -141,8 +142,35 @@ function* findSimilar(
   const query = new Query(shape, value);
   const wanted = { query, count, distanceMax, filter, excluded: undefined };
   const nearest = new Nearest(view, wanted, budget);
-  yield* graph && !options.isExact ? graph.offerNearest(nearest, options.ef) : nearest.scan(0);
+  const { isExact, ef, filterEf = Number.POSITIVE_INFINITY } = options;
+  const find = (each: Nearest) => (graph && !isExact ? graph.offerNearest(each, ef) : each.scan(0));
+  // Redis follows the links of so many elements, so it never sees more than these.
+  const testedMax = filterEf * 2 * shape.m;
+  const isLimited = filter !== undefined && !isExact && testedMax < Math.min(view.count, hitsMax);
+  yield* isLimited ? findAmongNearest(nearest, testedMax, find, budget) : find(nearest);
   return yield* replyOfHits(nearest, options, budget);
+}
+
+/** For FILTER-EF: tests more and more of the nearest elements, until enough of them match. */
+function* findAmongNearest(
+  nearest: Nearest,
+  testedMax: number,
+  find: (nearest: Nearest) => Work,
+  budget: Budget,
+): Work {
+  const { view, wanted } = nearest;
+  for (let count = wanted.count; ; ) {
+    count = Math.min(4 * count, testedMax);
+    const unfiltered = new Nearest(view, { ...wanted, count, filter: undefined }, budget);
+    yield* find(unfiltered);
+    const hits = yield* unfiltered.take();
+    nearest.clear();
+    for (const { element } of hits) {
+      nearest.offer(element);
+      if (nearest.shouldPause()) yield;
+    }
+    if (nearest.count === wanted.count || hits.length < count || count === testedMax) return;
+  }
 }
 
 function prepareLinks(set: VectorSet, args: readonly Buffer[]): Reply | Prepared {
@@ -151,7 +179,7 @@ function prepareLinks(set: VectorSet, args: readonly Buffer[]): Reply | Prepared
   const { shape } = set.view;
   const query = new Query(shape, Buffer.from(element.value!.subarray(0, vectorEnd(shape))));
   const excluded = element.number;
-  const wanted = { query, count: 2 * shape.m, distanceMax: 2, filter: undefined, excluded };
+  const wanted = { query, count: shape.m, distanceMax: 2, filter: undefined, excluded };
   const hasScores = args.length === 4;
   return (graph) => findLinks(set, wanted, hasScores, graph?.neighboursOf(element));
 }

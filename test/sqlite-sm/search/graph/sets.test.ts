@@ -86,6 +86,21 @@ describe('A large vector set', () => {
     });
   }
 
+  it('tests only 2 × M elements for each unit of FILTER-EF, also in a script', () => {
+    const harness = open();
+    const vector = harness.draw();
+    const ranked = harness.similar(vector, 'TRUTH', 'COUNT', '100');
+    const filter = `.n in [${ranked[3]}, ${ranked[20]}, ${ranked[99]}]`;
+    const found = (effort: string) =>
+      harness.similar(vector, 'FILTER', filter, 'FILTER-EF', effort);
+    assert.deepEqual(found('1'), [ranked[3]]);
+    assert.deepEqual(found('3'), [ranked[3], ranked[20]]);
+    assert.deepEqual(found('1000000000'), [ranked[3], ranked[20], ranked[99]]);
+    const script =
+      "return redis.call('VSIM', KEYS[1], 'FP32', ARGV[1], 'FILTER', ARGV[2], 'FILTER-EF', 1)";
+    assert.deepEqual(harness.run('EVAL', script, '1', 'set', vector, filter), [ranked[3]]);
+  });
+
   it('shows new and removed elements at once', () => {
     const harness = open();
     const vector = harness.draw();
