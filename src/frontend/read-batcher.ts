@@ -72,7 +72,8 @@ export class ReadBatcher {
   #commandOf(name: Buffer | undefined): Command | undefined {
     if (name === this.#name) return this.#command;
     const command = name && findCommand(name);
-    const isRead = command !== undefined && !command.isWrite && isSimple(command);
+    // A batch cannot run a read in slices, which would then need a second confirmation.
+    const isRead = command?.isWrite === false && command.begin === undefined && isSimple(command);
     this.#name = name;
     this.#command = isRead && command.applyVersionFor === undefined ? command : undefined;
     return this.#command;

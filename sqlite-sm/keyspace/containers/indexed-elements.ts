@@ -260,6 +260,16 @@ export class IndexedElements implements Large {
     return place < this.#store.end && this.#store.numberOf(place) === number;
   }
 
+  /** Has the processor load the elements in these places, all at once. It overwrites the list. */
+  prefetchPlaces(places: Uint32Array): void {
+    const store = this.#store;
+    let count = 0;
+    for (const place of places) {
+      if (place < store.end && store.numberOf(place) > 0) places[count++] = place + 1;
+    }
+    store.slabs.prefetch(places, store.toBlocks(places, count));
+  }
+
   elementIn(place: number): Element {
     return this.#store.elementAt(place);
   }

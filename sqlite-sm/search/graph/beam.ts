@@ -111,6 +111,10 @@ export class Beam {
       this.#reserveSeen(listLength);
       const { words } = pages;
       const start = pages.listOf(node, this.#level);
+      // The next list is probably this one, and its cache miss overlaps with those of this step.
+      if (this.#next + 1 < this.count) {
+        batch[0] = words[pages.listOf(Math.abs(nodes[this.#next + 1]!), this.#level)]!;
+      }
       let count = 0;
       for (let at = start; at < start + listLength; at++) {
         const link = words[at]!;

@@ -12,7 +12,7 @@ import { KeyTable } from '../base/key-table.js';
 import type { Decoded } from '../vectors/distances.js';
 import type { Quantizer } from '../vectors/quantizer.js';
 import type { GraphQuery } from './estimator.js';
-import { Graph } from './graph.js';
+import { Graph, type Near } from './graph.js';
 import { Owners } from './owners.js';
 import { fingerprintBytes, type GraphShape, levelOf, nodeBits, states } from './pages.js';
 
@@ -144,6 +144,23 @@ export class GraphIndex {
     const integers = shortLived(Int16Array, this.shape.length);
     const { step, bias, error, norm, estimateBias } = this.quantizer.quantize(vector, integers);
     return { step, bias, error, norm, estimateBias, integers };
+  }
+
+  /**
+   * A label of each of the first nodes that has one. Each step is taken for all of them, so that
+   * their cache misses overlap.
+   */
+  firstLabelsOf(found: readonly Near[], countMax: number): Uint32Array {
+    const { owners } = this;
+    const labels = new Uint32Array(Math.min(countMax, found.length));
+    let count = 0;
+    for (let at = 0; at < labels.length; at++) {
+      const { graph, node } = found[at]!;
+      labels[count] = graph.pages.errorOf(node) > 0 ? owners.firstOf(idOf(graph, node)) : 0;
+      if (labels[count] !== 0) count++;
+    }
+    for (let at = 0; at < count; at++) labels[at] = owners.labelOf(labels[at]!);
+    return count === labels.length ? labels : labels.slice(0, count);
   }
 
   /** Undefined if there are more than `countMax`. */

@@ -29,7 +29,7 @@ class Records {
   }
 }
 
-const fields = { node: 0, next: 1, previous: 2, labelLow: 3, labelHigh: 4 };
+const fields = { node: 0, next: 1, previous: 2, label: 3 };
 
 export class Owners {
   count = 0;
@@ -58,13 +58,10 @@ export class Owners {
   }
 
   labelOf(owner: number): number {
-    const owners = this.#owners;
-    return (
-      owners.get(owner, fields.labelHigh) * 2 ** 32 + (owners.get(owner, fields.labelLow) >>> 0)
-    );
+    return this.#owners.get(owner, fields.label);
   }
 
-  /** `label` is a safe integer. */
+  /** `label` is an int32 that is not negative. */
   add(node: number, label: number): number {
     const owners = this.#owners;
     const owner = this.#firstUnused || this.end++;
@@ -73,8 +70,7 @@ export class Owners {
     owners.set(owner, fields.node, node);
     owners.set(owner, fields.next, next);
     owners.set(owner, fields.previous, 0);
-    owners.set(owner, fields.labelLow, label);
-    owners.set(owner, fields.labelHigh, Math.floor(label / 2 ** 32));
+    owners.set(owner, fields.label, label);
     if (next > 0) owners.set(next, fields.previous, owner);
     this.#firstByNode.set(node, 0, owner);
     this.count++;

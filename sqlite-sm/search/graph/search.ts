@@ -17,6 +17,8 @@ export interface Collector {
   /** `isRepeated`: it has the same vector as the label before. Returns whether a pause is due. */
   offer(label: number, isRepeated: boolean): boolean;
   clear(): void;
+  /** These are about to be offered. */
+  prefetch?(labels: Uint32Array): void;
 }
 
 export interface Wanted {
@@ -37,6 +39,7 @@ const widthMax = 8192;
 const scannedPerWidth = 12;
 /** Estimates are not exact, so some more nodes than are wanted have to be looked at. */
 const spareShare = 0.25;
+const prefetchedMax = 32;
 /** The owners of a node are listed without a pause. */
 const equalVectorsMax = 16_384;
 
@@ -63,6 +66,8 @@ export function* searchGraphs(
   let width = plannedWidth(index, wanted) ?? Number.POSITIVE_INFINITY;
   for (; isCheap(index, wanted, width); width *= 4) {
     const found = yield* nearestOfAll(index, query, width);
+    const likely = index.firstLabelsOf(found, Math.min(wanted.count + 2, prefetchedMax));
+    collector.prefetch?.(likely);
     const usedCount = yield* offerInOrder(index, query, found, collector);
     // What is wanted lies well within the width, as it would without a filter.
     if (usedCount * Math.max(1, wanted.ef / wanted.count / 2) <= width) return true;

@@ -106,6 +106,7 @@ export class SetIndexer implements SetGraph {
         if (element !== undefined) nearest.offer(element);
         return nearest.shouldPause();
       },
+      prefetch: (places: Uint32Array) => this.#rows.prefetchPlaces(places),
       clear: () => nearest.clear(),
     };
     const isFound =

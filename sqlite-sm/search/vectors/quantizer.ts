@@ -51,7 +51,11 @@ const deviations = 3;
 /** So much longer than the median, a vector is left out of the center. */
 const outlier = 8;
 
+/** Adding this and subtracting it again rounds to an integer, faster than `Math.round`. */
+const wholeNumbers = 2 ** 52 + 2 ** 51;
+
 let centered = new Float64Array(0);
+let rounded = new Int16Array(0);
 
 export class Quantizer {
   readonly metric: Metric;
@@ -96,32 +100,19 @@ export class Quantizer {
   quantize({ elements, squaredNorm }: Decoded, integers: Int8Array | Int16Array): Quantized {
     const { center, metric } = this;
     const { length } = center;
-    if (centered.length < length) centered = new Float64Array(length);
-    const values = centered;
-    const scale = scaleOf(metric, squaredNorm);
-    let largest = 0;
-    let squares = 0;
-    let alongCenter = 0;
-    for (let at = 0; at < length; at++) {
-      const value = elements[at]! * scale - center[at]!;
-      values[at] = value;
-      squares += value * value;
-      alongCenter += value * center[at]!;
-      if (Math.abs(value) > largest) largest = Math.abs(value);
-    }
+    if (centered.length < length)
+      [centered, rounded] = [new Float64Array(length), new Int16Array(length)];
+    const [largest, squares, alongCenter] = subtract(
+      elements,
+      scaleOf(metric, squaredNorm),
+      center,
+      centered,
+    );
     const integerMax =
       integers instanceof Int8Array ? 127 : Math.min(0x7fff, Math.floor(0x7fffffff / 127 / length));
     const step = largest / integerMax + underflow;
-    const perStep = 1 / step;
-    let squaredError = 0;
-    let squaredIntegers = 0;
-    for (let at = 0; at < length; at++) {
-      const steps = values[at]! * perStep;
-      const integer = Math.floor(steps + 0.5);
-      integers[at] = integer;
-      squaredError += (steps - integer) * (steps - integer);
-      squaredIntegers += integer * integer;
-    }
+    const [squaredError, squaredIntegers] = round(centered, 1 / step, rounded, length);
+    integers.set(rounded.length === length ? rounded : rounded.subarray(0, length));
     const [factor, bias, magnitude] =
       metric === 'L2'
         ? [Math.SQRT2, squares, squares]
@@ -162,6 +153,43 @@ export function distanceMin(
   norm: number,
 ): number {
   return query.bias + bias - (product + error * (query.norm + query.error) + norm * query.error);
+}
+
+/**
+ * Returns the largest magnitude of the differences, their squares, and their product with `center`.
+ */
+function subtract(
+  elements: Float64Array,
+  scale: number,
+  center: Float64Array,
+  values: Float64Array,
+) {
+  let largest = 0;
+  let squares = 0;
+  let alongCenter = 0;
+  for (let at = 0; at < center.length; at++) {
+    const middle = center[at]!;
+    const value = elements[at]! * scale - middle;
+    values[at] = value;
+    squares += value * value;
+    alongCenter += value * middle;
+    if (Math.abs(value) > largest) largest = Math.abs(value);
+  }
+  return [largest, squares, alongCenter] as const;
+}
+
+/** Returns the squares of the errors, and those of the integers. */
+function round(values: Float64Array, perStep: number, integers: Int16Array, length: number) {
+  let squaredError = 0;
+  let squaredIntegers = 0;
+  for (let at = 0; at < length; at++) {
+    const steps = values[at]! * perStep;
+    const integer = steps + wholeNumbers - wholeNumbers;
+    integers[at] = integer;
+    squaredError += (steps - integer) * (steps - integer);
+    squaredIntegers += integer * integer;
+  }
+  return [squaredError, squaredIntegers] as const;
 }
 
 function scaleOf(metric: Metric, squaredNorm: number): number {
