@@ -149,7 +149,7 @@ export async function measureVectors(
   const parts: Record<string, () => Promise<unknown>> = {
     fashion: async () => panels.push(await compare(fashionMnist(sized(60_000), 500), port, rounds)),
     clusters: async () =>
-      panels.push(await compare(clusters(sized(40_000), 500, 768), port, rounds)),
+      panels.push(await compare(clusters(sized(60_000), 500, 768), port, rounds)),
     changes: () => changes(clusters(isQuick ? 2000 : 20_000, 500, 768), port),
     million: () => million(clusters(sized(1_000_000), 100, 128), port, sized(20)),
   };

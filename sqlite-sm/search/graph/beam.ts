@@ -24,6 +24,7 @@ export class Beam {
   #avoidsDoomed = false;
   #level = 0;
   #width = 0;
+  #followedMax = 0;
   /** The links of all nodes before this position have been followed. */
   #next = 0;
 
@@ -41,8 +42,12 @@ export class Beam {
     this.count = 0;
   }
 
-  /** Goes on in this level from the nodes that it has, and will keep `width` nodes. */
-  enter(level: number, width: number): void {
+  /**
+   * Goes on in this level from the nodes that it has, and will keep `width` nodes. It follows the
+   * links of only the first `followedMax`.
+   */
+  enter(level: number, width: number, followedMax = width): void {
+    this.#followedMax = followedMax;
     if (this.nodes.length < width) {
       this.nodes = grown(this.nodes, width);
       this.distances = grown(this.distances, width);
@@ -105,7 +110,7 @@ export class Beam {
     const listLength = pages.listLength(this.#level);
     for (let steps = 0; steps < stepsMax; steps++) {
       while (this.#next < this.count && nodes[this.#next]! > 0) this.#next++;
-      if (this.#next === this.count) return false;
+      if (this.#next === this.count || this.#next >= this.#followedMax) return false;
       const node = -nodes[this.#next]!;
       nodes[this.#next] = node;
       this.#reserveSeen(listLength);

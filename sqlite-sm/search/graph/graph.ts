@@ -36,6 +36,11 @@ const stateCount = Object.keys(states).length;
 /** Comparing so many bytes takes some 100 µs. */
 export const bytesPerYield = 512 * 1024;
 
+/** Estimates are not exact, so a search returns some more nodes than its width. */
+export function keptOf(width: number): number {
+  return width + 6 + (width >>> 4);
+}
+
 export class Graph {
   /** Among the graphs of its index. */
   readonly position: number;
@@ -130,7 +135,10 @@ export class Graph {
     this.pages.replaceEntry(this.pages.entry, best);
   }
 
-  /** Up to `width` of the linked nodes and as many of the others. A node may be in both lists. */
+  /**
+   * Up to `keptOf(width)` of the linked nodes and as many of the others. A node may be in both
+   * lists.
+   */
   *nearest(query: GraphQuery, width: number): Work<Near[]> {
     const beam = this.#spareBeam ?? new Beam(this.pages, this.estimator);
     this.#spareBeam = undefined;
@@ -145,7 +153,7 @@ export class Graph {
       found.length = 0;
       // In this order, a node that is linked meanwhile is not missed.
       if (this.countOf(states.waiting) + this.countOf(states.linking) > 0) {
-        yield* this.#scanUnlinked(beam, query, width);
+        yield* this.#scanUnlinked(beam, query, keptOf(width));
         collect();
       }
       yield* this.#descend(beam, query, width);
@@ -188,7 +196,8 @@ export class Graph {
     if (entry === 0) return;
     estimator.from(query);
     for (let level = levelOf(entry); level >= 0; level--) {
-      beam.enter(level, level === 0 ? width : upperWidth(width));
+      if (level === 0) beam.enter(level, keptOf(width), width);
+      else beam.enter(level, upperWidth(width));
       if (beam.count === 0) beam.seed(entry);
       while (beam.advance(stepsMax)) {
         yield;

@@ -5,7 +5,7 @@
 
 import { Beam, upperWidth } from './beam.js';
 import { Estimator } from './estimator.js';
-import { type GraphMemory, rowsAtOnce } from './kernel.js';
+import type { GraphMemory } from './kernel.js';
 import { batchMax, type GraphShape, levelOf, Pages, states } from './pages.js';
 
 /** It can be sent to another thread. */
@@ -29,8 +29,9 @@ interface Candidate {
 const twinShare = 1 / 4;
 /**
  * A node leads to a candidate only if it is nearer by this share, which a near duplicate is not.
+ * This also gives a higher recall for the same work than the rule of the paper, which has 0.
  */
-const gainMin = 0.01;
+const gainMin = 0.1;
 
 export class Linker {
   readonly #job: LinkJob;
@@ -148,25 +149,31 @@ export class Linker {
   ): number[] {
     const own = this.#ownDistanceOf(origin);
     const chosen = [...kept];
-    for (let at = 0; at < candidates.length && chosen.length < countMax; at++) {
-      const { node, distance } = candidates[at]!;
-      if (!this.#isWithin(node, distance - gainMin * Math.abs(distance - own), chosen))
-        chosen.push(node);
+    const left = [...candidates];
+    for (let at = 0; chosen.length < countMax && left.length > 0; at++) {
+      if (at === chosen.length) chosen.push(left.shift()!.node);
+      if (chosen.length < countMax) this.#removeCovered(left, chosen[at]!, own);
     }
     return chosen;
   }
 
-  /** Whether the node is so near to one of the others. */
-  #isWithin(node: number, distance: number, others: readonly number[]): boolean {
+  /** Removes the candidates to which this node leads. */
+  #removeCovered(candidates: Candidate[], node: number, own: number): void {
     const estimator = this.#estimator;
+    let keptCount = 0;
     estimator.from(node);
-    for (let start = 0; start < others.length; start += rowsAtOnce) {
-      const count = Math.min(rowsAtOnce, others.length - start);
-      for (let at = 0; at < count; at++) estimator.batch[at] = others[start + at]!;
+    for (let start = 0; start < candidates.length; start += batchMax) {
+      const count = Math.min(batchMax, candidates.length - start);
+      for (let at = 0; at < count; at++) estimator.batch[at] = candidates[start + at]!.node;
       estimator.estimate(count);
-      for (let at = 0; at < count; at++) if (estimator.results[at]! < distance) return true;
+      for (let at = 0; at < count; at++) {
+        const candidate = candidates[start + at]!;
+        const gain = candidate.distance - estimator.results[at]!;
+        if (gain <= gainMin * Math.abs(candidate.distance - own))
+          candidates[keptCount++] = candidate;
+      }
     }
-    return false;
+    candidates.length = keptCount;
   }
 
   #addLink(from: number, to: number, level: number): void {
@@ -180,7 +187,9 @@ export class Linker {
     }
     const ranked = this.#ranked(from, [...this.#linksOf(from, level), to]);
     const { twins, others } = this.#separate(from, ranked);
-    pages.setLinks(from, level, this.#choose(from, others, twins.slice(0, length / 2), length));
+    // A list that stayed full would be chosen anew for each further link.
+    const countMax = length - (length >>> 3);
+    pages.setLinks(from, level, this.#choose(from, others, twins.slice(0, length / 2), countMax));
   }
 
   /** About 0, except with IP. */

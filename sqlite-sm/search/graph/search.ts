@@ -7,7 +7,7 @@
 import type { Work } from '../../base/work.js';
 import { sortInSlices } from '../base/sorting.js';
 import type { GraphQuery } from './estimator.js';
-import type { Near } from './graph.js';
+import { keptOf, type Near } from './graph.js';
 import { type GraphIndex, idOf } from './graph-index.js';
 
 /** Keeps the nearest labels by their exact distances. */
@@ -37,8 +37,6 @@ export const defaultEf = 100;
 const widthMax = 8192;
 /** A unit of width takes as long as scanning so many vectors. */
 const scannedPerWidth = 12;
-/** Estimates are not exact, so some more nodes than are wanted have to be looked at. */
-const spareShare = 0.25;
 const prefetchedMax = 32;
 /** The owners of a node are listed without a pause. */
 const equalVectorsMax = 16_384;
@@ -46,8 +44,7 @@ const equalVectorsMax = 16_384;
 /** The width of the first attempt. Undefined: a scan is cheaper. */
 export function plannedWidth(index: GraphIndex, wanted: Wanted): number | undefined {
   const { count, ef, matchCount } = wanted;
-  const unfiltered = Math.max(ef, Math.ceil(count * (1 + spareShare)) + 1);
-  const width = Math.round(unfiltered * Math.max(1, index.nodeCount / matchCount));
+  const width = Math.round(Math.max(ef, count) * Math.max(1, index.nodeCount / matchCount));
   return isCheap(index, wanted, width) ? width : undefined;
 }
 
@@ -70,7 +67,7 @@ export function* searchGraphs(
     collector.prefetch?.(likely);
     const usedCount = yield* offerInOrder(index, query, found, collector);
     // What is wanted lies well within the width, as it would without a filter.
-    if (usedCount * Math.max(1, wanted.ef / wanted.count / 2) <= width) return true;
+    if (usedCount * Math.max(1, wanted.ef / wanted.count / 2) <= keptOf(width)) return true;
     collector.clear();
     if (found.length < width) break;
   }
@@ -82,11 +79,11 @@ function* nearestOfAll(index: GraphIndex, query: GraphQuery, width: number): Wor
   let all: Near[] = [];
   for (const graph of graphs) all = all.concat(yield* graph.nearest(query, width));
   const isSorted = all.every((near, at) => at === 0 || all[at - 1]!.estimate < near.estimate);
-  if (isSorted) return all.slice(0, width);
+  if (isSorted) return all.slice(0, keptOf(width));
   const sorted = yield* sortInSlices(all, (a, b) => a.estimate - b.estimate || a.node - b.node);
   const isNew = (near: Near, at: number): boolean =>
     near.node !== sorted[at - 1]?.node || near.graph !== sorted[at - 1]!.graph;
-  return sorted.filter(isNew).slice(0, width);
+  return sorted.filter(isNew).slice(0, keptOf(width));
 }
 
 /**
