@@ -53,6 +53,7 @@ const usersOfTypes: Readonly<Record<string, readonly string[]>> = {
   'scripts/script-calls.ts': ['stream'],
   'scripts/server-facts.ts': ['stream'],
   'search/replica/document-source.ts': ['hash', 'json'],
+  'search/replica/set-collector.ts': ['vector-set'],
   'search/replica/set-graphs.ts': ['vector-set'],
   'search/replica/set-indexer.ts': ['vector-set'],
   'search/replica/stored-document.ts': ['hash', 'json'],

@@ -12,7 +12,9 @@ import { type GraphIndex, idOf } from './graph-index.js';
 
 /** Keeps the nearest labels by their exact distances. */
 export interface Collector {
-  /** The distance of the last one, once it has as many as are wanted. Infinite before. */
+  /** It has as many as are wanted. */
+  readonly isFull: boolean;
+  /** It takes none that is farther away. */
   readonly limit: number;
   /** `isRepeated`: it has the same vector as the label before. Returns whether a pause is due. */
   offer(label: number, isRepeated: boolean): boolean;
@@ -98,8 +100,8 @@ function* offerInOrder(
 ): Work<number> {
   let usedCount = 0;
   for (const { graph, node, estimate } of found) {
-    if (collector.limit === Number.POSITIVE_INFINITY) usedCount++;
-    else {
+    if (!collector.isFull) usedCount++;
+    if (collector.limit < Number.POSITIVE_INFINITY) {
       const error = graph.pages.errorOf(node);
       if (estimate - index.quantizer.marginOf(query, estimate, error) > collector.limit)
         return usedCount;

@@ -96,6 +96,10 @@ export class NearestMatches implements Collector {
     }
   }
 
+  get isFull(): boolean {
+    return this.#best.worst !== undefined;
+  }
+
   get limit(): number {
     return this.#vector.limit;
   }

@@ -20,6 +20,7 @@ import { GraphSlot, graphVectorsMin, type ReplicaGraphs } from '../graph/replica
 import { defaultEf, searchGraphs } from '../graph/search.js';
 import type { Decoded } from '../vectors/distances.js';
 import type { SearchHost } from './host.js';
+import { SetCollector } from './set-collector.js';
 
 /** Finding the removed elements takes a pass over all. */
 const staleShareMax = 1 / 128;
@@ -28,9 +29,14 @@ const placesPerYield = 2048;
 let floats = new Float32Array(0);
 let elements = new Float64Array(0);
 
+/** A list to which only running searches refer. */
+interface Removal {
+  next?: Removal & { readonly number: number };
+}
+
 class Stopped extends Error {}
 
-export class SetIndexer implements SetGraph {
+export class SetIndexer {
   readonly #rows: IndexedVectors;
   readonly #view: VectorSetView;
   readonly #host: SearchHost;
@@ -44,6 +50,7 @@ export class SetIndexer implements SetGraph {
   /** By place: its owner or 0, and the number of the element that the graph has for it. */
   #owners: Int32Array = new Int32Array(0);
   #numbers: Float64Array = new Float64Array(0);
+  #lastRemoval: Removal = {};
   #isLoaded = false;
   #isWorking = false;
   #isStopped = false;
@@ -68,7 +75,7 @@ export class SetIndexer implements SetGraph {
       buildWidth,
     });
     this.#step = Math.ceil(bytesPerYield / 16 / (256 + dimensions));
-    setGraphs.set(rows, this);
+    setGraphs.set(rows, () => this.#forSearch());
   }
 
   get byteLength(): number {
@@ -92,35 +99,48 @@ export class SetIndexer implements SetGraph {
     setGraphs.delete(this.#rows);
   }
 
-  *offerNearest(nearest: Nearest, ef = defaultEf): Work {
-    const { index } = this.#slot;
-    const { view, wanted } = nearest;
-    const lastNumber = this.#lastNumber;
-    const collector = {
-      get limit() {
-        return nearest.limit;
-      },
-      offer: (place: number): boolean => {
-        const number = this.#numbers[place]!;
-        const element = number <= lastNumber ? view.elementIn(place, number) : undefined;
-        if (element !== undefined) nearest.offer(element);
-        return nearest.shouldPause();
-      },
-      prefetch: (places: Uint32Array) => this.#rows.prefetchPlaces(places),
-      clear: () => nearest.clear(),
+  #forSearch(): SetGraph {
+    const [{ index }, lastRemoval] = [this.#slot, this.#lastRemoval];
+    return {
+      offerNearest: (nearest, ef = defaultEf) =>
+        this.#offerNearest(index, lastRemoval, nearest, ef),
+      neighboursOf: (element) => this.#neighboursOf(element),
     };
-    const isFound =
-      index !== undefined &&
-      (yield* searchGraphs(
-        index,
-        index.queryOf(this.#decoded(wanted.query.value)),
-        { count: wanted.count, ef, matchCount: index.owners.count, prefersGraph: false },
-        collector,
-      ));
+  }
+
+  *#offerNearest(
+    index: GraphIndex | undefined,
+    lastRemoval: Removal,
+    nearest: Nearest,
+    ef: number,
+  ): Work {
+    if (index === undefined) return yield* nearest.scan(0);
+    const lastNumber = this.#lastNumber;
+    const { query, count } = nearest.wanted;
+    const wanted = { count, ef, matchCount: index.owners.count, prefersGraph: false };
+    const collector = new SetCollector(nearest, this.#rows, (place) => {
+      return this.#numbers[place]! <= lastNumber ? this.#numbers[place] : undefined;
+    });
+    let isFound = yield* searchGraphs(
+      index,
+      index.queryOf(this.#decoded(query.value)),
+      wanted,
+      collector,
+    );
+    if (index !== this.#slot.index) {
+      // It was discarded during a pause.
+      nearest.clear();
+      isFound = false;
+    }
+    // These have left the graph during a pause, but may belong to the state that is searched.
+    const removed = [];
+    for (let each = lastRemoval.next; isFound && each; each = each.next) removed.push(each.number);
+    if (removed.length > 0)
+      yield* collector.offerMissed(removed.filter((each) => each <= lastNumber));
     yield* nearest.scan(isFound ? lastNumber + 1 : 0);
   }
 
-  neighboursOf(element: Element): number[][] | undefined {
+  #neighboursOf(element: Element): number[][] | undefined {
     const levels = this.#slot.index?.neighboursOf(this.#fingerprintOf(element));
     return levels?.map((places) => places.map((place) => this.#numbers[place]!));
   }
@@ -182,9 +202,15 @@ export class SetIndexer implements SetGraph {
     const [fingerprint, before] = [this.#fingerprintOf(element), this.#owners[place]!];
     this.#owners[place] =
       index.claim(fingerprint, place) || index.add(fingerprint, place, this.#decoded(value!));
+    if (before > 0) this.#remove(index, before, place);
     this.#numbers[place] = number;
     this.#lastNumber = number;
-    if (before > 0) index.remove(before);
+  }
+
+  #remove(index: GraphIndex, owner: number, place: number): void {
+    index.remove(owner);
+    this.#lastRemoval.next = { number: this.#numbers[place]! };
+    this.#lastRemoval = this.#lastRemoval.next;
   }
 
   *#removeStale(index: GraphIndex): Task {
@@ -192,7 +218,7 @@ export class SetIndexer implements SetGraph {
     for (let place = 0; place < owners.length; place++) {
       if (place % placesPerYield === 0) yield* this.#pause();
       if (owners[place] === 0 || this.#rows.isIn(place, this.#numbers[place]!)) continue;
-      index.remove(owners[place]!);
+      this.#remove(index, owners[place]!, place);
       owners[place] = 0;
     }
   }

@@ -14,5 +14,5 @@ export interface SetGraph {
   neighboursOf(element: Element): number[][] | undefined;
 }
 
-/** By the rows of their sets. A copy of the rows has none. */
-export const setGraphs = new WeakMap<Large, SetGraph>();
+/** By the rows of a set, but not by a copy: gives the graph for a search of its present state. */
+export const setGraphs = new WeakMap<Large, () => SetGraph>();

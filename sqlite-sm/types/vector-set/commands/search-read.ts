@@ -67,7 +67,7 @@ export class SearchRead extends SlicedRead {
     if (!set) return set === null ? errors.wrongType : this.#search.withoutKey;
     const prepared = this.#search.prepare(set, this.#args);
     if (typeof prepared !== 'function') return prepared;
-    const work = prepared(set.data.large && setGraphs.get(set.data.large));
+    const work = prepared(set.data.large && setGraphs.get(set.data.large)?.());
     const reply = runSlice(work);
     if (reply === undefined) this.#work = set.keepView() ? work : prepared();
     return reply;

@@ -110,6 +110,25 @@ describe('A large vector set', () => {
     assert.deepEqual(harness.similar(vector), harness.similar(vector, 'TRUTH'));
   });
 
+  it('answers for the state in which a search began, whatever is replaced in its pauses', () => {
+    const harness = open();
+    const vector = harness.draw();
+    const truth = harness.similar(vector, 'TRUTH');
+    // Parsing this filter takes more than one slice.
+    const filter = `.n >= 0 or .n in [${range(100_000).join()}]`;
+    const { reader } = harness.machine;
+    const args = ['VSIM', 'set', 'FP32', vector, 'EF', '20', 'FILTER', filter].map(toBuffer);
+    const read = reader.read(0, args, 0) as SlicedRead;
+    const left = [...truth];
+    let reply = reader.readSlice(0, read, 0);
+    for (; reply === undefined; reply = reader.readSlice(0, read, 0)) {
+      if (left.length > 0) harness.add(Number(left.pop()));
+      settleFully(harness, 0);
+    }
+    assert(left.length < 9);
+    assert.deepEqual(show(reply as Reply), truth);
+  });
+
   it('reuses the nodes of replaced elements', () => {
     const harness = open();
     for (const at of range(count)) {
