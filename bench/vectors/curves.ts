@@ -61,6 +61,11 @@ export class Clients {
     return found;
   }
 
+  /** V8 takes some thousand queries to compile their code. */
+  async warmUp(queries: Vectors): Promise<void> {
+    for (let count = 0; count < 6000; count += queries.count) await this.ask(queries, { ef: 10 });
+  }
+
   /** Queries per second of the server's processor time. */
   async rate(queries: Vectors, search: Search): Promise<number> {
     let [count, seconds] = [0, 0];
@@ -80,9 +85,7 @@ export async function pointsOf(
 ): Promise<Point[][]> {
   const points = all.map((): { ef: number; recall: number; rates: number[] }[] => []);
   for (const [at, clients] of all.entries()) {
-    // V8 takes some thousand queries to compile their code.
-    for (let count = 0; count < 4000; count += queries.count)
-      await clients.ask(queries, { ef: 10 });
+    await clients.warmUp(queries);
     for (const ef of efs) {
       const recall = recallOf(await clients.ask(queries, { ef }), truth);
       points[at]!.push({ ef, recall, rates: [] });

@@ -3,7 +3,6 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from '../../cluster-scripts/failure.js';
 import { grouped } from '../number-text.js';
 import { crash, filters, freshness, longestWait, replacements, report } from './changes.js';
@@ -20,8 +19,6 @@ const holts = [
   ['Holt VSIM Q8', vectorSet('Q8')],
   ['Holt VSIM NOQUANT', vectorSet('NOQUANT')],
 ] as const;
-/** Holt saves its graph and writes its keys back within this time. It counts as building. */
-const settleMs = 4000;
 
 async function compare(data: DataSet, port: number, rounds: number): Promise<Panel> {
   const { title, stored, queries } = data;
@@ -39,8 +36,10 @@ async function compare(data: DataSet, port: number, rounds: number): Promise<Pan
   const buildSeconds: number[] = [];
   for (const [at, start] of starts.entries()) {
     const store = await start(port + 50 * at);
-    const build = () =>
-      store.build(stored).then(() => sleep(store instanceof HoltStore ? settleMs : 0));
+    const build = async (): Promise<void> => {
+      await store.build(stored);
+      if (store instanceof HoltStore) await store.settle();
+    };
     buildSeconds.push(await processorSeconds(store, build));
     all.push(await Clients.of(store));
   }
@@ -109,28 +108,29 @@ async function million(data: DataSet, port: number, writeSeconds: number): Promi
         store,
         `longest wait of a GET ${what}: ${(await longestWait(port, work)).toFixed(0)} ms`,
       );
-    await waitDuring('while vectors are stored, linked and saved', async () => {
-      const startedAt = performance.now();
-      const seconds = await processorSeconds(store, () => store.build(stored));
-      const wall = (performance.now() - startedAt) / 1000;
-      const megabytes = (await store.figure('used_memory_indexes')) / 2 ** 20;
-      report(
-        store,
-        `${grouped(stored.count)} vectors: ${wall.toFixed(0)} s, ` +
-          `${seconds.toFixed(0)} s of processor time, ${megabytes.toFixed(0)} MiB`,
-      );
-      await sleep(settleMs);
+    const startedAt = performance.now();
+    const seconds = await processorSeconds(store, async () => {
+      await waitDuring('during the bulk load', () => store.load(stored));
+      await waitDuring('while the graph is built and saved', () => store.linked(stored.count));
     });
-    await waitDuring('during searches', async () => {
+    const wall = (performance.now() - startedAt) / 1000;
+    const megabytes = (await store.figure('used_memory_indexes')) / 2 ** 20;
+    report(
+      store,
+      `${grouped(stored.count)} vectors: ${wall.toFixed(0)} s, ` +
+        `${seconds.toFixed(0)} s of processor time, ${megabytes.toFixed(0)} MiB`,
+    );
+    await store.settle();
+    await waitDuring('during searches and scans', async () => {
+      await clients.warmUp(queries);
       for (const search of [{ ef: 1e6 }, { below: 1 }, { below: 50 }])
         await clients.ask(queries.slice(0, 8), search);
-      const recall = recallOf(await clients.ask(queries, {}), truth);
-      report(
-        store,
-        `default EF: recall ${recall.toFixed(3)}, ` +
-          `${(await clients.rate(queries, {})).toFixed(0)} queries/s`,
-      );
     });
+    for (const ef of [40, undefined]) {
+      const recall = recallOf(await clients.ask(queries, { ef }), truth).toFixed(3);
+      const rate = await clients.rate(queries, { ef });
+      report(store, `EF ${ef ?? 'by default'}: recall ${recall}, ${rate.toFixed(0)} queries/s`);
+    }
     await crash(store, data, writeSeconds);
     await store.server.kill();
     store.dispose();
@@ -144,6 +144,8 @@ export async function measureVectors(
   isQuick: boolean,
 ): Promise<void> {
   const sized = (count: number): number => (isQuick ? count / 20 : count);
+  // Each server has one for its removal.
+  process.setMaxListeners(0);
   const rounds = isQuick ? 1 : 3;
   const panels: Panel[] = [];
   const parts: Record<string, () => Promise<unknown>> = {
@@ -151,7 +153,7 @@ export async function measureVectors(
     clusters: async () =>
       panels.push(await compare(clusters(sized(60_000), 500, 768), port, rounds)),
     changes: () => changes(clusters(isQuick ? 2000 : 20_000, 500, 768), port),
-    million: () => million(clusters(sized(1_000_000), 100, 128), port, sized(20)),
+    million: () => million(clusters(sized(1_000_000), 100, 128), port, isQuick ? 1 : 30),
   };
   const chosen = Object.keys(parts).filter((name) => new RegExp(pattern, 'i').test(name));
   if (chosen.length === 0) throw new UsageError(`the parts are ${Object.keys(parts).join(', ')}`);

@@ -4,6 +4,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseInfo } from '../../cluster-scripts/replica-info.js';
+import { cpuSeconds } from '../cpu-time.js';
 import { program } from '../peers/redis.js';
 import { type Command, type Connection, MeasuredServer } from '../search/measured-server.js';
 import { neighbourCount, type Vectors } from './data.js';
@@ -101,7 +102,11 @@ export class RespStore implements Store {
     return this.server.pid;
   }
 
-  async build(vectors: Vectors): Promise<void> {
+  build(vectors: Vectors): Promise<void> {
+    return this.load(vectors);
+  }
+
+  async load(vectors: Vectors): Promise<void> {
     const create = this.dialect.create(vectors.dimensions);
     if (create !== undefined) await this.server.client.call(...create);
     await this.write(vectors);
@@ -131,8 +136,17 @@ export class HoltStore extends RespStore {
   }
 
   override async build(vectors: Vectors): Promise<void> {
-    await super.build(vectors);
+    await this.load(vectors);
     await this.linked(vectors.count);
+  }
+
+  /** Resolves when it has written its keys back and saved its graph, so that it is idle. */
+  async settle(): Promise<void> {
+    for (let before = -1, now = 0; now - before > 0.05 || before < 0; ) {
+      before = cpuSeconds([this.pid]);
+      await sleep(2500);
+      now = cpuSeconds([this.pid]);
+    }
   }
 
   /** From INFO search. */

@@ -35,7 +35,7 @@ const deadShareMax = 1 / 5;
 /** With more, linking the others again is about as fast as a repair, and gives a better graph. */
 const repairedShareMax = 1 / 2;
 /** A crash loses the links of about this share of the nodes. */
-const unsavedShareMax = 1 / 32;
+const unsavedShareMax = 1 / 64;
 /** Fewer changes are saved after a while, unless they take no time to repeat. */
 const unsavedMin = 256;
 const unsavedMsMax = 60_000;
