@@ -12,7 +12,6 @@ import {
   foundingIdentity,
   hasServer,
   type Identity,
-  identityPath,
   readIdentity,
 } from '../datadir/index.js';
 import { DirectoryError } from '../disk/index.js';
@@ -34,6 +33,12 @@ import {
   otherClusterError,
   ownAddress,
 } from './join.js';
+import {
+  hasKeptFiles,
+  isRemovalUnfinished,
+  keepServerFiles,
+  showsRemoval,
+} from './removed-server.js';
 import { survey } from './survey.js';
 
 export interface Forming {
@@ -51,12 +56,19 @@ export interface Forming {
 export async function formCluster(forming: Forming): Promise<Identity> {
   const { options, log } = forming;
   const { dir } = options;
-  const wasRemoved = hasServer(dir) && (await isRemoved(readIdentity(dir), forming));
-  if (wasRemoved) {
-    log.warn('the cluster has removed this server: deleting its files, to join as a new one');
-    deleteServer(dir);
+  if (
+    isRemovalUnfinished(dir) ||
+    (hasServer(dir) && (await isRemoved(readIdentity(dir), forming)))
+  ) {
+    log.warn(
+      { path: keepServerFiles(dir) },
+      'the cluster has removed this server, which joins as a new one. Its old files are kept: ' +
+        'you can delete them when you have checked that the cluster has its data',
+    );
   }
-  if (!hasServer(dir)) await awaitIdentity(forming, wasRemoved || fs.existsSync(joinIdsPath(dir)));
+  if (!hasServer(dir)) {
+    await awaitIdentity(forming, hasKeptFiles(dir) || fs.existsSync(joinIdsPath(dir)));
+  }
   // Its ids must not outlive the identity: with them, a founder would begin a second time.
   removeDurably(founderStatePath(dir));
   withdrawPermit(forming);
@@ -77,20 +89,10 @@ async function isRemoved(identity: Identity, forming: Forming): Promise<boolean>
   if (own.length === 0 && members.length > 0)
     throw otherClusterError(options, identity, members[0]!);
   const { revision } = readMap(nodeFiles, options.dir, clusterId) ?? firstMap(identity);
-  // An older map may be from before this server joined.
-  const lacksServer = ({ map }: Introduction): boolean =>
-    map !== undefined && map.revision >= revision && !map.servers.includes(serverNumber);
-  return options.autoReplace === 'yes' && revision > 0 && own.some(lacksServer);
-}
-
-/** The identity goes last, so that the next start continues after a crash. */
-function deleteServer(directory: string): void {
-  for (const name of fs.readdirSync(directory)) {
-    if (/^group-\d+$/.test(name)) nodeFiles.removeTreeSync(`${directory}/${name}`);
-  }
-  nodeFiles.removeTreeSync(metadataDirectory(directory));
-  for (const path of [founderStatePath, joinIdsPath]) removeDurably(path(directory));
-  removeDurably(identityPath(directory));
+  return (
+    options.autoReplace === 'yes' &&
+    own.some((member) => showsRemoval(member, serverNumber, revision))
+  );
 }
 
 async function awaitIdentity(forming: Forming, hasSeenCluster: boolean): Promise<void> {

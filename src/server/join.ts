@@ -38,6 +38,7 @@ import {
   writeMap,
 } from '../metadata/index.js';
 import { parseAddress, type ServerOptions } from '../options/index.js';
+import { hasKeptFiles } from './removed-server.js';
 
 const idsName = 'joining.json';
 const retryMs = 1000;
@@ -285,9 +286,11 @@ const attemptName =
 
 /** Throws `DirectoryError` unless a server can join with the directory. */
 export function assertUnused(directory: string): void {
-  const found = fs
-    .readdirSync(directory)
-    .filter((name) => !neutralName.test(name) && !attemptName.test(name));
+  // The directory of a removed server is not a wrong one, whatever else its user keeps there.
+  const isObstacle = hasKeptFiles(directory)
+    ? (name: string) => /^group-\d+$/.test(name)
+    : (name: string) => !neutralName.test(name) && !attemptName.test(name);
+  const found = fs.readdirSync(directory).filter(isObstacle);
   if (found.length === 0) return;
   throw new DirectoryError(
     `Cannot join with "${directory}": ` +

@@ -6,6 +6,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
 import { ask } from '../../src/cluster/index.js';
+import { readIdentity } from '../../src/datadir/index.js';
 import type { ClusterStatus } from '../../src/metadata/index.js';
 import { mainPath, runHolt } from './cluster-under-test.js';
 import { eventually } from './eventually.js';
@@ -44,6 +45,15 @@ describe('Three founders', () => {
     servers[at] = new StartedProgram([process.execPath, mainPath, 'server'], { env });
   }
 
+  async function status(): Promise<ClusterStatus> {
+    return JSON.parse(String(await call(0, 'HOLT', 'CLUSTER', 'STATUS')));
+  }
+
+  function untilRedundant(): Promise<unknown> {
+    const isRedundant = async () => (await status()).redundancy?.failuresTolerated === 1;
+    return eventually('the group has three voters again', isRedundant);
+  }
+
   it('wait while the address of one leads to another cluster', async () => {
     const other = join(directory, 'other');
     assert.equal((await runHolt(['init', '--dir', other, '--server', addressOf(2)])).code, 0);
@@ -77,10 +87,27 @@ describe('Three founders', () => {
     await servers[2]!.stop('SIGTERM');
     assert.equal((await runHolt(['recover', '--dir', volumeOf(2), '--yes'])).code, 0);
     start(2);
-    await eventually('the group has three voters again', async () => {
-      const status: ClusterStatus = JSON.parse(String(await call(0, 'HOLT', 'CLUSTER', 'STATUS')));
-      return status.redundancy?.failuresTolerated === 1;
-    });
+    await untilRedundant();
     assert.equal(await call(0, 'GET', 'key'), 'value');
+  });
+
+  it('take back one that was removed by hand, which keeps its old files', async () => {
+    const { serverNumber } = readIdentity(volumeOf(2));
+    await servers[2]!.stop('SIGTERM');
+    await eventually('it is down', async () =>
+      (await status()).servers.some(({ state }) => state === 'down'),
+    );
+    for (const words of [['remove-replica', '1'], ['remove-server']]) {
+      const args = ['cluster', ...words, `${serverNumber}`, '--connect', addressOf(0)];
+      const { code, stderr } = await runHolt(args);
+      assert.equal(code, 0, stderr);
+    }
+    start(2);
+    await servers[2]!.prints(/before-removal-.*you can delete them.*joined/s);
+    const name = fs.readdirSync(volumeOf(2)).find((each) => each.startsWith('before-removal-'))!;
+    const kept = join(volumeOf(2), name);
+    assert.equal(readIdentity(kept).serverNumber, serverNumber);
+    assert(fs.existsSync(join(kept, 'group-1/live.db')));
+    await untilRedundant();
   });
 });
