@@ -206,6 +206,7 @@ export class Monitor {
       phase: this.#phase,
       wasReady: this.#wasReady,
       standings,
+      hasFounders: this.#options.settings().founders !== '',
       knowsGroup: ofReplicas.length > 0 || (view?.leaderships.length ?? 0) > 0,
       isSucceeding:
         view !== undefined && isSucceeding(view.map, proxy!.context.topology.self.serverNumber),

@@ -15,6 +15,8 @@ export interface ServerState {
   /** It was ready before. */
   readonly wasReady: boolean;
   readonly standings: readonly Standing[];
+  /** It has the option `founders`, so its cluster gets groups without a command. */
+  readonly hasFounders: boolean;
   /** A replica votes here, or a leader of some group has been heard of. */
   readonly knowsGroup: boolean;
   /** It replaces a server, whose replicas still count in their groups. */
@@ -29,7 +31,10 @@ export function readinessOf(state: ServerState): Readiness {
   }
   // Restarting another server now would leave their groups without a majority.
   if (state.isSucceeding) return { word: 'behind', isReady: false };
-  if (!state.knowsGroup && !wasReady) return { word: 'starting', isReady: false };
+  // Without founders, scripts wait for readiness before they run `holt cluster create`.
+  if (state.hasFounders && !state.knowsGroup && !wasReady) {
+    return { word: 'starting', isReady: false };
+  }
   // A group that is added begins on several servers at once, and has no clients yet.
   if (standings.includes('starting') && !wasReady) return { word: 'starting', isReady: false };
   return { word: standings.includes('electing') ? 'leaderless' : 'ready', isReady: true };

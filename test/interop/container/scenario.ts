@@ -169,8 +169,8 @@ describe('Three containers', () => {
     const { code, stdout, stderr } = await containers[0]!.exec('holt', 'cluster', 'init');
     assert.deepEqual([code, stdout, stderr], [0, '/data\n', '']);
     for (const at of names.keys()) await eventually(`${names[at]} is up`, () => numberOf(at));
-    const health = await containers[0]!.exec('holt', 'health', '--wait', '2');
-    assert.equal(health.stdout, 'starting\n', 'It is ready without groups');
+    const health = await containers[0]!.exec('holt', 'health', '--wait', '60');
+    assert.equal(health.code, 0, `It is ${health.stdout.trim()} before \`holt cluster create\``);
     await change('create', '--groups', '2');
     clusterClient = new Cluster([{ host: serviceName, port: 7001 }], {
       redisOptions: { password, commandTimeout: 2000, connectTimeout: 2000, socketTimeout: 2000 },

@@ -13,13 +13,15 @@ describe('readinessOf', () => {
     [{ standings: ['leaderless', 'stuck'] }, 'stuck', false],
     [{ standings: ['ready', 'starting'] }, 'starting', false],
     [{ standings: ['ready', 'starting'], wasReady: true }, 'ready', true],
-    [{ standings: ['ready'], knowsGroup: false }, 'starting', false],
+    [{ standings: ['ready'], knowsGroup: false }, 'ready', true],
+    [{ standings: ['ready'], knowsGroup: false, hasFounders: true }, 'starting', false],
+    [{ standings: ['ready'], hasFounders: true }, 'ready', true],
     [{ standings: ['ready'], isSucceeding: true }, 'behind', false],
   ];
   for (const [state, word, isReady] of cases) {
     it(`says ${word} for ${JSON.stringify(state)}`, () => {
       const usual = { wasReady: false, standings: [], knowsGroup: true, isSucceeding: false };
-      const whole = { phase: 'running', ...usual, ...state } as const;
+      const whole = { phase: 'running', hasFounders: false, ...usual, ...state } as const;
       assert.deepEqual(readinessOf(whole), { word, isReady });
     });
   }
