@@ -260,7 +260,7 @@ export function clusterCommands(command: Argv): Argv {
             ...dryRun,
             describe: 'Show the command and its keys, and change nothing',
           }),
-      (args) => change(args, ['LEAVE-OUT', args.group, args.entry]),
+      (args) => change(args, ['LEAVE-OUT', args.group, args.entry], 'overwrites'),
     )
     .command(
       'free-slots <group>',
@@ -272,7 +272,7 @@ export function clusterCommands(command: Argv): Argv {
             ...dryRun,
             describe: 'Show what would take effect and what is uncertain, and change nothing',
           }),
-      (args) => runFreeSlots(connectArguments(args), args.group),
+      (args) => runFreeSlots(connectArguments(args, 'overwrites'), args.group),
     )
     .demandCommand(1, 'Give a command: see `holt cluster --help`');
 }
@@ -307,8 +307,12 @@ const requestMs = 20_000;
 
 // ------------------------------------------------------------------------------ changes
 
-async function change(args: object, words: readonly (string | number)[]): Promise<void> {
-  const connect = connectArguments(args);
+async function change(
+  args: object,
+  words: readonly (string | number)[],
+  effect?: Search['effect'],
+): Promise<void> {
+  const connect = connectArguments(args, effect);
   if (connect.dryRun) {
     const preview = (await askCluster(connect, ['DRY-RUN', ...words])) as Preview;
     if (preview.note !== undefined) process.stderr.write(`holt: ${preview.note}\n`);

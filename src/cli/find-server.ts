@@ -41,7 +41,7 @@ export interface ServerArguments extends AccessArguments {
 export interface Search {
   /**
    * What the command does to its server. One that changes it accepts no choice between clusters,
-   * and one that overwrites data accepts only a flag.
+   * and one that overwrites data accepts only a flag, or the directory of `prefersDefault`.
    */
   readonly effect: 'reads' | 'changes' | 'overwrites';
   /**
@@ -136,7 +136,8 @@ function runningDirectory(given: string | undefined, search: Search): string {
 /** The directories of the servers that may be meant. Never empty. */
 function candidates(given: string | undefined, search: Search, flags: string): string[] {
   if (given !== undefined) return namedServers(given, '--dir');
-  if (search.effect === 'overwrites') {
+  const takesDefault = search.prefersDefault && hasServer(defaultDirectory);
+  if (search.effect === 'overwrites' && !takesDefault) {
     throw new UsageError(`This command can overwrite data, so name its server: give ${flags}`);
   }
   // Variables from a file with CRLF line ends contain the CR.

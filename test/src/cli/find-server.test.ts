@@ -4,6 +4,8 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
+import yargs from 'yargs';
+import { clusterCommands } from '../../../src/cli/cluster.js';
 import { UsageError } from '../../../src/cli/exit.js';
 import {
   findDirectory,
@@ -117,6 +119,28 @@ describe('The server of a command', () => {
     process.env.HOLT_DIR = 'holt-data';
     refused(() => portOf(overwrites), /name its server/);
     assert.equal(portOf(overwrites, { dir: 'holt-data' }), '7000');
+  });
+
+  it('may also be holt-data when a command that took it before can lose data', () => {
+    const search: Search = { effect: 'overwrites', prefersDefault: true };
+    cluster({ 'holt-data-7100': 7100 });
+    run('holt-data-7100');
+    refused(() => portOf(search), /name its server/);
+    process.env.HOLT_DIR = 'holt-data-7100';
+    refused(() => portOf(search), /name its server/);
+    cluster({ 'holt-data': 7000 });
+    assert.equal(portOf(search), '7000');
+  });
+
+  it('is not guessed by `cluster leave-out` and `cluster free-slots`', async () => {
+    cluster({ 'holt-data-7100': 7100 });
+    for (const line of ['leave-out 1 5', 'free-slots 1']) {
+      const parse = async () =>
+        clusterCommands(yargs(line.split(' ')))
+          .fail(false)
+          .parse();
+      await assert.rejects(parse, /name its server/);
+    }
   });
 
   it('stays holt-data for the commands that took it before, and no other command differs', () => {
