@@ -57,7 +57,7 @@ async function untilReady(cluster: ResizedCluster, wanted: readonly string[]) {
       const isAnyLeaving = status.servers.some(({ state }) => state === 'leaving');
       if (missing.length === 0 && !isAnyLeaving && cluster.isSettled(status)) return status;
       if (!status.isCurrent) reason = 'the server that is asked knows no leader';
-      else reason = missing.length > 0 ? `not up: ${missing.join(' ')}` : 'replicas are moving';
+      else reason = missing.length > 0 ? missingText(missing, status) : 'replicas are moving';
     } catch (error) {
       if (!(error instanceof AdminError)) throw error;
       reason = error.message;
@@ -65,6 +65,15 @@ async function untilReady(cluster: ResizedCluster, wanted: readonly string[]) {
     if (reason !== told) say(`waiting: ${reason}`);
     told = reason;
   }
+}
+
+function missingText(missing: readonly string[], { servers }: ClusterStatus): string {
+  const unknown = missing.filter((address) => servers.every((each) => each.address !== address));
+  if (unknown.length === 0) return `not up: ${missing.join(' ')}`;
+  return (
+    `not in the cluster: ${unknown.join(' ')}. A server that was removed joins again only when ` +
+    'it starts: restart its pod or container'
+  );
 }
 
 function say(text: string): void {

@@ -6,7 +6,14 @@ import { join } from 'node:path';
 import { holtVersion } from '../../src/server/index.js';
 import { checkout } from './container/containerfile.js';
 import type { Manifest } from './container/release.js';
-import { chart, helm, outputOf, renderChart, renderCompose } from './container/tools.js';
+import {
+  chart,
+  helm,
+  outputOf,
+  renderChart,
+  renderCompose,
+  renderUpgradeOf,
+} from './container/tools.js';
 import { runProgram } from './run-program.js';
 
 describe('The Compose file', () => {
@@ -65,6 +72,33 @@ describe('The Helm chart', () => {
 
   it('never permits it with more servers than founders', async () => {
     await assert.rejects(renderChart({ servers: 5 }), /as many founding.founders as servers/);
+  });
+
+  it('runs the job that shrinks unless the upgrade is known to remove no server', async () => {
+    const hooksOf = (manifests: unknown[]) =>
+      (manifests as Manifest[])
+        .flatMap(({ metadata }) => metadata.annotations?.['helm.sh/hook']?.split(',') ?? [])
+        .sort();
+    const others = ['post-rollback', 'post-upgrade', 'pre-rollback'];
+    assert.deepEqual(hooksOf(await renderUpgradeOf(3, { servers: 3 })), others);
+    assert.deepEqual(hooksOf(await renderUpgradeOf(3, { servers: 5 })), others);
+    assert.deepEqual(hooksOf(await renderUpgradeOf(5, { servers: 3 })), [...others, 'pre-upgrade']);
+    assert.deepEqual(hooksOf(await renderChart({}, true)), [...others, 'pre-upgrade']);
+  });
+
+  it('does not shrink while founding is permitted', async () => {
+    const values = { founding: { permit: 'always' } };
+    await assert.rejects(renderUpgradeOf(5, values), /Shrinking needs founding.permit=never/);
+    await renderUpgradeOf(3, values);
+  });
+
+  it('gives its jobs a deadline', async () => {
+    const manifests = (await renderChart({ scalingTimeoutSeconds: 2_000_000 })) as Manifest[];
+    const jobs = manifests.filter(({ kind }) => kind === 'Job');
+    assert.deepEqual(
+      jobs.map(({ spec }) => spec.activeDeadlineSeconds),
+      [2_000_000, 2_000_000],
+    );
   });
 
   it('refuses wrong values', async () => {

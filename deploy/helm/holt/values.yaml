@@ -10,6 +10,8 @@ image:
 
 # The number of servers. Change it with `helm upgrade`, which moves the data first.
 servers: 3
+# The jobs that move the data fail after this time. Moves that have begun continue.
+scalingTimeoutSeconds: 3600
 
 founding:
   # The first so many servers found the cluster. Keep the number afterwards.

@@ -35,6 +35,7 @@ export interface Manifest {
   readonly data: Readonly<Record<string, string>>;
   readonly spec: {
     readonly replicas: number;
+    readonly activeDeadlineSeconds?: number;
     readonly serviceName: string;
     readonly podManagementPolicy: string;
     readonly publishNotReadyAddresses?: boolean;

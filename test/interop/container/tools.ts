@@ -23,9 +23,28 @@ export async function renderCompose(profiles: readonly string[], variables = {})
 }
 
 /** The objects of the release `holt`, with its hooks. */
-export async function renderChart(values: object, isUpgrade = false): Promise<unknown[]> {
-  const args = ['template', 'holt', chart, '--values', '-', ...(isUpgrade ? ['--is-upgrade'] : [])];
+export async function renderChart(
+  values: object,
+  isUpgrade = false,
+  path = chart,
+): Promise<unknown[]> {
+  const args = ['template', 'holt', path, '--values', '-', ...(isUpgrade ? ['--is-upgrade'] : [])];
   return parseYaml(outputOf(await helm(args, JSON.stringify(values))));
+}
+
+/** An upgrade of so many servers. `lookup` needs an API server, so a copy has its result instead. */
+export async function renderUpgradeOf(replicas: number, values: object): Promise<unknown[]> {
+  const copy = fs.mkdtempSync(join(os.tmpdir(), 'holt-chart-'));
+  try {
+    fs.cpSync(chart, copy, { recursive: true });
+    const path = join(copy, 'templates/scaling.yaml');
+    const lookup = 'lookup "apps/v1" "StatefulSet" .Release.Namespace (include "holt.name" .)';
+    const found = `dict "spec" (dict "replicas" ${replicas})`;
+    fs.writeFileSync(path, fs.readFileSync(path, 'utf8').replace(lookup, found));
+    return await renderChart(values, true, copy);
+  } finally {
+    fs.rmSync(copy, { recursive: true });
+  }
 }
 
 /** With Helm's own parser, by a chart that prints a file as JSON. */

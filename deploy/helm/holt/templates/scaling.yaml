@@ -1,7 +1,18 @@
 {{- /*
 Before the StatefulSet shrinks, its last servers are removed from the cluster. After it has grown,
 the new ones get replicas. An upgrade that may still found the cluster has nothing to scale.
+
+The first job has the new values but asks the old servers, so an upgrade skips it if it is known not
+to shrink. `helm template` finds no StatefulSet. A rollback uses the hooks that were rendered for
+its revision, and cannot know.
 */}}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "holt.name" .) }}
+{{- $shrinks := gt (int (dig "spec" "replicas" 0 $set)) (int .Values.servers) }}
+{{- $mayFound := include "holt.mayFound" . }}
+{{- if and $mayFound $shrinks }}
+{{- fail "Shrinking needs founding.permit=never, so that the data moves first. If no cluster has formed, uninstall the release, delete its volumes and install again" }}
+{{- end }}
+{{- $isNeeded := dict "shrink" (or $shrinks (empty $set)) "grow" true }}
 {{- $addresses := include "holt.addresses" (list . .Values.servers) | splitList " " }}
 {{- range $job, $when := dict "shrink" "pre" "grow" "post" }}
 ---
@@ -11,9 +22,10 @@ metadata:
   name: {{ include "holt.name" $ }}-{{ $job }}
   labels: {{- include "holt.labels" $ | nindent 4 }}
   annotations:
-    helm.sh/hook: {{ $when }}-rollback{{ if not (include "holt.mayFound" $) }},{{ $when }}-upgrade{{ end }}
+    helm.sh/hook: {{ $when }}-rollback{{ if and (not $mayFound) (get $isNeeded $job) }},{{ $when }}-upgrade{{ end }}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
+  activeDeadlineSeconds: {{ int $.Values.scalingTimeoutSeconds }}
   template:
     metadata:
       labels: {{- include "holt.labels" $ | nindent 8 }}
