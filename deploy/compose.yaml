@@ -32,6 +32,7 @@ x-server: &server
 x-options: &options
   HOLT_JOIN: holt:7000
   HOLT_FOUNDERS: holt-0:7000 holt-1:7000 holt-2:7000
+  # Set it in .env, and keep it: `up` recreates all servers at once when a variable changes.
   HOLT_FOUNDING_GROUPS: ${HOLT_FOUNDING_GROUPS:-1}
   HOLT_FOUNDING_PERMIT_FILE: /run/secrets/founding-permit
   HOLT_AUTO_REPLACE: "yes"
