@@ -73,7 +73,7 @@ export class ReadBatcher {
     if (name === this.#name) return this.#command;
     const command = name && findCommand(name);
     // A batch cannot run a read in slices, which would then need a second confirmation.
-    const isRead = command?.isWrite === false && command.begin === undefined && isSimple(command);
+    const isRead = command?.isWrite === false && !command.isAlwaysSliced && isSimple(command);
     this.#name = name;
     this.#command = isRead && command.applyVersionFor === undefined ? command : undefined;
     return this.#command;

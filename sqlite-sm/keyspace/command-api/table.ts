@@ -224,6 +224,8 @@ export interface DataCommand {
    * arguments it is not long.
    */
   readonly begin?: (args: readonly Buffer[]) => SlicedRead | undefined;
+  /** `begin` gives a read in slices for all valid arguments, and not only for unusual ones. */
+  readonly isAlwaysSliced?: true;
   /**
    * For a container, whose second argument names a subcommand. The rows are like this one and
    * called `container|subcommand`; positions and arities count from the container's name. All are
@@ -574,6 +576,7 @@ function blankCommand(): Record<keyof Command, undefined> {
     readsOtherKeys: undefined,
     movesSlots: undefined,
     begin: undefined,
+    isAlwaysSliced: undefined,
     subcommands: undefined,
     isWrite: undefined,
     isOfServerCommand: undefined,

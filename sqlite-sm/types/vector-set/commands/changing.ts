@@ -221,6 +221,7 @@ export const changingCommands = [
       arg.block('data', [element, arg.string('stored')], arg.multiple),
     ],
     since: '-',
+    categories: ['@write', '@slow', '@dangerous'],
     summary: 'Add elements to a vector set in their stored form, as an import does.',
     complexity: 'O(N) for N bytes',
     run: loadChunk,

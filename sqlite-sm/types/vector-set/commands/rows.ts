@@ -9,18 +9,19 @@ const onlyNew: KeyEvents = ({ keys }, tell) => {
 };
 
 type OwnColumns = 'name' | 'arity' | 'arguments' | 'summary' | 'complexity' | 'run' | 'begin';
+type OptionalColumns = 'since' | 'isLocal' | 'isAlwaysSliced' | 'categories';
 
 export function row(
   flags: DataCommand['flags'],
-  columns: Pick<DataCommand, OwnColumns> & Partial<Pick<DataCommand, 'since' | 'isLocal'>>,
+  columns: Pick<DataCommand, OwnColumns> & Partial<Pick<DataCommand, OptionalColumns>>,
 ): DataCommand {
   const isWrite = flags.includes('write');
   return {
     since: '8.0.0',
+    categories: [isWrite ? '@write' : '@read', flags.includes('fast') ? '@fast' : '@slow'],
     ...columns,
     ...(isWrite && { keyEvents: onlyNew }),
     flags,
-    categories: [isWrite ? '@write' : '@read', flags.includes('fast') ? '@fast' : '@slow'],
     keySpecs: [isWrite ? firstKey('RW', 'access', 'update') : firstKey('RO', 'access')],
     tips: [],
     group: 'generic',

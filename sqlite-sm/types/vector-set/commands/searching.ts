@@ -287,6 +287,7 @@ export const searchingCommands = [
     complexity: 'O(N * D) for N elements and D dimensions, if it is exact',
     run: similar.run,
     begin: (args) => new SearchRead(similar, args),
+    isAlwaysSliced: true,
   }),
   row(['readonly', 'fast'], {
     name: 'vlinks',
@@ -296,5 +297,6 @@ export const searchingCommands = [
     complexity: 'O(N * D) for N elements and D dimensions, if it is exact',
     run: links.run,
     begin: (args) => (hasLinkArguments(args) ? new SearchRead(links, args) : undefined),
+    isAlwaysSliced: true,
   }),
 ];

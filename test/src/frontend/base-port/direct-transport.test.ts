@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import {
   applyVersionMax,
   keySlot,
@@ -6,6 +7,7 @@ import {
   raiseVersionArgs,
   twoPhaseArgs,
 } from '../../../../sqlite-sm/index.js';
+import { ReadBatcher } from '../../../../src/frontend/read-batcher.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 import { type PlainClient, type ScriptedGroup, ScriptedProxy } from './scripted-groups.js';
 
@@ -198,6 +200,19 @@ describe('A base port with the leader in its process', () => {
       assert.match(client.ask('GET a b', 'GET b c'), /^-ERR wrong number.* -ERR wrong number/);
       const { calls, failedCalls, rejectedCalls } = proxy.statistics.of('get');
       assert.deepEqual([calls, failedCalls, rejectedCalls], [5, 2, 2]);
+    });
+
+    it('batches it unless it always runs in slices', () => {
+      const isBatched = (line: string): boolean => {
+        const add = mock.method(ReadBatcher.prototype, 'add');
+        client.ask(line, line);
+        const isTaken = add.mock.calls.some(({ result }) => result !== undefined);
+        add.mock.restore();
+        return isTaken;
+      };
+      for (const name of ['SRANDMEMBER', 'HRANDFIELD', 'ZRANDMEMBER', 'VRANDMEMBER'])
+        assert(isBatched(`${name} d`), name);
+      for (const line of ['VSIM d ELE e', 'VLINKS d e']) assert(!isBatched(line), line);
     });
 
     it('takes no other command for a repetition', () => {
