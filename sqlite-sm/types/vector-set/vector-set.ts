@@ -129,22 +129,17 @@ export class VectorSet implements Collection {
   }
 
   /**
-   * Makes `view` show the present state, whatever changes later. Returns whether the elements that
-   * it has given so far stay valid too.
+   * For a packed set: makes `view` show the present state, whatever changes later. The elements
+   * that it has given so far do not stay valid.
    */
-  keepView(): boolean {
-    const { large, owner } = this.data;
-    if (large instanceof IndexedVectors) {
-      this.view.moveTo(large.copy());
-      return true;
-    }
+  keepView(): void {
+    const { owner } = this.data;
     const copy = new IndexedVectors(owner.hash, owner.undo, layout);
     this.walk(0, (row) => {
       copy.load(row);
       return true;
     });
     this.view.moveTo(copy);
-    return false;
   }
 
   walk(from: number, onElement: (element: Element) => boolean): void {

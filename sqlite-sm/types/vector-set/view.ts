@@ -20,6 +20,8 @@ const watchedCountMin = 512;
 
 /** The rows of a large vector set. */
 export class IndexedVectors extends IndexedElements {
+  /** It rises with every change. */
+  writeCount = 0;
   readonly #copy: () => IndexedVectors;
 
   constructor(hash: NameHash, undo: Undo, layout: PackedLayout, source?: IndexedVectors) {
@@ -33,6 +35,21 @@ export class IndexedVectors extends IndexedElements {
 
   override copy(): IndexedVectors {
     return this.#copy();
+  }
+
+  override put(element: Element): void {
+    this.writeCount++;
+    super.put(element);
+  }
+
+  override load(element: Element): void {
+    this.writeCount++;
+    super.load(element);
+  }
+
+  override remove(): void {
+    this.writeCount++;
+    super.remove();
   }
 }
 

@@ -1,14 +1,18 @@
 // Runs a search in one state of its set: at once in a script or a transaction, and otherwise in
-// slices. Only a search that outlasts its first slice gets a copy of the set.
+// slices. Only a search that outlasts its first slice gets a copy of the set. If it cannot have
+// one (kept-copies.ts), it waits, and then begins anew in the state of that time.
 
 import type { Buffer } from 'node:buffer';
 import { errorReply, errors, type Reply } from '../../../../resp/index.js';
+import { recordLimits } from '../../../base/budget.js';
 import { finish, type Work } from '../../../base/work.js';
 import { SlicedRead } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { type SetGraph, setGraphs } from '../graph.js';
+import { type CopyReader, KeptCopies, type KeptCopy } from '../kept-copies.js';
 import { QueryError } from '../query-error.js';
 import { type VectorSet, vectorSetType } from '../vector-set.js';
+import { IndexedVectors } from '../view.js';
 
 export interface Search {
   readonly name: string;
@@ -27,6 +31,7 @@ export type Prepared = (graph?: SetGraph) => Work<Reply>;
 
 /** A `Work` yields after half a millisecond. */
 const yieldsPerSlice = 4;
+const tooLong = errorReply('ERR the search takes too long');
 
 function replyOfError(error: unknown): Reply {
   if (error instanceof QueryError) return errorReply(`ERR ${error.message}`);
@@ -44,10 +49,14 @@ export function searchAtOnce(search: Search, keyspace: Keyspace, args: readonly 
   }
 }
 
-export class SearchRead extends SlicedRead {
+export class SearchRead extends SlicedRead implements CopyReader {
   readonly #search: Search;
   readonly #args: readonly Buffer[];
   #work: Work<Reply> | undefined;
+  #copy: KeptCopy | undefined;
+  #waiting: Work | undefined;
+  /** All slices together get the steps of one command. */
+  #stepsLeft = recordLimits.steps;
 
   constructor(search: Search, args: readonly Buffer[]) {
     super();
@@ -60,17 +69,55 @@ export class SearchRead extends SlicedRead {
   }
 
   override step(keyspace: Keyspace): Reply | undefined {
-    if (this.#work !== undefined) return runSlice(this.#work);
     if (this.isInTransaction) return this.#search.run(keyspace, this.#args);
+    if (this.#waiting?.next().done === false) return undefined;
+    this.#waiting = undefined;
+    const { left } = keyspace.budget;
+    const stepsBefore = left.steps;
+    let goesOn = false;
+    try {
+      if (this.#copy !== undefined) this.#copy.sliceCount++;
+      const reply = this.#work === undefined ? this.#begin(keyspace) : runSlice(this.#work);
+      if (reply !== undefined) return reply;
+      this.#stepsLeft -= stepsBefore - left.steps;
+      if (this.#stepsLeft < 0) return tooLong;
+      goesOn = true;
+      return undefined;
+    } finally {
+      if (!goesOn) this.#copy?.readers.delete(this);
+    }
+  }
+
+  onCopyLost(): void {
+    this.#work = undefined;
+    this.#copy = undefined;
+  }
+
+  #begin(keyspace: Keyspace): Reply | undefined {
     const set = keyspace.read(this.#args[1]!, vectorSetType);
     if (keyspace.needsNewerStamp) return undefined;
     if (!set) return set === null ? errors.wrongType : this.#search.withoutKey;
     const prepared = this.#search.prepare(set, this.#args);
     if (typeof prepared !== 'function') return prepared;
-    const work = prepared(set.data.large && setGraphs.get(set.data.large)?.());
+    const { large } = set.data;
+    const work = prepared(large && setGraphs.get(large)?.());
     const reply = runSlice(work);
-    if (reply === undefined) this.#work = set.keepView() ? work : prepared();
-    return reply;
+    if (reply !== undefined) return reply;
+    if (large instanceof IndexedVectors) this.#continueInCopy(work, set, KeptCopies.of(large));
+    else {
+      set.keepView();
+      this.#work = prepared();
+    }
+    return undefined;
+  }
+
+  #continueInCopy(work: Work<Reply>, { view }: VectorSet, copies: KeptCopies): void {
+    this.#copy = copies.keep(this);
+    if (this.#copy === undefined) this.#waiting = copies.waitForPlace();
+    else {
+      view.moveTo(this.#copy.rows);
+      this.#work = work;
+    }
   }
 }
 
