@@ -106,8 +106,13 @@ describe('Vector sets of Redis and of the state machine', () => {
     harness.runBatch(
       Array.from({ length: count }, (_, at) => ['VADD', 'k', 'VALUES', '1', '1', `${at}`]),
     );
-    await oracle.ask(['RESTORE', 'k', '0', harness.run('DUMP', 'k') as string]);
-    assert.equal(String(await oracle.ask(['VCARD', 'k'])), `:${count}\r\n`);
+    harness.run('VADD', 'k', 'VALUES', '1', '-1', 'opposite');
+    const payload = harness.run('DUMP', 'k') as string;
+    await oracle.ask(['RESTORE', 'k', '0', payload]);
+    assert.equal(harness.run('RESTORE', 'k', '0', payload, 'REPLACE'), '+OK');
+    assert.deepEqual(await askBoth(['VCARD', 'k']), Array(2).fill(`:${count + 1}\r\n`));
+    const found = await askBoth('VSIM k VALUES 1 -1 COUNT 1 TRUTH'.split(' '));
+    assert.deepEqual(found, Array(2).fill('*1\r\n$8\r\nopposite\r\n'));
     assert.deepEqual(parse(await oracle.ask(['VLINKS', 'k', '7'])), [['6', '8']]);
   });
 

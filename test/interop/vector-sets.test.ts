@@ -114,8 +114,16 @@ describe('Vector sets in a cluster', () => {
     await moving.followersAreCurrent();
     await holt.pipeline([...additions(100, 121), ...kinds.map(([key]) => ['VREM', key, 'e120'])]);
     await holt.pipeline(lines('VSETATTR a e3 {}', 'RENAME b x', 'RENAME x c2', 'RENAME c2 b'));
+    assert.equal(await holt.call('COPY', 'a', '{a}copy'), 1);
     await moving.followersAreCurrent();
     await assertFinds(redis, 120);
     assert.equal(await redis.call('VGETATTR', 'a', 'e3'), '{}');
+    assert.equal(await redis.call('VCARD', '{a}copy'), 120);
+    // Too large for the stream. Its snapshot has keepalives.
+    await holt.pipeline(
+      Array.from({ length: 9000 }, (_, at) => ['VADD', '{a}large', 'VALUES', '1', '1', `${at}`]),
+    );
+    await holt.call('COPY', '{a}large', '{a}copy', 'REPLACE');
+    await moving.replies('VCARD {a}copy', 9000, redis);
   });
 });

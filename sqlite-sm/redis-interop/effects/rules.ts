@@ -9,7 +9,7 @@ import { definitions } from '../../types/registry.js';
 import { type Applied, unchanged } from '../../types/shared/effects.js';
 import type { EffectLog } from './effect-log.js';
 import { putLibraries, type WithLibraries } from './libraries.js';
-import { putExpiry, putValues } from './values.js';
+import { putCopy, putExpiry, putValues } from './values.js';
 
 export interface Rule {
   (log: EffectLog, applied: WithLibraries): void;
@@ -47,7 +47,8 @@ function barrier(log: EffectLog, { keyspace, name, db: selected, args }: Applied
 }
 
 const genericRules: Record<string, Rule | undefined> = {
-  'copy move': unchanged,
+  copy: putCopy,
+  move: unchanged,
   'expire expireat getex persist pexpire pexpireat': putExpiry,
   'flushall flushdb swapdb': barrier,
   'function|delete function|flush function|load function|restore': putLibraries,

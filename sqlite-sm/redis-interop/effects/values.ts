@@ -4,11 +4,23 @@ import type { NamedKey } from '../../base/named-key.js';
 import { stringType } from '../../base/type-codes.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { collectionDefinitionOf } from '../../types/registry.js';
-import type { Applied } from '../../types/shared/effects.js';
+import { type Applied, unchanged } from '../../types/shared/effects.js';
 import type { EffectLog } from './effect-log.js';
 
 export function putValues(log: EffectLog, { keyspace, keys }: Applied): void {
   for (const key of keys) if (!log.isClosed) putValue(log, keyspace, key);
+}
+
+/** Redis refuses COPY if the module of the value does not support it, as that of vector sets. */
+export function putCopy(log: EffectLog, applied: Applied): void {
+  const isOfModule = applied.keys.some(({ db, name }) => {
+    const keys = applied.keyspace.databases.all[db]!;
+    const entry = keys.find(name);
+    if (entry < 0 || keys.type(entry) === stringType) return false;
+    return collectionDefinitionOf(keys.type(entry)).module !== undefined;
+  });
+  if (isOfModule) putValues(log, applied);
+  else unchanged(log, applied);
 }
 
 function putValue(log: EffectLog, keyspace: Keyspace, key: NamedKey): void {

@@ -7,6 +7,7 @@ import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { type SlotRange, slotsIn } from '../../base/slot-ranges.js';
 import { stringType } from '../../base/type-codes.js';
+import type { Work } from '../../base/work.js';
 import {
   readSnapshotIndexes,
   readSnapshotSlots,
@@ -75,6 +76,8 @@ export interface RecordSelection {
 /** No chunk is longer. Whoever passes one on holds up nobody for long. */
 const chunkBytes = 256 * 1024;
 const shownNameBytes = 128;
+/** A second of work at most. */
+const yieldsPerKeepalive = 1000;
 
 type KeyRow = [
   id: number,
@@ -211,6 +214,7 @@ export class SnapshotRecords {
         // Nor does one of release 0.12.2 know of modules.
         if (collection.rdbType === valueTypes.module && !selection.takesModules)
           throw new Error(`a key of the type ${typeNameOf(type)} needs a server with its module`);
+        if (collection.prepare !== undefined) yield* this.#keepAlive(collection.prepare());
         this.#beginKey(row, collection.rdbType, collection.endMs);
         for (const _ of collection.write(writer, counts))
           if (writer.byteLength >= chunkBytes) yield* this.#flush();
@@ -222,6 +226,21 @@ export class SnapshotRecords {
     }
     yield* this.#flush();
     return counts;
+  }
+
+  /**
+   * Between two keys. A Redis replica gives up when no byte arrives for its `repl-timeout`, so it
+   * gets auxiliary fields meanwhile, which every reader skips.
+   */
+  *#keepAlive(work: Work): Generator<Buffer, void, void> {
+    let yields = 0;
+    for (const _ of work) {
+      if (++yields % yieldsPerKeepalive !== 0) continue;
+      this.#writer.byte(opcodes.fact);
+      this.#writer.string(Buffer.from('holt-keepalive'));
+      this.#writer.string(Buffer.alloc(0));
+      yield* this.#flush();
+    }
   }
 
   #flush(): Generator<Buffer, void, void> {

@@ -2,6 +2,7 @@
 // (redis-interop/export/). No collection is ever in memory as a whole.
 
 import type { Buffer } from 'node:buffer';
+import type { Work } from '../../base/work.js';
 import type { RdbFormat } from '../../rdb/file-parts.js';
 import type { RdbWriter } from '../../rdb/writer.js';
 import type { Database, RowStatement } from '../../storage/database.js';
@@ -22,6 +23,8 @@ export interface ExportedValue {
   readonly version: number;
   /** The key has to expire by then at the latest. */
   readonly endMs?: number | undefined;
+  /** Long work that has to be done before `write`, while no part of the key is written yet. */
+  prepare?(): Work;
   /** Writes what follows the type and the name. It pauses often, so that the writer is emptied. */
   write(writer: RdbWriter, counts: RecordCounts): Generator<void, void, void>;
   /** If the form lacks a part of the value: the commands that add it at a replica, in RESP. */

@@ -10,7 +10,7 @@ import { type Piece, pagesOf } from '../shared/rebuild.js';
 import { changingCommands } from './commands/changing.js';
 import { readingCommands } from './commands/reading.js';
 import { searchingCommands } from './commands/searching.js';
-import { dumpVectorSet, dumpWithinBudget, exportVectorSets, loadVectorSet } from './rdb.js';
+import { dumpForReplica, dumpWithinBudget, exportVectorSets, loadVectorSet } from './rdb.js';
 import { dumpedHeader, headerName, nameOf, readHeader, writeHeader } from './shape.js';
 import { type VectorSet, vectorSetType } from './vector-set.js';
 
@@ -72,5 +72,5 @@ export const vectorSetDefinition: CollectionDefinition<VectorSet> = {
       throw new Error('Redis lacks it, and gets the vector set with its next snapshot');
     },
   },
-  replicate: (log, key, set) => restore(log, key, (writer) => dumpVectorSet(writer, set)),
+  replicate: (log, key, set) => restore(log, key, (writer) => dumpForReplica(writer, set)),
 };

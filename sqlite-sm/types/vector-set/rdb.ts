@@ -45,6 +45,8 @@ const elementSteps = 100;
 /** Half the budget of a command. */
 const linkStepsMax = 500_000_000;
 const chainedSteps = 200;
+/** A quarter of a second, which an entry takes longer for each Redis replica. */
+const replicatedStepsMax = 25_000_000;
 
 const damaged = (): Error => new MalformedRdbError('A vector set is damaged');
 const newer = (): Error => new UnsupportedRdbError('This encoding of vector sets is not supported');
@@ -123,7 +125,7 @@ function* rowsOf({ view }: VectorSet): Generator<Row, void, void> {
   }
 }
 
-/** For DUMP, which an import needs to compare a set, however large that is. */
+/** For DUMP. `holt compare` needs it also for a set whose links would exceed the budget. */
 export function dumpWithinBudget(writer: RdbWriter, set: VectorSet): number {
   const { shape, count } = set.view;
   const isChained = count * linkSteps(shape) > linkStepsMax;
@@ -132,12 +134,22 @@ export function dumpWithinBudget(writer: RdbWriter, set: VectorSet): number {
   return dumpVectorSet(writer, set, isChained);
 }
 
-export function dumpVectorSet(writer: RdbWriter, set: VectorSet, isChained = false): number {
+/** For a Redis replica. If this throws, the replica gets the set with a new snapshot. */
+export function dumpForReplica(writer: RdbWriter, set: VectorSet): number {
+  const { shape, count } = set.view;
+  if (count * linkSteps(shape) > replicatedStepsMax)
+    throw new Error('its vector set is too large, and goes with the next snapshot');
+  return dumpVectorSet(writer, set, false);
+}
+
+function dumpVectorSet(writer: RdbWriter, set: VectorSet, isChained: boolean): number {
   const { header, matrix, count } = set.view;
-  writer.byte(valueTypes.module);
+  const contents = { header, matrix, count, rows: () => rowsOf(set) };
   const { budget } = set.data.owner;
-  for (const _ of writeSet(writer, { header, matrix, count, rows: () => rowsOf(set) }, isChained))
-    budget.noteWork(elementSteps);
+  const links = isChained ? undefined : new Links(header, count);
+  for (const _ of links?.build(() => valuesOf(rowsOf(set))) ?? []) budget.noteWork(elementSteps);
+  writer.byte(valueTypes.module);
+  for (const _ of writeSet(writer, contents, links)) budget.noteWork(elementSteps);
   return firstVersions.modules;
 }
 
@@ -147,25 +159,31 @@ export function exportVectorSets({ database }: ExportSource): (set: number) => E
   const valueAt = database.prepareColumn<Buffer>(`SELECT value ${from} = ?`);
   const countAfter = database.prepareColumn<number>(`SELECT count(*) ${from} > ?`);
   const rowsAfter = database.prepareRow<Row>(`SELECT name, value ${from} > ? ORDER BY number`);
-  return (set) => ({
-    rdbType: valueTypes.module,
-    version: firstVersions.modules,
-    write(writer) {
-      const header = readHeader(valueAt.get(set, 1)!);
-      return writeSet(writer, {
-        header,
-        matrix: header.hasMatrix ? valueAt.get(set, 2)! : undefined,
-        count: countAfter.get(set, headRowCount(header))!,
-        rows: () => rowsAfter.iterate(set, headRowCount(header)),
-      });
-    },
-  });
+  return (set) => {
+    let contents: Contents;
+    let links: Links;
+    return {
+      rdbType: valueTypes.module,
+      version: firstVersions.modules,
+      prepare() {
+        const header = readHeader(valueAt.get(set, 1)!);
+        contents = {
+          header,
+          matrix: header.hasMatrix ? valueAt.get(set, 2)! : undefined,
+          count: countAfter.get(set, headRowCount(header))!,
+          rows: () => rowsAfter.iterate(set, headRowCount(header)),
+        };
+        links = new Links(header, contents.count);
+        return links.build(() => valuesOf(contents.rows()));
+      },
+      write: (writer) => writeSet(writer, contents, links),
+    };
+  };
 }
 
-function* writeSet(target: RdbWriter, contents: Contents, isChained = false): Work {
+/** Without `links`, the elements form a chain. */
+function* writeSet(target: RdbWriter, contents: Contents, links: Links | undefined): Work {
   const { header, matrix, count, rows } = contents;
-  const links = isChained ? undefined : new Links(header, count);
-  if (links !== undefined) yield* links.build(() => valuesOf(rows()));
   const writer = new ModuleWriter(target, { name: vectorSetType.name, version: encodingVersion });
   const isProjected = header.inputDimensions > 0;
   const hasAttributes = header.attributeCount > 0;
