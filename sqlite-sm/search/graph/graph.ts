@@ -33,8 +33,10 @@ export interface Near {
 }
 
 const stateCount = Object.keys(states).length;
-/** Comparing so many bytes takes some 100 µs. */
-export const bytesPerYield = 512 * 1024;
+/** Comparing so many bytes takes about half a millisecond. */
+export const bytesPerYield = 2 * 1024 * 1024;
+/** The cache misses of a node cost as much as comparing so many bytes. */
+const missBytes = 512;
 
 /** Estimates are not exact, so a search returns some more nodes than its width. */
 export function keptOf(width: number): number {
@@ -191,7 +193,9 @@ export class Graph {
   *#descend(beam: Beam, query: GraphQuery, width: number): Work {
     const { estimator, pages } = this;
     const { entry, shape } = pages;
-    const stepsMax = Math.ceil(bytesPerYield / (shape.length + width) / shape.linkCount);
+    const stepsMax = Math.ceil(
+      bytesPerYield / (shape.length + missBytes + width) / shape.linkCount,
+    );
     beam.reset(this.nodeCount);
     if (entry === 0) return;
     estimator.from(query);

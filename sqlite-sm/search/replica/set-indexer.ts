@@ -74,7 +74,7 @@ export class SetIndexer {
       linkCount,
       buildWidth,
     });
-    this.#step = Math.ceil(bytesPerYield / 16 / (256 + dimensions));
+    this.#step = Math.ceil(bytesPerYield / 64 / (256 + dimensions));
     setGraphs.set(rows, () => this.#forSearch());
   }
 
