@@ -61,6 +61,8 @@ export class ConfirmedReads {
   readonly #options: ConfirmedReadsOptions;
   /** Long reads between two slices. */
   readonly #sliced = new WeakMap<PendingRead, SlicedRead>();
+  /** Those of them that wait for their next turn. */
+  readonly #paused: PendingRead[] = [];
   /** Reads that wait for the end of an entry. */
   #held: PendingRead[] = [];
 
@@ -102,7 +104,7 @@ export class ConfirmedReads {
 
   #run(pending: PendingRead): void {
     const { connection } = pending;
-    const { nowMicroseconds, settle, requestNewerStamp, later, statistics } = this.#options;
+    const { nowMicroseconds, settle, requestNewerStamp, statistics } = this.#options;
     // Others still get the messages of a transaction whose client has left.
     if (connection.isClosed && pending.transaction === undefined) return settle(pending, null);
     const { flow } = connection;
@@ -131,13 +133,24 @@ export class ConfirmedReads {
     }
     const microseconds = pending.microseconds + nowMicroseconds() - startedAt;
     if (reply === undefined || reply === needsNewerStamp) pending.microseconds = microseconds;
-    if (reply === undefined) return later(() => this.run([pending]));
+    if (reply === undefined) return this.#continueLater(pending);
     // A key must not expire here before every replica agrees on it.
     if (reply === needsNewerStamp) return requestNewerStamp(pending);
     statistics.keyspaceReads += 1;
     this.#time(pending, microseconds, pending.args);
     settle(pending, reply);
     if (connection.keepsNoReply === true) releaseReply(reply);
+  }
+
+  /** One slice in each turn, so that others wait no longer for many long reads than for one. */
+  #continueLater(pending: PendingRead): void {
+    if (this.#paused.push(pending) === 1) this.#options.later(() => this.#continue());
+  }
+
+  #continue(): void {
+    const pending = this.#paused.shift()!;
+    if (this.#paused.length > 0) this.#options.later(() => this.#continue());
+    this.run([pending]);
   }
 
   #runBatch(batch: ReadBatch): void {

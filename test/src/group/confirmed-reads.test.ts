@@ -102,3 +102,36 @@ describe('A read that was taken before its slot moved', () => {
     assert.deepEqual(answers.map(String), ['4']);
   });
 });
+
+describe('Long reads', () => {
+  const harness = useMachine();
+
+  it('take one slice in each turn, however many they are', () => {
+    harness().raiseVersion();
+    harness().run('VADD', 'set', 'VALUES', '1', '1', 'a');
+    const turns: (() => void)[] = [];
+    const answers: Reply[] = [];
+    const reads = new ConfirmedReads({
+      machine: harness().machine,
+      statistics: new Statistics(0),
+      times: {} as ExecutionTimes,
+      nowMicroseconds: () => 0,
+      isReadable: () => true,
+      redirect: () => assert.fail(),
+      settle: (_pending, reply) => answers.push(reply),
+      requestNewerStamp: () => assert.fail(),
+      later: (callback) => turns.push(callback),
+      flush: () => {},
+    });
+    const target = { isClosed: false, session: { isNoTouch: false } } as unknown as ReplyTarget;
+    const words = ['VSIM', 'set', 'ELE', 'a', 'FILTER', `.n in [${'1,'.repeat(50_000)}1]`];
+    const args = words.map((word) => Buffer.from(word));
+    reads.run([1, 2, 3].map(() => new PendingRead(target, 0, keySlot(args[1]!), args)));
+    assert.deepEqual(answers, []);
+    while (turns.length > 0) {
+      assert.equal(turns.length, 1);
+      turns.pop()!();
+    }
+    assert.deepEqual(answers, [[], [], []]);
+  });
+});
