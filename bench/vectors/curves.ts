@@ -18,7 +18,7 @@ export interface Curve {
   readonly points: readonly Point[];
 }
 
-const efs = [10, 14, 20, 28, 40, 56, 80, 120, 200, 400];
+const efs = [10, 14, 20, 28, 40, 56, 80, 120, 200];
 /** A curve ends at this recall. */
 const recallMax = 0.996;
 const clientCount = 8;
@@ -61,7 +61,7 @@ export class Clients {
     return found;
   }
 
-  /** V8 takes some thousand queries to compile their code. */
+  /** V8 takes some thousand queries to compile their code, and drops it while a server is idle. */
   async warmUp(queries: Vectors): Promise<void> {
     for (let count = 0; count < 6000; count += queries.count) await this.ask(queries, { ef: 10 });
   }
@@ -85,7 +85,6 @@ export async function pointsOf(
 ): Promise<Point[][]> {
   const points = all.map((): { ef: number; recall: number; rates: number[] }[] => []);
   for (const [at, clients] of all.entries()) {
-    await clients.warmUp(queries);
     for (const ef of efs) {
       const recall = recallOf(await clients.ask(queries, { ef }), truth);
       points[at]!.push({ ef, recall, rates: [] });
@@ -93,12 +92,9 @@ export async function pointsOf(
     }
   }
   for (let round = 0; round < rounds; round++) {
-    for (const ef of efs) {
-      for (const [at, clients] of all.entries()) {
-        points[at]!.find((point) => point.ef === ef)?.rates.push(
-          await clients.rate(queries, { ef }),
-        );
-      }
+    for (const [at, clients] of all.entries()) {
+      await clients.warmUp(queries);
+      for (const { ef, rates } of points[at]!) rates.push(await clients.rate(queries, { ef }));
     }
   }
   return points.map((own) =>

@@ -151,11 +151,3 @@ export class Beam {
     this.#seenCount = 0;
   }
 }
-
-/**
- * The width above level 0. With one node, as in the paper, a search often ends in the wrong one of
- * some well separated clusters.
- */
-export function upperWidth(width: number): number {
-  return Math.ceil(width / 16);
-}

@@ -12,7 +12,7 @@ import { grown } from '../base/arrays.js';
 import type { Bytes } from '../base/bytes.js';
 import type { Decoded } from '../vectors/distances.js';
 import type { Quantizer } from '../vectors/quantizer.js';
-import { Beam, upperWidth } from './beam.js';
+import { Beam } from './beam.js';
 import { Estimator, type GraphQuery } from './estimator.js';
 import { emptyMemory } from './kernel.js';
 import {
@@ -214,4 +214,12 @@ export class Graph {
     this.#totals[state]! += change;
     this.#counts[(node >>> pageBits) * stateCount + state]! += change;
   }
+}
+
+/**
+ * The width above level 0. With one node, as in the paper, a search often ends in the wrong one of
+ * some well separated clusters.
+ */
+function upperWidth(width: number): number {
+  return Math.ceil(width / 16);
 }

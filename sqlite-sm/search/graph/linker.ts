@@ -3,7 +3,7 @@
 // **Twins** are nodes that 8 bits cannot tell apart, such as those of a text that was embedded
 // twice. No direction leads from one to another, so they are linked in a ring.
 
-import { Beam, upperWidth } from './beam.js';
+import { Beam } from './beam.js';
 import { Estimator } from './estimator.js';
 import type { GraphMemory } from './kernel.js';
 import { batchMax, type GraphShape, levelOf, Pages, states } from './pages.js';
@@ -32,6 +32,9 @@ const twinShare = 1 / 4;
  * This also gives a higher recall for the same work than the rule of the paper, which has 0.
  */
 const gainMin = 0.1;
+
+/** Above the levels of a new node. The wide search in those makes up for a poor start. */
+const upperWidth = 2;
 
 export class Linker {
   readonly #job: LinkJob;
@@ -114,7 +117,7 @@ export class Linker {
     this.#estimator.from(node);
     beam.reset(this.#job.nodeCount, this.#job.kind === 'repair');
     for (let level = levelOf(entry); level >= lowest; level--) {
-      beam.enter(level, level > ownLevel ? upperWidth(shape.buildWidth) : shape.buildWidth);
+      beam.enter(level, level > ownLevel ? upperWidth : shape.buildWidth);
       beam.seed(entry);
       beam.advance(Number.POSITIVE_INFINITY);
       if (level > ownLevel) continue;
