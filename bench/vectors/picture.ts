@@ -81,6 +81,7 @@ export function pictureOf(panels: readonly Panel[]): string {
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" ` +
       'font-family="system-ui, sans-serif" font-size="12" fill="#1f2937">',
+    '<title>Recall against queries per second, for Holt, Redis and pgvector</title>',
     `<rect width="${width}" height="${height}" fill="#fff"/>`,
     ...legend,
     ...panels.flatMap(panelText),

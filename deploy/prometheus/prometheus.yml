@@ -9,4 +9,4 @@ scrape_configs:
     # A stopped container has no name, so a discovered list would never show a server as down. Add
     # holt-3 and holt-4 while the cluster has five servers.
     static_configs:
-      - targets: ['holt-0:9121', 'holt-1:9121', 'holt-2:9121']
+      - targets: ["holt-0:9121", "holt-1:9121", "holt-2:9121"]
