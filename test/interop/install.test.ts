@@ -158,7 +158,14 @@ function checkFiles(project: string): void {
     visit(`dist/${program}.js`);
     visit(`dist/${program}.d.ts`);
   }
-  for (const bundle of ['main', 'quick-start', 'check-worker', 'disk-worker', 'worker-main'])
+  for (const bundle of [
+    'main',
+    'quick-start',
+    'check-worker',
+    'disk-worker',
+    'link-worker',
+    'worker-main',
+  ])
     visit(`dist/bundles/${bundle}.js`);
   for (const library of ['raft', 'resp', 'sqlite-sm', 'src/testing']) {
     visit(`dist/${library}/index.js`);

@@ -124,7 +124,16 @@ export const searchCommands: readonly ServerCommand[] = [
   query('search', -3, 'Return the documents that match a query.', index, text, options),
   query('aggregate', -3, 'Group, compute and sort the matches of a query.', index, text, options),
   {
-    ...query('hybrid', -7, 'Fuse the hits of a text query and a vector query.', index, options),
+    ...query(
+      'hybrid',
+      -7,
+      'Fuse the hits of a text query and a vector query.',
+      index,
+      arg.string('query', { token: 'SEARCH' }),
+      arg.string('field', { token: 'VSIM' }),
+      arg.string('vector'),
+      options,
+    ),
     since: '8.4.0',
   },
   query('tagvals', 3, 'Return the tags of a field.', index, arg.string('field')),

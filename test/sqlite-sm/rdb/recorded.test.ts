@@ -38,15 +38,9 @@ const reads = [
   ],
 ] as const;
 
-const refusedOf86 = {
-  vectors: '-ERR Values of modules are not supported',
-};
 const refusals = {
-  'redis-8.6': refusedOf86,
-  'redis-8.8': {
-    ...refusedOf86,
-    array: '-ERR Arrays are not supported',
-  },
+  'redis-8.6': {},
+  'redis-8.8': { array: '-ERR Arrays are not supported' },
   'valkey-9.1': {},
 };
 
@@ -60,6 +54,7 @@ describe('Data of current versions of Redis and Valkey', () => {
     assert.deepEqual(Object.fromEntries(refused), expectedRefusals);
     assert.equal(run('DBSIZE'), payloads.size - refused.length);
     for (const [read, reply] of reads) assert.deepEqual(run(...read.split(' ')), reply, read);
+    if (payloads.has('vectors')) assert.equal(run('TYPE', 'vectors'), '+vectorset');
   }
 
   for (const server of recordedServers) {
@@ -82,9 +77,8 @@ describe('Data of current versions of Redis and Valkey', () => {
         payloads.set(`${record.name}`, sealPayload(record.contents, record.version));
         assert.equal(record.expiresMs, `${record.name}` === 'string' ? dueMs : undefined);
       }
-      const { vectors, ...others } = refusals[server] as Record<string, string>;
-      assert.deepEqual(modules, vectors === undefined ? [] : ['vectors']);
-      assertRestored(payloads, others);
+      assert.deepEqual(modules, []);
+      assertRestored(payloads, refusals[server]);
     });
   }
 

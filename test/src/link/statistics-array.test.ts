@@ -57,7 +57,7 @@ describe('The statistics message', () => {
         [1, 14, 15, 16, Buffer.from('no'), 17],
         [7, 8],
         [29, ...zeros(31)],
-        [30, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40],
+        [30, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42],
       ],
     ];
     assert.deepEqual(packStatistics(statistics), sections.flat());
