@@ -54,7 +54,8 @@ describe('Data of current versions of Redis and Valkey', () => {
     assert.deepEqual(Object.fromEntries(refused), expectedRefusals);
     assert.equal(run('DBSIZE'), payloads.size - refused.length);
     for (const [read, reply] of reads) assert.deepEqual(run(...read.split(' ')), reply, read);
-    if (payloads.has('vectors')) assert.equal(run('TYPE', 'vectors'), '+vectorset');
+    if (payloads.has('vectors') && !('vectors' in expectedRefusals))
+      assert.equal(run('TYPE', 'vectors'), '+vectorset');
   }
 
   for (const server of recordedServers) {
@@ -97,6 +98,7 @@ describe('Data of current versions of Redis and Valkey', () => {
       ...refusals['redis-8.8'],
       idempotent: '-ERR Streams with idempotent producers (XADD IDMP) are not supported',
       released: '-ERR Streams with entries released by XNACK are not supported',
+      vectors: '-ERR Values of modules are not supported',
     });
   });
 
