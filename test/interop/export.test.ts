@@ -133,7 +133,7 @@ describe('Exports', () => {
     });
 
     it('wrong arguments leave no file, and change none', async () => {
-      assert.match(await failedExport(), /either --connect .* or --from/);
+      assert.match(await failedExport(), /no server in the current directory. Give --connect/);
       assert.match(await failedExport('--from', server.directory), /a server is running on it/);
       assert.match(await failedExport('--from', join(directory, 'none')), /Cannot export from/);
       const file = newFile();

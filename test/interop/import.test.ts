@@ -113,11 +113,12 @@ describe('Data of a Redis', () => {
   it('a file of Redis 8.8 is imported, and the keys that Holt cannot store are listed', async () => {
     const result = await runImport(recordedFile('redis-8.8'), '--database', '7');
     assert.equal(result.code, 1, result.stderr);
-    assert.match(result.stdout, /^imported 11 keys.*\nloaded 1 libraries/);
+    assert.match(result.stdout, /^imported 12 keys.*\nloaded 1 libraries/);
     const leftOut = [...result.stdout.matchAll(/key "(\w+)" .* not supported/g)];
-    assert.deepEqual(leftOut.map(([, name]) => name).sort(), ['array', 'vectors']);
+    assert.deepEqual(leftOut.map(([, name]) => name).sort(), ['array']);
     await target.call('SELECT', '7');
     assert.equal(await target.call('XLEN', 'stream'), 2);
+    assert.equal(await target.call('TYPE', 'vectors'), 'vectorset');
   });
 
   it('MIGRATE moves keys from Redis to Holt', async () => {

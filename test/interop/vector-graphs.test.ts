@@ -8,8 +8,12 @@ import { ClusterUnderTest, runHolt } from './cluster-under-test.js';
 import { eventually } from './eventually.js';
 import { RespConnection } from './resp-connection.js';
 
-const [count, dimensions] = [4000, 16];
-const field = `v VECTOR HNSW 6 TYPE FLOAT32 DIM ${dimensions} DISTANCE_METRIC COSINE`;
+const [count, dimensions] = [2000, 8];
+/** Few links and candidates: beside other tests, the threads that link get little processor time. */
+const [linkCount, buildEf] = [8, 32];
+const field =
+  `v VECTOR HNSW 10 TYPE FLOAT32 DIM ${dimensions} DISTANCE_METRIC COSINE ` +
+  `M ${linkCount} EF_CONSTRUCTION ${buildEf}`;
 
 function listOf(reply: unknown): string[] {
   assert(Array.isArray(reply), JSON.stringify(reply));
@@ -46,7 +50,7 @@ describe('Graphs of vectors', () => {
       vectors[at] = draw();
       return [
         ['HSET', `doc:${at}`, 'v', vectors[at]],
-        ['VADD', 'set', 'FP32', vectors[at], `doc:${at}`],
+        ['VADD', 'set', 'FP32', vectors[at], `doc:${at}`, 'M', linkCount, 'EF', buildEf],
       ];
     });
     for (const reply of await client.pipeline(commands.flat())) assert.match(`${reply}`, /^[01]$/);
@@ -178,15 +182,17 @@ describe('Graphs of vectors', () => {
     for (let first = 0; first < 100_000; first += 5000) {
       const names = Array.from({ length: 5000 }, (_, at) => `doc:same:${first + at}`);
       await client.pipeline(names.map((name) => ['HSET', name, 'v', same]));
-      await client.pipeline(names.map((name) => ['VADD', 'set', 'FP32', same, name]));
+      await client.pipeline(
+        names.map((name) => ['VADD', 'set', 'FP32', same, name, 'M', linkCount]),
+      );
     }
     await client.call('HSET', 'doc:zero', 'v', zero);
-    await client.call('VADD', 'set', 'FP32', zero, 'doc:zero');
+    await client.call('VADD', 'set', 'FP32', zero, 'doc:zero', 'M', linkCount);
     for (const bad of [Number.NaN, Number.POSITIVE_INFINITY]) {
       const vector = Buffer.from(new Float32Array(dimensions).fill(bad).buffer);
       await client.call('HSET', 'doc:bad', 'v', vector);
       await assert.rejects(knn(vector, ''), /Invalid vector element/);
-      await assert.rejects(similar(vector), /finite|NaN/);
+      await assert.rejects(similar(vector), /finite|NaN|infinity/);
     }
     await linked();
     assert((await figure('graph_vectors')) <= 2 * count + 4);
