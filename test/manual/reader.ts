@@ -1,4 +1,4 @@
-// Somebody who types the examples of one page into a shell, in an empty directory.
+// Runs the examples of one page in a shell, in an empty directory.
 //
 // The manual's addresses and ports are replaced by free ones on loopback. Wrappers in the PATH do
 // the same for default ports, so that no example reaches a server that the test did not start.
