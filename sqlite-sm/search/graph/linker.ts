@@ -35,6 +35,8 @@ const gainMin = 0.1;
 
 /** Above the levels of a new node. The wide search in those makes up for a poor start. */
 const upperWidth = 2;
+/** The nearest candidates often fill a list, and then the others are never compared. */
+const candidatesAtOnce = 40;
 
 export class Linker {
   readonly #job: LinkJob;
@@ -152,10 +154,12 @@ export class Linker {
   ): number[] {
     const own = this.#ownDistanceOf(origin);
     const chosen = [...kept];
-    const left = [...candidates];
-    for (let at = 0; chosen.length < countMax && left.length > 0; at++) {
-      if (at === chosen.length) chosen.push(left.shift()!.node);
-      if (chosen.length < countMax) this.#removeCovered(left, chosen[at]!, own);
+    for (let start = 0; start < candidates.length; start += candidatesAtOnce) {
+      const left = candidates.slice(start, start + candidatesAtOnce);
+      for (let at = 0; chosen.length < countMax && left.length > 0; at++) {
+        if (at === chosen.length) chosen.push(left.shift()!.node);
+        if (chosen.length < countMax) this.#removeCovered(left, chosen[at]!, own);
+      }
     }
     return chosen;
   }
@@ -163,18 +167,15 @@ export class Linker {
   /** Removes the candidates to which this node leads. */
   #removeCovered(candidates: Candidate[], node: number, own: number): void {
     const estimator = this.#estimator;
+    const count = candidates.length;
     let keptCount = 0;
     estimator.from(node);
-    for (let start = 0; start < candidates.length; start += batchMax) {
-      const count = Math.min(batchMax, candidates.length - start);
-      for (let at = 0; at < count; at++) estimator.batch[at] = candidates[start + at]!.node;
-      estimator.estimate(count);
-      for (let at = 0; at < count; at++) {
-        const candidate = candidates[start + at]!;
-        const gain = candidate.distance - estimator.results[at]!;
-        if (gain <= gainMin * Math.abs(candidate.distance - own))
-          candidates[keptCount++] = candidate;
-      }
+    for (let at = 0; at < count; at++) estimator.batch[at] = candidates[at]!.node;
+    estimator.estimate(count);
+    for (let at = 0; at < count; at++) {
+      const candidate = candidates[at]!;
+      const gain = candidate.distance - estimator.results[at]!;
+      if (gain <= gainMin * Math.abs(candidate.distance - own)) candidates[keptCount++] = candidate;
     }
     candidates.length = keptCount;
   }
