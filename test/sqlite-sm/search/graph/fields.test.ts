@@ -1,7 +1,9 @@
 // KNN and ranges on a field that has a graph.
 
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { Linker, type LinkThreads } from '../../../../sqlite-sm/index.js';
+import { GraphColumn } from '../../../../sqlite-sm/search/contents/graph-column.js';
 import { removeDirectories } from '../../machine-fixture.js';
 import { fieldOf, metrics, plainDistance, range, valuesOf, vectorOf } from '../vectors/fixture.js';
 import { GraphHarness, keysOf, type Settings, settleFully } from './fixture.js';
@@ -12,6 +14,7 @@ describe('An HNSW field', () => {
   afterEach(() => {
     for (const each of opened.splice(0)) each.close();
     removeDirectories();
+    mock.restoreAll();
   });
 
   const cases: [string, Settings][] = [
@@ -220,6 +223,26 @@ describe('An HNSW field', () => {
     settleFully(harness);
     assert.deepEqual(harness.nearest(vector), harness.truth(vector));
     assert.deepEqual(harness.nearest(vector, '*', 'HYBRID_POLICY ADHOC_BF'), harness.truth(vector));
+  });
+
+  it('compares a JSON document with many vectors once, and may pause after each', () => {
+    const harness = open({ isJson: true, yieldsMax: 0 });
+    for (const n of range(20)) {
+      const v = range(20).map(() => valuesOf(harness.field, harness.draw()));
+      harness.run('JSON.SET', `${n}`, '$', JSON.stringify({ n, v }));
+    }
+    settleFully(harness);
+    const comparisons = mock.method(GraphColumn.prototype, 'distanceOf').mock;
+    const asked = harness.ask(['FT.SEARCH', ...harness.argsOf(harness.draw())]);
+    while (asked.reply === undefined) {
+      const countBefore = comparisons.callCount();
+      assert(harness.turn());
+      assert(comparisons.callCount() <= countBefore + 1, 'One slice compares several documents');
+    }
+    const documents = comparisons.calls.map((call) => call.arguments[1]);
+    assert.equal(keysOf(asked.reply).length, 10);
+    assert(documents.length >= 10);
+    assert.deepEqual(documents, [...new Set(documents)]);
   });
 
   for (const policy of ['BATCHES', 'ADHOC_BF']) {

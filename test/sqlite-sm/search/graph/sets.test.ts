@@ -4,7 +4,13 @@ import assert from 'node:assert/strict';
 import type { Reply } from '../../../../resp/index.js';
 import { type SearchEngineOptions, SlicedRead } from '../../../../sqlite-sm/index.js';
 import { seededRandom } from '../../../faults/seeded-random.js';
-import { type Argument, removeDirectories, show, toBuffer } from '../../machine-fixture.js';
+import {
+  type Argument,
+  removeDirectories,
+  type ShownReply,
+  show,
+  toBuffer,
+} from '../../machine-fixture.js';
 import { EngineHarness } from '../engine-fixture.js';
 import { range } from '../vectors/fixture.js';
 import { settleFully } from './fixture.js';
@@ -46,6 +52,24 @@ class SetHarness extends EngineHarness {
     return this.readInSlices('VSIM', 'set', 'FP32', vector, 'EF', '20', ...options);
   }
 
+  /** Returns a function that runs the next slice of the search. */
+  beginLongSearch(vector: Buffer): () => ShownReply | undefined {
+    // Parsing this filter takes more than one slice.
+    const filter = `.n >= 0 or .n in [${range(100_000).join()}]`;
+    const { reader } = this.machine;
+    const args = ['VSIM', 'set', 'FP32', vector, 'EF', '20', 'FILTER', filter].map(toBuffer);
+    const read = reader.read(0, args, 0) as SlicedRead;
+    assert.equal(reader.readSlice(0, read, 0), undefined);
+    return () => {
+      const reply = reader.readSlice(0, read, 0);
+      return reply === undefined ? undefined : show(reply as Reply);
+    };
+  }
+
+  remove(names: readonly number[]): void {
+    this.runBatch(names.map((at) => ['VREM', 'set', `${at}`]));
+  }
+
   recall(...options: string[]): number {
     const shares = range(20).map(() => {
       const vector = this.draw();
@@ -57,6 +81,13 @@ class SetHarness extends EngineHarness {
       return truth.filter((name) => hits.includes(name)).length / truth.length;
     });
     return shares.reduce((sum, share) => sum + share) / shares.length;
+  }
+}
+
+function lastReplyOf(nextSlice: () => ShownReply | undefined): ShownReply {
+  for (;;) {
+    const reply = nextSlice();
+    if (reply !== undefined) return reply;
   }
 }
 
@@ -101,6 +132,28 @@ describe('A large vector set', () => {
     assert.deepEqual(harness.run('EVAL', script, '1', 'set', vector, filter), [ranked[3]]);
   });
 
+  it('widens a filtered search with EPSILON too', () => {
+    // So few links in so many dimensions miss some neighbours.
+    const harness = open('M 4 EF 8', {}, 32);
+    for (const vector of range(20).map(harness.draw)) {
+      const ranked = harness.similar(vector, 'TRUTH', 'COUNT', '15', 'WITHSCORES');
+      const [name, score] = ranked.slice(-2) as [string, string];
+      const epsilon = `${1.0001 - Number(score.slice(1))}`;
+      const options = ['EF', '30', 'COUNT', '1', 'EPSILON', epsilon, 'FILTER', `.n == ${name}`];
+      assert.deepEqual(harness.readInSlices('VSIM', 'set', 'FP32', vector, ...options), [name]);
+    }
+  });
+
+  it('takes an EF of a million, and refuses one of a billion', () => {
+    const harness = open('M 4 EF 8', {}, 32);
+    const vector = harness.draw();
+    const similar = (ef: string) => harness.readInSlices('VSIM', 'set', 'FP32', vector, 'EF', ef);
+    assert.deepEqual(similar('1000000'), harness.similar(vector, 'TRUTH'));
+    assert.match(String(similar('1000000000')), /^-ERR invalid EF/);
+    const added = harness.run('VADD', 'other', 'FP32', vector, 'a', 'EF', '1000000000');
+    assert.match(String(added), /^-ERR invalid EF/);
+  });
+
   it('shows new and removed elements at once', () => {
     const harness = open();
     const vector = harness.draw();
@@ -114,19 +167,51 @@ describe('A large vector set', () => {
     const harness = open();
     const vector = harness.draw();
     const truth = harness.similar(vector, 'TRUTH');
-    // Parsing this filter takes more than one slice.
-    const filter = `.n >= 0 or .n in [${range(100_000).join()}]`;
-    const { reader } = harness.machine;
-    const args = ['VSIM', 'set', 'FP32', vector, 'EF', '20', 'FILTER', filter].map(toBuffer);
-    const read = reader.read(0, args, 0) as SlicedRead;
+    const nextSlice = harness.beginLongSearch(vector);
     const left = [...truth];
-    let reply = reader.readSlice(0, read, 0);
-    for (; reply === undefined; reply = reader.readSlice(0, read, 0)) {
+    let reply: ShownReply | undefined;
+    for (; reply === undefined; reply = nextSlice()) {
       if (left.length > 0) harness.add(Number(left.pop()));
       settleFully(harness, 0);
     }
     assert(left.length < 9);
-    assert.deepEqual(show(reply as Reply), truth);
+    assert.deepEqual(reply, truth);
+  });
+
+  it('answers for the state in which a search began, if it is emptied in a pause', () => {
+    const harness = open();
+    const vector = harness.draw();
+    const truth = harness.similar(vector, 'TRUTH');
+    const nextSlice = harness.beginLongSearch(vector);
+    // The first half leaves the graph. With the second, the graph is given up.
+    for (const half of [0, 1]) {
+      harness.remove(range(count).filter((at) => at % 2 === half));
+      settleFully(harness, 0);
+    }
+    assert.deepEqual([harness.run('EXISTS', 'set'), harness.engine.statistics.byteLength], [0, 0]);
+    assert.deepEqual(lastReplyOf(nextSlice), truth);
+  });
+
+  it('does not search a graph that a smaller one has replaced in a pause', () => {
+    const harness = open('M 4 EF 8', { graphSizes: { vectorsMin: 1 }, yieldsMax: 10 });
+    const all = range(3 * count);
+    for (const at of all.slice(count)) harness.add(at);
+    settleFully(harness);
+    // A graph is discarded when less than a sixth of it is used.
+    harness.remove(all.slice(570));
+    settleFully(harness);
+    const vector = harness.draw();
+    const truth = harness.similar(vector, 'TRUTH');
+    const nextSlice = harness.beginLongSearch(vector);
+    harness.remove(all.slice(520, 570));
+    while (harness.engine.statistics.graphVectorCount > 0) {
+      if (!harness.turn()) harness.advance(10);
+      assert(harness.monotonicMs < 60_000, 'The graph is never discarded');
+    }
+    // Neither graph sees these vectors leave.
+    for (const name of truth.slice(0, 3)) harness.add(Number(name));
+    settleFully(harness, 0);
+    assert.deepEqual(lastReplyOf(nextSlice), truth);
   });
 
   it('reuses the nodes of replaced elements', () => {
@@ -186,5 +271,23 @@ describe('A large vector set', () => {
     }
     assert(differenceCount > 0);
     assert.deepEqual(linked.run('DUMP', 'set'), scanned.run('DUMP', 'set'));
+  });
+});
+
+describe('100,000 vector sets of one vector', () => {
+  afterEach(removeDirectories);
+
+  it('[slow] get no graphs and no files, and are searched after a restart', () => {
+    const harness = new EngineHarness();
+    const sets = range(100_000);
+    harness.runBatch(sets.map((at) => ['VADD', `set:${at}`, 'VALUES', '2', '1', `${at}`, `${at}`]));
+    harness.restart();
+    settleFully(harness);
+    assert.deepEqual([harness.engine.statistics.byteLength, harness.files.saved.size], [0, 0]);
+    assert.equal(harness.run('DBSIZE'), sets.length);
+    for (const at of sets.filter((each) => each % 1000 === 999)) {
+      assert.deepEqual(harness.read('VSIM', `set:${at}`, 'VALUES', '2', '1', '1'), [`${at}`]);
+    }
+    harness.close();
   });
 });
