@@ -21,7 +21,7 @@ export async function totalOf(client: RespConnection, query = '*'): Promise<unkn
 export async function fill(
   client: RespConnection,
   count: number,
-  fieldsOf = (at: number): (string | number)[] => ['n', at],
+  fieldsOf = (at: number): (string | number | Buffer)[] => ['n', at],
   tag = '',
 ): Promise<void> {
   const writes = Array.from({ length: count }, (_, at) => [

@@ -27,10 +27,14 @@ const commits = {
   '0.11.0': '8dd832a92230ffc284324e068a4a557cd3fa1f2d',
   /** Apply version 13. */
   '0.12.2': 'f3842c4d3a611b1eb502a2562293006b71e6c2b7',
+  /** Apply version 14. */
+  '0.13.0': 'e5958c73597a1cbe0404979fde04fed183061182',
 };
 
 type Release = keyof typeof commits;
 
+/** Since 0.12, bundling needs the declarations. */
+const bundledWithTypes: readonly Release[] = ['0.12.2', '0.13.0'];
 const folders = ['lua', 'resp', 'raft', 'sqlite-sm', 'src', 'scripts'];
 const root = resolve(import.meta.dirname, '../../..');
 
@@ -51,8 +55,10 @@ export function releasedTypes(release: Release): string {
   return make(release, { emitDeclarationOnly: true });
 }
 
-/** Since 0.12, bundling needs the declarations. */
-function make(release: Release, emit: object = { declaration: release === '0.12.2' }): string {
+function make(
+  release: Release,
+  emit: object = { declaration: bundledWithTypes.includes(release) },
+): string {
   const commit = commits[release];
   const known = spawnSync('git', ['-C', root, 'cat-file', '-e', `${commit}^{commit}`]);
   if (known.status !== 0) {
