@@ -49,7 +49,8 @@ spec:
             - { name: HOLT_FOUNDING_PERMIT_FILE, value: /etc/holt/founding/permit }
             - { name: HOLT_AUTO_REPLACE, value: "{{ ternary "yes" "no" .Values.autoReplace }}" }
             - { name: HOLT_BUS_SECRET_FILE, value: /etc/holt/secrets/bus-secret }
-            - { name: HOLT_HTTP_BIND, value: 0.0.0.0 }
+            # Probes connect to the pod's address, which may be an IPv6 address.
+            - { name: HOLT_HTTP_BIND, value: "* -::*" }
             {{- include "holt.accessVariables" . | nindent 12 }}
             {{- if .Values.tls.secretName }}
             - { name: HOLT_TLS_AUTH_CLIENTS, value: "{{ ternary "yes" "no" .Values.tls.requireClientCertificates }}" }
