@@ -4,6 +4,7 @@
 #   docker compose --profile monitoring up --wait     with Prometheus and Grafana
 #   docker compose --profile five up --detach         grow to five servers
 #   docker compose run --rm shrink                    move all data back to the first three
+#   docker compose rm --stop --force holt-3 holt-4    after that, or they join at their next start
 
 name: holt
 

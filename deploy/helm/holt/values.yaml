@@ -29,6 +29,7 @@ autoReplace: true
 # Empty: the chart generates one. Tools that use `helm template` need an existing one.
 existingSecret: ""
 
+# An upgrade cannot change these, because a StatefulSet's claim templates are immutable.
 storage:
   size: 20Gi
   # Empty: the default class.
