@@ -76,7 +76,10 @@ export class Clients {
   }
 }
 
-/** The stores take turns, and a rate is the median of the rounds. */
+/**
+ * The stores take turns at each EF, because the machine changes its speed within a minute. A rate
+ * is the median of the rounds.
+ */
 export async function pointsOf(
   all: readonly Clients[],
   queries: Vectors,
@@ -91,10 +94,12 @@ export async function pointsOf(
       if (recall >= recallMax) break;
     }
   }
+  for (const clients of all) await clients.warmUp(queries);
   for (let round = 0; round < rounds; round++) {
-    for (const [at, clients] of all.entries()) {
-      await clients.warmUp(queries);
-      for (const { ef, rates } of points[at]!) rates.push(await clients.rate(queries, { ef }));
+    for (const [step, ef] of efs.entries()) {
+      for (const [at, clients] of all.entries()) {
+        points[at]![step]?.rates.push(await clients.rate(queries, { ef }));
+      }
     }
   }
   return points.map((own) =>

@@ -146,7 +146,7 @@ export async function measureVectors(
   const sized = (count: number): number => (isQuick ? count / 20 : count);
   // Each server has one for its removal.
   process.setMaxListeners(0);
-  const rounds = isQuick ? 1 : 3;
+  const rounds = isQuick ? 1 : 5;
   const panels: Panel[] = [];
   const parts: Record<string, () => Promise<unknown>> = {
     fashion: async () => panels.push(await compare(fashionMnist(sized(60_000), 500), port, rounds)),
