@@ -91,11 +91,14 @@ function stepIntoCluster(self: Candidate, members: readonly Introduction[]): Fou
 }
 
 function whyNotFounding(self: Candidate, { founders, named }: Survey): string | undefined {
-  if (self.hasSeenCluster) return `the cluster that was here does not answer. ${lostAdvice}`;
+  const silent = founders.filter(({ kind }) => kind === 'unknown').map(({ address }) => address);
+  const advice =
+    silent.length > 0 ? `${silent.join(', ')} may still have the data. ${lostAdvice}` : lostAdvice;
+  if (self.hasSeenCluster) return `the cluster that was here does not answer. ${advice}`;
   if (!self.isPermitted) {
     return (
       'no server with a cluster answers, and there is no permission to found one ' +
-      `(founding-permit-file). ${lostAdvice}`
+      `(founding-permit-file). ${advice}`
     );
   }
   for (const reply of [...founders, ...named]) {

@@ -79,7 +79,15 @@ describe('Simulated founders', () => {
   it('wait when all volumes are lost, and the permission is gone', async () => {
     const site = await formed({ ...three, isPermitReadOnly: false });
     replaceVolumes(site, site.machines);
-    await assertWaiting(site, site.machines, /no permission to found/);
+    await assertWaiting(site, site.machines, /no permission to found one \S+ Check that/);
+  });
+
+  it('name a founder that does not answer, because it may have the only copy', async () => {
+    const site = await formed({ ...three, isPermitReadOnly: false });
+    const lost = site.machines.slice(0, 2);
+    site.cutOff(site.machines[2]!);
+    replaceVolumes(site, lost);
+    await assertWaiting(site, lost, /10.0.0.3:7000 may still have the data/);
   });
 
   it('do not found while another server under their name may have a cluster', async () => {
