@@ -22,6 +22,8 @@ const efs = [10, 14, 20, 28, 40, 56, 80, 120, 200];
 /** A curve ends at this recall. */
 const recallMax = 0.996;
 const clientCount = 8;
+/** V8 takes so many queries to compile their code. */
+const warmUpCount = 6000;
 /** Processor time is counted in hundredths of a second. */
 const measuredSeconds = 0.4;
 
@@ -61,9 +63,9 @@ export class Clients {
     return found;
   }
 
-  /** V8 takes some thousand queries to compile their code, and drops it while a server is idle. */
   async warmUp(queries: Vectors): Promise<void> {
-    for (let count = 0; count < 6000; count += queries.count) await this.ask(queries, { ef: 10 });
+    for (let count = 0; count < warmUpCount; count += queries.count)
+      await this.ask(queries, { ef: 10 });
   }
 
   /** Queries per second of the server's processor time. */
@@ -77,8 +79,8 @@ export class Clients {
 }
 
 /**
- * The stores take turns at each EF, because the machine changes its speed within a minute. A rate
- * is the median of the rounds.
+ * A rate is the median of the rounds. The turns of the stores are short, because the machine
+ * changes its speed within a minute, and V8 drops the code of a server that is idle for 6 s.
  */
 export async function pointsOf(
   all: readonly Clients[],
@@ -94,9 +96,11 @@ export async function pointsOf(
       if (recall >= recallMax) break;
     }
   }
-  for (const clients of all) await clients.warmUp(queries);
-  for (let round = 0; round < rounds; round++) {
-    for (const [step, ef] of efs.entries()) {
+  for (let count = 0; count < 2 * warmUpCount; count += queries.count) {
+    for (const clients of all) await clients.ask(queries, { ef: efs[0] });
+  }
+  for (const [step, ef] of efs.entries()) {
+    for (let round = 0; round < rounds; round++) {
       for (const [at, clients] of all.entries()) {
         points[at]![step]?.rates.push(await clients.rate(queries, { ef }));
       }
