@@ -22,11 +22,13 @@ export interface GraphsByField {
   get(field: number): GraphIndex | undefined;
 }
 
-const graphQueries = new WeakMap<VectorQuery, GraphQuery>();
+/** A query meets two graphs while one replaces the other, and each has its own quantizer. */
+const graphQueries = new WeakMap<VectorQuery, readonly [GraphIndex, GraphQuery]>();
 
 export function graphQueryOf(index: GraphIndex, query: VectorQuery): GraphQuery {
-  if (!graphQueries.has(query)) graphQueries.set(query, index.queryOf(query));
-  return graphQueries.get(query)!;
+  if (graphQueries.get(query)?.[0] !== index)
+    graphQueries.set(query, [index, index.queryOf(query)]);
+  return graphQueries.get(query)![1];
 }
 
 export class GraphColumn {

@@ -293,4 +293,23 @@ describe('An HNSW field', () => {
       for (const [at, vector] of harness.model) assert.equal(harness.nearest(vector)[0], at);
     });
   }
+
+  it('is scanned exactly while a graph with another center replaces the old one [slow]', () => {
+    const harness = open({ yieldsMax: 20, linkThreads: { count: 1, run() {} } });
+    for (const at of range(2600)) harness.put(at, harness.draw(at < 300 ? 1 : 0));
+    settleFully(harness);
+    const vectors = range(3).map(() => harness.draw());
+    for (const at of range(2260)) harness.delete(at);
+    const asked = range(125).map((at) => {
+      const vector = vectors[at % vectors.length]!;
+      const args = harness.argsOf(vector, '*', 'HYBRID_POLICY ADHOC_BF');
+      const answer = harness.ask(['FT.SEARCH', ...args]);
+      for (const _ of range(12)) harness.turn();
+      return { vector, answer };
+    });
+    harness.settle();
+    for (const { vector, answer } of asked) {
+      assert.deepEqual(keysOf(answer.reply!), harness.truth(vector));
+    }
+  });
 });
