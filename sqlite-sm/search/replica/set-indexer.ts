@@ -100,22 +100,22 @@ export class SetIndexer {
   }
 
   #forSearch(): SetGraph {
-    const [{ index }, lastRemoval] = [this.#slot, this.#lastRemoval];
+    const [{ index }, lastNumber, lastRemoval] = [this.#slot, this.#lastNumber, this.#lastRemoval];
     return {
       offerNearest: (nearest, ef = defaultEf) =>
-        this.#offerNearest(index, lastRemoval, nearest, ef),
+        this.#offerNearest(index, lastNumber, lastRemoval, nearest, ef),
       neighboursOf: (element) => this.#neighboursOf(element),
     };
   }
 
   *#offerNearest(
     index: GraphIndex | undefined,
+    lastNumber: number,
     lastRemoval: Removal,
     nearest: Nearest,
     ef: number,
   ): Work {
     if (index === undefined) return yield* nearest.scan(0);
-    const lastNumber = this.#lastNumber;
     const { query, count } = nearest.wanted;
     const wanted = { count, ef, matchCount: index.owners.count, prefersGraph: false };
     const collector = new SetCollector(nearest, this.#rows, (place) => {

@@ -192,6 +192,16 @@ describe('A large vector set', () => {
     assert.deepEqual(lastReplyOf(nextSlice), truth);
   });
 
+  it('finds an element that is replaced in a pause, before the graph has got it', () => {
+    const harness = open();
+    const vector = harness.draw();
+    harness.add(count, vector);
+    const nextSlice = harness.beginLongSearch(vector);
+    harness.add(count);
+    settleFully(harness, 0);
+    assert.equal((lastReplyOf(nextSlice) as string[])[0], `${count}`);
+  });
+
   it('does not search a graph that a smaller one has replaced in a pause', () => {
     const harness = open('M 4 EF 8', { graphSizes: { vectorsMin: 1 }, yieldsMax: 10 });
     const all = range(3 * count);
