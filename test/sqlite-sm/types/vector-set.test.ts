@@ -302,6 +302,16 @@ describe('The filter of VSIM', () => {
     assert.throws(() => matches(' '.repeat(3 << 20)), /at most 2 MiB/);
   });
 
+  it('finds the items of a long list, and no others', () => {
+    const items = times(50, (at: number) => `${((at * 7) % 50) * 2 - 20}`);
+    for (let n = -22; n < 82; n++) {
+      const isItem = n % 2 === 0 && n >= -20 && n < 80;
+      assert.equal(matches(`.n in [${items}]`, `{"n":${n}}`), isItem);
+      assert.equal(matches(`"${n}" in .n`, `{"n":[${items}]}`), isItem);
+    }
+    assert(matches(`-0 in [${items}]`));
+  });
+
   it('takes a list of a megabyte [slow]', () => {
     assert(matches(`.n in [${times(160_000, String)}]`));
   });

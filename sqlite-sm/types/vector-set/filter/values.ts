@@ -45,30 +45,59 @@ function areEqual(a: Value, b: Value, meter: Meter): boolean {
  * V8 does not hash the characters of a longer string, so a set would compare it with all others.
  */
 const hashedLengthMax = 16_000;
+/** Searching so few numbers takes less time than making an array to sort them in. */
+const unsortedMax = 16;
 
-/** Only `in` looks into a list, so its items are kept in sets. */
+/** Not a `Set`: V8 hashes numbers without a seed, so a client could make all of them collide. */
+class Numbers {
+  readonly #added: number[] = [];
+  #sorted: Float64Array | undefined;
+
+  /** All are added before the first `has`. */
+  add(number: number): void {
+    this.#added.push(number);
+  }
+
+  has(number: number): boolean {
+    if (this.#added.length <= unsortedMax) return this.#added.includes(number);
+    this.#sorted ??= new Float64Array(this.#added).sort();
+    const sorted = this.#sorted;
+    if (Number.isNaN(number)) return Number.isNaN(sorted.at(-1));
+    let low = 0;
+    for (let high = sorted.length; low < high; ) {
+      const middle = (low + high) >>> 1;
+      if (sorted[middle]! < number) low = middle + 1;
+      else high = middle;
+    }
+    return sorted[low] === number;
+  }
+}
+
+/** Only `in` looks into a list, so the order of its items is not kept. */
 export class List {
-  readonly #items = new Set<Value>();
+  readonly #numbers = new Numbers();
+  readonly #others = new Set<Value>();
   readonly #longTexts: string[] = [];
   /** The numbers that its strings are equal to. */
-  readonly #converted = new Set<number>();
+  readonly #converted = new Numbers();
 
   add(item: Value, meter: Meter): void {
     meter.spend(conversionSteps);
-    if (typeof item === 'string' && item.length > hashedLengthMax) this.#longTexts.push(item);
-    else this.#items.add(item);
+    if (typeof item === 'number') this.#numbers.add(item);
+    else if (typeof item === 'string' && item.length > hashedLengthMax) this.#longTexts.push(item);
+    else this.#others.add(item);
     if (typeof item === 'string') this.#converted.add(numberOf(item, meter));
   }
 
   /** Whether an item is equal to the value, as by `==`. */
   has(value: Value, meter: Meter): boolean {
-    if (value === null) return this.#items.has(null);
+    if (value === null) return this.#others.has(null);
     const number = numberOf(value, meter);
     if (typeof value !== 'string')
-      return !Number.isNaN(number) && (this.#items.has(number) || this.#converted.has(number));
-    if (this.#items.has(number)) return true;
+      return !Number.isNaN(number) && (this.#numbers.has(number) || this.#converted.has(number));
+    if (this.#numbers.has(number)) return true;
     meter.spend(value.length >>> 2);
-    if (value.length <= hashedLengthMax) return this.#items.has(value);
+    if (value.length <= hashedLengthMax) return this.#others.has(value);
     return this.#longTexts.some((text) => areEqual(text, value, meter));
   }
 }
