@@ -45,7 +45,10 @@ export async function setServers(
   say(`the cluster has ${new Set(wanted).size} servers, and its replicas are spread over them`);
 }
 
-/** Waits until all wanted servers are up and nothing moves. Servers may restart meanwhile. */
+/**
+ * Waits until all wanted servers are up, and either nothing moves or another server is down, which
+ * may be what a move waits for. Servers may restart meanwhile.
+ */
 async function untilReady(cluster: ResizedCluster, wanted: readonly string[]) {
   for (let told = ''; ; await sleep(pollMs)) {
     let reason: string;
@@ -56,8 +59,15 @@ async function untilReady(cluster: ResizedCluster, wanted: readonly string[]) {
       // While slot moves are paused, every status counts as settled.
       const isAnyLeaving = status.servers.some(({ state }) => state === 'leaving');
       if (missing.length === 0 && !isAnyLeaving && cluster.isSettled(status)) return status;
+      const down = status.servers.filter(({ state }) => state === 'down');
+      const leaderless = status.groups.find(({ leader }) => leader === null);
       if (!status.isCurrent) reason = 'the server that is asked knows no leader';
-      else reason = missing.length > 0 ? missingText(missing, status) : 'replicas are moving';
+      else if (missing.length > 0) reason = missingText(missing, status);
+      else if (leaderless !== undefined) {
+        const advice = down.map(({ address }) => `. Start ${address}`).join('');
+        reason = `group ${leaderless.group} has no leader${advice}`;
+      } else if (down.some(({ address }) => !wanted.includes(address))) return status;
+      else reason = 'replicas are moving';
     } catch (error) {
       if (!(error instanceof AdminError)) throw error;
       reason = error.message;
