@@ -92,6 +92,10 @@ describe('The Helm chart', () => {
     await renderUpgradeOf(3, values);
   });
 
+  it('refuses an upgrade while the job of an earlier one runs', async () => {
+    await assert.rejects(renderUpgradeOf(5, { servers: 5 }, 1), /kubectl delete job holt-grow/);
+  });
+
   it('gives its jobs a deadline', async () => {
     const manifests = (await renderChart({ scalingTimeoutSeconds: 2_000_000 })) as Manifest[];
     const jobs = manifests.filter(({ kind }) => kind === 'Job');

@@ -33,14 +33,21 @@ export async function renderChart(
 }
 
 /** An upgrade of so many servers. `lookup` needs an API server, so a copy has its result instead. */
-export async function renderUpgradeOf(replicas: number, values: object): Promise<unknown[]> {
+export async function renderUpgradeOf(
+  replicas: number,
+  values: object,
+  activeJobs = 0,
+): Promise<unknown[]> {
   const copy = fs.mkdtempSync(join(os.tmpdir(), 'holt-chart-'));
   try {
     fs.cpSync(chart, copy, { recursive: true });
     const path = join(copy, 'templates/scaling.yaml');
     const lookup = 'lookup "apps/v1" "StatefulSet" .Release.Namespace (include "holt.name" .)';
     const found = `dict "spec" (dict "replicas" ${replicas})`;
-    fs.writeFileSync(path, fs.readFileSync(path, 'utf8').replace(lookup, found));
+    const jobLookup = 'lookup "batch/v1" "Job" $.Release.Namespace $name';
+    const job = `dict "status" (dict "active" ${activeJobs})`;
+    const text = fs.readFileSync(path, 'utf8');
+    fs.writeFileSync(path, text.replace(lookup, found).replace(jobLookup, job));
     return await renderChart(values, true, copy);
   } finally {
     fs.rmSync(copy, { recursive: true });

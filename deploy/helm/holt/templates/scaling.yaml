@@ -15,11 +15,15 @@ its revision, and cannot know.
 {{- $isNeeded := dict "shrink" (or $shrinks (empty $set)) "grow" true }}
 {{- $addresses := include "holt.addresses" (list . .Values.servers) | splitList " " }}
 {{- range $job, $when := dict "shrink" "pre" "grow" "post" }}
+{{- $name := printf "%s-%s" (include "holt.name" $) $job }}
+{{- if dig "status" "active" 0 (lookup "batch/v1" "Job" $.Release.Namespace $name) }}
+{{- fail (printf "The job of an earlier upgrade still scales the cluster to its own list of servers. Wait for it, or run: kubectl delete job %s" $name) }}
+{{- end }}
 ---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ include "holt.name" $ }}-{{ $job }}
+  name: {{ $name }}
   labels: {{- include "holt.labels" $ | nindent 4 }}
   annotations:
     helm.sh/hook: {{ $when }}-rollback{{ if and (not $mayFound) (get $isNeeded $job) }},{{ $when }}-upgrade{{ end }}
