@@ -35,7 +35,12 @@ export interface Introduction {
   /** Told by founders, for those among them that have not begun yet. */
   readonly plan?: FoundingPlan;
   /** The numbers of the servers in its map. Told with the option `founders`. */
-  readonly map?: { readonly revision: number; readonly servers: readonly number[] };
+  readonly map?: {
+    readonly revision: number;
+    readonly servers: readonly number[];
+    /** Those among them that a later server with the same address replaces. Since 0.14.1. */
+    readonly replaced?: readonly number[];
+  };
 }
 
 /** The introduction failed. The message is a sentence without a full stop. */

@@ -22,7 +22,7 @@ export { slotMovesVersion, usersVersion } from './least-version.js';
 export { readMap, writeMap } from './map-file.js';
 export { Metadata, metadataDirectory, setUpMetadata } from './metadata.js';
 export type { Preview } from './preview.js';
-export { isSucceeding } from './replace-server.js';
+export { isInReplacement, replacedServers } from './replace-server.js';
 export type { Answer, ClusterRequest } from './requests.js';
 export type { ReplicaSample } from './state-comparison.js';
 export type { ClusterStatus, GroupStatus, ServerStatus, SlotMoveStatus } from './status.js';

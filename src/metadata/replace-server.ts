@@ -66,10 +66,17 @@ export function whyNotAutomatic(
   return undefined;
 }
 
-/** Whether the server has yet to take over from an earlier one with its address. */
-export function isSucceeding(map: ClusterMap, serverNumber: number): boolean {
+/** Whether the server replaces another one with its address, or is being replaced by one. */
+export function isInReplacement(map: ClusterMap, serverNumber: number): boolean {
   const self = map.servers.find((server) => server.serverNumber === serverNumber);
-  return self !== undefined && namesakesOf(map, self).some((number) => number < serverNumber);
+  return self !== undefined && namesakesOf(map, self).length > 0;
+}
+
+/** The numbers of the servers whose address a later one has taken. */
+export function replacedServers(map: ClusterMap): number[] {
+  return map.servers
+    .filter((server) => namesakesOf(map, server).some((number) => number > server.serverNumber))
+    .map(({ serverNumber }) => serverNumber);
 }
 
 /** The numbers of the other servers with the same address. */

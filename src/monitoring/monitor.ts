@@ -9,7 +9,7 @@ import { nodeClock, nodeTimers } from '../../raft/index.js';
 import { type Standing, StandingWatch } from '../cluster/index.js';
 import { isFoundingPermitted } from '../config/index.js';
 import type { ProcessFacts, ServerContext } from '../frontend/index.js';
-import { type ClusterStatus, isSucceeding } from '../metadata/index.js';
+import { type ClusterStatus, isInReplacement } from '../metadata/index.js';
 import { exposedHost, parseBind, type ServerOptions } from '../options/index.js';
 import { Collector } from './collector.js';
 import { expositionOf, expositionType } from './exposition.js';
@@ -208,8 +208,8 @@ export class Monitor {
       standings,
       hasFounders: this.#options.settings().founders !== '',
       knowsGroup: ofReplicas.length > 0 || (view?.leaderships.length ?? 0) > 0,
-      isSucceeding:
-        view !== undefined && isSucceeding(view.map, proxy!.context.topology.self.serverNumber),
+      isInReplacement:
+        view !== undefined && isInReplacement(view.map, proxy!.context.topology.self.serverNumber),
     });
     this.#wasReady ||= readiness.isReady;
     return readiness;

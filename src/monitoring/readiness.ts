@@ -19,8 +19,8 @@ export interface ServerState {
   readonly hasFounders: boolean;
   /** A replica votes here, or a leader of some group has been heard of. */
   readonly knowsGroup: boolean;
-  /** It replaces a server, whose replicas still count in their groups. */
-  readonly isSucceeding: boolean;
+  /** Another server has its address. That one cannot run, but still counts in its groups. */
+  readonly isInReplacement: boolean;
 }
 
 export function readinessOf(state: ServerState): Readiness {
@@ -30,7 +30,7 @@ export function readinessOf(state: ServerState): Readiness {
     if (standings.includes(word)) return { word, isReady: false };
   }
   // Restarting another server now would leave their groups without a majority.
-  if (state.isSucceeding) return { word: 'behind', isReady: false };
+  if (state.isInReplacement) return { word: 'behind', isReady: false };
   // Without founders, scripts wait for readiness before they run `holt cluster create`.
   if (state.hasFounders && !state.knowsGroup && !wasReady) {
     return { word: 'starting', isReady: false };

@@ -5,7 +5,7 @@ import { type ClusterMap, introductionText, isProofOfAsking } from '../cluster/i
 import { foundingPlanOf, type Identity, serverOf } from '../datadir/index.js';
 import type { ClusterAccess } from '../frontend/index.js';
 import type { Logger } from '../group/index.js';
-import { metadataMember } from '../metadata/index.js';
+import { metadataMember, replacedServers } from '../metadata/index.js';
 
 export function busNetwork(secrets: readonly string[], log: Logger): EncryptedNetwork {
   return new EncryptedNetwork({
@@ -36,6 +36,7 @@ export function introductions(
   };
 }
 
-function summaryOf({ revision, servers }: ClusterMap) {
-  return { revision, servers: servers.map(({ serverNumber }) => serverNumber) };
+function summaryOf(map: ClusterMap) {
+  const servers = map.servers.map(({ serverNumber }) => serverNumber);
+  return { revision: map.revision, servers, replaced: replacedServers(map) };
 }

@@ -13,10 +13,12 @@ import {
   hasServer,
   type Identity,
   readIdentity,
+  serverOf,
 } from '../datadir/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { Logger } from '../group/index.js';
 import {
+  baseAddressText,
   Founder,
   founderStatePath,
   membersIn,
@@ -84,14 +86,19 @@ function askOthers({ options, network, secrets }: Forming) {
 async function isRemoved(identity: Identity, forming: Forming): Promise<boolean> {
   const { options } = forming;
   const { clusterId, serverNumber } = identity;
-  const members = membersIn(await askOthers(forming));
+  const answers = await askOthers(forming);
+  const members = membersIn(answers);
   const own = members.filter((member) => member.clusterId === clusterId);
   if (own.length === 0 && members.length > 0)
     throw otherClusterError(options, identity, members[0]!);
   const { revision } = readMap(nodeFiles, options.dir, clusterId) ?? firstMap(identity);
+  const address = baseAddressText(serverOf(identity));
+  const areOthersUp = answers.founders.every(
+    (reply) => reply.kind === 'member' || reply.address === address,
+  );
   return (
     options.autoReplace === 'yes' &&
-    own.some((member) => showsRemoval(member, serverNumber, revision))
+    own.some((member) => showsRemoval(member, serverNumber, revision, areOthersUp))
   );
 }
 

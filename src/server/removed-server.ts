@@ -14,14 +14,21 @@ const keptPrefix = 'before-removal-';
 const serverFileName =
   /^(group-\d+|directory|(founding|identity|joining|map)\.json|before-recovery-.*)$/;
 
-/** `revision`: that of the server's own map. An older map may be from before it joined. */
+/**
+ * `revision`: that of the server's own map. An older map may be from before it joined.
+ *
+ * A server that is being replaced keeps its successor from running, so it has to make room too. But
+ * unless `areOthersUp`, its groups may need its vote.
+ */
 export function showsRemoval(
   { map }: Pick<Introduction, 'map'>,
   serverNumber: number,
   revision: number,
+  areOthersUp = false,
 ): boolean {
-  if (map === undefined || revision === 0) return false;
-  return map.revision >= revision && !map.servers.includes(serverNumber);
+  if (map === undefined || revision === 0 || map.revision < revision) return false;
+  const isReplaced = map.replaced?.includes(serverNumber) === true;
+  return !map.servers.includes(serverNumber) || (isReplaced && areOthersUp);
 }
 
 /**

@@ -2,11 +2,13 @@
 // test/simulation/metadata/ has faults at every step, and `container.test.ts` the usual life.
 
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import fs from 'node:fs';
+import net from 'node:net';
 import os from 'node:os';
 import { join } from 'node:path';
 import { ask } from '../../src/cluster/index.js';
-import { readIdentity } from '../../src/datadir/index.js';
+import { readIdentity, serverOf } from '../../src/datadir/index.js';
 import type { ClusterStatus } from '../../src/metadata/index.js';
 import { mainPath, runHolt } from './cluster-under-test.js';
 import { eventually } from './eventually.js';
@@ -109,5 +111,35 @@ describe('Three founders', () => {
     assert.equal(readIdentity(kept).serverNumber, serverNumber);
     assert(fs.existsSync(join(kept, 'group-1/live.db')));
     await untilRedundant();
+  });
+
+  it('finish a replacement although the lost volume comes back in the middle', async () => {
+    const lost = join(directory, 'lost');
+    await servers[2]!.stop('SIGTERM');
+    fs.renameSync(volumeOf(2), lost);
+    // The successor joins, and then cannot open its port.
+    const occupant = net.createServer((socket) => socket.destroy()).listen(ports[2]!, '127.0.0.1');
+    try {
+      await once(occupant, 'listening');
+      start(2);
+      await servers[2]!.prints(/joined.*(EADDRINUSE|in use)/s);
+      await servers[2]!.stop();
+    } finally {
+      occupant.close();
+    }
+    const { serverId } = serverOf(readIdentity(volumeOf(2)));
+    for (const at of [0, 1]) {
+      const isTold = () =>
+        fs.readFileSync(join(volumeOf(at), 'map.json'), 'utf8').includes(serverId);
+      await eventually('the others know the successor', async () => isTold());
+    }
+
+    fs.rmSync(volumeOf(2), { recursive: true });
+    fs.renameSync(lost, volumeOf(2));
+    start(2);
+    await servers[2]!.prints(/before-removal-.*joined/s);
+    await eventually('both are gone', async () => (await status()).servers.length === 3);
+    await untilRedundant();
+    assert.equal(await call(2, 'GET', 'key'), 'value');
   });
 });

@@ -8,7 +8,7 @@
 import assert from 'node:assert/strict';
 import type { ClusterMap, FoundingPlan } from '../../../src/cluster/index.js';
 import type { Reply, Survey } from '../../../src/metadata/founding.js';
-import { isSucceeding } from '../../../src/metadata/replace-server.js';
+import { isInReplacement } from '../../../src/metadata/replace-server.js';
 import { SimHosts } from '../../faults/sim-hosts.js';
 import { SimWorld } from '../../faults/sim-world.js';
 import { SimGroups } from '../../src/metadata/sim-groups.js';
@@ -179,7 +179,7 @@ export class FoundingSite {
     if (known !== undefined) assert.deepEqual(map, known, `two maps of revision ${map.revision}`);
     else this.#maps.set(map.revision, map);
     if (map.revision > (this.newest?.revision ?? 0)) this.newest = map;
-    const successors = map.servers.filter(({ serverNumber }) => isSucceeding(map, serverNumber));
+    const successors = map.servers.filter(({ serverNumber }) => isInReplacement(map, serverNumber));
     const hosts = new Set(successors.map(({ host }) => host));
     assert(hosts.size <= 1, `${[...hosts].join(' and ')} are replaced at the same time`);
   }

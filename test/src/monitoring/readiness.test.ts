@@ -16,11 +16,11 @@ describe('readinessOf', () => {
     [{ standings: ['ready'], knowsGroup: false }, 'ready', true],
     [{ standings: ['ready'], knowsGroup: false, hasFounders: true }, 'starting', false],
     [{ standings: ['ready'], hasFounders: true }, 'ready', true],
-    [{ standings: ['ready'], isSucceeding: true }, 'behind', false],
+    [{ standings: ['ready'], isInReplacement: true }, 'behind', false],
   ];
   for (const [state, word, isReady] of cases) {
     it(`says ${word} for ${JSON.stringify(state)}`, () => {
-      const usual = { wasReady: false, standings: [], knowsGroup: true, isSucceeding: false };
+      const usual = { wasReady: false, standings: [], knowsGroup: true, isInReplacement: false };
       const whole = { phase: 'running', hasFounders: false, ...usual, ...state } as const;
       assert.deepEqual(readinessOf(whole), { word, isReady });
     });

@@ -44,6 +44,13 @@ describe('A removed server', () => {
     assert.equal(showsRemoval({}, 4, 7), false);
   });
 
+  it('makes room for its successor only while all others are up', () => {
+    const peer = { map: { revision: 8, servers: [1, 2, 3, 4], replaced: [1] } };
+    assert.equal(showsRemoval(peer, 1, 7, true), true);
+    assert.equal(showsRemoval(peer, 1, 7, false), false);
+    assert.equal(showsRemoval(peer, 4, 7, true), false);
+  });
+
   it('keeps its files, and can join with what remains', () => {
     assertKept(keepServerFiles(directory));
     assertUnused(directory);
