@@ -63,6 +63,8 @@ export class ConfirmedReads {
   readonly #sliced = new WeakMap<PendingRead, SlicedRead>();
   /** Those of them that wait for their next turn. */
   readonly #paused: PendingRead[] = [];
+  /** One of the present reads has used a whole slice, so other long ones begin in later turns. */
+  #isSliceUsed = false;
   /** Reads that wait for the end of an entry. */
   #held: PendingRead[] = [];
 
@@ -76,6 +78,7 @@ export class ConfirmedReads {
       for (const pending of reads) this.#held.push(pending);
       return;
     }
+    this.#isSliceUsed = false;
     for (let at = 0; at < reads.length; at++) {
       if (reads.length > 1 && at % prefetchedMax === 0) this.#prefetch(reads, at);
       this.#run(reads[at]!);
@@ -185,8 +188,10 @@ export class ConfirmedReads {
     const isForProxy = pending.connection.asksAgain === true;
     const reply = machine.reader.read(database, args, clockMs, isNoTouch, permissions, isForProxy);
     if (!(reply instanceof SlicedRead)) return reply;
+    if (this.#isSliceUsed) return undefined;
     const read = this.#sliced.get(pending) ?? reply;
     const slice = machine.reader.readSlice(database, read, clockMs);
+    this.#isSliceUsed = slice === undefined;
     if (slice === undefined || slice === needsNewerStamp) this.#sliced.set(pending, read);
     return slice;
   }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import type { Reply } from '../../../resp/index.js';
 import { keySlot, slotMoveArgs, takeSlotsArgs } from '../../../sqlite-sm/index.js';
 import { ConfirmedReads } from '../../../src/group/confirmed-reads.js';
@@ -126,8 +127,9 @@ describe('Long reads', () => {
     const target = { isClosed: false, session: { isNoTouch: false } } as unknown as ReplyTarget;
     const words = ['VSIM', 'set', 'ELE', 'a', 'FILTER', `.n in [${'1,'.repeat(50_000)}1]`];
     const args = words.map((word) => Buffer.from(word));
+    const slices = mock.method(harness().machine.reader, 'readSlice').mock;
     reads.run([1, 2, 3].map(() => new PendingRead(target, 0, keySlot(args[1]!), args)));
-    assert.deepEqual(answers, []);
+    assert.deepEqual([answers, slices.callCount()], [[], 1]);
     while (turns.length > 0) {
       assert.equal(turns.length, 1);
       turns.pop()!();
