@@ -19,23 +19,21 @@ describe('The directory of release 0.13.0', function () {
   this.timeout(300_000);
   const random = seededRandom(1);
   const draw = () => Buffer.from(new Float32Array(4).map(random).buffer);
-  const nearest = (filter: string) => [
-    ...['FT.SEARCH', 'index', `(${filter})=>[KNN 10 @v $v AS d HYBRID_POLICY ADHOC_BF]`],
-    ...['SORTBY', 'd', 'RETURN', 2, 'n', 'd', 'DIALECT', 2, 'PARAMS', 2, 'v', draw()],
-  ];
-  const reads = [
-    nearest('@n:[0 +inf]'),
-    nearest('@n:[990 1010]'),
-    ...[
-      'FT.SEARCH index @tags:{5x7|1050x0} SORTBY n RETURN 1 n',
-      'FT.SEARCH index * LIMIT 0 0',
-      'HGETALL doc:7',
-      'JSON.GET json $',
-      'BF.MEXISTS filter a b c',
-      'BF.INFO filter',
-      'DBSIZE',
-    ].map((line) => line.split(' ')),
-  ];
+  const nearest = (filter: string) => {
+    const query = `(${filter})=>[KNN 10 @v $v AS d HYBRID_POLICY ADHOC_BF]`;
+    const options = 'SORTBY d RETURN 2 n d DIALECT 2 PARAMS 2 v'.split(' ');
+    return ['FT.SEARCH', 'index', query, ...options, draw()];
+  };
+  const otherReads = [
+    'FT.SEARCH index @tags:{5x7|1050x0} SORTBY n RETURN 1 n',
+    'FT.SEARCH index * LIMIT 0 0',
+    'HGETALL doc:7',
+    'JSON.GET json $',
+    'BF.MEXISTS filter a b c',
+    'BF.INFO filter',
+    'DBSIZE',
+  ].map((line) => line.split(' '));
+  const reads = [nearest('@n:[0 +inf]'), nearest('@n:[990 1010]'), ...otherReads];
   let cluster: ClusterUnderTest;
   let client: RespConnection;
 

@@ -8,7 +8,7 @@ import type { Work } from '../../base/work.js';
 import type { IndexedVectors } from './view.js';
 
 const keptCopiesMax = 4;
-/** A search that is still wanted gets a slice in every turn. */
+/** Long reads take turns, so a search that is still wanted gets a slice whenever another does. */
 const idleTurnsMax = 100;
 
 export interface CopyReader {
