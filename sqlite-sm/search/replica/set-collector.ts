@@ -5,11 +5,15 @@ import type { Nearest } from '../../types/vector-set/nearest.js';
 import type { IndexedVectors } from '../../types/vector-set/view.js';
 import type { Collector } from '../graph/search.js';
 
+/** Unlike in a scan, each element misses the cache, and takes one or two microseconds. */
+const elementsPerYield = 256;
+
 export class SetCollector implements Collector {
   readonly #nearest: Nearest;
   readonly #rows: IndexedVectors;
   readonly #numberIn: (place: number) => number | undefined;
   #offered: number[] = [];
+  #readCount = 0;
 
   /** `numberIn`: the element that the graph has for a place, unless the search scans that one. */
   constructor(
@@ -42,22 +46,26 @@ export class SetCollector implements Collector {
       this.#offered.push(element.number);
       nearest.offer(element);
     }
-    return nearest.shouldPause();
+    return this.#shouldPause();
   }
 
   /** Offers those of these numbers that it has not offered yet. */
   *offerMissed(numbers: readonly number[]): Work {
     const nearest = this.#nearest;
     const offered = new Set(this.#offered);
-    for (const [at, number] of numbers.entries()) {
+    for (const number of numbers) {
       const element = offered.has(number) ? undefined : nearest.view.elementAt(number);
       if (element !== undefined) nearest.offer(element);
-      if (nearest.shouldPause() || at % 256 === 255) yield;
+      if (this.#shouldPause()) yield;
     }
   }
 
   clear(): void {
     this.#offered = [];
     this.#nearest.clear();
+  }
+
+  #shouldPause(): boolean {
+    return ++this.#readCount % elementsPerYield === 0 || this.#nearest.shouldPause();
   }
 }

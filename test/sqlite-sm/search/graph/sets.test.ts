@@ -154,6 +154,17 @@ describe('A large vector set', () => {
     assert.match(String(added), /^-ERR invalid EF/);
   });
 
+  it('pauses while it reads many elements that its graph has found', () => {
+    const harness = open();
+    const vector = harness.draw();
+    for (const at of range(1500)) harness.add(count + at, vector);
+    settleFully(harness);
+    const { reader } = harness.machine;
+    const args = ['VSIM', 'set', 'FP32', vector, 'EF', '20'].map(toBuffer);
+    assert.equal(reader.readSlice(0, reader.read(0, args, 0) as SlicedRead, 0), undefined);
+    assert.deepEqual(harness.similar(vector), harness.similar(vector, 'TRUTH'));
+  });
+
   it('shows new and removed elements at once', () => {
     const harness = open();
     const vector = harness.draw();
