@@ -1,5 +1,6 @@
 // The values of a filter, and its operators. Strings have a character for each byte.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { parseRangeEnd } from '../../../base/doubles.js';
 
@@ -53,8 +54,8 @@ class Numbers {
   readonly #added: number[] = [];
   #sorted: Float64Array | undefined;
 
-  /** All are added before the first `has`. */
   add(number: number): void {
+    assert(this.#sorted === undefined, 'All numbers are added before they are sorted');
     this.#added.push(number);
   }
 
