@@ -57,6 +57,8 @@ export interface ConfirmedReadsOptions {
   readonly flush: () => void;
 }
 
+const sliceMicroseconds = 3000;
+
 export class ConfirmedReads {
   readonly #options: ConfirmedReadsOptions;
   /** Long reads between two slices. */
@@ -65,6 +67,10 @@ export class ConfirmedReads {
   readonly #paused: PendingRead[] = [];
   /** One of the present reads has used a whole slice, so other long ones begin in later turns. */
   #isSliceUsed = false;
+  /** Of the running read, in microseconds. */
+  #startedAt = 0;
+  readonly #isSliceOver = (): boolean =>
+    this.#options.nowMicroseconds() - this.#startedAt >= sliceMicroseconds;
   /** Reads that wait for the end of an entry. */
   #held: PendingRead[] = [];
 
@@ -125,7 +131,7 @@ export class ConfirmedReads {
       if (connection.takeBack?.(pending, isOwned) === true) return;
       if (!isOwned) return this.#options.redirect(pending);
     }
-    const startedAt = nowMicroseconds();
+    this.#startedAt = nowMicroseconds();
     let reply: Reply | typeof needsNewerStamp | undefined;
     try {
       reply = this.#read(pending);
@@ -134,7 +140,7 @@ export class ConfirmedReads {
       this.#options.onDamage(error as Error);
       return this.#options.redirect(pending);
     }
-    const microseconds = pending.microseconds + nowMicroseconds() - startedAt;
+    const microseconds = pending.microseconds + nowMicroseconds() - this.#startedAt;
     if (reply === undefined || reply === needsNewerStamp) pending.microseconds = microseconds;
     if (reply === undefined) return this.#continueLater(pending);
     // A key must not expire here before every replica agrees on it.
@@ -190,6 +196,7 @@ export class ConfirmedReads {
     if (!(reply instanceof SlicedRead)) return reply;
     if (this.#isSliceUsed) return undefined;
     const read = this.#sliced.get(pending) ?? reply;
+    read.isSliceOver = this.#isSliceOver;
     const slice = machine.reader.readSlice(database, read, clockMs);
     this.#isSliceUsed = slice === undefined;
     if (slice === undefined || slice === needsNewerStamp) this.#sliced.set(pending, read);

@@ -243,6 +243,8 @@ export abstract class SlicedRead {
   isInTransaction = false;
   /** It does not count as a use of its keys. */
   isNoTouch = false;
+  /** Whether the running slice has used up its time. It may then end before its usual work. */
+  isSliceOver: (() => boolean) | undefined;
 
   /**
    * Does some milliseconds of work, and returns the reply at the end. If the keyspace

@@ -106,17 +106,23 @@ describe('A read that was taken before its slot moved', () => {
 
 describe('Long reads', () => {
   const harness = useMachine();
+  const target = { isClosed: false, session: { isNoTouch: false } } as unknown as ReplyTarget;
+  const words = ['VSIM', 'set', 'ELE', 'a', 'FILTER', `.n in [${'1,'.repeat(50_000)}1]`];
+  const args = words.map((word) => Buffer.from(word));
 
-  it('take one slice in each turn, however many they are', () => {
+  beforeEach(() => {
     harness().raiseVersion();
     harness().run('VADD', 'set', 'VALUES', '1', '1', 'a');
+  });
+
+  function begin(length: number, nowMicroseconds = () => 0) {
     const turns: (() => void)[] = [];
     const answers: Reply[] = [];
     const reads = new ConfirmedReads({
       machine: harness().machine,
       statistics: new Statistics(0),
       times: {} as ExecutionTimes,
-      nowMicroseconds: () => 0,
+      nowMicroseconds,
       isReadable: () => true,
       redirect: () => assert.fail(),
       settle: (_pending, reply) => answers.push(reply),
@@ -124,16 +130,31 @@ describe('Long reads', () => {
       later: (callback) => turns.push(callback),
       flush: () => {},
     });
-    const target = { isClosed: false, session: { isNoTouch: false } } as unknown as ReplyTarget;
-    const words = ['VSIM', 'set', 'ELE', 'a', 'FILTER', `.n in [${'1,'.repeat(50_000)}1]`];
-    const args = words.map((word) => Buffer.from(word));
-    const slices = mock.method(harness().machine.reader, 'readSlice').mock;
-    reads.run([1, 2, 3].map(() => new PendingRead(target, 0, keySlot(args[1]!), args)));
-    assert.deepEqual([answers, slices.callCount()], [[], 1]);
-    while (turns.length > 0) {
-      assert.equal(turns.length, 1);
-      turns.pop()!();
+    reads.run(Array.from({ length }, () => new PendingRead(target, 0, keySlot(args[1]!), args)));
+    /** Returns the number of turns. */
+    function finish(): number {
+      let count = 0;
+      for (; turns.length > 0; count++) {
+        assert.equal(turns.length, 1);
+        turns.pop()!();
+      }
+      assert.deepEqual(answers, new Array(length).fill([]));
+      return count;
     }
-    assert.deepEqual(answers, [[], [], []]);
+    return { answers, finish };
+  }
+
+  it('take one slice in each turn, however many they are', () => {
+    const slices = mock.method(harness().machine.reader, 'readSlice').mock;
+    const { answers, finish } = begin(3);
+    assert.deepEqual([answers, slices.callCount()], [[], 1]);
+    finish();
+  });
+
+  it('do less in a slice if the time passes faster', () => {
+    let now = 0;
+    const usual = begin(1).finish();
+    const slow = begin(1, () => (now += 5000)).finish();
+    assert(usual > 0 && slow >= 3 * usual, `${slow} and ${usual} turns`);
   });
 });

@@ -29,7 +29,7 @@ export interface Search {
  */
 export type Prepared = (graph?: SetGraph) => Work<Reply>;
 
-/** A `Work` yields after half a millisecond. */
+/** A `Work` yields after half a millisecond, or ten times that before V8 has optimized it. */
 const yieldsPerSlice = 4;
 const tooLong = errorReply('ERR the search takes too long');
 
@@ -77,7 +77,7 @@ export class SearchRead extends SlicedRead implements CopyReader {
     let goesOn = false;
     try {
       if (this.#copy !== undefined) this.#copy.sliceCount++;
-      const reply = this.#work === undefined ? this.#begin(keyspace) : runSlice(this.#work);
+      const reply = this.#work === undefined ? this.#begin(keyspace) : this.#runSlice(this.#work);
       if (reply !== undefined) return reply;
       this.#stepsLeft -= stepsBefore - left.steps;
       if (this.#stepsLeft < 0) return tooLong;
@@ -101,7 +101,7 @@ export class SearchRead extends SlicedRead implements CopyReader {
     if (typeof prepared !== 'function') return prepared;
     const { large } = set.data;
     const work = prepared(large && setGraphs.get(large)?.());
-    const reply = runSlice(work);
+    const reply = this.#runSlice(work);
     if (reply !== undefined) return reply;
     if (large instanceof IndexedVectors) this.#continueInCopy(work, set, KeptCopies.of(large));
     else {
@@ -119,16 +119,17 @@ export class SearchRead extends SlicedRead implements CopyReader {
       this.#work = work;
     }
   }
-}
 
-function runSlice(work: Work<Reply>): Reply | undefined {
-  try {
-    for (let left = yieldsPerSlice; left > 0; left--) {
-      const step = work.next();
-      if (step.done === true) return step.value;
+  #runSlice(work: Work<Reply>): Reply | undefined {
+    try {
+      for (let left = yieldsPerSlice; left > 0; left--) {
+        const step = work.next();
+        if (step.done === true) return step.value;
+        if (this.isSliceOver?.() === true) break;
+      }
+      return undefined;
+    } catch (error) {
+      return replyOfError(error);
     }
-    return undefined;
-  } catch (error) {
-    return replyOfError(error);
   }
 }
