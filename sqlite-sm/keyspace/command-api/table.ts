@@ -244,7 +244,7 @@ export abstract class SlicedRead {
   /** It does not count as a use of its keys. */
   isNoTouch = false;
   /** Whether the running slice has used up its time. It may then end before its usual work. */
-  isSliceOver: (() => boolean) | undefined;
+  isSliceOver?: () => boolean;
 
   /**
    * Does some milliseconds of work, and returns the reply at the end. If the keyspace
