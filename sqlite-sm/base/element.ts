@@ -1,5 +1,7 @@
 // The elements of collections, which are the values of all types but strings.
 
+import { Buffer } from 'node:buffer';
+
 /** One element, as in its row in live.db and wherever else a collection is copied to. */
 export interface Element {
   /** Its place in the order of the collection. It is unique within the collection. */
@@ -10,6 +12,46 @@ export interface Element {
   readonly value: Uint8Array | undefined;
   /** A score or a time. Undefined when the element has none. */
   readonly detail: number | undefined;
+}
+
+/**
+ * Elements are not object literals, because V8 stores the number of a literal as a small integer
+ * until the first larger one appears. Code that was optimized before then keeps making objects of
+ * the old layout, and converting each of them makes a walk several times slower. A declared field
+ * begins as undefined, so its layout never changes.
+ */
+class PlainElement implements Element {
+  readonly number: number;
+  readonly name: Uint8Array;
+  readonly value: Uint8Array | undefined;
+  readonly detail: number | undefined;
+
+  constructor(number: number, name: Uint8Array, value?: Uint8Array, detail?: number) {
+    this.number = number;
+    this.name = name;
+    this.value = value;
+    this.detail = detail;
+  }
+}
+
+export function makeElement(
+  number: number,
+  name: Uint8Array,
+  value?: Uint8Array,
+  detail?: number,
+): Element {
+  return new PlainElement(number, name, value, detail);
+}
+
+export interface CopiedElement extends Element {
+  readonly name: Buffer;
+  readonly value: Buffer | undefined;
+}
+
+/** An element that a walk shows is valid only during the call. */
+export function copyElement({ number, name, value, detail }: Element): CopiedElement {
+  const copy = makeElement(number, Buffer.from(name), value && Buffer.from(value), detail);
+  return copy as CopiedElement;
 }
 
 /**

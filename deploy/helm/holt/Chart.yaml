@@ -1,6 +1,6 @@
 apiVersion: v2
 name: holt
 description: A replicated, durable store for Redis clients
-version: 0.14.2
-appVersion: 0.14.2
+version: 0.14.3
+appVersion: 0.14.3
 kubeVersion: ">=1.25.0-0"

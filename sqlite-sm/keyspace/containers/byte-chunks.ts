@@ -5,7 +5,7 @@
 // it is used, and neither does a copy.
 
 import { Buffer } from 'node:buffer';
-import type { DeferredElements, Element } from '../../base/element.js';
+import { type DeferredElements, type Element, makeElement } from '../../base/element.js';
 import type { Large } from '../../memory/large-values.js';
 
 /** The bytes of an element. A change of one byte writes them all to live.db. */
@@ -107,5 +107,5 @@ export function elementOf(
   let at = start;
   while (at < end && memory[at] === 0) at++;
   if (at === end && bytesLeft > pageBytes) return undefined;
-  return { number: page, name: memory.subarray(start, end), value: undefined, detail: undefined };
+  return makeElement(page, memory.subarray(start, end));
 }

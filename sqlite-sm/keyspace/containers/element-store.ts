@@ -8,7 +8,7 @@
 
 import type { Buffer } from 'node:buffer';
 import { compareName, isSameName, putBytes } from '../../base/bytes.js';
-import type { Element, OnStored } from '../../base/element.js';
+import { type Element, makeElement, type OnStored } from '../../base/element.js';
 import { type Memory, Slabs, slabBlockBytesMax } from '../../memory/slabs.js';
 
 const lengthBytes = 8;
@@ -155,12 +155,12 @@ export class ElementStore {
     const nameStart = offset + headBytesOf(head);
     const valueStart = nameStart + (head >>> 1);
     const valueEnd = valueStart + (words[(offset >>> 2) + 1] as number);
-    return {
-      number: this.numberOf(element),
-      name: bytes.subarray(nameStart, valueStart),
-      value: this.#hasValues ? bytes.subarray(valueStart, valueEnd) : undefined,
-      detail: head & 1 ? bytes.readDoubleLE(offset + lengthBytes) : undefined,
-    };
+    return makeElement(
+      this.numberOf(element),
+      bytes.subarray(nameStart, valueStart),
+      this.#hasValues ? bytes.subarray(valueStart, valueEnd) : undefined,
+      head & 1 ? bytes.readDoubleLE(offset + lengthBytes) : undefined,
+    );
   }
 
   /**

@@ -6,7 +6,7 @@
 // apart.
 
 import type { Buffer } from 'node:buffer';
-import type { Element, OnStored } from '../../base/element.js';
+import { type Element, makeElement, type OnStored } from '../../base/element.js';
 import { featuresAt } from '../../base/versions.js';
 import type { NameHash } from '../../memory/name-hash.js';
 import type { Undo } from '../../memory/undo.js';
@@ -97,7 +97,7 @@ export class NamedElements {
     const number = elements.isAtElement
       ? elements.number
       : Math.max(elements.number, lastNumber) + 1;
-    const element = { number, name, value, detail };
+    const element = makeElement(number, name, value, detail);
     this.#put(element);
     this.#data.put(element);
   }

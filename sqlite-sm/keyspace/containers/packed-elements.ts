@@ -12,7 +12,7 @@
 import { Buffer } from 'node:buffer';
 import { isSameName, putBytes } from '../../base/bytes.js';
 import type { Element, OnStored } from '../../base/element.js';
-import { numberBytes } from '../../base/element.js';
+import { makeElement, numberBytes } from '../../base/element.js';
 import type { CollectionData } from './collection-data.js';
 
 export interface PackedLayout {
@@ -165,7 +165,7 @@ export class PackedElements {
   /** The element at the cursor; views until the next change. */
   get element(): Element {
     const { number, name, detail } = this;
-    return { number, name, value: this.#layout.hasValues ? this.value : undefined, detail };
+    return makeElement(number, name, this.#layout.hasValues ? this.value : undefined, detail);
   }
 
   /** The element with this rank, from 0. */

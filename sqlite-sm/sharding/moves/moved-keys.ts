@@ -12,7 +12,7 @@ import {
   type TaggedReply,
   unpackReply,
 } from '../../../resp/index.js';
-import type { Element } from '../../base/element.js';
+import { type Element, makeElement } from '../../base/element.js';
 import { applyVersionMax } from '../../base/versions.js';
 import type { Expiry } from '../../memory/entries.js';
 import { collectionDefinitionOf } from '../../types/registry.js';
@@ -110,11 +110,10 @@ function pieceOf(reply: readonly Reply[]): KeyPiece {
 }
 
 function elementOf([number, name, value, detail]: readonly Reply[]): Element {
-  return {
-    number: number as number,
-    name: name as Buffer,
-    value: value === null ? undefined : (value as Buffer),
-    detail:
-      detail === null ? undefined : (detail as TaggedReply & { readonly value: number }).value,
-  };
+  return makeElement(
+    number as number,
+    name as Buffer,
+    value === null ? undefined : (value as Buffer),
+    detail === null ? undefined : (detail as TaggedReply & { readonly value: number }).value,
+  );
 }

@@ -8,9 +8,9 @@
 // sent is sent again. None of this is state: it lives and ends with the leader that makes the copy,
 // and the next leader begins a new one.
 
-import { Buffer } from 'node:buffer';
+import type { Buffer } from 'node:buffer';
 import { databaseCount } from '../../base/command-codec.js';
-import type { Element } from '../../base/element.js';
+import { copyElement, type Element } from '../../base/element.js';
 import { slotOf } from '../../base/slot.js';
 import { type SlotRange, slotsIn } from '../../base/slot-ranges.js';
 import { stringType } from '../../base/type-codes.js';
@@ -271,7 +271,7 @@ export class SlotCopy {
           this.#long = { db, name, version, from: element.number };
           return false;
         }
-        elements.push(copyOf(element));
+        elements.push(copyElement(element));
         bytes += byteLengthOfElement(element);
         return true;
       });
@@ -295,11 +295,6 @@ function byteLengthOf(piece: KeyPiece): number {
   if (piece.kind === 'removed') return byteLength;
   if ('value' in piece) return byteLength + piece.value.length;
   return piece.elements.reduce((sum, element) => sum + byteLengthOfElement(element), byteLength);
-}
-
-/** An element that a walk shows is valid only during the call. */
-function copyOf({ number, name, value, detail }: Element): Element {
-  return { number, name: Buffer.from(name), value: value && Buffer.from(value), detail };
 }
 
 function byteLengthOfElement({ name, value }: Element): number {

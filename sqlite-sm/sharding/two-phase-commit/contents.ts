@@ -1,7 +1,7 @@
 // Sends whole keys to the coordinator and back, in the format that slot moves use.
 
 import { Buffer } from 'node:buffer';
-import type { Element } from '../../base/element.js';
+import { copyElement, type Element } from '../../base/element.js';
 import type { NamedKey } from '../../base/named-key.js';
 import { stringType } from '../../base/type-codes.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -62,15 +62,9 @@ export class ContentPacker {
     const collection = this.#keyspace.collections.at(keys, entry);
     if (collection.count * headBytes > this.#bytesLeft) throw new TooMuchContentError();
     const elements: Element[] = [];
-    collection.walk(Number.NEGATIVE_INFINITY, ({ number, name, value, detail }) => {
-      this.#spend(name.length + (value?.length ?? 0));
-      // What a walk shows is valid only during the call.
-      elements.push({
-        number,
-        name: Buffer.from(name),
-        value: value && Buffer.from(value),
-        detail,
-      });
+    collection.walk(Number.NEGATIVE_INFINITY, (element) => {
+      this.#spend(element.name.length + (element.value?.length ?? 0));
+      elements.push(copyElement(element));
       return true;
     });
     return elements;

@@ -1,7 +1,7 @@
 // Reads the elements of one collection from live.db, for a command that waits for them.
 
 import { Buffer } from 'node:buffer';
-import type { Element } from '../../base/element.js';
+import { type Element, makeElement } from '../../base/element.js';
 import type { Database, RowStatement } from '../database.js';
 import { elementTableOf } from '../element-schema.js';
 import { damaged } from './page-file.js';
@@ -30,11 +30,15 @@ export class ElementReader {
       if (Buffer.isBuffer(column)) return column;
       throw damaged(`an element of collection ${collection} is not a blob`);
     };
-    return statement.all(collection).map(([number, name, value, detail]) => ({
-      number,
-      name: bytesOf(name),
-      value: elements.value === undefined ? undefined : bytesOf(value),
-      detail: detail ?? undefined,
-    }));
+    return statement
+      .all(collection)
+      .map(([number, name, value, detail]) =>
+        makeElement(
+          number,
+          bytesOf(name),
+          elements.value === undefined ? undefined : bytesOf(value),
+          detail ?? undefined,
+        ),
+      );
   }
 }

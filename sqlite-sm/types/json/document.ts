@@ -8,7 +8,7 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import { type Element, numberBytes } from '../../base/element.js';
+import { type Element, makeElement, numberBytes } from '../../base/element.js';
 import type { CollectionData } from '../../keyspace/containers/collection-data.js';
 import type {
   Collection,
@@ -20,7 +20,7 @@ import { JsonText } from './json-text.js';
 import { cut, pieceBytesMax, pieceBytesMin } from './pieces/cutting.js';
 import { numberPieces } from './pieces/numbering.js';
 import { headBytes, type Piece, packPiece, pieceOf, unpackPiece } from './pieces/piece.js';
-import { elementOf, LargeDocument, Sequence } from './pieces/sequence.js';
+import { LargeDocument, Sequence } from './pieces/sequence.js';
 import { Output } from './text/output.js';
 
 /** Each change copies a packed document. Only a packed one can leave memory. */
@@ -161,7 +161,7 @@ export class JsonDocument implements Collection {
     if (wasLarge && added.length + removed.length <= deferredPiecesMax) this.#defer(added, removed);
     else {
       for (const number of removed) data.remove(number);
-      for (const piece of added) data.put(elementOf(piece.number, text.textOf(piece)));
+      for (const piece of added) data.put(makeElement(piece.number, text.textOf(piece)));
     }
     if (wasLarge || sequence.byteLength > packedBytesMax) {
       for (const piece of wasLarge ? added : sequence.pieces) piece.detach();
@@ -213,7 +213,7 @@ export class JsonDocument implements Collection {
     for (let at = sequence.indexFrom(from); at < sequence.pieces.length; at++) {
       const piece = sequence.pieces[at]!;
       budget.spend(piece.hasFloats ? floatSteps * piece.commaCount : floatSteps);
-      if (!onElement(elementOf(piece.number, piece.text()))) return;
+      if (!onElement(makeElement(piece.number, piece.text()))) return;
     }
   }
 

@@ -9,7 +9,7 @@ import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { putBytes } from '../../base/bytes.js';
 import type { Element } from '../../base/element.js';
-import { numberBytes } from '../../base/element.js';
+import { makeElement, numberBytes } from '../../base/element.js';
 import { type CollectionData, rangeMin } from '../../keyspace/containers/collection-data.js';
 import type {
   Collection,
@@ -278,7 +278,7 @@ export class List implements Collection, RowLog {
 
   walk(from: number, onElement: (element: Element) => boolean): void {
     const onItem = (position: number, item: Buffer): boolean =>
-      position < from || onElement(elementOf(position, item));
+      position < from || onElement(makeElement(position, item));
     const blocks = this.#quicklist?.blocks(from) ?? [this.#block];
     for (const { bytes, start, end, position } of blocks) {
       let at = position;
@@ -316,7 +316,7 @@ export class List implements Collection, RowLog {
   // ---------------------------------------------------------------------------- rows
 
   put(position: number, element: Uint8Array): void {
-    this.data.put(elementOf(position, element));
+    this.data.put(makeElement(position, element));
   }
 
   remove(from: number, to: number): void {
@@ -396,7 +396,3 @@ export class List implements Collection, RowLog {
 
 const noBytes = Buffer.alloc(0);
 const emptyBlock: ElementBlock = { bytes: noBytes, start: 0, end: 0, position: 0, count: 0 };
-
-function elementOf(position: number, item: Uint8Array): Element {
-  return { number: position, name: item, value: undefined, detail: undefined };
-}

@@ -1,7 +1,7 @@
 // What the types need to turn a value into ordinary commands that rebuild it, for an import.
 
-import { Buffer } from 'node:buffer';
-import type { Element } from '../../base/element.js';
+import type { Buffer } from 'node:buffer';
+import { type CopiedElement, copyElement } from '../../base/element.js';
 import type { Collection } from '../../keyspace/containers/collection-type.js';
 
 export type Words = (Buffer | string)[];
@@ -26,7 +26,7 @@ export interface Rebuild {
 export function rebuildByAdding(
   value: Collection,
   [addCommand, lengthCommand]: readonly [add: string, length: string],
-  wordsOf: (element: Copied) => Words,
+  wordsOf: (element: CopiedElement) => Words,
 ): Rebuild {
   return {
     lengthCommand,
@@ -38,19 +38,15 @@ export function rebuildByAdding(
   };
 }
 
-interface Copied extends Element {
-  readonly name: Buffer;
-  readonly value: Buffer | undefined;
-}
-
-export function* pagesOf(collection: Collection): Generator<Copied[], void, void> {
+export function* pagesOf(collection: Collection): Generator<CopiedElement[], void, void> {
   for (let from = Number.NEGATIVE_INFINITY; ; ) {
-    const page: Copied[] = [];
+    const page: CopiedElement[] = [];
     let byteLength = 0;
-    collection.walk(from, ({ number, name, value, detail }) => {
+    collection.walk(from, (element) => {
+      const { number, name, value } = element;
       byteLength += elementBytes + name.length + (value?.length ?? 0);
       if (byteLength > pieceBytes && page.length > 0) return false;
-      page.push({ number, name: Buffer.from(name), value: value && Buffer.from(value), detail });
+      page.push(copyElement(element));
       from = number + 1;
       return true;
     });

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import type { Element, OnStored } from '../../base/element.js';
+import { type Element, makeElement, type OnStored } from '../../base/element.js';
 import { IndexedElements, type OnRemoved } from '../../keyspace/containers/indexed-elements.js';
 import type { PackedLayout } from '../../keyspace/containers/packed-elements.js';
 import type { NameHash } from '../../memory/name-hash.js';
@@ -234,5 +234,5 @@ export function isId(name: Uint8Array): boolean {
 
 function elementOf(entry: PageCursor): Element {
   const { number, name, value } = entry;
-  return { number, name, value, detail: entriesPart };
+  return makeElement(number, name, value, entriesPart);
 }

@@ -2,7 +2,7 @@
 
 import { Buffer } from 'node:buffer';
 import { BulkWriter, type Reply } from '../../../resp/index.js';
-import type { Element } from '../../base/element.js';
+import { type Element, makeElement } from '../../base/element.js';
 import type { CollectionData } from '../../keyspace/containers/collection-data.js';
 import type {
   Collection,
@@ -65,7 +65,7 @@ export class VectorSet implements Collection {
     const rows = this.#rows;
     this.data.owner.budget.findName(name.length);
     if (!rows.search(storedName)) return undefined;
-    return { number: rows.number, name: storedName, value: rows.value, detail: rankedByName };
+    return makeElement(rows.number, storedName, rows.value, rankedByName);
   }
 
   /** A copy of the name with this rank, in the order of the numbers. */

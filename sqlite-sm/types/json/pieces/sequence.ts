@@ -1,7 +1,7 @@
 // The pieces of a document, with their positions in its text. A change makes a new sequence, so a
 // copy or an undo only has to keep the old one.
 
-import type { DeferredElements, Element } from '../../../base/element.js';
+import { type DeferredElements, type Element, makeElement } from '../../../base/element.js';
 import type { Large } from '../../../memory/large-values.js';
 import { headBytes, type Piece } from './piece.js';
 
@@ -87,7 +87,7 @@ export class LargeDocument implements Large, DeferredElements {
     const { changed, sequence } = this;
     for (const number of changed) {
       const piece = sequence.pieces[sequence.indexFrom(number)];
-      if (piece?.number === number) put(elementOf(number, piece.text()));
+      if (piece?.number === number) put(makeElement(number, piece.text()));
       else remove(number);
     }
     this.changed = new Set();
@@ -96,8 +96,4 @@ export class LargeDocument implements Large, DeferredElements {
       this.changed = changed;
     };
   }
-}
-
-export function elementOf(number: number, text: Uint8Array): Element {
-  return { number, name: text, value: undefined, detail: undefined };
 }
