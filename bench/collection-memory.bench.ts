@@ -11,7 +11,7 @@ import fs from 'node:fs';
 import net from 'node:net';
 import os from 'node:os';
 import { join } from 'node:path';
-import { applyVersionMax, raiseVersionArgs } from '../sqlite-sm/index.js';
+import { applyVersionMax, raiseVersionArgs } from '../sqlite-sm/internal.js';
 import { applyNext, inTemporaryDirectory, openMachine, payloadOf } from './lone-machine.js';
 import { redis } from './peers/redis.js';
 

@@ -10,7 +10,11 @@
 // is a 99th percentile of 50 µs of processor time.
 
 import { Buffer } from 'node:buffer';
-import { applyVersionMax, raiseVersionArgs, type SqliteStateMachine } from '../sqlite-sm/index.js';
+import {
+  applyVersionMax,
+  raiseVersionArgs,
+  type SqliteStateMachine,
+} from '../sqlite-sm/internal.js';
 import { inTemporaryDirectory, openMachine, payloadOf } from './lone-machine.js';
 
 interface Bench {

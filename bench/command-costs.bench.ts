@@ -17,7 +17,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
-import { encodeReply, type Reply } from '../resp/index.js';
+import { encodeReply, type Reply } from '../resp/internal.js';
 import {
   applyVersionMax,
   findCommand,
@@ -25,7 +25,7 @@ import {
   raiseVersionArgs,
   SlicedRead,
   type SqliteStateMachine,
-} from '../sqlite-sm/index.js';
+} from '../sqlite-sm/internal.js';
 import { applyNext, openMachine, payloadOf } from './lone-machine.js';
 
 const size = 200_000;

@@ -16,7 +16,7 @@ import {
   rowByteLength,
   SqliteDisk,
   updateKind,
-} from '../sqlite-sm/index.js';
+} from '../sqlite-sm/internal.js';
 import { benchFiles, inTemporaryDirectory } from './lone-machine.js';
 
 const share = Number(process.argv[2] ?? 1);

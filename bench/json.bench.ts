@@ -7,7 +7,7 @@
 
 import net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { encodeReply } from '../resp/index.js';
+import { encodeReply } from '../resp/internal.js';
 import { ownCpuSeconds } from './cpu-time.js';
 import { ReplyScanner } from './load/reply-scanner.js';
 import { median } from './median.js';

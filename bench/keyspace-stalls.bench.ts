@@ -13,13 +13,13 @@
 import { Buffer } from 'node:buffer';
 import * as fs from 'node:fs';
 import * as os from 'node:os';
-import type { Reply } from '../resp/index.js';
+import type { Reply } from '../resp/internal.js';
 import {
   expireDueCommand,
   SlicedRead,
   type SqliteStateMachine,
   writeKind,
-} from '../sqlite-sm/index.js';
+} from '../sqlite-sm/internal.js';
 import {
   applyNext,
   BenchTimer,

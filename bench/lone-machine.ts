@@ -5,7 +5,7 @@ import { Buffer } from 'node:buffer';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
-import { nodeFiles } from '../raft/index.js';
+import { nodeFiles } from '../raft/internal.js';
 import {
   type CommandKind,
   commandByteLength,
@@ -15,7 +15,7 @@ import {
   type ReplySink,
   SqliteStateMachine,
   writeKind,
-} from '../sqlite-sm/index.js';
+} from '../sqlite-sm/internal.js';
 
 export const benchFiles: MachineFiles = {
   readFile: (name) => (fs.existsSync(name) ? fs.readFileSync(name) : undefined),

@@ -14,7 +14,7 @@ import {
   numberedByteLength,
   openSessionArgs,
   type SqliteStateMachine,
-} from '../sqlite-sm/index.js';
+} from '../sqlite-sm/internal.js';
 import { applyNext, inTemporaryDirectory, openMachine, payloadOf } from './lone-machine.js';
 import { median } from './median.js';
 

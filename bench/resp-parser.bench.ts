@@ -9,7 +9,7 @@
 
 import { Buffer } from 'node:buffer';
 import RedisParser from 'redis-parser';
-import { RequestParser } from '../resp/index.js';
+import { RequestParser } from '../resp/internal.js';
 import { median } from './median.js';
 
 const rounds = 15;

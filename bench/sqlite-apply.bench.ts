@@ -9,7 +9,7 @@
 
 import { Buffer } from 'node:buffer';
 import * as fs from 'node:fs';
-import { readKind, type SqliteStateMachine, writeKind } from '../sqlite-sm/index.js';
+import { readKind, type SqliteStateMachine, writeKind } from '../sqlite-sm/internal.js';
 import {
   applyNext,
   BenchTimer,

@@ -5,7 +5,7 @@
 // Fills a state machine with strings of 100 bytes, or with hashes of 100 fields, and takes a
 // hundred samples. Processor time, which other programs disturb less.
 
-import { applyVersionMax, raiseVersionArgs } from '../sqlite-sm/index.js';
+import { applyVersionMax, raiseVersionArgs } from '../sqlite-sm/internal.js';
 import {
   applyNext,
   BenchTimer,

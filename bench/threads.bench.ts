@@ -12,7 +12,7 @@ import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs, promisify } from 'node:util';
 import { holtProgram } from '../cluster-scripts/local-cluster.js';
-import { keySlot, slotCount } from '../sqlite-sm/index.js';
+import { keySlot, slotCount } from '../sqlite-sm/internal.js';
 import { atEnd } from './cleanup.js';
 import { makeDirectory } from './directory.js';
 import { median } from './median.js';

@@ -6,7 +6,7 @@
 
 import type { Socket } from 'node:net';
 import RedisParser from 'redis-parser';
-import { encodeReply } from '../resp/index.js';
+import { encodeReply } from '../resp/internal.js';
 import { connectTo, type Endpoint } from './connect.js';
 
 interface Waiting {

@@ -230,7 +230,47 @@ export { valkeyLibraryText } from './script-compiler/library.js';
 export { readFormOf } from './scripts/promised-reads.js';
 export type { ScriptMessage } from './scripts/script-calls.js';
 export type { ScriptUser } from './scripts/script-users.js';
-export * from './search/index.js';
+export { PackedRows } from './search/aggregate/packed-rows.js';
+export { aggregateReply } from './search/aggregate/reply.js';
+export { Arguments } from './search/base/arguments.js';
+export { SearchError } from './search/base/errors.js';
+export { awaited, type Guard, Scheduler, type Task } from './search/base/scheduler.js';
+export type { SegmentFiles } from './search/base/segment-files.js';
+export { type Call, PagedRows } from './search/commands/call.js';
+export { bytesOfArguments, entryCallName, parseCall } from './search/commands/calls.js';
+export { compileKeyFilter } from './search/expressions/key-filter.js';
+export type { LinkThreads } from './search/graph/builder.js';
+export { Linker, type LinkJob } from './search/graph/linker.js';
+export {
+  type CatalogChange,
+  changeCatalogArgs,
+  changesOnlyCatalog,
+  indexChanged,
+  indexExists,
+  noSuchAlias,
+  searchRequestName,
+} from './search/log-commands.js';
+export {
+  askAgain,
+  type CallResult,
+  type IndexLabel,
+  packSearchRequest,
+  type QueryAnswer,
+  type QueryRequest,
+  readQueryAnswer,
+  type SearchRequest,
+} from './search/protocol.js';
+export { unknownIndex } from './search/replica/group-query.js';
+export type { SearchEngine, SearchEngineOptions } from './search/replica/search-engine.js';
+export {
+  noSearchStatistics,
+  type SearchStatistics,
+  searchStatisticNames,
+  sumSearchStatistics,
+} from './search/replica/statistics.js';
+export { parseCreate, withFields } from './search/schema/create-arguments.js';
+export type { IndexDefinition } from './search/schema/definition.js';
+export { createArgumentsOf, isSameIndex } from './search/schema/from-description.js';
 export { keepScriptArgs } from './sharding/keep-script.js';
 export { slotMoveArgs } from './sharding/moves/commands.js';
 export { canStoreKeys } from './sharding/moves/moved-keys.js';

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { applyVersionMax, dataCommands, featureVersions } from '../sqlite-sm/index.js';
+import { applyVersionMax, dataCommands, featureVersions } from '../sqlite-sm/internal.js';
 import { serverCommands } from '../src/frontend/commands/index.js';
 import { serverOptionTable } from '../src/options/options.js';
 import { ownPaths } from './own-paths.js';
@@ -41,7 +41,7 @@ const machineLevels = [
   ['types'],
   ['generic-commands', 'redis-interop', 'scripts', 'search', 'sharding'],
   ['apply'],
-  ['compat', 'index.ts', 'machine', 'state-machine.ts'],
+  ['compat', 'index.ts', 'internal.ts', 'machine', 'state-machine.ts'],
 ];
 /** Files of `sqlite-sm/` that use particular types by their nature. None switches on all types. */
 const usersOfTypes: Readonly<Record<string, readonly string[]>> = {
@@ -68,7 +68,7 @@ const foldersBelow = (name: string): string[] =>
       serverLevels.findIndex((level) => level.includes(name)),
     )
     .flat();
-/** Entered through their `index.ts`. */
+/** Entered through their `index.ts`, and the public libraries through their `internal.ts`. */
 const guardedFolders = [
   'lua',
   'resp',
@@ -138,7 +138,7 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
   {
     folder: 'sqlite-sm',
     may: [
-      /^(lua|resp)\/index\.ts$/,
+      /^(lua\/index|resp\/internal)\.ts$/,
       /^(better-sqlite3|re2js)$/,
       /^node:(assert|buffer|crypto|module|zlib)/,
     ],
@@ -147,7 +147,7 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
     folder: `src/${name}`,
     may: [
       ...foldersBelow(name).map((lower) => new RegExp(`^src/${lower}/`)),
-      /^(resp|raft|sqlite-sm)\/index\.ts$/,
+      /^(resp|raft|sqlite-sm)\/internal\.ts$/,
       // The thread of the databases loads only what it needs.
       ...(name === 'disk' ? [/^(raft\/effects|sqlite-sm\/storage\/disk)\/index\.ts$/] : []),
       /^(pino|yargs|redis-parser)$/,
@@ -155,13 +155,16 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
     ],
   })),
   { folder: 'src', may: [/^yargs(\/helpers)?$/, /^node:/] },
-  { folder: 'cluster-scripts', may: [/^resp\/index\.ts$/, /^(yargs.*|redis-parser)$/, /^node:/] },
+  {
+    folder: 'cluster-scripts',
+    may: [/^resp\/internal\.ts$/, /^(yargs.*|redis-parser)$/, /^node:/],
+  },
   { folder: 'scripts', may: [/^rolldown$/, /^node:/] },
   { folder: 'examples', may: [/^(io)?redis$/, /^holt\/raft$/, /^node:/] },
   {
     folder: 'bench',
     may: [
-      /^(resp|raft|sqlite-sm)\/index\.ts$/,
+      /^(resp|raft|sqlite-sm)\/internal\.ts$/,
       /^cluster-scripts\/(?!main)/,
       /^(yargs.*|redis-parser|bullmq|ioredis|pg)$/,
       /^node:/,
@@ -223,10 +226,10 @@ describe('Architecture', () => {
       for (const target of imports) {
         for (const folder of guardedFolders) {
           if (!isIn(target, folder) || isIn(path, folder)) continue;
-          assert.equal(
-            target.replace(/.*\//, ''),
-            'index.ts',
-            `${path} reaches into ${folder}/ for ${target}: import ${folder}/index.js`,
+          assert.match(
+            target,
+            /\/index\.ts$|^[^/]+\/internal\.ts$/,
+            `${path} reaches into ${folder}/ for ${target}: import its entry point`,
           );
           break;
         }

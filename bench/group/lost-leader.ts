@@ -4,7 +4,7 @@
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RespClient } from '../../cluster-scripts/resp-client.js';
-import { keySlot, slotCount } from '../../sqlite-sm/index.js';
+import { keySlot, slotCount } from '../../sqlite-sm/internal.js';
 import { cpuSeconds } from '../cpu-time.js';
 import { median } from '../median.js';
 import { memoryBytes } from '../memory.js';

@@ -5,7 +5,7 @@
 // sizes.
 
 import { createHash } from 'node:crypto';
-import { encodeReply } from '../../resp/index.js';
+import { encodeReply } from '../../resp/internal.js';
 
 interface Row {
   /** `#` is the number of a key, chosen separately for each `#`, and `@` is a value. */

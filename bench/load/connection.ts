@@ -9,7 +9,7 @@
 
 import type { Socket } from 'node:net';
 import { connectTo, type Endpoint } from '../../cluster-scripts/connect.js';
-import { encodeReply } from '../../resp/index.js';
+import { encodeReply } from '../../resp/internal.js';
 import { ReplyScanner } from './reply-scanner.js';
 import { Request, type Traffic } from './traffic.js';
 

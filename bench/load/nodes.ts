@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RespClient } from '../../cluster-scripts/resp-client.js';
-import { keySlot, slotCount } from '../../sqlite-sm/index.js';
+import { keySlot, slotCount } from '../../sqlite-sm/internal.js';
 import { type Command, digits } from './commands.js';
 import type { Address } from './connection.js';
 import { writeNumber } from './request-writer.js';

@@ -7,7 +7,7 @@
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
-import { type Reply, withoutBulks, wrongArity } from '../../resp/index.js';
+import { type Reply, withoutBulks, wrongArity } from '../../resp/internal.js';
 import { BeyondBudgetError, beyondBudget } from '../base/budget.js';
 import { type DecodedCommand, readKind } from '../base/command-codec.js';
 import { FatalMachineError } from '../base/errors.js';

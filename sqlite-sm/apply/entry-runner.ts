@@ -13,7 +13,7 @@
 // pause.
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../resp/index.js';
+import type { Reply } from '../../resp/internal.js';
 import { BeyondBudgetError } from '../base/budget.js';
 import {
   type CommandNumbers,

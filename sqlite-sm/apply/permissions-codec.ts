@@ -15,7 +15,7 @@
 // Who may do everything has no such bytes.
 
 import { Buffer } from 'node:buffer';
-import { MalformedReplyError, packedReply, type Reply, unpackReply } from '../../resp/index.js';
+import { MalformedReplyError, packedReply, type Reply, unpackReply } from '../../resp/internal.js';
 import { databaseCount } from '../base/command-codec.js';
 import { applyVersionMax } from '../base/versions.js';
 import type { Grant, KeyPattern } from '../keyspace/command-api/permissions.js';

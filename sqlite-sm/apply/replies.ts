@@ -4,7 +4,7 @@ import {
   isBulks,
   type Reply,
   type TaggedReply,
-} from '../../resp/index.js';
+} from '../../resp/internal.js';
 import { featuresAt } from '../base/versions.js';
 
 /**

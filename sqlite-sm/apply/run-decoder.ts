@@ -7,7 +7,7 @@
 // its bytes. Any other record ends the run and is left to `decodeRecord`, also a malformed one.
 
 import type { Buffer } from 'node:buffer';
-import { viewOf } from '../../resp/index.js';
+import { viewOf } from '../../resp/internal.js';
 import {
   type CommandNumbers,
   commandByteLength,

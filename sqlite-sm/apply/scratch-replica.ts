@@ -1,7 +1,7 @@
 // Lets an importer compute the results of replicated commands, on copies of their keys.
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../resp/index.js';
+import type { Reply } from '../../resp/internal.js';
 import { applyVersionMax } from '../base/versions.js';
 import { runReplicated } from '../redis-interop/import/replicated-commands.js';
 import { scratchKeyspace } from '../types/scratch-keyspace.js';

@@ -8,7 +8,7 @@
 // next leader as well.
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../resp/index.js';
+import type { Reply } from '../../resp/internal.js';
 import { recordLimits } from '../base/budget.js';
 import type { DecodedTransaction } from '../base/command-codec.js';
 import { idOfKey, type NamedKey } from '../base/named-key.js';

@@ -1,7 +1,7 @@
 // Runs the commands of a transaction, unless a watched key has changed.
 
 import { Buffer } from 'node:buffer';
-import { nullArrayReply, packedReplyLength, type Reply } from '../../resp/index.js';
+import { nullArrayReply, packedReplyLength, type Reply } from '../../resp/internal.js';
 import { beyondBudget } from '../base/budget.js';
 import { type DecodedTransaction, readKind, writeKind } from '../base/command-codec.js';
 import { keptReplyBytesMax } from '../keyspace/group-state/proxy-sessions.js';

@@ -15,7 +15,7 @@
 //
 // Scripts draw on the same budget: see script-compiler/script-budget.ts.
 
-import { errorReply } from '../../resp/index.js';
+import { errorReply } from '../../resp/internal.js';
 import { applyVersionMax, type Prices, pricesAt } from './versions.js';
 
 /**

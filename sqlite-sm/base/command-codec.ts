@@ -52,7 +52,7 @@
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
-import { commandName, putUint32, uint32At, viewOf } from '../../resp/index.js';
+import { commandName, putUint32, uint32At, viewOf } from '../../resp/internal.js';
 import { putBytes } from './bytes.js';
 import { FatalMachineError } from './errors.js';
 import { lazyArguments } from './lazy-arguments.js';

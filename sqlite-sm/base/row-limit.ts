@@ -2,7 +2,7 @@
 // command that would make a longer one is undone and answers so. Otherwise no replica could save
 // its state any more.
 
-import { type ErrorReply, errorReply } from '../../resp/index.js';
+import { type ErrorReply, errorReply } from '../../resp/internal.js';
 
 /**
  * The limit for a name and its value, in `keys` or as an element. The other columns take less than

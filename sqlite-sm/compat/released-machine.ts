@@ -2,7 +2,7 @@
 // them; Holt itself uses the present names.
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../resp/index.js';
+import type { Reply } from '../../resp/internal.js';
 import type { SlotRange } from '../base/slot-ranges.js';
 import type { SlicedRead } from '../keyspace/command-api/table.js';
 import type { KeyContents } from '../keyspace/databases.js';

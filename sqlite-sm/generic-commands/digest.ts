@@ -5,7 +5,7 @@
 // replica read everything at once, so they only run outside the log.
 
 import type { Buffer } from 'node:buffer';
-import { errorReply, type Reply, simpleString } from '../../resp/index.js';
+import { errorReply, type Reply, simpleString } from '../../resp/internal.js';
 import * as arg from '../keyspace/command-api/argument-docs.js';
 import { commandRows } from '../keyspace/command-api/rows.js';
 import { SlicedRead } from '../keyspace/command-api/table.js';

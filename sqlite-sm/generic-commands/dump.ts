@@ -2,7 +2,7 @@
 // https://redis.io/docs/latest/commands/dump/ https://redis.io/docs/latest/commands/restore/
 
 import { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, errors, okReply, type Reply } from '../../resp/index.js';
+import { type ErrorReply, errorReply, errors, okReply, type Reply } from '../../resp/internal.js';
 import { add, parseInteger } from '../base/integers.js';
 import * as arg from '../keyspace/command-api/argument-docs.js';
 import { isWord } from '../keyspace/command-api/arguments.js';

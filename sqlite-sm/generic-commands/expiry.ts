@@ -4,8 +4,8 @@
 // entry a day later stores the same.
 
 import type { Buffer } from 'node:buffer';
-import type { ErrorReply, Reply } from '../../resp/index.js';
-import { errorReply, errors } from '../../resp/index.js';
+import type { ErrorReply, Reply } from '../../resp/internal.js';
+import { errorReply, errors } from '../../resp/internal.js';
 import { add, type Integer, multiply, parseInteger } from '../base/integers.js';
 import * as arg from '../keyspace/command-api/argument-docs.js';
 import { isWord } from '../keyspace/command-api/arguments.js';

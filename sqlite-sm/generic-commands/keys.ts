@@ -1,8 +1,8 @@
 // Keys of any type. https://redis.io/docs/latest/commands/?group=generic
 
 import type { Buffer } from 'node:buffer';
-import type { ErrorReply, Reply } from '../../resp/index.js';
-import { errorReply, errors, okReply, simpleString } from '../../resp/index.js';
+import type { ErrorReply, Reply } from '../../resp/internal.js';
+import { errorReply, errors, okReply, simpleString } from '../../resp/internal.js';
 import { parseInteger } from '../base/integers.js';
 import { firstSingleShardDatabase } from '../base/slot.js';
 import * as arg from '../keyspace/command-api/argument-docs.js';

@@ -4,8 +4,8 @@
 // reply is the encoding that Redis would choose for such a value.
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../resp/index.js';
-import { errorReply } from '../../resp/index.js';
+import type { Reply } from '../../resp/internal.js';
+import { errorReply } from '../../resp/internal.js';
 import { parseInteger } from '../base/integers.js';
 import { stringType } from '../base/type-codes.js';
 import * as arg from '../keyspace/command-api/argument-docs.js';

@@ -1,7 +1,7 @@
 // Finding keys without knowing their names. https://redis.io/docs/latest/commands/?group=generic
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../resp/index.js';
+import type { Reply } from '../../resp/internal.js';
 import { isMatchAll, matchesGlob } from '../base/glob.js';
 import * as arg from '../keyspace/command-api/argument-docs.js';
 import { isWord } from '../keyspace/command-api/arguments.js';

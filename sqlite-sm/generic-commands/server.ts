@@ -1,8 +1,8 @@
 // Commands about the whole keyspace. https://redis.io/docs/latest/commands/?group=server
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../resp/index.js';
-import { errorReply, errors, okReply } from '../../resp/index.js';
+import type { Reply } from '../../resp/internal.js';
+import { errorReply, errors, okReply } from '../../resp/internal.js';
 import { parseInteger } from '../base/integers.js';
 import { singleShardSlot } from '../base/slot.js';
 import { featureVersions } from '../base/versions.js';

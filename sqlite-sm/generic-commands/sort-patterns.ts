@@ -1,7 +1,7 @@
 // Which BY and GET patterns SORT can follow when the database is sharded among groups.
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply } from '../../resp/index.js';
+import { type ErrorReply, errorReply } from '../../resp/internal.js';
 import { keySlot } from '../base/slot.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 

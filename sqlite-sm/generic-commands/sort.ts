@@ -1,7 +1,13 @@
 // SORT and SORT_RO. https://redis.io/docs/latest/commands/sort/
 
 import { Buffer } from 'node:buffer';
-import { BulkWriter, type ErrorReply, errorReply, errors, type Reply } from '../../resp/index.js';
+import {
+  BulkWriter,
+  type ErrorReply,
+  errorReply,
+  errors,
+  type Reply,
+} from '../../resp/internal.js';
 import { parseInteger } from '../base/integers.js';
 import * as arg from '../keyspace/command-api/argument-docs.js';
 import { isWord } from '../keyspace/command-api/arguments.js';

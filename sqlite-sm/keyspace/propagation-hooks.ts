@@ -1,7 +1,7 @@
 // What the state machine tells `Propagation` (propagation.ts). No call changes the state.
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../resp/index.js';
+import type { Reply } from '../../resp/internal.js';
 import type { Keys } from '../memory/keys.js';
 import type { ElementNote } from './containers/collection-data.js';
 

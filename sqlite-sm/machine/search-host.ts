@@ -1,7 +1,7 @@
 // What the search engine may know of the state machine.
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../resp/index.js';
+import type { Reply } from '../../resp/internal.js';
 import type { SearchHost } from '../search/replica/host.js';
 import type { LiveState } from './live-state.js';
 import { needsNewerStamp, type StateReader } from './state-reader.js';

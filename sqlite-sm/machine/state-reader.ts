@@ -8,7 +8,7 @@ import {
   type Reply,
   withoutBulks,
   wrongArity,
-} from '../../resp/index.js';
+} from '../../resp/internal.js';
 import type { RunnerOptions } from '../apply/entry-runner.js';
 import { internalError, notAgreed, replyBytesMaxAt, replyTooLong } from '../apply/replies.js';
 import { BeyondBudgetError, beyondBudget } from '../base/budget.js';

@@ -1,7 +1,7 @@
 // Copies of names and values.
 
 import { Buffer } from 'node:buffer';
-import { type Reply, viewOf } from '../../resp/index.js';
+import { type Reply, viewOf } from '../../resp/internal.js';
 import type { Memory } from './slabs.js';
 
 /**

@@ -5,7 +5,7 @@
 // Both numbers have the lowest byte first. A checksum of zero says that there is none.
 
 import { Buffer } from 'node:buffer';
-import { errorReply } from '../../resp/index.js';
+import { errorReply } from '../../resp/internal.js';
 import { applyVersionMax, featureVersions } from '../base/versions.js';
 import { Crc64 } from './crc64.js';
 import { isRedis8Version, redis74Version, valkeyVersion } from './value-types.js';

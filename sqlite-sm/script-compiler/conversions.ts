@@ -20,7 +20,7 @@ import {
   verbatim,
   verbatimBytes,
   withoutBulks,
-} from '../../resp/index.js';
+} from '../../resp/internal.js';
 
 const valueSteps = 10;
 const valueBytes = 16;

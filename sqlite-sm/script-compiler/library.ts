@@ -23,7 +23,7 @@ import {
   type TokenCount,
   type Value,
 } from '../../lua/index.js';
-import { type ErrorReply, errorReply, splitInlineCommand } from '../../resp/index.js';
+import { type ErrorReply, errorReply, splitInlineCommand } from '../../resp/internal.js';
 import type { Budget } from '../base/budget.js';
 import { errorText, readableText } from './conversions.js';
 import {

@@ -8,7 +8,7 @@ import {
   type Prototype,
   type TokenCount,
 } from '../../lua/index.js';
-import { type ErrorReply, errorReply } from '../../resp/index.js';
+import { type ErrorReply, errorReply } from '../../resp/internal.js';
 import { readableText } from './conversions.js';
 
 export interface Script {

@@ -4,7 +4,7 @@
 // would see or delete only a part of the keys is refused. At the port of a replica it concerns that
 // group, as at a node of a Redis Cluster.
 
-import { type ErrorReply, errorReply } from '../../resp/index.js';
+import { type ErrorReply, errorReply } from '../../resp/internal.js';
 import { singleShardSlot } from '../base/slot.js';
 import { featuresAt } from '../base/versions.js';
 import type { Command } from '../keyspace/command-api/table.js';

@@ -16,7 +16,7 @@ import {
   stepsOfText,
   type Value,
 } from '../../lua/index.js';
-import { isErrorReply } from '../../resp/index.js';
+import { isErrorReply } from '../../resp/internal.js';
 import { tableWith, toValue } from '../script-compiler/conversions.js';
 import {
   failure,

@@ -13,7 +13,7 @@ import {
   type ProtocolVersion,
   pongReply,
   type Reply,
-} from '../../resp/index.js';
+} from '../../resp/internal.js';
 import { databaseCount, shortages } from '../base/command-codec.js';
 import { parseInteger } from '../base/integers.js';
 import { stringType } from '../base/type-codes.js';

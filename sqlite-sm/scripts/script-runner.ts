@@ -21,7 +21,7 @@ import {
   stringMetatable,
   type Value,
 } from '../../lua/index.js';
-import { type ErrorReply, errorReply, type Reply } from '../../resp/index.js';
+import { type ErrorReply, errorReply, type Reply } from '../../resp/internal.js';
 import { BeyondBudgetError } from '../base/budget.js';
 import { shortages } from '../base/command-codec.js';
 import { seededRandom } from '../base/random-ranks.js';

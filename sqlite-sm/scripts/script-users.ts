@@ -2,7 +2,7 @@
 // they may do (permissions-codec.ts).
 
 import { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply } from '../../resp/index.js';
+import { type ErrorReply, errorReply } from '../../resp/internal.js';
 import {
   type CheckedCommand,
   type Permissions,

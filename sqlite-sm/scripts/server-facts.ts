@@ -4,7 +4,7 @@
 // of facts that are the same for all replicas: nothing of memory, clients, processes or options.
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, errors, type Reply, verbatim } from '../../resp/index.js';
+import { type ErrorReply, errorReply, errors, type Reply, verbatim } from '../../resp/internal.js';
 import { databaseCount } from '../base/command-codec.js';
 import { parseInteger } from '../base/integers.js';
 import { redisVersionAt } from '../base/redis-version.js';

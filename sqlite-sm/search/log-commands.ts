@@ -1,7 +1,7 @@
 // The commands of search that are in logs or on links. Clients cannot send them.
 
 import { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, errors, okReply, type Reply } from '../../resp/index.js';
+import { type ErrorReply, errorReply, errors, okReply, type Reply } from '../../resp/internal.js';
 import { singleShardSlot } from '../base/slot.js';
 import { internalCommand } from '../keyspace/command-api/rows.js';
 import type { DataCommand } from '../keyspace/command-api/table.js';

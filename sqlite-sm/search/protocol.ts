@@ -7,7 +7,7 @@
 // for a finished reply.
 
 import { Buffer } from 'node:buffer';
-import { errorReply, type Reply } from '../../resp/index.js';
+import { errorReply, type Reply } from '../../resp/internal.js';
 import type { SlotRange } from '../base/slot-ranges.js';
 import type { Bytes } from './base/bytes.js';
 import { searchRequestName } from './log-commands.js';

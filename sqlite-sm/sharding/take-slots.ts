@@ -1,7 +1,7 @@
 // Gives a group its first slots. Its leader proposes this command, and clients cannot send it.
 
 import { Buffer } from 'node:buffer';
-import { errors, type Reply } from '../../resp/index.js';
+import { errors, type Reply } from '../../resp/internal.js';
 import type { SlotRange } from '../base/slot-ranges.js';
 import { parseSlots } from '../base/slot-ranges.js';
 import { internalCommand } from '../keyspace/command-api/rows.js';

@@ -8,8 +8,12 @@ import {
   type SnapshotManifest,
   snapshotBytes,
   verifySnapshotSync,
-} from '../../raft/index.js';
-import { FatalMachineError, readSnapshotSlots, type SnapshotSlots } from '../../sqlite-sm/index.js';
+} from '../../raft/internal.js';
+import {
+  FatalMachineError,
+  readSnapshotSlots,
+  type SnapshotSlots,
+} from '../../sqlite-sm/internal.js';
 import { missingFiles } from '../backups/index.js';
 import { checkInThread, DirectoryError, uncachedFiles } from '../disk/index.js';
 import { missingSlots } from './past-moves.js';

@@ -5,7 +5,7 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { nodeFiles } from '../../raft/index.js';
+import { nodeFiles } from '../../raft/internal.js';
 import {
   busPortOffset,
   ephemeralPortsWarning,

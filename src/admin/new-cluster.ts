@@ -12,8 +12,8 @@ import {
   nodeFiles,
   type Snapshot,
   SnapshotStore,
-} from '../../raft/index.js';
-import type { CopyProgress } from '../../sqlite-sm/index.js';
+} from '../../raft/internal.js';
+import type { CopyProgress } from '../../sqlite-sm/internal.js';
 import { hostedReplica, type Identity, initialMembership } from '../datadir/index.js';
 import { copyFile } from '../disk/index.js';
 import type { PastState } from './past-state.js';

@@ -16,7 +16,7 @@ import {
   twoPhaseArgs,
   twoPhaseSteps,
   type UnacknowledgedCommit,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import type { PastState, Source } from './past-state.js';
 
 export interface GroupWithSteps {

@@ -8,7 +8,7 @@ import {
   readSnapshotIndexes,
   slotCount,
   slotsIn,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import { DirectoryError } from '../disk/index.js';
 import { endsOfCommits, type GroupWithSteps, lastWholeEntries } from './past-commits.js';
 import { equalIndexes } from './past-indexes.js';

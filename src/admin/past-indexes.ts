@@ -10,7 +10,7 @@ import {
   changeCatalogArgs,
   isInAllGroups,
   raiseVersionArgs,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import type { PastCommand, PastState } from './past-state.js';
 
 interface Group {

@@ -12,7 +12,7 @@ import {
   type SnapshotSlots,
   slotMoveArgs,
   slotsIn,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 
 interface Group {
   readonly group: number;

@@ -17,7 +17,7 @@ import {
   type ReplicaIdentity,
   type Snapshot,
   type Term,
-} from '../../raft/index.js';
+} from '../../raft/internal.js';
 import {
   commandByteLength,
   encodeCommand,
@@ -25,7 +25,7 @@ import {
   type SnapshotSlots,
   SqliteStateMachine,
   writeKind,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import { DirectoryError, machineFiles } from '../disk/index.js';
 import { type StepListener, unheard } from './steps.js';
 

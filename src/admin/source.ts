@@ -8,7 +8,7 @@ import {
   nodeFiles,
   openLoneSnapshot,
   openSnapshotsToRead,
-} from '../../raft/index.js';
+} from '../../raft/internal.js';
 import {
   groupDirectory,
   type HostedReplica,

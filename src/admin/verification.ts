@@ -21,8 +21,12 @@ import {
   type StorageContents,
   snapshotBytes,
   type VoteFileContents,
-} from '../../raft/index.js';
-import { checkDatabaseCopy, checkSnapshotDatabase, inspectMarker } from '../../sqlite-sm/index.js';
+} from '../../raft/internal.js';
+import {
+  checkDatabaseCopy,
+  checkSnapshotDatabase,
+  inspectMarker,
+} from '../../sqlite-sm/internal.js';
 import { groupDirectory, type HostedReplica, type Identity } from '../datadir/index.js';
 import { bootId, machineFiles, makeScratch } from '../disk/index.js';
 import { counted } from '../export/index.js';

@@ -1,7 +1,7 @@
 // What a server, its launcher and the process of a job tell each other.
 
-import type { PeerAddress } from '../../raft/index.js';
-import type { SlotRange } from '../../sqlite-sm/index.js';
+import type { PeerAddress } from '../../raft/internal.js';
+import type { SlotRange } from '../../sqlite-sm/internal.js';
 import type { BackupPlace, BackupRecord, HookOutcome } from './kept-backups.js';
 
 export interface BackupJob extends BackupPlace {

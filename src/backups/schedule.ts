@@ -5,7 +5,7 @@
 // monotonic clock counts as well, and the higher age holds. So a clock that is set back delays
 // nothing, and one that leaps forward, as after a suspension, costs one backup.
 
-import type { Clock, Timers } from '../../raft/index.js';
+import type { Clock, Timers } from '../../raft/internal.js';
 import type { BackupFacts } from './backup-facts.js';
 import type { BackupJob, Report } from './job.js';
 import { type BackupRecord, bytesOf, type HookOutcome } from './kept-backups.js';

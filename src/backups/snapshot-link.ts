@@ -1,6 +1,6 @@
 // The side of a backup that reads a snapshot at a server (`snapshot-frames.ts`).
 
-import type { Connection, SnapshotManifest, Timers } from '../../raft/index.js';
+import type { Connection, SnapshotManifest, Timers } from '../../raft/internal.js';
 import { type Frame, FrameError, FrameReader, numberedFrames } from '../link/index.js';
 import { snapshotFrame, snapshotKind, waitingMs } from './snapshot-frames.js';
 

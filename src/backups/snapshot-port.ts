@@ -2,7 +2,7 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
-import type { Connection, Snapshot, Timers } from '../../raft/index.js';
+import type { Connection, Snapshot, Timers } from '../../raft/internal.js';
 import { sizeOfCut } from '../cluster/index.js';
 import { type Frame, FrameError, FrameReader, numberedFrames } from '../link/index.js';
 import { pieceBytes, snapshotFrame, snapshotKind, waitingMs } from './snapshot-frames.js';

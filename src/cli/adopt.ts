@@ -12,7 +12,7 @@ import {
   hasTakenPart,
   nodeFiles,
   voteFileIdentity,
-} from '../../raft/index.js';
+} from '../../raft/internal.js';
 import { groupDirectory, readIdentity, recordInitialized } from '../datadir/index.js';
 import { DirectoryError, lockDirectory } from '../disk/index.js';
 import { metadataDirectory } from '../metadata/index.js';

@@ -12,14 +12,14 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
-import { nodeFiles, type SnapshotManifest, snapshotBytes } from '../../raft/index.js';
+import { nodeFiles, type SnapshotManifest, snapshotBytes } from '../../raft/internal.js';
 import {
   rangesOf,
   readSnapshotCommits,
   type SlotRange,
   type SnapshotSlots,
   slotsIn,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import {
   checkDatabase,
   isOfKnownFormat,

@@ -1,6 +1,6 @@
 // The process of one job of a server's schedule (`src/backups/launcher-process.ts`).
 
-import { nodeClock } from '../../raft/index.js';
+import { nodeClock } from '../../raft/internal.js';
 import type { BackupJob, BackupLayout, JobMessage, ParentMessage } from '../backups/index.js';
 import { busSource } from './bus-source.js';
 import { runBackupJob } from './scheduled-backup.js';

@@ -6,8 +6,8 @@
 
 import fs from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { nodeFiles, snapshotBytes } from '../../raft/index.js';
-import type { SlotRange } from '../../sqlite-sm/index.js';
+import { nodeFiles, snapshotBytes } from '../../raft/internal.js';
+import type { SlotRange } from '../../sqlite-sm/internal.js';
 import { checkBackup, keepUsers } from '../admin/index.js';
 import { type AdminClient, type AdminReply, AdminReplyError } from '../cluster/index.js';
 import { DirectoryError, makeScratch } from '../disk/index.js';

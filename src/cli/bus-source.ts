@@ -7,7 +7,7 @@ import {
   nodeChance,
   nodeTimers,
   type PeerAddress,
-} from '../../raft/index.js';
+} from '../../raft/internal.js';
 import { type BackupLayout, SnapshotLink } from '../backups/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { backupTopic, dialMetadata } from '../metadata/index.js';

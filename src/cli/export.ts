@@ -6,7 +6,7 @@
 import fs from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { nodeFiles } from '../../raft/index.js';
+import { nodeFiles } from '../../raft/internal.js';
 import {
   type RdbFormat,
   type RecordCounts,
@@ -14,7 +14,7 @@ import {
   readSnapshotSlots,
   SnapshotRecords,
   slotCount,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import {
   checkOneCluster,
   endTwoPhaseCommits,

@@ -1,6 +1,6 @@
 // `holt init`: checks its arguments and creates a cluster.
 
-import { slotCount } from '../../sqlite-sm/index.js';
+import { slotCount } from '../../sqlite-sm/internal.js';
 import { initCluster, makeServer, newSecret, warnOfPorts } from '../admin/index.js';
 import {
   type LayoutSize,

@@ -1,6 +1,6 @@
 // Checks the databases that `holt restore` and `holt export` are about to read.
 
-import type { Snapshot } from '../../raft/index.js';
+import type { Snapshot } from '../../raft/internal.js';
 import { checkDatabase, NewerDatabaseError, type OpenSource } from '../admin/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { Progress } from './progress.js';

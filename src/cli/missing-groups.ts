@@ -2,7 +2,7 @@
 
 import fs from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { nodeFiles } from '../../raft/index.js';
+import { nodeFiles } from '../../raft/internal.js';
 import type { ClusterMap, GroupRecord } from '../cluster/index.js';
 import { firstMap, hasServer, type Identity, readIdentity, serverOf } from '../datadir/index.js';
 import { DirectoryError } from '../disk/index.js';

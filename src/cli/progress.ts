@@ -6,7 +6,7 @@
 
 import fs from 'node:fs';
 import { basename, join } from 'node:path';
-import type { Files } from '../../raft/index.js';
+import type { Files } from '../../raft/internal.js';
 
 const mebibyte = 1024 * 1024;
 /** Time between two updates. */

@@ -1,7 +1,7 @@
 // Asks a server for the data of its cluster as an RDB file. `src/frontend/rdb-transfer.ts` is the
 // other side.
 
-import { Crc64, type RdbFormat } from '../../sqlite-sm/index.js';
+import { Crc64, type RdbFormat } from '../../sqlite-sm/internal.js';
 import { type AdminClient, AdminReplyError } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { ExportSummary, WriteChunk } from '../export/index.js';

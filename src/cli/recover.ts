@@ -10,7 +10,7 @@
 import fs from 'node:fs';
 import { basename, join } from 'node:path';
 import { createInterface } from 'node:readline/promises';
-import { nodeFiles } from '../../raft/index.js';
+import { nodeFiles } from '../../raft/internal.js';
 import {
   checkWhole,
   endOf,

@@ -7,7 +7,7 @@
 
 import fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { nodeFiles } from '../../raft/index.js';
+import { nodeFiles } from '../../raft/internal.js';
 import {
   checkListedFiles,
   checkNoServers,

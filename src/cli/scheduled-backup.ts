@@ -8,7 +8,7 @@
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { type Clock, nodeFiles } from '../../raft/index.js';
+import { type Clock, nodeFiles } from '../../raft/internal.js';
 import { checkBackup, keepUsers, unheard } from '../admin/index.js';
 import {
   type BackupJob,

@@ -8,7 +8,7 @@
 //     whole    …
 
 import { existsSync } from 'node:fs';
-import { nodeFiles } from '../../raft/index.js';
+import { nodeFiles } from '../../raft/internal.js';
 import {
   type Finding,
   isBackup,

@@ -4,7 +4,7 @@
 import net from 'node:net';
 import tls from 'node:tls';
 import RedisParser from 'redis-parser';
-import { encodeReply } from '../../resp/index.js';
+import { encodeReply } from '../../resp/internal.js';
 
 /** Bulk strings and status replies are text. */
 export type AdminReply = string | number | null | readonly AdminReply[];

@@ -8,8 +8,8 @@
 // Servers of all releases exchange the map, so its fields have the names of release 0.1.0:
 // `directory` stands for the metadata group, and `isBorn` for initialized.
 
-import type { ReplicaId } from '../../raft/index.js';
-import type { RecordPlace, SlotRange } from '../../sqlite-sm/index.js';
+import type { ReplicaId } from '../../raft/internal.js';
+import type { RecordPlace, SlotRange } from '../../sqlite-sm/internal.js';
 import type { User } from '../users/index.js';
 
 /** The bus port is the client port plus this number, as in Redis Cluster. */

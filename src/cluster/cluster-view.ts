@@ -5,7 +5,7 @@
 // servers), and the caller passes that on to `hear`. A higher term or a map with a higher revision
 // replaces what is here. Anything else is older and is ignored.
 
-import { type SlotRange, slotCount } from '../../sqlite-sm/index.js';
+import { type SlotRange, slotCount } from '../../sqlite-sm/internal.js';
 import type { ClusterMap, GroupLeadership, GroupRecord, PlacedReplica } from './cluster-map.js';
 import { type ClusterProblems, type Health, noProblems } from './health.js';
 

@@ -2,7 +2,7 @@
 // Who wants one makes up its name, and gives it to a replica of each group
 // (../group/two-phase-commit/cuts.ts).
 
-import { type SlotRange, slotsIn } from '../../sqlite-sm/index.js';
+import { type SlotRange, slotsIn } from '../../sqlite-sm/internal.js';
 
 /** `id`: 32 random hexadecimal digits. */
 export function cutName(id: string, groupCount: number): string {

@@ -7,7 +7,7 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { type SlotRange, slotCount } from '../../sqlite-sm/index.js';
+import { type SlotRange, slotCount } from '../../sqlite-sm/internal.js';
 import {
   busPortOffset,
   type GroupMember,

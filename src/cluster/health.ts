@@ -3,7 +3,7 @@
 // This affects only what clients are shown, never data. A server that gets no reports shows all
 // replicas as healthy.
 
-import type { ReplicaId } from '../../raft/index.js';
+import type { ReplicaId } from '../../raft/internal.js';
 
 /** The words of CLUSTER SHARDS. `loading`: the replica is reachable but lacks much of the log. */
 export type Health = 'online' | 'loading' | 'fail';

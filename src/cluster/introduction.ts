@@ -16,7 +16,7 @@
 
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { SecureContextOptions } from 'node:tls';
-import type { EncryptedNetwork, Introduced, PeerAddress } from '../../raft/index.js';
+import type { EncryptedNetwork, Introduced, PeerAddress } from '../../raft/internal.js';
 import { type Address, addressText } from '../options/index.js';
 import { type Access, AdminClient, AdminReplyError, onlyTls } from './admin-client.js';
 import { busPortOffset } from './cluster-map.js';

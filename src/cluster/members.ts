@@ -3,7 +3,7 @@
 // Raft knows the id and the bus address. The other facts about a replica travel in its attributes,
 // so that every replica that learns of a member can send clients to it.
 
-import type { Member, Membership } from '../../raft/index.js';
+import type { Member, Membership } from '../../raft/internal.js';
 import type { GroupMember } from './cluster-map.js';
 
 type Attributes = Pick<GroupMember, 'serverNumber' | 'clientPort' | 'announced'>;

@@ -1,6 +1,6 @@
 // The route of a command, with its reason. The dispatcher turns reasons into replies.
 
-import { keySlot } from '../../sqlite-sm/index.js';
+import { keySlot } from '../../sqlite-sm/internal.js';
 import type { GroupMember } from './cluster-map.js';
 import type { Topology } from './topology.js';
 

@@ -5,7 +5,7 @@
 // that are still on their way.
 
 import { createHash } from 'node:crypto';
-import type { SlotRange } from '../../sqlite-sm/index.js';
+import type { SlotRange } from '../../sqlite-sm/internal.js';
 import type { GroupMember, GroupRecord } from './cluster-map.js';
 import type { ClusterView } from './cluster-view.js';
 import type { Health } from './health.js';

@@ -5,7 +5,7 @@
 // Members come and go. A replica that waits to be added or was removed knows no other member for
 // certain, and sends no client anywhere.
 
-import type { ReplicaId } from '../../raft/index.js';
+import type { ReplicaId } from '../../raft/internal.js';
 import type { GroupMember } from './cluster-map.js';
 
 /** The owners of slots, as a replica of one group sees them. */

@@ -5,7 +5,7 @@
 //   requirepass "with blanks and \x22quotes\x22"
 
 import fs from 'node:fs';
-import { splitInlineCommand } from '../../resp/index.js';
+import { splitInlineCommand } from '../../resp/internal.js';
 import { DirectoryError, decodeText } from '../disk/index.js';
 import { optionRows, redisParameters } from '../options/index.js';
 import { suggestion } from './nearest-name.js';

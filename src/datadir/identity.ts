@@ -10,8 +10,8 @@
 import { createHash, randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
-import type { FileIdentity, Membership, ReplicaId } from '../../raft/index.js';
-import { type SlotRange, slotCount } from '../../sqlite-sm/index.js';
+import type { FileIdentity, Membership, ReplicaId } from '../../raft/internal.js';
+import { type SlotRange, slotCount } from '../../sqlite-sm/internal.js';
 import {
   asMember,
   busPortOffset,

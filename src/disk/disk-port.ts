@@ -1,7 +1,7 @@
 // Adapts a `MessagePort` of Node.js to the interface that sqlite-sm uses.
 
 import { isMainThread, type MessagePort } from 'node:worker_threads';
-import type { DiskPort } from '../../sqlite-sm/index.js';
+import type { DiskPort } from '../../sqlite-sm/internal.js';
 
 /**
  * A thread's first transfer makes V8 discard all of its optimized code that uses typed arrays, and

@@ -2,7 +2,7 @@
 // and does not keep the process from ending.
 
 import { MessageChannel, Worker } from 'node:worker_threads';
-import type { Answer, DiskPort, Question } from '../../sqlite-sm/index.js';
+import type { Answer, DiskPort, Question } from '../../sqlite-sm/internal.js';
 import { diskPort } from './disk-port.js';
 import { workerLimits } from './garbage.js';
 import { ShortTurns } from './short-turns.js';

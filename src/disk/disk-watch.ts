@@ -15,7 +15,7 @@
 // The reserved space is for deletes and for the snapshot that makes the log shorter. A snapshot
 // must leave an eighth of it free, or it would fill the disk while the log is written beside it.
 
-import type { Timers } from '../../raft/index.js';
+import type { Timers } from '../../raft/internal.js';
 
 /** Free bytes of the file system that holds `path`, as available to users other than root. */
 export type FreeBytes = (

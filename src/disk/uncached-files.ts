@@ -2,7 +2,7 @@
 // what was written a moment ago, whatever the disk has made of it.
 
 import fs from 'node:fs';
-import { type Files, nodeFiles } from '../../raft/index.js';
+import { type Files, nodeFiles } from '../../raft/internal.js';
 
 /** Memory, offset and length must be multiples of the block size, and so of this. */
 const blockBytes = 4096;

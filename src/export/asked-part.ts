@@ -1,7 +1,7 @@
 // The side of the exporting server in the connection to one replica (`messages.ts`).
 
-import type { Connection, Timers } from '../../raft/index.js';
-import type { RecordCounts, RecordOptions, SnapshotSurvey } from '../../sqlite-sm/index.js';
+import type { Connection, Timers } from '../../raft/internal.js';
+import type { RecordCounts, RecordOptions, SnapshotSurvey } from '../../sqlite-sm/internal.js';
 import type { Answer, Question } from './messages.js';
 import { PartChannel } from './part-channel.js';
 import type { Part } from './rdb-file.js';

@@ -2,7 +2,7 @@
 // chunks on. It exists while there are any.
 
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
-import type { RecordOptions } from '../../sqlite-sm/index.js';
+import type { RecordOptions } from '../../sqlite-sm/internal.js';
 import type { Answer, Question } from './messages.js';
 
 export interface Opening {

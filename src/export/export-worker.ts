@@ -1,7 +1,11 @@
 // The program of the thread that turns snapshots into records: see `export-thread.ts`.
 
 import { type MessagePort, parentPort } from 'node:worker_threads';
-import { type RecordCounts, type RecordSelection, SnapshotRecords } from '../../sqlite-sm/index.js';
+import {
+  type RecordCounts,
+  type RecordSelection,
+  SnapshotRecords,
+} from '../../sqlite-sm/internal.js';
 import type { Opening } from './export-thread.js';
 import type { Answer, Question } from './messages.js';
 

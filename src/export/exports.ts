@@ -1,7 +1,7 @@
 // The exports of a server: each asks a replica of every group for a snapshot, and passes the
 // records on as one RDB file. Nothing of it is written to a disk but the snapshots.
 
-import type { RdbFormat } from '../../sqlite-sm/index.js';
+import type { RdbFormat } from '../../sqlite-sm/internal.js';
 import { type ExportsOptions, Gathering } from './gathering.js';
 import { type ExportSummary, type WriteChunk, writeRdbFile } from './rdb-file.js';
 

@@ -1,8 +1,8 @@
 // Gets a snapshot of each group, for an export or a Redis replica.
 
 import { randomBytes } from 'node:crypto';
-import type { Connection, Timers } from '../../raft/index.js';
-import { type RecordOptions, slotsIn } from '../../sqlite-sm/index.js';
+import type { Connection, Timers } from '../../raft/internal.js';
+import { type RecordOptions, slotsIn } from '../../sqlite-sm/internal.js';
 import {
   type ClusterView,
   cutName,

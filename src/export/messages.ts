@@ -24,7 +24,7 @@ import type {
   RecordOptions,
   RecordSelection,
   SnapshotSurvey,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 
 /** Tells these connections from those of proxies, at the bus port of a replica. */
 export const exportTopic = 1;

@@ -6,7 +6,7 @@
 // frame, and hangs up. Both sides send signs of life, because a part may wait for hours until it is
 // its turn, and meanwhile keeps a snapshot on the disk.
 
-import type { Connection, Timers } from '../../raft/index.js';
+import type { Connection, Timers } from '../../raft/internal.js';
 import { FrameError, type FrameLayout, FrameReader, readJson } from '../link/index.js';
 
 const headBytes = 8;

@@ -20,7 +20,7 @@ import {
   type SlotRange,
   type SnapshotSurvey,
   valkeyLibraryText,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 
 /** The snapshot of one group. */
 export interface Part {

@@ -1,7 +1,7 @@
 // The side of a replica in an export: it takes a snapshot, and keeps it while its records are read.
 
-import type { Connection, Timers } from '../../raft/index.js';
-import type { RecordOptions } from '../../sqlite-sm/index.js';
+import type { Connection, Timers } from '../../raft/internal.js';
+import type { RecordOptions } from '../../sqlite-sm/internal.js';
 import { readInThread, type SnapshotReading } from './export-thread.js';
 import { type FeedSource, ServedFeed } from './follow/served-feed.js';
 import type { Answer, FeedAnswer, FeedQuestion, Question } from './messages.js';

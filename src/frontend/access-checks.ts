@@ -2,7 +2,7 @@
 //
 // Many patterns and many keys can take seconds, so such a check runs in steps.
 
-import type { ErrorReply } from '../../resp/index.js';
+import type { ErrorReply } from '../../resp/internal.js';
 import {
   type CheckedCommand,
   findCommand,
@@ -11,7 +11,7 @@ import {
   type Refusal,
   refusalInSteps,
   refusalOf,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import { refusalReply } from './access.js';
 import { clientLine } from './client-line.js';
 import type { Connection } from './connection/connection.js';

@@ -1,7 +1,7 @@
 // What a user may not do, as clients are told, and the checked columns of server commands.
 
-import { type ErrorReply, errorReply } from '../../resp/index.js';
-import type { CheckedCommand, Refusal } from '../../sqlite-sm/index.js';
+import { type ErrorReply, errorReply } from '../../resp/internal.js';
+import type { CheckedCommand, Refusal } from '../../sqlite-sm/internal.js';
 import type { NamedCommand } from '../users/index.js';
 import type { CommandFacts } from './command-facts.js';
 

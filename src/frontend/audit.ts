@@ -1,7 +1,7 @@
 // The audit trail: who changed options, users, members or slots, when, and from where. Each change
 // is a line in the server's log, whatever `log-level` is. Refused ones are there, too.
 
-import { isErrorReply, type Reply } from '../../resp/index.js';
+import { isErrorReply, type Reply } from '../../resp/internal.js';
 import { cutArguments } from '../statistics/index.js';
 import { textOf } from './access.js';
 import { lowerCase } from './commands/table.js';

@@ -1,8 +1,8 @@
 // The input of one connection in a read batch (`read-batcher.ts`). It waits as bytes, and its
 // replies are encoded straight into the connection's output.
 
-import { isErrorReply, type RepeatedRequests, type Reply } from '../../resp/index.js';
-import type { Command } from '../../sqlite-sm/index.js';
+import { isErrorReply, type RepeatedRequests, type Reply } from '../../resp/internal.js';
+import type { Command } from '../../sqlite-sm/internal.js';
 import type { ClientReads } from '../link/index.js';
 import type { Connection, JoinedBatch } from './connection/connection.js';
 import type { DispatchParts } from './dispatch-parts.js';

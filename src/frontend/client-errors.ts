@@ -1,6 +1,6 @@
 // Errors that only a frontend gives. Those that groups give too are in `src/link/error-replies.ts`.
 
-import { errorReply, type Reply } from '../../resp/index.js';
+import { errorReply, type Reply } from '../../resp/internal.js';
 import { limits } from '../options/index.js';
 
 export const notAuthenticated = errorReply('NOAUTH Authentication required.');

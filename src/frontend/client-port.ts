@@ -2,7 +2,7 @@
 // that are open, and `waiting-connections.ts` manages those that wait.
 
 import net from 'node:net';
-import { nodeClock, nodeDescriptors, nodeTimers, WarningLimit } from '../../raft/index.js';
+import { nodeClock, nodeDescriptors, nodeTimers, WarningLimit } from '../../raft/internal.js';
 import type { PendingRead } from '../link/index.js';
 import {
   addressText,

@@ -1,7 +1,7 @@
 // The facts that COMMAND shows about a server command. The columns are those of data commands
 // (`sqlite-sm/keyspace/command-api/table.ts`), so that it can show both.
 
-import type { AclCategory, arg, ChannelArguments, CommandKeys } from '../../sqlite-sm/index.js';
+import type { AclCategory, arg, ChannelArguments, CommandKeys } from '../../sqlite-sm/internal.js';
 
 export type ServerCommandFlag =
   | 'admin'

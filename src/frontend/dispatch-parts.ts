@@ -1,6 +1,6 @@
 // What the dispatcher shares with its steps for server commands and transactions.
 
-import type { Timers } from '../../raft/index.js';
+import type { Timers } from '../../raft/internal.js';
 import type { ScriptListener } from '../link/index.js';
 import type { SearchCoordinator } from '../search/index.js';
 import type { ExecutionTimes, Statistics } from '../statistics/index.js';

@@ -22,7 +22,7 @@
 // write is put into an entry as well, and a write that follows an unfinished read waits for it:
 // commands of a connection take effect in order.
 
-import { type Reply, wrongArity } from '../../resp/index.js';
+import { type Reply, wrongArity } from '../../resp/internal.js';
 import {
   type Awaited,
   arityFits,
@@ -32,7 +32,7 @@ import {
   findCommand,
   findSubcommand,
   isOfImporter,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import type { Route } from '../cluster/index.js';
 import {
   concernsAllKeys,

@@ -1,7 +1,7 @@
 // One client port with the state of its clients: connections, users, subscriptions and tracking.
 // A server has one for its base port and one for each replica.
 
-import { nodeClock, nodeTimers } from '../../raft/index.js';
+import { nodeClock, nodeTimers } from '../../raft/internal.js';
 import type { ClusterMap } from '../cluster/index.js';
 import { parseBind, type Settings, type SettingsChange } from '../options/index.js';
 import type { MessageExchange } from '../pubsub/index.js';

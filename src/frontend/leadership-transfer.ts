@@ -3,8 +3,8 @@
 // Only the leader can do it; other replicas answer with its address. Changes of membership do not
 // come through here but through the metadata group.
 
-import type { RaftNode } from '../../raft/index.js';
-import { errorReply, mapReply, type Reply } from '../../resp/index.js';
+import type { RaftNode } from '../../raft/internal.js';
+import { errorReply, mapReply, type Reply } from '../../resp/internal.js';
 import { allMembers, type GroupMember, groupMemberOf, type Topology } from '../cluster/index.js';
 import { clusterDownReply, movedReply } from '../link/index.js';
 

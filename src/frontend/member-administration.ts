@@ -1,6 +1,6 @@
 // The members of a group as operators see them (HOLT MEMBERS), and the transfer of leadership.
 
-import type { Reply } from '../../resp/index.js';
+import type { Reply } from '../../resp/internal.js';
 import { type TransferWorld, transferLeader } from './leadership-transfer.js';
 
 export type MemberRole = 'leader' | 'voter' | 'learner';

@@ -1,7 +1,7 @@
 // How a step of the dispatcher ends a command's checks: it refuses, holds or accepts the command.
 // A boolean result is that of `Dispatcher.dispatch`.
 
-import { isErrorReply, type Reply } from '../../resp/index.js';
+import { isErrorReply, type Reply } from '../../resp/internal.js';
 import type { Route } from '../cluster/index.js';
 import { crossSlotReply, movedReply, type PendingCommand } from '../link/index.js';
 import type { CommandStatistics, Executed, Statistics } from '../statistics/index.js';

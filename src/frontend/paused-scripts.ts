@@ -7,14 +7,14 @@ import {
   type Reply,
   type SetReply,
   type SimpleStringReply,
-} from '../../resp/index.js';
+} from '../../resp/internal.js';
 import {
   type Command,
   commandSlots,
   findCommand,
   readFormOf,
   versionOfCommand,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import { PendingRead } from '../link/index.js';
 import { StandIn } from './base-port/cross-group/stand-in.js';
 import type { Connection } from './connection/connection.js';

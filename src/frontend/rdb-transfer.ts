@@ -9,7 +9,7 @@
 // The connection ends with the transfer, except for a follower (PSYNC), whose stream follows.
 
 import { randomBytes } from 'node:crypto';
-import type { Timers } from '../../raft/index.js';
+import type { Timers } from '../../raft/internal.js';
 import type { ExportRequest, Exports } from '../export/index.js';
 
 /** A connection that carries no replies any more. */

@@ -8,9 +8,9 @@
 // were acknowledged before it arrived. A read that fails a check here is left to the dispatcher,
 // so a batch has no rules for errors or waiting. Only plain sessions get here (`Session.isPlain`).
 
-import { BatchPace } from '../../raft/index.js';
-import { RepeatedRequests } from '../../resp/index.js';
-import { arityFits, type Command, findCommand, singleShardSlot } from '../../sqlite-sm/index.js';
+import { BatchPace } from '../../raft/internal.js';
+import { RepeatedRequests } from '../../resp/internal.js';
+import { arityFits, type Command, findCommand, singleShardSlot } from '../../sqlite-sm/internal.js';
 import { internalCaller, isSimple, ReadBatch, type ReplyTarget } from '../link/index.js';
 import { limits } from '../options/index.js';
 import { BatchedReads } from './batched-reads.js';

@@ -1,7 +1,7 @@
 // The routing of a replica port, which cluster clients see as one node of a Redis Cluster.
 // It needs no sockets, so the simulation runs it unchanged.
 
-import type { Clock, RaftNode, Timers } from '../../raft/index.js';
+import type { Clock, RaftNode, Timers } from '../../raft/internal.js';
 import { type LockedSlots, ReplicaRouter, type Topology } from '../cluster/index.js';
 import type { LocalReplica } from '../link/index.js';
 import { SearchCoordinator, type SearchCoordinatorOptions } from '../search/index.js';

@@ -6,7 +6,7 @@
 //   leader lost   asks the next leader             MOVED or UNCERTAIN
 //   admission     when the leader gets the frame   at once
 
-import type { ErrorReply, Reply } from '../../resp/index.js';
+import type { ErrorReply, Reply } from '../../resp/internal.js';
 import {
   type Command,
   concernsDatabase,
@@ -16,7 +16,7 @@ import {
   singleShardSlot,
   slotOf,
   versionOfCommand,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import type { Route, Router } from '../cluster/index.js';
 import {
   type CommandLog,

@@ -4,8 +4,8 @@
 // writes before it are answered, and later writes wait for it. A change of an index and a cursor
 // command run alone.
 
-import { type ErrorReply, errorReply, isErrorReply, type Reply } from '../../resp/index.js';
-import { mayUsePrefixes } from '../../sqlite-sm/index.js';
+import { type ErrorReply, errorReply, isErrorReply, type Reply } from '../../resp/internal.js';
+import { mayUsePrefixes } from '../../sqlite-sm/internal.js';
 import { noArguments, PendingCommand, PendingRead } from '../link/index.js';
 import { limits } from '../options/index.js';
 import type { ClientCall, SearchClient } from '../search/index.js';

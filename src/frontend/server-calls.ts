@@ -1,7 +1,7 @@
 // Runs server commands on the event loop, and charges their time to their connection, which gives
 // way to other clients when it has used up its turn.
 
-import { errorReply, isErrorReply, packedReplyLength, type Reply } from '../../resp/index.js';
+import { errorReply, isErrorReply, packedReplyLength, type Reply } from '../../resp/internal.js';
 import { limits } from '../options/index.js';
 import type { CommandStatistics, Executed } from '../statistics/index.js';
 import type { ServerCommand } from './commands/table.js';

@@ -1,8 +1,8 @@
 // The dispatcher's last steps for a server command: it waits for earlier commands or for group
 // statistics if it needs them, and then runs at this port.
 
-import type { Reply } from '../../resp/index.js';
-import type { Command } from '../../sqlite-sm/index.js';
+import type { Reply } from '../../resp/internal.js';
+import type { Command } from '../../sqlite-sm/internal.js';
 import { clusterDownReply, noArguments, PendingCommand, PendingRead } from '../link/index.js';
 import type { CommandStatistics } from '../statistics/index.js';
 import { checkedRow } from './access.js';

@@ -7,9 +7,9 @@ import type {
   Snapshot,
   SnapshotStatus,
   SnapshotTaken,
-} from '../../raft/index.js';
-import type { ErrorReply } from '../../resp/index.js';
-import type { ScriptCounts, SearchStatistics } from '../../sqlite-sm/index.js';
+} from '../../raft/internal.js';
+import type { ErrorReply } from '../../resp/internal.js';
+import type { ScriptCounts, SearchStatistics } from '../../sqlite-sm/internal.js';
 import type { BackupFacts } from '../backups/index.js';
 import type { ClusterProblems, Shard, Standing, Topology } from '../cluster/index.js';
 import type { DiskWatch } from '../disk/index.js';

@@ -3,7 +3,7 @@
 // A backup over a slow network takes time, and its client may disappear. So a lease ends by itself
 // when nothing was read for a while.
 
-import type { Snapshot, Timers } from '../../raft/index.js';
+import type { Snapshot, Timers } from '../../raft/internal.js';
 
 /** An unused lease ends after this long. Milliseconds. */
 const leaseMs = 60_000;

@@ -4,7 +4,7 @@
 // there, EXEC refuses all. EXEC is a write, and WATCH a read, of all their keys together. On a
 // follower, for a client that sent READONLY, an EXEC that only reads is a read.
 
-import { type ErrorReply, errorReply, queuedReply, type Reply } from '../../resp/index.js';
+import { type ErrorReply, errorReply, queuedReply, type Reply } from '../../resp/internal.js';
 import {
   addPermissions,
   type Command,
@@ -20,7 +20,7 @@ import {
   slotOf,
   transactionByteLength,
   watchedByteLength,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import type { Route, Router } from '../cluster/index.js';
 import type { WatchedKey } from '../link/index.js';
 import {

@@ -3,7 +3,7 @@
 //
 // No connection waits forever, and they continue in the order in which they came.
 
-import type { Timers } from '../../raft/index.js';
+import type { Timers } from '../../raft/internal.js';
 import type { Topology } from '../cluster/index.js';
 import { clusterDownReply, heldReply, type ReplyTarget } from '../link/index.js';
 import type { ServerOptions } from '../options/index.js';

@@ -6,7 +6,7 @@
 // notOwner for a link. All checks have to be made in the turn of the append. A committed record is
 // applied whatever it needs, and some writes are answered before that.
 
-import type { ErrorReply } from '../../resp/index.js';
+import type { ErrorReply } from '../../resp/internal.js';
 import {
   type Command,
   changesData,
@@ -18,7 +18,7 @@ import {
   setShortage,
   versionOfCommand,
   writeKind,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import {
   commandOf,
   type Delay,

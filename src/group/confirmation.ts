@@ -1,7 +1,7 @@
 // A read that reads nothing: it only learns that the state of this replica has every write that was
 // acknowledged before. A replica that is cut off or far behind never learns that.
 
-import type { RaftNode } from '../../raft/index.js';
+import type { RaftNode } from '../../raft/internal.js';
 
 class Confirmation {
   readonly done: (isCurrent: boolean) => void;

@@ -13,7 +13,7 @@
 //
 // A read may run later than necessary. It then sees newer state, which is allowed.
 
-import { okReply, type Reply } from '../../resp/index.js';
+import { okReply, type Reply } from '../../resp/internal.js';
 import {
   isDamage,
   needsNewerStamp,
@@ -21,7 +21,7 @@ import {
   releaseReply,
   SlicedRead,
   type SqliteStateMachine,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import { type PendingRead, ReadBatch, TransactionRead, WatchRead } from '../link/index.js';
 import type { ExecutionTimes, Statistics } from '../statistics/index.js';
 import { reportSlow, reportTime } from './command-times.js';

@@ -10,15 +10,15 @@
 // by itself when all members have known it for an hour, because corrected results need it, too. For
 // that long an upgrade can be taken back.
 
-import type { Membership, ReplicaId } from '../../raft/index.js';
-import { type ErrorReply, errorReply } from '../../resp/index.js';
+import type { Membership, ReplicaId } from '../../raft/internal.js';
+import { type ErrorReply, errorReply } from '../../resp/internal.js';
 import {
   applyVersionMax,
   type DecodedCommand,
   featuresAt,
   featureVersions,
   raiseVersionArgs,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import { allMembers } from '../cluster/index.js';
 import { InternalCommand, type ProposalLog, propose } from './proposals.js';
 import { hasManyScripts } from './script-screen.js';

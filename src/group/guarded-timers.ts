@@ -1,7 +1,7 @@
 // Timers whose work may find the disk full: they report that like any other error of the system.
 
-import type { Timers } from '../../raft/index.js';
-import { FatalMachineError } from '../../sqlite-sm/index.js';
+import type { Timers } from '../../raft/internal.js';
+import { FatalMachineError } from '../../sqlite-sm/internal.js';
 
 export function guardedTimers(timers: Timers, onFatal: (error: Error) => void): Timers {
   const guarded = (callback: () => void) => (): void => {

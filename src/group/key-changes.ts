@@ -7,13 +7,13 @@
 // may change keys before another has connected. So the first events are kept for late proxies.
 
 import assert from 'node:assert/strict';
-import type { Timers } from '../../raft/index.js';
+import type { Timers } from '../../raft/internal.js';
 import {
   type ExecutedCommand,
   type SlotRange,
   type SqliteStateMachine,
   slotOf,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import {
   type Author,
   type Caller,

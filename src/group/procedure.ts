@@ -3,7 +3,7 @@
 // A procedure goes on at the end of a turn of the timers that it is given, so the simulation can
 // run it.
 
-import type { Timers } from '../../raft/index.js';
+import type { Timers } from '../../raft/internal.js';
 
 type Begin = (goOn: (value: unknown) => void) => void;
 

@@ -1,6 +1,6 @@
 // Commands that the leader proposes itself. They bypass admission: the proposer checks them.
 
-import { commandByteLength, encodeCommand, writeKind } from '../../sqlite-sm/index.js';
+import { commandByteLength, encodeCommand, writeKind } from '../../sqlite-sm/internal.js';
 
 /** The part of the Raft side of a replica that proposals need. */
 export interface ProposalLog {

@@ -1,7 +1,7 @@
 // Answers a confirmed `ReadBatch`. A client's reads stop at the first one that would have to wait:
 // for another group, a lock, a newer stamp, or its next slice.
 
-import { isErrorReply } from '../../resp/index.js';
+import { isErrorReply } from '../../resp/internal.js';
 import {
   needsNewerStamp,
   prefetchedMax,
@@ -10,7 +10,7 @@ import {
   type SqliteStateMachine,
   slotCount,
   slotOf,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import type { ClientReads, ReadBatch } from '../link/index.js';
 import type { Measurements } from '../statistics/index.js';
 

@@ -5,9 +5,9 @@
 //
 // It needs no sockets, so the simulation runs it unchanged.
 
-import type { Clock, RaftNode, Timers } from '../../raft/index.js';
-import type { Reply } from '../../resp/index.js';
-import type { SearchEngine, SlotRange, SqliteStateMachine } from '../../sqlite-sm/index.js';
+import type { Clock, RaftNode, Timers } from '../../raft/internal.js';
+import type { Reply } from '../../resp/internal.js';
+import type { SearchEngine, SlotRange, SqliteStateMachine } from '../../sqlite-sm/internal.js';
 import type { Topology } from '../cluster/index.js';
 import type { KeyCounts, KeyEvents, PendingCommand, PendingRead } from '../link/index.js';
 import type { ServerOptions } from '../options/index.js';

@@ -7,7 +7,7 @@ import type {
   MachineListener,
   Refusal,
   ScriptMessage,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import type { KeyChanges } from './key-changes.js';
 import type { RecordGuard } from './recovery/record-guard.js';
 import type { ReplicaGate } from './replica-gate.js';

@@ -13,8 +13,8 @@ import type {
   StateMachine,
   Timers,
   WrittenSnapshot,
-} from '../../raft/index.js';
-import { okReply, type Reply } from '../../resp/index.js';
+} from '../../raft/internal.js';
+import { okReply, type Reply } from '../../resp/internal.js';
 import {
   decodeRecord,
   endOfRecord,
@@ -24,7 +24,7 @@ import {
   peekRecord,
   type ReplySink,
   type SqliteStateMachine,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import type { PendingCommand } from '../link/index.js';
 import type { ExecutionTimes } from '../statistics/index.js';
 import { reportSlow, reportTime } from './command-times.js';

@@ -6,8 +6,13 @@
 //
 // It needs no sockets, so the simulation runs it unchanged.
 
-import { entryPayloadBytesMax, type Fate, type RaftNode, type Timers } from '../../raft/index.js';
-import { errorReply, isErrorReply, okReply, type Reply } from '../../resp/index.js';
+import {
+  entryPayloadBytesMax,
+  type Fate,
+  type RaftNode,
+  type Timers,
+} from '../../raft/internal.js';
+import { errorReply, isErrorReply, okReply, type Reply } from '../../resp/internal.js';
 import type { Topology } from '../cluster/index.js';
 import {
   clusterDownReply,

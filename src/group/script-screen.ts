@@ -4,14 +4,14 @@
 // raise the version makes a dry run of the scripts instead, with one budget and on empty keys. This
 // finds endless loops, but not loops that depend on the data.
 
-import { isErrorReply } from '../../resp/index.js';
+import { isErrorReply } from '../../resp/internal.js';
 import {
   beyondBudget,
   commandKeys,
   type DecodedCommand,
   findCommand,
   type SqliteStateMachine,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import { recordOf } from '../transactions/index.js';
 
 /** So many scripts take some seconds at most, each within its own limit. */

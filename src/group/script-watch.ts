@@ -11,7 +11,7 @@ import {
   findCommand,
   type Refusal,
   type SqliteStateMachine,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import type { PendingCommand, ScriptActions, ScriptListener } from '../link/index.js';
 
 /** A script may call a million commands. The first of them are shown. */

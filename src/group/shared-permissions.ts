@@ -6,7 +6,11 @@
 //   entry   EVALSHA … [permissions] │ SET … │ EVALSHA … [place] │ EVALSHA … [place]
 //                           ▲───────────────────────────┴──────────────────┘
 
-import { addPermissions, sharedPermissionsBytes, sharePermissions } from '../../sqlite-sm/index.js';
+import {
+  addPermissions,
+  sharedPermissionsBytes,
+  sharePermissions,
+} from '../../sqlite-sm/internal.js';
 import type { PendingCommand } from '../link/index.js';
 
 /** The open entry of the Raft log. */

@@ -1,7 +1,7 @@
 // How a frontend hands commands to groups.
 
-import type { ErrorReply } from '../../resp/index.js';
-import type { Command, DecodedCommand, Shortage } from '../../sqlite-sm/index.js';
+import type { ErrorReply } from '../../resp/internal.js';
+import type { Command, DecodedCommand, Shortage } from '../../sqlite-sm/internal.js';
 import type { PendingCommand, PendingRead } from './pending-command.js';
 
 /** A record that writes itself to where it is appended, so that it is copied only once. */

@@ -1,6 +1,6 @@
 // Replies to commands that do not run.
 
-import { type ErrorReply, errorReply, type Reply } from '../../resp/index.js';
+import { type ErrorReply, errorReply, type Reply } from '../../resp/internal.js';
 
 export const crossSlotReply = errorReply("CROSSSLOT Keys in request don't hash to the same slot");
 export const clusterDownReply = errorReply('CLUSTERDOWN The cluster is down');

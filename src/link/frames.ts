@@ -9,7 +9,7 @@
 // Numbers are little-endian. The length includes the head. The other fields depend on the kind.
 
 import assert from 'node:assert/strict';
-import { putUint32, uint32At } from '../../resp/index.js';
+import { putUint32, uint32At } from '../../resp/internal.js';
 import { FrameError, type FrameLayout } from './frame-reader.js';
 
 export const frameHeadBytes = 16;

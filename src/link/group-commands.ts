@@ -2,9 +2,9 @@
 // two-phase commit. They are sent like a proxy's commands, so the leader is found, and each command
 // takes effect at most once.
 
-import type { Timers } from '../../raft/index.js';
-import type { Reply } from '../../resp/index.js';
-import { writeKind } from '../../sqlite-sm/index.js';
+import type { Timers } from '../../raft/internal.js';
+import type { Reply } from '../../resp/internal.js';
+import { writeKind } from '../../sqlite-sm/internal.js';
 import { uncertainReply } from './error-replies.js';
 import { GroupLink, type GroupLinkOptions } from './group-link.js';
 import { linkTickMs } from './leader-connection.js';

@@ -27,7 +27,7 @@ import {
   type Reply,
   unpackReply,
   unpackToSend,
-} from '../../resp/index.js';
+} from '../../resp/internal.js';
 import {
   addPermissions,
   applyVersionMax,
@@ -42,7 +42,7 @@ import {
   readKind,
   waitNumberBase,
   writeKind,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import { memoryShares } from '../options/index.js';
 import {
   clusterDownReply,

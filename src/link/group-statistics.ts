@@ -1,6 +1,6 @@
 // The statistics message: a leader's answer when a base port needs INFO, SLOWLOG or a snapshot.
 
-import type { ScriptCounts, SearchStatistics, SlotRange } from '../../sqlite-sm/index.js';
+import type { ScriptCounts, SearchStatistics, SlotRange } from '../../sqlite-sm/internal.js';
 import type { SlowLogEntry } from '../statistics/index.js';
 
 /** The keys of a database. */

@@ -3,8 +3,8 @@
 // Requests and replies are passed as objects. Other messages are frames, as over a socket.
 // Neither end changes a buffer or a reply after passing it.
 
-import type { Connection } from '../../raft/index.js';
-import type { Reply } from '../../resp/index.js';
+import type { Connection } from '../../raft/internal.js';
+import type { Reply } from '../../resp/internal.js';
 import type { ReadBatch } from './read-batch.js';
 import type { SentCommand } from './sent-command.js';
 

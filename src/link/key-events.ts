@@ -1,6 +1,6 @@
 // Key changes, as a group reports them to frontends.
 
-import { type ExecutedCommand, type KeyEvent, keyEventsOf } from '../../sqlite-sm/index.js';
+import { type ExecutedCommand, type KeyEvent, keyEventsOf } from '../../sqlite-sm/internal.js';
 
 /** A request to the coordinator: the server whose proxy sent it, and its number there. */
 export interface Author {

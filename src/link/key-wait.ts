@@ -1,7 +1,7 @@
 // One client that waits for elements of keys, as the queue of the keys sees it.
 
 import type { Buffer } from 'node:buffer';
-import type { AwaitedStreams } from '../../sqlite-sm/index.js';
+import type { AwaitedStreams } from '../../sqlite-sm/internal.js';
 
 export interface KeyWait {
   readonly database: number;

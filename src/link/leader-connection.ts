@@ -4,8 +4,8 @@
 //                     ▲ ▲──────────┴─────────────┴────────────────┘  lost, or another replica leads
 //                     └ every tick, the next replica
 
-import { Silence, type Timers } from '../../raft/index.js';
-import { MalformedReplyError, type Reply } from '../../resp/index.js';
+import { Silence, type Timers } from '../../raft/internal.js';
+import { MalformedReplyError, type Reply } from '../../resp/internal.js';
 import type { ServerOptions } from '../options/index.js';
 import { FrameError, FrameReader } from './frame-reader.js';
 import { type Frame, numberedFrames } from './frames.js';

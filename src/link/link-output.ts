@@ -1,7 +1,7 @@
 // What the leader of a group sends on the link of a proxy. It gathers during a turn, and leaves in
 // this order: other frames, then replies and events in the order in which they came about.
 
-import type { Reply } from '../../resp/index.js';
+import type { Reply } from '../../resp/internal.js';
 import type { LinkConnection, NumberedReply } from './in-process.js';
 import { longReplyFrame, writeReply } from './messages.js';
 

@@ -61,8 +61,8 @@ import {
   packReply,
   type Reply,
   unpackReply,
-} from '../../resp/index.js';
-import type { EventClass, Refusal } from '../../sqlite-sm/index.js';
+} from '../../resp/internal.js';
+import type { EventClass, Refusal } from '../../sqlite-sm/internal.js';
 import { FrameError } from './frame-reader.js';
 import {
   encodeFrame,

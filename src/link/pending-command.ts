@@ -10,14 +10,14 @@
 // the constructor: once a class field has been defined for five different subclasses, Node.js 20
 // does so by a call into C++, which adds about 6 µs to each object.
 
-import type { Reply } from '../../resp/index.js';
+import type { Reply } from '../../resp/internal.js';
 import {
   commandSlots,
   findCommand,
   type Refusal,
   slotOf,
   type WatchedVersion,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import type { CommandStatistics, Executed } from '../statistics/index.js';
 
 /** The actions of a command's scripts, as far as somebody wants to know them. */

@@ -3,8 +3,8 @@
 // The group answers a prefix of each client's reads, possibly none. The frontend dispatches the
 // rest as usual, so a batch has no rules of its own for redirects, retries or lost leaders.
 
-import type { Reply } from '../../resp/index.js';
-import type { Command } from '../../sqlite-sm/index.js';
+import type { Reply } from '../../resp/internal.js';
+import type { Command } from '../../sqlite-sm/internal.js';
 import { noArguments, PendingRead, type ReplyTarget } from './pending-command.js';
 
 /** One client's part of a batch: one command, with different arguments. */

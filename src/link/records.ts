@@ -1,7 +1,7 @@
 // Records of commands, as frames carry them and entries hold them.
 
-import { releasedPayloadBytesMax } from '../../raft/index.js';
-import type { ErrorReply } from '../../resp/index.js';
+import { releasedPayloadBytesMax } from '../../raft/internal.js';
+import type { ErrorReply } from '../../resp/internal.js';
 import {
   type Command,
   commandByteLength,
@@ -24,7 +24,7 @@ import {
   transactionKind,
   versionOfCommand,
   type writeKind,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import { limitedUserReply, unknownElsewhereReply } from './error-replies.js';
 import { FrameError } from './frame-reader.js';
 

@@ -1,8 +1,8 @@
 // A request that the sender keeps until it is answered. A leader in the same process receives this
 // object, and any other leader receives its bytes.
 
-import { viewOf } from '../../resp/index.js';
-import { encodeCommand, readKind } from '../../sqlite-sm/index.js';
+import { viewOf } from '../../resp/internal.js';
+import { encodeCommand, readKind } from '../../sqlite-sm/internal.js';
 import { type Frame, frameHeadBytes, writeFrameHead } from './frames.js';
 import { frameKind, isAtMostOnce } from './messages.js';
 import type { PendingCommand } from './pending-command.js';

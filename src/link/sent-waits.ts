@@ -5,8 +5,8 @@
 // whose number is that of the wait plus `waitNumberBase`: what the command has taken, or null after
 // a recall. Like the reply to a command, it is not lost with the leader.
 
-import { nullArrayReply, type Reply } from '../../resp/index.js';
-import { waitNumberBase } from '../../sqlite-sm/index.js';
+import { nullArrayReply, type Reply } from '../../resp/internal.js';
+import { waitNumberBase } from '../../sqlite-sm/internal.js';
 import { uncertainReply } from './error-replies.js';
 import {
   delegatedDetail,

@@ -11,7 +11,7 @@ import {
   slotOf,
   versionOfCommand,
   writeKind,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import type { Frame } from './frames.js';
 import { frameKind } from './messages.js';
 import { noArguments } from './pending-command.js';

@@ -10,7 +10,7 @@
 // A step that was taken before changes nothing and is not an error: a sender that does not know
 // what became of its change sends it again.
 
-import { type RecordPlace, slotCount } from '../../sqlite-sm/index.js';
+import { type RecordPlace, slotCount } from '../../sqlite-sm/internal.js';
 import {
   asMember,
   type ClusterMap,

@@ -3,7 +3,7 @@
 //   │ length u32 │ JSON … │ length u32 │ JSON … │     little endian, UTF-8
 
 import assert from 'node:assert/strict';
-import type { Connection } from '../../raft/index.js';
+import type { Connection } from '../../raft/internal.js';
 import { FrameError, type FrameLayout, FrameReader, readJson } from '../link/index.js';
 
 const headerBytes = 4;

@@ -6,7 +6,7 @@
 // next reports show the effect, and a step that was lost is planned again.
 
 import assert from 'node:assert/strict';
-import type { Clock, Membership, Timers } from '../../raft/index.js';
+import type { Clock, Membership, Timers } from '../../raft/internal.js';
 import {
   applyChange,
   type ChangeResult,

@@ -1,7 +1,7 @@
 // How a server connects to a replica of the metadata group: on its bus, with the secret of the
 // cluster.
 
-import { dialOwner, type RaftEffects } from '../../raft/index.js';
+import { dialOwner, type RaftEffects } from '../../raft/internal.js';
 import type { LinkOptions } from './link.js';
 
 /** Through the port of the metadata group, servers send each other the map (`link.ts`) … */

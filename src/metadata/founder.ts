@@ -1,7 +1,7 @@
 // An empty server on its way into a cluster: asks the others, and takes the steps of `founding.ts`.
 
 import { join } from 'node:path';
-import { type RaftEffects, readText, replaceText } from '../../raft/index.js';
+import { type RaftEffects, readText, replaceText } from '../../raft/internal.js';
 import type { FoundingPlan, Introduction, ServerAddress } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { type Candidate, type FounderState, nextFoundingStep, type Survey } from './founding.js';

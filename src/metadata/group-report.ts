@@ -1,7 +1,7 @@
 // The report of a group's leader, and the steps that it can be asked to take.
 
-import type { Member, RaftNode } from '../../raft/index.js';
-import type { SlotRange } from '../../sqlite-sm/index.js';
+import type { Member, RaftNode } from '../../raft/internal.js';
+import type { SlotRange } from '../../sqlite-sm/internal.js';
 import type { GroupLeadership, GroupMember } from '../cluster/index.js';
 import { allMembers, memberOf } from '../cluster/index.js';
 

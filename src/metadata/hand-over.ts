@@ -1,7 +1,7 @@
 // How a replica takes over the leadership of its group: its server asks that of the leader, on the
 // bus. So it needs no password, and no leader of the metadata group.
 
-import type { Connection, Timers } from '../../raft/index.js';
+import type { Connection, Timers } from '../../raft/internal.js';
 import { Channel } from './channel.js';
 import type { GroupStepDone } from './group-report.js';
 

@@ -1,7 +1,7 @@
 // Replicas that wait at a record of their log which has ended their process again and again, as
 // their servers report them.
 
-import type { ReplicaId } from '../../raft/index.js';
+import type { ReplicaId } from '../../raft/internal.js';
 import type { ClusterMap } from '../cluster/index.js';
 import type { GroupReport } from './group-report.js';
 import { leaveOutVersion } from './requests.js';

@@ -11,7 +11,7 @@ import {
   type PeerAddress,
   Silence,
   type Timers,
-} from '../../raft/index.js';
+} from '../../raft/internal.js';
 import type { ClusterMap, GroupLeadership, StateDifference } from '../cluster/index.js';
 import { Channel, encodeMessage } from './channel.js';
 import type { GroupReport, GroupStep, GroupStepDone, SlotStep } from './group-report.js';

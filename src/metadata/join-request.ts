@@ -1,6 +1,6 @@
 // A server that is to join asks the metadata group to record it.
 
-import type { PeerAddress, RaftEffects } from '../../raft/index.js';
+import type { PeerAddress, RaftEffects } from '../../raft/internal.js';
 import type { ClusterMap, ServerRecord } from '../cluster/index.js';
 import { dialMetadata } from './dial.js';
 import { MetadataLink } from './link.js';

@@ -1,7 +1,7 @@
 // When a group that is being removed may go: no slot and no move may be left with it, in either
 // direction. A pure function of the metadata and the reports.
 
-import { slotsIn } from '../../sqlite-sm/index.js';
+import { slotsIn } from '../../sqlite-sm/internal.js';
 import type { GroupRecord } from '../cluster/index.js';
 import type { MetadataStep } from './changes.js';
 import type { MetadataState } from './metadata-state.js';

@@ -11,7 +11,7 @@ import {
   type ReplicaId,
   Silence,
   type Timers,
-} from '../../raft/index.js';
+} from '../../raft/internal.js';
 import {
   type ClusterMap,
   type ClusterProblems,

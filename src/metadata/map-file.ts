@@ -6,7 +6,7 @@
 
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { type Files, readText, replaceText } from '../../raft/index.js';
+import { type Files, readText, replaceText } from '../../raft/internal.js';
 import type { ClusterMap } from '../cluster/index.js';
 import type { User } from '../users/index.js';
 

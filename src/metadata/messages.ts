@@ -11,7 +11,7 @@
 //                   ◀───────────────────── pong
 //                   ◀───────────────────── elsewhere          this replica does not lead (any more)
 
-import type { PeerAddress } from '../../raft/index.js';
+import type { PeerAddress } from '../../raft/internal.js';
 import type { ClusterProblems, GroupLeadership } from '../cluster/index.js';
 import type { GroupReport, GroupStep, SlotStep } from './group-report.js';
 import type { HeldReplica } from './held-replicas.js';

@@ -7,7 +7,7 @@ import {
   type ReplicatedCommand,
   type ReplicatedStateMachine,
   readText,
-} from '../../raft/index.js';
+} from '../../raft/internal.js';
 import { applyChange, type ChangeResult, type MetadataChange } from './changes.js';
 import { emptyState, type MetadataState } from './metadata-state.js';
 

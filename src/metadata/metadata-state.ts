@@ -4,7 +4,7 @@
 // A state is never changed in place. A new state shares the unchanged records with the one before,
 // so that two maps can be compared by object identity.
 
-import type { SlotRange } from '../../sqlite-sm/index.js';
+import type { SlotRange } from '../../sqlite-sm/internal.js';
 import type { ClusterMap, GroupMember, ServerRecord } from '../cluster/index.js';
 
 export interface MetadataState {

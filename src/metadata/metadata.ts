@@ -18,7 +18,7 @@ import {
   type RaftOptions,
   type ReplicaId,
   setUpReplica,
-} from '../../raft/index.js';
+} from '../../raft/internal.js';
 import type { ClusterMap, GroupLeadership, ServerRecord } from '../cluster/index.js';
 import { networkOn, parseBind } from '../options/index.js';
 import type { ChangeResult } from './changes.js';

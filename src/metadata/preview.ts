@@ -1,6 +1,6 @@
 // The slots that a change would move, for operators who ask before they make it: pure functions.
 
-import { type SlotRange, slotsIn } from '../../sqlite-sm/index.js';
+import { type SlotRange, slotsIn } from '../../sqlite-sm/internal.js';
 import type { MetadataStep } from './changes.js';
 import type { GroupReport } from './group-report.js';
 import type { HeldReplica } from './held-replicas.js';

@@ -4,7 +4,7 @@
 // the connections of the servers are known. A problem must last for a moment before it counts,
 // because servers reconnect, groups elect, and a new leader has to hear from its followers first.
 
-import type { Clock } from '../../raft/index.js';
+import type { Clock } from '../../raft/internal.js';
 import type { ClusterMap, ClusterProblems } from '../cluster/index.js';
 import { importingOf } from './group-report.js';
 import type { Observed } from './plan.js';

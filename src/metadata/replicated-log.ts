@@ -10,7 +10,7 @@ import {
   type PeerAddress,
   type Raft,
   StoppedError,
-} from '../../raft/index.js';
+} from '../../raft/internal.js';
 import type { ChangeResult, MetadataChange } from './changes.js';
 import type { MetadataLog } from './controller.js';
 import type { MetadataStanding } from './hub.js';

@@ -4,7 +4,7 @@
 // The leader plans the change from the present state, with random ids. The change names the
 // revision from which it was planned. If another change came first, it is planned again.
 
-import { type SlotRange, slotCount } from '../../sqlite-sm/index.js';
+import { type SlotRange, slotCount } from '../../sqlite-sm/internal.js';
 import {
   type GroupRecord,
   type PlacedReplica,

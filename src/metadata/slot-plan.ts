@@ -4,7 +4,7 @@
 // The plan says who is to own it. The leader of the owner is told its part of the plan and does the
 // rest (src/group/slots/slot-mover.ts).
 
-import { type SlotRange, slotCount } from '../../sqlite-sm/index.js';
+import { type SlotRange, slotCount } from '../../sqlite-sm/internal.js';
 import type { GroupRecord } from '../cluster/index.js';
 import type { GroupReport, SlotStep, SlotTask } from './group-report.js';
 import type { MetadataState } from './metadata-state.js';

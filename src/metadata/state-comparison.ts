@@ -4,8 +4,8 @@
 // Replicas choose the same entries without being told, but not all of them have a sample of each:
 // one may be behind, or of a release that takes none. Only samples of the same entry say something.
 
-import type { ReplicaId } from '../../raft/index.js';
-import type { StateSample } from '../../sqlite-sm/index.js';
+import type { ReplicaId } from '../../raft/internal.js';
+import type { StateSample } from '../../sqlite-sm/internal.js';
 import type { StateDifference } from '../cluster/index.js';
 
 export interface ReplicaSample extends StateSample {

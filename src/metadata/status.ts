@@ -1,6 +1,6 @@
 // The state of the cluster for operators: what should be, beside what is.
 
-import type { SlotRange } from '../../sqlite-sm/index.js';
+import type { SlotRange } from '../../sqlite-sm/internal.js';
 import type { GroupRecord, PlacedReplica, Redundancy, StateDifference } from '../cluster/index.js';
 import type { GroupReport, LongLock, SlotProgress } from './group-report.js';
 import { importingOf } from './group-report.js';

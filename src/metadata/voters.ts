@@ -4,7 +4,7 @@
 // quick. It is odd because four voters tolerate no more failures than three. Membership changes by
 // one step at a time: new voters are added and promoted before old ones are removed.
 
-import type { Member, Membership } from '../../raft/index.js';
+import type { Member, Membership } from '../../raft/internal.js';
 import type { ServerRecord } from '../cluster/index.js';
 import { busPortOffset, countInZone, spreadOverZones } from '../cluster/index.js';
 

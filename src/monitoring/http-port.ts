@@ -3,7 +3,7 @@
 
 import http from 'node:http';
 import net from 'node:net';
-import { nodeDescriptors } from '../../raft/index.js';
+import { nodeDescriptors } from '../../raft/internal.js';
 import { handshakeByte, shakeHands } from '../frontend/index.js';
 import { addressText, type BindAddress, listenOnEach } from '../options/index.js';
 import type { HttpAnswer } from './http-answer.js';

@@ -1,6 +1,6 @@
 // Notices when the event loop was blocked, by a timer that comes late.
 
-import type { Timers } from '../../raft/index.js';
+import type { Timers } from '../../raft/internal.js';
 
 const lookMs = 100;
 /** Clients notice a stall of this length. */

@@ -5,7 +5,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import { nodeClock, nodeTimers } from '../../raft/index.js';
+import { nodeClock, nodeTimers } from '../../raft/internal.js';
 import { type Standing, StandingWatch } from '../cluster/index.js';
 import { isFoundingPermitted } from '../config/index.js';
 import type { ProcessFacts, ServerContext } from '../frontend/index.js';

@@ -3,7 +3,7 @@
 //
 //   bind 10.0.0.1 127.0.0.1 -::1      `-`: the machine may lack this address
 
-import type { Listener, Network } from '../../raft/index.js';
+import type { Listener, Network } from '../../raft/internal.js';
 import { isLoopback, parseHost } from './host.js';
 
 export interface BindAddress {

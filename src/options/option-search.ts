@@ -1,6 +1,6 @@
 // Collects the options that match the patterns of CONFIG GET.
 
-import { matchesGlob } from '../../sqlite-sm/index.js';
+import { matchesGlob } from '../../sqlite-sm/internal.js';
 
 /** The wildcards of a longer pattern come after more bytes than any name has. */
 const patternBytesMax = 1024;

@@ -5,7 +5,7 @@
 // `HOLT_BUS_SECRET_FILE`. Where Redis has a parameter of the same name, it means the same unless
 // the row says otherwise.
 
-import { evictionPolicies, rdbFormats } from '../../sqlite-sm/index.js';
+import { evictionPolicies, rdbFormats } from '../../sqlite-sm/internal.js';
 import { outputLimitsDefault } from './output-limits.js';
 
 export type OptionValue = string | number;

@@ -2,8 +2,8 @@
 // same: redis-benchmark asks for `save` and `appendonly` before it begins, StackExchange.Redis asks
 // for `databases` and `replica-read-only`, and programs written for Redis set sizes and limits.
 
-import { defaultRequestLimits } from '../../resp/index.js';
-import { databaseCount } from '../../sqlite-sm/index.js';
+import { defaultRequestLimits } from '../../resp/internal.js';
+import { databaseCount } from '../../sqlite-sm/internal.js';
 import type { LogLevel, OptionRow, OptionValue } from './options.js';
 
 /** `default` is the value, and `meaning` says why it is so. */

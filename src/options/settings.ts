@@ -5,7 +5,7 @@
 //
 //   CONFIG SET ─▶ set ─▶ publish ─▶ Server ─▶ take, at the proxy and at every replica
 
-import { type ErrorReply, errorReply } from '../../resp/index.js';
+import { type ErrorReply, errorReply } from '../../resp/internal.js';
 import { exposedHost, parseBind } from './bind-addresses.js';
 import { OptionSearch } from './option-search.js';
 import { OptionValueError, parseOption } from './option-values.js';

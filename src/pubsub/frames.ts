@@ -11,7 +11,7 @@
 //   answer                 number: of the question; body: the reply
 //   pong
 
-import { packedReplyLength, packReply, type Reply, unpackReply } from '../../resp/index.js';
+import { packedReplyLength, packReply, type Reply, unpackReply } from '../../resp/internal.js';
 import {
   encodeFrame,
   type Frame,

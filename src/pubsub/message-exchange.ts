@@ -1,7 +1,7 @@
 // How a port reaches the subscribers of all other ports, at this server and at others. The exchange
 // itself is in `message-hub.ts`.
 
-import type { Reply } from '../../resp/index.js';
+import type { Reply } from '../../resp/internal.js';
 
 /** A message that a client sends by PUBLISH or SPUBLISH. The bytes are valid during a call. */
 export interface Message {

@@ -7,8 +7,8 @@
 // nothing that is published afterwards. The messages of a turn of the loop are sent in one write,
 // the same bytes to all servers.
 
-import type { Connection, ReplicaId, Timers } from '../../raft/index.js';
-import { MalformedReplyError, type Reply } from '../../resp/index.js';
+import type { Connection, ReplicaId, Timers } from '../../raft/internal.js';
+import { MalformedReplyError, type Reply } from '../../resp/internal.js';
 import type { ClusterView, ServerRecord } from '../cluster/index.js';
 import { type Frame, FrameError, FrameReader, numberedFrames } from '../link/index.js';
 import {

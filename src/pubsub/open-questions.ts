@@ -1,7 +1,7 @@
 // Questions to other servers that were not answered by all of them yet. Each has a number, and the
 // numbers rise.
 
-import type { Reply } from '../../resp/index.js';
+import type { Reply } from '../../resp/internal.js';
 
 interface OpenQuestion {
   readonly onAnswer: (answer: Reply) => void;

@@ -5,8 +5,8 @@
 //   dialling ──▶ open ──▶ waiting ──▶ dialling …
 
 import assert from 'node:assert/strict';
-import { type Connection, Silence, type Timers } from '../../raft/index.js';
-import { MalformedReplyError, type Reply, unpackReply } from '../../resp/index.js';
+import { type Connection, Silence, type Timers } from '../../raft/internal.js';
+import { MalformedReplyError, type Reply, unpackReply } from '../../resp/internal.js';
 import { FrameError, FrameReader, numberedFrames } from '../link/index.js';
 import { messageKind, pingFrame } from './frames.js';
 

@@ -3,8 +3,8 @@
 // A port counts its subscribed names in shared memory before it confirms a subscription. So the
 // main thread can skip a port without subscribers, and does not wait for its thread.
 
-import type { Timers } from '../../raft/index.js';
-import type { Reply } from '../../resp/index.js';
+import type { Timers } from '../../raft/internal.js';
+import type { Reply } from '../../resp/internal.js';
 import type { Calls } from '../threads/index.js';
 import type { ExchangeMember, ExchangePort, Message, MessageExchange } from './message-exchange.js';
 

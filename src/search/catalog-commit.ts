@@ -6,7 +6,7 @@ import {
   packedReply,
   type Reply,
   unpackReply,
-} from '../../resp/index.js';
+} from '../../resp/internal.js';
 import {
   awaited,
   type CatalogChange,
@@ -16,7 +16,7 @@ import {
   singleShardSlot,
   type Task,
   writeKind,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import { coordinatorOf } from '../cluster/index.js';
 import {
   clusterDownReply,

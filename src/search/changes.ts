@@ -1,7 +1,7 @@
 // The commands that change the catalog. Each reads the index first, and then commits its change on
 // the condition that the index is still the same. So a refusal costs no log entry.
 
-import { type ErrorReply, errorReply, isErrorReply, type Reply } from '../../resp/index.js';
+import { type ErrorReply, errorReply, isErrorReply, type Reply } from '../../resp/internal.js';
 import {
   Arguments,
   bytesOfArguments,
@@ -18,7 +18,7 @@ import {
   type Task,
   unknownIndex,
   withFields,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import { awaitDeletion, commit } from './catalog-commit.js';
 import { type ClientCall, randomToken, type SearchClient, type SearchContext } from './context.js';
 import { noPermission, Query } from './query.js';

@@ -1,4 +1,4 @@
-import type { Scheduler } from '../../sqlite-sm/index.js';
+import type { Scheduler } from '../../sqlite-sm/internal.js';
 import type { ServerOptions } from '../options/index.js';
 import type { GroupAccess } from './group-access.js';
 

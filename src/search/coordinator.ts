@@ -1,7 +1,7 @@
 // Runs the search commands of one port, for the whole cluster.
 
-import { type ErrorReply, errorReply, type Reply } from '../../resp/index.js';
-import { type Guard, Scheduler, SearchError, type Task } from '../../sqlite-sm/index.js';
+import { type ErrorReply, errorReply, type Reply } from '../../resp/internal.js';
+import { type Guard, Scheduler, SearchError, type Task } from '../../sqlite-sm/internal.js';
 import type { CrossGroupTransaction } from '../transactions/index.js';
 import { changeCatalog } from './changes.js';
 import type { ClientCall, SearchClient, SearchContext } from './context.js';

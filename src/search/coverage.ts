@@ -1,6 +1,6 @@
 // Slots move while the groups are asked, so the slots of their answers decide whether these count.
 
-import { type SlotRange, slotCount } from '../../sqlite-sm/index.js';
+import { type SlotRange, slotCount } from '../../sqlite-sm/internal.js';
 
 /** Whether each slot is in exactly one of the answers. `slot`: only this one is needed. */
 export function covers(answers: readonly (readonly SlotRange[])[], slot?: number): boolean {

@@ -1,7 +1,7 @@
 // FT.AGGREGATE WITHCURSOR and FT.CURSOR at their coordinator. The rows behind the first page go to
 // the leader of a group, whose number is in the low bits of the cursor.
 
-import { errorReply, isErrorReply, type Reply } from '../../resp/index.js';
+import { errorReply, isErrorReply, type Reply } from '../../resp/internal.js';
 import {
   Arguments,
   aggregateReply,
@@ -12,7 +12,7 @@ import {
   packSearchRequest,
   type SearchRequest,
   type Task,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import { randomToken, type SearchClient, type SearchContext } from './context.js';
 
 const groupsMax = 2 ** 14;

@@ -3,9 +3,9 @@
 // It has links of its own. A search may take seconds, and on a base port's links it would keep the
 // replies to all later commands from being confirmed.
 
-import type { Timers } from '../../raft/index.js';
-import { isErrorReply, type Reply } from '../../resp/index.js';
-import { featureVersions, readKind } from '../../sqlite-sm/index.js';
+import type { Timers } from '../../raft/internal.js';
+import { isErrorReply, type Reply } from '../../resp/internal.js';
+import { featureVersions, readKind } from '../../sqlite-sm/internal.js';
 import type { ClusterView } from '../cluster/index.js';
 import {
   encodedCommand,

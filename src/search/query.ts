@@ -5,7 +5,7 @@
 // Counts are needed only for scores, and only with several groups. It begins anew if the answers do
 // not cover every slot exactly once, or are of different definitions of an index.
 
-import { type ErrorReply, errorReply, isErrorReply, type Reply } from '../../resp/index.js';
+import { type ErrorReply, errorReply, isErrorReply, type Reply } from '../../resp/internal.js';
 import {
   askAgain,
   type Call,
@@ -20,7 +20,7 @@ import {
   SearchError,
   singleShardSlot,
   type Task,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import { crossSlotReply } from '../link/index.js';
 import {
   type CrossGroupTransaction,

@@ -1,6 +1,6 @@
 // How a thread connects to other servers, and proves that it belongs to the cluster.
 
-import { EncryptedNetwork } from '../../raft/index.js';
+import { EncryptedNetwork } from '../../raft/internal.js';
 import { type ClusterMap, introductionText, isProofOfAsking } from '../cluster/index.js';
 import { foundingPlanOf, type Identity, serverOf } from '../datadir/index.js';
 import type { ClusterAccess } from '../frontend/index.js';

@@ -6,7 +6,7 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { nodeTimers } from '../../raft/index.js';
+import { nodeTimers } from '../../raft/internal.js';
 import { linesOf, readFileIfExists } from '../disk/index.js';
 import type { Logger } from '../group/index.js';
 import type { ServerOptions } from '../options/index.js';

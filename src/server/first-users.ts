@@ -6,7 +6,7 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { Timers } from '../../raft/index.js';
+import type { Timers } from '../../raft/internal.js';
 import type { ClusterMap } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { type ClusterAccess, commandRights, readUserFile } from '../frontend/index.js';

@@ -3,7 +3,12 @@
 
 import fs from 'node:fs';
 import { dirname } from 'node:path';
-import { type EncryptedNetwork, type Listener, nodeEffects, nodeFiles } from '../../raft/index.js';
+import {
+  type EncryptedNetwork,
+  type Listener,
+  nodeEffects,
+  nodeFiles,
+} from '../../raft/internal.js';
 import { makeServer } from '../admin/index.js';
 import { busPortOffset, candidateText, type Introduction } from '../cluster/index.js';
 import { foundersOf, isFoundingPermitted } from '../config/index.js';

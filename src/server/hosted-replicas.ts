@@ -11,7 +11,7 @@
 // have forgotten its votes.
 
 import fs from 'node:fs';
-import { createStorage, nodeChance, nodeDescriptors, nodeFiles } from '../../raft/index.js';
+import { createStorage, nodeChance, nodeDescriptors, nodeFiles } from '../../raft/internal.js';
 import {
   asMember,
   type ClusterMap,

@@ -12,7 +12,7 @@ import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type EncryptedNetwork, nodeFiles } from '../../raft/index.js';
+import { type EncryptedNetwork, nodeFiles } from '../../raft/internal.js';
 import {
   askIntroduction,
   type Introduction,

@@ -8,7 +8,7 @@
 // - when it is idle and has grown by more than its data
 // - when much of its data was deleted
 
-import type { Timers } from '../../raft/index.js';
+import type { Timers } from '../../raft/internal.js';
 import type { MemoryShares } from '../options/index.js';
 
 export interface MemoryReleaseOptions {

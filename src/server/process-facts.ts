@@ -6,8 +6,8 @@
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import os from 'node:os';
-import { nodeClock } from '../../raft/index.js';
-import type { MemoryBudget } from '../../sqlite-sm/index.js';
+import { nodeClock } from '../../raft/internal.js';
+import type { MemoryBudget } from '../../sqlite-sm/internal.js';
 import { unlessHidden } from '../disk/index.js';
 import type { ProcessFacts } from '../frontend/index.js';
 import { cgroupMemoryBytes } from './cgroup.js';

@@ -1,7 +1,7 @@
 // What a server needs before it listens: a password and a secret beyond loopback, and certificates
 // that fit its options.
 
-import { nodeClock } from '../../raft/index.js';
+import { nodeClock } from '../../raft/internal.js';
 import { DirectoryError } from '../disk/index.js';
 import { ServerCertificates } from '../frontend/index.js';
 import type { Logger } from '../group/index.js';

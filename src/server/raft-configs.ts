@@ -1,7 +1,7 @@
 // What the replicas of a server, and its replica of the metadata group, take from its options.
 
 import { getHeapStatistics } from 'node:v8';
-import { type RaftOptions, resolveRaftOptions } from '../../raft/index.js';
+import { type RaftOptions, resolveRaftOptions } from '../../raft/internal.js';
 import type { ClusterMap } from '../cluster/index.js';
 import {
   groupDirectory,

@@ -2,7 +2,7 @@
 // offers to the backups of all servers.
 
 import { resolve } from 'node:path';
-import { type Connection, nodeClock, nodeTimers } from '../../raft/index.js';
+import { type Connection, nodeClock, nodeTimers } from '../../raft/internal.js';
 import {
   type BackupFacts,
   type BackupJob,

@@ -1,8 +1,8 @@
 // The limits of a server for memory, threads and clients, as far as its machine allows them.
 
 import { availableParallelism } from 'node:os';
-import { nodeClock, nodeDescriptors, nodeTimers } from '../../raft/index.js';
-import { trimAllocator } from '../../sqlite-sm/index.js';
+import { nodeClock, nodeDescriptors, nodeTimers } from '../../raft/internal.js';
+import { trimAllocator } from '../../sqlite-sm/internal.js';
 import { collectGarbage } from '../disk/index.js';
 import { type Logger, memoryBudget } from '../group/index.js';
 import { memoryShares, memorySharesOf, type ServerOptions } from '../options/index.js';

@@ -1,6 +1,12 @@
 // The connections of a server's proxy, exports and hub of messages to other servers.
 
-import { dialOwner, type Network, nodeClock, nodeEffects, nodeTimers } from '../../raft/index.js';
+import {
+  dialOwner,
+  type Network,
+  nodeClock,
+  nodeEffects,
+  nodeTimers,
+} from '../../raft/internal.js';
 import type { ClusterView, ServerRecord } from '../cluster/index.js';
 import { Exports, type ExportsOptions, exportTopic, RedisReplicas } from '../export/index.js';
 import type { Logger } from '../group/index.js';

@@ -14,7 +14,7 @@ import {
   nodeEffects,
   nodeFiles,
   nodeTimers,
-} from '../../raft/index.js';
+} from '../../raft/internal.js';
 import {
   announcedMembers,
   type ClusterMap,

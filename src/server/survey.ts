@@ -1,7 +1,7 @@
 // Asks the founders, and all servers under the cluster's name, whether they have a cluster.
 
 import { lookup } from 'node:dns/promises';
-import type { EncryptedNetwork, Introduced } from '../../raft/index.js';
+import type { EncryptedNetwork, Introduced } from '../../raft/internal.js';
 import { busPortOffset, readCandidate, readIntroduction } from '../cluster/index.js';
 import type { Candidate, Reply, Survey } from '../metadata/index.js';
 import { type Address, addressText, parseAddress } from '../options/index.js';

@@ -1,6 +1,6 @@
 // The measurements of a port's commands. INFO, LATENCY and SLOWLOG show them.
 
-import type { Clock, Timers } from '../../raft/index.js';
+import type { Clock, Timers } from '../../raft/internal.js';
 import { AccessLog } from './access-log.js';
 import { ExecutionTimes, type Thresholds } from './execution-times.js';
 import { type LatencyEventName, LatencyMonitor } from './latency-monitor.js';

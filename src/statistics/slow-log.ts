@@ -1,6 +1,6 @@
 // The slowest commands on this server, newest first, for SLOWLOG.
 
-import type { Reply } from '../../resp/index.js';
+import type { Reply } from '../../resp/internal.js';
 
 export interface SlowLogEntry {
   readonly id: number;

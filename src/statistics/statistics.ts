@@ -1,6 +1,6 @@
 // Counters of a replica or proxy, since its start or CONFIG RESETSTAT.
 
-import { KeyspaceCounts } from '../../sqlite-sm/index.js';
+import { KeyspaceCounts } from '../../sqlite-sm/internal.js';
 import { HotKeys } from './hot-keys.js';
 import { RequestTimes } from './request-times.js';
 import { TimeHistogram } from './time-histogram.js';

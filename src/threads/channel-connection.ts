@@ -1,6 +1,6 @@
 // A stream of a channel as a `Connection`, so that links run between threads as over the bus.
 
-import type { Connection } from '../../raft/index.js';
+import type { Connection } from '../../raft/internal.js';
 import type { Channel, Receiver } from './channel.js';
 import { copyOf } from './ring.js';
 

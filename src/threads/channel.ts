@@ -4,7 +4,7 @@
 // each side first sets its flag and then checks the ring again, while the peer first changes the
 // ring and then checks the flag.
 
-import type { Timers } from '../../raft/index.js';
+import type { Timers } from '../../raft/internal.js';
 import { type RecordReader, Ring } from './ring.js';
 
 /** Both threads get the same. */

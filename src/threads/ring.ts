@@ -7,7 +7,7 @@
 // memory, a filler takes that space. The counters wrap around at 2^32.
 
 import assert from 'node:assert/strict';
-import { viewOf } from '../../resp/index.js';
+import { viewOf } from '../../resp/internal.js';
 
 const writtenAt = 0;
 const readAt = 32;

@@ -6,7 +6,7 @@
 
 import { randomUUID } from 'node:crypto';
 import net from 'node:net';
-import { nodeDescriptors } from '../../raft/index.js';
+import { nodeDescriptors } from '../../raft/internal.js';
 
 /** What Node.js keeps in `socket._handle`. */
 export interface SocketHandle {

@@ -5,7 +5,7 @@
 //   contents   a command needs keys of several groups at once, or is a script. A group gets the
 //              list of its keys, and the coordinator runs the transaction
 
-import { type ErrorReply, isErrorReply, type Reply } from '../../resp/index.js';
+import { type ErrorReply, isErrorReply, type Reply } from '../../resp/internal.js';
 import {
   type Command,
   commandByteLength,
@@ -20,7 +20,7 @@ import {
   transactionByteLength,
   usedKeys,
   writeKind,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import type { ClusterView } from '../cluster/index.js';
 import { commandOf, isGrowing } from '../link/index.js';
 import { firstGuess, type Guess, type Placeholders } from './element-moves.js';

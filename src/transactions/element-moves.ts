@@ -7,8 +7,8 @@
 //   RPOPLPUSH a b   ─▶   RPOP a → "x"   LPUSH b <placeholder>   wrong element
 //                   ─▶   RPOP a → "x"   LPUSH b x               confirmed
 
-import { errors, isErrorReply, nullArrayReply, type Reply } from '../../resp/index.js';
-import { type Command, commandKeys } from '../../sqlite-sm/index.js';
+import { errors, isErrorReply, nullArrayReply, type Reply } from '../../resp/internal.js';
+import { type Command, commandKeys } from '../../sqlite-sm/internal.js';
 import { withFewerKeys } from './fewer-keys.js';
 
 type Args = readonly Buffer[];

@@ -1,7 +1,7 @@
 // A command that waits for any of its keys, for only some of them.
 
 import { Buffer } from 'node:buffer';
-import { type Command, commandKeys } from '../../sqlite-sm/index.js';
+import { type Command, commandKeys } from '../../sqlite-sm/internal.js';
 
 /**
  * For BLPOP and its like, XREAD and XREADGROUP, with valid arguments. The result takes the places

@@ -4,13 +4,13 @@
 // Each group runs its piece with all of its slots locked. The coordinator names the slots, and a
 // group that does not own them all defers the transaction. So no key is missed while slots move.
 
-import { type ErrorReply, errorReply, type Reply } from '../../resp/index.js';
+import { type ErrorReply, errorReply, type Reply } from '../../resp/internal.js';
 import {
   type Command,
   type DecodedCommand,
   type SlotRange,
   slotCount,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import type { ClusterView } from '../cluster/index.js';
 import { commandOf, isKeyless, slotsOf } from '../link/index.js';
 import { spreadOverGroups } from './spread.js';

@@ -6,14 +6,14 @@
 // Release 0.5.0 reads the first four bytes as one number of tries, and runs a transaction that
 // copies keys alone when that is high. So only a newer coordinator is sent a `History`.
 
-import { isErrorReply, type Reply } from '../../resp/index.js';
+import { isErrorReply, type Reply } from '../../resp/internal.js';
 import {
   addPermissions,
   type DecodedTransaction,
   decodeRecord,
   type Refusal,
   transactionKind,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import { FrameError } from '../link/index.js';
 import { type CrossGroupTransaction, recordOf } from './division.js';
 

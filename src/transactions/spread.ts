@@ -12,7 +12,7 @@ import {
   simpleString,
   withoutBulks,
   wrongArity,
-} from '../../resp/index.js';
+} from '../../resp/internal.js';
 import {
   type Command,
   commandKeys,
@@ -21,7 +21,7 @@ import {
   keySlot,
   type PackedSums,
   slotCount,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import type { ClusterView } from '../cluster/index.js';
 import { crossSlotReply } from '../link/index.js';
 

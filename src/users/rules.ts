@@ -1,7 +1,7 @@
 // What the port does with the rules of ACL SETUSER before they go into the log: it finds mistakes,
 // and replaces passwords by their hashes, so that no password leaves the server that got it.
 
-import { databaseCount } from '../../sqlite-sm/index.js';
+import { databaseCount } from '../../sqlite-sm/internal.js';
 import type { CommandRights } from './command-rights.js';
 import {
   allowsAllKeys,

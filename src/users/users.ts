@@ -6,7 +6,7 @@
 
 import { timingSafeEqual } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { encodePermissions, type Grant, type Permissions } from '../../sqlite-sm/index.js';
+import { encodePermissions, type Grant, type Permissions } from '../../sqlite-sm/internal.js';
 import type { CommandRights } from './command-rights.js';
 import {
   allowsAllKeys,

@@ -4,7 +4,7 @@
 // it was chosen stays, because an acknowledged write may have changed it.
 
 import { Buffer } from 'node:buffer';
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 import { internalCommand } from '../../keyspace/command-api/rows.js';
 import type { Victim } from '../../keyspace/eviction.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';

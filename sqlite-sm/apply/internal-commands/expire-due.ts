@@ -4,7 +4,7 @@
 // replicas delete the same keys, and a key that was extended before this entry is not due in it.
 // https://redis.io/docs/latest/commands/expire/#how-redis-expires-keys
 
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 import { internalCommand } from '../../keyspace/command-api/rows.js';
 import { removeDue } from '../../keyspace/due-keys.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';

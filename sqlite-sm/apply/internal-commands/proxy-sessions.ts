@@ -2,7 +2,7 @@
 // Only the leader proposes these commands; no client can send them.
 
 import { Buffer } from 'node:buffer';
-import { errors, type Reply } from '../../../resp/index.js';
+import { errors, type Reply } from '../../../resp/internal.js';
 import { parseInteger } from '../../base/integers.js';
 import { internalCommand } from '../../keyspace/command-api/rows.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';

@@ -2,7 +2,7 @@
 // cannot send it.
 
 import { Buffer } from 'node:buffer';
-import { errors, type Reply } from '../../../resp/index.js';
+import { errors, type Reply } from '../../../resp/internal.js';
 import { FatalMachineError } from '../../base/errors.js';
 import { parseInteger } from '../../base/integers.js';
 import { applyVersionMax } from '../../base/versions.js';

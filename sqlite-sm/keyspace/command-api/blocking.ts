@@ -5,7 +5,7 @@
 // commands as they are.
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, type Reply } from '../../../resp/index.js';
+import { type ErrorReply, errorReply, type Reply } from '../../../resp/internal.js';
 import { infinite, parseLongDouble } from '../../base/long-double.js';
 import type { Keyspace } from '../keyspace.js';
 import type { Awaited, DataCommand, KeySpec } from './table.js';

@@ -2,7 +2,7 @@
 // without them.
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 
 /** The letters of the option. `K` and `E` are no classes, and `A` stands for several. */
 export type EventClass = '$' | 'd' | 'e' | 'g' | 'h' | 'l' | 'm' | 'n' | 's' | 't' | 'x' | 'z';

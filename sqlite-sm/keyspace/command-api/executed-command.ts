@@ -2,7 +2,7 @@
 // are collected only while `onKeyChanges` is set, and no result depends on them.
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 import type { KeyChange } from '../key-changes.js';
 import type { Command } from './table.js';
 

@@ -1,6 +1,6 @@
 // HELP of the containers among the data commands.
 
-import { type Reply, simpleString } from '../../../resp/index.js';
+import { type Reply, simpleString } from '../../../resp/internal.js';
 import { featuresAt } from '../../base/versions.js';
 import type { Keyspace } from '../keyspace.js';
 import { type HelpedContainer, releasedHelp } from './released-help.js';

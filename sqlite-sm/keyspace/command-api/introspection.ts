@@ -14,7 +14,7 @@ import {
   type Reply,
   setReply,
   simpleString,
-} from '../../../resp/index.js';
+} from '../../../resp/internal.js';
 import { matchesGlob } from '../../base/glob.js';
 import type * as arg from './argument-docs.js';
 import {

@@ -1,7 +1,7 @@
 // The arguments of LMPOP, ZMPOP and their blocking forms: `numkeys key [key …] end [COUNT count]`.
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, errors } from '../../../resp/index.js';
+import { type ErrorReply, errorReply, errors } from '../../../resp/internal.js';
 import { parseInteger } from '../../base/integers.js';
 import * as arg from './argument-docs.js';
 import { isWord } from './arguments.js';

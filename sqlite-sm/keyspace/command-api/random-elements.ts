@@ -11,7 +11,7 @@ import {
   errors,
   pairsReply,
   type Reply,
-} from '../../../resp/index.js';
+} from '../../../resp/internal.js';
 import { parseInteger } from '../../base/integers.js';
 import { featuresAt } from '../../base/versions.js';
 import type { Collection, CollectionType } from '../containers/collection-type.js';

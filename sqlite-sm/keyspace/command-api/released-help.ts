@@ -1,7 +1,7 @@
 // The answers of HELP in an entry of a group with older releases. A script may store the reply, so
 // all replicas give the same one.
 
-import { type Reply, simpleString } from '../../../resp/index.js';
+import { type Reply, simpleString } from '../../../resp/internal.js';
 import { featuresAt } from '../../base/versions.js';
 
 const linesOf = {

@@ -2,7 +2,7 @@
 // memory than its place in the answer needs.
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 
 /**
  * A short answer is made again, which is quicker than remembering it. So many bytes take little

@@ -5,7 +5,7 @@
 // reply and the cost that the command's `run` gives it.
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 import { storedTypeOf } from '../../base/type-codes.js';
 import type { Collection, CollectionType } from '../containers/collection-type.js';
 import type { Keyspace } from '../keyspace.js';

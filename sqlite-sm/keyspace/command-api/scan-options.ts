@@ -1,7 +1,7 @@
 // The arguments of SCAN, HSCAN, SSCAN and ZSCAN.
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, errors, type Reply } from '../../../resp/index.js';
+import { type ErrorReply, errorReply, errors, type Reply } from '../../../resp/internal.js';
 import type { Element } from '../../base/element.js';
 import { isMatchAll, matchesGlob } from '../../base/glob.js';
 import { parseInteger } from '../../base/integers.js';

@@ -7,7 +7,7 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, type Reply, wrongArity } from '../../../resp/index.js';
+import { type ErrorReply, errorReply, type Reply, wrongArity } from '../../../resp/internal.js';
 import { loneCommandFactor, recordLimits } from '../../base/budget.js';
 import { parseInteger } from '../../base/integers.js';
 import { plainArguments } from '../../base/lazy-arguments.js';

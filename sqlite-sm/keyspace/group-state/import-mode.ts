@@ -2,7 +2,7 @@
 // importer writes then, nothing expires or is evicted, and no slots move. `holt failback` uses the
 // same state to close a group for writes.
 
-import { type ErrorReply, errorReply } from '../../../resp/index.js';
+import { type ErrorReply, errorReply } from '../../../resp/internal.js';
 import type { Undo } from '../../memory/undo.js';
 
 /** Its JSON is in live.db, so the names of its fields stay. */

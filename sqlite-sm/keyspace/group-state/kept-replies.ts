@@ -1,7 +1,7 @@
 // The unconfirmed replies of a session. They are added and forgotten in the order of their numbers,
 // once per command on every replica, so they are a queue and not a map.
 
-import { packedReplyLength, type Reply } from '../../../resp/index.js';
+import { packedReplyLength, type Reply } from '../../../resp/internal.js';
 
 export class KeptReplies {
   /** The sum of their `keptLength`. */

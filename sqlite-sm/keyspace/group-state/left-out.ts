@@ -4,7 +4,7 @@
 // The records that were passed over are part of the state: a replica that lacks such a record here
 // has executed it, and its state is not that of the others.
 
-import { errorReply, type Reply } from '../../../resp/index.js';
+import { errorReply, type Reply } from '../../../resp/internal.js';
 import type { RecordPlace } from '../../base/command-codec.js';
 
 /** Whether the client sends the command again is for a person to decide. */

@@ -27,7 +27,7 @@ import {
   packedReply,
   type Reply,
   unpackKept,
-} from '../../../resp/index.js';
+} from '../../../resp/internal.js';
 import type { CommandNumbers } from '../../base/command-codec.js';
 import type { Undo } from '../../memory/undo.js';
 import type { SessionRow } from '../../storage/disk/disk.js';

@@ -4,7 +4,7 @@
 // leader may log it several times, and it runs until it finds something. That reply is kept, so
 // later copies do nothing, and the proxy can get it from the next leader.
 
-import { isErrorReply, type Reply } from '../../../resp/index.js';
+import { isErrorReply, type Reply } from '../../../resp/internal.js';
 import { keptLength } from './kept-replies.js';
 
 /** Above all numbers of commands. In a log only with the feature `delegatedWaits`. */

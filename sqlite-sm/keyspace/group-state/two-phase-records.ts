@@ -4,7 +4,7 @@
 // packs. What is read has views of the bytes.
 
 import { Buffer } from 'node:buffer';
-import { packedReply, type Reply, unpackReply } from '../../../resp/index.js';
+import { packedReply, type Reply, unpackReply } from '../../../resp/internal.js';
 import type { CommandNumbers } from '../../base/command-codec.js';
 import type { EventClass, KeyEvent } from '../command-api/event-rules.js';
 

@@ -5,7 +5,7 @@
 //   coordinator   decide ──▶ unacknowledged ──a later decision──▶ forgotten
 
 import { Buffer } from 'node:buffer';
-import { errorReply, packedReply, unpackReply } from '../../../resp/index.js';
+import { errorReply, packedReply, unpackReply } from '../../../resp/internal.js';
 import type { Undo } from '../../memory/undo.js';
 import {
   type Decision,

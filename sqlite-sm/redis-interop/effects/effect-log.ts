@@ -2,7 +2,7 @@
 // marks that order them with those of other groups (src/export/follow/merge.ts).
 
 import { Buffer } from 'node:buffer';
-import { encodeReply } from '../../../resp/index.js';
+import { encodeReply } from '../../../resp/internal.js';
 import { putBytes } from '../../base/bytes.js';
 import { databaseCount } from '../../base/command-codec.js';
 import { firstSingleShardDatabase } from '../../base/slot.js';

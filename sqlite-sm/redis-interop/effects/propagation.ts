@@ -4,7 +4,7 @@
 // them only disconnects the Redis replicas.
 
 import type { Buffer } from 'node:buffer';
-import { isErrorReply, type Reply } from '../../../resp/index.js';
+import { isErrorReply, type Reply } from '../../../resp/internal.js';
 import { idOfKey, type NamedKey } from '../../base/named-key.js';
 import { slotOf } from '../../base/slot.js';
 import type { ElementNote } from '../../keyspace/containers/collection-data.js';

@@ -12,7 +12,7 @@ import {
   okReply,
   type Reply,
   withoutBulks,
-} from '../../../resp/index.js';
+} from '../../../resp/internal.js';
 import { type DecodedCommand, decodeCommand } from '../../base/command-codec.js';
 import { FatalMachineError } from '../../base/errors.js';
 import { parseInteger } from '../../base/integers.js';

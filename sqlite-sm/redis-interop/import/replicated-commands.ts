@@ -3,7 +3,7 @@
 // expiry times must be absolute.
 
 import type { Buffer } from 'node:buffer';
-import { errorReply, type Reply } from '../../../resp/index.js';
+import { errorReply, type Reply } from '../../../resp/internal.js';
 import { isWord } from '../../keyspace/command-api/arguments.js';
 import { type Command, findSubcommand } from '../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';

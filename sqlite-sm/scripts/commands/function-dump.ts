@@ -3,7 +3,7 @@
 //   opcode │ source │ opcode │ source … │ footer (rdb/footer.ts)
 
 import { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, okReply, type Reply } from '../../../resp/index.js';
+import { type ErrorReply, errorReply, okReply, type Reply } from '../../../resp/internal.js';
 import { assertFitsRow } from '../../base/row-limit.js';
 import { isWord } from '../../keyspace/command-api/arguments.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';

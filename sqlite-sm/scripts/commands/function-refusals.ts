@@ -1,7 +1,7 @@
 // Refusals that several subcommands of FUNCTION have in common.
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply } from '../../../resp/index.js';
+import { type ErrorReply, errorReply } from '../../../resp/internal.js';
 import { functionsOf } from '../../keyspace/group-state/library-store.js';
 import type { Library } from '../../script-compiler/library.js';
 

@@ -8,7 +8,7 @@ import {
   type Reply,
   setReply,
   simpleString,
-} from '../../../resp/index.js';
+} from '../../../resp/internal.js';
 import { matchesGlob } from '../../base/glob.js';
 import { featuresAt } from '../../base/versions.js';
 import * as arg from '../../keyspace/command-api/argument-docs.js';

@@ -1,7 +1,13 @@
 // Scripts in Lua. https://redis.io/docs/latest/commands/?group=scripting
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, errors, okReply, type Reply } from '../../../resp/index.js';
+import {
+  type ErrorReply,
+  errorReply,
+  errors,
+  okReply,
+  type Reply,
+} from '../../../resp/internal.js';
 import { parseInteger } from '../../base/integers.js';
 import * as arg from '../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../keyspace/command-api/arguments.js';

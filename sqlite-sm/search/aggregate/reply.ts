@@ -1,4 +1,9 @@
-import { mapReply, type ProtocolVersion, type Reply, simpleString } from '../../../resp/index.js';
+import {
+  mapReply,
+  type ProtocolVersion,
+  type Reply,
+  simpleString,
+} from '../../../resp/internal.js';
 import type { Work } from '../../base/work.js';
 import { EncodedElements } from '../base/encoded-elements.js';
 import { itemsPerSlice, itemTags, type PackedRows, rowLengthBytes } from './packed-rows.js';

@@ -5,7 +5,7 @@ import {
   type ProtocolVersion,
   type Reply,
   ReplyBuffer,
-} from '../../../resp/index.js';
+} from '../../../resp/internal.js';
 import { SearchError } from './errors.js';
 
 const replyBytesMax = 64 * 1024 * 1024;

@@ -1,7 +1,7 @@
 // FT.AGGREGATE: feeds the matches of a query to the pipeline of `aggregate/`.
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 import { GroupPart } from '../aggregate/group-part.js';
 import { mergeParts, nearestRows } from '../aggregate/merge.js';
 import { aggregateReply } from '../aggregate/reply.js';

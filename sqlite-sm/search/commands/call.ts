@@ -1,7 +1,7 @@
 // A command that reads indexes. Its coordinator and each group parse it alike. Each group makes a
 // part, and the coordinator merges the parts.
 
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 import type { Work } from '../../base/work.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import type { PackedRows } from '../aggregate/packed-rows.js';

@@ -1,7 +1,7 @@
 // Parses the commands that read indexes. Those that read only the catalog are here too.
 
 import type { Buffer } from 'node:buffer';
-import { setReply } from '../../../resp/index.js';
+import { setReply } from '../../../resp/internal.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
 import { aggregateCall } from './aggregate.js';

@@ -1,7 +1,7 @@
 // FT.EXPLAIN and FT.EXPLAINCLI. For KNN on an HNSW field, each group adds a line with its plan.
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 import type { Work } from '../../base/work.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';

@@ -1,6 +1,6 @@
 // The fields that FT.SEARCH returns for a hit.
 
-import { type BulksReply, BulkWriter } from '../../../resp/index.js';
+import { type BulksReply, BulkWriter } from '../../../resp/internal.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
 import { unquoted } from '../base/document.js';
 import type { StoredDocument } from '../replica/stored-document.js';

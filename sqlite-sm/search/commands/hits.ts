@@ -2,7 +2,7 @@
 // coordinator.
 
 import type { Buffer } from 'node:buffer';
-import type { BulksReply } from '../../../resp/index.js';
+import type { BulksReply } from '../../../resp/internal.js';
 import { type Packer, Unpacker } from '../aggregate/packing.js';
 import type { Bytes } from '../base/bytes.js';
 import type { Best } from '../base/sorting.js';

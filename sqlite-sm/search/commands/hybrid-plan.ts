@@ -2,7 +2,7 @@
 // Only the coordinator can tell their ranks, so it runs the whole pipeline.
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 import type { Work } from '../../base/work.js';
 import { GroupPart, type Loaded } from '../aggregate/group-part.js';
 import { packedBytesMax } from '../aggregate/limits.js';

@@ -4,7 +4,7 @@
 //   hits of VSIM ─▶ the nearest of all groups ┘
 
 import type { Buffer } from 'node:buffer';
-import { double, mapReply, simpleString } from '../../../resp/index.js';
+import { double, mapReply, simpleString } from '../../../resp/internal.js';
 import type { Work } from '../../base/work.js';
 import type { HeldMemory } from '../aggregate/limits.js';
 import { type Choice, mergeParts } from '../aggregate/merge.js';

@@ -1,7 +1,7 @@
 // FT.INFO. Some clients read its reply by position, so it has all of Redis' fields in their order,
 // with 0 for what Holt does not have. https://redis.io/docs/latest/commands/ft.info/
 
-import { double, mapReply, type Reply, simpleString } from '../../../resp/index.js';
+import { double, mapReply, type Reply, simpleString } from '../../../resp/internal.js';
 import type { Work } from '../../base/work.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';

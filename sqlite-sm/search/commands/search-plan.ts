@@ -1,6 +1,6 @@
 // A group's part of FT.SEARCH: it counts the matches, keeps the best ones, and loads their fields.
 
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 import type { Work } from '../../base/work.js';
 import { Packer } from '../aggregate/packing.js';
 import { type Bytes, bufferOf, shown } from '../base/bytes.js';

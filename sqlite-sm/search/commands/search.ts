@@ -1,7 +1,7 @@
 // FT.SEARCH, and how its coordinator makes the reply from the hits of the groups.
 
 import type { Buffer } from 'node:buffer';
-import { double, doubleText, mapReply, type Reply, simpleString } from '../../../resp/index.js';
+import { double, doubleText, mapReply, type Reply, simpleString } from '../../../resp/internal.js';
 import type { Work } from '../../base/work.js';
 import { resultsReply } from '../aggregate/reply.js';
 import { type Bytes, bufferOf, shown } from '../base/bytes.js';

@@ -1,7 +1,7 @@
 // FT.TAGVALS: the tags that documents have in a field.
 
 import type { Buffer } from 'node:buffer';
-import { type Reply, setReply } from '../../../resp/index.js';
+import { type Reply, setReply } from '../../../resp/internal.js';
 import type { Work } from '../../base/work.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';

@@ -2,7 +2,7 @@
 // that any port can read them. They are not replicated, and a change of leader loses them.
 
 import { Buffer } from 'node:buffer';
-import { errorReply, okReply, type Reply } from '../../../resp/index.js';
+import { errorReply, okReply, type Reply } from '../../../resp/internal.js';
 import type { Work } from '../../base/work.js';
 import { pageRowsMax } from '../aggregate/limits.js';
 import { PackedRows } from '../aggregate/packed-rows.js';

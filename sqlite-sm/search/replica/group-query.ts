@@ -7,7 +7,7 @@
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
-import { errorReply, packedReplyLength, type Reply } from '../../../resp/index.js';
+import { errorReply, packedReplyLength, type Reply } from '../../../resp/internal.js';
 import type { Work } from '../../base/work.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import { SearchError } from '../base/errors.js';

@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import type { ErrorReply, Reply } from '../../../resp/index.js';
+import type { ErrorReply, Reply } from '../../../resp/internal.js';
 import type { SlotRange } from '../../base/slot-ranges.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 

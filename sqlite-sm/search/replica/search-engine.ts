@@ -1,7 +1,7 @@
 // Search at one replica: its indexes, and the requests that coordinators send (protocol.ts).
 
 import type { Buffer } from 'node:buffer';
-import { errorReply, okReply, type Reply } from '../../../resp/index.js';
+import { errorReply, okReply, type Reply } from '../../../resp/internal.js';
 import { isFatal } from '../../storage/error-kinds.js';
 import { SearchError } from '../base/errors.js';
 import { Scheduler, type SchedulerOptions, Signal, type Task } from '../base/scheduler.js';

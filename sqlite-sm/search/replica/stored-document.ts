@@ -1,7 +1,7 @@
 // A hash or a JSON document in the keyspace, read within a budget of its own.
 
 import type { Buffer } from 'node:buffer';
-import type { BulkWriter } from '../../../resp/index.js';
+import type { BulkWriter } from '../../../resp/internal.js';
 import type { Budget } from '../../base/budget.js';
 import type { Hash } from '../../types/hash/hash.js';
 import type { JsonText } from '../../types/json/json-text.js';

@@ -1,7 +1,7 @@
 // The part of FT.INFO that comes from the definition. Clients read it by position, so the order is
 // that of Redis.
 
-import { byProtocol, double, mapReply, type Reply } from '../../../resp/index.js';
+import { byProtocol, double, mapReply, type Reply } from '../../../resp/internal.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
 import type { Field, IndexDefinition, VectorField } from './definition.js';
 import { type FlagMembers, fieldFlags } from './field-arguments.js';

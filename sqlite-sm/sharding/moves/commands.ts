@@ -8,7 +8,7 @@
 // All of them may come twice: what has been done is not done again.
 
 import { Buffer } from 'node:buffer';
-import { errorReply, errors, type Reply } from '../../../resp/index.js';
+import { errorReply, errors, type Reply } from '../../../resp/internal.js';
 import { parseInteger } from '../../base/integers.js';
 import { parseSlots, type SlotRange, slotsIn } from '../../base/slot-ranges.js';
 import { featuresAt, versionIf } from '../../base/versions.js';

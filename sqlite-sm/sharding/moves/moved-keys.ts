@@ -11,7 +11,7 @@ import {
   type Reply,
   type TaggedReply,
   unpackReply,
-} from '../../../resp/index.js';
+} from '../../../resp/internal.js';
 import { type Element, makeElement } from '../../base/element.js';
 import { applyVersionMax } from '../../base/versions.js';
 import type { Expiry } from '../../memory/entries.js';

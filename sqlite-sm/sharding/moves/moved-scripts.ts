@@ -5,7 +5,7 @@
 
 import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
-import { packedReply, unpackReply } from '../../../resp/index.js';
+import { packedReply, unpackReply } from '../../../resp/internal.js';
 import { functionsOf } from '../../keyspace/group-state/library-store.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { Library } from '../../script-compiler/library.js';

@@ -4,7 +4,7 @@
 //   the coordinator          ─▶ decide ─▶
 
 import { Buffer } from 'node:buffer';
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 import { writeKind } from '../../base/command-codec.js';
 import { featureVersions } from '../../base/versions.js';
 import type { KeyEvents } from '../../keyspace/command-api/event-rules.js';

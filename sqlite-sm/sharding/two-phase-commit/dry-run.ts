@@ -13,7 +13,7 @@ import {
   type Reply,
   withoutBulks,
   wrongArity,
-} from '../../../resp/index.js';
+} from '../../../resp/internal.js';
 import { BeyondBudgetError, recordLimits } from '../../base/budget.js';
 import { type DecodedTransaction, decodeRecord } from '../../base/command-codec.js';
 import { DrawnNumbers } from '../../base/drawn-numbers.js';

@@ -12,7 +12,7 @@
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
-import { viewOf } from '../../../resp/index.js';
+import { viewOf } from '../../../resp/internal.js';
 import type { Database, RowStatement, SqlValue, WriteStatement } from '../database.js';
 import {
   type ElementTable,

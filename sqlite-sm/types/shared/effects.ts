@@ -1,7 +1,7 @@
 // What the types need to tell a Redis replica of their writes (redis-interop/effects/).
 
 import type { Buffer } from 'node:buffer';
-import { type Reply, withoutBulks } from '../../../resp/index.js';
+import { type Reply, withoutBulks } from '../../../resp/internal.js';
 import type { NamedKey } from '../../base/named-key.js';
 import type { ElementNote } from '../../keyspace/containers/collection-data.js';
 import type { Collection } from '../../keyspace/containers/collection-type.js';

@@ -1,4 +1,4 @@
-import { doubleText } from '../../../resp/index.js';
+import { doubleText } from '../../../resp/internal.js';
 import { featureVersions } from '../../base/versions.js';
 import type { CollectionDefinition } from '../definition.js';
 import { dumpedParts } from '../shared/compared-parts.js';

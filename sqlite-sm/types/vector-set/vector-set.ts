@@ -1,7 +1,7 @@
 // A vector set, as commands read and change it. shape.ts describes its rows.
 
 import { Buffer } from 'node:buffer';
-import { BulkWriter, type Reply } from '../../../resp/index.js';
+import { BulkWriter, type Reply } from '../../../resp/internal.js';
 import { type Element, makeElement } from '../../base/element.js';
 import type { CollectionData } from '../../keyspace/containers/collection-data.js';
 import type {

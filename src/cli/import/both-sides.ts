@@ -1,6 +1,6 @@
 // Connects to a running source and to Holt, for `holt import` and `holt compare`.
 
-import { databaseCount } from '../../../sqlite-sm/index.js';
+import { databaseCount } from '../../../sqlite-sm/internal.js';
 import { DirectoryError } from '../../disk/index.js';
 import type { AccessArguments } from '../access.js';
 import { Progress } from '../progress.js';

@@ -1,6 +1,6 @@
 // `holt import --check`: lists what would not come from a running source. It changes nothing.
 
-import { applyVersionMax, findCommand, modulesAt, typeNames } from '../../../sqlite-sm/index.js';
+import { applyVersionMax, findCommand, modulesAt, typeNames } from '../../../sqlite-sm/internal.js';
 import { DirectoryError } from '../../disk/index.js';
 import type { ClusterStatus } from '../../metadata/index.js';
 import { limits } from '../../options/index.js';

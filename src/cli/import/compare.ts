@@ -5,7 +5,7 @@
 // lacks. Neither scan is a snapshot, so concurrent writes can cause wrong results. While an import
 // follows, each difference is therefore confirmed after Holt has caught up.
 
-import { databaseCount, PayloadComparer } from '../../../sqlite-sm/index.js';
+import { databaseCount, PayloadComparer } from '../../../sqlite-sm/internal.js';
 import { DirectoryError } from '../../disk/index.js';
 import { limits } from '../../options/index.js';
 import { type SideArguments, type Sides, withBothSides } from './both-sides.js';

@@ -1,7 +1,7 @@
 // A connection to Redis or Holt that works on batches of keys.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { clampPayload, stringOfPayload } from '../../../sqlite-sm/index.js';
+import { clampPayload, stringOfPayload } from '../../../sqlite-sm/internal.js';
 import {
   type Access,
   type AdminClient,

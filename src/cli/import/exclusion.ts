@@ -1,6 +1,6 @@
 // The keys that `--exclude` leaves out of an import or a comparison.
 
-import { matchesGlob } from '../../../sqlite-sm/index.js';
+import { matchesGlob } from '../../../sqlite-sm/internal.js';
 
 /** For yargs. */
 export const excludeOption = {

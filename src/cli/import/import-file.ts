@@ -8,7 +8,7 @@ import {
   MalformedRdbError,
   type RdbRecord,
   readRdbFile,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import { DirectoryError } from '../../disk/index.js';
 import type { Progress } from '../progress.js';
 

@@ -5,7 +5,7 @@
 // and libraries are kept unless --replace is given, so an interrupted import can be run again.
 // Those that the cluster cannot take are listed at the end.
 
-import { clampFieldTimes, sealPayload } from '../../../sqlite-sm/index.js';
+import { clampFieldTimes, sealPayload } from '../../../sqlite-sm/internal.js';
 import { DirectoryError } from '../../disk/index.js';
 import { Progress } from '../progress.js';
 import { withReplica } from '../snapshot.js';

@@ -2,8 +2,8 @@
 // same hash slot and then renamed, so clients and later imports never find a part of it.
 
 import { randomBytes } from 'node:crypto';
-import { defaultRequestLimits } from '../../../resp/index.js';
-import { keySlot, type LargeValue, type RdbKey } from '../../../sqlite-sm/index.js';
+import { defaultRequestLimits } from '../../../resp/internal.js';
+import { keySlot, type LargeValue, type RdbKey } from '../../../sqlite-sm/internal.js';
 import { AdminReplyError } from '../../cluster/index.js';
 import type { Endpoint, Result, Words } from './endpoint.js';
 import { keyOfSlot } from './slot-keys.js';

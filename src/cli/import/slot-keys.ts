@@ -1,6 +1,6 @@
 // Keys that select a hash slot, and with it a group.
 
-import { keySlot, slotCount } from '../../../sqlite-sm/index.js';
+import { keySlot, slotCount } from '../../../sqlite-sm/internal.js';
 
 const keysOfSlots = new Array<string | undefined>(slotCount);
 let triedCount = 0;

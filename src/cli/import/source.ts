@@ -1,7 +1,7 @@
 // A running Redis or Valkey to copy from: a single server, a Sentinel's master, or a cluster.
 
 import querystring from 'node:querystring';
-import { keySlot, slotCount } from '../../../sqlite-sm/index.js';
+import { keySlot, slotCount } from '../../../sqlite-sm/internal.js';
 import type { Access } from '../../cluster/index.js';
 import { DirectoryError, firstLine, readRequiredFile } from '../../disk/index.js';
 import { type Address, addressText, parseAddress } from '../../options/index.js';

@@ -1,6 +1,6 @@
 // Writes keys and libraries to Holt, and lists those that it cannot store.
 
-import { isEmptyCollection, LargeValue, type RdbKey } from '../../../sqlite-sm/index.js';
+import { isEmptyCollection, LargeValue, type RdbKey } from '../../../sqlite-sm/internal.js';
 import { AdminReplyError } from '../../cluster/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { type Dumped, type Endpoint, isError, type Result, type Words } from './endpoint.js';

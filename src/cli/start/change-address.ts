@@ -4,7 +4,7 @@
 // with new ids, as `holt recover` does. With a single replica that loses nothing.
 
 import fs from 'node:fs';
-import { nodeFiles } from '../../../raft/index.js';
+import { nodeFiles } from '../../../raft/internal.js';
 import { newestMembership, openOwnSources } from '../../admin/index.js';
 import { allMembers, type ServerAddress } from '../../cluster/index.js';
 import { type Identity, readIdentity, serverOf } from '../../datadir/index.js';

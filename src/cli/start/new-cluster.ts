@@ -5,7 +5,7 @@
 
 import fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { nodeFiles } from '../../../raft/index.js';
+import { nodeFiles } from '../../../raft/internal.js';
 import { makeServer } from '../../admin/index.js';
 import { busPortOffset, type ServerAddress } from '../../cluster/index.js';
 import { hasServer, newIdentities, readIdentity } from '../../datadir/index.js';

@@ -2,7 +2,7 @@
 
 import fs from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { matchesGlob } from '../../../sqlite-sm/index.js';
+import { matchesGlob } from '../../../sqlite-sm/internal.js';
 import { addOption, type ConfigLine, configLines, readConfigText } from '../../config/index.js';
 import { identityPath } from '../../datadir/index.js';
 import { DirectoryError } from '../../disk/index.js';

@@ -2,7 +2,7 @@
 //
 // Only listed directives are ignored, so an unknown one, which may be about security, is an error.
 
-import { databaseCount } from '../../../sqlite-sm/index.js';
+import { databaseCount } from '../../../sqlite-sm/internal.js';
 import { olderNames, redisParameters } from '../../options/index.js';
 
 export type Verdict =

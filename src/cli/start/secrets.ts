@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { isAbsolute, join } from 'node:path';
-import { nodeFiles } from '../../../raft/index.js';
+import { nodeFiles } from '../../../raft/internal.js';
 import { ask, newBusSecret } from '../../cluster/index.js';
 import { readIdentity, serverDirectory, serverIn } from '../../datadir/index.js';
 import { DirectoryError, firstLine, readFileIfExists } from '../../disk/index.js';

@@ -1,7 +1,7 @@
 // The receiving side of a feed: the effects of one group, from one of its replicas.
 
-import type { Connection, Timers } from '../../../raft/index.js';
-import type { EntryEffects, FollowerAbilities } from '../../../sqlite-sm/index.js';
+import type { Connection, Timers } from '../../../raft/internal.js';
+import type { EntryEffects, FollowerAbilities } from '../../../sqlite-sm/internal.js';
 import type { FeedAnswer, FeedQuestion } from '../messages.js';
 import { PartChannel } from '../part-channel.js';
 

@@ -3,7 +3,7 @@
 // The feeds open first, so each snapshot is at or after the start of its feed. If a feed breaks,
 // the history ends: effects cannot be derived afterwards.
 
-import type { EntryEffects, FollowerAbilities } from '../../../sqlite-sm/index.js';
+import type { EntryEffects, FollowerAbilities } from '../../../sqlite-sm/internal.js';
 import { connectTo, type ExportsOptions, Gathering, replicasByPreference } from '../gathering.js';
 import {
   type ExportSummary,

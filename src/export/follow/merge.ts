@@ -17,7 +17,7 @@ import {
   type SlotRange,
   type SnapshotSlots,
   slotCount,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 
 /** The Redis replica needs a new snapshot. */
 export class MergeError extends Error {}

@@ -10,7 +10,7 @@
 // If the replica gets past a probe without these answers, it has lost the write.
 
 import assert from 'node:assert/strict';
-import { encodeReply } from '../../../resp/index.js';
+import { encodeReply } from '../../../resp/internal.js';
 
 interface Probe {
   /** The offsets of its first byte, of its MULTI, and of its end. */

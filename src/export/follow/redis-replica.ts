@@ -3,8 +3,8 @@
 //   snapshot ─▶ loading ──first ACK──▶ online ◀─▶ disconnected ──a minute──▶ dropped
 
 import { randomBytes } from 'node:crypto';
-import { encodeReply } from '../../../resp/index.js';
-import type { FollowerAbilities } from '../../../sqlite-sm/index.js';
+import { encodeReply } from '../../../resp/internal.js';
+import type { FollowerAbilities } from '../../../sqlite-sm/internal.js';
 import type { ExportsOptions } from '../gathering.js';
 import { type ExportSummary, indexesText, type WriteChunk } from '../rdb-file.js';
 import { Backlog } from './backlog.js';

@@ -1,6 +1,6 @@
 // The Redis and Valkey servers that follow this server.
 
-import type { FollowerAbilities } from '../../../sqlite-sm/index.js';
+import type { FollowerAbilities } from '../../../sqlite-sm/internal.js';
 import type { ExportsOptions } from '../gathering.js';
 import { RedisReplica, type RedisReplicaLink } from './redis-replica.js';
 

@@ -1,12 +1,12 @@
 // A replica's side of a feed: it sends the effects of the entries that it applies. It never waits
 // for the receiver, and need not lead.
 
-import type { Timers } from '../../../raft/index.js';
+import type { Timers } from '../../../raft/internal.js';
 import {
   EffectLog,
   type FollowerAbilities,
   type SqliteStateMachine,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import type { FeedAnswer } from '../messages.js';
 
 export interface FeedSource {

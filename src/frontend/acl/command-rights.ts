@@ -1,6 +1,6 @@
 // All commands that the rules of users may name.
 
-import { dataCommands } from '../../../sqlite-sm/index.js';
+import { dataCommands } from '../../../sqlite-sm/internal.js';
 import { CommandRights } from '../../users/index.js';
 import { namedCommands } from '../access.js';
 import { serverCommands } from '../commands/index.js';

@@ -3,7 +3,7 @@
 // Whoever loses a right loses it at once. Its next command is checked anyway, so this is about what
 // goes on without new commands: subscriptions, MONITOR, and commands that wait.
 
-import { findCommand, mayUseChannel, refusalOf } from '../../../sqlite-sm/index.js';
+import { findCommand, mayUseChannel, refusalOf } from '../../../sqlite-sm/internal.js';
 import type { AccessLog, Statistics } from '../../statistics/index.js';
 import type { Users } from '../../users/index.js';
 import { refusalReply } from '../access.js';

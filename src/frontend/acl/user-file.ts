@@ -3,7 +3,7 @@
 //   user default on >password ~* &* +@all
 
 import fs from 'node:fs';
-import { splitInlineCommand } from '../../../resp/index.js';
+import { splitInlineCommand } from '../../../resp/internal.js';
 import { decodeText } from '../../disk/index.js';
 import {
   type CommandRights,

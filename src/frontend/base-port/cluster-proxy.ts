@@ -1,7 +1,7 @@
 // The proxy: it listens on a server's base port and shows the whole cluster to plain clients as a
 // single Redis.
 
-import { nodeChance, nodeClock, nodeTimers } from '../../../raft/index.js';
+import { nodeChance, nodeClock, nodeTimers } from '../../../raft/internal.js';
 import {
   type Announce,
   type ClusterView,

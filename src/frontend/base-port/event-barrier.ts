@@ -5,8 +5,8 @@
 // on another link, when that group applies the write. A read of a locked slot waits for the same
 // entry, so its answer follows the events.
 
-import { isErrorReply, type Reply } from '../../../resp/index.js';
-import { type NamedKey, slotOf, usedKeys, writeKind } from '../../../sqlite-sm/index.js';
+import { isErrorReply, type Reply } from '../../../resp/internal.js';
+import { type NamedKey, slotOf, usedKeys, writeKind } from '../../../sqlite-sm/internal.js';
 import {
   type Caller,
   commandOf,

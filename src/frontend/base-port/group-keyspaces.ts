@@ -6,8 +6,8 @@
 // came. Each says whose keys it has counted, and when that is not every slot once, all are asked
 // again.
 
-import type { Timers } from '../../../raft/index.js';
-import { isErrorReply, type Reply } from '../../../resp/index.js';
+import type { Timers } from '../../../raft/internal.js';
+import { isErrorReply, type Reply } from '../../../resp/internal.js';
 import {
   noScripts,
   type ScriptCounts,
@@ -15,7 +15,7 @@ import {
   type SlotRange,
   slotsIn,
   sumSearchStatistics,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
 import {
   type Activity,

@@ -1,6 +1,6 @@
 // The routing policy of a base port: it picks the link to the group that owns a command's slot.
 
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 import {
   addPermissions,
   type Command,
@@ -12,7 +12,7 @@ import {
   singleShardSlot,
   slotCount,
   writeKind,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import type { ClusterView, Route, Router } from '../../cluster/index.js';
 import {
   type Caller,

@@ -4,7 +4,7 @@
 // each has a snapshot with all that was applied then. A leader that was already taking one takes
 // another, and so does the next leader when one is lost.
 
-import { type ErrorReply, errorReply } from '../../../resp/index.js';
+import { type ErrorReply, errorReply } from '../../../resp/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
 import type { Caller, SnapshotReport } from '../../link/index.js';
 import { saveInProgressReply } from '../client-errors.js';

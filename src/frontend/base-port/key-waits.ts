@@ -10,7 +10,7 @@ import {
   decodeCommand,
   encodeCommand,
   slotOf,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import { commandOf, type GroupLink, type KeyWaiter } from '../../link/index.js';
 import { withFewerKeys } from '../../transactions/index.js';
 import type { KeyQueue, PopWait } from '../blocked/key-queue.js';

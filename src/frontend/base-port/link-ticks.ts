@@ -1,7 +1,7 @@
 // The timer of a proxy's links. It runs at half its rate while the proxy is idle, so that it shares
 // its wake-ups with the other timers of the process.
 
-import type { Timers } from '../../../raft/index.js';
+import type { Timers } from '../../../raft/internal.js';
 import { linkTickMs } from '../../link/index.js';
 
 const idleTickMs = 2 * linkTickMs;

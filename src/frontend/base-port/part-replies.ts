@@ -1,7 +1,7 @@
 // Gathers the replies to a command that was split among groups without two-phase commit.
 
-import { errorReply, isErrorReply, type Reply } from '../../../resp/index.js';
-import { flushNeedsAllGroups } from '../../../sqlite-sm/index.js';
+import { errorReply, isErrorReply, type Reply } from '../../../resp/internal.js';
+import { flushNeedsAllGroups } from '../../../sqlite-sm/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
 import { type CommandLog, PendingCommand } from '../../link/index.js';
 import { type Spread, spreadOf } from '../../transactions/index.js';

@@ -7,8 +7,8 @@
 //
 // It needs no sockets, so the simulation runs it unchanged.
 
-import type { Timers } from '../../../raft/index.js';
-import { isErrorReply, type Reply } from '../../../resp/index.js';
+import type { Timers } from '../../../raft/internal.js';
+import { isErrorReply, type Reply } from '../../../resp/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
 import type { Activity, Connect, GroupLinkOptions, PendingCommand } from '../../link/index.js';
 import type { ServerOptions } from '../../options/index.js';

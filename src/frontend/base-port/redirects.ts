@@ -13,8 +13,8 @@
 // group while another group that was asked before owes replies (`#leaving`), or while earlier
 // commands for the slot wait here.
 
-import type { Reply } from '../../../resp/index.js';
-import { commandByteLength, encodeCommand, transactionKind } from '../../../sqlite-sm/index.js';
+import type { Reply } from '../../../resp/internal.js';
+import { commandByteLength, encodeCommand, transactionKind } from '../../../sqlite-sm/internal.js';
 import type { ClusterMap, ClusterView, Route } from '../../cluster/index.js';
 import {
   commandOf,

@@ -5,8 +5,8 @@
 // the groups have it, but not for a group that is down.
 
 import { createHash } from 'node:crypto';
-import { isErrorReply, type Reply } from '../../../resp/index.js';
-import { keepScriptArgs, writeKind } from '../../../sqlite-sm/index.js';
+import { isErrorReply, type Reply } from '../../../resp/internal.js';
+import { keepScriptArgs, writeKind } from '../../../sqlite-sm/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
 import { encodedCommand, PendingCommand } from '../../link/index.js';
 import type { Connection } from '../connection/connection.js';

@@ -1,7 +1,7 @@
 // A proxy's knowledge of scripts. They run at the leaders of the groups, which tell the proxy as
 // much as it asks for (`PingBody`): the keys that they read, and the commands that they call.
 
-import { readFormOf } from '../../../sqlite-sm/index.js';
+import { readFormOf } from '../../../sqlite-sm/internal.js';
 import type { DispatchedScripts } from '../dispatch-parts.js';
 
 export class ScriptsElsewhere implements DispatchedScripts {

@@ -7,7 +7,7 @@
 //           ▲                      │               └─▶ none: clients are sent away
 //           └──────────────────────┘
 
-import type { ReplicaId, Timers } from '../../../raft/index.js';
+import type { ReplicaId, Timers } from '../../../raft/internal.js';
 import type { ClusterView, ServerRecord } from '../../cluster/index.js';
 import type { ServerOptions } from '../../options/index.js';
 import { type SentinelServer, type SentinelView, switchMasterChannel } from '../sentinel-view.js';

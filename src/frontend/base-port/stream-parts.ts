@@ -1,8 +1,8 @@
 // XREAD and XREADGROUP with streams of several groups, as one command for each stream. So each
 // group reads its own, and no stream has to be copied to another group.
 
-import { isErrorReply, nullArrayReply, pairMapReply, type Reply } from '../../../resp/index.js';
-import { commandByteLength, commandKeys } from '../../../sqlite-sm/index.js';
+import { isErrorReply, nullArrayReply, pairMapReply, type Reply } from '../../../resp/internal.js';
+import { commandByteLength, commandKeys } from '../../../sqlite-sm/internal.js';
 import { commandOf } from '../../link/index.js';
 import { type Call, withFewerKeys } from '../../transactions/index.js';
 

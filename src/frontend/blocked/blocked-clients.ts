@@ -1,9 +1,9 @@
 // Clients whose command waits for a condition, as WAIT and BLPOP do. The wait ends when the
 // condition is met, when its time is up, by CLIENT UNBLOCK, or with the connection.
 
-import type { Timers } from '../../../raft/index.js';
-import { type ErrorReply, errorReply, type Reply } from '../../../resp/index.js';
-import { type DecodedCommand, decodeCommand } from '../../../sqlite-sm/index.js';
+import type { Timers } from '../../../raft/internal.js';
+import { type ErrorReply, errorReply, type Reply } from '../../../resp/internal.js';
+import { type DecodedCommand, decodeCommand } from '../../../sqlite-sm/internal.js';
 import type { PendingCommand } from '../../link/index.js';
 import type { Blocking, Wait } from '../commands/table.js';
 import type { Connection } from '../connection/connection.js';

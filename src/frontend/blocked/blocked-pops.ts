@@ -29,7 +29,7 @@ import {
   nullArrayReply,
   type Reply,
   simpleString,
-} from '../../../resp/index.js';
+} from '../../../resp/internal.js';
 import {
   type Awaited,
   type Command,
@@ -40,7 +40,7 @@ import {
   slotOf,
   versionOfCommand,
   writeKind,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import {
   encodedCommand,
   type KeyWaiter,

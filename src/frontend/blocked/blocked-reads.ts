@@ -7,8 +7,8 @@
 // last time, because this replica may not have been called yet.
 
 import { Buffer } from 'node:buffer';
-import { errors, isErrorReply, nullArrayReply, type Reply } from '../../../resp/index.js';
-import { type Awaited, type Command, decodeCommand } from '../../../sqlite-sm/index.js';
+import { errors, isErrorReply, nullArrayReply, type Reply } from '../../../resp/internal.js';
+import { type Awaited, type Command, decodeCommand } from '../../../sqlite-sm/internal.js';
 import {
   type KeyWaiter,
   type PendingCommand,

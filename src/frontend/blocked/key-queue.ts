@@ -1,6 +1,6 @@
 // The interface of a replica or proxy for clients that wait for elements.
 
-import type { Timers } from '../../../raft/index.js';
+import type { Timers } from '../../../raft/internal.js';
 import type { KeyWait, KeyWaiter, PendingCommand } from '../../link/index.js';
 import type { RoutingPolicy } from '../routing-policy.js';
 import type { BlockedClients } from './blocked-clients.js';

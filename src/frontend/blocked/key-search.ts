@@ -2,8 +2,8 @@
 // and nothing is locked, so the answers are of different moments.
 
 import { Buffer } from 'node:buffer';
-import { type ErrorReply, isErrorReply, type Reply } from '../../../resp/index.js';
-import { slotOf } from '../../../sqlite-sm/index.js';
+import { type ErrorReply, isErrorReply, type Reply } from '../../../resp/internal.js';
+import { slotOf } from '../../../sqlite-sm/internal.js';
 import { type PendingCommand, PendingRead, type ReplyTarget } from '../../link/index.js';
 import { type Session, sessionOf } from '../connection/session.js';
 import type { BlockedPopsOptions } from './key-queue.js';

@@ -1,7 +1,7 @@
 // ACL SETUSER, DELUSER and LOAD. Users are state of the cluster, so the metadata group changes
 // them. The reply comes when the change is made and this server knows it.
 
-import { errorReply, okReply, type Reply } from '../../../resp/index.js';
+import { errorReply, okReply, type Reply } from '../../../resp/internal.js';
 import {
   hasSpaceForUsers,
   replacingUsers,

@@ -11,7 +11,7 @@ import {
   type Reply,
   setReply,
   wrongArity,
-} from '../../../resp/index.js';
+} from '../../../resp/internal.js';
 import {
   arg,
   type CheckedCommand,
@@ -19,7 +19,7 @@ import {
   findCommand,
   findSubcommand,
   refusalOf,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import { databasesText, type UserGrant, userFlags, userText } from '../../users/index.js';
 import { checkedRow, sentenceOf, textOf } from '../access.js';
 import type { Session } from '../connection/session.js';

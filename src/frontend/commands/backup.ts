@@ -7,8 +7,8 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
-import type { Snapshot } from '../../../raft/index.js';
-import { errorReply, errors, okReply, type Reply } from '../../../resp/index.js';
+import type { Snapshot } from '../../../raft/internal.js';
+import { errorReply, errors, okReply, type Reply } from '../../../resp/internal.js';
 import { isOutvoted, sizeOfCut } from '../../cluster/index.js';
 import { usersForBackup } from '../../users/index.js';
 import { noStateReply } from '../client-errors.js';

@@ -12,8 +12,8 @@ import {
   type Reply,
   setReply,
   verbatim,
-} from '../../../resp/index.js';
-import { arg } from '../../../sqlite-sm/index.js';
+} from '../../../resp/internal.js';
+import { arg } from '../../../sqlite-sm/internal.js';
 import { clientLine, redirectOf } from '../client-line.js';
 import { ClientTracking } from '../connection/client-tracking.js';
 import { Session } from '../connection/session.js';

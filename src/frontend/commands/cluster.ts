@@ -14,8 +14,8 @@ import {
   okReply,
   type Reply,
   verbatim,
-} from '../../../resp/index.js';
-import { arg, keySlot, slotCount } from '../../../sqlite-sm/index.js';
+} from '../../../resp/internal.js';
+import { arg, keySlot, slotCount } from '../../../sqlite-sm/internal.js';
 import { busPortOffset, type GroupMember, type Shard, shardId } from '../../cluster/index.js';
 import { auditOf } from '../audit.js';
 import { notMemberReply } from '../client-errors.js';

@@ -11,13 +11,13 @@ import {
   type Reply,
   simpleString,
   wrongArity,
-} from '../../../resp/index.js';
+} from '../../../resp/internal.js';
 import {
   arg,
   databaseCount,
   firstSingleShardDatabase,
   redisVersionAt,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import { userLimits } from '../../users/index.js';
 import { clientLine } from '../client-line.js';
 import type { Session } from '../connection/session.js';

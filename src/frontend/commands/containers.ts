@@ -6,8 +6,8 @@ import {
   type Reply,
   simpleString,
   wrongArity,
-} from '../../../resp/index.js';
-import { type Command, dataCommands, findCommand } from '../../../sqlite-sm/index.js';
+} from '../../../resp/internal.js';
+import { type Command, dataCommands, findCommand } from '../../../sqlite-sm/internal.js';
 import type { CommandFacts } from '../command-facts.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';

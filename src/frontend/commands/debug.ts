@@ -4,8 +4,8 @@
 // The digests read data: they are data commands (sqlite-sm/generic-commands/digest.ts).
 
 import { isIP } from 'node:net';
-import { errorReply, okReply, type Reply } from '../../../resp/index.js';
-import { type Command, findCommand } from '../../../sqlite-sm/index.js';
+import { errorReply, okReply, type Reply } from '../../../resp/internal.js';
+import { type Command, findCommand } from '../../../sqlite-sm/internal.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import { checkSubcommand, helpReply, runSubcommand, subcommandSyntaxError } from './containers.js';

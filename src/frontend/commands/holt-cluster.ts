@@ -1,7 +1,7 @@
 // HOLT CLUSTER: shows the cluster and changes it. Any server accepts these commands and passes them
 // on to the leader of the metadata group.
 
-import { type ErrorReply, errorReply, type Reply, wrongArity } from '../../../resp/index.js';
+import { type ErrorReply, errorReply, type Reply, wrongArity } from '../../../resp/internal.js';
 import type { Answer, ClusterRequest } from '../../metadata/index.js';
 import { auditOf } from '../audit.js';
 import type { Session } from '../connection/session.js';

@@ -1,6 +1,6 @@
 // HOLT LOANS: for `holt cluster free-slots`, at the ports of replicas.
 
-import { errors, okReply, type Reply } from '../../../resp/index.js';
+import { errors, okReply, type Reply } from '../../../resp/internal.js';
 import { auditOf } from '../audit.js';
 import { noGroupReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';

@@ -1,7 +1,7 @@
 // HOLT SNAPSHOT: has this replica take a snapshot now, and returns its directory.
 
-import { type Snapshot, snapshotBytes } from '../../../raft/index.js';
-import { errorReply, errors, mapReply, type Reply } from '../../../resp/index.js';
+import { type Snapshot, snapshotBytes } from '../../../raft/internal.js';
+import { errorReply, errors, mapReply, type Reply } from '../../../resp/internal.js';
 import { noStateReply } from '../client-errors.js';
 import type { ReplicaContext, ServerContext } from '../server-context.js';
 import { type Blocking, lowerCase } from './table.js';

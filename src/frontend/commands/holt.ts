@@ -3,7 +3,7 @@
 //
 // A change is answered when it is complete, or cannot be made.
 
-import { errorReply, mapReply, type Reply, wrongArity } from '../../../resp/index.js';
+import { errorReply, mapReply, type Reply, wrongArity } from '../../../resp/internal.js';
 import { isNonce } from '../../cluster/index.js';
 import { auditOf } from '../audit.js';
 import { noGroupReply } from '../client-errors.js';

@@ -6,7 +6,7 @@ import {
   packedReplyLength,
   type Reply,
   ReplyBuffer,
-} from '../../../resp/index.js';
+} from '../../../resp/internal.js';
 import {
   arg,
   commandQuestions,
@@ -15,7 +15,7 @@ import {
   describeAll,
   findCommand,
   KnownCommands,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import type { CommandFacts } from '../command-facts.js';
 import type { Steps } from '../connection/steps.js';
 import type { ServerContext } from '../server-context.js';

@@ -1,7 +1,7 @@
 // LATENCY. https://redis.io/docs/latest/commands/latency/
 
-import { errorReply, mapReply, type Reply, verbatim } from '../../../resp/index.js';
-import { arg } from '../../../sqlite-sm/index.js';
+import { errorReply, mapReply, type Reply, verbatim } from '../../../resp/internal.js';
+import { arg } from '../../../sqlite-sm/internal.js';
 import type { LatencyEvent } from '../../statistics/index.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';

@@ -3,8 +3,8 @@
 // MEMORY USAGE reads the key's data and is a data command, `memory|usage`
 // (sqlite-sm/generic-commands/keys.ts).
 
-import { double, mapReply, okReply, type Reply, verbatim } from '../../../resp/index.js';
-import { databaseCount } from '../../../sqlite-sm/index.js';
+import { double, mapReply, okReply, type Reply, verbatim } from '../../../resp/internal.js';
+import { databaseCount } from '../../../sqlite-sm/internal.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow } from './containers.js';
 import type { ServerCommand, Subcommands } from './table.js';

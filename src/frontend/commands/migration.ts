@@ -3,8 +3,8 @@
 // Holt stores no tasks. The id of a task names its groups and slots, as in `1:2:0-99,200-200`, so
 // every replica can tell its state from the cluster's planned moves, also after a failover.
 
-import { errorReply, errors, mapReply, type Reply, wrongArity } from '../../../resp/index.js';
-import { rangesOf, type SlotRange, slotCount, slotsIn } from '../../../sqlite-sm/index.js';
+import { errorReply, errors, mapReply, type Reply, wrongArity } from '../../../resp/internal.js';
+import { rangesOf, type SlotRange, slotCount, slotsIn } from '../../../sqlite-sm/internal.js';
 import type { Shard } from '../../cluster/index.js';
 import type {
   Answer,

@@ -1,6 +1,6 @@
 // Parses numbers among the arguments of server commands.
 
-import { type ErrorReply, errorReply } from '../../../resp/index.js';
+import { type ErrorReply, errorReply } from '../../../resp/internal.js';
 
 const longMax = 2n ** 63n - 1n;
 const longMin = -(2n ** 63n);

@@ -1,6 +1,6 @@
 // The limit of glob patterns in server commands.
 
-import { type ErrorReply, errorReply } from '../../../resp/index.js';
+import { type ErrorReply, errorReply } from '../../../resp/internal.js';
 
 /** This part of a pattern may be compared again at every byte of every name. */
 const wildcardBytesMax = 512;

@@ -9,8 +9,8 @@ import {
   okReply,
   type Reply,
   simpleString,
-} from '../../../resp/index.js';
-import { arg, modulesAt } from '../../../sqlite-sm/index.js';
+} from '../../../resp/internal.js';
+import { arg, modulesAt } from '../../../sqlite-sm/internal.js';
 import { noStateReply, saveInProgressReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';

@@ -1,14 +1,14 @@
 // PSYNC, with which a Redis or Valkey follows a base port (src/export/follow/README.md), and
 // HOLT WAIT-FOLLOWERS.
 
-import { nodeTimers } from '../../../raft/index.js';
-import { errorReply, errors, okReply, type Reply } from '../../../resp/index.js';
+import { nodeTimers } from '../../../raft/internal.js';
+import { errorReply, errors, okReply, type Reply } from '../../../resp/internal.js';
 import {
   arg,
   databaseCount,
   type FollowerAbilities,
   type RdbFormat,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import { type RedisReplica, type RedisReplicaLink, redisReplicasMax } from '../../export/index.js';
 import { outputLimitsOf } from '../../options/index.js';
 import type { Session, SyncWishes } from '../connection/session.js';

@@ -3,8 +3,8 @@
 // At a replica, counts are those of this port, as at a node of a Redis Cluster. A proxy is a single
 // Redis to its clients, so it counts the subscribers of the whole cluster (`runEverywhere`).
 
-import { errorReply, type Reply, severalReplies } from '../../../resp/index.js';
-import { arg, type CommandKeys, keySlot } from '../../../sqlite-sm/index.js';
+import { errorReply, type Reply, severalReplies } from '../../../resp/internal.js';
+import { arg, type CommandKeys, keySlot } from '../../../sqlite-sm/internal.js';
 import { crossSlotReply, movedReply, slotNotServedReply } from '../../link/index.js';
 import type { Message } from '../../pubsub/index.js';
 import type { SubscriptionKind } from '../connection/client-subscriptions.js';

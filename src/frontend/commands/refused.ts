@@ -1,7 +1,7 @@
 // Commands of Redis that Holt does not have on purpose, each with an explanation. They are not in
 // the command tables, so COMMAND does not show them.
 
-import { type ErrorReply, errorReply } from '../../../resp/index.js';
+import { type ErrorReply, errorReply } from '../../../resp/internal.js';
 import { lowerCase } from './table.js';
 
 export const replication = 'replicas agree by Raft and are not attached by clients';

@@ -3,8 +3,8 @@
 // The scripts are state of the groups, so what reads or changes them are data commands, such as
 // `script|load` (sqlite-sm/scripts/commands/scripts.ts).
 
-import { errorReply } from '../../../resp/index.js';
-import { arg } from '../../../sqlite-sm/index.js';
+import { errorReply } from '../../../resp/internal.js';
+import { arg } from '../../../sqlite-sm/internal.js';
 import { container, helpRow } from './containers.js';
 import type { ServerCommand, Subcommands } from './table.js';
 

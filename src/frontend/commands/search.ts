@@ -3,8 +3,8 @@
 // `search-steps.ts` hands them to the port's coordinator, except for FT.CONFIG.
 
 import assert from 'node:assert/strict';
-import { errorReply, okReply, pairMapReply, type Reply } from '../../../resp/index.js';
-import { arg, matchesGlob } from '../../../sqlite-sm/index.js';
+import { errorReply, okReply, pairMapReply, type Reply } from '../../../resp/internal.js';
+import { arg, matchesGlob } from '../../../sqlite-sm/internal.js';
 import { auditOf } from '../audit.js';
 import type { ServerContext } from '../server-context.js';
 import { lowerCase, type Run, type ServerCommand } from './table.js';

@@ -7,8 +7,8 @@ import {
   nullArrayReply,
   type Reply,
   simpleString,
-} from '../../../resp/index.js';
-import { arg } from '../../../sqlite-sm/index.js';
+} from '../../../resp/internal.js';
+import { arg } from '../../../sqlite-sm/internal.js';
 import { unknownCommand } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
 import type { SentinelServer, SentinelView } from '../sentinel-view.js';

@@ -7,8 +7,8 @@ import {
   okReply,
   type Reply,
   verbatim,
-} from '../../../resp/index.js';
-import { arg, redisVersionAt } from '../../../sqlite-sm/index.js';
+} from '../../../resp/internal.js';
+import { arg, redisVersionAt } from '../../../sqlite-sm/internal.js';
 import type { PortParameters, SettingsChange } from '../../options/index.js';
 import { auditOf } from '../audit.js';
 import { notMemberReply } from '../client-errors.js';

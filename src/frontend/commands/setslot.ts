@@ -9,8 +9,8 @@
 //
 // The client goes on when the move is recorded. `holt cluster moves` shows how far it has come.
 
-import { errorReply, okReply, type Reply } from '../../../resp/index.js';
-import { slotCount } from '../../../sqlite-sm/index.js';
+import { errorReply, okReply, type Reply } from '../../../resp/internal.js';
+import { slotCount } from '../../../sqlite-sm/internal.js';
 import type { Shard } from '../../cluster/index.js';
 import { notMemberReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';

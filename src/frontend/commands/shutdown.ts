@@ -1,8 +1,8 @@
 // SHUTDOWN stops this server as SIGTERM does. Every acknowledged write is durable already, so SAVE
 // and NOSAVE make no difference.
 
-import { errorReply, errors, okReply, type Reply } from '../../../resp/index.js';
-import { arg } from '../../../sqlite-sm/index.js';
+import { errorReply, errors, okReply, type Reply } from '../../../resp/internal.js';
+import { arg } from '../../../sqlite-sm/internal.js';
 import { auditOf } from '../audit.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';

@@ -1,7 +1,7 @@
 // SLOWLOG. https://redis.io/docs/latest/commands/slowlog/
 
-import { errorReply, okReply, type Reply } from '../../../resp/index.js';
-import { arg } from '../../../sqlite-sm/index.js';
+import { errorReply, okReply, type Reply } from '../../../resp/internal.js';
+import { arg } from '../../../sqlite-sm/internal.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import { container, helpRow, subcommandSyntaxError } from './containers.js';

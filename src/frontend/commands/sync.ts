@@ -1,9 +1,9 @@
 // SYNC and REPLCONF. SYNC is for `redis-cli --rdb` and `holt export`: the client gets an RDB file,
 // and no commands after it. Without `rdb-only` it is refused: a follower uses PSYNC (psync.ts).
 
-import { nodeTimers } from '../../../raft/index.js';
-import { errorReply, errors, okReply, type Reply } from '../../../resp/index.js';
-import { rdbFormats, refusalOf } from '../../../sqlite-sm/index.js';
+import { nodeTimers } from '../../../raft/internal.js';
+import { errorReply, errors, okReply, type Reply } from '../../../resp/internal.js';
+import { rdbFormats, refusalOf } from '../../../sqlite-sm/internal.js';
 import { exportsMax } from '../../export/index.js';
 import type { Session, SyncWishes } from '../connection/session.js';
 import { transferRdb } from '../rdb-transfer.js';

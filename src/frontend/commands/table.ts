@@ -1,7 +1,7 @@
 // Server commands: those that need no data.
 
-import type { Reply } from '../../../resp/index.js';
-import type { Command } from '../../../sqlite-sm/index.js';
+import type { Reply } from '../../../resp/internal.js';
+import type { Command } from '../../../sqlite-sm/internal.js';
 import type { CommandFacts, SubcommandFacts } from '../command-facts.js';
 import type { Session } from '../connection/session.js';
 import type { Steps } from '../connection/steps.js';

@@ -3,8 +3,8 @@
 // EXEC and WATCH need the log, so the dispatcher runs them.
 
 import assert from 'node:assert/strict';
-import { errorReply, okReply, type Reply } from '../../../resp/index.js';
-import { arg } from '../../../sqlite-sm/index.js';
+import { errorReply, okReply, type Reply } from '../../../resp/internal.js';
+import { arg } from '../../../sqlite-sm/internal.js';
 import type { Session } from '../connection/session.js';
 import { Transaction } from '../connection/transaction.js';
 import type { ServerContext } from '../server-context.js';

@@ -6,8 +6,8 @@
 // it has received and fsynced the writes. This server may be the last one to have them on its own
 // disk.
 
-import { type ErrorReply, errorReply, errors, type Reply } from '../../../resp/index.js';
-import { arg } from '../../../sqlite-sm/index.js';
+import { type ErrorReply, errorReply, errors, type Reply } from '../../../resp/internal.js';
+import { arg } from '../../../sqlite-sm/internal.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
 import { parseCount, parseTimeout } from './numbers.js';

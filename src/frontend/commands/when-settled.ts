@@ -1,6 +1,6 @@
 // Commands that are answered when their work in the background has ended.
 
-import { errorReply, type Reply } from '../../../resp/index.js';
+import { errorReply, type Reply } from '../../../resp/internal.js';
 import type { ServerContext } from '../server-context.js';
 import type { Blocking } from './table.js';
 

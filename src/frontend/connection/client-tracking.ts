@@ -1,8 +1,8 @@
 // CLIENT TRACKING of one client: which of its reads are remembered, so that it can be told when the
 // keys change. `../subscriptions/key-tracking.ts` remembers them.
 
-import { pushReply, type Reply } from '../../../resp/index.js';
-import { type Command, commandKeys } from '../../../sqlite-sm/index.js';
+import { pushReply, type Reply } from '../../../resp/internal.js';
+import { type Command, commandKeys } from '../../../sqlite-sm/internal.js';
 
 export class ClientTracking {
   /** The id of the client that is told instead; 0: none. */

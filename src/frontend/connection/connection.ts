@@ -12,7 +12,7 @@
 
 import type { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
-import { nodeTimers } from '../../../raft/index.js';
+import { nodeTimers } from '../../../raft/internal.js';
 import {
   type ByteSink,
   errorReply,
@@ -20,7 +20,7 @@ import {
   type Reply,
   ReplyBuffer,
   RequestParser,
-} from '../../../resp/index.js';
+} from '../../../resp/internal.js';
 import {
   ParkedReads,
   PendingCommand,

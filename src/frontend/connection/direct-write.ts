@@ -7,7 +7,7 @@
 import type { Buffer } from 'node:buffer';
 import { writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
-import type { ByteSink } from '../../../resp/index.js';
+import type { ByteSink } from '../../../resp/internal.js';
 
 interface Handle {
   readonly fd?: number;

@@ -4,8 +4,8 @@
 // The reply may take many turns of the event loop. Other clients are served in between, except for
 // commands that use the same shared state as the transaction (`SharedStateLocks`).
 
-import { packedReplyLength, type Reply } from '../../../resp/index.js';
-import { replyTooLong, transactionReplyBytesMax } from '../../../sqlite-sm/index.js';
+import { packedReplyLength, type Reply } from '../../../resp/internal.js';
+import { replyTooLong, transactionReplyBytesMax } from '../../../sqlite-sm/internal.js';
 import { type Unfinished, unfinished } from './steps.js';
 import type { Transaction } from './transaction.js';
 

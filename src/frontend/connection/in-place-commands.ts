@@ -7,8 +7,8 @@
 // The session must be plain: a transaction keeps its arguments, and so may a check of permissions.
 
 import { Buffer } from 'node:buffer';
-import { InPlaceParser } from '../../../resp/index.js';
-import { findCommand } from '../../../sqlite-sm/index.js';
+import { InPlaceParser } from '../../../resp/internal.js';
+import { findCommand } from '../../../sqlite-sm/internal.js';
 import { isSimple } from '../../link/index.js';
 import { readBuffer } from './read-buffer.js';
 

@@ -4,7 +4,7 @@
 // commands wait, reads on only with a reservation. Reservations are given in order of arrival. A
 // connection that has one is never paused here, so every request can be completed.
 
-import type { Timers } from '../../../raft/index.js';
+import type { Timers } from '../../../raft/internal.js';
 import type { MemoryShares } from '../../options/index.js';
 
 export interface InputReader {

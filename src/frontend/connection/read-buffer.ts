@@ -3,7 +3,7 @@
 
 import { Buffer } from 'node:buffer';
 import net from 'node:net';
-import { viewOf } from '../../../resp/index.js';
+import { viewOf } from '../../../resp/internal.js';
 import type { SocketHandle } from '../../threads/index.js';
 
 /** As long as what Node.js reads at once without it. */

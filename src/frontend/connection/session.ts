@@ -1,7 +1,7 @@
 // The state of one client at a server, besides its bytes.
 
-import type { ProtocolVersion } from '../../../resp/index.js';
-import type { Permissions, RdbFormat } from '../../../sqlite-sm/index.js';
+import type { ProtocolVersion } from '../../../resp/internal.js';
+import type { Permissions, RdbFormat } from '../../../sqlite-sm/internal.js';
 import type { Caller, TrackedKeys } from '../../link/index.js';
 import type { KnownUser } from '../../users/index.js';
 import type { ByteStream } from '../rdb-transfer.js';

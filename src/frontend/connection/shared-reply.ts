@@ -1,7 +1,7 @@
 // A reply that goes to many clients, such as a message to the subscribers of a channel. It is
 // encoded once for each version of the protocol.
 
-import { encodeReply, type ProtocolVersion, type Reply } from '../../../resp/index.js';
+import { encodeReply, type ProtocolVersion, type Reply } from '../../../resp/internal.js';
 
 export class SharedReply {
   readonly reply: Reply;

@@ -23,7 +23,7 @@ import {
   readKind,
   versionOfCommand,
   writeKind,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import { concernsAllKeys, isOfKeyspace } from '../../link/index.js';
 
 /** Commands that run inside MULTI instead of being queued. */

@@ -4,7 +4,7 @@
 // later: an UNWATCH in between must take effect. Versions are compared where the transaction is
 // applied (`sqlite-sm/state-machine.ts`); changes of the keys are not tracked here.
 
-import { slotOf, watchedByteLength } from '../../../sqlite-sm/index.js';
+import { slotOf, watchedByteLength } from '../../../sqlite-sm/internal.js';
 import { WatchedKey } from '../../link/index.js';
 
 export class WatchedKeys {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { Writable } from 'node:stream';
-import type { ByteSink } from '../../../resp/index.js';
+import type { ByteSink } from '../../../resp/internal.js';
 import { type Channel, copyShared, type Receiver } from '../../threads/index.js';
 import { type InPlaceReader, readBuffer } from '../connection/read-buffer.js';
 import { creditBytes, recordKind } from './protocol.js';

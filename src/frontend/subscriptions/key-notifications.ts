@@ -2,7 +2,7 @@
 //
 //   __keyspace@0__:KEY  says which event        __keyevent@0__:EVENT  says which key
 
-import type { KeyEvent } from '../../../sqlite-sm/index.js';
+import type { KeyEvent } from '../../../sqlite-sm/internal.js';
 import type { Subscriptions } from './subscriptions.js';
 
 export class KeyNotifications {

@@ -15,8 +15,8 @@
 // When changes may have been missed, all clients are told to forget everything: the replica has
 // lost its leader or its state was replaced, or the proxy has lost the leader of a group.
 
-import { isErrorReply, pushReply, type Reply } from '../../../resp/index.js';
-import { mayKnowKey, type Permissions } from '../../../sqlite-sm/index.js';
+import { isErrorReply, pushReply, type Reply } from '../../../resp/internal.js';
+import { mayKnowKey, type Permissions } from '../../../sqlite-sm/internal.js';
 import type { PendingCommand } from '../../link/index.js';
 import { type ClientTracking, invalidationOf } from '../connection/client-tracking.js';
 import { type Session, sessionOf } from '../connection/session.js';

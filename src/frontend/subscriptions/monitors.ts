@@ -8,7 +8,7 @@
 // Queued commands are shown with their EXEC, and only if they run.
 // Commands of scripts follow the one that runs the script, and have `lua` for an address.
 
-import { simpleString } from '../../../resp/index.js';
+import { simpleString } from '../../../resp/internal.js';
 import { quoted } from '../../statistics/index.js';
 import type { Connection } from '../connection/connection.js';
 import { shownArguments } from '../redaction.js';

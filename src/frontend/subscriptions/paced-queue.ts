@@ -1,7 +1,7 @@
 // Runs jobs in order, and only a limited amount of their work in one turn of the event loop.
 // Ordinary jobs are done before `add` returns.
 
-import type { Timers } from '../../../raft/index.js';
+import type { Timers } from '../../../raft/internal.js';
 
 /** Yields the work done since the last yield, in compared bytes. */
 export type Job<Result = void> = Generator<number, Result>;

@@ -8,9 +8,9 @@
 // Matching a channel against very many patterns takes several turns of the event loop. Later
 // messages queue behind it, so their order is kept.
 
-import type { Timers } from '../../../raft/index.js';
-import { pushReply, type Reply } from '../../../resp/index.js';
-import { keySlot, matchesGlob, matchGlobInSlices } from '../../../sqlite-sm/index.js';
+import type { Timers } from '../../../raft/internal.js';
+import { pushReply, type Reply } from '../../../resp/internal.js';
+import { keySlot, matchesGlob, matchGlobInSlices } from '../../../sqlite-sm/internal.js';
 import type { ExchangeMember, ExchangePort, Message, MessageExchange } from '../../pubsub/index.js';
 import { ClientSubscriptions, type SubscriptionKind } from '../connection/client-subscriptions.js';
 import type { Session } from '../connection/session.js';

@@ -1,7 +1,7 @@
 // Sends what clients get outside of their own turns, such as messages: all of a turn of the loop in
 // one write for each client.
 
-import type { Timers } from '../../../raft/index.js';
+import type { Timers } from '../../../raft/internal.js';
 
 interface Flushable {
   flush(): void;

@@ -12,7 +12,7 @@ import {
   numberedKind,
   peekRecord,
   transactionKind,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 
 export interface Feed {
   readonly database: number;

@@ -14,7 +14,7 @@
 // Streams keep what they have, so their clients are in another list: stream-waiters.ts.
 
 import type { Buffer } from 'node:buffer';
-import { type KeyContents, slotOf } from '../../../sqlite-sm/index.js';
+import { type KeyContents, slotOf } from '../../../sqlite-sm/internal.js';
 import type { Attempts, KeyWait, KeyWaiter } from '../../link/index.js';
 import { type Feed, feedsOf, guessedAttemptsMax, seenWaitersMax } from './feeds.js';
 import { type IdleEntries, StreamWaiters } from './stream-waiters.js';

@@ -13,7 +13,7 @@
 // Entries become idle without any write, so the streams of clients with CLAIM are also polled.
 
 import { Buffer } from 'node:buffer';
-import type { AwaitedStreams } from '../../../sqlite-sm/index.js';
+import type { AwaitedStreams } from '../../../sqlite-sm/internal.js';
 import type { Attempts, KeyWaiter } from '../../link/index.js';
 import { guessedAttemptsMax, seenWaitersMax } from './feeds.js';
 

@@ -8,8 +8,8 @@
 // - pending commands may take the data beyond `maxmemory`, which shows only when they are applied
 // - changed values exceed `value-memory`, because they stay in memory until they are written back
 
-import type { RaftNode, Timers } from '../../../raft/index.js';
-import type { MemoryBudget, SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import type { RaftNode, Timers } from '../../../raft/internal.js';
+import type { MemoryBudget, SqliteStateMachine } from '../../../sqlite-sm/internal.js';
 import type { MemoryShares } from '../../options/index.js';
 
 export interface BackpressureOptions {

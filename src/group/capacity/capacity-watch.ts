@@ -8,8 +8,8 @@ import {
   type RaftNode,
   type SnapshotStore,
   snapshotBytes,
-} from '../../../raft/index.js';
-import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
+} from '../../../raft/internal.js';
+import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';
 import type { Topology } from '../../cluster/index.js';
 import { memoryShares, type ServerOptions } from '../../options/index.js';
 import { Eviction, type EvictionOptions, type WaitingClients } from '../expiry/eviction.js';

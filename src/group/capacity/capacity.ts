@@ -3,7 +3,7 @@
 // that does not fit is refused before anything is appended, because what is committed is applied in
 // any case. Reads and deletes go on.
 
-import { defaultRequestLimits, type ErrorReply } from '../../../resp/index.js';
+import { defaultRequestLimits, type ErrorReply } from '../../../resp/internal.js';
 import {
   type Command,
   changesData,
@@ -15,7 +15,7 @@ import {
   type Shortage,
   shortages,
   stringTooLong,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import type { DiskWatch } from '../../disk/index.js';
 import {
   concernsAllKeys,

@@ -3,8 +3,8 @@
 // the group.
 
 import { join } from 'node:path';
-import { type MemoryUse, nodeTimers } from '../../../raft/index.js';
-import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import { type MemoryUse, nodeTimers } from '../../../raft/internal.js';
+import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';
 import { DiskWatch, freeBytes, machineFiles } from '../../disk/index.js';
 import type { ServerOptions } from '../../options/index.js';
 import { type GroupLimit, groupLimitOf, packGroupLimit } from '../expiry/group-limit.js';

@@ -1,7 +1,7 @@
 // A memory budget whose counts cover the replicas of all threads.
 
-import { nodeClock, nodeTimers } from '../../../raft/index.js';
-import { MemoryBudget } from '../../../sqlite-sm/index.js';
+import { nodeClock, nodeTimers } from '../../../raft/internal.js';
+import { MemoryBudget } from '../../../sqlite-sm/internal.js';
 
 const counts = ['usedBytes', 'neededBytes', 'dataBytes', 'volatileCount'] as const;
 const checkMs = 100;

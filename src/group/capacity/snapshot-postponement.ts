@@ -4,8 +4,8 @@
 // after a power loss. Long values fill the log quickly and are applied quickly, so with them it
 // saves little. Snapshots that are requested, or due by their age, are never postponed.
 
-import { defaultRaftOptions } from '../../../raft/index.js';
-import { longShareFree, type WriteBackSchedule } from '../../../sqlite-sm/index.js';
+import { defaultRaftOptions } from '../../../raft/internal.js';
+import { longShareFree, type WriteBackSchedule } from '../../../sqlite-sm/internal.js';
 
 /** Database and log together, which a start after a power loss has to read. */
 const restoredBytesMax = 3 * 1024 ** 3;

@@ -1,6 +1,6 @@
 // The memory that all replicas of a thread share. Everything else each of them has for itself.
 
-import { BufferPool } from '../../../raft/index.js';
+import { BufferPool } from '../../../raft/internal.js';
 import { SharedBudget } from './shared-budget.js';
 
 const MiB = 1024 * 1024;

@@ -2,7 +2,7 @@
 // Committed entries are applied in any case, so the leader refuses growth when the smallest of
 // these voters has no memory left.
 
-import type { MemoryUse, RaftStatus } from '../../../raft/index.js';
+import type { MemoryUse, RaftStatus } from '../../../raft/internal.js';
 import type { GroupMember } from '../../cluster/index.js';
 import { type GroupLimit, unpackGroupLimit } from '../expiry/group-limit.js';
 

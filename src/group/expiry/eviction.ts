@@ -13,7 +13,7 @@ import {
   type ImportState,
   type MemoryBudget,
   type SqliteStateMachine,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import type { CommandVersions } from '../group-version.js';
 import { InternalCommand, type ProposalLog, propose } from '../proposals.js';
 import type { GroupLimit } from './group-limit.js';

@@ -11,7 +11,7 @@ import {
   type EvictionPolicy,
   evictionPolicies,
   type MemoryBudget,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 
 export interface GroupLimit {
   readonly bytes: number;

@@ -9,7 +9,7 @@
 // The leader uses its clock only to find that there is something to do. The keys to be deleted are
 // chosen when the entry is applied, by its stamp (docs/decisions/0010-expiry-by-the-stamp.md).
 
-import type { Timers } from '../../../raft/index.js';
+import type { Timers } from '../../../raft/internal.js';
 import {
   closeSessionArgs,
   expireDueCommand,
@@ -18,7 +18,7 @@ import {
   type SlotRange,
   slotMoveArgs,
   takeSlotsArgs,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import { InternalCommand, type ProposalLog, propose } from '../proposals.js';
 
 /** The part of the state machine that housekeeping needs. */

@@ -10,7 +10,7 @@
 
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import type { FileHandle, Files } from '../../../raft/index.js';
+import type { FileHandle, Files } from '../../../raft/internal.js';
 
 /** A record of the log. Without `position`: one of those in the entry. */
 export interface NotedPlace {

@@ -7,8 +7,8 @@
 // and gets theirs (`heldIndex` in raft/state-machine.ts).
 
 import { join } from 'node:path';
-import { type Files, readText, replaceText } from '../../../raft/index.js';
-import type { RecordPlace, SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import { type Files, readText, replaceText } from '../../../raft/internal.js';
+import type { RecordPlace, SqliteStateMachine } from '../../../sqlite-sm/internal.js';
 import type { ClusterMap } from '../../cluster/index.js';
 
 export interface LeftOutOptions {

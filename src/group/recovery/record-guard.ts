@@ -17,7 +17,7 @@
 // The next start also waits at a record that takes too long, however the process has stopped
 // (slow-entries.ts).
 
-import type { Chance, Clock, LogIndex, Timers } from '../../../raft/index.js';
+import type { Chance, Clock, LogIndex, Timers } from '../../../raft/internal.js';
 import type { ApplyingNote, FatalRecord, Note, NotedPlace } from './applying-note.js';
 
 export interface RecordGuardOptions {

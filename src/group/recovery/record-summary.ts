@@ -1,6 +1,6 @@
 // Describes a record that crashes every replica, for the operator who is to leave it out.
 
-import type { CommittedEntry } from '../../../raft/index.js';
+import type { CommittedEntry } from '../../../raft/internal.js';
 import {
   commandKeys,
   type DecodedCommand,
@@ -11,7 +11,7 @@ import {
   numberedKind,
   peekRecord,
   transactionKind,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import type { RecordSummary } from '../../metadata/index.js';
 import { quoted } from '../../statistics/index.js';
 

@@ -17,7 +17,7 @@ import {
   SnapshotStore,
   type Storage,
   snapshotBytes,
-} from '../../../raft/index.js';
+} from '../../../raft/internal.js';
 import {
   type Disk,
   isDamage,
@@ -25,7 +25,7 @@ import {
   type OpenedDisk,
   SqliteStateMachine,
   ThreadDisk,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import {
   connectToDiskThread,
   DirectoryError,

@@ -1,7 +1,7 @@
 // Reports the progress of restoring a snapshot at the start of a server. With gigabytes of data
 // this takes most of the start, and nothing else is reported meanwhile.
 
-import type { CopyProgress } from '../../../sqlite-sm/index.js';
+import type { CopyProgress } from '../../../sqlite-sm/internal.js';
 
 const stepPercent = 10;
 

@@ -5,8 +5,8 @@
 // prices, and so may the present one. Such a record has to be replayed as it is, unless an operator
 // leaves it out.
 
-import type { LogIndex } from '../../../raft/index.js';
-import { applyVersionMax, type SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import type { LogIndex } from '../../../raft/internal.js';
+import { applyVersionMax, type SqliteStateMachine } from '../../../sqlite-sm/internal.js';
 
 export interface SlowEntriesOptions {
   readonly group: number;

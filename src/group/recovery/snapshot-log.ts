@@ -1,6 +1,6 @@
 // Log messages about snapshots: one when a snapshot begins, and one when it is done or has failed.
 
-import type { SnapshotEvent } from '../../../raft/index.js';
+import type { SnapshotEvent } from '../../../raft/internal.js';
 
 /** The part of the replica's logger that is needed. */
 interface Log {

@@ -1,8 +1,8 @@
 // Background checks of a replica's data (decisions 30 and 58): samples, which the metadata group
 // compares with those of the other replicas, and the comparison of live.db with memory.
 
-import type { Clock, ReplicaId } from '../../../raft/index.js';
-import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import type { Clock, ReplicaId } from '../../../raft/internal.js';
+import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';
 import type { ReplicaSample } from '../../metadata/index.js';
 
 export interface StateChecksOptions {

@@ -4,13 +4,13 @@
 //
 // The process and its other replicas keep running. `replica-state.ts` chooses the snapshot.
 
-import type { RaftNode } from '../../../raft/index.js';
+import type { RaftNode } from '../../../raft/internal.js';
 import {
   distrustDatabase,
   FatalMachineError,
   isDamage,
   type SqliteStateMachine,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import { checkInThread, machineFiles } from '../../disk/index.js';
 import type { Logger } from './replica-state.js';
 import type { UsableSnapshots } from './usable-snapshots.js';

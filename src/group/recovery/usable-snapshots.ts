@@ -3,7 +3,7 @@
 // New snapshots are checked before they are published. But one that an earlier release took, here
 // or at the leader, may be a faithful copy of a damaged database.
 
-import type { Snapshot, SnapshotStore, Storage } from '../../../raft/index.js';
+import type { Snapshot, SnapshotStore, Storage } from '../../../raft/internal.js';
 import { checkInThread } from '../../disk/index.js';
 
 /** After this many damaged databases that were built from a snapshot, it is taken as the cause. */

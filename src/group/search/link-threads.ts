@@ -1,7 +1,7 @@
 // The threads that make the links of graphs. All replicas of a thread share them.
 
 import { Worker } from 'node:worker_threads';
-import type { LinkJob, LinkThreads } from '../../../sqlite-sm/index.js';
+import type { LinkJob, LinkThreads } from '../../../sqlite-sm/internal.js';
 import { ProcessCounter } from '../../threads/index.js';
 
 type Done = (error?: unknown) => void;

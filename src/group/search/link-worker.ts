@@ -2,7 +2,7 @@
 
 import os from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
-import { Linker, type LinkJob } from '../../../sqlite-sm/index.js';
+import { Linker, type LinkJob } from '../../../sqlite-sm/internal.js';
 
 // Commands come first. Only Linux has a priority for each thread.
 if (process.platform === 'linux') os.setPriority(Math.max(os.getPriority(), 10));

@@ -1,13 +1,13 @@
 // Connects a replica's search engine with its log and its confirmed reads.
 
-import type { RaftNode, Timers } from '../../../raft/index.js';
-import type { Reply } from '../../../resp/index.js';
+import type { RaftNode, Timers } from '../../../raft/internal.js';
+import type { Reply } from '../../../resp/internal.js';
 import {
   type SearchEngine,
   type SearchEngineOptions,
   type SqliteStateMachine,
   searchRequestName,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import type { PendingRead } from '../../link/index.js';
 import { InternalCommand, propose } from '../proposals.js';
 

@@ -9,7 +9,7 @@ import fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
-import type { SegmentFiles } from '../../../sqlite-sm/index.js';
+import type { SegmentFiles } from '../../../sqlite-sm/internal.js';
 
 interface Header {
   /** The cluster, the group and the replica: versions of keys mean nothing elsewhere. */

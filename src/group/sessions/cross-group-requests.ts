@@ -1,6 +1,6 @@
 // What a link at the leader of a group needs for commands over several groups.
 
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 import {
   type CommandNumbers,
   type DecodedTransaction,
@@ -8,7 +8,7 @@ import {
   slotOf,
   usedKeys,
   writeKind,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import type { LockedSlots } from '../../cluster/index.js';
 import {
   type Author,

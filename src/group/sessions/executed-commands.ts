@@ -4,7 +4,7 @@
 //
 // They do not travel with the replies, because most writes are answered before they are executed.
 
-import type { KeyspaceCounts } from '../../../sqlite-sm/index.js';
+import type { KeyspaceCounts } from '../../../sqlite-sm/internal.js';
 import { type Activity, type KeyspaceActivity, keyspaceCounters } from '../../link/index.js';
 import { CommandStatistics, SlowLog } from '../../statistics/index.js';
 

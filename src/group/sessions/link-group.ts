@@ -1,6 +1,6 @@
 // What the leader's end of a link knows of its replica.
 
-import type { RaftNode } from '../../../raft/index.js';
+import type { RaftNode } from '../../../raft/internal.js';
 import type { KeyEvents, PendingRead, ReplyTarget } from '../../link/index.js';
 import type { Statistics } from '../../statistics/index.js';
 import type { Admission } from '../admission.js';

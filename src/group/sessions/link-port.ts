@@ -14,8 +14,8 @@
 // Links end with the leadership, even if replies are owed: the proxy asks the next leader, which
 // knows as much.
 
-import type { ReplicaId } from '../../../raft/index.js';
-import { openSessionArgs, type ProxySession } from '../../../sqlite-sm/index.js';
+import type { ReplicaId } from '../../../raft/internal.js';
+import { openSessionArgs, type ProxySession } from '../../../sqlite-sm/internal.js';
 import {
   type KeyEvents,
   type LinkConnection,

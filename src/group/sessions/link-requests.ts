@@ -8,7 +8,7 @@ import {
   numberedByteLength,
   type Shortage,
   setShortage,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import {
   type Frame,
   hasScripts,

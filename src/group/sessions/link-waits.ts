@@ -7,7 +7,7 @@
 //              │  └──the leader cannot log it, or it fails──▶ call, and the proxy recalls it
 //              └──recall──▶ its attempts are applied ─▶ null: only the proxy may log it now
 
-import { isErrorReply, nullArrayReply, type Reply } from '../../../resp/index.js';
+import { isErrorReply, nullArrayReply, type Reply } from '../../../resp/internal.js';
 import {
   type Command,
   type CommandNumbers,
@@ -19,7 +19,7 @@ import {
   slotOf,
   waitNumberBase,
   writeKind,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import {
   commandOf,
   delegatedDetail,

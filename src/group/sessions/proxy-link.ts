@@ -6,8 +6,8 @@
 // they come from this process.
 
 import assert from 'node:assert/strict';
-import type { ReplicaId } from '../../../raft/index.js';
-import { errorReply, isErrorReply, okReply, type Reply } from '../../../resp/index.js';
+import type { ReplicaId } from '../../../raft/internal.js';
+import { errorReply, isErrorReply, okReply, type Reply } from '../../../resp/internal.js';
 import {
   applyVersionMax,
   type DecodedCommand,
@@ -19,7 +19,7 @@ import {
   readKind,
   transactionKind,
   waitNumberBase,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import {
   type Caller,
   callFrame,

@@ -1,11 +1,11 @@
 // The part of the statistics message that describes the state of the group.
 
-import type { SnapshotStatus, SnapshotTaken } from '../../../raft/index.js';
+import type { SnapshotStatus, SnapshotTaken } from '../../../raft/internal.js';
 import {
   databaseCount,
   type SearchStatistics,
   type SqliteStateMachine,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import type { GroupStatistics, KeyCounts } from '../../link/index.js';
 
 export interface StatisticsSource {

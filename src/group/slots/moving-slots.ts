@@ -1,8 +1,8 @@
 // The moves of slots to other groups: what a replica does for them while it leads, and what it
 // tells the metadata group.
 
-import type { Chance, Clock, Timers } from '../../../raft/index.js';
-import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import type { Chance, Clock, Timers } from '../../../raft/internal.js';
+import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
 import { type Connect, GroupCommands } from '../../link/index.js';
 import type { SlotProgress, SlotReport, SlotTask } from '../../metadata/index.js';

@@ -1,8 +1,8 @@
 // Which slots a replica serves, and where the clients of the others are sent. Slots that are being
 // handed over are served by nobody (slot-gate.ts).
 
-import type { Clock } from '../../../raft/index.js';
-import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import type { Clock } from '../../../raft/internal.js';
+import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
 import type { HandingOver } from '../capacity/capacity.js';
 import { SlotGate } from './slot-gate.js';

@@ -4,7 +4,7 @@
 // and then have no effect.
 
 import assert from 'node:assert/strict';
-import { type SlotRange, type SqliteStateMachine, slotCount } from '../../../sqlite-sm/index.js';
+import { type SlotRange, type SqliteStateMachine, slotCount } from '../../../sqlite-sm/internal.js';
 
 export class SlotGate {
   readonly #machine: Pick<SqliteStateMachine, 'ownsSlot' | 'outgoingMoves'>;

@@ -8,8 +8,8 @@
 // the two logs have.
 
 import assert from 'node:assert/strict';
-import type { Timers } from '../../../raft/index.js';
-import { isErrorReply, type Reply } from '../../../resp/index.js';
+import type { Timers } from '../../../raft/internal.js';
+import { isErrorReply, type Reply } from '../../../resp/internal.js';
 import {
   type OutgoingMove,
   type SlotCopy,
@@ -18,7 +18,7 @@ import {
   type SqliteStateMachine,
   slotMoveArgs,
   slotsIn,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import type { SlotTask } from '../../metadata/index.js';
 import { type Procedure, runProcedure, wait } from '../procedure.js';
 import { InternalCommand, type ProposalLog, propose } from '../proposals.js';

@@ -1,6 +1,6 @@
 // How far a leader has come with its tasks, for the metadata group and its operators.
 
-import { rangesOf, type SqliteStateMachine, slotsIn } from '../../../sqlite-sm/index.js';
+import { rangesOf, type SqliteStateMachine, slotsIn } from '../../../sqlite-sm/internal.js';
 import type { SlotProgress, SlotTask } from '../../metadata/index.js';
 
 export type MeasuredMachine = Pick<SqliteStateMachine, 'ownsSlot' | 'keys'>;

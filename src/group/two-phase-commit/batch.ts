@@ -8,7 +8,7 @@ import {
   nullArrayReply,
   packedReplyLength,
   type Reply,
-} from '../../../resp/index.js';
+} from '../../../resp/internal.js';
 import {
   type ChangedContents,
   canStoreKeys,
@@ -23,7 +23,7 @@ import {
   setShortage,
   slotOf,
   tooMuchContent,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import { isGrowing } from '../../link/index.js';
 import {
   answerFor,

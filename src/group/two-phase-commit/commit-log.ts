@@ -1,8 +1,8 @@
 // A replica's log and its links to other groups, shared by the coordinator and the participant.
 
-import type { RaftNode, Timers } from '../../../raft/index.js';
-import type { Reply } from '../../../resp/index.js';
-import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import type { RaftNode, Timers } from '../../../raft/internal.js';
+import type { Reply } from '../../../resp/internal.js';
+import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';
 import {
   frameKind,
   type GroupCommands,

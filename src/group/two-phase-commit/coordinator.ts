@@ -7,7 +7,7 @@
 // The in-memory state of a batch is valid for one term. Only the log says that a batch commits.
 
 import assert from 'node:assert/strict';
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 import {
   applyVersionMax,
   changesOnlyCatalog,
@@ -21,7 +21,7 @@ import {
   type SqliteStateMachine,
   twoPhaseArgs,
   type UnacknowledgedCommit,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
 import {
   commandOf,

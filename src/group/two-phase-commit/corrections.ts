@@ -4,8 +4,8 @@
 // The first wrong guess of a dry run has seen the true state, so each dry run confirms more of the
 // batch. Transactions that are not confirmed in the end are deferred.
 
-import type { Reply } from '../../../resp/index.js';
-import { featuresAt, type PartOutcome } from '../../../sqlite-sm/index.js';
+import type { Reply } from '../../../resp/internal.js';
+import { featuresAt, type PartOutcome } from '../../../sqlite-sm/internal.js';
 import { type Division, type Placeholders, recordOf } from '../../transactions/index.js';
 import type { Prepared, RetryMessage } from './messages.js';
 

@@ -1,8 +1,8 @@
 // A replica, which need not lead, takes its snapshot as part of a cut (cuts.ts).
 
-import type { Snapshot, Timers } from '../../../raft/index.js';
-import type { Reply } from '../../../resp/index.js';
-import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import type { Snapshot, Timers } from '../../../raft/internal.js';
+import type { Reply } from '../../../resp/internal.js';
+import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';
 import { type ClusterView, coordinatorOf, noCut } from '../../cluster/index.js';
 import type { CommitLog } from './commit-log.js';
 import { cutAnswers, gatheringMsMax } from './cuts.js';

@@ -2,8 +2,8 @@
 // limits are estimates that keep large changes from being built. Nothing can be refused later: the
 // participants get their commits out of this record.
 
-import { errorReply } from '../../../resp/index.js';
-import { commandByteLength } from '../../../sqlite-sm/index.js';
+import { errorReply } from '../../../resp/internal.js';
+import { commandByteLength } from '../../../sqlite-sm/internal.js';
 
 /** Only tests change it. */
 export const decisionLimits = { bytes: 256 * 1024 * 1024 };

@@ -1,9 +1,9 @@
 // Confirmed reads of locked slots, at the leader and at followers. They wait for the commit or
 // abort: the batch's clients may already have replies to writes that are not applied here yet.
 
-import type { Timers } from '../../../raft/index.js';
-import type { Reply } from '../../../resp/index.js';
-import { findCommand, type TwoPhaseWork } from '../../../sqlite-sm/index.js';
+import type { Timers } from '../../../raft/internal.js';
+import type { Reply } from '../../../resp/internal.js';
+import { findCommand, type TwoPhaseWork } from '../../../sqlite-sm/internal.js';
 import {
   isOfKeyspace,
   type PendingRead,

@@ -15,7 +15,7 @@ import {
   packedReply,
   type Reply,
   unpackReply,
-} from '../../../resp/index.js';
+} from '../../../resp/internal.js';
 import {
   applyVersionMax,
   type DryRun,
@@ -23,7 +23,7 @@ import {
   type Shortage,
   type SlotRange,
   slotCount,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import { type Author, FrameError } from '../../link/index.js';
 import type { Authors } from './authors.js';
 

@@ -1,8 +1,8 @@
 // Serves `holt cluster free-slots` when a coordinator group is permanently lost: participants list
 // their locks, and surviving replicas of that group look up its decisions.
 
-import type { RaftNode, Timers } from '../../../raft/index.js';
-import { MalformedReplyError } from '../../../resp/index.js';
+import type { RaftNode, Timers } from '../../../raft/internal.js';
+import { MalformedReplyError } from '../../../resp/internal.js';
 import {
   commandKeys,
   decodePart,
@@ -14,7 +14,7 @@ import {
   twoPhaseArgs,
   twoPhaseSteps,
   writeKind,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import type { LockAdministration, LockList } from '../../transactions/index.js';
 import type { CommitLog } from './commit-log.js';
 

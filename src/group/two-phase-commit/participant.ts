@@ -7,7 +7,7 @@
 //
 // Locks never time out: the coordinator may have committed, and answered its clients.
 
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 import {
   featuresAt,
   featureVersions,
@@ -17,7 +17,7 @@ import {
   type SlotLock,
   type SqliteStateMachine,
   twoPhaseArgs,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
 import {
   FrameError,

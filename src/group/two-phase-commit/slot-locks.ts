@@ -3,7 +3,7 @@
 // would change what the dry run has seen.
 
 import assert from 'node:assert/strict';
-import type { SlotLock, TwoPhaseWork } from '../../../sqlite-sm/index.js';
+import type { SlotLock, TwoPhaseWork } from '../../../sqlite-sm/internal.js';
 import type { LockedSlots } from '../../cluster/index.js';
 
 /** A batch takes a few Raft commits. One that takes this long is waiting for an election. */

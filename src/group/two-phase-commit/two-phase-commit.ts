@@ -1,7 +1,7 @@
 // Connects a replica's coordinator and participant for cross-group commands. See README.md.
 
-import type { Chance, Clock, RaftNode, Snapshot, Timers } from '../../../raft/index.js';
-import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
+import type { Chance, Clock, RaftNode, Snapshot, Timers } from '../../../raft/internal.js';
+import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
 import { type Connect, GroupCommands, otherIdOf } from '../../link/index.js';
 import type { GroupReport, SlotReport } from '../../metadata/index.js';

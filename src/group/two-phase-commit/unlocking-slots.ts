@@ -4,7 +4,7 @@
 // single-group commands that queued behind the locks run first. Commands such as FLUSHDB need a
 // moment without any lock, so only a few batches in a row may overlap.
 
-import type { DecodedTransaction } from '../../../sqlite-sm/index.js';
+import type { DecodedTransaction } from '../../../sqlite-sm/internal.js';
 import { slotsOf } from '../../link/index.js';
 import { isKeylessCall } from '../../transactions/index.js';
 

@@ -4,8 +4,8 @@
 // transaction aborts, later ones that used the slots it wrote have made a dirty read, so they are
 // deferred to another batch.
 
-import type { ErrorReply } from '../../../resp/index.js';
-import { type PartOutcome, slotOf } from '../../../sqlite-sm/index.js';
+import type { ErrorReply } from '../../../resp/internal.js';
+import { type PartOutcome, slotOf } from '../../../sqlite-sm/internal.js';
 import { type Division, hasWrites } from '../../transactions/index.js';
 
 export interface Candidate {

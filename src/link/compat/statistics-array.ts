@@ -1,7 +1,7 @@
 // The released encoding of the statistics message. The answer is one flat array, to which each
 // release has appended fields, so a shorter array comes from an older leader.
 
-import type { Reply } from '../../../resp/index.js';
+import type { Reply } from '../../../resp/internal.js';
 import {
   databaseCount,
   firstSingleShardDatabase,
@@ -9,7 +9,7 @@ import {
   type SearchStatistics,
   type SlotRange,
   searchStatisticNames,
-} from '../../../sqlite-sm/index.js';
+} from '../../../sqlite-sm/internal.js';
 import type { GroupStatistics, SnapshotReport } from '../group-statistics.js';
 import { encodedCommand } from '../records.js';
 

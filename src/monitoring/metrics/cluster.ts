@@ -1,6 +1,6 @@
 // INFO cluster and keyspace: what the groups have.
 
-import { databaseCount } from '../../../sqlite-sm/index.js';
+import { databaseCount } from '../../../sqlite-sm/internal.js';
 import type { MetricSection } from './metric.js';
 
 export const clusterSection: MetricSection = {

@@ -1,6 +1,6 @@
 // INFO raft and sqlite, which Redis does not have.
 
-import { snapshotBytes } from '../../../raft/index.js';
+import { snapshotBytes } from '../../../raft/internal.js';
 import type { ServerContext } from '../../frontend/index.js';
 import type { MetricSection } from './metric.js';
 

@@ -1,8 +1,8 @@
 // What a port sends to its server for `/metrics` and the dashboard. It is plain data, so that it
 // can cross from one thread to another.
 
-import { nodeClock } from '../../../raft/index.js';
-import type { SearchStatistics } from '../../../sqlite-sm/index.js';
+import { nodeClock } from '../../../raft/internal.js';
+import type { SearchStatistics } from '../../../sqlite-sm/internal.js';
 import type { Standing } from '../../cluster/index.js';
 import type { ServerContext } from '../../frontend/index.js';
 import type { KeyUses } from '../../statistics/index.js';

@@ -1,6 +1,6 @@
 // INFO server and cpu: the process and its machine.
 
-import { modulesAt, redisVersionAt } from '../../../sqlite-sm/index.js';
+import { modulesAt, redisVersionAt } from '../../../sqlite-sm/internal.js';
 import type { ServerContext } from '../../frontend/index.js';
 import { idleMetrics } from './idle.js';
 import type { MetricSection } from './metric.js';

@@ -3,8 +3,8 @@
 // Each server samples itself, and the samples cross the network only when a dashboard is opened.
 // They are aligned by their age, so the servers' clocks need not agree.
 
-import type { Timers } from '../../../raft/index.js';
-import type { Reply } from '../../../resp/index.js';
+import type { Timers } from '../../../raft/internal.js';
+import type { Reply } from '../../../resp/internal.js';
 import type { ExchangeMember } from '../../pubsub/index.js';
 import type { Vitals } from '../vitals.js';
 import { figuresOf, lagOf, type Rates, ratesBetween } from './activity.js';

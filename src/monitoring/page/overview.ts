@@ -1,7 +1,7 @@
 // Everything that the dashboard shows, from the facts. Lists are cut, so that it stays small with a
 // thousand groups.
 
-import { sumSearchStatistics } from '../../../sqlite-sm/index.js';
+import { sumSearchStatistics } from '../../../sqlite-sm/internal.js';
 import { toleranceText } from '../../cluster/index.js';
 import { figuresOf, lagOf, sum } from './activity.js';
 import type {

@@ -1,7 +1,7 @@
 // The status of the cluster, without a long wait. Without a majority the metadata group takes
 // seconds to refuse, and that is when the dashboard is needed most.
 
-import type { Timers } from '../../../raft/index.js';
+import type { Timers } from '../../../raft/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
 import type { ClusterAccess } from '../../frontend/index.js';
 import type { ClusterStatus } from '../../metadata/index.js';

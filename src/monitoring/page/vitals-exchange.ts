@@ -4,8 +4,8 @@
 // that it took at the last question, and takes new ones. If it has none that are recent, it says so
 // and is asked again. Other ports, and servers of earlier releases, give an empty answer.
 
-import type { Timers } from '../../../raft/index.js';
-import type { Reply } from '../../../resp/index.js';
+import type { Timers } from '../../../raft/internal.js';
+import type { Reply } from '../../../resp/internal.js';
 import type { ExchangeMember, MessageExchange } from '../../pubsub/index.js';
 import type { Vitals } from '../vitals.js';
 

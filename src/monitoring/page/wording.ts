@@ -1,6 +1,6 @@
 // Figures and names as a person reads them.
 
-import type { SlotRange } from '../../../sqlite-sm/index.js';
+import type { SlotRange } from '../../../sqlite-sm/internal.js';
 
 const listedMax = 5;
 

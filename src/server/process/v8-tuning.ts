@@ -5,7 +5,7 @@
 
 import { performance } from 'node:perf_hooks';
 import v8 from 'node:v8';
-import { nodeTimers } from '../../../raft/index.js';
+import { nodeTimers } from '../../../raft/internal.js';
 
 /**
  * How much V8's heap may grow beyond the live objects before all of it is scanned again, in

@@ -14,7 +14,7 @@ import {
   nodeFiles,
   nodeTimers,
   RaftNode,
-} from '../../../raft/index.js';
+} from '../../../raft/internal.js';
 import { ClusterView, StandingWatch } from '../../cluster/index.js';
 import { Frontend, ReplicaPort, SnapshotLeases } from '../../frontend/index.js';
 import {

@@ -1,7 +1,7 @@
 // The snapshots that a replica takes for exports. Each follows a confirmed read, so it has every
 // write that was acknowledged before. A replica that is cut off takes none.
 
-import type { RaftNode, Snapshot } from '../../../raft/index.js';
+import type { RaftNode, Snapshot } from '../../../raft/internal.js';
 import type { SnapshotOffer } from '../../backups/index.js';
 import type { DiskWatch } from '../../disk/index.js';
 import type { KeptSnapshot, TakeSnapshot } from '../../export/index.js';

@@ -1,8 +1,8 @@
 // A replica's view of its group: the members in its log, the addresses that clients are told, and
 // the leader. Of the other groups the view has the map and the leaders that the server passed on.
 
-import type { Bus, Membership, ReplicaId } from '../../../raft/index.js';
-import type { SlotRange } from '../../../sqlite-sm/index.js';
+import type { Bus, Membership, ReplicaId } from '../../../raft/internal.js';
+import type { SlotRange } from '../../../sqlite-sm/internal.js';
 import {
   type Announce,
   announcedMembers,

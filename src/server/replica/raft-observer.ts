@@ -11,8 +11,8 @@ import type {
   RaftNode,
   RaftNodeEvents,
   SnapshotEvent,
-} from '../../../raft/index.js';
-import type { SqliteStateMachine } from '../../../sqlite-sm/index.js';
+} from '../../../raft/internal.js';
+import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';
 import type { KeyWatch } from '../../frontend/index.js';
 import {
   type CapacityWatch,

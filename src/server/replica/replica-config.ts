@@ -8,7 +8,7 @@ import type {
   RaftOptions,
   ReplicaIdentity,
   Watchdog,
-} from '../../../raft/index.js';
+} from '../../../raft/internal.js';
 import type { ClusterMap, GroupLeadership, GroupMember } from '../../cluster/index.js';
 import type { ClusterAccess, PortThreads, ProcessFacts } from '../../frontend/index.js';
 import type { FailureEvents } from '../../group/index.js';

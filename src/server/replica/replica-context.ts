@@ -1,6 +1,6 @@
 // The facts that server commands use, at a replica.
 
-import { nodeClock, nodeTimers } from '../../../raft/index.js';
+import { nodeClock, nodeTimers } from '../../../raft/internal.js';
 import { allMembers, ask, groupMemberOf } from '../../cluster/index.js';
 import { MemberAdministration, type ServerContext } from '../../frontend/index.js';
 import { infoText } from '../../monitoring/index.js';

@@ -1,7 +1,7 @@
 // A running replica: what its server asks of it, and what it does when something has changed.
 // `start-replica.ts` puts it together.
 
-import { type Connection, nodeClock, nodeTimers, type ReplicaId } from '../../../raft/index.js';
+import { type Connection, nodeClock, nodeTimers, type ReplicaId } from '../../../raft/internal.js';
 import type { SnapshotOffer } from '../../backups/index.js';
 import type {
   ClusterMap,

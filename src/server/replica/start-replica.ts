@@ -8,8 +8,8 @@ import {
   nodeClock,
   nodeTimers,
   type ReplicaId,
-} from '../../../raft/index.js';
-import { applyVersionMax } from '../../../sqlite-sm/index.js';
+} from '../../../raft/internal.js';
+import { applyVersionMax } from '../../../sqlite-sm/internal.js';
 import { exportTopic } from '../../export/index.js';
 import { checkPort } from '../../frontend/index.js';
 import { bufferPool, type Logger, openReplicaState, StateRepair } from '../../group/index.js';

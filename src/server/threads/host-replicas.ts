@@ -1,6 +1,6 @@
 // Wires what a worker thread needs to run replicas.
 
-import { nodeTimers } from '../../../raft/index.js';
+import { nodeTimers } from '../../../raft/internal.js';
 import { ClusterView } from '../../cluster/index.js';
 import { serverOf } from '../../datadir/index.js';
 import { startDiskThread } from '../../disk/index.js';

@@ -1,6 +1,6 @@
 // Lets other threads see that this thread's event loop runs.
 
-import { nodeTimers } from '../../../raft/index.js';
+import { nodeTimers } from '../../../raft/internal.js';
 import type { WorkerData } from './protocol.js';
 
 export function keepAlive(data: Pick<WorkerData, 'aliveAtNs' | 'alivePeriodMs' | 'thread'>): void {

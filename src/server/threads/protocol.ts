@@ -1,6 +1,6 @@
 // What the main thread and a worker tell each other about replicas. All of it is plain data.
 
-import type { ReplicaId, Snapshot } from '../../../raft/index.js';
+import type { ReplicaId, Snapshot } from '../../../raft/internal.js';
 import type { BackupFacts } from '../../backups/index.js';
 import type { ClusterMap, ClusterProblems, GroupLeadership } from '../../cluster/index.js';
 import type { Identity } from '../../datadir/index.js';

@@ -2,7 +2,7 @@
 // answered from its last status, so that a busy worker delays nothing here.
 
 import { isDeepStrictEqual } from 'node:util';
-import { nodeTimers, type ReplicaId, type Snapshot } from '../../../raft/index.js';
+import { nodeTimers, type ReplicaId, type Snapshot } from '../../../raft/internal.js';
 import type { SnapshotOffer } from '../../backups/index.js';
 import type { ClusterProblems, GroupLeadership } from '../../cluster/index.js';
 import type { GroupStep, GroupStepDone, SlotStep } from '../../metadata/index.js';

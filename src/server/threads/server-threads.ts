@@ -6,8 +6,8 @@ import {
   nodeFiles,
   nodeTimers,
   type Watchdog,
-} from '../../../raft/index.js';
-import { trimAllocator } from '../../../sqlite-sm/index.js';
+} from '../../../raft/internal.js';
+import { trimAllocator } from '../../../sqlite-sm/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
 import type { Identity } from '../../datadir/index.js';
 import {

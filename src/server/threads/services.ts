@@ -7,7 +7,7 @@ import {
   nodeTimers,
   type ReplicaId,
   type Watchdog,
-} from '../../../raft/index.js';
+} from '../../../raft/internal.js';
 import type { WriteChunk } from '../../export/index.js';
 import type { ClusterAccess, ProcessFacts } from '../../frontend/index.js';
 import { LoopWatch } from '../../monitoring/index.js';

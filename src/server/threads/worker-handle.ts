@@ -1,7 +1,7 @@
 // A worker thread, as the main thread sees it. It runs until the process exits.
 
 import { Worker } from 'node:worker_threads';
-import { nodeDescriptors, nodeTimers } from '../../../raft/index.js';
+import { nodeDescriptors, nodeTimers } from '../../../raft/internal.js';
 import type { SocketThread, ThreadLoad } from '../../frontend/index.js';
 import { Calls, Channel, errorOf } from '../../threads/index.js';
 import { filesOfWorker } from '../process-facts.js';

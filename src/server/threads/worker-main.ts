@@ -2,7 +2,7 @@
 // gives it.
 
 import { parentPort, workerData } from 'node:worker_threads';
-import { nodeTimers } from '../../../raft/index.js';
+import { nodeTimers } from '../../../raft/internal.js';
 import { collectGarbage } from '../../disk/index.js';
 import {
   type CertificateFiles,

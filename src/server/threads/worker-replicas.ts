@@ -1,6 +1,6 @@
 // The replicas of a worker thread, as the main thread commands them (`remote-replica.ts`).
 
-import { nodeTimers } from '../../../raft/index.js';
+import { nodeTimers } from '../../../raft/internal.js';
 import type { ProcessFacts } from '../../frontend/index.js';
 import type { Logger } from '../../group/index.js';
 import type { ServerOptions } from '../../options/index.js';

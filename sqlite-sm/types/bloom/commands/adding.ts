@@ -8,7 +8,7 @@ import {
   okReply,
   type Reply,
   wrongArity,
-} from '../../../../resp/index.js';
+} from '../../../../resp/internal.js';
 import { parseDouble } from '../../../base/doubles.js';
 import { parseInteger } from '../../../base/integers.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';

@@ -1,7 +1,7 @@
 // BF.SCANDUMP and BF.LOADCHUNK: a Bloom filter in chunks (../chunks.ts).
 
 import { Buffer } from 'node:buffer';
-import { errorReply, errors, okReply, type Reply } from '../../../../resp/index.js';
+import { errorReply, errors, okReply, type Reply } from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';

@@ -9,7 +9,7 @@ import {
   type Reply,
   simpleString,
   wrongArity,
-} from '../../../../resp/index.js';
+} from '../../../../resp/internal.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';

@@ -1,6 +1,6 @@
 // What the commands of Bloom filters have in common.
 
-import { errorReply } from '../../../../resp/index.js';
+import { errorReply } from '../../../../resp/internal.js';
 import {
   type AclCategory,
   type DataCommand,

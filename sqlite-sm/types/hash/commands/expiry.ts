@@ -3,7 +3,7 @@
 // As for keys, the absolute time is stored. Each field has a reply of its own.
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, errors, type Reply } from '../../../../resp/index.js';
+import { type ErrorReply, errorReply, errors, type Reply } from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';

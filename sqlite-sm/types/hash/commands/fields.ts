@@ -3,8 +3,8 @@
 // https://redis.io/docs/latest/commands/?group=hash
 
 import { Buffer } from 'node:buffer';
-import type { Reply } from '../../../../resp/index.js';
-import { errorReply, errors, okReply, wrongArity } from '../../../../resp/index.js';
+import type { Reply } from '../../../../resp/internal.js';
+import { errorReply, errors, okReply, wrongArity } from '../../../../resp/internal.js';
 import { add, formatInteger, parseInteger } from '../../../base/integers.js';
 import { addLongDoubles, formatLongDouble, infinite } from '../../../base/long-double.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';

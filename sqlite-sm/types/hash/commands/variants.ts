@@ -8,7 +8,7 @@ import {
   errors,
   type Reply,
   wrongArity,
-} from '../../../../resp/index.js';
+} from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
 import { versionIf } from '../../../base/versions.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';

@@ -2,8 +2,8 @@
 // https://redis.io/docs/latest/commands/?group=hash
 
 import { Buffer } from 'node:buffer';
-import type { Reply } from '../../../../resp/index.js';
-import { BulkWriter, errors } from '../../../../resp/index.js';
+import type { Reply } from '../../../../resp/internal.js';
+import { BulkWriter, errors } from '../../../../resp/internal.js';
 import type { Element, OnStored } from '../../../base/element.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { randomElements } from '../../../keyspace/command-api/random-elements.js';

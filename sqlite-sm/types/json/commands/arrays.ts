@@ -1,7 +1,7 @@
 // The commands for arrays in documents.
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../../../resp/index.js';
+import type { Reply } from '../../../../resp/internal.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { JsonError } from '../errors.js';

@@ -1,7 +1,7 @@
 // The commands that describe values in documents: their types, names, structure and size.
 
 import { Buffer } from 'node:buffer';
-import { byProtocol, type Reply, simpleString, wrongArity } from '../../../../resp/index.js';
+import { byProtocol, type Reply, simpleString, wrongArity } from '../../../../resp/internal.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import {
   arityFits,

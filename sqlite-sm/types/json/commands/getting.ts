@@ -1,7 +1,7 @@
 // JSON.GET and JSON.MGET: values as JSON text.
 
 import type { Buffer } from 'node:buffer';
-import { errors, type Reply } from '../../../../resp/index.js';
+import { errors, type Reply } from '../../../../resp/internal.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { allKeys } from '../../../keyspace/command-api/table.js';

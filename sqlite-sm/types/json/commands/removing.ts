@@ -1,7 +1,7 @@
 // JSON.DEL and JSON.CLEAR.
 
 import { Buffer } from 'node:buffer';
-import type { Reply } from '../../../../resp/index.js';
+import type { Reply } from '../../../../resp/internal.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import type { KeyEvents } from '../../../keyspace/command-api/event-rules.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';

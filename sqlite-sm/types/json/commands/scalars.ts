@@ -1,7 +1,7 @@
 // The commands for numbers, strings and booleans in documents.
 
 import { Buffer } from 'node:buffer';
-import { byProtocol, double, type Reply } from '../../../../resp/index.js';
+import { byProtocol, double, type Reply } from '../../../../resp/internal.js';
 import { narrow } from '../../../base/integers.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import type { DataCommand } from '../../../keyspace/command-api/table.js';

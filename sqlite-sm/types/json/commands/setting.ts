@@ -1,7 +1,7 @@
 // JSON.SET, JSON.MSET and JSON.MERGE: the commands that can create a document or a member.
 
 import type { Buffer } from 'node:buffer';
-import { errors, okReply, type Reply, wrongArity } from '../../../../resp/index.js';
+import { errors, okReply, type Reply, wrongArity } from '../../../../resp/internal.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { allKeys } from '../../../keyspace/command-api/table.js';

@@ -2,7 +2,7 @@
 // that a path selects.
 
 import type { Buffer } from 'node:buffer';
-import { errorReply, errors, type Reply, wrongArity } from '../../../../resp/index.js';
+import { errorReply, errors, type Reply, wrongArity } from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
 import {
   type AclCategory,

@@ -1,7 +1,7 @@
 // Reads the arguments that several commands of lists have in common.
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, errors } from '../../../../resp/index.js';
+import { type ErrorReply, errorReply, errors } from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';

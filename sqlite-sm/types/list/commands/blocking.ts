@@ -1,7 +1,7 @@
 // Pops that wait for an element. https://redis.io/docs/latest/commands/?group=list
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errors, nullArrayReply } from '../../../../resp/index.js';
+import { type ErrorReply, errors, nullArrayReply } from '../../../../resp/internal.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import {
   type BlockingPop,

@@ -1,8 +1,14 @@
 // The commands of lists. https://redis.io/docs/latest/commands/?group=list
 
 import { Buffer } from 'node:buffer';
-import type { ErrorReply, Reply } from '../../../../resp/index.js';
-import { BulkWriter, errors, nullArrayReply, okReply, wrongArity } from '../../../../resp/index.js';
+import type { ErrorReply, Reply } from '../../../../resp/internal.js';
+import {
+  BulkWriter,
+  errors,
+  nullArrayReply,
+  okReply,
+  wrongArity,
+} from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';

@@ -7,7 +7,7 @@ import {
   errorReply,
   errors,
   type Reply,
-} from '../../../../resp/index.js';
+} from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';

@@ -1,7 +1,7 @@
 // Commands that add, remove, move and return members.
 
 import { Buffer } from 'node:buffer';
-import { BulkWriter, errorReply, errors, type Reply, setReply } from '../../../../resp/index.js';
+import { BulkWriter, errorReply, errors, type Reply, setReply } from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { findChanged, type KeyEvents } from '../../../keyspace/command-api/event-rules.js';

@@ -1,8 +1,8 @@
 // Ranges of sorted sets: by score, by the bytes of members, by rank.
 
 import { Buffer } from 'node:buffer';
-import type { ErrorReply } from '../../../../resp/index.js';
-import { errorReply, errors } from '../../../../resp/index.js';
+import type { ErrorReply } from '../../../../resp/internal.js';
+import { errorReply, errors } from '../../../../resp/internal.js';
 import { parseRangeEnd } from '../../../base/doubles.js';
 import { parseInteger } from '../../../base/integers.js';
 import type { Bound, SortedSet } from '../sorted-set.js';

@@ -1,7 +1,13 @@
 // Commands that add and remove members, and change scores.
 
 import type { Buffer } from 'node:buffer';
-import { double, type ErrorReply, errorReply, errors, type Reply } from '../../../../resp/index.js';
+import {
+  double,
+  type ErrorReply,
+  errorReply,
+  errors,
+  type Reply,
+} from '../../../../resp/internal.js';
 import { parseDouble } from '../../../base/doubles.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';

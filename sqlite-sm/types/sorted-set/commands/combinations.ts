@@ -9,7 +9,7 @@ import {
   errors,
   pairsReply,
   type Reply,
-} from '../../../../resp/index.js';
+} from '../../../../resp/internal.js';
 import type { Budget } from '../../../base/budget.js';
 import { parseDouble } from '../../../base/doubles.js';
 import { parseInteger } from '../../../base/integers.js';

@@ -8,7 +8,7 @@ import {
   nullArrayReply,
   type Reply,
   wrongArity,
-} from '../../../../resp/index.js';
+} from '../../../../resp/internal.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { commandRows } from '../../../keyspace/command-api/rows.js';

@@ -1,7 +1,7 @@
 // Members as replies, and as a new sorted set.
 
 import type { Buffer } from 'node:buffer';
-import { type BulksReply, BulkWriter } from '../../../../resp/index.js';
+import { type BulksReply, BulkWriter } from '../../../../resp/internal.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import {
   objectsOfMember,

@@ -1,7 +1,7 @@
 // Commands that visit the members of a sorted set, or choose random ones.
 
 import { Buffer } from 'node:buffer';
-import { double, doubleText, errors, type Reply } from '../../../../resp/index.js';
+import { double, doubleText, errors, type Reply } from '../../../../resp/internal.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { randomElements } from '../../../keyspace/command-api/random-elements.js';
 import { commandRows } from '../../../keyspace/command-api/rows.js';

@@ -1,7 +1,7 @@
 // The common parts of the commands on streams: ids among the arguments, and entries in replies.
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, type Reply } from '../../../../resp/index.js';
+import { type ErrorReply, errorReply, type Reply } from '../../../../resp/internal.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import type { StreamEntry } from '../stream.js';

@@ -1,7 +1,7 @@
 // The common part of XGROUP and XINFO, whose subcommands stand behind their names.
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, type Reply } from '../../../../resp/index.js';
+import { type ErrorReply, errorReply, type Reply } from '../../../../resp/internal.js';
 import {
   type Command,
   containerRefusal,

@@ -1,7 +1,7 @@
 // XDELEX and XACKDEL, which delete entries with regard to consumer groups (references.ts).
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, errors, type Reply } from '../../../../resp/index.js';
+import { type ErrorReply, errorReply, errors, type Reply } from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';

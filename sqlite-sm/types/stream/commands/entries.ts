@@ -8,7 +8,7 @@ import {
   okReply,
   type Reply,
   wrongArity,
-} from '../../../../resp/index.js';
+} from '../../../../resp/internal.js';
 import { type Integer, parseInteger } from '../../../base/integers.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';

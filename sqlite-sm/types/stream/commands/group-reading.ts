@@ -2,7 +2,7 @@
 // that it has not acknowledged. With CLAIM it first takes over those that were pending for long.
 
 import { Buffer } from 'node:buffer';
-import { errorReply, errors, nullArrayReply, type Reply } from '../../../../resp/index.js';
+import { errorReply, errors, nullArrayReply, type Reply } from '../../../../resp/internal.js';
 import { add } from '../../../base/integers.js';
 import { versionIf } from '../../../base/versions.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';

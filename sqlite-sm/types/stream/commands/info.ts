@@ -2,7 +2,7 @@
 // https://redis.io/docs/latest/commands/xinfo/
 
 import type { Buffer } from 'node:buffer';
-import { errors, mapReply, type Reply } from '../../../../resp/index.js';
+import { errors, mapReply, type Reply } from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';

@@ -7,7 +7,7 @@ import {
   errors,
   nullArrayReply,
   type Reply,
-} from '../../../../resp/index.js';
+} from '../../../../resp/internal.js';
 import { add, type Integer, parseInteger } from '../../../base/integers.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';

@@ -11,7 +11,7 @@ import {
   nullArrayReply,
   pairMapReply,
   type Reply,
-} from '../../../../resp/index.js';
+} from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
 import { featuresAt } from '../../../base/versions.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';

@@ -1,7 +1,7 @@
 // XNACK: a consumer gives pending entries back, so that others can claim them at once.
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, errors, type Reply } from '../../../../resp/index.js';
+import { type ErrorReply, errorReply, errors, type Reply } from '../../../../resp/internal.js';
 import { add, type Integer, parseInteger } from '../../../base/integers.js';
 import { featuresAt } from '../../../base/versions.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';

@@ -1,7 +1,7 @@
 // The options of XADD and XTRIM, and how many entries they remove.
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, errors } from '../../../../resp/index.js';
+import { type ErrorReply, errorReply, errors } from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
 import { featuresAt, versionIf } from '../../../base/versions.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';

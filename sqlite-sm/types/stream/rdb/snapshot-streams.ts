@@ -5,7 +5,7 @@
 // them, in memory: a temporary directory may not exist.
 
 import { Buffer } from 'node:buffer';
-import { encodeReply } from '../../../../resp/index.js';
+import { encodeReply } from '../../../../resp/internal.js';
 import type { RdbWriter } from '../../../rdb/writer.js';
 import type { Database, RowStatement } from '../../../storage/database.js';
 import type { ExportedValue, ExportSource } from '../../shared/export.js';

@@ -2,7 +2,7 @@
 // https://redis.io/docs/latest/commands/bitfield/
 
 import { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, errors, type Reply } from '../../../../resp/index.js';
+import { type ErrorReply, errorReply, errors, type Reply } from '../../../../resp/internal.js';
 import { type Integer, multiply, narrow, parseInteger } from '../../../base/integers.js';
 import { stringType } from '../../../base/type-codes.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';

@@ -1,7 +1,7 @@
 // Strings as rows of bits. https://redis.io/docs/latest/commands/?group=bitmap
 
 import { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, errors, type Reply } from '../../../../resp/index.js';
+import { type ErrorReply, errorReply, errors, type Reply } from '../../../../resp/internal.js';
 import { type Integer, parseInteger } from '../../../base/integers.js';
 import { stringType } from '../../../base/type-codes.js';
 import { versionIf } from '../../../base/versions.js';

@@ -4,7 +4,7 @@
 // replica may answer, and estimates anew.
 
 import type { Buffer } from 'node:buffer';
-import { errorReply, errors, okReply, type Reply } from '../../../../resp/index.js';
+import { errorReply, errors, okReply, type Reply } from '../../../../resp/internal.js';
 import { type Integer, narrow } from '../../../base/integers.js';
 import { stringType } from '../../../base/type-codes.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';

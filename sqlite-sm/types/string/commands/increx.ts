@@ -1,7 +1,13 @@
 // INCREX: a counter with bounds and an expiry. https://redis.io/docs/latest/commands/increx/
 
 import { Buffer } from 'node:buffer';
-import { double, type ErrorReply, errorReply, errors, type Reply } from '../../../../resp/index.js';
+import {
+  double,
+  type ErrorReply,
+  errorReply,
+  errors,
+  type Reply,
+} from '../../../../resp/internal.js';
 import { narrow, parseInteger } from '../../../base/integers.js';
 import {
   addLongDoubles,

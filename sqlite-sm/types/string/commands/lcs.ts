@@ -1,8 +1,8 @@
 // LCS. https://redis.io/docs/latest/commands/lcs/
 
 import { Buffer } from 'node:buffer';
-import type { ErrorReply, Reply } from '../../../../resp/index.js';
-import { errorReply, errors, mapReply } from '../../../../resp/index.js';
+import type { ErrorReply, Reply } from '../../../../resp/internal.js';
+import { errorReply, errors, mapReply } from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';

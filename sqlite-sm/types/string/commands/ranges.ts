@@ -1,8 +1,8 @@
 // Parts of strings. https://redis.io/docs/latest/commands/?group=string
 
 import { Buffer } from 'node:buffer';
-import type { Reply } from '../../../../resp/index.js';
-import { errorReply, errors } from '../../../../resp/index.js';
+import type { Reply } from '../../../../resp/internal.js';
+import { errorReply, errors } from '../../../../resp/internal.js';
 import { type Integer, parseInteger } from '../../../base/integers.js';
 import { stringType } from '../../../base/type-codes.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';

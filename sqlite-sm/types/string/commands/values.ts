@@ -3,8 +3,8 @@
 // Integers are not a type of their own: INCR reads and writes decimal text, as clients see it.
 
 import type { Buffer } from 'node:buffer';
-import type { ErrorReply, Reply } from '../../../../resp/index.js';
-import { errorReply, errors, okReply, wrongArity } from '../../../../resp/index.js';
+import type { ErrorReply, Reply } from '../../../../resp/internal.js';
+import { errorReply, errors, okReply, wrongArity } from '../../../../resp/internal.js';
 import {
   add,
   formatInteger,

@@ -2,8 +2,8 @@
 // https://redis.io/docs/latest/commands/?group=string
 
 import type { Buffer } from 'node:buffer';
-import type { Reply } from '../../../../resp/index.js';
-import { errorReply, errors, okReply, wrongArity } from '../../../../resp/index.js';
+import type { Reply } from '../../../../resp/internal.js';
+import { errorReply, errors, okReply, wrongArity } from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
 import { stringType } from '../../../base/type-codes.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';

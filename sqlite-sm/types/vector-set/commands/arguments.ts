@@ -1,7 +1,7 @@
 // The vector among the arguments of VADD and VSIM, and the errors about it.
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply } from '../../../../resp/index.js';
+import { type ErrorReply, errorReply } from '../../../../resp/internal.js';
 import type { Budget } from '../../../base/budget.js';
 import { parseDouble } from '../../../base/doubles.js';
 import { parseInteger } from '../../../base/integers.js';

@@ -3,7 +3,7 @@
 // one (kept-copies.ts), it waits, and then begins anew in the state of that time.
 
 import type { Buffer } from 'node:buffer';
-import { errorReply, errors, type Reply } from '../../../../resp/index.js';
+import { errorReply, errors, type Reply } from '../../../../resp/internal.js';
 import { recordLimits } from '../../../base/budget.js';
 import { finish, type Work } from '../../../base/work.js';
 import { SlicedRead } from '../../../keyspace/command-api/table.js';

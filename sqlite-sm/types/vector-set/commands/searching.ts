@@ -9,7 +9,7 @@ import {
   mapReply,
   type Reply,
   wrongArity,
-} from '../../../../resp/index.js';
+} from '../../../../resp/internal.js';
 import type { Budget } from '../../../base/budget.js';
 import { parseDouble } from '../../../base/doubles.js';
 import type { Work } from '../../../base/work.js';

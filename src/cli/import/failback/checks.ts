@@ -1,6 +1,6 @@
 // What a failback checks before the Redis erases its data. Each check throws `DirectoryError`.
 
-import type { RdbFormat } from '../../../../sqlite-sm/index.js';
+import type { RdbFormat } from '../../../../sqlite-sm/internal.js';
 import { DirectoryError } from '../../../disk/index.js';
 import { type Address, addressText, isLoopback, isUnspecified } from '../../../options/index.js';
 import type { Endpoint } from '../endpoint.js';

@@ -5,7 +5,7 @@
 //
 // A failure before the last step lets Holt write again. At no time do both sides accept writes.
 
-import { databaseCount } from '../../../../sqlite-sm/index.js';
+import { databaseCount } from '../../../../sqlite-sm/internal.js';
 import type { Access } from '../../../cluster/index.js';
 import { DirectoryError } from '../../../disk/index.js';
 import { type Address, addressText, parseAddress } from '../../../options/index.js';

@@ -1,6 +1,6 @@
 // Holt during a failback: the Redis replicas of one base port, and closing the cluster for writes.
 
-import { failbackOwner } from '../../../../sqlite-sm/index.js';
+import { failbackOwner } from '../../../../sqlite-sm/internal.js';
 import { type AdminClient, AdminReplyError } from '../../../cluster/index.js';
 import { DirectoryError } from '../../../disk/index.js';
 import type { ClusterStatus } from '../../../metadata/index.js';

@@ -6,7 +6,7 @@ import {
   encodeCommand,
   slotOf,
   writeKind,
-} from '../../../../sqlite-sm/index.js';
+} from '../../../../sqlite-sm/internal.js';
 import { keyOfSlot } from '../slot-keys.js';
 import { type Call, keysOf } from './calls.js';
 import type { Transactions } from './cross-group.js';

@@ -1,6 +1,11 @@
 // The commands that an import sends to Holt.
 
-import { type Command, findCommand, type NamedKey, usedKeys } from '../../../../sqlite-sm/index.js';
+import {
+  type Command,
+  findCommand,
+  type NamedKey,
+  usedKeys,
+} from '../../../../sqlite-sm/internal.js';
 
 export interface Call {
   readonly command: Command;

@@ -5,8 +5,13 @@
 // before the batch, replays the calls that change them on a scratch keyspace, and sends the
 // results.
 
-import { isErrorReply, type Reply } from '../../../../resp/index.js';
-import { commandKeys, type NamedKey, scratchReplica, slotOf } from '../../../../sqlite-sm/index.js';
+import { isErrorReply, type Reply } from '../../../../resp/internal.js';
+import {
+  commandKeys,
+  type NamedKey,
+  scratchReplica,
+  slotOf,
+} from '../../../../sqlite-sm/internal.js';
 import { type Call, callOf, idOf, isKeyword, keysOf, putCall, writtenKeys } from './calls.js';
 import type { Caller, Groups } from './groups.js';
 import { refusalOf } from './position.js';

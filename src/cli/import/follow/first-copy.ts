@@ -14,7 +14,7 @@ import {
   readRdbBatches,
   sealPayload,
   slotOf,
-} from '../../../../sqlite-sm/index.js';
+} from '../../../../sqlite-sm/internal.js';
 import { limits } from '../../../options/index.js';
 import { excludeHint } from '../exclusion.js';
 import { clampedNote, foreignNote, keyText } from '../target.js';

@@ -5,7 +5,7 @@ import {
   type ImportState,
   type SlotRange,
   slotCount,
-} from '../../../../sqlite-sm/index.js';
+} from '../../../../sqlite-sm/internal.js';
 import type { RawReply } from '../../../cluster/index.js';
 import { DirectoryError } from '../../../disk/index.js';
 import { type Endpoint, isError, type Words } from '../endpoint.js';

@@ -1,7 +1,7 @@
 // How far an import has come. Holt stores it together with each batch.
 
 import { createHash } from 'node:crypto';
-import { undefinedLexRange } from '../../../../sqlite-sm/index.js';
+import { undefinedLexRange } from '../../../../sqlite-sm/internal.js';
 import { DirectoryError } from '../../../disk/index.js';
 import { excludeHint } from '../exclusion.js';
 import type { Source } from '../source.js';

@@ -1,6 +1,6 @@
 // Reads stale keys (stale-keys.ts) from a shard of the source, with the offset that they belong to.
 
-import { clampPayload, type NamedKey } from '../../../../sqlite-sm/index.js';
+import { clampPayload, type NamedKey } from '../../../../sqlite-sm/internal.js';
 import { DirectoryError } from '../../../disk/index.js';
 import { bySize, type Endpoint, isError, type Result } from '../endpoint.js';
 import { keyText } from '../target.js';

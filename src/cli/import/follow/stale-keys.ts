@@ -6,7 +6,7 @@
 // command computes from a stale one. A stale key is then read from the source, and gets that value
 // when the stream has reached the offset at which it was read. Decision 82 has the reasons.
 
-import { isLexRangeWrite, type NamedKey } from '../../../../sqlite-sm/index.js';
+import { isLexRangeWrite, type NamedKey } from '../../../../sqlite-sm/internal.js';
 import type { Exclusion } from '../exclusion.js';
 import { type Call, callOf, idOf, isKeyword, keyOfId, keysOf, writtenKeys } from './calls.js';
 import { NeedsCopyError, type StaleState } from './position.js';

@@ -1,7 +1,7 @@
 // Parses the spooled replication stream of a shard into whole transactions that Holt can execute.
 
 import assert from 'node:assert/strict';
-import { RequestParser } from '../../../../resp/index.js';
+import { RequestParser } from '../../../../resp/internal.js';
 import { type Call, isKeyword } from './calls.js';
 import { CannotImportError, damagedStream, type ShardPosition } from './position.js';
 import type { Spool } from './spool.js';

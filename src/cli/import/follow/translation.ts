@@ -9,7 +9,7 @@ import {
   findCommand,
   idOfFields,
   keySlot,
-} from '../../../../sqlite-sm/index.js';
+} from '../../../../sqlite-sm/internal.js';
 import { slotsMoved } from '../endpoint.js';
 import { type Exclusion, excludeHint } from '../exclusion.js';
 import { deletesDocuments, isIndexCommand, isWordCommand } from '../indexes/index-commands.js';

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { beyondBatch, beyondBudget } from '../../../../sqlite-sm/index.js';
+import { beyondBatch, beyondBudget } from '../../../../sqlite-sm/internal.js';
 import { AdminReplyError, type RawReply } from '../../../cluster/index.js';
 import { DirectoryError } from '../../../disk/index.js';
 import type { Words } from '../endpoint.js';

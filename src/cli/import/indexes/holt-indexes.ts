@@ -8,7 +8,7 @@ import {
   indexExists,
   isSameIndex,
   unknownIndex,
-} from '../../../../sqlite-sm/index.js';
+} from '../../../../sqlite-sm/internal.js';
 import { AdminReplyError, type RawReply } from '../../../cluster/index.js';
 import { DirectoryError } from '../../../disk/index.js';
 import type { Caller } from '../follow/groups.js';

@@ -9,7 +9,7 @@ import {
   firstSingleShardDatabase,
   parseCreate,
   SearchError,
-} from '../../../../sqlite-sm/index.js';
+} from '../../../../sqlite-sm/internal.js';
 import type { RawReply } from '../../../cluster/index.js';
 import { type Endpoint, isError, type Result } from '../endpoint.js';
 import type { Source } from '../source.js';

@@ -7,8 +7,13 @@
 // A batch may defer any transaction, so a client has one under way at a time. What it has sent
 // meanwhile follows as one transaction, as far as that gives the same replies.
 
-import type { Timers } from '../../../../raft/index.js';
-import { type ErrorReply, errorReply, isErrorReply, type Reply } from '../../../../resp/index.js';
+import type { Timers } from '../../../../raft/internal.js';
+import {
+  type ErrorReply,
+  errorReply,
+  isErrorReply,
+  type Reply,
+} from '../../../../resp/internal.js';
 import {
   addPermissions,
   beyondBatch,
@@ -21,7 +26,7 @@ import {
   readKind,
   replyTooLong,
   transactionKind,
-} from '../../../../sqlite-sm/index.js';
+} from '../../../../sqlite-sm/internal.js';
 import { type ClusterView, coordinatorOf } from '../../../cluster/index.js';
 import {
   type Caller,

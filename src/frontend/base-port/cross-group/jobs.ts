@@ -1,14 +1,14 @@
 // A client's command or transaction over several groups, as a transaction, and the way back from
 // the replies of that to the client's.
 
-import { isErrorReply, okReply, type Reply } from '../../../../resp/index.js';
+import { isErrorReply, okReply, type Reply } from '../../../../resp/internal.js';
 import {
   commandKeys,
   type DecodedCommand,
   type DecodedTransaction,
   isOfImporter,
   transactionKind,
-} from '../../../../sqlite-sm/index.js';
+} from '../../../../sqlite-sm/internal.js';
 import { commandOf, type PendingCommand } from '../../../link/index.js';
 import type { CrossGroupTransaction } from '../../../transactions/index.js';
 import { streamPartsOf } from '../stream-parts.js';

@@ -4,7 +4,7 @@
 // which the proxy knew of before it asked, the values have not changed from then until they were
 // read. When that holds for all groups, all values were there at the moment of asking.
 
-import { isErrorReply, type Reply } from '../../../../resp/index.js';
+import { isErrorReply, type Reply } from '../../../../resp/internal.js';
 import {
   frameKind,
   type GroupLink,

@@ -1,7 +1,7 @@
 // Keeps the reads of a client in order where they share a slot. A read over several groups may be
 // asked again or take locks, so it can see more than a later one that went straight to a group.
 
-import { slotOf } from '../../../../sqlite-sm/index.js';
+import { slotOf } from '../../../../sqlite-sm/internal.js';
 import type { Caller } from '../../../link/index.js';
 import type { Session } from '../../connection/session.js';
 

@@ -1,7 +1,7 @@
 // Commands over several groups whose parts are sent separately, without two-phase commit.
 
-import { type ErrorReply, isErrorReply, okReply, type Reply } from '../../../../resp/index.js';
-import { type DecodedCommand, readKind, slotOf } from '../../../../sqlite-sm/index.js';
+import { type ErrorReply, isErrorReply, okReply, type Reply } from '../../../../resp/internal.js';
+import { type DecodedCommand, readKind, slotOf } from '../../../../sqlite-sm/internal.js';
 import {
   commandOf,
   encodedCommand,

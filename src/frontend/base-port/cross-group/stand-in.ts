@@ -1,6 +1,6 @@
 // Takes the place of a client for the commands that a proxy makes of one of the client's.
 
-import type { Reply } from '../../../../resp/index.js';
+import type { Reply } from '../../../../resp/internal.js';
 import type { Caller, PendingCommand, ReplyTarget } from '../../../link/index.js';
 
 export class StandIn implements ReplyTarget {

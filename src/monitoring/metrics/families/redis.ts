@@ -1,7 +1,7 @@
 // The families with the names and labels of redis_exporter, so that boards and alerts for Redis
 // work unchanged. Those about commands are in `commands.ts`.
 
-import { databaseCount, redisVersionAt, slotCount } from '../../../../sqlite-sm/index.js';
+import { databaseCount, redisVersionAt, slotCount } from '../../../../sqlite-sm/internal.js';
 import type { ClusterCounts, ServerContext } from '../../../frontend/index.js';
 import { type Family, label, ofField, type Sample } from './family.js';
 

@@ -1,7 +1,7 @@
 // Arguments that several commands on points have.
 
 import type { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, errors } from '../../../../../resp/index.js';
+import { type ErrorReply, errorReply, errors } from '../../../../../resp/internal.js';
 import { parseDouble } from '../../../../base/doubles.js';
 import { parseInteger } from '../../../../base/integers.js';
 import * as arg from '../../../../keyspace/command-api/argument-docs.js';

@@ -1,7 +1,7 @@
 // Commands that add points, and tell where they are.
 
 import type { Buffer } from 'node:buffer';
-import { errors, longDouble, nullArrayReply, type Reply } from '../../../../../resp/index.js';
+import { errors, longDouble, nullArrayReply, type Reply } from '../../../../../resp/internal.js';
 import * as arg from '../../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../../keyspace/command-api/arguments.js';
 import { commandRows } from '../../../../keyspace/command-api/rows.js';

@@ -1,7 +1,7 @@
 // Commands that find the points in a circle, a box or a polygon.
 
 import { Buffer } from 'node:buffer';
-import { type ErrorReply, errorReply, errors, type Reply } from '../../../../../resp/index.js';
+import { type ErrorReply, errorReply, errors, type Reply } from '../../../../../resp/internal.js';
 import { parseDouble } from '../../../../base/doubles.js';
 import { type Integer, narrow, parseInteger } from '../../../../base/integers.js';
 import { versionIf } from '../../../../base/versions.js';
