@@ -29,12 +29,14 @@ const commits = {
   '0.12.2': 'f3842c4d3a611b1eb502a2562293006b71e6c2b7',
   /** Apply version 14. */
   '0.13.0': 'e5958c73597a1cbe0404979fde04fed183061182',
+  /** Apply version 15. */
+  '0.14.3': '6087768e4682f07aaac1694654f53679f529f6ce',
 };
 
 type Release = keyof typeof commits;
 
 /** Since 0.12, bundling needs the declarations. */
-const bundledWithTypes: readonly Release[] = ['0.12.2', '0.13.0'];
+const bundledWithTypes: readonly Release[] = ['0.12.2', '0.13.0', '0.14.3'];
 const folders = ['lua', 'resp', 'raft', 'sqlite-sm', 'src', 'scripts'];
 const root = resolve(import.meta.dirname, '../../..');
 
