@@ -146,6 +146,9 @@ export const featureVersions = {
   search: 14,
 
   vectorSets: 15,
+
+  /** Corrections of what search indexes and finds. See `isLegacy` of `IndexDefinition`. */
+  correctedSearch: 16,
 } satisfies Record<string, number>;
 
 /**

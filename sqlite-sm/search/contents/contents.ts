@@ -172,7 +172,7 @@ export class Contents {
 
   #open(): SegmentWriter {
     const { definition, seed } = this.#options;
-    const segment = new Segment(seed);
+    const segment = new Segment(seed, definition);
     this.#writer = new SegmentWriter(segment, definition, this.graphs, this.#takePlace(segment));
     this.segments = [...this.segments, segment];
     return this.#writer;

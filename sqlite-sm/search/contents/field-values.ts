@@ -21,17 +21,20 @@ export interface Extract extends KeyFacts {
   readonly byteLength: number;
 }
 
-/** Texts and tags, numbers, longitudes and latitudes in turn, or vectors. Empty: it is missing. */
+/** Texts and tags, numbers, longitudes and latitudes in turn, or vectors. */
 export type FieldValues = readonly Bytes[] | readonly number[] | readonly Uint8Array[];
 
 const latitudeMax = 85.05112878;
 const valuesPerYield = 1024;
 
-/** Throws `SearchError` if one value does not fit its field. Then no field is indexed. */
+/**
+ * A missing field is undefined. Throws `SearchError` if one value does not fit its field. Then no
+ * field is indexed.
+ */
 export function* valuesOf(
-  { fields, keyType }: IndexDefinition,
+  { fields, keyType, isLegacy }: IndexDefinition,
   texts: readonly (readonly Bytes[])[],
-): Work<FieldValues[]> {
+): Work<(FieldValues | undefined)[]> {
   const isJson = keyType === 'JSON';
   const all: FieldValues[] = [];
   let count = 0;
@@ -50,7 +53,9 @@ export function* valuesOf(
     }
     all.push(values as Bytes[] | number[]);
   }
-  return all;
+  return all.map((values, at) =>
+    (isLegacy ? values : texts[at]!).length > 0 ? values : undefined,
+  );
 }
 
 function scalarOf({ type, name }: Field, json: Bytes): Bytes {

@@ -66,15 +66,13 @@ export class SegmentWriter {
   }
 
   /** Writes the fields of the next document. `commit` follows. */
-  *write(all: readonly FieldValues[], language: string): Work {
+  *write(all: readonly (FieldValues | undefined)[], language: string): Work {
     const { fields } = this.#definition;
     let termCount = 0;
     for (let at = 0; at < fields.length; at++) {
-      const [field, values] = [fields[at]!, all[at]!];
-      if (values.length === 0) {
-        if (field.indexesMissing) this.#addTerm(spaces.missing(at), '');
-        continue;
-      }
+      const [field, values] = [fields[at]!, all[at]];
+      if (values === undefined && field.indexesMissing) this.#addTerm(spaces.missing(at), '');
+      if (values === undefined || values.length === 0) continue;
       if (field.type !== 'TEXT' && field.type !== 'TAG') {
         for (let next = 0; next < values.length; ) {
           next = this.#addNumbers(at, field, values, next);

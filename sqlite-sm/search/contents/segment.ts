@@ -34,8 +34,10 @@ export const tokenBits = {
   field: 0x4000_0000,
 } as const;
 
-/** Raise the number when the parts change. Segments of another format are built again. */
-const format = `2 ${textVersion}`;
+/** It changes with the parts and with what is indexed. Segments of another format are rebuilt. */
+function formatOf({ isLegacy }: IndexDefinition): string {
+  return `${isLegacy ? 2 : 3} ${textVersion}`;
+}
 
 interface Header {
   readonly format: string;
@@ -56,9 +58,11 @@ export class Segment {
   /** By field. A sortable text or tag field has the terms of its sort keys here. */
   readonly numbers = new Map<number, NumberColumn>();
   readonly vectors = new Map<number, VectorColumn | GraphColumn>();
+  readonly #format: string;
   readonly #seed: number;
 
-  constructor(seed: number) {
+  constructor(seed: number, definition: IndexDefinition) {
+    this.#format = formatOf(definition);
     this.#seed = seed;
     this.dictionary = new Dictionary(seed);
   }
@@ -73,8 +77,8 @@ export class Segment {
   ): Segment | undefined {
     const parts = new PartReader(saved);
     const header = JSON.parse(bufferView(parts.take(Uint8Array)).toString()) as Header;
-    if (header.format !== format) return undefined;
-    const segment = new Segment(header.seed);
+    if (header.format !== formatOf(definition)) return undefined;
+    const segment = new Segment(header.seed, definition);
     segment.documents = DocumentTable.from(parts);
     segment.dictionary = Dictionary.from(header.seed, parts);
     segment.postings = Postings.from(parts);
@@ -147,7 +151,7 @@ export class Segment {
   parts(): Uint8Array[] {
     const vectors = [...this.vectors].map(([field, column]) => [field, column.parts()] as const);
     const header: Header = {
-      format,
+      format: this.#format,
       seed: this.#seed,
       numberFields: [...this.numbers.keys()],
       vectorFields: vectors.map(([field, parts]) => [

@@ -9,7 +9,7 @@ import { SearchError } from '../base/errors.js';
 import { awaited, type Scheduler, type Task } from '../base/scheduler.js';
 import { compileKeyFilter } from '../expressions/key-filter.js';
 import { deleteDocumentsArgs } from '../log-commands.js';
-import type { IndexDefinition } from '../schema/definition.js';
+import { definitionAt } from '../schema/definition.js';
 import { DocumentSource } from './document-source.js';
 import type { SearchHost } from './host.js';
 
@@ -28,7 +28,7 @@ export function* deleteDocuments(
   propose: Propose,
   deletion: Deletion,
 ): Task {
-  const definition = JSON.parse(deletion.definition) as IndexDefinition;
+  const definition = definitionAt(deletion, host.keyspace.features);
   const source = new DocumentSource(host.keyspace, deletion.db, definition);
   const filter = compileKeyFilter(definition);
   const { orders, entries } = source.keys;

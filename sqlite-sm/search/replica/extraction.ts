@@ -50,12 +50,15 @@ export class Extractor {
 
   #valuesOf(document: StoredDocument): Values {
     if (this.#filter?.(document) === false) return this.#without(undefined);
-    const { fields, languageField, scoreField } = this.#definition;
+    const { fields, languageField, scoreField, isLegacy } = this.#definition;
     let [count, byteLength] = [0, 0];
-    const texts = fields.map(({ type, identifier, isUnindexed, isSortable }) => {
+    const texts = fields.map(({ type, identifier, isUnindexed, isSortable, indexesMissing }) => {
       if (isUnindexed && !isSortable) return [];
       const found =
         type === 'VECTOR' ? document.read(identifier) : document.readElements(identifier);
+      // An empty array is like null: the field has no value, but is not missing.
+      const mayBeEmptyArray = found.length === 0 && indexesMissing && document.isJson && !isLegacy;
+      if (mayBeEmptyArray && document.read(identifier).length > 0) return ['null'];
       count += found.length;
       for (const text of found) byteLength += text.length;
       if (count <= indexedValuesMax && byteLength <= indexedBytesMax) return found;

@@ -6,7 +6,7 @@ import type { ChangeSubscriber, SettledChanges } from '../../keyspace/key-change
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Keys } from '../../memory/keys.js';
 import type { Bytes } from '../base/bytes.js';
-import type { IndexDefinition } from '../schema/definition.js';
+import { definitionAt } from '../schema/definition.js';
 import { DocumentSource } from './document-source.js';
 import { backlogMax, Indexer, type IndexerOptions } from './indexer.js';
 import { PrefixTree } from './prefix-tree.js';
@@ -24,6 +24,7 @@ export class LocalIndexes implements ChangeSubscriber {
   #keyspace: Keyspace | undefined;
   #entries: readonly CatalogEntry[] | undefined;
   #databases: readonly Keys[] | undefined;
+  #isCorrected = false;
   #unsubscribe: (() => void) | undefined;
   /** Since the backlogs were counted. */
   #noteCount = 0;
@@ -36,15 +37,22 @@ export class LocalIndexes implements ChangeSubscriber {
     return this.#entries?.filter((entry) => !isInAllGroups(entry)).length ?? 0;
   }
 
-  /** Starts and stops indexers as the catalog has changed. Not while an entry is applied. */
+  /**
+   * Starts and stops indexers as the catalog has changed, and replaces all of them when the apply
+   * version changes what is indexed. Not while an entry is applied.
+   */
   follow(keyspace: Keyspace): void {
     const { entries } = keyspace.indexes;
     const databases = keyspace.databases.all;
-    if (entries === this.#entries && databases === this.#databases) return;
+    const isOutdated = keyspace.features.correctedSearch !== this.#isCorrected;
+    if (entries === this.#entries && databases === this.#databases && !isOutdated) return;
+    this.#isCorrected = keyspace.features.correctedSearch;
     if (entries !== this.#entries) removeOtherFiles(keyspace, this.#options.files);
     [this.#keyspace, this.#entries, this.#databases] = [keyspace, entries, databases];
     const wanted = new Map(entries.map((entry) => [entry.id, databases[entry.db]]));
-    const gone = [...this.indexers].filter(([id, { source }]) => wanted.get(id) !== source.keys);
+    const gone = [...this.indexers].filter(
+      ([id, { source }]) => isOutdated || wanted.get(id) !== source.keys,
+    );
     for (const [id] of gone) this.indexers.delete(id);
     this.#prefixes = new Map();
     for (const entry of entries) this.#watch(this.indexers.get(entry.id) ?? this.#start(entry));
@@ -105,7 +113,7 @@ export class LocalIndexes implements ChangeSubscriber {
   }
 
   #start(entry: CatalogEntry): Indexer {
-    const definition = JSON.parse(entry.definition) as IndexDefinition;
+    const definition = definitionAt(entry, this.#keyspace!.features);
     const source = new DocumentSource(this.#keyspace!, entry.db, definition);
     const indexer = new Indexer(entry, definition, source, this.#options);
     this.indexers.set(entry.id, indexer);

@@ -1,5 +1,7 @@
 // The definition of an index. Its JSON is stored in the state, so the names of its members stay.
 
+import type { Features } from '../../base/versions.js';
+import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import type { Bytes } from '../base/bytes.js';
 
 export interface IndexDefinition {
@@ -21,6 +23,17 @@ export interface IndexDefinition {
   readonly options: readonly string[];
   /** Queries and segments name a field by its position here. */
   readonly fields: readonly Field[];
+  /**
+   * The group lacks the feature `correctedSearch`, so it may have replicas of release 0.14, and
+   * this replica must index and find what they do. It is not stored: `definitionAt` sets it.
+   */
+  readonly isLegacy?: true;
+}
+
+/** The definition as a group with these features interprets it. */
+export function definitionAt(entry: CatalogEntry, features: Features): IndexDefinition {
+  const definition = JSON.parse(entry.definition) as IndexDefinition;
+  return features.correctedSearch ? definition : { ...definition, isLegacy: true };
 }
 
 export type Field = TextField | TagField | NumericField | GeoField | VectorField;

@@ -49,7 +49,7 @@ describe('An index of JSON documents', () => {
       '@price:[7 8]': ['a'],
       '@price:[2 7]': [],
       '@sold:{true}': ['a'],
-      'ismissing(@sold)': ['b'],
+      'ismissing(@sold)': [],
       '@place:[13.4 52.6 12 km]': ['a'],
       '@place:[13.4 52.6 11 km]': [],
     })) {

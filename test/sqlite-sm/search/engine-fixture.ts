@@ -4,11 +4,13 @@ import assert from 'node:assert/strict';
 import { isBulks, isErrorReply, type Reply } from '../../../resp/index.js';
 import { finish } from '../../../sqlite-sm/base/work.js';
 import {
+  applyVersionMax,
   type CatalogChange,
   changeCatalogArgs,
   type MachineOptions,
   packSearchRequest,
   parseCall,
+  raiseVersionArgs,
   readQueryAnswer,
   type SearchEngine,
   type SearchEngineOptions,
@@ -42,10 +44,14 @@ export class EngineHarness extends MachineHarness {
   #turnEnds: (() => void)[] = [];
   #count = 0;
 
-  constructor(options: Partial<SearchEngineOptions> = {}, ofMachine: Partial<MachineOptions> = {}) {
+  constructor(
+    options: Partial<SearchEngineOptions> = {},
+    ofMachine: Partial<MachineOptions> = {},
+    applyVersion = applyVersionMax,
+  ) {
     super(ofMachine);
     this.#options = options;
-    this.raiseVersion();
+    assert.equal(this.run(...raiseVersionArgs(applyVersion)), applyVersion);
     this.#openEngine();
   }
 
