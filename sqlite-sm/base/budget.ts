@@ -16,7 +16,7 @@
 // Scripts draw on the same budget: see script-compiler/script-budget.ts.
 
 import { errorReply } from '../../resp/internal.js';
-import { applyVersionMax, type Prices, pricesAt } from './versions.js';
+import { applyVersionMax, type Features, featuresAt, type Prices, pricesAt } from './versions.js';
 
 /**
  * The same on all replicas, so these are no options; only tests change them. A step is worth about
@@ -112,6 +112,11 @@ export class Budget {
   /** The prices that depend on the apply version. */
   get prices(): Prices {
     return pricesAt(this.#applyVersion());
+  }
+
+  /** Those of the same version, for code that has no keyspace. */
+  get features(): Features {
+    return featuresAt(this.#applyVersion());
   }
 
   /** A record follows. There is no limit between two records. */

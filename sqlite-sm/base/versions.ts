@@ -149,6 +149,15 @@ export const featureVersions = {
 
   /** Corrections of what search indexes and finds. See `isLegacy` of `IndexDefinition`. */
   correctedSearch: 16,
+
+  /** A regular expression in a JSON path is priced by its text, once for each command. */
+  pricedPatterns: 16,
+  /** Its classes and word boundaries are those of Unicode. */
+  unicodePatterns: 16,
+  /** In the filter of a JSON path, `!=` negates `==`, and any of several values may match. */
+  anyValueFilters: 16,
+  /** Names in JSON paths may have `+` and `~`, and a search reads `$name` as `$.name`. */
+  correctedPaths: 16,
 } satisfies Record<string, number>;
 
 /**

@@ -13,9 +13,10 @@ import { type Hash, hashType } from '../../types/hash/hash.js';
 import { type JsonDocument, jsonType } from '../../types/json/document.js';
 import { JsonError } from '../../types/json/errors.js';
 import { JsonText } from '../../types/json/json-text.js';
-import { parsePath } from '../../types/json/path/parser.js';
+import { parseSearchPath, searchPatternStepsMax } from '../../types/json/path/in-search.js';
 import type { Step } from '../../types/json/path/syntax.js';
 import { pieceOf } from '../../types/json/pieces/piece.js';
+import { Patterns, PatternTooLargeError } from '../../types/json/regex/patterns.js';
 import { type Bytes, bufferOf, shown } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
 import type { KeyFacts } from '../contents/document-table.js';
@@ -33,13 +34,17 @@ export class DocumentSource {
   /** None begins with another one. */
   readonly prefixes: Bytes[] = [];
   readonly #typeCode: number;
-  readonly #budget = new Budget();
+  /** It stays, because an index is built again when a new version changes its paths. */
+  readonly #applyVersion: number;
+  readonly #budget = new Budget(() => this.#applyVersion);
+  readonly #patterns = new Patterns(this.#budget);
   /** By identifier: the name of a field, or the steps of a path. */
   readonly #names = new Map<Bytes, Buffer>();
   readonly #paths = new Map<Bytes, readonly Step[] | undefined>();
 
   constructor(keyspace: Keyspace, db: number, { keyType, prefixes }: IndexDefinition) {
     this.keyspace = keyspace;
+    this.#applyVersion = keyspace.applyVersion;
     this.keys = keyspace.databases.all[db]!;
     for (const prefix of prefixes.toSorted()) {
       const last = this.prefixes.at(-1);
@@ -96,12 +101,14 @@ export class DocumentSource {
     keyspace.stampMs = timeMs;
     keyspace.nowMs = timeMs;
     this.#budget.begin(readLimits.bytes);
+    this.#patterns.reset(searchPatternStepsMax(this.#budget));
     try {
       keyspace.budget.free(() => {
         const document = this.#open(key, entry);
         result = document && use(document);
       });
     } catch (error) {
+      if (error instanceof PatternTooLargeError) throw new SearchError(error.message);
       if (!(error instanceof BeyondBudgetError || error instanceof JsonError)) throw error;
       throw new SearchError(`Reading the document ${shown(key)} takes too much time or memory`);
     } finally {
@@ -128,7 +135,7 @@ export class DocumentSource {
   readonly #pathOf = (identifier: Bytes): readonly Step[] | undefined =>
     cached(this.#paths, identifier, () => {
       try {
-        return parsePath(bufferOf(identifier), this.#budget).steps;
+        return parseSearchPath(identifier, this.#budget, this.#patterns).steps;
       } catch (error) {
         if (error instanceof JsonError) return undefined;
         throw error;

@@ -6,7 +6,7 @@ import { SearchError, unsupported } from '../base/errors.js';
 import { isLanguage } from '../text/stems.js';
 import { normalWord } from '../text/words.js';
 import type { Field, IndexDefinition } from './definition.js';
-import { checkIdentifier, readField, type Writable } from './field-arguments.js';
+import { checkIdentifier, checkPaths, readField, type Writable } from './field-arguments.js';
 
 const argumentBytesMax = 64 * 1024;
 const prefixCountMax = 1024;
@@ -98,6 +98,7 @@ function readFields(args: Arguments, definition: IndexDefinition): Field[] {
   if (fields.filter(({ type }) => type === 'TEXT').length > textFieldCountMax) {
     throw new SearchError(`Schema is limited to ${textFieldCountMax} TEXT fields`);
   }
+  checkPaths({ ...definition, fields });
   return fields;
 }
 

@@ -2,9 +2,9 @@
 
 import { Budget } from '../../base/budget.js';
 import { JsonError } from '../../types/json/errors.js';
-import { parsePath } from '../../types/json/path/parser.js';
+import { checkPatterns, parseSearchPath } from '../../types/json/path/in-search.js';
 import { type Arguments, badArguments } from '../base/arguments.js';
-import { type Bytes, bufferOf, shown } from '../base/bytes.js';
+import { type Bytes, shown } from '../base/bytes.js';
 import { SearchError, unsupported } from '../base/errors.js';
 import type { Field, IndexDefinition, TagField, TextField } from './definition.js';
 import { readVectorAttributes } from './vector-arguments.js';
@@ -77,10 +77,24 @@ export function readField(args: Arguments, keyType: KeyType): Field {
 export function checkIdentifier(identifier: Bytes, name: Bytes, keyType: KeyType): void {
   if (keyType !== 'JSON') return;
   try {
-    parsePath(bufferOf(identifier), new Budget());
+    parseSearchPath(identifier, new Budget());
   } catch (error) {
     if (!(error instanceof JsonError)) throw error;
     throw new SearchError(`Invalid JSONPath '${shown(identifier)}' in attribute '${shown(name)}'`);
+  }
+}
+
+/** The regular expressions of all paths share the budget for reading one document. */
+export function checkPaths({ keyType, fields, languageField, scoreField }: IndexDefinition): void {
+  if (keyType !== 'JSON') return;
+  try {
+    checkPatterns([
+      ...fields.map((each) => each.identifier),
+      languageField ?? '',
+      scoreField ?? '',
+    ]);
+  } catch (error) {
+    throw error instanceof JsonError ? new SearchError(error.message) : error;
   }
 }
 

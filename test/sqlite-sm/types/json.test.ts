@@ -197,6 +197,7 @@ describe('JSON documents', () => {
     assert.equal(run('JSON.GET', 'k', utf8(`$.r[?(@.s=~"(?i)${'-'.repeat(100)}€")]`)), '[]');
     set(`["${'a'.repeat(100_000)}b"]`);
     assert.equal(run('JSON.GET', 'k', '$[?(@=~"^(a+)+$")]'), '[]');
+    recordLimits.steps = 10_000_000;
     assert.match(String(run('JSON.GET', 'k', `$[?(@=~"${'a{1000}'.repeat(11)}")]`)), tooMuch);
   });
 

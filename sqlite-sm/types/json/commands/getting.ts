@@ -16,12 +16,13 @@ import * as c from '../text/characters.js';
 import { type Format, formatted } from '../text/formatting.js';
 import { keyOfName } from '../text/member-names.js';
 import { Output } from '../text/output.js';
-import { noPath, pathOf, readDocument, row } from './shared.js';
+import { noPath, pathOf, patternsFor, readDocument, row } from './shared.js';
 
 const formatWords = ['indent', 'newline', 'space'] as const;
 
 function get(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const paths: (readonly [given: Buffer, path: Path])[] = [];
+  const patterns = patternsFor(keyspace);
   let format: Format | undefined;
   let pathBytes = 0;
   for (let at = 2; at < args.length; at++) {
@@ -32,7 +33,7 @@ function get(keyspace: Keyspace, args: readonly Buffer[]): Reply {
       format ??= { indent: c.noBytes, newline: c.noBytes, space: c.noBytes };
       format[word] = args[at]!;
     } else if (!isWord(given, 'noescape')) {
-      paths.push([given, pathOf(keyspace, given)]);
+      paths.push([given, pathOf(keyspace, given, patterns)]);
       pathBytes += given.length;
       if (pathBytes > pathBytesMax)
         throw new JsonError('ERR the paths can have at most 64 KiB together');

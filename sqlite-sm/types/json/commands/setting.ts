@@ -23,6 +23,7 @@ import {
   noPath,
   outermost,
   pathOf,
+  patternsFor,
   row,
   saveDocument,
 } from './shared.js';
@@ -62,9 +63,10 @@ function set(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 function mset(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (args.length % 3 !== 1) return wrongArity('json.mset');
   const documents = new Map<string, JsonDocument>();
+  const patterns = patternsFor(keyspace);
   for (let at = 1; at < args.length; at += 3) {
     const key = args[at]!;
-    const path = pathOf(keyspace, args[at + 1]);
+    const path = pathOf(keyspace, args[at + 1], patterns);
     const value = parseJson(args[at + 2]!, keyspace.budget);
     const id = keyOfName(key, 0, key.length);
     const document = documents.get(id) ?? editDocument(keyspace, key);

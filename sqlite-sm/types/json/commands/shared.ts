@@ -3,6 +3,7 @@
 
 import type { Buffer } from 'node:buffer';
 import { errorReply, errors, type Reply, wrongArity } from '../../../../resp/internal.js';
+import { recordLimits } from '../../../base/budget.js';
 import { parseInteger } from '../../../base/integers.js';
 import {
   type AclCategory,
@@ -16,7 +17,9 @@ import type { JsonText } from '../json-text.js';
 import { parsePath, rootPath } from '../path/parser.js';
 import { type Match, select } from '../path/select.js';
 import type { Path } from '../path/syntax.js';
+import { Patterns } from '../regex/patterns.js';
 import type { JsonKind } from '../text/characters.js';
+import { versionOfPaths } from './path-arguments.js';
 
 export const noKeyText = "ERR could not perform this operation on a key that doesn't exist";
 /** An exception takes much longer than a reply. */
@@ -26,9 +29,18 @@ export function noPath({ shown }: Path, more = ''): JsonError {
   return new JsonError(`ERR Path '${shown}' does not exist${more}`);
 }
 
+/** For all paths of a command. A read need not wait for the apply version to refuse a pattern. */
+export function patternsFor({ budget, isOutsideLog }: Keyspace): Patterns {
+  return new Patterns(budget, isOutsideLog ? recordLimits.steps : undefined);
+}
+
 /** Without an argument it is the legacy path of the root. */
-export function pathOf({ budget }: Keyspace, argument: Buffer | undefined): Path {
-  return argument === undefined ? rootPath : parsePath(argument, budget);
+export function pathOf(
+  keyspace: Keyspace,
+  argument: Buffer | undefined,
+  patterns = patternsFor(keyspace),
+): Path {
+  return argument === undefined ? rootPath : parsePath(argument, keyspace.budget, patterns);
 }
 
 /** Of a command that has only a key and maybe a path. */
@@ -186,6 +198,7 @@ export function row(
     group: 'generic',
     module: 'ReJSON',
     applyVersion: 14,
+    ...(!isRead && { applyVersionFor: (args) => versionOfPaths(columns.name, args) }),
     since: '1.0.0',
     complexity: 'O(N) for the N bytes that the path has to read',
     ...columns,

@@ -5,6 +5,7 @@ import { Buffer, isUtf8 } from 'node:buffer';
 import type { Budget } from '../../../base/budget.js';
 import { depthMax, JsonError, tooDeepText } from '../errors.js';
 import { JsonText } from '../json-text.js';
+import { Patterns } from '../regex/patterns.js';
 import { nameToken } from '../text/characters.js';
 import { parseJson } from '../text/parser.js';
 import { type Condition, operators, type Path, type Step, type Term } from './syntax.js';
@@ -17,12 +18,15 @@ export const pathBytesMax = 64 * 1024;
 const shownLengthMax = 200;
 const byteSteps = 15;
 
-const bareName = /[\w\-$#:/^`\\@%\u0080-\uffff]+/y;
+const bareName = /[\w\-+~$#:/^`\\@%\u0080-\uffff]+/y;
+/** `@.a+1` and `@.a+@.b` are sums in Redis 8.10, and must not silently select nothing. */
+const bareNameInFilter = /(?:[\w\-~$#:/^`\\@%\u0080-\uffff]|\+(?![-\d@$]))+/y;
+const releasedBareName = /[\w\-$#:/^`\\@%\u0080-\uffff]+/y;
 const integer = /[-+]?\d+/y;
 const literal = /-?\d+(?:\.\d+)?(?:[eE][-+]?\d+)?|true|false|null/y;
 
-/** Throws `JsonError`. */
-export function parsePath(bytes: Buffer, budget: Budget): Path {
+/** Throws `JsonError`. The paths of one command share their `patterns`. */
+export function parsePath(bytes: Buffer, budget: Budget, patterns?: Patterns): Path {
   if (bytes.length === 1 && bytes[0] === 0x24) return dollarPath;
   if (bytes.length === 1 && bytes[0] === 0x2e) return rootPath;
   if (bytes.length > pathBytesMax) throw new JsonError('ERR a path can have at most 64 KiB');
@@ -33,21 +37,23 @@ export function parsePath(bytes: Buffer, budget: Budget): Path {
   const isLegacy = !/^\$[.[]/.test(given);
   const text = isLegacy ? `${given.startsWith('.') ? '$' : '$.'}${given}` : given;
   const shown = text.length > shownLengthMax ? `${text.slice(0, shownLengthMax)}...` : text;
-  return { steps: new Parser(text, shown, budget).parse(), isLegacy, shown };
+  return { steps: new Parser(text, shown, budget, patterns).parse(), isLegacy, shown };
 }
 
 class Parser {
   readonly #text: string;
   readonly #shown: string;
   readonly #budget: Budget;
+  #patterns: Patterns | undefined;
   /** After the `$`. */
   #at = 1;
   #depth = 0;
 
-  constructor(text: string, shown: string, budget: Budget) {
+  constructor(text: string, shown: string, budget: Budget, patterns: Patterns | undefined) {
     this.#text = text;
     this.#shown = shown;
     this.#budget = budget;
+    this.#patterns = patterns;
   }
 
   parse(): Step[] {
@@ -65,8 +71,13 @@ class Parser {
       if (this.#take('[')) steps.push(this.#inBrackets());
       else if (!hasDot) return steps;
       else if (this.#take('*')) steps.push({ kind: 'wildcard' });
-      else steps.push({ kind: 'names', names: [nameToken(this.#expect(bareName, 'a name'))] });
+      else steps.push({ kind: 'names', names: [nameToken(this.#bareName())] });
     }
+  }
+
+  #bareName(): string {
+    if (!this.#budget.features.correctedPaths) return this.#expect(releasedBareName, 'a name');
+    return this.#expect(this.#depth === 0 ? bareName : bareNameInFilter, 'a name');
   }
 
   #inBrackets(): Step {
@@ -115,7 +126,10 @@ class Parser {
     const left = this.#term();
     const operator = operators.find((each) => this.#take(each));
     if (operator === undefined) return { kind: 'exists', term: left };
-    return { kind: 'comparison', operator, left, right: this.#term() };
+    const right = this.#term();
+    if (operator !== '=~') return { kind: 'comparison', operator, left, right };
+    this.#patterns ??= new Patterns(this.#budget);
+    return { kind: 'match', left, right, patterns: this.#patterns };
   }
 
   #term(): Term {

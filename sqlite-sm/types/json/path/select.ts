@@ -2,9 +2,9 @@
 
 import { JsonError } from '../errors.js';
 import type { JsonText } from '../json-text.js';
+import type { Patterns } from '../regex/patterns.js';
 import * as c from '../text/characters.js';
 import { compare, type Operand } from './comparisons.js';
-import { Patterns } from './patterns.js';
 import type { Condition, Step, Term } from './syntax.js';
 
 export interface Match {
@@ -27,7 +27,7 @@ export function select(text: JsonText, steps: readonly Step[]): readonly Match[]
 
 class Selection {
   readonly #text: JsonText;
-  #patterns: Patterns | undefined;
+  #hasUsedPatterns = false;
   /** The matches of all steps that are under way, in filters too. */
   #heldCount = 0;
 
@@ -133,22 +133,57 @@ class Selection {
       case 'and':
         return condition.parts.every((part) => this.#holds(part, current));
       case 'exists':
-        return this.#evaluate(condition.term, current) !== undefined;
+        return this.#evaluate(condition.term, current).length > 0;
+      case 'match':
+        return this.#hasPair(condition, current, (left, right) =>
+          this.#matches(left, right, condition.patterns),
+        );
       case 'comparison': {
-        const left = this.#evaluate(condition.left, current);
-        const right = left && this.#evaluate(condition.right, current);
-        if (left === undefined || right === undefined) return false;
-        if (condition.operator !== '=~') return compare(left, condition.operator, right);
-        this.#patterns ??= new Patterns(this.#text.budget);
-        return this.#patterns.test(left, right);
+        const isNegated = condition.operator === '!=' && this.#text.budget.features.anyValueFilters;
+        const operator = isNegated ? '==' : condition.operator;
+        const test = (left: Operand, right: Operand) => compare(left, operator, right);
+        return this.#hasPair(condition, current, test) !== isNegated;
       }
     }
   }
 
-  /** As in Redis, a path has a value only if it selects exactly one. */
-  #evaluate(term: Term, current: Match): Operand | undefined {
-    if (term.kind === 'literal') return { text: term.text, start: 0 };
+  /** Whether any value of the left term passes the test with any value of the right one. */
+  #hasPair(
+    { left, right }: { readonly left: Term; readonly right: Term },
+    current: Match,
+    test: (left: Operand, right: Operand) => boolean,
+  ): boolean {
+    const lefts = this.#evaluate(left, current);
+    if (lefts.length === 0) return false;
+    this.#heldCount += lefts.length - 1;
+    const rights = this.#evaluate(right, current);
+    this.#heldCount -= lefts.length - 1;
+    // The price of the condition covers one pair.
+    const hasManyPairs = lefts.length * rights.length > 1;
+    for (const one of lefts) {
+      for (const other of rights) {
+        if (hasManyPairs) this.#text.budget.spend(matchSteps);
+        if (test(this.#operand(left, one), this.#operand(right, other))) return true;
+      }
+    }
+    return false;
+  }
+
+  #matches(subject: Operand, pattern: Operand, patterns: Patterns): boolean {
+    if ([subject, pattern].some(({ text, start }) => text.kindAt(start) !== 'string')) return false;
+    if (!this.#hasUsedPatterns) patterns.beginSelection();
+    this.#hasUsedPatterns = true;
+    const source = pattern.text.stringAt(pattern.start);
+    return patterns.test(source, () => subject.text.stringAt(subject.start));
+  }
+
+  #evaluate(term: Term, current: Match): readonly Match[] {
+    if (term.kind === 'literal') return [root];
     const matches = this.follow(term.kind === 'root' ? root : current, term.steps);
-    return matches.length === 1 ? { text: this.#text, start: matches[0]!.start } : undefined;
+    return matches.length === 1 || this.#text.budget.features.anyValueFilters ? matches : [];
+  }
+
+  #operand(term: Term, { start }: Match): Operand {
+    return { text: term.kind === 'literal' ? term.text : this.#text, start };
   }
 }

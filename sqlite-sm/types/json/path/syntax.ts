@@ -2,6 +2,7 @@
 
 import type { Buffer } from 'node:buffer';
 import type { JsonText } from '../json-text.js';
+import type { Patterns } from '../regex/patterns.js';
 
 export interface Path {
   readonly steps: readonly Step[];
@@ -29,11 +30,37 @@ export type Condition =
   | { readonly kind: 'exists'; readonly term: Term }
   | {
       readonly kind: 'comparison';
-      readonly operator: Operator;
+      readonly operator: Exclude<Operator, '=~'>;
       readonly left: Term;
       readonly right: Term;
+    }
+  /** `=~` */
+  | {
+      readonly kind: 'match';
+      readonly left: Term;
+      readonly right: Term;
+      readonly patterns: Patterns;
     };
 
 export type Term =
   | { readonly kind: 'literal'; readonly text: JsonText }
   | { readonly kind: 'current' | 'root'; readonly steps: readonly Step[] };
+
+/** The regular expressions of a path. Undefined stands for one that comes from the document. */
+export function patternsOf({ steps }: Path): (Buffer | undefined)[] {
+  const found: (Buffer | undefined)[] = [];
+  const visitSteps = (each: readonly Step[]): void => {
+    for (const step of each) if (step.kind === 'filter') visit(step.condition);
+  };
+  const visit = (condition: Condition): void => {
+    if ('parts' in condition) return condition.parts.forEach(visit);
+    const terms = 'term' in condition ? [condition.term] : [condition.left, condition.right];
+    for (const term of terms) if (term.kind !== 'literal') visitSteps(term.steps);
+    if (condition.kind !== 'match') return;
+    const { right } = condition;
+    if (right.kind !== 'literal') found.push(undefined);
+    else if (right.text.kindAt(0) === 'string') found.push(right.text.stringAt(0));
+  };
+  visitSteps(steps);
+  return found;
+}
