@@ -6,7 +6,7 @@ import { functions } from './functions.js';
 import { operations } from './operators.js';
 import type { Call, Chain, Expression } from './parser.js';
 import type { RowBudget } from './row-budget.js';
-import { type Cell, isTrue, type Value, ValueError, valueIn } from './values.js';
+import { type Cell, isTrue, MissingValueError, type Value, valueIn } from './values.js';
 
 export type Evaluate = (cells: readonly Cell[]) => Value;
 
@@ -15,7 +15,12 @@ export interface Scope {
   positionOf(name: Bytes): number;
   readonly parameters: ReadonlyMap<Bytes, Bytes>;
   readonly budget: RowBudget;
+  /** A condition that needs a missing property is false. Otherwise the whole expression fails. */
+  readonly toleratesMissing?: boolean;
 }
+
+/** Charged to the budget of the row, because an exception takes microseconds. */
+const exceptionBytes = 1024;
 
 export function compile(expression: Expression, scope: Scope): Evaluate {
   switch (expression.kind) {
@@ -29,8 +34,8 @@ export function compile(expression: Expression, scope: Scope): Evaluate {
     case 'property':
       return property(expression.name, scope);
     case 'not': {
-      const operand = compile(expression.operand, scope);
-      return (cells) => Number(!isTrue(operand(cells)));
+      const holds = condition(expression.operand, scope);
+      return (cells) => Number(!holds(cells));
     }
     case 'chain':
       return chain(expression, scope);
@@ -48,17 +53,33 @@ function property(name: Bytes, scope: Scope): Evaluate {
   return (cells) => {
     const value = valueIn(cells[position]);
     if (value !== undefined) return scope.budget.spendOn(value);
-    throw new ValueError(
+    throw new MissingValueError(
       'Could not find the value for a parameter name, consider using EXISTS if applicable for ' +
         shown(name),
     );
   };
 }
 
+function condition(expression: Expression, scope: Scope): (cells: readonly Cell[]) => boolean {
+  const evaluate = compile(expression, scope);
+  return (cells) => {
+    try {
+      return isTrue(evaluate(cells));
+    } catch (error) {
+      if (scope.toleratesMissing !== true || !(error instanceof MissingValueError)) throw error;
+      scope.budget.spend(exceptionBytes);
+      return false;
+    }
+  };
+}
+
 function chain({ operands, operators }: Chain, scope: Scope): Evaluate {
+  if (operators[0] === '||' || operators[0] === '&&') {
+    const conditions = operands.map((operand) => condition(operand, scope));
+    if (operators[0] === '||') return (cells) => Number(conditions.some((holds) => holds(cells)));
+    return (cells) => Number(conditions.every((holds) => holds(cells)));
+  }
   const parts = operands.map((operand) => compile(operand, scope));
-  if (operators[0] === '||') return (cells) => Number(parts.some((part) => isTrue(part(cells))));
-  if (operators[0] === '&&') return (cells) => Number(parts.every((part) => isTrue(part(cells))));
   const steps = operators.map((operator) => operations[operator as keyof typeof operations]);
   return (cells) => {
     let value = parts[0]!(cells);
@@ -97,8 +118,9 @@ function exists(expression: Call, scope: Scope): Evaluate {
 
 function conditional(expression: Call, scope: Scope): Evaluate {
   checkCount(expression, 3, 3);
-  const [condition, ifTrue, ifFalse] = expression.operands.map((each) => compile(each, scope));
-  return (cells) => (isTrue(condition!(cells)) ? ifTrue!(cells) : ifFalse!(cells));
+  const holds = condition(expression.operands[0]!, scope);
+  const [ifTrue, ifFalse] = expression.operands.slice(1).map((each) => compile(each, scope));
+  return (cells) => (holds(cells) ? ifTrue!(cells) : ifFalse!(cells));
 }
 
 function checkCount({ name, operands: { length } }: Call, least: number, most: number): void {

@@ -13,9 +13,9 @@ import { type Cell, isTrue, ValueError } from './values.js';
 const propertiesMax = 100;
 
 /**
- * Undefined if the index has no filter. The filter may also name fields that the schema lacks. It
- * does not hold for a document that lacks a value that it needs, or has one of the wrong type. It
- * throws `SearchError` for one that exceeds a limit.
+ * Undefined if the index has no filter. The filter may also name fields that the schema lacks. A
+ * condition on a missing field is false, and a value of the wrong type makes the whole filter
+ * false. It throws `SearchError` for a document that exceeds a limit.
  */
 export function compileKeyFilter(
   definition: IndexDefinition,
@@ -30,7 +30,12 @@ export function compileKeyFilter(
     return names.indexOf(name);
   };
   const expression = parseExpression(definition.filter);
-  const evaluate = compile(expression, { positionOf, parameters: new Map(), budget });
+  const evaluate = compile(expression, {
+    positionOf,
+    parameters: new Map(),
+    budget,
+    toleratesMissing: !definition.isLegacy,
+  });
   const fields = fieldsByName(definition);
 
   function cellsOf(document: Document): Cell[] {

@@ -21,7 +21,7 @@ export class List {
   }
 }
 
-/** What a path selects in dialect 3. The reply has all values, and steps use the first. */
+/** What a path selects in dialect 3. Replies and GROUPBY have all values, others the first. */
 export class JsonMatches {
   /** A JSON array. */
   readonly text: Bytes;
@@ -35,6 +35,8 @@ export class JsonMatches {
 
 /** An expression needs a value that the row lacks, or one of another type. */
 export class ValueError extends SearchError {}
+
+export class MissingValueError extends ValueError {}
 
 /** The header of a small object on V8's heap, and a reference to it. */
 export const objectBytes = 32;

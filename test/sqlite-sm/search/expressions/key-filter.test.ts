@@ -36,6 +36,11 @@ describe('FILTER of an index', () => {
     assert(holds(hash('1', { tag: 'x' })));
   });
 
+  it('limits the conditions on missing fields', () => {
+    const holds = filterOf(`${'@n||'.repeat(2000)}1`);
+    assert.throws(() => holds(hash('1', {})), /at most 1048576 bytes/);
+  });
+
   it('is checked when it is compiled', () => {
     assert.throws(() => filterOf('@n >'), /Syntax error/);
     assert.throws(() => filterOf('sin(@n)'), /Unknown function/);
