@@ -33,6 +33,8 @@ type Parse = (args: Arguments, newId: string) => Wish;
 
 const nameBytesMax = 1024;
 const triesMax = 10;
+/** Redis has a capital I only here, and Redis OM for .NET compares the text. */
+const nothingToDrop = errorReply('Unknown Index name');
 
 const parsers: Readonly<Record<string, Parse>> = {
   'ft.create'(args, id) {
@@ -130,7 +132,10 @@ function dropping(args: Arguments, option: string, deletesWith: boolean): Wish {
   // redis-py sends an empty argument in the place of the option.
   args.accept('');
   if (!args.isAtEnd) throw args.unknown();
-  return ofIndex(name, ({ id }) => ({ kind: 'drop', id, deletesDocuments }));
+  return {
+    name,
+    changeOf: (entry) => (entry ? { kind: 'drop', id: entry.id, deletesDocuments } : nothingToDrop),
+  };
 }
 
 function aliasing(args: Arguments, kind: 'addAlias' | 'moveAlias'): Wish {

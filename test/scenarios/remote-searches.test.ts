@@ -14,6 +14,7 @@ describe('Search through the leaders on other servers [slow]', () => {
         assert.equal(groups.replyTo(client.tell(...create)), 'OK');
         assert.deepEqual(groups.replyTo(client.tell('FT._LIST')), ['index']);
         assert.equal(groups.replyTo(client.tell('FT.DROPINDEX', 'index')), 'OK');
+        assert.equal(groups.replyTo(client.tell('FT.DROPINDEX', 'index')), '-Unknown Index name');
         assert.deepEqual(groups.replyTo(client.tell('FT._LIST')), []);
       }
     }),

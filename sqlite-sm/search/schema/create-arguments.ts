@@ -69,6 +69,11 @@ function readOption(args: Arguments, definition: Writable<IndexDefinition>): voi
     if (!isLanguage(definition.language)) {
       throw unsupported(`Invalid language: \`${shown(language)}\``);
     }
+  } else if (args.accept('INDEXALL')) {
+    // It makes Redis keep a list of all documents, which a segment always has.
+    if (!args.accept('ENABLE') && !args.accept('DISABLE')) {
+      throw new SearchError('INDEXALL must be followed by ENABLE or DISABLE');
+    }
   } else if (args.accept('SCORE')) {
     definition.score = args.number('SCORE');
     if (definition.score < 0 || definition.score > 1) throw new SearchError('Invalid score');

@@ -80,6 +80,15 @@ describe('The arguments of FT.CREATE', () => {
     });
   });
 
+  it('may have INDEXALL, which changes nothing', () => {
+    for (const value of ['ENABLE', 'disable']) {
+      assert.deepEqual(
+        definitionOf(`INDEXALL ${value} SCHEMA t TAG`),
+        definitionOf('SCHEMA t TAG'),
+      );
+    }
+  });
+
   it('may name a field like an option of another type', () => {
     const { fields } = definitionOf('SCHEMA n NUMERIC weight NUMERIC separator TEXT');
     assert.deepEqual(
@@ -93,6 +102,7 @@ describe('The arguments of FT.CREATE', () => {
     ['SCHEMA', /^Fields arguments are missing/],
     ['ON SET SCHEMA t TEXT', /^Invalid rule type/],
     ['FAST SCHEMA t TEXT', /^Unknown argument `FAST`/],
+    ['INDEXALL SCHEMA t TEXT', /ENABLE or DISABLE/],
     ['SCORE 2 SCHEMA t TEXT', /^Invalid score/],
     ['LANGUAGE chinese SCHEMA t TEXT', /`chinese` is not supported/],
     ['TEMPORARY 5 SCHEMA t TEXT', /^TEMPORARY is not supported/],

@@ -64,7 +64,7 @@ export async function repairIndex(
   const { db, name, kind, args } = difference;
   if (kind !== 'missing') {
     const reply = await attempt(holt, db, 'FT.DROPINDEX', name);
-    if (reply instanceof Error && reply.message !== unknownIndex) {
+    if (reply instanceof Error && reply.message.toLowerCase() !== unknownIndex.toLowerCase()) {
       return `cannot drop the ${indexText(difference)}: ${reply.message}`;
     }
   }
