@@ -38,6 +38,8 @@ export interface QueryRequest {
   readonly token: string;
   readonly timeoutMs: number;
   readonly dialect: number;
+  /** That of the coordinator's release, from 16 on. It may be lower than the group's version. */
+  readonly applyVersionMax?: number;
   readonly calls: readonly {
     readonly db: number;
     readonly argumentCount: number;
@@ -92,6 +94,9 @@ export function packAnswer({ slots, results, reads }: QueryAnswer): Reply {
   return [flat, reads, ...packed];
 }
 
+/** A link turns a number that is no safe integer into a double. */
+type PackedNumber = number | Extract<Reply, { kind: 'double' }>;
+
 export function readQueryAnswer(answer: Reply): QueryAnswer {
   const [flat, reads, ...packed] = answer as [number[], Reply, ...Reply[][]];
   const slots: SlotRange[] = [];
@@ -99,7 +104,9 @@ export function readQueryAnswer(answer: Reply): QueryAnswer {
   const results = packed.map(([, label, counts, part]) => {
     return {
       label: String(label),
-      counts: (counts ?? undefined) as number[] | undefined,
+      counts: (counts as PackedNumber[] | null)?.map((each) =>
+        typeof each === 'number' ? each : each.value,
+      ),
       part: part!,
     };
   });

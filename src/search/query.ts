@@ -7,6 +7,7 @@
 
 import { type ErrorReply, errorReply, isErrorReply, type Reply } from '../../resp/internal.js';
 import {
+  applyVersionMax,
   askAgain,
   type Call,
   type CallResult,
@@ -192,6 +193,7 @@ export class Query {
       token,
       timeoutMs: Math.ceil(this.untilMs - this.#context.monotonicMs()),
       dialect: this.#dialect,
+      applyVersionMax,
       calls: own.map(({ db, args, groups, counts }) => {
         return { db, argumentCount: args.length, isAlone: groups.length === 1, counts };
       }),

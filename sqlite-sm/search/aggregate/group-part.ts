@@ -2,6 +2,7 @@
 //
 //   hits ─▶ leading APPLY and FILTER ─▶ partial GROUPBY, first rows of SORTBY or LIMIT, or all rows
 
+import assert from 'node:assert/strict';
 import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import type { Document } from '../base/document.js';
@@ -21,6 +22,7 @@ export class GroupPart {
   /** False: `add` needs nothing from `load`. */
   readonly needsDocuments: boolean;
   readonly #columns: DocumentColumns;
+  readonly #groupsByArrays: boolean;
   readonly #packer = new Packer();
   /** Undefined after `keepAllRows`. */
   #leading: Transform | undefined;
@@ -34,14 +36,21 @@ export class GroupPart {
    * `yielded` has the names of the distances that the query yields. It checks the whole pipeline,
    * and throws `SearchError`.
    */
-  constructor(request: AggregateRequest, definition: IndexDefinition, yielded: readonly Bytes[]) {
+  constructor(
+    request: AggregateRequest,
+    definition: IndexDefinition,
+    yielded: readonly Bytes[],
+    groupsByArrays = !definition.isLegacy,
+  ) {
+    this.#groupsByArrays = groupsByArrays;
     this.#columns = new DocumentColumns(request, definition, yielded);
     const { leading, stages } = planOf(request, this.#columns);
     this.needsDocuments = this.#columns.needsDocuments;
     this.#leading = leading;
     const [stage] = stages;
     if (stage?.kind === 'limit') this.#limit = stage;
-    else if (stage?.kind === 'group') this.#collector = new Groups(stage, new HeldMemory());
+    else if (stage?.kind === 'group')
+      this.#collector = new Groups(stage, new HeldMemory(), groupsByArrays);
     else if (stage !== undefined && Number.isFinite(stage.count)) {
       this.#collector = new Sorter(stage, new HeldMemory());
     }
@@ -49,6 +58,7 @@ export class GroupPart {
 
   /** Leaves all steps to the coordinator, which first chooses the nearest rows. Before `add`. */
   keepAllRows(): void {
+    assert(this.#count === 0, 'Steps have already run on some rows');
     this.#leading = undefined;
     this.#collector = undefined;
     this.#limit = undefined;
@@ -97,6 +107,7 @@ export class GroupPart {
       columns: this.#columns.names,
       hasRunSteps: this.#leading !== undefined,
       droppedCount: this.#count - keptCount,
+      groupsByArrays: this.#groupsByArrays,
     });
     return [header, ...this.#packer.finish()];
   }

@@ -9,6 +9,7 @@ import { SearchError } from '../base/errors.js';
 import { RowBudget } from '../expressions/row-budget.js';
 import {
   type Cell,
+  JsonMatches,
   List,
   objectBytes,
   type Scalar,
@@ -24,8 +25,10 @@ import { type Packer, Unpacker } from './packing.js';
 import type { GroupStage } from './plan.js';
 import type { Row, Rows } from './rows.js';
 
+type Key = Scalar | JsonMatches;
+
 interface Group {
-  readonly keys: readonly Scalar[];
+  readonly keys: readonly Key[];
   readonly accumulators: readonly Accumulator[];
 }
 
@@ -35,10 +38,16 @@ const accumulatorBytes = 3 * objectBytes;
 export class Groups {
   readonly #stage: GroupStage;
   readonly #memory: HeldMemory;
+  readonly #groupsByArrays: boolean;
   readonly #groups = new LargeMap<Group>();
   readonly #budget = new RowBudget();
 
-  constructor(stage: GroupStage, memory: HeldMemory) {
+  /**
+   * `groupsByArrays`: in dialect 3 a key is all the values of its path, and not only the first. It
+   * is false until the coordinator and all Raft groups have the feature `correctedSearch`.
+   */
+  constructor(stage: GroupStage, memory: HeldMemory, groupsByArrays: boolean) {
+    this.#groupsByArrays = groupsByArrays;
     this.#stage = stage;
     this.#memory = memory;
   }
@@ -46,9 +55,11 @@ export class Groups {
   /** As in Redis, a row with a list in a key belongs to the group of each item. */
   add(row: Row): void {
     this.#budget.reset();
-    const values = this.#stage.keys.map((position) => this.#read(row, position));
-    if (!values.some((value) => value instanceof List)) return this.#addTo(values as Scalar[], row);
-    const choices = values.map((value) => scalarsOf(value));
+    const values = this.#stage.keys.map((position) =>
+      this.#budget.spendOn(this.#keyOf(row.cells[position])),
+    );
+    if (!values.some((value) => value instanceof List)) return this.#addTo(values as Key[], row);
+    const choices = values.map((value) => (value instanceof List ? scalarsOf(value) : [value]));
     const combinations = choices.reduce((count, { length }) => count * (length || 1), 1);
     for (let combination = 0; combination < combinations; combination++) {
       let rest = combination;
@@ -62,7 +73,7 @@ export class Groups {
     }
   }
 
-  #addTo(keys: readonly Scalar[], row: Row): void {
+  #addTo(keys: readonly Key[], row: Row): void {
     const { reducers } = this.#stage;
     this.#budget.spend(groupBytes + objectBytes * keys.length);
     const { accumulators } = this.#groupOf(keys);
@@ -78,8 +89,12 @@ export class Groups {
     return this.#budget.spendOn(value ?? null);
   }
 
-  #groupOf(keys: readonly Scalar[]): Group {
-    const identity = identityOf(keys);
+  #keyOf(cell: Cell): Key | List {
+    return (this.#groupsByArrays ? cell : valueIn(cell)) ?? null;
+  }
+
+  #groupOf(keys: readonly Key[]): Group {
+    const identity = identityOf(keys.map((key) => (key instanceof JsonMatches ? key.text : key)));
     const found = this.#groups.get(identity);
     if (found !== undefined) return found;
     if (this.#groups.size === groupsMax) {
@@ -114,7 +129,7 @@ export class Groups {
       for (const unpacker = new Unpacker(chunk); !unpacker.isAtEnd; yield) {
         const kind = unpacker.count();
         const values = unpacker.cells() as Value[];
-        if (kind === 0) group = this.#groupOf(values as Scalar[]);
+        if (kind === 0) group = this.#groupOf(values.map((cell) => this.#keyOf(cell) as Key));
         else group!.accumulators[kind - 1]!.merge(values);
       }
     }
@@ -133,7 +148,7 @@ export class Groups {
   }
 }
 
-function packRecord(packer: Packer, kind: number, values: readonly Value[]): void {
+function packRecord(packer: Packer, kind: number, values: readonly Cell[]): void {
   packer.count(kind);
   packer.cells(values);
   packer.endRecord();

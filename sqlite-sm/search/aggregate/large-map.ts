@@ -1,5 +1,6 @@
 // Maps from values, which stay fast for many keys and for long ones.
 
+import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import type { Scalar } from '../expressions/values.js';
 
@@ -43,7 +44,10 @@ export class LargeMap<Item> {
   /** The identity must be new. */
   add(identity: string, item: Item): void {
     if (this.#segments.at(-1)!.size === segmentSizeMax) this.#segments.push(new Map());
-    this.#segments.at(-1)!.set(identity, item);
+    const last = this.#segments.at(-1)!;
+    const { size } = last;
+    last.set(identity, item);
+    assert(last.size > size, 'The identity is not new');
   }
 
   *[Symbol.iterator](): Generator<[string, Item]> {

@@ -28,7 +28,9 @@ export function* mergeParts(
   parts: readonly (readonly Buffer[])[],
   choice: Choice | undefined,
 ): Work<{ total: number; rows: PackedRows }> {
+  assert(parts.length > 0, 'There is no part to merge');
   const header = commonHeader(parts);
+  assert(choice === undefined || !header.hasRunSteps, 'A choice needs all rows');
   const { leading, stages, columns } = planOf(request, new Columns(header.columns));
   const chunks = parts.flatMap((part) => part.slice(1));
   const memory = new HeldMemory();
@@ -41,7 +43,7 @@ export function* mergeParts(
     if (choice !== undefined) rows = choice(rows, memory, header.columns);
     rows = transformed(rows, leading);
   } else if (first?.kind === 'group') {
-    const groups = new Groups(first, memory);
+    const groups = new Groups(first, memory, header.groupsByArrays);
     yield* groups.merge(chunks);
     rows = transformed(groups.rows(), first.following);
     next = 1;
@@ -49,9 +51,9 @@ export function* mergeParts(
 
   const countedAt = stages.findLastIndex(({ kind }) => kind === 'group') + 1;
   const counter = { count: countedAt === 0 ? header.droppedCount : 0 };
-  for (const stage of stages.slice(next, countedAt)) rows = after(rows, stage, memory);
+  for (const stage of stages.slice(next, countedAt)) rows = after(rows, stage, memory, header);
   rows = counted(rows, counter);
-  for (const stage of stages.slice(countedAt)) rows = after(rows, stage, memory);
+  for (const stage of stages.slice(countedAt)) rows = after(rows, stage, memory, header);
 
   const packer = new RowPacker(columns);
   for (const row of rows) {
@@ -72,13 +74,14 @@ function commonHeader(parts: readonly (readonly Buffer[])[]): PartHeader {
     }
     droppedCount += header.droppedCount;
   }
-  return { columns, hasRunSteps, droppedCount };
+  const groupsByArrays = headers.every((header) => header.groupsByArrays);
+  return { columns, hasRunSteps, droppedCount, groupsByArrays };
 }
 
-function after(rows: Rows, stage: Stage, memory: HeldMemory): Rows {
+function after(rows: Rows, stage: Stage, memory: HeldMemory, header: PartHeader): Rows {
   if (stage.kind === 'limit') rows = limited(rows, stage);
   else if (stage.kind === 'sort') rows = ranked(collected(rows, new Sorter(stage, memory)));
-  else rows = collected(rows, new Groups(stage, memory));
+  else rows = collected(rows, new Groups(stage, memory, header.groupsByArrays));
   return transformed(rows, stage.following);
 }
 

@@ -4,6 +4,7 @@
 //   row           its length in 4 bytes, and count item…: names and values in turn
 //   item          `array` count item…  |  `text` text  |  `null`
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import type { Work } from '../../base/work.js';
 import { type Cell, JsonMatches, List, numberText, type Value } from '../expressions/values.js';
@@ -30,7 +31,8 @@ export class PackedRows {
   }
 
   static from([header, ...rowChunks]: readonly Buffer[]): PackedRows {
-    const counts = rowChunks.map((_, at) => header!.readUInt32LE(4 * at));
+    assert(header?.length === 4 * rowChunks.length, 'The chunks are divided as they were packed');
+    const counts = rowChunks.map((_, at) => header.readUInt32LE(4 * at));
     return new PackedRows(rowChunks, counts);
   }
 

@@ -2,6 +2,7 @@
 //
 // A chunk has whole records, so it is larger than usual if its last record is.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
@@ -28,6 +29,7 @@ export class Packer {
 
   /** A safe integer that is not negative, in seven bits a byte. */
   count(value: number): void {
+    assert(Number.isSafeInteger(value) && value >= 0, 'A count is a natural number');
     this.#reserve(countBytesMax);
     for (; value >= 0x80; value = Math.floor(value / 0x80)) {
       this.#buffer[this.#end++] = 0x80 + (value % 0x80);

@@ -13,13 +13,21 @@ export interface PartHeader {
   readonly hasRunSteps: boolean;
   /** The rows that SORTBY or LIMIT has left out. They count in the total. */
   readonly droppedCount: number;
+  /** As in `Groups`. Parts of release 0.14 end before it. */
+  readonly groupsByArrays: boolean;
 }
 
-export function packHeader({ columns, hasRunSteps, droppedCount }: PartHeader): Buffer {
+export function packHeader({
+  columns,
+  hasRunSteps,
+  droppedCount,
+  groupsByArrays,
+}: PartHeader): Buffer {
   const packer = new Packer();
   packer.cells(columns);
   packer.count(Number(hasRunSteps));
   packer.count(droppedCount);
+  packer.count(Number(groupsByArrays));
   return packer.finish()[0]!;
 }
 
@@ -29,6 +37,7 @@ export function unpackHeader(chunk: Buffer): PartHeader {
     columns: unpacker.cells() as (Bytes | null)[],
     hasRunSteps: unpacker.count() === 1,
     droppedCount: unpacker.count(),
+    groupsByArrays: !unpacker.isAtEnd && unpacker.count() === 1,
   };
 }
 

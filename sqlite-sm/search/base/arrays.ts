@@ -2,7 +2,14 @@
 
 import { Buffer } from 'node:buffer';
 
-type Numbers = Uint8Array | Int16Array | Uint16Array | Uint32Array | Int32Array | Float64Array;
+type Numbers =
+  | Uint8Array
+  | Int16Array
+  | Uint16Array
+  | Uint32Array
+  | Int32Array
+  | Float32Array
+  | Float64Array;
 
 interface NumbersClass<Array extends Numbers> {
   new (length: number): Array;

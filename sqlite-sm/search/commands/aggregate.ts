@@ -9,6 +9,7 @@ import { type AggregateRequest, parseAggregate } from '../aggregate/request.js';
 import type { Bytes } from '../base/bytes.js';
 import { Selection } from '../matching/selection.js';
 import { parseQuery } from '../query/parser.js';
+import { prepareStems } from '../query/prepared-stems.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { type ContentsCall, PagedRows, type Plan } from './call.js';
 import { noSuchIndex } from './search.js';
@@ -18,12 +19,17 @@ type RowsPart = readonly [nearestCount: number, ...chunks: Buffer[]];
 
 export function aggregateCall(args: readonly Bytes[], dialect: number): ContentsCall {
   const request = parseAggregate(args, dialect);
+  let groupsByArrays = false;
   return {
     kind: 'contents',
     index: request.index,
     missing: noSuchIndex(request.index),
     timeoutMs: request.options.timeoutMs,
-    plan: (_, { definition }, isAlone) => planOf(request, definition, isAlone),
+    prepare(definition, coordinator) {
+      groupsByArrays = coordinator.correctedSearch && !definition.isLegacy;
+      return prepareStems([request.query], definition, request.options);
+    },
+    plan: (_, { definition }, isAlone) => planOf(request, definition, isAlone, groupsByArrays),
     *merge(given, protocol) {
       const parts = given as readonly RowsPart[];
       const [nearestCount] = parts[0]!;
@@ -36,11 +42,16 @@ export function aggregateCall(args: readonly Bytes[], dialect: number): Contents
   };
 }
 
-function planOf(request: AggregateRequest, definition: IndexDefinition, isAlone: boolean): Plan {
+function planOf(
+  request: AggregateRequest,
+  definition: IndexDefinition,
+  isAlone: boolean,
+  groupsByArrays: boolean,
+): Plan {
   const { options, addsScores } = request;
   const query = parseQuery(request.query, definition, options);
   const selection = new Selection(query, definition, addsScores ? options.scorer : undefined);
-  const part = new GroupPart(request, definition, selection.aliases);
+  const part = new GroupPart(request, definition, selection.aliases, groupsByArrays);
   const nearestCount = isAlone ? -1 : (query.nearest?.count ?? -1);
   if (nearestCount >= 0) part.keepAllRows();
   return {

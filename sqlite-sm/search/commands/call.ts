@@ -2,6 +2,7 @@
 // part, and the coordinator merges the parts.
 
 import type { Reply } from '../../../resp/internal.js';
+import type { Features } from '../../base/versions.js';
 import type { Work } from '../../base/work.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import type { PackedRows } from '../aggregate/packed-rows.js';
@@ -11,6 +12,7 @@ import type { Selection } from '../matching/selection.js';
 import type { IndexView } from '../matching/visibility.js';
 import type { Indexer } from '../replica/indexer.js';
 import type { Keep } from '../replica/kept-values.js';
+import type { IndexDefinition } from '../schema/definition.js';
 
 export type Call = CatalogCall | ContentsCall;
 
@@ -19,6 +21,11 @@ interface CommonCall {
   readonly index: Bytes | undefined;
   /** Undefined: that of the server. */
   readonly timeoutMs?: number | undefined;
+  /**
+   * A group runs it before `plan` or `answer`, which cannot be paused. `coordinator`: what the
+   * release that merges the parts supports. Throws `SearchError`.
+   */
+  prepare?(definition: IndexDefinition, coordinator: Pick<Features, 'correctedSearch'>): Work;
   /** None of the parts is an error. `elapsedMs`: the time since the coordinator began. */
   merge(parts: readonly Reply[], protocol: 2 | 3, elapsedMs: () => number): Work<Reply | PagedRows>;
 }

@@ -8,6 +8,7 @@ import { SearchError } from '../base/errors.js';
 import { Selection } from '../matching/selection.js';
 import { explain } from '../query/explain.js';
 import { parseQuery } from '../query/parser.js';
+import { prepareStems } from '../query/prepared-stems.js';
 import type { ParsedQuery } from '../query/syntax.js';
 import type { IndexDefinition, VectorField } from '../schema/definition.js';
 import type { Call } from './call.js';
@@ -26,13 +27,19 @@ export function explainCall(args: readonly Bytes[], dialect: number, asLines: bo
     const added = plans.filter((line) => line.startsWith(planStart)).map((line) => `${line}\n`);
     return replyOf(textOf(first!) + added.join(''));
   }
+  let prepared: IndexDefinition | undefined;
+  const prepare = (definition: IndexDefinition): Work => {
+    prepared = definition;
+    return prepareStems([query], definition, options);
+  };
   if (!/=>\s*\[\s*KNN/i.test(query)) {
     return {
       kind: 'catalog',
       index,
       merge,
+      prepare,
       answer([entry]) {
-        const definition = JSON.parse(entry!.definition) as IndexDefinition;
+        const definition = prepared ?? (JSON.parse(entry!.definition) as IndexDefinition);
         return replyOf(explain(parseQuery(query, definition, options), definition));
       },
     };
@@ -42,6 +49,7 @@ export function explainCall(args: readonly Bytes[], dialect: number, asLines: bo
     index,
     timeoutMs: options.timeoutMs,
     merge,
+    prepare,
     plan(_, { definition }) {
       const parsed = parseQuery(query, definition, options);
       const text = explain(parsed, definition);

@@ -3,6 +3,8 @@
 import { type BulksReply, BulkWriter } from '../../../resp/internal.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
 import { unquoted } from '../base/document.js';
+import { keyProperty } from '../expressions/document-values.js';
+import { numberText } from '../expressions/values.js';
 import type { StoredDocument } from '../replica/stored-document.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import type { ReturnedField, SearchArguments } from './search-arguments.js';
@@ -23,6 +25,7 @@ export class HitContents {
   readonly #names: readonly Bytes[];
   /** From dialect 3 on, a path stands for the array of all its values. */
   readonly #hasArrays: boolean;
+  readonly #isLegacy: boolean;
 
   constructor(search: SearchArguments, definition: IndexDefinition, aliases: readonly Bytes[]) {
     const { returned, order, options } = search;
@@ -42,6 +45,7 @@ export class HitContents {
     this.#hasAll = returned === undefined;
     this.#names = unique.map(({ name }) => name);
     this.#hasArrays = definition.keyType === 'JSON' && options.dialect >= 3;
+    this.#isLegacy = definition.isLegacy === true;
   }
 
   load(document: StoredDocument): Loaded {
@@ -71,18 +75,30 @@ export class HitContents {
   }
 
   #write(writer: BulkWriter, document: StoredDocument, identifier: Bytes, name: Bytes): void {
-    const values = document.read(identifier);
-    const [first] = values;
-    if (first === undefined) return;
-    const value = !document.isJson
-      ? first
-      : this.#hasArrays
-        ? `[${values.join()}]`
-        : scalarOf(first);
+    const value = this.#valueOf(document, identifier);
     if (value === undefined) return;
     writer.add(bufferOf(name));
     writer.add(bufferOf(value));
   }
+
+  #valueOf(document: StoredDocument, identifier: Bytes): Bytes | undefined {
+    const values = document.read(identifier);
+    const [first] = values;
+    if (first === undefined) {
+      return identifier === keyProperty && !this.#isLegacy ? document.key : undefined;
+    }
+    if (!document.isJson) return first;
+    if (this.#hasArrays) return `[${values.join()}]`;
+    return float.test(first) && !this.#isLegacy ? floatText(first) : scalarOf(first);
+  }
+}
+
+const float = /^-?\d+[.e]/;
+
+/** As Redis prints it, unless its 12 digits would change the number. */
+function floatText(json: Bytes): Bytes {
+  const text = numberText(Number(json));
+  return Number(text) === Number(json) ? text : json;
 }
 
 /** As Redis returns a JSON value. */

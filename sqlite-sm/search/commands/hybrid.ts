@@ -14,6 +14,7 @@ import type { Bytes } from '../base/bytes.js';
 import { EncodedElements } from '../base/encoded-elements.js';
 import { sortInSlices } from '../base/sorting.js';
 import { objectBytes, sizeOf } from '../expressions/values.js';
+import { prepareStems } from '../query/prepared-stems.js';
 import type { ContentsCall } from './call.js';
 import { hitOrder, mergedHits } from './hits.js';
 import { type HybridRequest, parseHybrid, type ScoreKind } from './hybrid-arguments.js';
@@ -33,6 +34,8 @@ export function hybridCall(args: readonly Bytes[], dialect: number): ContentsCal
     index: request.index,
     missing: noSuchIndex(request.index),
     timeoutMs: request.options.timeoutMs,
+    prepare: (definition) =>
+      prepareStems([request.query, request.vectorSearch.filter], definition, request.options),
     plan: (_, { definition }) => new HybridPlan(request, definition),
     *merge(given, protocol, elapsedMs) {
       const parts = (given as readonly HybridPart[]).map(chunksOf);

@@ -3,6 +3,7 @@
 // A changed key becomes a new document, and its old one is marked as removed. Segments are never
 // merged. Once most of one is removed, the owner indexes its other keys again, and it is dropped.
 
+import assert from 'node:assert/strict';
 import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
@@ -52,6 +53,7 @@ export interface ContentsOptions {
 const segmentBytesMax = 32 * 1024 * 1024;
 const segmentTermsMax = 250_000;
 const columnValuesMax = 2 * segmentDocumentsMax;
+const lengthScale = 2 ** 64;
 
 export class Contents {
   /** Each change makes a new list. */
@@ -69,6 +71,9 @@ export class Contents {
   #indexedCount = 0;
   #failedCount = 0;
   #totalLength = 0;
+  /** Times `lengthScale`. A sum of floats would depend on the documents that were removed. */
+  #scaledLength = 0n;
+  #isPutting = false;
   #sealedBytes = 0;
 
   constructor(options: ContentsOptions) {
@@ -111,6 +116,7 @@ export class Contents {
 
   /** Not during `put`, and not before all saved segments are adopted. */
   *growGraphs(isComplete: boolean): Task {
+    this.#assertIdle();
     yield* this.graphs.grow(this.segments, this.#indexedCount, isComplete);
     const open = this.#writer?.segment;
     if (open !== undefined && this.graphs.isOutdated(open)) yield* this.#seal(open);
@@ -125,6 +131,8 @@ export class Contents {
 
   /** One call at a time. The key's old document stays until the new one is complete. */
   *put(extract: Extract): Work {
+    this.#assertIdle();
+    this.#isPutting = true;
     if (this.#writer !== undefined && this.#isDueForSealing(this.#writer.segment)) {
       yield* this.#seal(this.#writer.segment);
     }
@@ -139,12 +147,14 @@ export class Contents {
       this.lastFailure = { key, reason: error.message };
       outcome = outcomes.failed;
     }
+    this.#isPutting = false;
     const document = writer.commit(extract, outcome);
     this.#count(writer.segment, document, 1);
     this.#removeAt(this.#keys.set(key, (writer.place << 16) | document));
   }
 
   remove(key: Bytes): void {
+    this.#assertIdle();
     this.#removeAt(this.#keys.delete(key));
   }
 
@@ -168,6 +178,10 @@ export class Contents {
       this.#removeAt(isValid ? this.#keys.set(key, location) : location);
       if (document % 256 === 255) yield;
     }
+  }
+
+  #assertIdle(): void {
+    assert(!this.#isPutting, 'A document is half written');
   }
 
   #open(): SegmentWriter {
@@ -226,7 +240,10 @@ export class Contents {
     const outcome = documents.get(document, columns.outcome);
     if (outcome === outcomes.indexed) this.#indexedCount += sign;
     if (outcome === outcomes.failed) this.#failedCount += sign;
-    this.#totalLength += sign * documents.get(document, columns.length);
+    const length = documents.get(document, columns.length);
+    if (length === 0) return;
+    this.#scaledLength += BigInt(sign * Math.round(length * lengthScale));
+    this.#totalLength = Number(this.#scaledLength) / lengthScale;
   }
 }
 

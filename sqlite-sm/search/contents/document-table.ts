@@ -1,5 +1,6 @@
 // What a segment knows about each of its documents besides their fields.
 
+import assert from 'node:assert/strict';
 import { grown, type PartReader, partOf } from '../base/arrays.js';
 import type { Bytes } from '../base/bytes.js';
 import { borrowedBytes, Strings } from '../base/strings.js';
@@ -101,6 +102,7 @@ export class DocumentTable {
   }
 
   remove(document: number, removalCount: number): void {
+    assert(this.isCurrent(document), 'A document is removed only once');
     this.removedAt[document] = removalCount;
     this.currentCount--;
   }

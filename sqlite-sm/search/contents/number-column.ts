@@ -1,6 +1,7 @@
 // The values of a NUMERIC or GEO field in a segment, by document and by value. A document may have
 // several. A place is sorted by its latitude, and has its longitude beside it.
 
+import assert from 'node:assert/strict';
 import { grown, type PartReader, partOf } from '../base/arrays.js';
 
 /** So many of the newest values are searched one by one. */
@@ -37,6 +38,11 @@ export class NumberColumn {
   /** `document` never decreases. Either all values have a longitude, or none. */
   add(document: number, value: number, longitude?: number): void {
     const at = this.count++;
+    if (at > 0) {
+      const hasLongitudes = this.longitudes.length > 0;
+      assert(this.documents[at - 1]! <= document, 'Documents are added in order');
+      assert(hasLongitudes === (longitude !== undefined), 'A column has numbers or places');
+    }
     if (at === this.values.length) {
       this.values = grown(this.values, 0);
       this.documents = grown(this.documents, 0);

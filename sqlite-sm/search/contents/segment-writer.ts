@@ -1,5 +1,6 @@
 // Appends documents to a segment, one at a time. Queries see a document once it is committed.
 
+import assert from 'node:assert/strict';
 import type { Work } from '../../base/work.js';
 import { grown } from '../base/arrays.js';
 import type { Bytes } from '../base/bytes.js';
@@ -11,7 +12,7 @@ import type {
   VectorField,
 } from '../schema/definition.js';
 import { lowerCase } from '../text/case.js';
-import { stemOf } from '../text/stems.js';
+import { hasSlowStemmer, stemOf } from '../text/stems.js';
 import { stopWordsOf } from '../text/stop-words.js';
 import { tagsOf } from '../text/tags.js';
 import { Words } from '../text/words.js';
@@ -20,13 +21,14 @@ import { spaces } from './dictionary.js';
 import type { Extract, FieldValues } from './field-values.js';
 import { GraphColumn, type GraphsByField } from './graph-column.js';
 import { NumberColumn } from './number-column.js';
-import { allFields, fieldBit, frequencyMax, frequencyUnit } from './postings.js';
-import { type Segment, tokenBits } from './segment.js';
+import { allFields, fieldBit, frequencyOf } from './postings.js';
+import { type Segment, segmentDocumentsMax, tokenBits } from './segment.js';
 
 /** Strings are sorted by so many of their first bytes. */
 const sortKeyBytesMax = 1024;
-/** A new word takes some microseconds, for its stem. */
-const termsPerYield = 256;
+/** A step is a term, a number or 16 bytes of text, and takes some microseconds at most. */
+const stepsPerYield = 256;
+const stepsPerSlowlyStemmedByte = 2;
 
 /** In `#stems`, besides the terms of stems plus one. */
 const unknown = 0;
@@ -50,6 +52,8 @@ export class SegmentWriter {
   /** By the term of a word: its stem in the language of the index. */
   #stems: Int32Array = new Int32Array(0);
   #tokenEnd = 0;
+  /** Since the last yield. */
+  #steps = 0;
   /** Of the document that is being written. */
   #document = 0;
   #length = 0;
@@ -68,7 +72,7 @@ export class SegmentWriter {
   /** Writes the fields of the next document. `commit` follows. */
   *write(all: readonly (FieldValues | undefined)[], language: string): Work {
     const { fields } = this.#definition;
-    let termCount = 0;
+    assert(all.length === fields.length, 'Each field has its values');
     for (let at = 0; at < fields.length; at++) {
       const [field, values] = [fields[at]!, all[at]];
       if (values === undefined && field.indexesMissing) this.#addTerm(spaces.missing(at), '');
@@ -82,22 +86,21 @@ export class SegmentWriter {
       }
       const texts = values as readonly Bytes[];
       if (field.isSortable) this.#addSortKey(at, sortKeyOf(field, texts[0]!));
+      if (field.isSortable && this.#isPauseDueAfter(texts[0]!.length)) yield;
       for (const text of field.isUnindexed ? [] : texts) {
         if (field.type === 'TAG') yield* this.#addTags(at, field, text);
         else {
           this.#beginText(at, field, text);
           while (this.#addWords(at, field, language)) yield;
         }
-        termCount += 1 + (text.length >>> 3);
-        if (termCount < termsPerYield) continue;
-        termCount = 0;
-        yield;
+        if (this.#isPauseDueAfter(text.length)) yield;
       }
     }
   }
 
   /** Returns the number of the document. */
   commit(extract: Extract, outcome: number): number {
+    assert(!this.segment.isSealed && this.#document < segmentDocumentsMax, 'The segment is full');
     this.segment.documents.add(extract, {
       outcome,
       score: extract.score,
@@ -108,6 +111,14 @@ export class SegmentWriter {
     this.#length = 0;
     this.#frequencyMax = 0;
     return this.#document++;
+  }
+
+  /** Counts the work for a text of this length. */
+  #isPauseDueAfter(length: number): boolean {
+    this.#steps += 1 + (length >>> 4);
+    if (this.#steps < stepsPerYield) return false;
+    this.#steps = 0;
+    return true;
   }
 
   /** Adds some of the values, and returns where it goes on. */
@@ -121,7 +132,7 @@ export class SegmentWriter {
     }
     const numbers = values as readonly number[];
     const column = this.#columnOf(at);
-    const end = Math.min(numbers.length, from + termsPerYield);
+    const end = Math.min(numbers.length, from + stepsPerYield);
     for (let next = from; next < end; next++) {
       if (field.type === 'NUMERIC') column.add(this.#document, numbers[next]!);
       else column.add(this.#document, numbers[next + 1]!, numbers[next++]!);
@@ -151,10 +162,9 @@ export class SegmentWriter {
   }
 
   *#addTags(at: number, field: TagField, text: Bytes): Work {
-    let count = 0;
     for (const tag of tagsOf(text, field)) {
       this.#addTerm(spaces.tag(at), tag);
-      if (++count % termsPerYield === 0) yield;
+      if (this.#isPauseDueAfter(tag.length)) yield;
     }
   }
 
@@ -175,9 +185,9 @@ export class SegmentWriter {
   #addWords(at: number, field: TextField, language: string): boolean {
     const { dictionary } = this.segment;
     const words = this.#words;
-    const frequency = Math.min(Math.ceil(field.weight * frequencyUnit), frequencyMax);
+    const frequency = frequencyOf(field.weight, this.#definition.isLegacy);
     const isUsual = language === this.#definition.language;
-    for (let count = 0; count < termsPerYield; count++) {
+    do {
       if (!words.next()) return false;
       if (words.length === 0) return true;
       const word = dictionary.add(spaces.word, words.bytes, words.length);
@@ -188,7 +198,7 @@ export class SegmentWriter {
       if (field.isUnstemmed) continue;
       const stem = isUsual ? usualStem : this.#stemOf(dictionary.terms.at(word), language);
       if (stem !== noStem) this.#addOccurrence(stem - 1, 0, at, frequency);
-    }
+    } while (!this.#isPauseDueAfter(words.length));
     return true;
   }
 
@@ -203,7 +213,8 @@ export class SegmentWriter {
   }
 
   #stemOf(word: Bytes, language: string): number {
-    const stem = stemOf(word, language);
+    if (hasSlowStemmer(language)) this.#steps += stepsPerSlowlyStemmedByte * word.length;
+    const stem = stemOf(word, language, this.#definition.isLegacy);
     return stem === undefined ? noStem : this.segment.dictionary.addText(spaces.stem, stem) + 1;
   }
 

@@ -9,6 +9,7 @@
 // Documents are only appended (segment-writer.ts) and marked as removed. A full segment is sealed,
 // and can then be saved as it is.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import type { Work } from '../../base/work.js';
 import { bufferView, PartReader, partOf } from '../base/arrays.js';
@@ -53,17 +54,20 @@ interface Header {
 export class Segment {
   documents = new DocumentTable();
   dictionary: Dictionary;
-  postings = new Postings();
+  postings: Postings;
   tokens: Uint32Array = new Uint32Array(0);
   /** By field. A sortable text or tag field has the terms of its sort keys here. */
   readonly numbers = new Map<number, NumberColumn>();
   readonly vectors = new Map<number, VectorColumn | GraphColumn>();
+  /** No document is added any more. */
+  isSealed = false;
   readonly #format: string;
   readonly #seed: number;
 
   constructor(seed: number, definition: IndexDefinition) {
     this.#format = formatOf(definition);
     this.#seed = seed;
+    this.postings = new Postings(definition.isLegacy);
     this.dictionary = new Dictionary(seed);
   }
 
@@ -79,9 +83,10 @@ export class Segment {
     const header = JSON.parse(bufferView(parts.take(Uint8Array)).toString()) as Header;
     if (header.format !== formatOf(definition)) return undefined;
     const segment = new Segment(header.seed, definition);
+    segment.isSealed = true;
     segment.documents = DocumentTable.from(parts);
     segment.dictionary = Dictionary.from(header.seed, parts);
-    segment.postings = Postings.from(parts);
+    segment.postings = Postings.from(parts, definition.isLegacy);
     segment.tokens = parts.take(Uint32Array);
     for (const field of header.numberFields) segment.numbers.set(field, NumberColumn.from(parts));
     for (const [at, partCount, isInGraph] of header.vectorFields) {
@@ -137,6 +142,7 @@ export class Segment {
 
   /** Frees the space for more documents. */
   *seal(): Work {
+    this.isSealed = true;
     this.tokens = this.tokens.slice(0, this.tokenStart(this.documents.count));
     yield;
     const inGraphs = [...this.vectors.values()].filter((each) => each instanceof GraphColumn);
@@ -149,6 +155,7 @@ export class Segment {
 
   /** Of a sealed segment. They never change. */
   parts(): Uint8Array[] {
+    assert(this.isSealed, 'Only a sealed segment can be saved');
     const vectors = [...this.vectors].map(([field, column]) => [field, column.parts()] as const);
     const header: Header = {
       format: this.#format,

@@ -1,5 +1,5 @@
 import { SearchError } from '../base/errors.js';
-import { sizeOf, type Value } from './values.js';
+import { type Cell, sizeOf } from './values.js';
 
 const rowBytesMax = 1024 * 1024;
 
@@ -25,7 +25,7 @@ export class RowBudget {
   }
 
   /** Returns the value. */
-  spendOn<Given extends Value | undefined>(value: Given): Given {
+  spendOn<Given extends Cell>(value: Given): Given {
     if (typeof value !== 'number') this.spend(sizeOf(value));
     return value;
   }

@@ -1,6 +1,7 @@
 // Sets of the documents of one segment, as ascending arrays. No operation takes more than some
 // tenths of a millisecond, because a segment is small.
 
+import assert from 'node:assert/strict';
 import { segmentDocumentsMax } from '../contents/segment.js';
 
 /** It may be a view of a posting list, so it is never changed. */
@@ -83,6 +84,7 @@ export function difference(all: Documents, removed: Documents): Documents {
     if (next < removed.length && all[at] === removed[next]) next++;
     else scratch[count++] = all[at]!;
   }
+  assert(count === all.length - removed.length, 'The removed documents are a subset');
   return copyOfScratch(count);
 }
 

@@ -4,6 +4,7 @@
 // fewest documents comes first. So a selective query takes little time, however common its other
 // terms are. Removed documents are among the results.
 
+import assert from 'node:assert/strict';
 import type { Work } from '../../base/work.js';
 import { SearchError } from '../base/errors.js';
 import { spaces } from '../contents/dictionary.js';
@@ -154,7 +155,8 @@ export class Matcher {
 
   /** For a word or tag that is no pattern. -1: the segment does not have it. */
   termOf(query: Term): number {
-    return this.segment.dictionary.find(spaceOf(query), query.text as string);
+    assert(typeof query.text === 'string', 'A pattern has no single term');
+    return this.segment.dictionary.find(spaceOf(query), query.text);
   }
 
   /** The terms of the segment that a word, tag or pattern stands for. */

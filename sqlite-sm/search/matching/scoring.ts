@@ -6,7 +6,7 @@
 
 import type { Work } from '../../base/work.js';
 import { columns } from '../contents/document-table.js';
-import { frequencyShift, frequencyUnit } from '../contents/postings.js';
+import { frequencyUnit } from '../contents/postings.js';
 import type { Segment } from '../contents/segment.js';
 import type { QueryOptions } from '../query/options.js';
 import type { Query, TextTerm } from '../query/syntax.js';
@@ -183,11 +183,10 @@ function visitFrequencies(
   documents: Documents,
   onFound: (at: number, frequency: number) => void,
 ): void {
-  const { details } = postings;
   const start = postings.starts[term] ?? 0;
   const end = start + (postings.lengths[term] ?? 0);
   visitCommon(postings.documents, start, end, documents, (from, to) => {
-    const frequency = (details[from]! >>> frequencyShift) / frequencyUnit;
+    const frequency = postings.frequencyAt(from) / frequencyUnit;
     if (frequency > 0) onFound(to, frequency);
   });
 }

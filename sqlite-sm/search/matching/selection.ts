@@ -1,5 +1,6 @@
 // Runs a query on all segments of a view, and reports the documents that a client may see.
 
+import assert from 'node:assert/strict';
 import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
@@ -32,6 +33,7 @@ export class Selection {
   readonly #nearest: VectorQuery | undefined;
   /** For the queries of fields that may have a graph. */
   readonly #comparers = new Map<VectorQuery, ((key: Bytes) => { compared: number }) | undefined>();
+  #hasBegun = false;
 
   /** `scorer`: undefined if no scores are needed. `keys`: only these can match. */
   constructor(
@@ -63,6 +65,7 @@ export class Selection {
 
   /** To be called at the moment of the view. */
   begin(keep: Keep): void {
+    this.#hasBegun = true;
     const { definition, vectorQueries } = this.#context;
     const all = [...vectorQueries].map(([{ field }, query]) => ({ field, query }));
     if (this.#nearest) all.push({ field: this.query.nearest!.field, query: this.#nearest });
@@ -121,7 +124,8 @@ export class Selection {
 
   /** For a query with KNN: how it would find the nearest matches. */
   *explainNearest(view: IndexView): Work<string> {
-    const nearest = this.#nearestIn(view)!;
+    const nearest = this.#nearestIn(view);
+    assert(nearest !== undefined, 'The query has no KNN');
     yield* this.#match(view, undefined, (matches) => nearest.add(matches));
     return nearest.plan;
   }
@@ -138,6 +142,7 @@ export class Selection {
     scorer: Scorer | undefined,
     onMatches: (matches: Matches) => Work<boolean>,
   ): Work {
+    assert(this.#hasBegun, 'A selection begins at the moment of its view');
     const { filter, nearest } = this.query;
     const { removalCount } = view.contents;
     for (const [query, load] of this.#comparers) {

@@ -30,6 +30,8 @@ export interface QueryOptions {
   scorer: (typeof scorers)[number];
   /** Undefined: that of the server. */
   timeoutMs: number | undefined;
+  /** Replaces the stemmer. Set by `prepareStems`. */
+  stemOf?: (word: Bytes) => Bytes;
 }
 
 export function defaultQueryOptions(dialect: number): QueryOptions {

@@ -47,7 +47,7 @@ class Parser {
   #depth = 0;
 
   constructor(text: Bytes, definition: IndexDefinition, options: QueryOptions) {
-    this.#scanner = new Scanner(text, options);
+    this.#scanner = new Scanner(text, options, definition.isLegacy === true);
     this.#definition = definition;
     this.#options = options;
     this.#fields = Fields.of(definition);

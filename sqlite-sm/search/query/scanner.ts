@@ -20,21 +20,30 @@ const isOperator = Uint8Array.from({ length: 256 }, (_, byte) =>
   Number(operators.includes(String.fromCharCode(byte))),
 );
 
+const escaped = /\\([^0-9A-Za-z\x80-\xff])/g;
+
+/** A backslash before a letter or digit stays. */
+export function unescaped(text: Bytes): Bytes {
+  return text.includes('\\') ? text.replace(escaped, '$1') : text;
+}
+
 export class Scanner {
   readonly text: Bytes;
   /** Dialect 1 has other precedences, and no parameters, vectors or single quotes. */
   readonly isDialect1: boolean;
   at = 0;
   readonly #parameters: ReadonlyMap<Bytes, Bytes>;
+  readonly #isLegacy: boolean;
   #parameterBytes = 0;
   #itemCount = 0;
   #patternCount = 0;
 
-  constructor(text: Bytes, options: QueryOptions) {
+  constructor(text: Bytes, options: QueryOptions, isLegacy: boolean) {
     if (text.length > queryBytesMax) throw new SearchError('A query is limited to 256 KiB');
     this.text = text;
     this.isDialect1 = options.dialect === 1;
     this.#parameters = options.parameters;
+    this.#isLegacy = isLegacy;
   }
 
   /** The character at the position. Empty at the end. */
@@ -159,6 +168,11 @@ export class Scanner {
   parameter(): Bytes {
     if (this.isDialect1 || !this.acceptHere('$')) throw this.error();
     return this.#valueOf(this.word());
+  }
+
+  /** As `parameter`, for a word or tag, whose punctuation clients may have escaped. */
+  termParameter(): Bytes {
+    return this.#isLegacy ? this.parameter() : unescaped(this.parameter());
   }
 
   /** The value of the parameter, if the contents of quotes are just one. */

@@ -8,11 +8,10 @@ import { foldTag, isSpace, normalTag, tagBytesMax } from '../text/tags.js';
 import { emptyNotIndexed } from './fields.js';
 import { combined, none } from './nodes.js';
 import { affixPattern, wildcardPattern } from './patterns.js';
-import type { Scanner } from './scanner.js';
+import { type Scanner, unescaped } from './scanner.js';
 import type { Pattern, Query } from './syntax.js';
 
 /** A backslash before a letter or digit is a part of the tag. */
-const escaped = /\\([^0-9A-Za-z\x80-\xff])/g;
 const escapedOrSpaces = /\\([^0-9A-Za-z\x80-\xff])|( )[\t-\r ]+/g;
 
 /** Stands for a field that the index lacks, so that its tags are still checked. */
@@ -53,9 +52,9 @@ function readTag(scanner: Scanner, field: TagField): Bytes | Pattern {
 
 function readText(scanner: Scanner): Bytes {
   const first = scanner.current;
-  if (first === '$') return scanner.parameter();
+  if (first === '$') return scanner.termParameter();
   const isQuoted = (first === '"' || first === "'") && isQuotedTag(scanner, scanner.at);
-  return isQuoted ? scanner.quoted().replace(escaped, '$1') : readUnquoted(scanner);
+  return isQuoted ? unescaped(scanner.quoted()) : readUnquoted(scanner);
 }
 
 /** Whether the quote at `start` is closed at the end of the tag. */

@@ -3,7 +3,7 @@
 import { type Bytes, shown } from '../base/bytes.js';
 import { SearchError, unsupported } from '../base/errors.js';
 import type { IndexDefinition } from '../schema/definition.js';
-import { isLanguage, queryStemOf } from '../text/stems.js';
+import { hasSlowStemmer, isLanguage, queryStemOf } from '../text/stems.js';
 import { stopWordsOf } from '../text/stop-words.js';
 import { isWordByte, normalWord, Words } from '../text/words.js';
 import { emptyNotIndexed, type Scope } from './fields.js';
@@ -31,6 +31,7 @@ export class TextTerms {
   readonly #stopWords: ReadonlySet<Bytes>;
   /** Undefined: words are not stemmed. */
   readonly #language: string | undefined;
+  readonly #stemOf: QueryOptions['stemOf'];
   #stemmedCount = 0;
 
   constructor(scanner: Scanner, definition: IndexDefinition, options: QueryOptions) {
@@ -40,6 +41,7 @@ export class TextTerms {
     this.#definition = definition;
     this.#stopWords = options.keepsStopWords ? noStopWords : stopWordsOf(definition);
     this.#language = options.isVerbatim ? undefined : language;
+    this.#stemOf = options.stemOf;
   }
 
   /** The end of the word or number at the position, or the position. */
@@ -74,7 +76,7 @@ export class TextTerms {
   #word(): Bytes {
     const scanner = this.#scanner;
     const isParameter = scanner.current === '$';
-    return normalWord(isParameter ? scanner.parameter() : scanner.takeUpTo(this.wordEnd()));
+    return normalWord(isParameter ? scanner.termParameter() : scanner.takeUpTo(this.wordEnd()));
   }
 
   /** The word, the words that have its stem, and its stem as a word. */
@@ -82,11 +84,12 @@ export class TextTerms {
     const exact = term(word, scope);
     const fields = scope.stemmed;
     if (this.#language === undefined || fields?.length === 0) return exact;
-    const countMax = this.#language === 'english' ? englishWordCountMax : otherWordCountMax;
+    const countMax = hasSlowStemmer(this.#language) ? otherWordCountMax : englishWordCountMax;
     if (++this.#stemmedCount > countMax) {
       throw new SearchError(`A query in ${this.#language} is limited to ${countMax} stemmed words`);
     }
-    const stem = queryStemOf(word, this.#language);
+    const stem =
+      this.#stemOf?.(word) ?? queryStemOf(word, this.#language, this.#definition.isLegacy);
     const parts: Query[] = [exact, { kind: 'stem', text: stem, fields }];
     if (stem !== word) parts.push({ kind: 'word', text: stem, fields });
     return { kind: 'or', parts };

@@ -8,6 +8,7 @@
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import { errorReply, packedReplyLength, type Reply } from '../../../resp/internal.js';
+import { type Features, featuresAt } from '../../base/versions.js';
 import type { Work } from '../../base/work.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import { SearchError } from '../base/errors.js';
@@ -114,7 +115,10 @@ export class GroupQuery {
         const { counts } = this.#request.calls[at]!;
         // An error in the counts ends the request, because no other group could use their sums.
         if (isCounting) {
-          results.push({ ...result, counts: yield* reading.plan.selection!.countTerms(view) });
+          const own = yield* reading.plan.selection!.countTerms(view);
+          // Older coordinators read only integers.
+          const sent = this.#coordinator.correctedSearch ? own : own.map(Math.ceil);
+          results.push({ ...result, counts: sent });
           continue;
         }
         const part = partBytes > partBytesMax ? tooMuch : yield* orError(runs[at]!(view, counts));
@@ -126,6 +130,10 @@ export class GroupQuery {
       for (const each of this.#kept) each.close();
       if (running.delete(this)) progress.wakeAll();
     }
+  }
+
+  get #coordinator(): Features {
+    return featuresAt(this.#request.applyVersionMax ?? 0);
   }
 
   /** Returns at the moment. */
@@ -162,13 +170,13 @@ export class GroupQuery {
     for (const { db, argumentCount, isAlone } of calls) {
       end += argumentCount;
       const call = parseCall(this.#args.slice(end - argumentCount, end), dialect);
-      planned.push(this.#plan(call, db, isAlone));
+      planned.push(yield* this.#plan(call, db, isAlone));
       yield;
     }
     return planned;
   }
 
-  #plan(call: Call, db: number, isAlone: boolean): Planned {
+  *#plan(call: Call, db: number, isAlone: boolean): Work<Planned> {
     const { host, indexes } = this.#environment;
     const catalog = host.keyspace.indexes;
     if (call.kind === 'catalog' && call.index === undefined) {
@@ -182,6 +190,7 @@ export class GroupQuery {
     }
     const label = labelOf(entry, indexer);
     try {
+      if (call.prepare) yield* call.prepare(indexer.definition, this.#coordinator);
       if (call.kind === 'catalog') return { label, reply: call.answer([entry]) };
       if (indexer.failure !== undefined)
         throw new SearchError(`The index has failed: ${indexer.failure}`);

@@ -1,4 +1,4 @@
-// Snowball's stemmers. Their libraries are loaded at their first use, and cost a start nothing.
+// The stemmers of Snowball 2.1. Their libraries are loaded at their first use.
 
 import { isUtf8 } from 'node:buffer';
 import { createRequire } from 'node:module';
@@ -13,7 +13,7 @@ interface Snowball {
 }
 
 /** Those of Redis for which there is a stemmer. */
-const languages: ReadonlySet<string> = new Set(
+export const languages: ReadonlySet<string> = new Set(
   (
     'arabic armenian basque catalan danish dutch english finnish french german hungarian irish ' +
     'italian norwegian portuguese romanian russian spanish swedish tamil turkish'
@@ -22,41 +22,57 @@ const languages: ReadonlySet<string> = new Set(
 
 /** Redis' default of MINSTEMLEN. */
 const stemmedBytesMin = 4;
+/** It bounds the time of a call, which cannot be paused. */
 const stemmedBytesMax = 128;
 
 const stemmers = new Map<string, Stemmer>();
+/** For `isLegacy` of `IndexDefinition`. */
+const legacyStemmers = new Map<string, Stemmer>();
 
 /** The name is in lower case. */
 export function isLanguage(name: string): boolean {
   return languages.has(name);
 }
 
+/** Such a stemmer can take a millisecond for a long word. */
+export function hasSlowStemmer(language: string): boolean {
+  return language !== 'english';
+}
+
 /**
  * The stem under which a word of a document is also indexed. Undefined if none differs from it. The
  * language has passed `isLanguage`.
  */
-export function stemOf(word: Bytes, language: string): Bytes | undefined {
+export function stemOf(word: Bytes, language: string, isLegacy = false): Bytes | undefined {
   if (word.length < stemmedBytesMin) return undefined;
-  const stem = queryStemOf(word, language);
+  const stem = queryStemOf(word, language, isLegacy);
   return stem === word ? undefined : stem;
 }
 
 /** The stem of a word of a query, or the word. Short ones have one too: `fly` finds `flying`. */
-export function queryStemOf(word: Bytes, language: string): Bytes {
+export function queryStemOf(word: Bytes, language: string, isLegacy = false): Bytes {
   if (word.length > stemmedBytesMax) return word;
   if (!isAscii(word) && !isUtf8(bufferOf(word))) return word;
-  return bytesOfText(stemmerOf(language).stem(textOfBytes(word))) || word;
+  return bytesOfText(stemmerOf(language, isLegacy).stem(textOfBytes(word))) || word;
 }
 
-function stemmerOf(language: string): Stemmer {
-  let stemmer = stemmers.get(language);
+function stemmerOf(language: string, isLegacy: boolean): Stemmer {
+  const loaded = isLegacy ? legacyStemmers : stemmers;
+  let stemmer = loaded.get(language);
   if (stemmer === undefined) {
-    const require = createRequire(import.meta.url);
-    stemmer =
-      language === 'english'
-        ? (require('porter2') as Stemmer)
-        : (require('snowball-stemmers') as Snowball).newStemmer(language);
-    stemmers.set(language, stemmer);
+    stemmer = loadStemmer(language, isLegacy);
+    loaded.set(language, stemmer);
   }
   return stemmer;
+}
+
+function loadStemmer(language: string, isLegacy: boolean): Stemmer {
+  const require = createRequire(import.meta.url);
+  if (language === 'english') return require('porter2') as Stemmer;
+  // This port of an older Snowball also has the two languages that Orama lacks.
+  if (isLegacy || language === 'basque' || language === 'catalan') {
+    return (require('snowball-stemmers') as Snowball).newStemmer(language);
+  }
+  const { stemmer } = require(`@orama/stemmers/${language}`) as { stemmer: Stemmer['stem'] };
+  return { stem: stemmer };
 }

@@ -7,15 +7,12 @@ import type { Bytes } from '../base/bytes.js';
 import { lowerCase } from './case.js';
 import { cut } from './utf8.js';
 
-/**
- * Saved indexes record it. Raise the number when words, tags, stems or the default stop words
- * change. Lower case follows the runtime's version of Unicode.
- */
+/** Saved indexes record it, because lower case follows the runtime's version of Unicode. */
 export const textVersion = `1/${process.versions.unicode}`;
 
 /** Longer words are cut, in documents and in queries. */
 export const wordBytesMax = 1024;
-/** One call of `next` reads no more. */
+/** `next` offers a pause at each multiple of this position. */
 const stepBytes = 64 * 1024;
 
 const separator = -1;
@@ -68,7 +65,7 @@ export class Words {
     let at = this.#at;
     let length = this.#begunLength;
     let bits = this.#begunBits;
-    const end = Math.min(text.length, at + stepBytes);
+    const end = Math.min(text.length, at - (at % stepBytes) + stepBytes);
     for (; at < end; at++) {
       let byte = classes[text.charCodeAt(at)]!;
       if (byte < 0) {

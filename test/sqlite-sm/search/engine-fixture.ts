@@ -108,7 +108,10 @@ export class EngineHarness extends MachineHarness {
     const call = parseCall(args, 1);
     const calls = [{ db, argumentCount: args.length, isAlone: true }];
     const token = String(++this.#count);
-    const request = packSearchRequest({ kind: 'query', token, timeoutMs, dialect: 1, calls }, args);
+    const request = packSearchRequest(
+      { kind: 'query', token, timeoutMs, dialect: 1, applyVersionMax, calls },
+      args,
+    );
     const asked: Asked = { reply: undefined, isClosed: false };
     this.engine.serve(request, clockMs, asked, (answer) => {
       if (answer === undefined) asked.reply = 'needs a newer stamp';

@@ -22,6 +22,14 @@ describe('Scores', () => {
     return (hits as string[]).map(rounded).join(' ');
   }
 
+  it('do not depend on a removed document with a much higher weight', () => {
+    const harness = filled('', 1e20);
+    harness.settle();
+    harness.run('DEL', 'a', 'b');
+    // ln(4/3) × 6.6 / 4.2
+    assert.equal(scoresOf(harness, 'blue'), 'c 0.4521');
+  });
+
   // The rarity is ln(1.6) for "red" and ln(8/3) for "fox". BM25 multiplies it by
   // 2.2 f / (f + 0.3 + 0.3 length), which for "red" is 2.2 / 1.9 in a and 4.4 / 3.5 in b.
   // TFIDF takes log2(2.5), and divides f by the highest frequency or by the length.

@@ -2,7 +2,12 @@ import assert from 'node:assert/strict';
 import { bytesOfText, textOfBytes } from '../../../sqlite-sm/search/base/bytes.js';
 import type { TagField } from '../../../sqlite-sm/search/schema/definition.js';
 import { lowerCase } from '../../../sqlite-sm/search/text/case.js';
-import { isLanguage, queryStemOf, stemOf } from '../../../sqlite-sm/search/text/stems.js';
+import {
+  isLanguage,
+  languages,
+  queryStemOf,
+  stemOf,
+} from '../../../sqlite-sm/search/text/stems.js';
 import { stopWordsOf } from '../../../sqlite-sm/search/text/stop-words.js';
 import { tagBytesMax, tagsOf } from '../../../sqlite-sm/search/text/tags.js';
 import { normalWord, Words } from '../../../sqlite-sm/search/text/words.js';
@@ -99,6 +104,10 @@ describe('Stems', () => {
     assert.equal(stemOf(bytesOfText('häuser'), 'german'), 'haus');
     assert.equal(stemOf(bytesOfText('книгами'), 'russian'), bytesOfText('книг'));
     assert.deepEqual(['tamil', 'chinese', 'porter'].map(isLanguage), [true, false, false]);
+  });
+
+  it('have a library for every language', () => {
+    for (const language of languages) assert.equal(queryStemOf('1234', language), '1234');
   });
 
   it('do not exist for invalid UTF-8 and very long words', () => {

@@ -62,7 +62,7 @@ export class Sum extends OfNumbers implements Accumulator {
   }
 
   result(): Value {
-    return this.sum;
+    return this.count === 0 ? Number.NaN : this.sum;
   }
 }
 
@@ -142,7 +142,7 @@ export class Extreme extends OfNumbers implements Accumulator {
   }
 
   result(): Value {
-    return this.#best;
+    return this.#best ?? -this.#sign * Number.POSITIVE_INFINITY;
   }
 }
 

@@ -197,8 +197,25 @@ describe('GROUPBY', () => {
     assert.deepEqual(percent, [1, { q: '7' }]);
   });
 
+  it('reduces no values', () => {
+    const reducers = ['SUM', 'MIN', 'MAX'].map((name) => `REDUCE ${name} 1 @n AS ${name}`);
+    gives(`FILTER !exists(@n) GROUPBY 0 ${reducers.join(' ')}`, [
+      1,
+      { SUM: 'nan', MIN: 'inf', MAX: '-inf' },
+    ]);
+  });
+
+  it('takes the first value in dialect 3 while one Raft group has an older apply version', () => {
+    const request = requestOf('GROUPBY 1 @n REDUCE COUNT 0 AS c DIALECT 3');
+    const parts = [jsonIndex, { ...jsonIndex, isLegacy: true as const }].map((index, at) =>
+      partOf(new GroupPart(request, index, []), [json(`k${at}`, { n: 5 })]),
+    );
+    const { rows } = finish(mergeParts(request, parts, undefined));
+    assert.deepEqual(shownRows(rows), [{ n: '5', c: '2' }]);
+  });
+
   it('reduces strings', () => {
-    reduces('SUM 1 @tag', '0');
+    reduces('SUM 1 @tag', 'nan');
     reduces('AVG 1 @tag', 'nan');
     reduces('MAX 1 @tag', 'y');
     reduces('MIN 1 @title', 'apple');

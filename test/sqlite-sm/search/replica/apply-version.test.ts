@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
-import { turnUntil, useEngines } from '../requests.js';
+import { packedReply, unpackReply } from '../../../../resp/index.js';
+import { readQueryAnswer } from '../../../../sqlite-sm/index.js';
+import { toBuffer } from '../../machine-fixture.js';
+import { serve, turnUntil, useEngines } from '../requests.js';
 
 describe('An index in a group whose apply version is raised', () => {
   const open = useEngines();
@@ -35,6 +38,28 @@ describe('An index in a group whose apply version is raised', () => {
     harness.raiseVersion();
     harness.restart();
     assert.deepEqual(harness.keysOf('index', '-ismissing(@e)'), keys);
+  });
+
+  it('sends an older coordinator only what it can merge', () => {
+    const harness = open();
+    harness.create('i', 'ON JSON SCHEMA $.t AS t TEXT WEIGHT 0.0625');
+    harness.run('JSON.SET', 'a', '$', '{"t":"red"}');
+    const resultsOf = (line: string) =>
+      [{}, { applyVersionMax: 16 }].map((release) => {
+        const args = line.split(' ').map(toBuffer);
+        const calls = [{ db: 0, argumentCount: args.length, isAlone: false }];
+        const request = { kind: 'query', token: 't', timeoutMs: 1000, dialect: 3, calls } as const;
+        const served = serve(harness, { ...request, ...release }, args);
+        harness.settle();
+        return readQueryAnswer(unpackReply(packedReply(served.answer!))).results[0]!;
+      });
+    const lengths = resultsOf('FT.SEARCH i red').map(({ counts }) => counts![1]);
+    assert.deepEqual(lengths, [1, 0.5]);
+    const grouped = resultsOf('FT.AGGREGATE i * GROUPBY 1 @t');
+    assert.deepEqual(
+      grouped.map(({ part }) => String(part).includes('["red"]')),
+      [false, true],
+    );
   });
 
   it('has the coordinator repeat a running query', () => {
