@@ -8,7 +8,7 @@ import { ClusterUnderTest, type ServerUnderTest } from './cluster-under-test.js'
 import { eventually } from './eventually.js';
 import { RespConnection } from './resp-connection.js';
 
-const rounds = 8;
+const rounds = 4;
 
 const applications = [
   { name: 'Sidekiq', runtime: '/usr/bin/ruby', file: 'sidekiq_jobs.rb' },

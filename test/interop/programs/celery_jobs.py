@@ -76,7 +76,7 @@ def work(ports, directory):
     ]
     count = 0
     try:
-        while another_round(count=4):
+        while another_round():
             n = count
             count += 7
             plain = double.delay(n)

@@ -6,12 +6,11 @@ import os
 import sys
 
 
-def another_round(count=1):
-    """A round of several slow jobs may count as several."""
+def another_round(is_counted=True):
     try:
         with open(sys.argv[1], "r+") as file:
             file.seek(0, os.SEEK_END)
-            file.write("." * count)
+            file.write("." if is_counted else "")
         return True
     except FileNotFoundError:
         return False

@@ -56,7 +56,7 @@ def work(ports):
     ]
     jobs = []
     try:
-        while another_round(count=4):
+        while another_round():
             n = len(jobs)
             first = queue.enqueue(double, n)
             jobs.append(first)
@@ -64,7 +64,7 @@ def work(ports):
             jobs.append(queue.enqueue(double, n + 2, fails=True, retry=Retry(max=2)))
             jobs.append(queue.enqueue_in(timedelta(seconds=1), double, n + 3))
             # On a busy machine the workers must not fall further and further behind.
-            while not first.is_finished and another_round(count=0):
+            while not first.is_finished and another_round(is_counted=False):
                 time.sleep(0.1)
         deadline = time.monotonic() + 60
         while not all(job.is_finished for job in jobs):
