@@ -1,12 +1,10 @@
-// The third-party compatibility suite, in the variant for clusters, at the leader's port in RESP2.
-//
-// Only cases of the commands listed below run. A listed command that Holt does not have is a
-// failure, not a case that is left out: the list says what Holt promises, and only grows.
+// The third-party compatibility suite in RESP2: its variant for a single Redis at a base port, and
+// that for clusters at the leader's port.
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { ClusterUnderTest, type ServerUnderTest } from '../interop/cluster-under-test.js';
-import { type Answer, ErrorAnswer } from '../interop/resp-connection.js';
+import { type Answer, ErrorAnswer, RespConnection } from '../interop/resp-connection.js';
 import { readSuite, type SuiteReply } from './compatibility-suite.js';
 
 const strings =
@@ -51,9 +49,9 @@ const promised = new Set(
   ].flatMap((family) => family.split(' ')),
 );
 
-/** Cases of promised commands that Holt does not pass, by position, each with the reason. */
-const exceptions: ReadonlyMap<number, string> = new Map([
-  [33, 'KEYS: its MSET has keys of several slots, which every cluster answers CROSSSLOT'],
+/** Cases that Holt does not pass, by variant and position, each with the reason. */
+const exceptions: ReadonlyMap<string, string> = new Map([
+  ['cluster 33', 'KEYS: its MSET has keys of several slots, which every cluster answers CROSSSLOT'],
 ]);
 
 describe('Compatibility suite', function () {
@@ -89,16 +87,20 @@ describe('Compatibility suite', function () {
     );
   });
 
-  const cases = readSuite(path, promised);
-  for (const { name, position, commands, replies, isSorted } of cases) {
-    if (exceptions.has(position)) continue;
-    it(`${name} (#${position})`, async () => {
-      const client = await leader.connect();
+  const cases = (['standalone', 'cluster'] as const).flatMap((variant) =>
+    readSuite(path, variant).map((each) => ({ ...each, variant })),
+  );
+  it('has cases', () => assert(cases.length > 600, `${path} gives ${cases.length} cases`));
+  for (const { variant, name, position, commands, replies, isSorted } of cases) {
+    if (exceptions.has(`${variant} ${position}`)) continue;
+    it(`${name} (${variant} ${position})`, async () => {
+      const client = await (variant === 'cluster'
+        ? leader.connect()
+        : RespConnection.open(leader.basePort));
       try {
         assert.equal(await client.call('FLUSHALL'), 'OK');
         for (const [at, args] of commands.entries()) {
-          const bytes = args.map((arg) => Buffer.from(arg));
-          const answer = comparable(await client.callBytes(...bytes));
+          const answer = comparable(await client.callBytes(...args));
           const [actual, expected] = [answer, replies[at]!].map((reply) =>
             isSorted ? sorted(reply) : reply,
           );

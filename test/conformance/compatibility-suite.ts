@@ -11,7 +11,7 @@ export interface SuiteCase {
   readonly name: string;
   /** Position in the file: names are not unique. */
   readonly position: number;
-  readonly commands: readonly (readonly string[])[];
+  readonly commands: readonly (readonly Buffer[])[];
   readonly replies: readonly SuiteReply[];
   /** Compare lists after sorting: innermost ones each by itself. */
   readonly isSorted: boolean;
@@ -21,7 +21,6 @@ interface RawCase {
   readonly name: string;
   readonly command: readonly string[];
   readonly result: readonly SuiteReply[];
-  readonly since: string;
   readonly tags?: 'standalone' | 'cluster';
   readonly sort_result?: unknown;
   readonly command_binary?: unknown;
@@ -46,32 +45,25 @@ const worksOnOneNode = new Set([
   'unwatch',
 ]);
 
-/**
- * The cases named after one of `commands` that hold for Redis 7.2.0 and for a node of a cluster:
- * those marked "standalone" only where one node can answer them.
- */
-export function readSuite(path: string, commands: ReadonlySet<string>): SuiteCase[] {
+/** All cases for a single Redis, or for a node of a cluster, except those that the suite skips. */
+export function readSuite(path: string, variant: 'standalone' | 'cluster'): SuiteCase[] {
   const raw = JSON.parse(fs.readFileSync(path, 'utf8')) as RawCase[];
-  return raw
-    .map((each, position) => ({ each, position, command: each.name.split(' ')[0]!.toLowerCase() }))
-    .filter(({ command }) => commands.has(command))
-    .filter(({ each }) => each.skipped === undefined && isUpTo(each.since, [7, 2, 0]))
-    .filter(({ each, command }) => each.tags !== 'standalone' || worksOnOneNode.has(command))
-    .map(({ each, position }) => ({
+  const fits = ({ name, tags = variant }: RawCase): boolean =>
+    tags === variant ||
+    (tags === 'standalone' && worksOnOneNode.has(name.split(' ')[0]!.toLowerCase()));
+  return [...raw.entries()]
+    .filter(([, each]) => each.skipped === undefined && fits(each))
+    .map(([position, each]) => ({
       name: each.name,
       position,
       commands: each.command.map((line) =>
-        splitCommand(each.command_binary === undefined ? line : unescaped(line)),
+        each.command_binary === undefined
+          ? splitCommand(line).map((arg) => Buffer.from(arg))
+          : splitCommand(line).map((arg) => Buffer.from(unescaped(arg), 'latin1')),
       ),
       replies: each.result,
       isSorted: each.sort_result !== undefined,
     }));
-}
-
-function isUpTo(version: string, limit: readonly number[]): boolean {
-  const parts = version.split('.').map(Number);
-  const at = limit.findIndex((each, index) => (parts[index] ?? 0) !== each);
-  return at === -1 || (parts[at] ?? 0) < limit[at]!;
 }
 
 const escapes: Record<string, string> = {
