@@ -5,6 +5,7 @@
 //
 //   pieces   [$5..hello..$5..world..]  [$3..abc..$100..…]     no bulk string is in two pieces
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { doubleText } from './double-text.js';
 import {
@@ -125,6 +126,8 @@ export function eachBulk(
 ): void {
   for (const piece of pieces) {
     for (let at = 0; at < piece.length; ) {
+      // Search puts other elements into such a reply, which only the encoder may read.
+      assert(piece[at] === dollar, 'The element is a bulk string');
       let length = 0;
       for (at++; piece[at] !== carriageReturn; at++) length = 10 * length + piece[at]! - zero;
       const start = at + 2;

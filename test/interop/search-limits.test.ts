@@ -1,6 +1,10 @@
 // Bad input for search: each case gets a whole answer or a clear error, and the server serves on.
 
 import assert from 'node:assert/strict';
+import net from 'node:net';
+import { text } from 'node:stream/consumers';
+import { ClusterUnderTest } from './cluster-under-test.js';
+import { eventually } from './eventually.js';
 import { lines } from './moving/fixture.js';
 import { ask, fill, Searching, totalOf } from './search-fixture.js';
 
@@ -38,6 +42,19 @@ describe('The limits of search', () => {
     await fill(searching.holt, 400, (at) => ['t', words(at).join(' ')]);
     assert.equal(await totalOf(searching.holt, 'ab*'), 400);
     assert.match(String(await ask(searching.holt, 'FT.SEARCH index ab* NOCONTENT')), /^400,doc:/);
+  });
+
+  it('stop a long query whose client has closed its side of the socket', async () => {
+    const { holt } = searching;
+    await fill(holt, 20_000, () => ['other', 'x']);
+    // Over 80 million calls.
+    const steps = ` APPLY ${'upper(lower('.repeat(24)}@other${'))'.repeat(24)} AS other`.repeat(90);
+    const socket = net.connect(searching.port, '127.0.0.1');
+    socket.end(`FT.AGGREGATE index * LOAD 1 @other${steps} GROUPBY 1 @other TIMEOUT 0\r\n`);
+    assert.equal(await text(socket), '-ERR The client has left\r\n');
+    await eventually('the groups have stopped', async () =>
+      String(await ask(holt, 'INFO search')).includes('search_total_active_queries:0'),
+    );
   });
 
   it('refuse LIMIT 0 1000000000', async () => {
@@ -110,5 +127,18 @@ describe('The limits of search', () => {
     await fill(searching.holt, 1000, (at) => ['other', values(at).join()], '{a}');
     const steps = 'LOAD 1 @other APPLY split(@other) AS each GROUPBY 1 @each';
     await assertRefused(`FT.AGGREGATE index * ${steps} TIMEOUT 0`.split(' '), /at most/);
+  });
+});
+
+describe('Search with election-hold-ms 0', () => {
+  it('waits until the links to the groups are open', async () => {
+    const serverArguments = ['--election-hold-ms', '0'];
+    const cluster = await ClusterUnderTest.start({ serverCount: 1, serverArguments });
+    try {
+      const leader = await cluster.leader();
+      assert.equal(await leader.call('FT.CREATE', 'index', 'SCHEMA', 'n', 'NUMERIC'), 'OK');
+    } finally {
+      cluster.dispose();
+    }
   });
 });

@@ -1,6 +1,8 @@
 // Search commands at a server that leads no group, so that all replies come packed over links.
 
 import assert from 'node:assert/strict';
+import { changeCatalogArgs } from '../../sqlite-sm/index.js';
+import { definitionOf } from '../sqlite-sm/search/query-fixture.js';
 import { playingWith } from './several-groups.js';
 
 const create = ['FT.CREATE', 'index', 'PREFIX', '1', 'doc:', 'SCHEMA', 'color', 'TAG'];
@@ -17,6 +19,24 @@ describe('Search through the leaders on other servers [slow]', () => {
         assert.equal(groups.replyTo(client.tell('FT.DROPINDEX', 'index')), '-Unknown Index name');
         assert.deepEqual(groups.replyTo(client.tell('FT._LIST')), []);
       }
+    }),
+  );
+
+  it(
+    'changes the catalog in no group if one of them refuses',
+    playingWith(2, (groups) => {
+      const client = groups.client();
+      assert.equal(groups.replyTo(client.tell(...create)), 'OK');
+      const definition = JSON.stringify(definitionOf('SCHEMA n NUMERIC'));
+      const change = { kind: 'create', id: 'taken', name: 'taken', definition } as const;
+      groups.leaderOf(2).process.propose(changeCatalogArgs(change));
+      const catalogOf = (group: number) =>
+        String(groups.leaderOf(group).process.machine.packIndexes());
+      groups.until('only group 2 has the name', () => catalogOf(2).includes('taken'));
+      const reply = groups.replyTo(client.tell('FT.ALIASADD', 'taken', 'index'));
+      assert.match(JSON.stringify(reply), /Alias already exists/);
+      groups.settle();
+      assert.doesNotMatch(catalogOf(1), /taken/);
     }),
   );
 
