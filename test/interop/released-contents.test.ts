@@ -1,22 +1,26 @@
-// What releases 0.5.0 and 0.11.0 stored opens completely: keys of every type, functions, scripts
-// and users.
+// What the releases since 0.5.0 stored opens completely: keys of every type, indexes, functions,
+// scripts and users.
 //
 // The archives are too large for the repository: see test/released/README.md.
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
+import os from 'node:os';
 import { join, relative, resolve } from 'node:path';
+import { patientReads } from '../released/contents.js';
 import { releasedCluster, trustDatabases } from '../released/released-directory.js';
 import { readExpectedContents, typedContentsOf } from '../released/typed-contents.js';
 import { recordedPayloads } from '../sqlite-sm/rdb/recorded.js';
-import type { ClusterUnderTest, ReplicaUnderTest } from './cluster-under-test.js';
+import { ClusterUnderTest, type ReplicaUnderTest, runHolt } from './cluster-under-test.js';
 import { eventually } from './eventually.js';
+import { freeBasePorts } from './free-ports.js';
 import { RespConnection } from './resp-connection.js';
+import { runProgram } from './run-program.js';
 
 const fixtures = resolve(import.meta.dirname, '../../../test/released');
 const archives = process.env.HOLT_RELEASED ?? resolve(fixtures, '../../../shared/released');
-const commits = { '0.5.0': '5283fc3', '0.11.0': '8dd832a9' };
+const commits = { '0.5.0': '5283fc3', '0.11.0': '8dd832a9', '0.14.3': '6087768e' };
 const script = "return redis.call('incrby', KEYS[1], ARGV[1])";
 /** One in each group. */
 const newKeys = ['{b}new', '{c}new', '{a}new'];
@@ -26,25 +30,53 @@ for (const [release, commit] of Object.entries(commits)) {
   if (process.env.HOLT_RELEASED === undefined && !fs.existsSync(folder)) continue;
   describe(`The directories of release ${release}`, function () {
     this.timeout(600_000);
-    releasedContents(release, folder);
+    releasedContents(release, folder, false);
+  });
+  if (release !== '0.14.3') continue;
+  describe(`The servers restored from a backup of release ${release}`, function () {
+    this.timeout(600_000);
+    releasedContents(release, folder, true);
   });
 }
 
-function releasedContents(release: string, folder: string): void {
+async function killedCluster(folder: string): Promise<ClusterUnderTest> {
+  const cluster = await releasedCluster({
+    archive: relative(fixtures, join(folder, 'data.tar.xz')),
+    basePorts: [10_100, 10_200, 10_300],
+    groupCount: 3,
+  });
+  trustDatabases(cluster);
+  // Server 1 rebuilds its state from snapshots and logs, as after a power loss.
+  for (const group of cluster.groups) {
+    fs.rmSync(join(cluster.server(1).replica(group).directory, 'live.db.marker'));
+  }
+  return cluster;
+}
+
+async function restoredCluster(folder: string): Promise<ClusterUnderTest> {
+  const parent = fs.mkdtempSync(join(os.tmpdir(), 'holt-interop-'));
+  const tar = await runProgram('tar', [
+    '-xJf',
+    join(folder, 'data.tar.xz'),
+    '-C',
+    parent,
+    'backup',
+  ]);
+  assert.equal(tar.code, 0, tar.stderr);
+  const ports = await freeBasePorts(3, 3);
+  const servers = ports.flatMap((port) => ['--server', `127.0.0.1:${port}`]);
+  const from = join(parent, 'backup');
+  const restored = await runHolt(['restore', '--from', from, '--dir', parent, ...servers]);
+  assert.equal(restored.code, 0, restored.stderr);
+  return ClusterUnderTest.existing(parent, ports, { groupCount: 3, serverArguments: patientReads });
+}
+
+function releasedContents(release: string, folder: string, isBackup: boolean): void {
   let cluster: ClusterUnderTest;
   let client: RespConnection;
 
   before(async () => {
-    cluster = await releasedCluster({
-      archive: relative(fixtures, join(folder, 'data.tar.xz')),
-      basePorts: [10_100, 10_200, 10_300],
-      groupCount: 3,
-    });
-    trustDatabases(cluster);
-    // Server 1 rebuilds its state from snapshots and logs, as after a power loss.
-    for (const group of cluster.groups) {
-      fs.rmSync(join(cluster.server(1).replica(group).directory, 'live.db.marker'));
-    }
+    cluster = await (isBackup ? restoredCluster(folder) : killedCluster(folder));
     const options = ['--enable-debug-command', 'yes'];
     await Promise.all(cluster.servers.map((server) => server.start(options)));
     await Promise.all(cluster.groups.map((group) => cluster.leaderOf(group)));
@@ -60,12 +92,13 @@ function releasedContents(release: string, folder: string): void {
       const digests = cluster.servers.map((server) => digestOf(server.replica(group)));
       assert.equal(new Set(await Promise.all(digests)).size, 1, `group ${group}`);
     }
+    if (isBackup) return;
     assert.equal(cluster.logText().match(/"startedFrom":"live"/g)?.length, 6);
   });
 
   it('have all keys, and no others', async () => {
     const expected = readExpectedContents(join(folder, 'expected.json.gz'));
-    const found = await typedContentsOf(client);
+    const found = await typedContentsOf(client, release === '0.14.3');
     assert.deepEqual(Object.keys(found).sort(), Object.keys(expected).sort());
     for (const name of Object.keys(expected)) assert.deepEqual(found[name], expected[name], name);
   });
