@@ -25,6 +25,7 @@ const defaultRuns = 300;
 const {
   only,
   runs,
+  unchanged,
   seed: givenSeed,
 } = await yargs(hideBin(process.argv))
   .scriptName('npm run simulate:mutants --')
@@ -36,6 +37,7 @@ const {
     describe: 'Some of them',
   })
   .option('runs', { type: 'number', default: defaultRuns, describe: 'Of each, at most' })
+  .option('unchanged', { type: 'boolean', default: true, describe: 'Finally run without a bug' })
   .option('seed', {
     type: 'number',
     defaultDescription: 'the last that found it, then 1',
@@ -108,7 +110,7 @@ for (const { seed: regressionSeed, changes, mutant: name } of regressionSeeds) {
   const finding = caught?.finding ?? 'DOES NOT FIND IT ANY MORE';
   console.log(`${name}, regression seed ${regressionSeed}: ${finding}`);
 }
-if (only === undefined) {
+if (only === undefined && unchanged) {
   const { caught, runs: made, seconds } = await timed();
   if (caught !== undefined) missed.push('the build as it is, in which something was found');
   console.log(
