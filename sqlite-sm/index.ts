@@ -1,5 +1,7 @@
 // The replicated state machine of Holt: Redis commands on a keyspace in memory, which SQLite
 // follows. See README.md.
+//
+// These are the exports of `holt/sqlite-sm`. A name that only the server needs goes to internal.ts.
 
 export type { ReplySink } from './apply/command-runner.js';
 export { commandTable, dataCommands, findCommand } from './apply/commands.js';
@@ -80,6 +82,8 @@ export {
 } from './base/slot.js';
 export { rangesOf, type SlotRange, slotsIn } from './base/slot-ranges.js';
 export { applyVersionMax, type Features, featuresAt, featureVersions } from './base/versions.js';
+export { SqliteStateMachine } from './compat/released-machine.js';
+export type * from './compat/released-members.js';
 export * from './compat/released-names.js';
 export { DatabaseSums, type PackedSums } from './generic-commands/redis-digest.js';
 export { flushNeedsAllGroups } from './generic-commands/server.js';
@@ -274,7 +278,7 @@ export { createArgumentsOf, isSameIndex } from './search/schema/from-description
 export { keepScriptArgs } from './sharding/keep-script.js';
 export { slotMoveArgs } from './sharding/moves/commands.js';
 export { canStoreKeys } from './sharding/moves/moved-keys.js';
-export type { SlotCopy } from './sharding/moves/slot-copy.js';
+export { SlotCopy } from './sharding/moves/slot-copy.js';
 export { holdersOf } from './sharding/moves/slot-holders.js';
 export { takeSlotsArgs, takeSlotsCommand } from './sharding/take-slots.js';
 export { twoPhaseArgs } from './sharding/two-phase-commit/commands.js';
@@ -286,10 +290,7 @@ export {
   tooMuchContent,
 } from './sharding/two-phase-commit/dry-run.js';
 export { type LoggedStep, twoPhaseSteps } from './sharding/two-phase-commit/logged-steps.js';
-export {
-  type MachineOptions,
-  SqliteStateMachine,
-} from './state-machine.js';
+export type { MachineOptions } from './state-machine.js';
 export type { Disk } from './storage/disk/disk.js';
 export { serveDisk } from './storage/disk/disk-thread.js';
 export type { MarkerVerdict } from './storage/disk/marker.js';

@@ -2,3 +2,5 @@
 // Those of index.ts are public as `holt/sqlite-sm`, and must keep working.
 
 export * from './index.js';
+// Takes the place of the class in index.ts, which adds deprecated members.
+export { SqliteStateMachine } from './state-machine.js';

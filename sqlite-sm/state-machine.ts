@@ -33,8 +33,6 @@ import type { TransactionProgress } from './apply/transactions.js';
 import type { RecordPlace } from './base/command-codec.js';
 import type { FileDone } from './base/effects.js';
 import type { SlotRange } from './base/slot-ranges.js';
-import { listenerOf } from './compat/released-callbacks.js';
-import { ReleasedMachine } from './compat/released-machine.js';
 import type { ExecutedCommand } from './keyspace/command-api/executed-command.js';
 import { CommandTable, type DataCommand } from './keyspace/command-api/table.js';
 import { hasDue } from './keyspace/due-keys.js';
@@ -47,7 +45,7 @@ import type { Keyspace } from './keyspace/keyspace.js';
 import { KeyspaceCounts } from './keyspace/keyspace-counts.js';
 import { KeyIndex } from './machine/key-index.js';
 import { KeyUsage } from './machine/key-usage.js';
-import type { MachineListener } from './machine/listener.js';
+import { type MachineListener, silentListener } from './machine/listener.js';
 import { LiveState, type StateOptions } from './machine/live-state.js';
 import { MachineSearchHost } from './machine/search-host.js';
 import { StateAudit } from './machine/state-audit.js';
@@ -84,7 +82,7 @@ export interface MachineOptions extends StateOptions {
   readonly onCommandFailure?: (error: unknown, commandName: string | undefined) => void;
 }
 
-export class SqliteStateMachine extends ReleasedMachine {
+export class SqliteStateMachine {
   /**
    * `live`: the file of an earlier run was intact. `snapshot`: it was not, and the machine
    * continues from `restoreFrom`. `empty`: it starts at index 0.
@@ -126,17 +124,16 @@ export class SqliteStateMachine extends ReleasedMachine {
    */
   static open(options: MachineOptions): SqliteStateMachine {
     const machine = new SqliteStateMachine(options, SqliteDisk.open(options));
-    machine.#state.loadNow();
+    machine.loadNow();
     return machine;
   }
 
   /** With a disk that may belong to another thread. Call `load` next. */
   constructor(options: MachineOptions, opened: OpenedDisk<Disk>) {
-    super();
     this.startedFrom = opened.startedFrom;
     this.startReason = opened.startReason;
     this.#options = options;
-    const listener = options.listener ?? listenerOf(this);
+    const listener = options.listener ?? silentListener;
     this.#execution = {
       commands: new CommandTable([
         ...dataCommands,
@@ -201,6 +198,11 @@ export class SqliteStateMachine extends ReleasedMachine {
    */
   load(done: FileDone): void {
     this.#state.load(done);
+  }
+
+  /** @internal As `load`, when SQLite runs on the caller's thread. */
+  protected loadNow(): void {
+    this.#state.loadNow();
   }
 
   /** Index of the last entry applied; 0 before the first. */

@@ -221,6 +221,18 @@ describe('Architecture', () => {
     }
   });
 
+  it('only the exports of sqlite-sm use its deprecated names', () => {
+    const { text } = sources.find(({ path }) => path === 'sqlite-sm/compat/released-members.ts')!;
+    const names = [...text.matchAll(/@deprecated.*\n +(?:get |readonly )?(\w+)/g)];
+    assert(names.length > 0);
+    const use = new RegExp(`(eyspace|ollection)\\.(${names.map(([, name]) => name).join('|')})\\b`);
+    for (const { path, code, imports } of sources) {
+      if (isIn(path, 'sqlite-sm/compat') || path === 'sqlite-sm/index.ts') continue;
+      assert(!imports.some((each) => isIn(each, 'sqlite-sm/compat')), `${path} imports compat/`);
+      assert.equal(use.exec(code)?.[0], undefined, `${path} uses a member that servers lack`);
+    }
+  });
+
   it('a folder is entered through its index', () => {
     for (const { path, imports } of sources) {
       for (const target of imports) {

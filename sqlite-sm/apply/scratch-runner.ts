@@ -82,11 +82,15 @@ export class ScratchRunner {
 
   constructor({ state, commands, random, onCommandFailure }: ScratchRunnerOptions) {
     this.state = state;
-    const keyspace = scratchKeyspace(random, {
-      libraries: state.libraries,
-      // Base ports listen to the leaders of all groups, so the coordinator can send `keymiss`.
-      onMiss: (db, name) => state.onMiss(db, name),
-    });
+    const keyspace = scratchKeyspace(
+      random,
+      {
+        libraries: state.libraries,
+        // Base ports listen to the leaders of all groups, so the coordinator can send `keymiss`.
+        onMiss: (db, name) => state.onMiss(db, name),
+      },
+      state.constructor as typeof Keyspace,
+    );
     keyspace.budget.stepsMax = recordLimits.steps * stepsShare;
     keyspace.scriptRunner = new ScriptRunner(commands, decodePermissions, {
       publish: (message) => this.messages.push(message),

@@ -1,32 +1,58 @@
-// What releases offered of `SqliteStateMachine` under other names. Programs may be written with
-// them; Holt itself uses the present names.
+// The state machine that `holt/sqlite-sm` exports: the core, and the names that earlier releases
+// gave to its members. Servers use the core alone.
 
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../resp/internal.js';
 import type { SlotRange } from '../base/slot-ranges.js';
+import type { ExecutedCommand } from '../keyspace/command-api/executed-command.js';
+import type { Refusal } from '../keyspace/command-api/permissions.js';
 import type { SlicedRead } from '../keyspace/command-api/table.js';
 import type { KeyContents } from '../keyspace/databases.js';
 import type { Victim, VictimSearch } from '../keyspace/eviction.js';
 import type { ProxySession } from '../keyspace/group-state/proxy-sessions.js';
 import type { SampleOptions } from '../machine/audit/state-samples.js';
-import type { KeyIndex } from '../machine/key-index.js';
-import type { KeyUsage } from '../machine/key-usage.js';
-import type { StateAudit } from '../machine/state-audit.js';
-import type { needsNewerStamp, StateReader } from '../machine/state-reader.js';
+import type { MachineListener } from '../machine/listener.js';
+import type { needsNewerStamp } from '../machine/state-reader.js';
 import type { TwoPhaseWork } from '../machine/two-phase-work.js';
 import type { UseMeasure } from '../memory/access-clock.js';
-import { ReleasedCallbacks } from './released-callbacks.js';
+import type { ScriptMessage } from '../scripts/script-calls.js';
+import { SqliteStateMachine as Core, type MachineOptions } from '../state-machine.js';
+import type { Disk } from '../storage/disk/disk.js';
+import { type OpenedDisk, SqliteDisk } from '../storage/disk/sqlite-disk.js';
+import { ReleasedKeyspace } from './released-keyspace.js';
 
-export abstract class ReleasedMachine extends ReleasedCallbacks {
-  abstract readonly reader: StateReader;
-  abstract readonly keys: KeyIndex;
-  abstract readonly usage: KeyUsage;
-  abstract readonly audit: StateAudit;
-  abstract readonly twoPhase: TwoPhaseWork;
-  abstract get savedIndex(): number;
-  abstract save(): void;
-  abstract proxySession(session: number): ProxySession | undefined;
-  abstract get proxySessions(): Iterable<ProxySession>;
+export class SqliteStateMachine extends Core {
+  /** @deprecated Use `MachineOptions.listener`. */
+  onRecord: ((position: number) => void) | undefined;
+  /** @deprecated Use `MachineOptions.listener`. */
+  onProgress: (() => void) | undefined;
+  /** @deprecated Use `MachineOptions.listener`. */
+  onNewElements: ((db: number, name: Buffer) => void) | undefined;
+  /** @deprecated Use `MachineOptions.listener`. */
+  onFlush: ((db: number) => void) | undefined;
+  /** @deprecated Use `MachineOptions.listener`. */
+  onKeyChanges: ((executed: ExecutedCommand) => void) | undefined;
+  /** @deprecated Use `MachineOptions.listener`. */
+  onScriptChange: (() => void) | undefined;
+  /** @deprecated Use `MachineOptions.listener`. */
+  onMiss: ((db: number, name: Buffer) => void) | undefined;
+  /** @deprecated Use `MachineOptions.listener`. */
+  onScriptCall: ((db: number, args: readonly Buffer[]) => void) | undefined;
+  /** @deprecated Use `MachineOptions.listener`. */
+  onScriptMessage: ((message: ScriptMessage) => void) | undefined;
+  /** @deprecated Use `MachineOptions.listener`. */
+  onScriptRefusal: ((refusal: Refusal) => void) | undefined;
+
+  static override open(options: MachineOptions): SqliteStateMachine {
+    const machine = new SqliteStateMachine(options, SqliteDisk.open(options));
+    machine.loadNow();
+    return machine;
+  }
+
+  constructor(options: MachineOptions, opened: OpenedDisk<Disk>) {
+    const listener = options.listener ?? listenerOf(() => this);
+    super({ ...options, listener, keyspaceClass: ReleasedKeyspace }, opened);
+  }
 
   /** @deprecated Use `twoPhase`. */
   get rounds(): TwoPhaseWork {
@@ -197,4 +223,25 @@ export abstract class ReleasedMachine extends ReleasedCallbacks {
   digest(): string {
     return this.audit.digest();
   }
+}
+
+/** The default listener: it calls whichever callbacks are assigned at the time of an event. */
+function listenerOf(machine: () => SqliteStateMachine): MachineListener {
+  return {
+    onRecord: (position) => machine().onRecord?.(position),
+    onProgress: () => machine().onProgress?.(),
+    onNewElements: (db, name) => machine().onNewElements?.(db, name),
+    onFlush: (db) => machine().onFlush?.(db),
+    get wantsKeyChanges() {
+      return machine().onKeyChanges !== undefined;
+    },
+    onKeyChanges: (executed) => machine().onKeyChanges?.(executed),
+    onScriptChange: () => machine().onScriptChange?.(),
+    wantsMisses: true,
+    onMiss: (db, name) => machine().onMiss?.(db, name),
+    wantsScriptCalls: true,
+    onScriptCall: (db, args) => machine().onScriptCall?.(db, args),
+    onScriptMessage: (message) => machine().onScriptMessage?.(message),
+    onScriptRefusal: (refusal) => machine().onScriptRefusal?.(refusal),
+  };
 }

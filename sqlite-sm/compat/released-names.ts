@@ -25,6 +25,10 @@ export {
   /** @deprecated Use `needsSpace`. */
   needsSpace as needsRoom,
 } from '../keyspace/command-api/table.js';
+export {
+  /** @deprecated Use `importRefusal`. */
+  importingReply,
+} from '../keyspace/group-state/import-mode.js';
 export type {
   /** @deprecated Use `ProxySession`. */
   ProxySession as ClientSession,

@@ -40,9 +40,9 @@ import { ProxySessions } from './group-state/proxy-sessions.js';
 import { ScriptStore } from './group-state/script-store.js';
 import { LockedSlotError, TwoPhaseState } from './group-state/two-phase-state.js';
 import type { KeyChange, KeyChanges } from './key-changes.js';
-import type { KeyFinderOptions } from './key-finder.js';
+import { KeyFinder, type KeyFinderOptions } from './key-finder.js';
 import { entryColumn, type KeyHead, type KeyLength, typeColumn } from './key-head.js';
-import { ReleasedStrings } from './released-strings.js';
+import { Strings } from './strings.js';
 
 /** A command that a script has called. */
 export interface ScriptCall {
@@ -96,7 +96,8 @@ export interface KeyspaceOptions extends KeyFinderOptions {
   readonly libraries?: LibraryStore;
 }
 
-export class Keyspace extends ReleasedStrings {
+export class Keyspace extends KeyFinder {
+  readonly strings: Strings = new Strings(this);
   /** The running command was called by a script or a function. */
   isInScript = false;
   /** The kinds of data that the running script may not add, for lack of free space. */

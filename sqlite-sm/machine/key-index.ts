@@ -3,6 +3,7 @@
 
 import type { Buffer } from 'node:buffer';
 import type { SlotRange } from '../base/slot-ranges.js';
+import type { Collection } from '../keyspace/containers/collection-type.js';
 import type { KeyContents } from '../keyspace/databases.js';
 import { type Stream, streamType } from '../types/stream/stream.js';
 import type { LiveState } from './live-state.js';
@@ -77,7 +78,8 @@ export class KeyIndex {
     if (this.contentsOf(db, name)?.type !== streamType.name) return undefined;
     const { databases, collections } = this.#state.keyspace;
     const keys = databases.all[db]!;
-    const { groups } = collections.at(keys, keys.find(name)) as Stream;
+    const stream: Collection = collections.at(keys, keys.find(name));
+    const { groups } = stream as Stream;
     const group = groups.find(groupName);
     return group && groups.firstClaimMs(group);
   }

@@ -42,3 +42,21 @@ export interface MachineListener {
   /** A script's user lacks a permission. Only on the replica that answers the client. */
   onScriptRefusal(refusal: Refusal): void;
 }
+
+function ignore(): void {}
+
+export const silentListener: MachineListener = {
+  wantsKeyChanges: false,
+  wantsMisses: false,
+  wantsScriptCalls: false,
+  onRecord: ignore,
+  onProgress: ignore,
+  onNewElements: ignore,
+  onFlush: ignore,
+  onKeyChanges: ignore,
+  onScriptChange: ignore,
+  onMiss: ignore,
+  onScriptCall: ignore,
+  onScriptMessage: ignore,
+  onScriptRefusal: ignore,
+};

@@ -50,6 +50,8 @@ export interface StateOptions extends DiskOptions {
   readonly writeBackSliceBytes?: number;
   /** As in `WriteBackSize`. */
   readonly writeBackPartBytes?: number | undefined;
+  /** @internal */
+  readonly keyspaceClass?: typeof Keyspace;
 }
 
 export interface StateEvents {
@@ -444,7 +446,7 @@ export class LiveState {
   }
 
   #makeKeyspace(): Keyspace {
-    return new Keyspace({
+    return new (this.#options.keyspaceClass ?? Keyspace)({
       types: collectionTypes,
       changes: this.#writeBack,
       listeners: this.changes,

@@ -8,8 +8,9 @@ import { collectionTypes } from './registry.js';
 export function scratchKeyspace(
   random: () => number,
   options?: Pick<KeyspaceOptions, 'libraries' | 'onMiss'>,
+  keyspaceClass = Keyspace,
 ): Keyspace {
-  return new Keyspace({
+  return new keyspaceClass({
     types: collectionTypes,
     changes: unsaved(),
     listeners: new KeyChanges(),

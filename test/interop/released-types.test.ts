@@ -4,6 +4,9 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join, resolve } from 'node:path';
+import { breaksBetween } from '../released/api/breaks.js';
+import { knownBreaks } from '../released/api/known-breaks.js';
+import { type Exports, readExports } from '../released/api/shapes.js';
 import { releasedTypes } from '../released/released-build.js';
 import { runProgram } from './run-program.js';
 
@@ -76,8 +79,27 @@ function comparingProgram(types: string): string {
 }
 
 describe('Programs in TypeScript', () => {
+  let present: Exports;
+  before(() => {
+    present = readExports(join(root, 'dist'));
+  });
+
+  it('find every export of 0.14.3, with its type', () => {
+    assert.deepEqual(breaksBetween(readExports(releasedTypes('0.14.3')), present), []);
+  });
+
+  for (const release of ['0.1.0', 'cc2fc00', '0.5.0', '0.11.0'] as const) {
+    it(`find every export of ${release}, with its type [slow]`, () => {
+      const breaks = breaksBetween(readExports(releasedTypes(release)), present);
+      assert.deepEqual(
+        breaks.filter((each) => !knownBreaks.includes(each)),
+        [],
+      );
+    });
+  }
+
   for (const release of ['0.1.0', 'cc2fc00', '0.5.0'] as const) {
-    it(`compile if they did with ${release}`, async () => {
+    it(`compile if they did with ${release} [slow]`, async () => {
       const types = releasedTypes(release);
       const project = join(types, '../programs');
       fs.mkdirSync(join(project, 'node_modules'), { recursive: true });

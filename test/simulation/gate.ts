@@ -57,7 +57,7 @@ export class Gate extends ReplicaGate {
       data: { isFull: false },
       memory: { isExhausted: false },
       voters: { fullServer: undefined },
-      lengthOf: (db, name) => machine.stringLength(db, name),
+      lengthOf: (db, name) => machine.keys.stringLength(db, name),
       handingOver: () => slots?.handingOver ?? 'no',
     });
     const isStuck = () => node.heldIndex !== undefined;

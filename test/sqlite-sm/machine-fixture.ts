@@ -315,15 +315,15 @@ export function toBuffer(argument: Argument): Buffer {
 
 /** A read in database 0 outside the log, to its end when it comes in slices. */
 export function readWhole(
-  machine: SqliteStateMachine,
+  { reader }: Pick<SqliteStateMachine, 'reader'>,
   args: readonly Buffer[],
   nowMs: number,
   db = 0,
 ): Reply | typeof needsNewerStamp {
-  const first = machine.read(db, args, nowMs);
+  const first = reader.read(db, args, nowMs);
   if (!(first instanceof SlicedRead)) return first;
   for (;;) {
-    const reply = machine.readSlice(db, first, nowMs);
+    const reply = reader.readSlice(db, first, nowMs);
     if (reply !== undefined) return reply;
   }
 }

@@ -8,9 +8,12 @@ import {
   type ClientSession,
   type DataCommand,
   type Door,
+  importingReply,
+  importRefusal,
   keysInRange,
   type MachineFiles,
   openDoorArgs,
+  SlotCopy,
 } from '../../sqlite-sm/index.js';
 import { machineFiles } from '../../src/disk/files.js';
 import {
@@ -87,6 +90,56 @@ describe('What programs use of releases', () => {
     assert.equal(harness.run('app.swap', 'k', 'short'), 'onetwothree');
     assert.deepEqual(harness.run('mget', 'k', 'short'), ['s', 'onetwothree']);
     harness.machine.close();
+  });
+
+  it('runs a command that opens and saves a collection', () => {
+    const run: DataCommand['run'] = (keyspace, [, name]) => {
+      const kind = keyspace.collections.typeOf(keyspace.findHead(name!)![2]);
+      const list = keyspace.edit(name!, kind)!;
+      keyspace.save(list, kind);
+      const { body } = keyspace.peekCollection(name!)!;
+      return [Buffer.from(list.body.name), Number(body.number === list.data.number)];
+    };
+    const harness = new MachineHarness({ commands: [{ ...endWith, arity: 2, run }] });
+    harness.raiseVersion();
+    harness.run('rpush', 'list', 'a');
+    assert.deepEqual(harness.run('app.endwith', 'list'), ['list', 1]);
+    harness.machine.close();
+  });
+
+  it('runs a command that takes a random key and flushes its database', () => {
+    const run: DataCommand['run'] = (keyspace) => {
+      const name = keyspace.readRandomName() ?? null;
+      keyspace.flushDatabase();
+      return name;
+    };
+    const harness = new MachineHarness({ commands: [{ ...endWith, arity: 1, keySpecs: [], run }] });
+    harness.run('set', 'k', 'v');
+    assert.equal(harness.run('app.endwith'), 'k');
+    assert.equal(harness.run('dbsize'), 0);
+    harness.machine.close();
+  });
+
+  it('makes a copy of slots, tells it of changes, and hears of its end', () => {
+    const run: DataCommand['run'] = ({ databases, collections, keys }, [, name]) => {
+      const ended: SlotCopy[] = [];
+      const state = () => ({ databases, collections });
+      const copy = new SlotCopy(state, [[0, 16_383]], (each) => ended.push(each));
+      const hasBatch = () => Number(copy.next(1000) !== undefined);
+      const batches = [hasBatch(), hasBatch()];
+      copy.onChange(keys, keys.find(name!));
+      batches.push(hasBatch());
+      copy.end();
+      return [batches, ended.indexOf(copy)];
+    };
+    const harness = new MachineHarness({ commands: [{ ...endWith, arity: 2, run }] });
+    harness.run('set', 'k', 'v');
+    assert.deepEqual(harness.run('app.endwith', 'k'), [[1, 0, 1], 0]);
+    harness.machine.close();
+  });
+
+  it('recognizes the refusal of a write during an import', () => {
+    assert.equal(importRefusal({}), importingReply);
   });
 
   it('saves the state, and finds the sessions of proxies', () => {

@@ -31,7 +31,7 @@ import {
   KeyspaceCounts,
   type SqliteStateMachine,
   writeKind,
-} from '../../sqlite-sm/index.js';
+} from '../../sqlite-sm/internal.js';
 import { openReplicaState } from '../../src/group/recovery/replica-state.js';
 import { readWhole, show } from '../sqlite-sm/machine-fixture.js';
 

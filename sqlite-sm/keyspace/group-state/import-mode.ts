@@ -21,7 +21,7 @@ export interface ImportState {
 
 export const failbackOwner = 'failback';
 
-const importingReply = errorReply(
+export const importingReply = errorReply(
   'READONLY An import is in progress. `holt cutover` completes it, and `holt end-import` ' +
     'abandons it',
 );

@@ -7,6 +7,7 @@
 import type { Buffer } from 'node:buffer';
 import { BeyondBudgetError, Budget } from '../../base/budget.js';
 import { codeOf } from '../../base/type-codes.js';
+import type { Collection } from '../../keyspace/containers/collection-type.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Keys } from '../../memory/keys.js';
 import { type Hash, hashType } from '../../types/hash/hash.js';
@@ -120,7 +121,7 @@ export class DocumentSource {
 
   #open(key: Bytes, entry: number): StoredDocument | undefined {
     const { keys, keyspace } = this;
-    const value = keyspace.collections.at(keys, entry);
+    const value: Collection = keyspace.collections.at(keys, entry);
     if (value.count === 0) return undefined;
     if (this.#typeCode === hashType.code) {
       return new StoredHash(key, value as Hash, this.#budget, this.#nameOf);

@@ -180,8 +180,17 @@ export const slotMoveArgs = {
     return (hasParts ? slotMoveArgs.takeParts : slotMoveArgs.takeKeys)(number, batch, keys);
   },
   finish: (
-    ...[number, batches, clockMs, counter, ...state]: [number, number, number, number, ...Buffer[]]
-  ) => [...argsOf('holt|finish-move', number, batches, clockMs, counter), ...state],
+    ...[number, batches, clockMs, counter, ...state]: [
+      number,
+      number,
+      number,
+      number,
+      ...(Buffer | undefined)[],
+    ]
+  ) => [
+    ...argsOf('holt|finish-move', number, batches, clockMs, counter),
+    ...state.filter((each) => each !== undefined),
+  ],
   abort: (number: number) => argsOf('holt|abort-move', number),
   forget: (number: number) => argsOf('holt|forget-move', number),
   handOver: (target: number, number: number, slots: readonly SlotRange[]) =>

@@ -25,7 +25,8 @@ export interface CopiedKeyspace {
   /** `all` is another list after each FLUSHALL and FLUSHDB. */
   readonly databases: { readonly all: readonly Keys[] };
   readonly collections: Collections;
-  readonly changes: Pick<KeyChanges, 'subscribe'>;
+  /** Without it, the owner of the copy calls `onChange`. */
+  readonly changes?: Pick<KeyChanges, 'subscribe'>;
 }
 
 /** A key that does not fit into one piece. */
@@ -68,15 +69,21 @@ export class SlotCopy {
   #applyVersion = 1;
   /** How many more keys and elements fit into the current batch. */
   #itemsLeft = 0;
-  readonly #unsubscribe: () => void;
+  readonly #unsubscribe: (() => void) | undefined;
+  readonly #onEnd: ((copy: SlotCopy) => void) | undefined;
 
   /** `keyspace` returns the present keyspace. */
-  constructor(keyspace: () => CopiedKeyspace, slots: readonly SlotRange[]) {
+  constructor(
+    keyspace: () => CopiedKeyspace,
+    slots: readonly SlotRange[],
+    onEnd?: (copy: SlotCopy) => void,
+  ) {
     this.#keyspace = keyspace;
+    this.#onEnd = onEnd;
     this.#databases = keyspace().databases.all;
     this.#isCopied = slotsIn(slots);
     this.#slots = [...this.#isCopied.keys()].filter((slot) => this.#isCopied[slot] === 1).reverse();
-    this.#unsubscribe = keyspace().changes.subscribe({
+    this.#unsubscribe = keyspace().changes?.subscribe({
       onChanges: ({ keys }) => {
         for (const { database, name } of keys) this.#onChanged(database, name);
       },
@@ -113,8 +120,11 @@ export class SlotCopy {
     return headBytes + name.length + (entry < 0 ? 0 : sizeOf(keys, entry));
   }
 
-  /** @deprecated Does nothing: the copy subscribes to the changes of keys. */
-  onChange(_keys: Keys, _entry: number): void {}
+  /** @deprecated The copy subscribes to `CopiedKeyspace.changes`. */
+  onChange(keys: Keys, entry: number): void {
+    const db = this.#databases.indexOf(keys);
+    if (db >= 0) this.#onChanged(db, keys.blocks.name(entry));
+  }
 
   #onChanged(db: number, name: Buffer): void {
     if (this.#isCopied[slotOf(db, name)] === 0) return;
@@ -157,7 +167,8 @@ export class SlotCopy {
   }
 
   end(): void {
-    this.#unsubscribe();
+    this.#unsubscribe?.();
+    this.#onEnd?.(this);
   }
 
   // ---------------------------------------------------------------------------- inside
