@@ -6,6 +6,7 @@
 // notOwner for a link. All checks have to be made in the turn of the append. A committed record is
 // applied whatever it needs, and some writes are answered before that.
 
+import { isUtf8 } from 'node:buffer';
 import type { ErrorReply } from '../../resp/internal.js';
 import {
   type Command,
@@ -95,6 +96,7 @@ export class Admission implements LocalReplica {
   }
 
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined {
+    if (command.isScript) this.#pricePatterns(command, args);
     return command.isWrite ? this.#capacity.refusalOf(command, db, args) : undefined;
   }
 
@@ -112,7 +114,21 @@ export class Admission implements LocalReplica {
   }): ErrorReply | undefined {
     const { importRefusal } = this.#capacity;
     if (importRefusal && transaction.dataCommands.some(isDataChange)) return importRefusal;
+    if (!this.isVersionInUse(featureVersions.pricedPatterns)) {
+      for (const call of transaction.dataCommands) this.#pricePatterns(commandOf(call), call.args);
+    }
     return this.#versions.refusalOfScripts(transaction);
+  }
+
+  /**
+   * Raises the apply version, if all members know it, for a script or a logged read that seems to
+   * have a JSON path with a regular expression. A write asks for the version by itself.
+   */
+  #pricePatterns({ isScript, module, isWrite }: Command, args: readonly Buffer[]): void {
+    const version = featureVersions.pricedPatterns;
+    if (this.isVersionInUse(version) || !(isScript || (module === 'ReJSON' && !isWrite))) return;
+    const hasPattern = args.some((arg) => arg.includes('=~') && arg.includes('[?') && isUtf8(arg));
+    if (hasPattern && this.hasVersion(version)) this.useVersion(version);
   }
 
   appendCommand(

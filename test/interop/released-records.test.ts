@@ -1,7 +1,13 @@
 // Directories that their releases cannot serve any more, because of a record in the log.
 
 import assert from 'node:assert/strict';
-import { endlessScripts, releasedCluster, skippedEntries } from '../released/released-directory.js';
+import {
+  endlessScripts,
+  releasedCluster,
+  skippedEntries,
+  slowIndex,
+  slowPatterns,
+} from '../released/released-directory.js';
 import { type ClusterUnderTest, runHolt } from './cluster-under-test.js';
 import { within } from './eventually.js';
 import { RespConnection } from './resp-connection.js';
@@ -22,6 +28,32 @@ describe('A directory of an earlier release', function () {
       client.close();
     }
   }
+
+  const hugeFilter = `$[?(@=~"(?:${'a.'.repeat(400)}){1000}")]`;
+  const tooLarge = /regular expressions are too large/;
+
+  for (const [title, ...command] of [
+    ['a write', 'JSON.DEL', 'k', hugeFilter],
+    ['a script', 'EVAL', "return redis.call('JSON.DEL', KEYS[1], ARGV[1])", '1', 'k', hugeFilter],
+  ]) {
+    it(`with huge regular expressions in its log serves, and refuses them in ${title}`, async () => {
+      cluster = await releasedCluster(slowPatterns);
+      await cluster.server(1).start();
+      await cluster.leaderOf(1);
+      assert.equal(await call('JSON.ARRLEN', 'k'), 2000);
+      assert.match(String(await call(...command)), tooLarge);
+    });
+  }
+
+  it('with a huge regular expression in an index serves, and can drop it', async () => {
+    cluster = await releasedCluster(slowIndex);
+    await cluster.server(1).start();
+    await cluster.leaderOf(1);
+    assert.deepEqual(await call('FT.SEARCH', 'i', '*'), [0]);
+    assert.match(String(await call('FT.INFO', 'i')), tooLarge);
+    assert.equal(await call('FT.DROPINDEX', 'i'), 'OK');
+    assert.equal(await call('DBSIZE'), 1000);
+  });
 
   it('with endless scripts says how to skip them, and then serves', async () => {
     cluster = await releasedCluster(endlessScripts);

@@ -59,6 +59,15 @@ export const skippedEntries: Released = {
   groupCount: 3,
 };
 
+/** Release 0.14.3 compiles regular expressions for minutes, to replay the last entry. */
+export const slowPatterns: Released = {
+  archive: 'slow-patterns.tar.xz',
+  basePorts: [15_900],
+  groupCount: 1,
+};
+/** The same, to build an index. */
+export const slowIndex: Released = { ...slowPatterns, archive: 'slow-index.tar.xz' };
+
 export function expectedContents(): Contents {
   return JSON.parse(String(gunzipSync(fs.readFileSync(join(folder, 'expected.json.gz')))));
 }
