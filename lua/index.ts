@@ -15,4 +15,5 @@ export { exactNumberText, parseNumber, stepsOfText } from './numbers.js';
 export { toText } from './operations.js';
 export { LuaTable } from './table.js';
 export { hashedLengthMax } from './text.js';
+export { power, stepsOfPower } from './transcendentals.js';
 export { isTrue, typeNameOf, type Value } from './values.js';

@@ -2,5 +2,7 @@
 // Those of index.ts are public as `holt/sqlite-sm`, and must keep working.
 
 export * from './index.js';
+export { dependsOnModuleVersion } from './redis-interop/import/replicated-commands.js';
 // Takes the place of the class in index.ts, which adds deprecated members.
 export { SqliteStateMachine } from './state-machine.js';
+export { definitionOfModuleValue } from './types/registry.js';

@@ -158,6 +158,10 @@ export const featureVersions = {
   anyValueFilters: 16,
   /** Names in JSON paths may have `+` and `~`, and a search reads `$name` as `$.name`. */
   correctedPaths: 16,
+  /** Documents keep numbers that a short float holds exactly, and calculate with all integers. */
+  exactJsonNumbers: 16,
+  /** JSON.GET with FORMAT STRING. */
+  jsonGetFormat: 16,
 } satisfies Record<string, number>;
 
 /**

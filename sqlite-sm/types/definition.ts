@@ -38,6 +38,13 @@ export interface TypeDefinition<Value = Buffer | Collection> {
    * may change the value.
    */
   comparedParts(value: Value, nowMs: number, isReplicated: boolean): Buffer[];
+  /**
+   * For a module: a command that returns the whole value of a key. A comparison uses its reply
+   * instead of the server's payload, so that it also finds what `load` has misread.
+   */
+  readonly valueRead?: { readonly command: string; payloadOf(reply: Buffer): Buffer };
+  /** For a module: whether an import must read the result of this write from its source. */
+  dependsOnServer?(name: string, args: readonly Buffer[]): boolean;
 
   // Redis replicas
 

@@ -2,12 +2,16 @@
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
+import net from 'node:net';
 import os from 'node:os';
 import { join } from 'node:path';
 import { createClient } from 'redis';
+import { RequestParser } from '../../resp/index.js';
+import { payloadOfText } from '../../sqlite-sm/types/json/rdb.js';
 import { runHolt } from './cluster-under-test.js';
 import { eventually } from './eventually.js';
 import { lines, Moving } from './moving/fixture.js';
+import { encodeRequest } from './resp-connection.js';
 
 describe('JSON documents in a cluster', () => {
   const moving = new Moving({ serverCount: 1, groupCount: 3 });
@@ -92,6 +96,34 @@ describe('JSON documents in a cluster', () => {
     await holt.call('FLUSHALL');
     await run('import', file, '--to', address());
     assert((await holt.call('JSON.GET', 'large')) === large);
+  });
+
+  it('are compared and repaired by the text that the source answers [slow]', async () => {
+    const { holt } = moving;
+    const { redis, port } = await moving.redis();
+    await redis.call('SET', 'k', '[8192.0]');
+    // A relay makes this string a document, whose payload Holt reads as another number.
+    const payload = payloadOfText(Buffer.from('[8190.0]'));
+    const relay = net.createServer((near) => {
+      const far = net.connect(port, '127.0.0.1');
+      const parser = new RequestParser();
+      near.on('error', () => {}).on('close', () => far.destroy());
+      far.on('error', () => near.destroy()).pipe(near);
+      near.on('data', (bytes) => {
+        parser.feed(bytes);
+        for (let args = parser.next(); args !== undefined; args = parser.next()) {
+          const replaced = { DUMP: ['ECHO', payload], 'JSON.GET': ['GET', 'k'] }[String(args[0])];
+          far.write(encodeRequest(replaced ?? args));
+        }
+      });
+    });
+    await new Promise<void>((resolve) => relay.listen(0, '127.0.0.1', resolve));
+    moving.atEnd(() => relay.close());
+    const url = `redis://127.0.0.1:${(relay.address() as net.AddressInfo).port}`;
+    await holt.call('RESTORE', 'k', '0', payload);
+    await moving.run(`compare ${url} --repair`, 0, /1 different value/);
+    assert.equal(await holt.call('JSON.GET', 'k'), '[8192.0]');
+    await moving.run(`compare ${url}`, 0, /1 keys: no differences/);
   });
 
   it('disconnect a Redis without the module, which keeps its data', async () => {

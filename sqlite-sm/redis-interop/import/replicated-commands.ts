@@ -7,6 +7,7 @@ import { errorReply, type Reply } from '../../../resp/internal.js';
 import { isWord } from '../../keyspace/command-api/arguments.js';
 import { type Command, findSubcommand } from '../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
+import { definitions } from '../../types/registry.js';
 import { sortedSetType } from '../../types/sorted-set/sorted-set.js';
 
 /** In Redis the result depends on the random heights in a skip list. */
@@ -37,6 +38,17 @@ export function runReplicated(
 export function isLexRangeWrite({ name }: Command, args: readonly Buffer[]): boolean {
   if (name !== 'zrangestore') return name === 'zremrangebylex';
   return args.slice(5).some((option) => isWord(option, 'bylex'));
+}
+
+/** Whether the versions of the command's module disagree on its result. */
+export function dependsOnModuleVersion(
+  { name, module }: Command,
+  args: readonly Buffer[],
+): boolean {
+  if (module === undefined) return false;
+  return definitions.some(
+    (each) => each.module?.name === module && each.dependsOnServer?.(name, args),
+  );
 }
 
 function hasUndefinedResult(

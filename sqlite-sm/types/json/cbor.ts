@@ -1,7 +1,8 @@
 // Turns the CBOR (RFC 8949) in which Redis 8.8 stores a document into JSON text.
 //
 // Redis writes an array of numbers of one type as a typed array (RFC 8746), in little-endian order.
-// Its elements become the shortest text that their format reads as the same number.
+// It takes a short format of floats if that holds the numbers exactly, or if FPHA has asked to
+// round them. The file does not say which, so the digits decide: see `looksExact`.
 
 import { Buffer } from 'node:buffer';
 import type { Budget } from '../../base/budget.js';
@@ -124,12 +125,17 @@ class Decoder {
     const bytes = this.#take(Number(this.#argument(head & 31)));
     check(bytes.length % width === 0);
     if (format !== undefined) this.#budget.spend((roundedSteps * bytes.length) / width);
+    const keepsExact = this.#budget.features.exactJsonNumbers;
+    let isExact = keepsExact && format !== undefined;
+    for (let at = 0; isExact && at < bytes.length; at += width) {
+      isExact = looksExact(Number(read(bytes, at)));
+    }
     this.#write('[');
     for (let at = 0; at < bytes.length; at += width) {
       const value = read(bytes, at);
-      this.#write(
-        `${at > 0 ? ',' : ''}${format ? floatText(inFormat(Number(value), format)) : value}`,
-      );
+      const float =
+        format && !isExact ? inFormat(Number(value), format, keepsExact) : Number(value);
+      this.#write(`${at > 0 ? ',' : ''}${format ? floatText(float) : value}`);
     }
     this.#write(']');
   }
@@ -149,6 +155,11 @@ class Decoder {
 
 function check(isValid: boolean): asserts isValid {
   if (!isValid) throw new JsonError('ERR invalid CBOR');
+}
+
+/** 300.25 was written like that, but 0.0999755859375 is what rounding has made of 0.1. */
+function looksExact(value: number): boolean {
+  return Number.isInteger(value) || Number(value.toPrecision(11)) === value;
 }
 
 function floatText(value: number | undefined): string {

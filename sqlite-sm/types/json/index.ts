@@ -1,21 +1,19 @@
 // The JSON type. README.md explains how a document is kept, and docs/json.md is its manual.
 
 import type { Buffer } from 'node:buffer';
-import { Budget } from '../../base/budget.js';
 import type { Element } from '../../base/element.js';
 import { featureVersions } from '../../base/versions.js';
 import type { CollectionDefinition } from '../definition.js';
 import type { Digest } from '../shared/digest.js';
-import { rewrite, unchanged } from '../shared/effects.js';
 import { arrayCommands } from './commands/arrays.js';
 import { describingCommands } from './commands/describing.js';
 import { gettingCommands } from './commands/getting.js';
 import { removingCommands } from './commands/removing.js';
 import { scalarCommands } from './commands/scalars.js';
-import { parseSetOptions, settingCommands } from './commands/setting.js';
+import { settingCommands } from './commands/setting.js';
 import { type JsonDocument, jsonType } from './document.js';
-import { dumpDocument, exportDocuments, loadDocument } from './rdb.js';
-import { parseJson } from './text/parser.js';
+import { dumpDocument, exportDocuments, loadDocument, payloadOfText } from './rdb.js';
+import { dependsOnServer, putWrite } from './replication.js';
 import { sortedText } from './values.js';
 
 const commands = [
@@ -27,17 +25,7 @@ const commands = [
   ...describingCommands,
 ];
 
-const otherWrites = commands.filter(
-  ({ name, flags }) => flags.includes('write') && name !== 'json.set',
-);
-
-/** Servers before Redis 8.8 lack FPHA, so they get the rounded numbers. */
-const putSet = rewrite(({ args }) => {
-  const { condition, format } = parseSetOptions(args);
-  if (format === undefined) return args;
-  const { text } = parseJson(args[3]!, new Budget(), format);
-  return [...args.slice(0, 3), text, ...(condition === undefined ? [] : [condition])];
-});
+const writes = commands.filter(({ flags }) => flags.includes('write')).map(({ name }) => name);
 
 /**
  * Two hashes of 32 bits that go on from piece to piece, because equal texts may be cut differently.
@@ -66,6 +54,7 @@ export const jsonDefinition: CollectionDefinition<JsonDocument> = {
   exporter: exportDocuments,
   // In Redis, deleting a member changes the order of the others.
   comparedParts: ({ text }) => [sortedText(text, 0)],
+  valueRead: { command: 'JSON.GET', payloadOf: payloadOfText },
   rebuild: (load) => ({
     lengthCommand: 'EXISTS',
     length: 1,
@@ -75,7 +64,8 @@ export const jsonDefinition: CollectionDefinition<JsonDocument> = {
   digestNumber: 5,
   addToDigest,
   verbatimWrites: '',
-  effectRules: { 'json.set': putSet, [otherWrites.map(({ name }) => name).join(' ')]: unchanged },
+  effectRules: { [writes.join(' ')]: putWrite },
+  dependsOnServer,
   replicate(log, { db, name }, document) {
     log.add(db, ['DEL', name]);
     log.add(db, ['JSON.SET', name, '$', wholeText(document)]);

@@ -3,10 +3,11 @@
 
 import type { Buffer } from 'node:buffer';
 import { firstVersions } from '../../rdb/file-parts.js';
+import { sealPayload } from '../../rdb/footer.js';
 import { ModuleReader, ModuleWriter } from '../../rdb/module-values.js';
 import { MalformedRdbError, UnsupportedRdbError } from '../../rdb/rdb-errors.js';
 import { valueTypes } from '../../rdb/value-types.js';
-import type { RdbWriter } from '../../rdb/writer.js';
+import { RdbWriter } from '../../rdb/writer.js';
 import type { ExportedValue, ExportSource } from '../shared/export.js';
 import type { ValueReader } from '../shared/value-reader.js';
 import { jsonOfCbor } from './cbor.js';
@@ -49,6 +50,13 @@ export function dumpDocument(writer: RdbWriter, { text }: JsonDocument): number 
   const texts = text.sequence.pieces.values();
   Array.from(writeText(writer, text.length, texts, (piece) => text.textOf(piece)));
   return firstVersions.modules;
+}
+
+export function payloadOfText(text: Buffer): Buffer {
+  const writer = new RdbWriter();
+  writer.byte(valueTypes.module);
+  Array.from(writeText(writer, text.length, [text], (part) => part));
+  return sealPayload(writer.written, firstVersions.modules);
 }
 
 export function exportDocuments({ database }: ExportSource): (document: number) => ExportedValue {

@@ -55,6 +55,7 @@ class Comparison {
     this.#args = args;
     this.#sides = sides;
     this.#target = new Target(sides.holt, true);
+    for (const server of [sides.holt, ...sides.source.shards]) server.asksForValues = true;
   }
 
   get endsEqual(): boolean {

@@ -1,7 +1,11 @@
 // A connection to Redis or Holt that works on batches of keys.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { clampPayload, stringOfPayload } from '../../../sqlite-sm/internal.js';
+import {
+  clampPayload,
+  definitionOfModuleValue,
+  stringOfPayload,
+} from '../../../sqlite-sm/internal.js';
 import {
   type Access,
   type AdminClient,
@@ -45,6 +49,8 @@ export class Endpoint {
   readonly name: string;
   /** False when it lacks PEXPIRETIME, as before Redis 7. Then times depend on the round trip. */
   hasExactTimes = true;
+  /** `dump` makes the payload of a document from the text that the server gives its clients. */
+  asksForValues = false;
   readonly #client: Connection;
   readonly #isSource: boolean;
 
@@ -146,8 +152,10 @@ export class Endpoint {
       ...names.map((name) => [time, name]),
       ...names.map((name) => ['DUMP', name]),
     ]);
-    return names.map((_, at) => {
-      const [ms, payload] = [replies[at] as number, replies[names.length + at] as Buffer | null];
+    const payloads = replies.slice(names.length) as (Buffer | null)[];
+    if (this.asksForValues) await this.#replacePayloads(names, payloads);
+    return payloads.map((payload, at) => {
+      const ms = replies[at] as number;
       if (payload === null || ms === -2) return undefined;
       const value = payload.length <= shortBytesMax ? stringOfPayload(payload) : undefined;
       const text = value !== undefined && value.length <= shortBytesMax ? value : undefined;
@@ -159,6 +167,21 @@ export class Endpoint {
         expiresMs: ms === -1 ? undefined : Math.min(originMs + ms, expiresMsMax),
       };
     });
+  }
+
+  async #replacePayloads(names: readonly Buffer[], payloads: (Buffer | null)[]): Promise<void> {
+    const reads = payloads.flatMap((payload, at) => {
+      const read = payload && definitionOfModuleValue(payload)?.valueRead;
+      return read ? { at, words: [read.command, names[at]!], read } : [];
+    });
+    if (reads.length === 0) return;
+    const results = await this.attempt(reads.map(({ words }) => words));
+    for (const [index, { at, words, read }] of reads.entries()) {
+      const result = results[index] ?? null;
+      // The key may have been deleted or replaced since its DUMP.
+      if (result === null || (isError(result) && /wrong.*type/i.test(result.message))) continue;
+      payloads[at] = read.payloadOf(this.#checked(result, words) as Buffer);
+    }
   }
 
   /** The source code of the function libraries, by name. Undefined without FUNCTION. */

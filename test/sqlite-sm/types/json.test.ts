@@ -343,6 +343,8 @@ describe('JSON documents', () => {
         '85 f4 f5 f6 62225c 62c3bc': utf8('[false,true,null,"\\"\\\\","ü"]'),
         '82 d84d 44 ffff0001 d840 40': '[[-1,256],[]]',
         '83 d855 44 cdcccc3d d854 42 662e da00010000 42 c03f': '[[0.1],[0.1],[1.5]]',
+        '82 d854 44 00700074 d854 44 0070662e': '[[8192.0,16384.0],[8192.0,0.1]]',
+        '82 d854 44 b15c0014 d855 44 0000004f': '[[300.25,0.0009765625],[2147483648.0]]',
       };
       for (const [hex, text] of Object.entries(cases)) assert.equal(restore(hex), text);
     });

@@ -32,6 +32,9 @@ function get(keyspace: Keyspace, args: readonly Buffer[]): Reply {
       if (++at === args.length) return errors.syntax;
       format ??= { indent: c.noBytes, newline: c.noBytes, space: c.noBytes };
       format[word] = args[at]!;
+    } else if (isReplyFormat(given, args[at + 1]) && keyspace.features.jsonGetFormat) {
+      if (!isWord(args[++at]!, 'string'))
+        throw new JsonError('ERR only FORMAT STRING is supported');
     } else if (!isWord(given, 'noescape')) {
       paths.push([given, pathOf(keyspace, given, patterns)]);
       pathBytes += given.length;
@@ -48,6 +51,12 @@ function get(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     if (!write(output, text, path, path.isLegacy)) throw noPath(path);
   }
   return format === undefined ? output.written : formatted(output.written, format, keyspace.budget);
+}
+
+/** Before any other word, `format` is a legacy path. */
+function isReplyFormat(word: Buffer, next: Buffer | undefined): boolean {
+  if (next === undefined || !isWord(word, 'format')) return false;
+  return ['string', 'strings', 'expand', 'expand1'].some((each) => isWord(next, each));
 }
 
 /** An object with a member for each path. One JSONPath among them makes all values arrays. */

@@ -10,27 +10,20 @@ import { JsonError } from '../errors.js';
 import { contentsOf, kindOf } from '../text/characters.js';
 import { type JsonNumber, numberOf, textOfNumber } from '../text/numbers.js';
 import { parseJson } from '../text/parser.js';
+import {
+  addition,
+  calculate,
+  exponentiation,
+  multiplication,
+  type Operation,
+} from './arithmetic.js';
 import { changeEach, checkArity, measureEach, pathOf, replyOf, row } from './shared.js';
-
-/** An integer beyond 63 bits counts as a float, as in Redis. */
-function calculate(a: JsonNumber, b: JsonNumber, isSum: boolean): JsonNumber {
-  const isInteger = (each: JsonNumber): each is bigint =>
-    typeof each === 'bigint' && narrow(each) !== undefined;
-  if (isInteger(a) && isInteger(b)) {
-    const result = isSum ? a + b : a * b;
-    if (!isInteger(result)) throw new JsonError('ERR numeric overflow');
-    return result;
-  }
-  const result = isSum ? Number(a) + Number(b) : Number(a) * Number(b);
-  if (!Number.isFinite(result)) throw new JsonError('ERR result is not a number');
-  return result;
-}
 
 export function numberReply(value: JsonNumber): Reply {
   return (typeof value === 'bigint' ? narrow(value) : undefined) ?? double(Number(value));
 }
 
-function arithmetic(isSum: boolean): DataCommand['run'] {
+function arithmetic(operation: Operation): DataCommand['run'] {
   return (keyspace, args) => {
     const path = pathOf(keyspace, args[2]);
     const given = parseJson(args[3]!, keyspace.budget).text;
@@ -38,7 +31,7 @@ function arithmetic(isSum: boolean): DataCommand['run'] {
     const operand = numberOf(given.toString('latin1'));
     const results = changeEach(keyspace, args[1]!, path, 'number', (text, { start }, edits) => {
       const to = text.endOf(start);
-      const result = calculate(text.numberAt(start, to), operand, isSum);
+      const result = calculate(operation, text.numberAt(start, to), operand, text.budget);
       edits.push({ from: start, to, text: Buffer.from(textOfNumber(result), 'latin1') });
       return result;
     });
@@ -87,14 +80,23 @@ export const scalarCommands = [
     arity: 4,
     arguments: withNumber,
     summary: 'Add to numbers in a JSON document.',
-    run: arithmetic(true),
+    run: arithmetic(addition),
   }),
   row('grow', {
     name: 'json.nummultby',
     arity: 4,
     arguments: withNumber,
     summary: 'Multiply numbers in a JSON document.',
-    run: arithmetic(false),
+    run: arithmetic(multiplication),
+  }),
+  row('grow', {
+    name: 'json.numpowby',
+    arity: 4,
+    arguments: withNumber,
+    applyVersion: 16,
+    since: '2.0.0',
+    summary: 'Raise numbers in a JSON document to a power.',
+    run: arithmetic(exponentiation),
   }),
   row('grow', {
     name: 'json.strappend',

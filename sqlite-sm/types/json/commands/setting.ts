@@ -11,7 +11,7 @@ import { JsonError } from '../errors.js';
 import { JsonText } from '../json-text.js';
 import { merge } from '../merge-patch.js';
 import { select } from '../path/select.js';
-import type { Path, Step } from '../path/syntax.js';
+import { isSingle, type Path } from '../path/syntax.js';
 import { noBytes } from '../text/characters.js';
 import { keyOfName } from '../text/member-names.js';
 import { type FloatFormat, floatFormats } from '../text/numbers.js';
@@ -113,11 +113,6 @@ function addMember(document: JsonDocument, { steps }: Path, value: JsonValue): b
   const separator = text.isEmpty(parent.start) ? noBytes : commaText;
   document.edit([insertion(text.endOf(parent.start) - 1, separator, last.names[0]!, value.text)]);
   return true;
-}
-
-function isSingle(step: Step): boolean {
-  if (step.kind === 'names') return step.names.length === 1;
-  return step.kind === 'indexes' && step.indexes.length === 1;
 }
 
 function mergeInto(keyspace: Keyspace, args: readonly Buffer[]): Reply {

@@ -64,3 +64,9 @@ export function patternsOf({ steps }: Path): (Buffer | undefined)[] {
   visitSteps(steps);
   return found;
 }
+
+/** Whether it names one member or element. */
+export function isSingle(step: Step): boolean {
+  if (step.kind === 'names') return step.names.length === 1;
+  return step.kind === 'indexes' && step.indexes.length === 1;
+}

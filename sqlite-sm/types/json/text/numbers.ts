@@ -4,8 +4,7 @@
 export type JsonNumber = bigint | number;
 
 const integerMin = -(2n ** 63n);
-/** Integers from 2^63 on can be stored, but not calculated with. */
-const integerMax = 2n ** 64n - 1n;
+export const integerMax = 2n ** 64n - 1n;
 
 /** `text` is canonical. */
 export function numberOf(text: string): JsonNumber {
@@ -69,16 +68,27 @@ export const floatFormats = {
 
 /**
  * The shortest decimal number that the format rounds to the same float as `value`. Undefined: it is
- * beyond the range of the format.
+ * beyond the range of the format. `keepsWhole`: a whole float keeps all its digits, so that 8192
+ * does not become 8190.
  */
-export function inFormat(value: number, format: FloatFormat): number | undefined {
+export function inFormat(
+  value: number,
+  format: FloatFormat,
+  keepsWhole: boolean,
+): number | undefined {
   const rounded = round(value, format);
   if (!(Math.abs(rounded) <= format.max)) return undefined;
   if (format === floatFormats.fp64 || rounded === 0) return rounded;
+  if (keepsWhole && Number.isInteger(rounded)) return rounded;
   for (let digits = 1; ; digits++) {
     const short = Number(rounded.toPrecision(digits));
     if (round(short, format) === rounded) return short;
   }
+}
+
+/** Whether the format holds the number without rounding. */
+export function isExactIn(value: number, format: FloatFormat): boolean {
+  return Math.abs(value) <= format.max && round(value, format) === value;
 }
 
 const bits = new DataView(new ArrayBuffer(8));

@@ -7,7 +7,7 @@ import type { Budget } from '../../../base/budget.js';
 import { depthMax, documentBytesMax, JsonError, tooDeepText, tooLargeText } from '../errors.js';
 import * as c from './characters.js';
 import { MemberNames } from './member-names.js';
-import { canonicalNumber, type FloatFormat, inFormat, textOfFloat } from './numbers.js';
+import { canonicalNumber, type FloatFormat, inFormat, isExactIn, textOfFloat } from './numbers.js';
 
 export interface JsonValue {
   /** Canonical. */
@@ -221,8 +221,11 @@ class Parser {
     this.#budget.spend((roundedSteps * (this.#end - start)) / 4);
     const numbers = this.#output.toString('latin1', start, this.#end - 1);
     this.#end = start;
+    const keepsExact = this.#budget.features.exactJsonNumbers;
     for (const [text] of numbers.matchAll(/[^,]+/g)) {
-      const value = inFormat(Number(text), format);
+      const given = Number(text);
+      const value =
+        keepsExact && isExactIn(given, format) ? given : inFormat(given, format, keepsExact);
       if (value === undefined) throw this.#error(`value out of range for ${format.name}`, 0);
       this.#write(`${textOfFloat(value)},`);
     }

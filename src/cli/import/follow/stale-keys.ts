@@ -1,12 +1,16 @@
 // The keys of a shard whose values Holt cannot compute from the replication stream.
 //
 // Redis replicates some commands as they were given, although their results depend on the source's
-// sorting algorithm or floating-point arithmetic. Others read keys that are excluded. Such a
+// version, sorting algorithm or arithmetic. Others read keys that are excluded. Such a
 // command is dropped, and the keys that it writes become stale. So does every key that a later
 // command computes from a stale one. A stale key is then read from the source, and gets that value
 // when the stream has reached the offset at which it was read. Decision 82 has the reasons.
 
-import { isLexRangeWrite, type NamedKey } from '../../../../sqlite-sm/internal.js';
+import {
+  dependsOnModuleVersion,
+  isLexRangeWrite,
+  type NamedKey,
+} from '../../../../sqlite-sm/internal.js';
 import type { Exclusion } from '../exclusion.js';
 import { type Call, callOf, idOf, isKeyword, keyOfId, keysOf, writtenKeys } from './calls.js';
 import { NeedsCopyError, type StaleState } from './position.js';
@@ -121,7 +125,7 @@ export class StaleKeys {
   }
 
   #isUnknown(call: Call): boolean {
-    if (dependsOnSource(call)) return true;
+    if (dependsOnSource(call) || dependsOnModuleVersion(call.command, call.args)) return true;
     return this.#rules.readsLexRanges && isLexRangeWrite(call.command, call.args);
   }
 
