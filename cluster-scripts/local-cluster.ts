@@ -6,7 +6,7 @@
 
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Failure, UsageError } from './failure.js';
 
@@ -284,8 +284,7 @@ export function makeCluster(
     [
       program,
       'init',
-      '--dir',
-      resolve(directory),
+      `--dir=${directory}`,
       ...addresses.flat(),
       '--groups',
       `${size.groups}`,

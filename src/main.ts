@@ -2,7 +2,13 @@
 
 import yargs from 'yargs';
 import { hideBin } from 'yargs/helpers';
-import { commandLineOptions, endWithReader, exitWith, holtCommands } from './cli/index.js';
+import {
+  checkPathArguments,
+  commandLineOptions,
+  endWithReader,
+  exitWith,
+  holtCommands,
+} from './cli/index.js';
 import { suggestion } from './config/index.js';
 import { fieldOf } from './options/index.js';
 import { holtVersion } from './server/index.js';
@@ -16,6 +22,7 @@ const program = holtCommands(yargs(hideBin(process.argv)))
   .usage('$0 <command>: a replicated, durable store for Redis clients')
   .demandCommand(1, 'Give a command')
   .strict()
+  .middleware(checkPathArguments)
   .version(holtVersion())
   .help()
   .recommendCommands()

@@ -2,10 +2,12 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { serverDirectory } from '../datadir/index.js';
+import { hasServer, serverDirectory } from '../datadir/index.js';
 import { DirectoryError, firstLine, readFileIfExists } from '../disk/index.js';
 import {
   fieldOf,
+  looksLikeAddress,
+  notAPathText,
   type OptionName,
   type OptionRow,
   type OptionValue,
@@ -71,6 +73,9 @@ export function optionsFrom(sources: readonly Source[]): ServerOptions {
   const values: Record<string, OptionValue> = {};
   for (const [name, row] of optionRows) values[fieldOf(name)] = optionValue(name, row, sources);
   const dir = serverDirectory(values.dir as string);
+  // A server that an earlier release has created there keeps starting, and reports a problem.
+  if (looksLikeAddress(dir) && !hasServer(dir))
+    throw new DirectoryError(notAPathText('Option dir'));
   values.dir = dir;
   values.requirepass = secretOf(['requirepass', 'requirepass-file'], sources) ?? '';
   values.busSecret = secretOf(['bus-secret', 'bus-secret-file'], sources) ?? ownBusSecret(dir);

@@ -10,7 +10,12 @@ import { type Standing, StandingWatch } from '../cluster/index.js';
 import { isFoundingPermitted } from '../config/index.js';
 import type { ProcessFacts, ServerContext } from '../frontend/index.js';
 import { type ClusterStatus, isInReplacement } from '../metadata/index.js';
-import { exposedHost, parseBind, type ServerOptions } from '../options/index.js';
+import {
+  exposedHost,
+  optionsWithAddresses,
+  parseBind,
+  type ServerOptions,
+} from '../options/index.js';
 import { Collector } from './collector.js';
 import { expositionOf, expositionType } from './exposition.js';
 import { type HttpAnswer, textAnswer } from './http-answer.js';
@@ -176,7 +181,13 @@ export class Monitor {
     const collected = await this.#collector.collect(true);
     const { context } = this.#monitored!.proxy;
     const vitals = ownVitals(collected, context, this.#readiness(), monotonicMs());
-    return isFoundingPermitted(this.#options.settings()) ? { ...vitals, mayFound: true } : vitals;
+    const settings = this.#options.settings();
+    const addressOptions = optionsWithAddresses(settings);
+    return {
+      ...vitals,
+      ...(isFoundingPermitted(settings) && { mayFound: true }),
+      ...(addressOptions.length > 0 && { addressOptions }),
+    };
   }
 
   /** For HOLT CLUSTER DIAGNOSE. Never rejects: looking at a server must not end it. */

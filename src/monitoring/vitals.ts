@@ -62,6 +62,8 @@ export interface Vitals {
   };
   /** Its `founding-permit-file` exists. */
   readonly mayFound?: true;
+  /** Options that take a path, but were given an address. Left out when there are none. */
+  readonly addressOptions?: readonly string[];
   readonly replicas: readonly ReplicaVitals[];
   /** The newest ones of all its ports, first. */
   readonly slowCommands: readonly SlowCommand[];

@@ -24,6 +24,12 @@ export {
   variableOf,
 } from './options.js';
 export { outputLimitsOf } from './output-limits.js';
+export {
+  looksLikeAddress,
+  notAPathText,
+  optionsWithAddresses,
+  resolveUnlessAddress,
+} from './paths.js';
 export { olderNames, redisLogLevels, redisParameters } from './redis-parameters.js';
 export { checkFor, type PortParameters, Settings, type SettingsChange } from './settings.js';
 export { tlsObstacleOf } from './tls-options.js';

@@ -18,7 +18,7 @@ import {
 import type { ClusterView, ServerRecord } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { Logger } from '../group/index.js';
-import type { ServerOptions } from '../options/index.js';
+import { looksLikeAddress, notAPathText, type ServerOptions } from '../options/index.js';
 import { type User, usersForBackup } from '../users/index.js';
 import { groupsToCopy } from './backup-layout.js';
 import type { Replica } from './replica/replica.js';
@@ -95,7 +95,10 @@ export class ServerBackups {
           view.map.groups.length > 0 && view.map.groups.every(({ group }) => view.isLed(group))
         );
       },
-      startJob: (decision, events) => launcher.run(this.#job(decision), events),
+      startJob: (decision, events) => {
+        if (looksLikeAddress(options.backupDir)) events.onEnd(notAPathText('backup-dir'));
+        else launcher.run(this.#job(decision), events);
+      },
       onEvent: (level, text, fields) => log[level](fields, text),
     });
   }
@@ -133,6 +136,7 @@ export class ServerBackups {
   /** Returns what went wrong. Then the first job looks again. */
   async #look(): Promise<string | undefined> {
     if (this.#schedule === undefined) return undefined;
+    if (looksLikeAddress(this.#options.backupDir)) return notAPathText('backup-dir');
     const place = this.#place;
     const reading = Promise.all([
       listBackups(place).then((records) => newestWhole(place.directory, records)),

@@ -6,7 +6,13 @@ import { matchesGlob } from '../../../sqlite-sm/internal.js';
 import { addOption, type ConfigLine, configLines, readConfigText } from '../../config/index.js';
 import { identityPath } from '../../datadir/index.js';
 import { DirectoryError } from '../../disk/index.js';
-import { optionRows, parseOption, rangeText, redisLogLevels } from '../../options/index.js';
+import {
+  optionRows,
+  parseOption,
+  rangeText,
+  redisLogLevels,
+  resolveUnlessAddress,
+} from '../../options/index.js';
 import { defaultDirectory } from '../data-directory.js';
 import { defaultUserPassword, verdictOnPassword } from './redis-default-user.js';
 import { type Verdict, verdictOn } from './redis-directives.js';
@@ -49,7 +55,7 @@ class ConfigReader {
 
   /** Redis changes to `dir`, so its other paths are relative to that. */
   get #directory(): string {
-    return resolve(this.#values.get('dir') ?? '.');
+    return resolveUnlessAddress('.', this.#values.get('dir') ?? '.');
   }
 
   read(path: string): void {
@@ -194,7 +200,9 @@ class ConfigReader {
   #resolvePaths(): void {
     const directory = this.#directory;
     for (const [name, value] of this.#values) {
-      if (name.endsWith('file') && value !== '') this.#values.set(name, resolve(directory, value));
+      if (name.endsWith('file') && value !== '') {
+        this.#values.set(name, resolveUnlessAddress(directory, value));
+      }
     }
     if (fs.existsSync(identityPath(directory))) return;
     // Redis' files stay apart from ours.

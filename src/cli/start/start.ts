@@ -6,7 +6,6 @@
 //                              └─ loopback or --new ▶ create a cluster
 
 import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
 import {
   assertFounders,
   givenText,
@@ -24,6 +23,7 @@ import {
   isLoopback,
   parseAddress,
   parseBind,
+  resolveUnlessAddress,
   type ServerOptions,
 } from '../../options/index.js';
 import { assertUnused, ownAddress, serve, sizeThreadPool } from '../../server/index.js';
@@ -146,7 +146,7 @@ function chooseDirectory(
   const numbered = `${defaultDirectory}-${port}`;
   const isNumbered = hasServer(numbered) || (join !== undefined && isLoopback(join.host));
   const dir = givenText(given, 'dir') ?? (isNumbered ? numbered : defaultDirectory);
-  return resolve(serverDirectory(dir));
+  return resolveUnlessAddress('.', serverDirectory(dir));
 }
 
 async function withDefaults(given: readonly Source[], dir: string, address: Address) {

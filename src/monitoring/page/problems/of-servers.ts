@@ -109,6 +109,17 @@ const rules: readonly Rule[] = [
     advice: 'Delete the founding-permit-file. With the Helm chart, run helm upgrade once.',
   },
   {
+    id: 'address-as-path',
+    level: 'warning',
+    applies: ({ addressOptions }) => addressOptions !== undefined,
+    title: (servers) => `An option has an address instead of a path on ${servers}`,
+    detail: ({ addressOptions }) =>
+      `Nothing is stored at or read from the address in ${addressOptions!.join(' and ')}.`,
+    advice:
+      'Restart the server with a path on its machine. To upload backups, write them to a local ' +
+      'backup-dir, and name a program in backup-hook.',
+  },
+  {
     id: 'clients',
     level: 'warning',
     applies: ({ clients }) => isFilled(clients.count, clients.max, nearlyFull),

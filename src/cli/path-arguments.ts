@@ -1,0 +1,33 @@
+// Refuses an address, such as s3://bucket, in any argument of a command that takes a path.
+
+import { serversIn } from '../datadir/index.js';
+import { looksLikeAddress, notAPathText } from '../options/index.js';
+import { UsageError } from './exit.js';
+import { isSourceUrl } from './import/source.js';
+
+type Arguments = Readonly<Record<string, unknown>> & { readonly _: readonly unknown[] };
+
+/** `args`: the command line as yargs returns it. Throws `UsageError`. */
+export function checkPathArguments(args: Arguments): void {
+  const command = String(args._[0]);
+  for (const [name, value] of Object.entries(args)) {
+    if (!takesPath(command, name)) continue;
+    for (const text of [value].flat().map(String).filter(looksLikeAddress)) {
+      // A server that an earlier release has created there must remain manageable.
+      if (name === 'dir' && serversIn(text).length > 0) continue;
+      if (name !== 'file') throw new UsageError(notAPathText(`--${name}`));
+      if (isSourceUrl(text)) continue;
+      throw new UsageError(
+        'import takes a local file, or an address that begins with redis:// or rediss://. ' +
+          'Download a remote file first',
+      );
+    }
+  }
+}
+
+function takesPath(command: string, name: string): boolean {
+  // A server must keep starting, and reports such options as a problem.
+  if (command === 'start' || command === 'server') return false;
+  if (name === 'to' || name === 'from') return ['backup', 'restore', 'export'].includes(command);
+  return /(^|-)(dir|file|spool|cacert|cert|key)$/.test(name);
+}
