@@ -309,7 +309,8 @@ export function recognisedServers(directory: string): string[] {
 }
 
 function refuseForeignDirectory(directory: string): void {
-  const entries = entriesOf(directory).filter((name) => !name.startsWith('.'));
+  // Storage systems create names such as .snapshot, #recycle and @eaDir.
+  const entries = entriesOf(directory).filter((name) => !/^([.~#@$]|lost\+found$)/.test(name));
   if (entries.length === 0) return;
   const named = entries.slice(0, 3).join(', ') + (entries.length > 3 ? ', …' : '');
   throw new Failure(

@@ -7,6 +7,7 @@
 import fs from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Files } from '../../raft/internal.js';
+import { belongsToVolume } from '../disk/index.js';
 
 const mebibyte = 1024 * 1024;
 /** Time between two updates. */
@@ -93,7 +94,10 @@ export function bytesToRead(path: string): number {
   const stat = fs.statSync(path, { throwIfNoEntry: false });
   if (stat === undefined || /^(live\.db|spare-)/.test(basename(path))) return 0;
   if (!stat.isDirectory()) return stat.size;
-  return fs.readdirSync(path).reduce((sum, name) => sum + bytesToRead(join(path, name)), 0);
+  return fs
+    .readdirSync(path)
+    .filter((name) => !belongsToVolume(name))
+    .reduce((sum, name) => sum + bytesToRead(join(path, name)), 0);
 }
 
 /** `310.5 of 512.0 MiB, 96.1 MiB/s, 3 s left`; without a total `310.5 MiB, 96.1 MiB/s`. */

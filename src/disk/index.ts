@@ -22,3 +22,4 @@ export {
 export { collectGarbage } from './garbage.js';
 export { makeScratch, type Scratch } from './scratch.js';
 export { uncachedFiles } from './uncached-files.js';
+export { belongsToVolume } from './volume-entries.js';

@@ -28,7 +28,12 @@ import {
   readIdentity,
   writeIdentity,
 } from '../datadir/index.js';
-import { DirectoryError, readFileIfExists, writeFileDurably } from '../disk/index.js';
+import {
+  belongsToVolume,
+  DirectoryError,
+  readFileIfExists,
+  writeFileDurably,
+} from '../disk/index.js';
 import {
   type Answer,
   type JoinRequest,
@@ -267,7 +272,7 @@ export function founderAddress(options: OwnOptions): ServerAddress {
       "belongs to a server that has found a cluster. The server's log says why it waits",
     );
   }
-  const found = names.filter((name) => !neutralName.test(name));
+  const found = names.filter((name) => !isNeutral(name));
   if (found.length > 0) throw refusal(`has ${found.slice(0, 3).join(', ')}. Give an empty one`);
   return ownAddress(options);
 }
@@ -279,7 +284,10 @@ function numberOf(directory: string): number | undefined {
 }
 
 /** Files that say nothing of a cluster: of the tool that starts a server, or of a new volume. */
-const neutralName = /^(bus-secret|password|log|pid|lock.*|lost\+found)$/;
+function isNeutral(name: string): boolean {
+  return /^(bus-secret|password|log|pid|lock.*)$/.test(name) || belongsToVolume(name);
+}
+
 /** Files of an attempt to join that did not come to its end. */
 const attemptName =
   /^((founding|joining|map)\.json|directory|(founding|identity|joining|map)\.json(\..*)?\.tmp)$/;
@@ -289,7 +297,7 @@ export function assertUnused(directory: string): void {
   // The directory of a removed server is not a wrong one, whatever else its user keeps there.
   const isObstacle = hasKeptFiles(directory)
     ? (name: string) => /^group-\d+$/.test(name)
-    : (name: string) => !neutralName.test(name) && !attemptName.test(name);
+    : (name: string) => !isNeutral(name) && !attemptName.test(name);
   const found = fs.readdirSync(directory).filter(isObstacle);
   if (found.length === 0) return;
   throw new DirectoryError(

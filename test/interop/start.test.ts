@@ -74,6 +74,17 @@ describe('holt start', () => {
     await holt('status --dir s3://data').prints(/the address in dir/);
   });
 
+  it('ignores what a storage system keeps in its directory', async () => {
+    fs.mkdirSync(join(cwd, 'holt-data/.snapshot'), { recursive: true });
+    // Not even root can read this.
+    fs.symlinkSync('loop', join(cwd, 'holt-data/.snapshot/loop'));
+    await running(`start --port ${ports[0]}`);
+    assert.equal(await call(ports[0]!, 'SET a 1'), 'OK');
+    await holt('stop').prints(/has stopped/);
+    const exported = holt('export --from holt-data --to dump.rdb');
+    assert.equal(await exported.exited, 0, exported.output);
+  });
+
   it('remembers its port, and keeps data and users when it gets another', async () => {
     const first = await running(`start --port ${ports[0]}`);
     assert.equal(await call(ports[0]!, 'SET a 1'), 'OK');

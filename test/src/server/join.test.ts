@@ -166,8 +166,10 @@ describe('A server that joins', () => {
     );
   });
 
-  it('takes a new volume, which has a lost+found', async () => {
-    fs.mkdirSync(join(directory, 'lost+found'));
+  it('takes a new volume, with what its storage system has put there', async () => {
+    for (const name of ['lost+found', '.snapshot', '.zfs', '~snapshot', '@eaDir']) {
+      fs.mkdirSync(join(directory, name));
+    }
     assert.equal((await joinIt()).clusterId, member!.clusterId);
   });
 
