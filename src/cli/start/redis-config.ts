@@ -15,7 +15,7 @@ import {
 } from '../../options/index.js';
 import { defaultDirectory } from '../data-directory.js';
 import { defaultUserPassword, verdictOnPassword } from './redis-default-user.js';
-import { type Verdict, verdictOn } from './redis-directives.js';
+import { type Verdict, verdictOn, verdictOnModule } from './redis-directives.js';
 
 export interface RedisConfig {
   /** Options of Holt, and `port`. */
@@ -110,7 +110,8 @@ class ConfigReader {
       this.#defaultUser = { value: rule, where };
       return undefined;
     }
-    const verdict = verdictOn(name, value);
+    const verdict =
+      name === 'loadmodule' ? verdictOnModule(words.slice(1)) : verdictOn(name, value);
     if (verdict === undefined) return this.#takeOption([name, ...words.slice(1)]);
     return this.#follow(verdict, name, { value, where });
   }

@@ -2,6 +2,7 @@
 //
 // Only listed directives are ignored, so an unknown one, which may be about security, is an error.
 
+import { basename } from 'node:path';
 import { databaseCount } from '../../../sqlite-sm/internal.js';
 import { olderNames, redisParameters } from '../../options/index.js';
 
@@ -71,12 +72,11 @@ const rules: Readonly<Record<string, readonly [RegExp | null, 'noted' | 'refused
   'cluster-port': [/^0$/, 'noted', busPort],
   'cluster-announce-bus-port': [/^0$/, 'noted', busPort],
   'import-mode': [/^no$/, 'refused', 'Holt always expires keys. Copy data with `holt import`'],
-  loadmodule: [null, 'refused', 'Holt has no modules'],
   user: [null, 'refused', 'move the `user` lines to a file, and name it with `aclfile`'],
   'hide-user-data-from-log': [/^no$/, 'refused', 'Holt logs a command that crashes a replica'],
   'rename-command': [null, 'refused', 'deny the command with an ACL rule in `aclfile`'],
   'acl-pubsub-default': [/^resetchannels$/, 'refused', 'give each user `allchannels` instead'],
-  'enable-module-command': [/^no$/, 'refused', 'Holt has no modules'],
+  'enable-module-command': [/^no$/, 'refused', 'Holt cannot load modules'],
   'enable-protected-configs': [/^no$/, 'refused', 'CONFIG SET never changes paths'],
   'tls-ca-cert-dir': [/^$/, 'refused', 'put the certificates into one `tls-ca-cert-file`'],
   'tls-dh-params-file': [/^$/, 'refused', 'Holt offers no DHE ciphers: remove the line'],
@@ -93,6 +93,22 @@ const redisDefaults: Readonly<Record<string, RegExp>> = {
   'proto-max-bulk-len': /^(512mb|536870912)$/i,
   'client-query-buffer-limit': /^(1gb|1024mb|1073741824)$/i,
 };
+
+/** For `loadmodule`. Modules of Redis and Valkey are recognized by the names of their files. */
+export function verdictOnModule([path = '', ...settings]: readonly string[]): Verdict {
+  const file = basename(path);
+  const builtIn = /^(?:lib)?(?:re|redis?|valkey)?[-_]?(json|search|bloom|vset|vector-?sets?)[-_.]/;
+  const module = builtIn.exec(file.toLowerCase())?.[1];
+  if (module === undefined) {
+    const reason = `Holt cannot load ${file}. It has JSON, search, Bloom filters and vector sets`;
+    return { kind: 'refused', reason };
+  }
+  const notes = [];
+  if (module === 'bloom') notes.push('of its types Holt has only Bloom filters');
+  if (settings.length > 0) notes.push('its arguments are ignored');
+  if (notes.length === 0) return { kind: 'satisfied' };
+  return { kind: 'noted', reason: `${file} is built in, but ${notes.join(', and ')}` };
+}
 
 /** Undefined for options of Holt, and for unknown directives. */
 export function verdictOn(directive: string, value: string): Verdict | undefined {
