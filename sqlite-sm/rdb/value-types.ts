@@ -74,6 +74,9 @@ export function valueTypeOf(byte: number, version: number): number {
 
 /** In a file, these stand in the place of a type. */
 export const opcodes = {
+  /** Redis Enterprise writes these two, each with one number that says nothing about the data. */
+  enterpriseLru: 107,
+  enterpriseSlot: 121,
   hashTemplate: 242,
   /** In files of Redis, this is `keyMetadataOpcode`. */
   slotImport: 243,

@@ -66,6 +66,7 @@ const shortBytesMax = 1024;
 const headBytes = 9;
 /** The type of a value, and the name of its module. */
 const moduleHeadBytes = 10;
+const lastValueType = Math.max(...Object.values(valueTypes).filter((type) => type <= 0xff));
 const checksumBytes = 8;
 const firstVersionWithChecksum = 5;
 
@@ -185,12 +186,23 @@ function readRecord(
         reader.unsigned();
         reader.unsigned();
         break;
+      case opcodes.enterpriseLru:
+      case opcodes.enterpriseSlot:
+        reader.unsigned();
+        break;
       case opcodes.slotInfo:
         for (let left = 3; left > 0; left--) reader.unsigned();
         break;
       case opcodes.slotImport:
         throw new MalformedRdbError('The file was written while hash slots moved: write another');
       default: {
+        // What follows an unknown opcode is not a key, and would give a misleading error.
+        if (type > lastValueType) {
+          throw new MalformedRdbError(
+            `The file has the unknown type or opcode ${type}: it is damaged, or comes from a ` +
+              'server that extends the format',
+          );
+        }
         const name = reader.string();
         const isString = decodesStrings && type === valueTypes.string && metadata.length === 0;
         const text = isString ? reader.shortString(shortBytesMax) : undefined;

@@ -131,6 +131,14 @@ describe('RDB files', () => {
     await assert.rejects(read(rdbFile('VALKEY080', 0xf3, 'job', 0)), /while hash slots moved/);
   });
 
+  it('of Redis Enterprise are read, and an unknown opcode is named', async () => {
+    const number = { raw: Buffer.of(0x80, 0, 0x12, 0x34, 0x56) };
+    const fileWith = (opcode: number) => rdbFile('REDIS0011', opcode, number, 0, 'a', 'first');
+    const plain = await read(rdbFile('REDIS0011', 0, 'a', 'first'));
+    for (const opcode of [107, 121]) assert.deepEqual(await read(fileWith(opcode), 3), plain);
+    await assert.rejects(read(fileWith(108)), /unknown type or opcode 108/);
+  });
+
   it('are refused when they are damaged, or newer than what is known', async () => {
     const bytes = rdbFile('REDIS0011', ...preamble, 0, 'a', 'first');
     const altered = Buffer.from(bytes);
