@@ -122,8 +122,14 @@ export function clusterCommands(command: Argv): Argv {
     .command(
       'add-group',
       'Add a group, which gets its share of the hash slots',
-      (add) => add.option('replicas', replicas).option('dry-run', dryRun),
-      (args) => change(args, ['ADD-GROUP', args.replicas]),
+      (add) =>
+        add
+          .option('replicas', {
+            type: 'number',
+            describe: 'Replicas of the group; by default one on each server, and three at most',
+          })
+          .option('dry-run', dryRun),
+      (args) => addGroup(connectArguments(args), args.replicas),
     )
     .command(
       'remove-group <group>',
@@ -312,7 +318,22 @@ async function change(
   words: readonly (string | number)[],
   effect?: Search['effect'],
 ): Promise<void> {
-  const connect = connectArguments(args, effect);
+  await changeAt(connectArguments(args, effect), words);
+}
+
+async function addGroup(connect: ConnectArguments, given: number | undefined): Promise<void> {
+  await changeAt(connect, ['ADD-GROUP', given ?? defaultReplicas(await statusOf(connect))]);
+}
+
+/** Servers that are down count too: an outage must not leave a new group with fewer replicas. */
+function defaultReplicas({ servers }: ClusterStatus): number {
+  return Math.min(replicas.default, servers.length);
+}
+
+async function changeAt(
+  connect: ConnectArguments,
+  words: readonly (string | number)[],
+): Promise<void> {
   if (connect.dryRun) {
     const preview = (await askCluster(connect, ['DRY-RUN', ...words])) as Preview;
     if (preview.note !== undefined) process.stderr.write(`holt: ${preview.note}\n`);

@@ -7,7 +7,10 @@ import { accessHint } from './access.js';
 export class UsageError extends DirectoryError {}
 
 export function exitWith(error: Error): never {
-  process.stderr.write(`holt: ${error.message}${accessHint(error.message)}\n`);
+  const { message } = error;
+  const lacksServers = message.includes('replicas of a group need as many servers with room');
+  const hint = lacksServers ? '. Add servers, or give fewer --replicas' : accessHint(message);
+  process.stderr.write(`holt: ${message}${hint}\n`);
   process.exit(error instanceof UsageError ? 2 : 1);
 }
 

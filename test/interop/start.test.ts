@@ -85,6 +85,14 @@ describe('holt start', () => {
     assert.equal(await exported.exited, 0, exported.output);
   });
 
+  it('gets another group on its only server', async () => {
+    await running(`start --port ${ports[0]}`);
+    await refused('cluster add-group --replicas 2', /give fewer --replicas/);
+    const added = holt('cluster add-group');
+    assert.equal(await added.exited, 0, added.output);
+    assert.equal((await status(ports[0]!)).groups.length, 2);
+  });
+
   it('remembers its port, and keeps data and users when it gets another', async () => {
     const first = await running(`start --port ${ports[0]}`);
     assert.equal(await call(ports[0]!, 'SET a 1'), 'OK');
