@@ -58,6 +58,13 @@ export function connect(
   try {
     return new Driver(path, options);
   } catch (cause) {
+    if (/NODE_MODULE_VERSION|Could not locate the bindings file/.test(String(cause))) {
+      throw new Error(
+        `Cannot load SQLite: it was not built for Node.js ${process.versions.node}. Install Holt ` +
+          'again with this Node.js, without --ignore-scripts',
+        { cause },
+      );
+    }
     const missing = /version [`'](GLIBC(?:XX)?_[\d.]+)' not found/.exec(String(cause))?.[1];
     if (missing === undefined) throw cause;
     throw new Error(

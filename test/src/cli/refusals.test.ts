@@ -25,6 +25,31 @@ describe('A command that cannot be carried out', () => {
     return stderr.replaceAll(directory, 'DIR');
   };
 
+  function helpAfter(preparation: string): string {
+    const preload = join(directory, 'preload.cjs');
+    fs.writeFileSync(preload, preparation);
+    const { status, stderr } = spawnSync(process.execPath, ['-r', preload, program, '--help']);
+    assert.equal(status, 1);
+    return String(stderr);
+  }
+
+  it('says in one line that Node.js is too old', () => {
+    assert.equal(
+      helpAfter("Object.defineProperty(process.versions, 'node', { value: '20.18.3' })"),
+      'holt: Node.js 20.18.3 is not supported: use 22.14 or newer, or 20.19\n',
+    );
+  });
+
+  it('says in one line that SQLite is not installed for this Node.js', () => {
+    const hidingSqlite = `
+      const { prototype } = require('node:module');
+      const load = prototype.require;
+      prototype.require = function (name) {
+        return load.call(this, name.replace('better-sqlite3', './missing'));
+      };`;
+    assert.match(helpAfter(hidingSqlite), /^holt: Cannot load SQLite: .* Install Holt again.*\n$/);
+  });
+
   it('says why in one line [slow]', () => {
     fs.mkdirSync(join(directory, 'server-1'));
     fs.writeFileSync(join(directory, 'server-1/identity.json'), '');
