@@ -12,9 +12,11 @@ import { exportOptions, runExport } from './export.js';
 import {
   connectOptions,
   directoryOption,
+  findDirectoriesToStop,
   findDirectory,
   findReplica,
   findServer,
+  findTokenDirectory,
   groupOption,
   replicaOptions,
 } from './find-server.js';
@@ -86,8 +88,7 @@ export function holtCommands(program: Argv): Argv {
       'token',
       'Print the secret token with which servers on other machines join',
       (command) => command.option('dir', directoryOption),
-      (args) =>
-        runToken({ dir: findDirectory(args.dir, { effect: 'reads', prefersDefault: true }) }),
+      (args) => runToken({ dir: findTokenDirectory(args.dir) }),
     )
     .command(
       'server',
@@ -99,10 +100,11 @@ export function holtCommands(program: Argv): Argv {
     )
     .command(
       'stop',
-      'Stop the server in a directory, and wait until it has exited',
+      'Stop the server or local cluster in a directory, and wait until it has exited',
       (command) => command.option('dir', directoryOption),
-      (args) =>
-        runStop({ dir: findDirectory(args.dir, { effect: 'changes', prefersDefault: true }) }),
+      async (args) => {
+        await Promise.all(findDirectoriesToStop(args.dir).map((dir) => runStop({ dir })));
+      },
     )
     .command(
       'status',

@@ -2,6 +2,7 @@
 // directory. docs/cli.md has the rules for users.
 
 import fs from 'node:fs';
+import { dirname } from 'node:path';
 import { hasServer, ownMember, readIdentity, serverOf, serversIn } from '../datadir/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { addressText } from '../options/index.js';
@@ -45,7 +46,8 @@ export interface Search {
    */
   readonly effect: 'reads' | 'changes' | 'overwrites';
   /**
-   * The command has always taken `defaultDirectory` if that has a server, and scripts rely on it.
+   * Scripts rely on the command taking `defaultDirectory` in spite of HOLT_DIR, and also when no
+   * server is seen to run.
    */
   readonly prefersDefault?: boolean;
 }
@@ -61,7 +63,8 @@ export function findServer<Arguments extends ServerArguments>(
     if (args.dir !== undefined) throw new UsageError('Give either an address or --dir, not both');
     return { ...args, connect: args.connect };
   }
-  const dir = runningDirectory(args.dir, search);
+  const found = candidates(args.dir, search, '--connect HOST:PORT or --dir');
+  const dir = chooseRunning(found, args.dir, search);
   const { host, basePort } = serverOf(readIdentity(dir));
   const { HOLT_REQUIREPASS, HOLT_REQUIREPASS_FILE } = process.env;
   const isGiven = args.passwordFile !== undefined || HOLT_REQUIREPASS || HOLT_REQUIREPASS_FILE;
@@ -101,29 +104,65 @@ export function findReplica<Arguments extends ServerArguments>(
 
 /** For a command that works on the files of one server, running or not. Throws `DirectoryError`. */
 export function findDirectory(given: string | undefined, search: Search): string {
-  if (given !== undefined) return given;
-  const found = candidates(undefined, search, '--dir');
+  return given ?? onlyDirectory(candidates(undefined, search, '--dir'));
+}
+
+function onlyDirectory(found: readonly string[]): string {
   if (found.includes(defaultDirectory)) return defaultDirectory;
   if (found.length > 1) throw choiceError('servers', found);
   return found[0]!;
 }
 
-function runningDirectory(given: string | undefined, search: Search): string {
-  const found = candidates(given, search, '--connect HOST:PORT or --dir');
-  if (given === undefined && search.prefersDefault && found.includes(defaultDirectory)) {
-    return defaultDirectory;
+/** For `holt token`, which also works while no server runs. Throws `DirectoryError`. */
+export function findTokenDirectory(given: string | undefined): string {
+  if (given !== undefined) return given;
+  const search = { effect: 'reads', prefersDefault: true } as const;
+  const found = candidates(undefined, search, '--dir');
+  return found.some(isRunning) ? chooseRunning(found, undefined, search) : onlyDirectory(found);
+}
+
+/** For `holt stop`: one server, or those of a local cluster. Throws `DirectoryError`. */
+export function findDirectoriesToStop(given: string | undefined): string[] {
+  if (given !== undefined) {
+    const servers = serversIn(given);
+    return servers.length > 0 ? servers : [given];
   }
+  const found = candidates(undefined, { effect: 'changes', prefersDefault: true }, '--dir');
+  const running = found.filter(isRunning);
+  if (running.includes(defaultDirectory)) return [defaultDirectory];
+  if (running.length === 0) return found.includes(defaultDirectory) ? [defaultDirectory] : found;
+  if (running.every((each) => dirname(each) === localClusterDirectory)) return running;
+  if (!found.includes(defaultDirectory)) return [onlyDirectory(running)];
+  // Repeating `holt stop` must not stop the servers that have joined the default one.
+  process.stderr.write(`holt: other servers are running. To stop one: ${flagsOf(running)}\n`);
+  return [defaultDirectory];
+}
+
+function isRunning(directory: string): boolean {
+  return runningProcess(directory) !== undefined;
+}
+
+function chooseRunning(
+  found: readonly string[],
+  given: string | undefined,
+  search: Search,
+): string {
   // The port of a stopped server may now belong to another cluster.
-  const running = found.filter((directory) => runningProcess(directory) !== undefined);
+  const running = found.filter(isRunning);
   if (running.includes(defaultDirectory)) return defaultDirectory;
   const [first] = running;
+  if (given === undefined && search.prefersDefault && found.includes(defaultDirectory)) {
+    // Its process may be in another container.
+    if (first === undefined) return defaultDirectory;
+    if (search.effect === 'overwrites') throw choiceError('servers', found);
+  }
   if (first === undefined) {
     throw new DirectoryError(
       `No server is running in ${found.map((each) => `"${each}"`).join(', ')}. Start it, or give ` +
         '--connect HOST:PORT',
     );
   }
-  const rivals = search.effect === 'reads' ? running : found;
+  const rivals = search.effect === 'reads' ? running : withoutSuperseded(found, first);
   if (new Set(rivals.map((each) => readIdentity(each).clusterId)).size > 1) {
     throw choiceError('clusters', rivals);
   }
@@ -131,6 +170,16 @@ function runningDirectory(given: string | undefined, search: Search): string {
     process.stderr.write(`holt: using the server in "${first}"\n`);
   }
   return first;
+}
+
+/** Leaves out stopped servers whose address belongs to the cluster of the running one. */
+function withoutSuperseded(found: readonly string[], running: string): string[] {
+  const { servers } = readIdentity(running);
+  return found.filter((directory) => {
+    const { host, basePort } = serverOf(readIdentity(directory));
+    const isTaken = servers.some((each) => each.host === host && each.basePort === basePort);
+    return !isTaken || isRunning(directory);
+  });
 }
 
 /** The directories of the servers that may be meant. Never empty. */
@@ -173,6 +222,9 @@ function isSamePath(one: string, other: string): boolean {
 }
 
 function choiceError(what: string, directories: readonly string[]): UsageError {
-  const flags = directories.map((directory) => `--dir ${shellWord(directory)}`);
-  return new UsageError(`Found several ${what}. Choose one: ${flags.join(', ')}`);
+  return new UsageError(`Found several ${what}. Choose one: ${flagsOf(directories)}`);
+}
+
+function flagsOf(directories: readonly string[]): string {
+  return directories.map((directory) => `--dir ${shellWord(directory)}`).join(', ');
 }

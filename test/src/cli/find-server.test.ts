@@ -8,9 +8,11 @@ import yargs from 'yargs';
 import { clusterCommands } from '../../../src/cli/cluster.js';
 import { UsageError } from '../../../src/cli/exit.js';
 import {
+  findDirectoriesToStop,
   findDirectory,
   findReplica,
   findServer,
+  findTokenDirectory,
   type Search,
 } from '../../../src/cli/find-server.js';
 import { parseServerAddress } from '../../../src/cluster/index.js';
@@ -113,6 +115,28 @@ describe('The server of a command', () => {
     assert.equal(portOf(changes, { dir: 'holt-cluster' }), '7000');
   });
 
+  it('is the local cluster that runs in place of a stopped holt-data', () => {
+    cluster({ 'holt-data': 7000 });
+    cluster(local);
+    run('holt-cluster/server-2');
+    for (const search of [{ ...reads, prefersDefault: true }, released, changes]) {
+      assert.equal(portOf(search), '7100');
+    }
+    refused(() => portOf({ ...overwrites, prefersDefault: true }), /Choose one/);
+    assert.equal(findTokenDirectory(undefined), 'holt-cluster/server-2');
+    run('holt-cluster/server-1');
+    assert.deepEqual(findDirectoriesToStop(undefined), Object.keys(local));
+    assert.deepEqual(findDirectoriesToStop('holt-cluster'), Object.keys(local));
+  });
+
+  it('is not another member of the cluster when `holt stop` is repeated', () => {
+    cluster({ 'holt-data': 7000, 'holt-data-7100': 7100 });
+    run('holt-data-7100');
+    assert.deepEqual(findDirectoriesToStop(undefined), ['holt-data']);
+    assert.match(said, /To stop one: --dir holt-data-7100/);
+    assert.equal(portOf(released), '7100');
+  });
+
   it('must be given by a flag when data may be overwritten', () => {
     cluster({ 'holt-data': 7000 });
     run('holt-data');
@@ -146,8 +170,9 @@ describe('The server of a command', () => {
   it('stays holt-data for the commands that took it before, and no other command differs', () => {
     cluster({ 'holt-data': 7000 });
     cluster({ 'holt-data-7100': 7100 });
-    run('holt-data-7100');
     assert.equal(portOf(released), '7000');
+    run('holt-data-7100');
+    refused(() => portOf(released), /several clusters/);
     process.env.HOLT_DIR = join(directory, 'holt-data');
     assert.equal(findDirectory(undefined, released), 'holt-data');
     assert.equal(said, '');
