@@ -56,7 +56,7 @@ export async function restart(args: ServerArguments): Promise<void> {
     await stopServers([server]);
     await assertPortsFree([server]);
     const launch = new Launch(cluster);
-    launch.start(server, await httpArguments(server));
+    launch.start(server, await httpArguments(cluster, server));
     await launch.untilServing({
       isLed: (group) => isMajority(cluster, group, server, before),
       appliedIndexes: commitIndexes(before),

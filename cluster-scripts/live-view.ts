@@ -25,6 +25,8 @@ const periodMs = 1000;
 /** For a terminal that does not report its size, or reports 0. */
 const usualColumns = 80;
 const usualRows = 24;
+/** Each dashboard shows the whole cluster, and more addresses would displace the status. */
+const dashboardsShown = 6;
 
 const toLineStart = '\r';
 const eraseToLineEnd = '\x1b[K';
@@ -62,7 +64,9 @@ export class Drawing {
   }
 
   show(status: ClusterStatus): void {
-    const below = ['', ...exampleLines(status), ...this.#hints];
+    const below = ['', ...exampleLines(status, dashboardsShown), ...this.#hints].flatMap((line) =>
+      wrapped(line, this.#columns - 1),
+    );
     const rows = this.#rows - 1 - below.length;
     this.draw([...statusLines(status, { columns: this.#columns, rows, withPid: false }), ...below]);
   }
@@ -93,6 +97,14 @@ export class Drawing {
   end(): void {
     this.#screen.write(`${toLineStart}${eraseBelow}`);
   }
+}
+
+/** Breaks a line at spaces, because an address or command is useless when it is cut off. */
+function wrapped(line: string, width: number): string[] {
+  if (line.length <= width) return [line];
+  const space = line.lastIndexOf(' ', width);
+  const end = space > 0 ? space : Math.max(1, width);
+  return [line.slice(0, end), ...wrapped(line.slice(end).trimStart(), width)];
 }
 
 /** If the terminal has become narrower, the lines on the screen are wrapped. */

@@ -51,7 +51,7 @@ export async function add(args: AddArguments): Promise<void> {
   const address = await requireServer(cluster);
   const server = nextServer(cluster, await knownServers(address));
   const launch = new Launch(cluster);
-  await startJoining(launch, { cluster, server, address }, await httpArguments(server));
+  await startJoining(launch, { cluster, server, address }, await httpArguments(cluster, server));
   try {
     if (args.learner || cluster.groups.length === 1) {
       const learner = args.learner ? ['--learner'] : [];

@@ -3,7 +3,12 @@
 
 import net from 'node:net';
 import { Failure } from './failure.js';
-import { busPortOffset, type LocalServer } from './local-cluster.js';
+import {
+  busPortOffset,
+  firstBasePort,
+  type LocalCluster,
+  type LocalServer,
+} from './local-cluster.js';
 import { portHolder } from './process-table.js';
 
 /**
@@ -28,18 +33,36 @@ export async function assertPortsFree(
   );
 }
 
-const httpPortOffset = 20_000;
+export async function arePortsFree(servers: readonly LocalServer[]): Promise<boolean> {
+  for (const server of servers) {
+    for (const { port } of portsOf(server)) if (!(await isFree(server.host, port))) return false;
+  }
+  return true;
+}
+
+/**
+ * A cluster on the default port of `holt start` has its dashboard at 8379, like a single server,
+ * unless that is the base port of its server 21.
+ */
+export function httpPortOffset(cluster: LocalCluster): number {
+  const hasFewServers = cluster.servers.every(({ number }) => number <= 20);
+  return firstBasePort(cluster) === 6379 && hasFewServers ? 2000 : 20_000;
+}
+
 /** Clients expect Redis Sentinel there. */
 const sentinelPort = 26_379;
 const portMax = 65_535;
 
 /**
- * The arguments that give a server the first free port from its base port + 20000 on. None when
- * HOLT_HTTP_PORT decides, or there is no such port.
+ * The arguments that give a server the first free port from its base port + the offset on. None
+ * when HOLT_HTTP_PORT decides, or there is no such port.
  */
-export async function httpArguments({ basePort }: LocalServer): Promise<readonly string[]> {
+export async function httpArguments(
+  cluster: LocalCluster,
+  { basePort }: LocalServer,
+): Promise<readonly string[]> {
   if (process.env.HOLT_HTTP_PORT !== undefined) return [];
-  for (let port = basePort + httpPortOffset; port <= portMax; port++) {
+  for (let port = basePort + httpPortOffset(cluster); port <= portMax; port++) {
     if (port === sentinelPort) continue;
     if (await isFree('127.0.0.1', port)) return ['--http-port', String(port)];
   }

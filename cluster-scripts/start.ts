@@ -10,6 +10,7 @@ import { Failure } from './failure.js';
 import { Launch, untilSpread } from './launch.js';
 import { showCluster } from './live-view.js';
 import {
+  type ClusterSize,
   firstBasePort,
   type LocalCluster,
   type LocalServer,
@@ -17,7 +18,7 @@ import {
   planCluster,
   readCluster,
 } from './local-cluster.js';
-import { assertPortsFree, httpArguments } from './ports.js';
+import { arePortsFree, assertPortsFree, httpArguments } from './ports.js';
 import { staysRunning } from './running-servers.js';
 import { measuredStatus } from './status.js';
 import { exampleLines, statusLines } from './status-text.js';
@@ -61,7 +62,7 @@ async function startDetached(
   servers: readonly LocalServer[],
   cluster: LocalCluster,
 ): Promise<void> {
-  for (const server of servers) launch.start(server, await httpArguments(server));
+  for (const server of servers) launch.start(server, await httpArguments(cluster, server));
   await launch.untilServing();
   await untilSpread(cluster);
   const status = await measuredStatus(cluster);
@@ -93,7 +94,7 @@ async function runInForeground(
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, onSignal);
   process.on('exit', () => launch.requestStop());
   try {
-    for (const server of servers) launch.start(server, await httpArguments(server));
+    for (const server of servers) launch.start(server, await httpArguments(cluster, server));
     say(`starting ${names(servers)} in ${cluster.directory}`);
     await launch.untilServing({ ended: ended.signal });
     const hints = [
@@ -119,6 +120,12 @@ async function openCluster(args: StartArguments): Promise<LocalCluster> {
       groups: groups ?? defaultSize.groups,
       port: port ?? defaultSize.port,
     };
+    if (port === undefined) {
+      size.port = await freeBasePort(dir, size);
+      if (size.port !== defaultSize.port) {
+        say(`port ${defaultSize.port} or another default port is in use: taking ${size.port}`);
+      }
+    }
     // Checked before anything is made, because a cluster keeps its ports.
     await assertPortsFree(planCluster(dir, size), '--port NUMBER');
     return makeCluster(dir, size);
@@ -138,6 +145,14 @@ async function openCluster(args: StartArguments): Promise<LocalCluster> {
     say(`no directory here of server ${found.missing.join(', ')}: starting the others`);
   }
   return found;
+}
+
+/** The wanted port, or a nearby one if that is taken. On macOS, AirPlay Receiver has port 7000. */
+export async function freeBasePort(directory: string, wanted: ClusterSize): Promise<number> {
+  for (let port = wanted.port; port < wanted.port + 100; port += 10) {
+    if (await arePortsFree(planCluster(directory, { ...wanted, port }))) return port;
+  }
+  return wanted.port;
 }
 
 /** The command line for this cluster, as typed in the current directory. */

@@ -84,7 +84,7 @@ export function statusLines(
 const hasExamples = existsSync(join(import.meta.dirname, '../examples'));
 
 /** Commands to try the cluster with. */
-export function exampleLines(status: ClusterStatus): string[] {
+export function exampleLines(status: ClusterStatus, dashboardsMax?: number): string[] {
   const server = status.servers.find(({ state }) => state === 'running') ?? status.servers[0]!;
   const at = server.host === '127.0.0.1' ? '' : `-h ${server.host} `;
   // The example client tries port 7001 and those of the next two servers by default.
@@ -96,7 +96,7 @@ export function exampleLines(status: ClusterStatus): string[] {
   return [
     `Try it:   redis-cli ${at}-p ${server.basePort}`,
     ...(hasExamples ? [`          npm run client -- ${examplePort}set hello world`] : []),
-    ...(pages.length === 0 ? [] : [`See it:   ${pages.join(' ')}`]),
+    ...(pages.length === 0 ? [] : [`See it:   ${pages.slice(0, dashboardsMax).join(' ')}`]),
   ];
 }
 

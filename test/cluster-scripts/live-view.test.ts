@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { Drawing } from '../../cluster-scripts/live-view.js';
+import { clusterOf, seenServer } from './server-status.js';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: terminals are spoken to in them.
 const controlOrLetter = /\x1b\[\d*[AKJ]|./gs;
@@ -57,6 +58,15 @@ class Terminal {
 }
 
 describe('live view', () => {
+  it('cuts off no address and no command in 80 columns', () => {
+    const terminal = new Terminal(80, 24);
+    const servers = [1, 2, 3].map((server) => seenServer(server, { httpPort: 27_000 + server }));
+    const hint = `Break it: ${'../'.repeat(30)}cluster kill 1 --dir holt-cluster`;
+    new Drawing(terminal, [hint]).show(clusterOf(servers));
+    assert(terminal.text.includes('http://127.0.0.1:27003/'), terminal.text);
+    assert(terminal.text.endsWith('kill 1 --dir holt-cluster'), terminal.text);
+  });
+
   it('draws over its last drawing and leaves the lines above alone', () => {
     const terminal = new Terminal(20, 10);
     terminal.write('$ start\n');

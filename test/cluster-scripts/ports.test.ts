@@ -2,10 +2,35 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';
-import { assertPortsFree } from '../../cluster-scripts/ports.js';
+import { planCluster } from '../../cluster-scripts/local-cluster.js';
+import { assertPortsFree, httpPortOffset } from '../../cluster-scripts/ports.js';
+import { freeBasePort } from '../../cluster-scripts/start.js';
 import { freeBasePorts } from '../interop/free-ports.js';
 
 describe('ports', () => {
+  it('of dashboards begin at 8379 for `holt start --servers`, unless a server needs that', () => {
+    const firstOf = (port: number, count: number): number => {
+      const servers = planCluster('/nowhere', { servers: count, groups: 1, port });
+      return (
+        port + httpPortOffset({ directory: '', clusterId: '', servers, groups: [], missing: [] })
+      );
+    };
+    assert.deepEqual(
+      [firstOf(6379, 3), firstOf(6379, 21), firstOf(7000, 3)],
+      [8379, 26_379, 27_000],
+    );
+  });
+
+  it('of a new cluster avoid a default port that is taken', async () => {
+    const [port] = await freeBasePorts(1);
+    const wanted = { servers: 1, groups: 1, port: port! };
+    assert.equal(await freeBasePort('/nowhere', wanted), port);
+    const holder = net.createServer().listen(port, '127.0.0.1');
+    await once(holder, 'listening');
+    const chosen = await freeBasePort('/nowhere', wanted).finally(() => holder.close());
+    assert(chosen > port!, `${chosen}`);
+  });
+
   it('names a port in use and, where /proc tells, the process that holds it', async () => {
     const holder = net.createServer();
     holder.listen(0, '127.0.0.1');
