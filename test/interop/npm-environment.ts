@@ -23,6 +23,8 @@ export function npmEnvironment(prebuilds: string): NodeJS.ProcessEnv {
  */
 function keepSqlite(prebuilds: string): void {
   const sqlite = join(root, 'node_modules/better-sqlite3');
+  // A newer Node.js has only version 13, whose package contains the binary.
+  if (!fs.existsSync(sqlite)) return;
   const { version } = JSON.parse(fs.readFileSync(join(sqlite, 'package.json'), 'utf8'));
   const platform = `node-v${process.versions.modules}-${process.platform}-${process.arch}`;
   fs.mkdirSync(prebuilds);

@@ -24,6 +24,11 @@ describe('The SQLite driver', () => {
     }
   });
 
+  it('is not built from the lockfile where version 13 runs', () => {
+    const { engines } = packages['node_modules/better-sqlite3'];
+    assert.equal(engines.node, '<22.14 || >=23 <23.6', 'Restore the range: see decision 103');
+  });
+
   it('is refused before it can crash a Node.js that is too old for it', () => {
     const load = (name: string): unknown => {
       assert.equal(name, 'better-sqlite3/package.json');
