@@ -2,7 +2,7 @@
 // directory. docs/cli.md has the rules for users.
 
 import fs from 'node:fs';
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { hasServer, ownMember, readIdentity, serverOf, serversIn } from '../datadir/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { addressText } from '../options/index.js';
@@ -124,7 +124,7 @@ export function findTokenDirectory(given: string | undefined): string {
 /** For `holt stop`: one server, or those of a local cluster. Throws `DirectoryError`. */
 export function findDirectoriesToStop(given: string | undefined): string[] {
   if (given !== undefined) {
-    const servers = serversIn(given);
+    const servers = basename(given) === localClusterDirectory ? serversIn(given) : [];
     return servers.length > 0 ? servers : [given];
   }
   const found = candidates(undefined, { effect: 'changes', prefersDefault: true }, '--dir');
