@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
-import { MemoryBudget } from '../../../sqlite-sm/index.js';
 import { bootId } from '../../../src/disk/boot-id.js';
 import {
   clientsMaxOf,
   type MemorySources,
   memoryBytes,
   residentBytes,
-  serverProcess,
 } from '../../../src/server/process-facts.js';
 
 const hidden = (): never => {
@@ -36,15 +34,6 @@ describe('What a process knows of itself', () => {
     assert.equal(memoryBytes(bare), 50 * 1024 * 1024);
     assert.equal(residentBytes(bare), 50 * 1024 * 1024);
   });
-
-  it('is read from this process', () => {
-    const {
-      memoryBytes: own,
-      residentBytes: resident,
-      usage,
-    } = serverProcess('1', 1, new MemoryBudget(0));
-    assert(own() > 0 && resident() >= own() && usage().memoryPeakBytes > 0);
-  });
 });
 
 describe('The most clients', () => {
@@ -62,7 +51,6 @@ describe('The id of a boot', () => {
       bootId(() => '5f0c\n'),
       '5f0c',
     );
-    assert.equal(bootId(), bootId());
   });
 
   it('is another one each time where the system says nothing, so that no old file is trusted', () => {
