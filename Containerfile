@@ -11,16 +11,22 @@ COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts \
  && (test -d node_modules/better-sqlite3-13 || npm rebuild better-sqlite3)
 COPY . .
+# Copied files keep their modes, with which only the owner of the checkout may be able to read them.
 RUN npm run build \
  && tar -xzf "$(npm pack --ignore-scripts --silent | tail -n 1)" \
  && npm prune --omit=dev --ignore-scripts \
  && mv node_modules package/ \
- && chmod +x package/dist/src/holt.cjs \
+ && chmod -R a+rX package \
+ && chmod a+x package/dist/src/holt.cjs \
  && cd package/node_modules \
  && rm -r better-sqlite3*/deps better-sqlite3*/src \
  && find . -type f -path './better-sqlite3/build/*' ! -path '*/Release/better_sqlite3.node' -delete
 
 FROM debian:bookworm-slim
+# Node.js 26 needs this library.
+RUN apt-get update \
+ && apt-get install --yes --no-install-recommends libatomic1 \
+ && rm -r /var/lib/apt/lists/*
 COPY --from=build /usr/local/bin/node /usr/local/bin/node
 COPY --from=build /usr/src/holt/package /opt/holt
 RUN ln -s /opt/holt/dist/src/holt.cjs /usr/local/bin/holt \

@@ -10,6 +10,8 @@ import { join } from 'node:path';
 import { findEnclosure } from '../chaos/enclosure.js';
 import { checkout } from './container/containerfile.js';
 import { buildImage } from './container/image.js';
+import { outputOf } from './container/tools.js';
+import { runProgram } from './run-program.js';
 
 describe('The image', function () {
   this.timeout(1_800_000);
@@ -28,6 +30,21 @@ describe('The image', function () {
     for (const name of ['typescript', 'mocha', 'better-sqlite3/deps']) {
       assert(!fs.existsSync(join(modules, name)), name);
     }
+  });
+
+  it('is readable for every user, whatever the umask of the checkout', async () => {
+    const unreadable = [join(root, 'opt/holt'), '!', '-perm', '-444'];
+    assert.equal(outputOf(await runProgram('find', unreadable)), '');
+  });
+
+  it('has the libraries of the newest Node.js, and runs as any user', async () => {
+    const script = fs.readFileSync(join(checkout, '.ci/newest-node'), 'utf8');
+    const [, newest] = /^newest=(\d+)/m.exec(script)!;
+    const install = ['install', '--prefix', join(root, 'opt/newest'), `node@${newest}`];
+    outputOf(await runProgram('npm', install, { deadlineMs: 600_000 }));
+    const holt = ['/opt/newest/node_modules/.bin/node', '/usr/local/bin/holt', '--version'];
+    const result = await runProgram('chroot', ['--userspec=1000650000:0', root, ...holt]);
+    assert.match(outputOf(result), /\d+\.\d+\.\d+/);
   });
 
   it('runs as a cluster whose addresses change', () => runScenario('scenario'));

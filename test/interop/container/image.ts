@@ -5,6 +5,7 @@
 //   debian:bookworm-slim   what debootstrap makes of Debian's packages
 
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { join, relative } from 'node:path';
 import { npmEnvironment } from '../npm-environment.js';
@@ -54,6 +55,8 @@ async function runBuildStage(
     for (const each of names.flatMap((one) => (one === '.' ? context : [one]))) {
       assert(context.includes(each), `${each} is not sent to the build`);
       fs.cpSync(join(checkout, each), join(work, each), { recursive: true });
+      // As in a checkout that was made with umask 027.
+      execFileSync('chmod', ['-R', 'g-w,o-rwx', join(work, each)]);
     }
   }
 }
@@ -61,7 +64,8 @@ async function runBuildStage(
 async function runImageStage({ instructions }: Stage, root: string, built: string): Promise<void> {
   for (const { name, text } of instructions) {
     if (name === 'RUN') {
-      await run([...apart, '--net', 'chroot', root, 'sh', '-c', text], { PATH: imagePath });
+      const network = text.startsWith('apt-get ') ? [] : ['--net'];
+      await run([...apart, ...network, 'chroot', root, 'sh', '-c', text], { PATH: imagePath });
     } else if (name === 'COPY') {
       const [stage, from, to] = text.split(' ') as [string, string, string];
       assert.equal(stage, '--from=build');
