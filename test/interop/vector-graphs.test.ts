@@ -1,6 +1,7 @@
 // Graphs of vectors in real servers: built by threads, and through crashes, snapshots and slot moves.
 
 import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { seededRandom } from '../faults/seeded-random.js';
@@ -8,16 +9,18 @@ import { ClusterUnderTest, runHolt } from './cluster-under-test.js';
 import { eventually } from './eventually.js';
 import { RespConnection } from './resp-connection.js';
 
-const [count, dimensions] = [2000, 8];
-/** Few links and candidates: beside other tests, the threads that link get little processor time. */
-const [linkCount, buildEf] = [8, 32];
-const field =
-  `v VECTOR HNSW 10 TYPE FLOAT32 DIM ${dimensions} DISTANCE_METRIC COSINE ` +
-  `M ${linkCount} EF_CONSTRUCTION ${buildEf}`;
+const [count, dimensions] = [4000, 16];
+const field = `v VECTOR HNSW 6 TYPE FLOAT32 DIM ${dimensions} DISTANCE_METRIC COSINE`;
 
 function listOf(reply: unknown): string[] {
   assert(Array.isArray(reply), JSON.stringify(reply));
   return reply.map(String);
+}
+
+/** The processor time of a thread, or of the main thread of a process. */
+function ticksOf(id: number): number {
+  const fields = fs.readFileSync(`/proc/${id}/task/${id}/stat`, 'utf8').split(') ')[1]!.split(' ');
+  return Number(fields[11]) + Number(fields[12]);
 }
 
 describe('Graphs of vectors', () => {
@@ -50,7 +53,7 @@ describe('Graphs of vectors', () => {
       vectors[at] = draw();
       return [
         ['HSET', `doc:${at}`, 'v', vectors[at]],
-        ['VADD', 'set', 'FP32', vectors[at], `doc:${at}`, 'M', linkCount, 'EF', buildEf],
+        ['VADD', 'set', 'FP32', vectors[at], `doc:${at}`],
       ];
     });
     for (const reply of await client.pipeline(commands.flat())) assert.match(`${reply}`, /^[01]$/);
@@ -127,6 +130,34 @@ describe('Graphs of vectors', () => {
     }
   });
 
+  it('[slow] get a fair share of a core that another program saturates', async () => {
+    await start({ serverCount: 1, environment: { HOLT_THREADS: '1' } });
+    const { pid } = cluster.server(1);
+    const [, core] = /Cpus_allowed_list:\s*(\d+)/.exec(
+      fs.readFileSync('/proc/self/status', 'utf8'),
+    )!;
+    execFileSync('taskset', ['--all-tasks', '--cpu-list', '--pid', core!, `${pid}`]);
+    const threads = () => fs.readdirSync(`/proc/${pid}/task`).map(Number);
+    const earlier = threads();
+    await write(count);
+    await eventually('linking has begun', async () => {
+      return (await figure('graph_vectors')) > (await figure('unlinked_vectors'));
+    });
+    const linkers = threads().filter((id) => !earlier.includes(id));
+    const linkTicks = () => linkers.reduce((sum, id) => sum + ticksOf(id), 0);
+    const other = spawn('taskset', ['--cpu-list', core!, 'sh', '-c', 'while :; do :; done']);
+    try {
+      const ticksBefore = linkTicks();
+      await eventually('the other program has run for a second', async () => {
+        return ticksOf(other.pid!) >= 100 || (await figure('unlinked_vectors')) === 0;
+      });
+      const [own, others] = [linkTicks() - ticksBefore, ticksOf(other.pid!)];
+      assert(2 * own >= others, `Linking got ${own} ticks, and the other program ${others}`);
+    } finally {
+      other.kill();
+    }
+  });
+
   it('[slow] fit a snapshot that is newer than their files', async () => {
     await start({ hasElections: true, serverArguments: ['--snapshot-min-log-size', '1mb'] });
     await write(count);
@@ -182,12 +213,10 @@ describe('Graphs of vectors', () => {
     for (let first = 0; first < 100_000; first += 5000) {
       const names = Array.from({ length: 5000 }, (_, at) => `doc:same:${first + at}`);
       await client.pipeline(names.map((name) => ['HSET', name, 'v', same]));
-      await client.pipeline(
-        names.map((name) => ['VADD', 'set', 'FP32', same, name, 'M', linkCount]),
-      );
+      await client.pipeline(names.map((name) => ['VADD', 'set', 'FP32', same, name]));
     }
     await client.call('HSET', 'doc:zero', 'v', zero);
-    await client.call('VADD', 'set', 'FP32', zero, 'doc:zero', 'M', linkCount);
+    await client.call('VADD', 'set', 'FP32', zero, 'doc:zero');
     for (const bad of [Number.NaN, Number.POSITIVE_INFINITY]) {
       const vector = Buffer.from(new Float32Array(dimensions).fill(bad).buffer);
       await client.call('HSET', 'doc:bad', 'v', vector);
