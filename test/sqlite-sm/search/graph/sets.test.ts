@@ -213,6 +213,20 @@ describe('A large vector set', () => {
     assert.equal((lastReplyOf(nextSlice) as string[])[0], `${count}`);
   });
 
+  it('[slow] may be emptied in a pause of the work on its graph', () => {
+    const harness = open('M 4 EF 8', { ...noThreads, yieldsMax: 0 });
+    // While the graph is loaded, in both passes over the sample, and while vectors are added.
+    for (const turnCount of [1, 2, 3, 5, 100, 400, 520, 525, 530]) {
+      harness.run('DEL', 'set');
+      settleFully(harness);
+      harness.runBatch(range(count).map((at) => ['VADD', 'set', 'FP32', harness.draw(), `${at}`]));
+      for (const _ of range(turnCount)) harness.turn();
+      harness.remove(range(count));
+      settleFully(harness);
+      assert.equal(harness.engine.statistics.byteLength, 0, `after ${turnCount} turns`);
+    }
+  });
+
   it('does not search a graph that a smaller one has replaced in a pause', () => {
     const harness = open('M 4 EF 8', { graphSizes: { vectorsMin: 1 }, yieldsMax: 10 });
     const all = range(3 * count);
