@@ -2,9 +2,10 @@
 // links of the nearest one whose links it has not followed yet. Malkov and Yashunin, "Efficient and
 // robust approximate nearest neighbor search using Hierarchical Navigable Small World graphs".
 
+import assert from 'node:assert/strict';
 import { grown } from '../base/arrays.js';
 import type { Estimator } from './estimator.js';
-import { type Pages, states } from './pages.js';
+import { levelOf, type Pages, states } from './pages.js';
 
 /** Fewer are moved faster by a loop than by a native call. */
 const movedAtOnce = 16;
@@ -35,6 +36,7 @@ export class Beam {
 
   /** Begins a search among the nodes below `nodeCount`, from the origin of the estimator. */
   reset(nodeCount: number, avoidsDoomed = false): void {
+    assert(nodeCount <= this.#pages.capacity, 'The search reaches beyond the memory');
     this.#forgetSeen();
     if (32 * this.#seen.length < nodeCount) this.#seen = new Int32Array(1 + (nodeCount >>> 4));
     this.#nodeCount = nodeCount;
@@ -67,6 +69,7 @@ export class Beam {
 
   /** Adds a node of the level. */
   seed(node: number): void {
+    assert(levelOf(node) >= this.#level, 'The node does not have this level');
     this.#reserveSeen(1);
     if (!this.#see(node)) return;
     this.#estimator.batch[0] = node;

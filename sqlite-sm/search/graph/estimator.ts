@@ -1,5 +1,6 @@
 // Estimates the distances from one vector to some nodes, in the workspace of one thread.
 
+import assert from 'node:assert/strict';
 import { distanceMin, type Quantized } from '../vectors/quantizer.js';
 import { rowsAtOnce } from './kernel.js';
 import { batchMax, type Pages } from './pages.js';
@@ -40,6 +41,7 @@ export class Estimator {
       this.#step = pages.floats[row >>> 3]!;
       this.#bias = pages.floats[(row >>> 3) + 1]!;
     } else {
+      assert(origin.integers.length === length, 'The query has the wrong length');
       new Int16Array(pages.bytes.buffer, this.#operandAt, length).set(origin.integers);
       this.#step = origin.step;
       this.#bias = origin.estimateBias;
@@ -81,6 +83,8 @@ export class Estimator {
   }
 
   #multiply(count: number): void {
+    // More would overwrite the workspace of another thread.
+    if (count > batchMax) assert.fail('The batch is too large');
     const pages = this.#pages;
     const { words } = pages;
     const rows = this.#rowsAt >>> 2;

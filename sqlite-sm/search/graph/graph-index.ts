@@ -5,6 +5,7 @@
 // fields change keeps its node, and a saved graph fits whatever state the replica has after a
 // start.
 
+import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { shortLived } from '../base/arrays.js';
 import type { Bytes } from '../base/bytes.js';
@@ -105,7 +106,8 @@ export class GraphIndex {
     const graph = this.graphs.find(hasSpace) ?? this.addGraph();
     if (graph.countOf(states.free) === 0) graph.extend(graph.nodeCount + 1);
     const id = idOf(graph, graph.add(this.quantizer, vector, fingerprint));
-    this.#ids.set(fingerprint, id);
+    const other = this.#ids.set(fingerprint, id);
+    assert(other === undefined, 'Another node has this vector');
     this.onChange();
     return this.owners.add(id, label);
   }
@@ -137,6 +139,7 @@ export class GraphIndex {
 
   /** From now on the node gets no owners. */
   unregister(graph: Graph, node: number): void {
+    assert(!this.hasOwners(graph, node), 'The node still has owners');
     this.#ids.delete(fingerprintIn(graph, node));
   }
 

@@ -7,6 +7,7 @@
 // once. A linked node without owners is **dead**: searches pass through it, and it is reused only
 // after the links to it have been replaced.
 
+import assert from 'node:assert/strict';
 import type { Work } from '../../base/work.js';
 import { grown } from '../base/arrays.js';
 import type { Bytes } from '../base/bytes.js';
@@ -32,6 +33,14 @@ export interface Near {
   readonly estimate: number;
 }
 
+/** The cycle above, and the shortcuts of loading, of linking again, and of unused vectors. */
+const nextStates: Record<State, readonly State[]> = {
+  [states.free]: [states.waiting, states.linked],
+  [states.waiting]: [states.linking, states.waiting, states.free],
+  [states.linking]: [states.linked],
+  [states.linked]: [states.doomed, states.waiting],
+  [states.doomed]: [states.free],
+};
 const stateCount = Object.keys(states).length;
 /** Comparing so many bytes takes about half a millisecond. */
 export const bytesPerYield = 2 * 1024 * 1024;
@@ -89,6 +98,7 @@ export class Graph {
   add(quantizer: Quantizer, vector: Decoded, fingerprint: Bytes): number {
     const { pages } = this;
     const node = this.find(states.free, this.#firstFree);
+    assert(node > 0, 'No node is free');
     this.#firstFree = node + 1;
     pages.describe(node, quantizer.quantize(vector, pages.integersOf(node)), fingerprint);
     this.changedPages[node >>> pageBits] = true;
@@ -103,7 +113,10 @@ export class Graph {
   }
 
   setState(node: number, state: State): void {
-    this.#count(node, this.pages.stateOf(node), -1);
+    assert(node < this.nodeCount, 'There is no such node');
+    const before = this.pages.stateOf(node);
+    assert(nextStates[before].includes(state), 'The node cannot enter this state');
+    this.#count(node, before, -1);
     this.#count(node, state, 1);
     this.pages.setState(node, state);
     if (state === states.free && node < this.#firstFree) this.#firstFree = node;
@@ -130,6 +143,7 @@ export class Graph {
 
   /** Makes a linked node of the highest level the entry. No job may be running. */
   *chooseEntry(): Work {
+    assert(this.countOf(states.linking) === 0, 'Nodes are being linked');
     let [best, bestLevel] = [0, -1];
     yield* this.each(states.linked, (node) => {
       if (levelOf(node) > bestLevel) [best, bestLevel] = [node, levelOf(node)];

@@ -3,6 +3,7 @@
 // **Twins** are nodes that 8 bits cannot tell apart, such as those of a text that was embedded
 // twice. No direction leads from one to another, so they are linked in a ring.
 
+import assert from 'node:assert/strict';
 import { Beam } from './beam.js';
 import { Estimator } from './estimator.js';
 import type { GraphMemory } from './kernel.js';
@@ -46,15 +47,20 @@ export class Linker {
 
   /** No other linker or query uses this workspace meanwhile. */
   constructor(job: LinkJob, workspace: number) {
+    assert(workspace > 0, 'Workspace 0 belongs to queries');
     this.#job = job;
     this.#pages = new Pages(job.memory, job.shape);
+    assert(job.nodeCount <= this.#pages.capacity, 'The job reaches beyond the memory');
     this.#estimator = new Estimator(this.#pages, workspace);
     this.#beam = new Beam(this.#pages, this.#estimator);
   }
 
   /** Does the job for one of its nodes. */
   run(node: number): void {
-    if (this.#job.kind === 'link') this.#link(node);
+    const { kind, nodeCount } = this.#job;
+    const state = kind === 'link' ? states.linking : states.linked;
+    assert(node < nodeCount && this.#pages.stateOf(node) === state, 'The node is not in this job');
+    if (kind === 'link') this.#link(node);
     else for (let level = levelOf(node); level >= 0; level--) this.#repair(node, level);
   }
 

@@ -1,6 +1,8 @@
 // Which labels have which node. Equal vectors share one node, so each node has a doubly linked list
 // of its owners. An owner is a number from 1 on, and 0 stands for none.
 
+import assert from 'node:assert/strict';
+
 const chunkBits = 10;
 const chunkMask = 2 ** chunkBits - 1;
 
@@ -63,6 +65,7 @@ export class Owners {
 
   /** `label` is an int32 that is not negative. */
   add(node: number, label: number): number {
+    assert(label >= 0 && label === (label | 0), 'The label is out of range');
     const owners = this.#owners;
     const owner = this.#firstUnused || this.end++;
     this.#firstUnused = this.next(owner);
@@ -78,6 +81,7 @@ export class Owners {
   }
 
   remove(owner: number): void {
+    assert(this.nodeOf(owner) !== 0, 'The owner is unused');
     const owners = this.#owners;
     const [next, previous] = [this.next(owner), owners.get(owner, fields.previous)];
     if (next > 0) owners.set(next, fields.previous, previous);

@@ -9,7 +9,9 @@
 // A node is its position, and there is no node 0. Threads change lists without locks, so a list may
 // lose or repeat a link. **A link is only a hint**: whatever it says, a search stays in bounds.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
+import { paddedLength } from '../../simd/kernels.js';
 import type { Bytes } from '../base/bytes.js';
 import type { Quantized } from '../vectors/quantizer.js';
 import { type GraphMemory, type Kernels, kernelsOn, rowHeadBytes } from './kernel.js';
@@ -75,6 +77,8 @@ export class Pages {
   readonly #pagesAt: number;
 
   constructor(memory: GraphMemory, shape: GraphShape) {
+    assert(shape.length === paddedLength(shape.length), 'The vector length is not padded');
+    assert(2 * shape.linkCount <= batchMax, 'A list of links does not fit into a batch');
     this.memory = memory;
     this.shape = shape;
     this.#rowBytes = rowHeadBytes + shape.length;
@@ -110,6 +114,7 @@ export class Pages {
   /** Makes space for at least so many nodes. */
   reserve(nodeCount: number): void {
     if (nodeCount <= this.capacity) return;
+    assert(nodeCount <= this.capacityMax, 'The graph is full');
     const wanted = Math.min(Math.max(nodeCount, 2 * this.capacity), this.capacityMax);
     const end = this.pageAt(0) + Math.ceil(wanted / pageNodes) * this.pageBytes;
     this.memory.grow(Math.ceil((end - this.bytes.length) / growthBytes));
@@ -118,6 +123,7 @@ export class Pages {
 
   /** Addresses in bytes. */
   workspaceAt(workspace: number): number {
+    assert(workspace >= 0 && workspace < workspaceCount, 'There is no such workspace');
     return 64 + workspace * this.#workspaceBytes;
   }
 
@@ -158,7 +164,11 @@ export class Pages {
     return links;
   }
 
+  /** Links that do not fit into the list are dropped. */
   setLinks(node: number, level: number, links: readonly number[]): void {
+    this.#assertNode(node);
+    assert(level === 0 || level <= levelOf(node), 'The node does not have this level');
+    assert(level === 0 || links.every((link) => levelOf(link) >= level), 'A link leaves its level');
     const start = this.listOf(node, level);
     for (let at = 0; at < this.listLength(level); at++) this.words[start + at] = links[at] ?? 0;
   }
@@ -168,15 +178,19 @@ export class Pages {
   }
 
   setState(node: number, state: State): void {
+    this.#assertNode(node);
     this.bytes[this.pageAt(node) + this.listsEnd + (node & (pageNodes - 1))] = state;
   }
 
   integersOf(node: number): Int8Array {
+    this.#assertNode(node);
     return new Int8Array(this.bytes.buffer, this.rowAt(node) + rowHeadBytes, this.shape.length);
   }
 
   /** Completes a node whose integers are written. */
   describe(node: number, vector: Quantized, fingerprint: Bytes): void {
+    assert(this.stateOf(node) === states.free, 'The node is in use');
+    assert(fingerprint.length === fingerprintBytes, 'The fingerprint has the wrong length');
     const { floats } = this;
     const [row, facts] = [this.rowAt(node) >>> 3, this.factsOf(node)];
     floats[row] = vector.step;
@@ -200,6 +214,11 @@ export class Pages {
 
   fingerprintAt(node: number): number {
     return 8 * (this.factsOf(node) + 3);
+  }
+
+  /** A typed array silently ignores a write beyond its end. */
+  #assertNode(node: number): void {
+    assert(node > 0 && node < this.capacity, 'There is no such node');
   }
 
   #look(): void {

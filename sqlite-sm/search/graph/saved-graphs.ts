@@ -7,6 +7,7 @@
 // The manifest is replaced last, so a crash leaves the files of the previous one. Linking goes on
 // while a graph is saved: a node counts as linked only if it was before the first list was copied.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import type { Work } from '../../base/work.js';
 import { bufferView, PartReader, partOf } from '../base/arrays.js';
@@ -48,6 +49,7 @@ export class SavedGraphs {
 
   /** `name` begins with the id of an index and a hyphen, and has no dot. */
   constructor(name: string, files: SegmentFiles, random: () => number) {
+    assert(/^[^.-]+-[^.]*$/.test(name), 'Invalid name of a graph');
     this.#name = name;
     this.#files = files;
     this.#random = random;
@@ -68,6 +70,7 @@ export class SavedGraphs {
         if (node < nodeCount) flags[node] = 1;
       });
       for (const chunk of chunksOf(graph, nodeCount)) {
+        assert(graph.countOf(states.doomed) === 0, 'Dead nodes are being removed');
         const hasChanged = graph.changedPages.slice(chunk.firstPage, chunk.endPage).includes(true);
         if (!isWritten || (chunk.kind === 'vectors' && !hasChanged && files.has(chunk.key)))
           continue;

@@ -1,6 +1,8 @@
 // The vectors that the documents of a segment have in one field.
 
+import assert from 'node:assert/strict';
 import type { Work } from '../../base/work.js';
+import { vectorBytes } from '../../simd/element-types.js';
 import { bytesOf, type Rows } from '../../simd/rows.js';
 import { rowsPerBlock } from '../../simd/scratch.js';
 import type { VectorField } from '../schema/definition.js';
@@ -66,6 +68,9 @@ export class VectorColumn {
   add(document: number, vector: Uint8Array): void {
     const field = this.#field;
     const row = this.#rows.count;
+    const last = row === 0 ? 0 : this.#owners[row - 1]!;
+    assert(document >= last && document <= 0xffff, 'The document is out of order or range');
+    assert(vector.length === vectorBytes(field), 'The vector has the wrong length');
     if (row === this.#owners.length) {
       const larger = new Uint16Array(Math.max(4, 2 * row));
       larger.set(this.#owners);

@@ -1,5 +1,6 @@
 // Exact distances. They are computed in float64, or in integers without any rounding.
 
+import assert from 'node:assert/strict';
 import { elementTypes, isIntegerType, vectorBytes, viewOf } from '../../simd/element-types.js';
 import { type KernelName, paddedLength } from '../../simd/kernels.js';
 import { bytesOf, Rows, wordsOf } from '../../simd/rows.js';
@@ -27,6 +28,7 @@ export function decode(
 ): number {
   const { size, read } = elementTypes[field.elementType];
   const { dimensions } = field;
+  assert(elements.length === paddedLength(dimensions), 'The vector length is not padded');
   const view = viewOf(vector);
   for (let at = 0; at < dimensions; at++) elements[at] = read(view, at * size);
   elements.fill(0, dimensions);

@@ -16,6 +16,7 @@
 //
 //   r·p ≤ r'·p' + |e| (|p| + |f|) + |r| |f|
 
+import assert from 'node:assert/strict';
 import type { Work } from '../../base/work.js';
 import { paddedLength } from '../../simd/kernels.js';
 import type { VectorField } from '../schema/definition.js';
@@ -100,6 +101,10 @@ export class Quantizer {
   quantize({ elements, squaredNorm }: Decoded, integers: Int8Array | Int16Array): Quantized {
     const { center, metric } = this;
     const { length } = center;
+    assert(
+      elements.length === length && integers.length === length,
+      'The vector has the wrong length',
+    );
     if (centered.length < length)
       [centered, rounded] = [new Float64Array(length), new Int16Array(length)];
     const [largest, squares, alongCenter] = subtract(

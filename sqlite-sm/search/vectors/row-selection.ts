@@ -1,4 +1,6 @@
-/** Walks through the rows of some documents. */
+import assert from 'node:assert/strict';
+
+/** Walks through the rows of some ascending documents. */
 export class RowSelection {
   readonly #owners: Uint16Array;
   readonly #documents: ArrayLike<number>;
@@ -23,6 +25,11 @@ export class RowSelection {
       if (owner === document) selected[count++] = row++;
       else if (owner > document) at++;
       else row = firstRowFrom(owners, row, document);
+    }
+    // Only the ends of each block are compared, to keep the check out of the loop.
+    if (at > this.#inDocuments) {
+      const last = documents[Math.min(at, documents.length - 1)]!;
+      assert(documents[this.#inDocuments]! <= last, 'The documents do not ascend');
     }
     this.#row = row;
     this.#inDocuments = at;
