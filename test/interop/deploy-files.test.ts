@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
+import os from 'node:os';
 import { join } from 'node:path';
 import { holtVersion } from '../../src/server/index.js';
 import { checkout } from './container/containerfile.js';
@@ -39,6 +40,9 @@ describe('The Compose file', () => {
 });
 
 describe('The Helm chart', () => {
+  const specOf = (manifests: unknown[]) =>
+    (manifests as Manifest[]).find(({ kind }) => kind === 'StatefulSet')!.spec;
+
   it('has the version of the package', async () => {
     const text = outputOf(await helm(['show', 'chart', chart]));
     assert.deepEqual(text.match(/(?<=^(version|appVersion): ).*/gm), [
@@ -103,6 +107,122 @@ describe('The Helm chart', () => {
       jobs.map(({ spec }) => spec.activeDeadlineSeconds),
       [2_000_000, 2_000_000],
     );
+  });
+
+  it('has no jobs if they are turned off', async () => {
+    const values = { scalingJobs: false, founding: { permit: 'never' } };
+    const kinds = ((await renderChart(values)) as Manifest[]).map(({ kind }) => kind);
+    assert.deepEqual([kinds.includes('StatefulSet'), kinds.includes('Job')], [true, false]);
+  });
+
+  it('leaves the group to OpenShift, and keeps the other security settings', async () => {
+    const manifests = (await renderChart({
+      podSecurityContext: { fsGroup: null },
+      securityContext: { readOnlyRootFilesystem: false },
+    })) as Manifest[];
+    const pods = manifests.flatMap(({ spec }) => spec?.template?.spec ?? []);
+    assert.equal(pods.length, 3);
+    for (const { securityContext, containers } of pods) {
+      assert.deepEqual(Object.keys(securityContext), [
+        'fsGroupChangePolicy',
+        'runAsNonRoot',
+        'seccompProfile',
+      ]);
+      assert.deepEqual(containers[0]!.securityContext, {
+        readOnlyRootFilesystem: false,
+        allowPrivilegeEscalation: false,
+        capabilities: { drop: ['ALL'] },
+      });
+    }
+  });
+
+  it('is a dependency that a parent chart turns on and off', async () => {
+    const parent = fs.mkdtempSync(join(os.tmpdir(), 'holt-parent-'));
+    try {
+      const dependencies = [{ name: 'holt', version: '*', condition: 'holt.enabled' }];
+      const about = { apiVersion: 'v2', name: 'parent', version: '1.0.0', dependencies };
+      fs.writeFileSync(join(parent, 'Chart.yaml'), JSON.stringify(about));
+      fs.cpSync(chart, join(parent, 'charts/holt'), { recursive: true });
+      const holt = { enabled: true, podSecurityContext: { fsGroup: null } };
+      const { template } = specOf(await renderChart({ holt }, false, parent));
+      assert(!('fsGroup' in template.spec.securityContext));
+      assert.deepEqual(await renderChart({ holt: { enabled: false } }, false, parent), []);
+    } finally {
+      fs.rmSync(parent, { recursive: true });
+    }
+  });
+
+  it('takes other times for its probes', async () => {
+    const times = {
+      periodSeconds: 7,
+      timeoutSeconds: 6,
+      failureThreshold: 500,
+      initialDelaySeconds: 0,
+    };
+    const values = { startupProbe: times, livenessProbe: times, readinessProbe: times };
+    const server = specOf(await renderChart(values)).template.spec.containers[0]!;
+    assert.deepEqual(
+      [server.startupProbe, server.livenessProbe, server.readinessProbe],
+      ['/livez', '/livez', '/readyz'].map((path) => ({
+        ...times,
+        httpGet: { path, port: 'http' },
+      })),
+    );
+  });
+
+  it('outwaits DNS caches, also where Kubernetes ignores minReadySeconds', async () => {
+    for (const [version, delay] of [
+      ['1.33.4-eks-1', 35],
+      ['1.34.0', undefined],
+    ] as const) {
+      const spec = specOf(await renderChart({}, false, chart, ['--kube-version', version]));
+      const { readinessProbe } = spec.template.spec.containers[0]!;
+      assert.deepEqual([spec.minReadySeconds, readinessProbe.initialDelaySeconds], [35, delay]);
+    }
+    assert.equal(specOf(await renderChart({ minReadySeconds: 0 })).minReadySeconds, 0);
+  });
+
+  it('passes the usual values on', async () => {
+    const fields = {
+      priorityClassName: 'high',
+      serviceAccountName: 'own',
+      terminationGracePeriodSeconds: 90,
+    };
+    const variable = { name: 'TZ', value: 'UTC' };
+    const volume = { name: 'more', emptyDir: {} };
+    const mount = { name: 'more', mountPath: '/more' };
+    const manifests = (await renderChart({
+      ...fields,
+      fullnameOverride: 'my-holt',
+      podLabels: { team: 'a', 'app.kubernetes.io/name': 'other' },
+      affinity: { nodeAffinity: {} },
+      extraEnv: [variable],
+      extraVolumes: [volume],
+      extraVolumeMounts: [mount],
+      service: { annotations: { a: 'b' } },
+    })) as Manifest[];
+    const { template } = specOf(manifests);
+    const { env, volumeMounts } = template.spec.containers[0]!;
+    assert.deepEqual(template.spec, { ...template.spec, ...fields });
+    assert.deepEqual(
+      [env.at(-1), template.spec.volumes.at(-1), volumeMounts.at(-1)],
+      [variable, volume, mount],
+    );
+    assert.match(
+      JSON.stringify(template),
+      /name":"holt","team":"a".*"nodeAffinity":{},"podAntiAffinity"/,
+    );
+    const { metadata } = manifests.find(({ kind }) => kind === 'Service')!;
+    assert.deepEqual([metadata.name, metadata.annotations], ['my-holt', { a: 'b' }]);
+  });
+
+  it('has the same defaults with the reused values of an earlier chart', async () => {
+    const schema = JSON.parse(fs.readFileSync(join(chart, 'values.schema.json'), 'utf8'));
+    const earlier = [...schema.required, 'global'];
+    const later = Object.keys(schema.properties).filter((name) => !earlier.includes(name));
+    const missing = Object.fromEntries(later.map((name) => [name, null]));
+    const values = { existingSecret: 'own' };
+    assert.deepEqual(await renderChart({ ...values, ...missing }), await renderChart(values));
   });
 
   it('refuses wrong values', async () => {

@@ -1,5 +1,10 @@
 # docs/containers.md explains how to install, scale and repair a cluster.
 
+# For the `condition` of a parent chart. This chart does not read it.
+enabled: true
+# The name of the StatefulSet and the service, which must contain "holt". Never change it later.
+fullnameOverride: ""
+
 image:
   # Build the Containerfile, and push the image to your registry.
   repository: holt
@@ -10,8 +15,19 @@ image:
 
 # The number of servers. Change it with `helm upgrade`, which moves the data first.
 servers: 3
-# The jobs that move the data fail after this time. Moves that have begun continue.
+# The jobs that move the data are Helm hooks. Turn them off for tools that use `helm template`, and
+# then remove servers from the cluster yourself before you lower `servers`.
+scalingJobs: true
+# The jobs fail after this time. Moves that have begun continue.
 scalingTimeoutSeconds: 3600
+
+# An upgrade is refused while a pod is not ready, unless it creates this revision of the release.
+forceRevision: 0
+# A rolling update waits this long after each pod. Keep it above the time for which DNS caches names.
+minReadySeconds: 35
+# With OnDelete, an upgrade restarts no pod.
+updateStrategy: { type: RollingUpdate }
+terminationGracePeriodSeconds: 60
 
 founding:
   # The first so many servers found the cluster. Keep the number afterwards.
@@ -43,9 +59,34 @@ resources:
 spread:
   nodes: required
   zones: preferred
+
+# For the pods of servers and jobs.
 nodeSelector: {}
 tolerations: []
+priorityClassName: ""
+serviceAccountName: ""
+podLabels: {}
+# Both are merged into settings that meet the "restricted" Pod Security Standard. OpenShift assigns
+# the group itself, so set `fsGroup: null` there.
+podSecurityContext: { fsGroup: 1000 }
+securityContext: {}
+
+# For the pods of servers only.
 podAnnotations: {}
+# A `podAntiAffinity` replaces that of `spread.nodes`.
+affinity: {}
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+# Times and thresholds, such as `failureThreshold: 300`. docs/containers.md has the defaults.
+startupProbe: {}
+livenessProbe: {}
+readinessProbe: {}
+
+# The service for plain clients.
+service:
+  type: ClusterIP
+  annotations: {}
 
 tls:
   # A secret with `tls.crt`, `tls.key` and `ca.crt`. Empty: clients do not use TLS.

@@ -151,6 +151,11 @@ describe(isChart ? 'The Helm chart' : 'The Compose file', () => {
       await assertWhole([2, 3, 4, 7, 8]);
     });
 
+    it('shrinks without its jobs, as the manual describes', async () => {
+      await (deployment as HelmRelease).shrinkByHand();
+      await assertWhole([2, 3, 4]);
+    });
+
     it('has taken a backup', async () => {
       await eventually('there is one', () => (deployment as HelmRelease).backups.length > 0);
     });

@@ -4,9 +4,10 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { makeAuthority, makeCertificate } from '../../certificates.js';
+import { checkout } from './containerfile.js';
 import { Deployment, type ServerSpec } from './deployment.js';
 import type { Container } from './host.js';
-import { renderChart } from './tools.js';
+import { outputOf, renderChart } from './tools.js';
 
 interface Pod {
   readonly containers: readonly {
@@ -18,8 +19,15 @@ interface Pod {
     }[];
     readonly volumeMounts: readonly { name: string; mountPath: string; readOnly?: true }[];
     readonly ports: readonly { name: string; containerPort: number }[];
-    readonly readinessProbe: { readonly httpGet: { path: string; port: string } };
+    readonly readinessProbe: {
+      readonly httpGet: { path: string; port: string };
+      readonly initialDelaySeconds?: number;
+    };
+    readonly startupProbe: object;
+    readonly livenessProbe: object;
+    readonly securityContext: object;
   }[];
+  readonly securityContext: object;
   readonly volumes: readonly {
     readonly name: string;
     readonly secret?: { readonly secretName: string };
@@ -35,6 +43,7 @@ export interface Manifest {
   readonly data: Readonly<Record<string, string>>;
   readonly spec: {
     readonly replicas: number;
+    readonly minReadySeconds: number;
     readonly activeDeadlineSeconds?: number;
     readonly serviceName: string;
     readonly podManagementPolicy: string;
@@ -78,6 +87,15 @@ export class HelmRelease extends Deployment {
 
   async scale(servers: 3 | 5): Promise<void> {
     await this.#apply((await renderChart({ ...values, servers }, true)) as Manifest[], 'upgrade');
+  }
+
+  /** From five servers to three without jobs, by the command in the manual. */
+  async shrinkByHand(): Promise<void> {
+    const manual = fs.readFileSync(join(checkout, 'docs/containers.md'), 'utf8');
+    const [, command] = /^kubectl exec holt-0 -- (.*set-servers[^`]*)/m.exec(manual)!;
+    outputOf(await this.servers[0]!.exec('bash', '-c', command!.replace('NAMESPACE', 'default')));
+    const changed = { founding: { ...values.founding, permit: 'never' }, scalingJobs: false };
+    await this.#apply((await renderChart({ ...values, ...changed })) as Manifest[], 'upgrade');
   }
 
   async isReady({ options }: Container): Promise<boolean> {

@@ -27,9 +27,10 @@ export async function renderChart(
   values: object,
   isUpgrade = false,
   path = chart,
+  flags: readonly string[] = [],
 ): Promise<unknown[]> {
   const args = ['template', 'holt', path, '--values', '-', ...(isUpgrade ? ['--is-upgrade'] : [])];
-  return parseYaml(outputOf(await helm(args, JSON.stringify(values))));
+  return parseYaml(outputOf(await helm([...args, ...flags], JSON.stringify(values))));
 }
 
 /** An upgrade of so many servers. `lookup` needs an API server, so a copy has its result instead. */

@@ -1,6 +1,23 @@
+{{/*
+`helm upgrade --reuse-values` uses the defaults of the chart that was installed. So a value that the
+schema does not require may be missing, and the templates repeat its default.
+*/}}
+
+{{/* Takes two maps, which may be missing, and gives JSON. The second wins, and null removes a key. */}}
+{{- define "holt.merged" -}}
+{{- $merged := dict -}}
+{{- range $map := . -}}
+{{- range $key, $value := $map -}}
+{{- $_ := set $merged $key $value -}}
+{{- if kindIs "invalid" $value }}{{ $_ = unset $merged $key }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $merged -}}
+{{- end }}
+
 {{/* Short enough for the suffixes of pods and jobs. It contains "holt", which the alerts need. */}}
 {{- define "holt.name" -}}
-{{- $name := .Release.Name -}}
+{{- $name := .Values.fullnameOverride | default .Release.Name -}}
 {{- if not (contains "holt" $name) }}{{ $name = printf "%s-holt" $name }}{{ end -}}
 {{- if gt (len $name) 50 }}{{ fail "The name of the release is too long" }}{{ end -}}
 {{- $name -}}
@@ -47,11 +64,15 @@ yes
 {{- define "holt.pod" -}}
 enableServiceLinks: false
 automountServiceAccountToken: false
-securityContext:
-  runAsNonRoot: true
-  fsGroup: 1000
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: { type: RuntimeDefault }
+{{- $context := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- $given := dig "podSecurityContext" (dict "fsGroup" 1000) .Values.AsMap }}
+securityContext: {{ include "holt.merged" (list $context $given) }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ . | quote }}
+{{- end }}
+{{- with .Values.serviceAccountName }}
+serviceAccountName: {{ . | quote }}
+{{- end }}
 {{- with .Values.image.pullSecrets }}
 imagePullSecrets:
   {{- range . }}
@@ -69,10 +90,8 @@ tolerations: {{ toJson . }}
 {{- define "holt.container" -}}
 image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
 imagePullPolicy: {{ .Values.image.pullPolicy }}
-securityContext:
-  readOnlyRootFilesystem: true
-  allowPrivilegeEscalation: false
-  capabilities: { drop: [ALL] }
+{{- $context := dict "readOnlyRootFilesystem" true "allowPrivilegeEscalation" false "capabilities" (dict "drop" (list "ALL")) }}
+securityContext: {{ include "holt.merged" (list $context .Values.securityContext) }}
 {{- end }}
 
 {{/* What both a server and the `holt` program need: variables, mounts and volumes. */}}

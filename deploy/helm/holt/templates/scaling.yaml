@@ -19,6 +19,7 @@ its revision, and cannot know.
 {{- if dig "status" "active" 0 (lookup "batch/v1" "Job" $.Release.Namespace $name) }}
 {{- fail (printf "The job of an earlier upgrade still scales the cluster to its own list of servers. Wait for it, or run: kubectl delete job %s" $name) }}
 {{- end }}
+{{- if dig "scalingJobs" true $.Values.AsMap }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -32,7 +33,7 @@ spec:
   activeDeadlineSeconds: {{ int $.Values.scalingTimeoutSeconds }}
   template:
     metadata:
-      labels: {{- include "holt.labels" $ | nindent 8 }}
+      labels: {{ include "holt.merged" (list $.Values.podLabels (include "holt.labels" $ | fromYaml)) }}
     spec:
       {{- include "holt.pod" $ | nindent 6 }}
       restartPolicy: OnFailure
@@ -55,4 +56,5 @@ spec:
             limits: { memory: 256Mi }
           volumeMounts: {{- include "holt.accessMounts" $ | nindent 12 }}
       volumes: {{- include "holt.accessVolumes" $ | nindent 8 }}
+{{- end }}
 {{- end }}

@@ -4,7 +4,11 @@ kind: Service
 metadata:
   name: {{ include "holt.name" . }}
   labels: {{- include "holt.labels" . | nindent 4 }}
+  {{- with (.Values.service).annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
+  type: {{ (.Values.service).type | default "ClusterIP" }}
   selector: {{- include "holt.serverLabels" . | nindent 4 }}
   ports: [{ name: base, port: 7000 }]
 ---

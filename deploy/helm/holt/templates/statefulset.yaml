@@ -1,3 +1,4 @@
+{{- $minReadySeconds := int (dig "minReadySeconds" 35 .Values.AsMap) -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -8,27 +9,31 @@ spec:
   replicas: {{ int .Values.servers }}
   # Starting in order would deadlock: the first server is not ready without the others.
   podManagementPolicy: Parallel
+  minReadySeconds: {{ $minReadySeconds }}
+  {{- if eq (dig "updateStrategy" "type" "" .Values.AsMap) "OnDelete" }}
+  # The null removes the defaults of a rolling update, which Kubernetes rejects with OnDelete.
+  updateStrategy: { type: OnDelete, rollingUpdate: null }
+  {{- else }}
+  updateStrategy: { type: RollingUpdate }
+  {{- end }}
   selector:
     matchLabels: {{- include "holt.serverLabels" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "holt.serverLabels" . | nindent 8 }}
+      labels: {{ include "holt.merged" (list .Values.podLabels (include "holt.serverLabels" . | fromYaml)) }}
       {{- with .Values.podAnnotations }}
       annotations: {{ toJson . }}
       {{- end }}
     spec:
       {{- include "holt.pod" . | nindent 6 }}
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: {{ int (.Values.terminationGracePeriodSeconds | default 60) }}
       {{- $selector := dict "matchLabels" (include "holt.serverLabels" . | fromYaml) }}
       {{- $onOneNode := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector }}
-      affinity:
-        podAntiAffinity:
-          {{- if eq .Values.spread.nodes "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $onOneNode }}]
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - { weight: 100, podAffinityTerm: {{ toJson $onOneNode }} }
-          {{- end }}
+      {{- $apart := dict "requiredDuringSchedulingIgnoredDuringExecution" (list $onOneNode) }}
+      {{- if eq .Values.spread.nodes "preferred" }}
+      {{- $apart = dict "preferredDuringSchedulingIgnoredDuringExecution" (list (dict "weight" 100 "podAffinityTerm" $onOneNode)) }}
+      {{- end }}
+      affinity: {{ include "holt.merged" (list (dict "podAntiAffinity" $apart) .Values.affinity) }}
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
@@ -64,21 +69,23 @@ spec:
             - name: HOLT_{{ $name | upper | replace "-" "_" }}
               value: {{ kindIs "string" $value | ternary $value (int64 $value) | quote }}
             {{- end }}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
           ports:
             - { name: base, containerPort: 7000 }
             - { name: http, containerPort: 9121 }
-          startupProbe:
-            httpGet: { path: /livez, port: http }
-            periodSeconds: 2
-            failureThreshold: 60
-          livenessProbe:
-            httpGet: { path: /livez, port: http }
-            timeoutSeconds: 5
-            failureThreshold: 12
-          readinessProbe:
-            httpGet: { path: /readyz, port: http }
-            periodSeconds: 2
-            timeoutSeconds: 2
+          {{- $livez := dict "path" "/livez" "port" "http" }}
+          {{- $startup := dict "httpGet" $livez "periodSeconds" 2 "failureThreshold" 60 }}
+          {{- $liveness := dict "httpGet" $livez "timeoutSeconds" 5 "failureThreshold" 12 }}
+          {{- $readiness := dict "httpGet" (dict "path" "/readyz" "port" "http") "periodSeconds" 2 "timeoutSeconds" 2 }}
+          {{- /* These versions ignore minReadySeconds in the rolling update of a Parallel StatefulSet. */}}
+          {{- if semverCompare "<1.34.0-0" .Capabilities.KubeVersion.Version }}
+          {{- $_ := set $readiness "initialDelaySeconds" $minReadySeconds }}
+          {{- end }}
+          startupProbe: {{ include "holt.merged" (list $startup .Values.startupProbe) }}
+          livenessProbe: {{ include "holt.merged" (list $liveness .Values.livenessProbe) }}
+          readinessProbe: {{ include "holt.merged" (list $readiness .Values.readinessProbe) }}
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             - { name: data, mountPath: /data }
@@ -88,12 +95,18 @@ spec:
             {{- if .Values.backups.claimName }}
             - { name: backups, mountPath: /backups }
             {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
       volumes:
         - { name: tmp, emptyDir: {} }
         - { name: founding, configMap: { name: {{ include "holt.name" . }}-founding } }
         {{- include "holt.accessVolumes" . | nindent 8 }}
         {{- with .Values.backups.claimName }}
         - { name: backups, persistentVolumeClaim: { claimName: {{ . | quote }} } }
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
         {{- end }}
   volumeClaimTemplates:
     - metadata: { name: data }
