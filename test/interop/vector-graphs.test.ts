@@ -159,7 +159,10 @@ describe('Graphs of vectors', () => {
   });
 
   it('[slow] fit a snapshot that is newer than their files', async () => {
-    await start({ hasElections: true, serverArguments: ['--snapshot-min-log-size', '1mb'] });
+    // On a busy machine, the follower would otherwise redirect a read to the leader.
+    const timeout = ['--follower-read-timeout-ms', '60000'];
+    const serverArguments = ['--snapshot-min-log-size', '1mb', ...timeout];
+    await start({ hasElections: true, serverArguments });
     await write(count);
     const [follower] = await cluster.followers();
     await saved(follower!.groupDirectory);
