@@ -18,6 +18,8 @@ const stepsOfSlice = 2000;
 const promptBytesMax = 64 * 1024;
 /** After so many changes without a slice the client has left, and the digest is given up. */
 const changesMax = 1_000_000;
+/** Of reading the keys that change between two slices. Beyond it the digest begins anew. */
+const changeStepsMax = 10 * stepsOfSlice;
 
 /**
  * With `value` as it is now, whatever changes later; a small one is valid until the next change.
@@ -60,6 +62,7 @@ export class DatasetDigest implements KeyObserver {
   #db = 0;
   #afterId = 0;
   #changes = 0;
+  #changeSteps = 0;
 
   /** As of the last entry applied. */
   constructor(keyspace: Keyspace) {
@@ -81,6 +84,7 @@ export class DatasetDigest implements KeyObserver {
   /** Undefined: there is more to do. */
   step(): DatabaseSums | undefined {
     this.#changes = 0;
+    this.#changeSteps = 0;
     for (let steps = 0; steps < stepsOfSlice; ) {
       const kept = this.#kept.at(-1);
       if (kept !== undefined) {
@@ -107,9 +111,11 @@ export class DatasetDigest implements KeyObserver {
   onChange(keys: Keys, entry: number): void {
     const db = this.#databases.indexOf(keys);
     // Only this replica makes the digest, so the command that changes the key must not pay for it.
-    if (db >= 0) this.#keyspace.budget.free(() => this.#readOnce(db, keys, entry));
+    this.#keyspace.budget.free(() => {
+      if (db >= 0) this.#changeSteps += this.#readOnce(db, keys, entry);
+    });
     this.#changes += 1;
-    if (this.#changes > changesMax) this.end();
+    if (this.#changes > changesMax || this.#changeSteps > changeStepsMax) this.end();
   }
 
   onEdit(keys: Keys, entry: number): void {

@@ -26,6 +26,10 @@ export class MachineSearchHost implements SearchHost {
     return !isIncomplete && !hasFailed && !isClosed;
   }
 
+  get appliedIndex(): number {
+    return this.#state.appliedIndex;
+  }
+
   get isMidEntry(): boolean {
     return this.#state.isMidEntry;
   }
@@ -50,6 +54,10 @@ export class MachineSearchHost implements SearchHost {
 
   get isMemoryFull(): boolean {
     return this.#state.valueMemory.isExhausted;
+  }
+
+  get memory() {
+    return this.#state.valueMemory.budget;
   }
 
   setIndexBytes(bytes: number): void {

@@ -56,6 +56,8 @@ interface Slab extends Memory {
   numbers: Float64Array;
   /** Another `Slabs` has the same memory. */
   isShared: boolean;
+  /** It is shared only with copies that can be revoked. */
+  isRevocable: boolean;
   readonly sizeClass: number;
   readonly blockBytes: number;
   /**
@@ -102,6 +104,7 @@ export class Slabs {
   #freeLargeNumbers: number[] = [];
   #byteLength = 0;
   #usedBytes = 0;
+  #keepsCopies: ((slabBytes: number) => boolean) | undefined;
   /** The position of the block that `locate` or `allocate` found last. */
   offset = 0;
 
@@ -120,6 +123,7 @@ export class Slabs {
     copy.#slabs = this.#slabs.map((slab) => {
       if (slab === undefined) return undefined;
       slab.isShared = true;
+      slab.isRevocable = false;
       return { ...slab };
     });
     copy.#freeSlabNumbers = [...this.#freeSlabNumbers];
@@ -133,12 +137,24 @@ export class Slabs {
   }
 
   /**
+   * `makeCopy` calls `copy`, for a reader that can give up. Before a slab is duplicated only for such
+   * readers, `keepsCopies` is asked. If it returns false, none of their copies may be read again.
+   */
+  copyRevocably<Copy>(makeCopy: () => Copy, keepsCopies: (slabBytes: number) => boolean): Copy {
+    const revocable = this.#slabs.filter((slab) => slab && (!slab.isShared || slab.isRevocable));
+    const copy = makeCopy();
+    for (const slab of revocable) slab!.isRevocable = true;
+    this.#keepsCopies = keepsCopies;
+    return copy;
+  }
+
+  /**
    * To be called before writing to a block that was not allocated just now. The block may be in
    * another place afterwards.
    */
   own(reference: number): void {
     const slab = this.#slabs[reference >>> placeBits] as Slab;
-    if (slab.isShared) ownSlab(slab);
+    if (slab.isShared) this.#unshare(slab);
   }
 
   /** Memory of the blocks that are in use. */
@@ -184,7 +200,7 @@ export class Slabs {
     const candidates = this.#withSpace[sizeClass];
     const number = candidates?.at(-1) ?? this.#addSlab(sizeClass);
     const slab = this.#slabs[number] as Slab;
-    if (slab.isShared) ownSlab(slab);
+    if (slab.isShared) this.#unshare(slab);
     slab.blockCount++;
     this.#usedBytes += slab.blockBytes;
     let offset: number;
@@ -205,7 +221,7 @@ export class Slabs {
   free(reference: number): void {
     const number = reference >>> placeBits;
     const slab = this.#slabs[number] as Slab;
-    if (slab.isShared) ownSlab(slab);
+    if (slab.isShared) this.#unshare(slab);
     const place = reference & placeMask;
     slab.words[(place * unitBytes) >>> 2] = slab.free;
     slab.free = place + 1;
@@ -270,6 +286,11 @@ export class Slabs {
     this.#freeLargeNumbers.push(number);
   }
 
+  #unshare(slab: Slab): void {
+    if (slab.isRevocable && !this.#keepsCopies!(slab.bytes.length)) slab.isShared = false;
+    else ownSlab(slab);
+  }
+
   #addSlab(sizeClass: number): number {
     const number = this.#freeSlabNumbers.pop() ?? this.#slabs.length;
     // The limit is for the keys of one database of one group. The leader refuses growth long
@@ -286,6 +307,7 @@ export class Slabs {
       words: new Uint32Array(memory),
       numbers: new Float64Array(memory),
       isShared: false,
+      isRevocable: false,
       sizeClass,
       blockBytes,
       free: 0,

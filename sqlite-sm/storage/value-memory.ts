@@ -170,6 +170,10 @@ export class ValueMemory {
     this.#tell(noUse);
   }
 
+  get budget(): MemoryBudget {
+    return this.#options.budget;
+  }
+
   get isExhausted(): boolean {
     return this.#options.budget.isExhausted;
   }

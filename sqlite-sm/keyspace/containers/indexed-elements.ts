@@ -88,6 +88,11 @@ export class IndexedElements implements Large {
     return new IndexedElements(this.#hash, this.#undo, this.#layout, this);
   }
 
+  /** As in `Slabs`. */
+  copyRevocably(keepsCopies: (slabBytes: number) => boolean): this {
+    return this.#store.slabs.copyRevocably(() => this.copy() as this, keepsCopies);
+  }
+
   get count(): number {
     return this.#order.length;
   }

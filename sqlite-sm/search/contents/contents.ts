@@ -50,7 +50,8 @@ export interface ContentsOptions {
 }
 
 /** These bound the time that an array of a segment takes to grow, and what a crash loses. */
-const segmentBytesMax = 32 * 1024 * 1024;
+export const segmentBytesMax = 32 * 1024 * 1024;
+const trimmedBytesMin = 256 * 1024;
 const segmentTermsMax = 250_000;
 const columnValuesMax = 2 * segmentDocumentsMax;
 const lengthScale = 2 ** 64;
@@ -112,6 +113,20 @@ export class Contents {
         (2 * currentCount <= count || this.graphs.isOutdated(each))
       );
     });
+  }
+
+  /** A sealed segment that is worth indexing again when memory is short. */
+  get wastefulSegment(): Segment | undefined {
+    return this.segments.find((each) => {
+      const { currentCount, count } = each.documents;
+      return each !== this.#writer?.segment && 8 * currentCount <= 7 * count;
+    });
+  }
+
+  /** Seals the open segment unless it is small, to free its spare capacity. Not during `put`. */
+  *trim(): Work {
+    const open = this.#writer?.segment;
+    if (open !== undefined && open.byteLength >= trimmedBytesMin) yield* this.#seal(open);
   }
 
   /** Not during `put`, and not before all saved segments are adopted. */

@@ -4,6 +4,7 @@
 // it leaves no trace: it charges no budget of a record, counts as no use of a key, and keeps no
 // value in memory.
 
+import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import { BeyondBudgetError, Budget } from '../../base/budget.js';
 import { codeOf } from '../../base/type-codes.js';
@@ -27,6 +28,8 @@ import { type StoredDocument, StoredHash, StoredJson } from './stored-document.j
 /** Reading a document cannot be paused. These keep it to some 30 ms. */
 const readLimits = { steps: 3_000_000, bytes: 16 * 1024 * 1024 };
 const cachedIdentifiersMax = 4096;
+/** For finding a field of a hash. */
+const lookupSteps = 100;
 
 /** The keys of one database that an index covers. */
 export class DocumentSource {
@@ -42,6 +45,7 @@ export class DocumentSource {
   /** By identifier: the name of a field, or the steps of a path. */
   readonly #names = new Map<Bytes, Buffer>();
   readonly #paths = new Map<Bytes, readonly Step[] | undefined>();
+  #allowance: { steps: number } | undefined;
 
   constructor(keyspace: Keyspace, db: number, { keyType, prefixes }: IndexDefinition) {
     this.keyspace = keyspace;
@@ -52,7 +56,6 @@ export class DocumentSource {
       if (last === undefined || !prefix.startsWith(last)) this.prefixes.push(prefix);
     }
     this.#typeCode = (keyType === 'JSON' ? jsonType : hashType).code;
-    this.#budget.stepsMax = readLimits.steps;
   }
 
   /** The name of a key, if it has the type and one of the prefixes. */
@@ -86,6 +89,17 @@ export class DocumentSource {
     return { key, id: keys.entries.id(entry), version, slot, expiresMs };
   }
 
+  /** The reads of `work` draw on the allowance. If that ends up negative, they were cut short. */
+  within<Result>(allowance: { steps: number }, work: () => Result): Result {
+    assert(allowance.steps <= readLimits.steps, 'An allowance raises the limit of a read');
+    this.#allowance = allowance;
+    try {
+      return work();
+    } finally {
+      this.#allowance = undefined;
+    }
+  }
+
   /**
    * Fields that are due at `timeMs` do not exist. Returns undefined if no field is left, or the key
    * has not arrived completely. Throws `SearchError` if the reading takes too long.
@@ -101,6 +115,7 @@ export class DocumentSource {
     let result: Result | undefined;
     keyspace.stampMs = timeMs;
     keyspace.nowMs = timeMs;
+    this.#budget.stepsMax = this.#allowance?.steps ?? readLimits.steps;
     this.#budget.begin(readLimits.bytes);
     this.#patterns.reset(searchPatternStepsMax(this.#budget));
     try {
@@ -115,6 +130,7 @@ export class DocumentSource {
     } finally {
       keyspace.stampMs = stampMs;
       keyspace.nowMs = nowMs;
+      if (this.#allowance !== undefined) this.#allowance.steps = this.#budget.left.steps;
     }
     return result;
   }
@@ -131,7 +147,10 @@ export class DocumentSource {
     return isPartial ? undefined : new StoredJson(key, text, this.#pathOf);
   }
 
-  readonly #nameOf = (identifier: Bytes): Buffer => cached(this.#names, identifier, bufferOf);
+  readonly #nameOf = (identifier: Bytes): Buffer => {
+    if (this.#allowance !== undefined) this.#budget.spend(lookupSteps);
+    return cached(this.#names, identifier, bufferOf);
+  };
 
   readonly #pathOf = (identifier: Bytes): readonly Step[] | undefined =>
     cached(this.#paths, identifier, () => {

@@ -26,13 +26,13 @@ import {
 } from '../protocol.js';
 import { Abort, type SearchHost } from './host.js';
 import type { Indexer } from './indexer.js';
-import { type Keep, type KeptTotal, KeptValues } from './kept-values.js';
+import { type Keep, KeptValues, type ValueKeeper } from './kept-values.js';
 import type { LocalIndexes } from './local-indexes.js';
 
 export interface QueryEnvironment {
   readonly host: SearchHost;
   readonly indexes: LocalIndexes;
-  readonly kept: KeptTotal;
+  readonly keeper: ValueKeeper;
   readonly isLeader: () => boolean;
   /** An entry was applied, or a query has ended. */
   readonly progress: Signal;
@@ -88,6 +88,7 @@ export class GroupQuery {
   *run(): Task<QueryAnswer> {
     const { host, running, progress } = this.#environment;
     const planned = yield* this.#prepare();
+    assert(!host.isMidTransaction, 'A query would see a part of a transaction');
     const { stampMs, ownedSlots, isHidden } = host;
     const nowMs = Math.max(this.#clockMs, stampMs);
     try {
@@ -202,11 +203,11 @@ export class GroupQuery {
   }
 
   #checkIndexers(): void {
-    const { host, isLeader } = this.#environment;
-    for (const { isStopped, isComplete, backlogCount } of this.#indexers) {
+    const { isLeader } = this.#environment;
+    for (const { isStopped, isComplete, isOutOfMemory, backlogCount } of this.#indexers) {
       const isBehind = !isComplete || backlogCount > backlogLimit;
       if (isStopped || (isBehind && !isLeader())) throw new Abort(askAgain);
-      if (!isComplete && host.isMemoryFull) throw new Abort(memoryFull);
+      if (isOutOfMemory) throw new Abort(memoryFull);
     }
   }
 
@@ -238,7 +239,7 @@ export class GroupQuery {
 
   #keep({ source }: Indexer, timeMs: number): Keep {
     return (load) => {
-      const values = new KeptValues(source, this.#environment.kept, (key, entry) =>
+      const values = new KeptValues(source, this.#environment.keeper, (key, entry) =>
         source.read(key, entry, timeMs, load),
       );
       this.#kept.push(values);

@@ -4,8 +4,11 @@
 // as of one moment, also while writes keep coming, so it closes the backlog as a batch. The keys of
 // a batch are indexed with the values that they had at that moment, and then the query gets its
 // view. So a query waits for the writes before it, and for no later ones.
+//
+// While memory is full, changed keys are only removed from the index. It is then incomplete, and a
+// scan finds the missing keys once there is space again.
 
-import type { Work } from '../../base/work.js';
+import assert from 'node:assert/strict';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import type { Bytes } from '../base/bytes.js';
 import { type Scheduler, Signal, type Task } from '../base/scheduler.js';
@@ -18,7 +21,8 @@ import type { ReplicaGraphs } from '../graph/replica-graphs.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import type { DocumentSource } from './document-source.js';
 import { Extractor } from './extraction.js';
-import { type KeptTotal, KeptValues, TooManyChanges } from './kept-values.js';
+import type { IndexMemory } from './index-memory.js';
+import { KeptValues, TooManyChanges, type ValueKeeper } from './kept-values.js';
 import { KeyScan, keysPerStep } from './key-scan.js';
 import { SavedSegments } from './saved-segments.js';
 
@@ -26,14 +30,13 @@ export interface IndexerOptions {
   readonly scheduler: Scheduler;
   readonly files: SegmentFiles;
   readonly graphs: ReplicaGraphs;
-  readonly kept: KeptTotal;
+  readonly keeper: ValueKeeper;
+  readonly memory: IndexMemory;
   readonly random: () => number;
   /** The time up to which keys have expired. */
   readonly timeMs: () => number;
   /** False: the state is being replaced, or has failed. */
   readonly isReadable: () => boolean;
-  /** Then no backfill goes on. */
-  readonly isMemoryFull: () => boolean;
   /** The backlog or the size of the contents has changed. */
   readonly onProgress: () => void;
   /** The indexer has stopped because of it. */
@@ -62,6 +65,8 @@ const usualKeyBytes = 256;
  */
 const keysPerTurn = 2 * keysPerStep;
 const fullMemoryWaitMs = 200;
+/** A text of different words takes about so many times its length. */
+const growthFactor = 16;
 
 class Stopped extends Error {}
 
@@ -69,9 +74,11 @@ export class Indexer {
   readonly definition: IndexDefinition;
   readonly source: DocumentSource;
   readonly contents: Contents;
-  /** Wakes its sleepers when `isComplete` has become true. */
+  /** Wakes its sleepers when `isComplete` or `isOutOfMemory` has become true. */
   readonly settled = new Signal();
   isStopped = false;
+  /** How many changed keys it has dealt with. */
+  doneCount = 0;
   /** Why it has stopped by itself. */
   failure: string | undefined;
   readonly #options: IndexerOptions;
@@ -84,6 +91,8 @@ export class Indexer {
   #scan: KeyScan | undefined;
   /** The segment whose keys are indexed again so that it can be dropped. */
   #cleaned: { readonly segment: Segment; next: number } | undefined;
+  /** Keys were left out because memory was full. */
+  #lacksKeys = false;
   #isWorking = false;
   /** A document is half written. */
   #isPutting = false;
@@ -109,18 +118,28 @@ export class Indexer {
       onDropped: (segment) => saved.remove(segment),
     });
     this.#scan = this.#newScan(true);
-    this.#loading = saved.load(this.contents, (key) => source.findFacts(key));
+    this.#loading = this.#load(saved);
     this.#wake();
   }
 
   /** All keys that differ from the contents are noted. */
   get isComplete(): boolean {
-    return this.#scan === undefined;
+    return this.#scan === undefined && !this.#lacksKeys;
+  }
+
+  /** It cannot become complete before memory is freed. */
+  get isOutOfMemory(): boolean {
+    return this.#lacksKeys && !this.#options.memory.hasSpace;
+  }
+
+  /** It has forgotten a backlog, and is looking for those keys. */
+  get isRescanning(): boolean {
+    return this.#scan?.isFirst === false && !this.isStopped;
   }
 
   /** From 0 to 1. */
   get progress(): number {
-    return this.#scan?.progress ?? 1;
+    return this.#scan?.progress ?? Number(this.isComplete);
   }
 
   get backlogCount(): number {
@@ -138,13 +157,14 @@ export class Indexer {
 
   /** Calls back with the contents as of now, at once or when they are ready. Needs `isComplete`. */
   requestView(timeMs: number, onView: Batch['onViews'][number]): void {
+    assert(this.isComplete && !this.isStopped, 'An incomplete index is asked for a view');
     const keys = this.#backlog;
     const last = this.#batches.at(-1);
     if (keys.size === 0 && last !== undefined) return void last.onViews.push(onView);
     if (keys.size === 0 && !this.#isPutting) return onView(this.contents.view);
     const values = new KeptValues(
       this.source,
-      this.#options.kept,
+      this.#options.keeper,
       (key, entry) => this.#extractor.extract(key, entry, timeMs),
       (key) => keys.has(key),
     );
@@ -172,6 +192,7 @@ export class Indexer {
     scheduler.startLater(this.#work(), guard, (error) => {
       this.#isWorking = false;
       if (error === undefined) return;
+      this.#loading?.return();
       this.stop();
       if (!(error instanceof Stopped)) {
         this.failure = String(error);
@@ -187,22 +208,24 @@ export class Indexer {
       if (this.#scan === undefined) count += yield* this.#clean(Math.max(count, keysPerTurn));
       // A batch adds old versions of keys, whose later changes may have been forgotten.
       else if (this.#batches.length === 0) count += yield* this.#goOnScanning(this.#scan);
+      if (count === 0 && this.#lacksKeys) count = yield* this.#awaitMemory();
     }
   }
 
   /** These return how much they have done. */
-  *#indexBatch(): Work<number> {
+  *#indexBatch(): Task<number> {
     const { keys, values, onViews } = this.#batches[0]!;
     const count = keys.size;
     try {
       for (const key of keys) {
+        if (this.#needsSpace) yield* this.#makeSpace();
         yield* this.#put(key, values.get(key));
         keys.delete(key);
+        if (this.#lacksKeys) return 1;
       }
     } catch (error) {
       if (!(error instanceof TooManyChanges)) throw error;
-      for (const batch of this.#batches) for (const key of batch.keys) this.note(key);
-      this.#abandonBatches();
+      this.#reopenBatches();
       return 1;
     }
     values.close();
@@ -212,27 +235,32 @@ export class Indexer {
     return 1 + count;
   }
 
-  *#indexBacklog(): Work<number> {
+  *#indexBacklog(): Task<number> {
     const backlog = this.#backlog;
     let count = 0;
     for (const key of backlog) {
+      if (this.#needsSpace) yield* this.#makeSpace();
+      if (backlog !== this.#backlog) break;
       backlog.delete(key);
       yield* this.#put(key, this.#extract(key, this.#options.timeMs()));
-      if (++count === keysPerTurn || backlog !== this.#backlog) break;
+      if (++count === keysPerTurn) break;
     }
     if (this.#backlog.size === 0) this.#longKeyCount = 0;
-    return count + this.#batches.length;
+    return count + this.#batches.length + Math.sign(this.#backlog.size);
   }
 
-  *#clean(countMax: number): Work<number> {
+  *#clean(countMax: number): Task<number> {
     if (this.#cleaned === undefined) {
-      const segment = this.contents.obsoleteSegment;
+      const { contents } = this;
+      const segment = this.#lacksKeys ? contents.wastefulSegment : contents.obsoleteSegment;
       if (segment === undefined) return 0;
       this.#cleaned = { segment, next: 0 };
     }
     const cleaned = this.#cleaned;
     const { documents } = cleaned.segment;
-    for (let count = 0; count < countMax && this.isComplete; cleaned.next++) {
+    for (let count = 0; count < countMax; cleaned.next++) {
+      if (this.#needsSpace) yield* this.#makeSpace();
+      if (this.#scan !== undefined) break;
       if (cleaned.next === documents.count) {
         this.#cleaned = undefined;
         break;
@@ -251,20 +279,40 @@ export class Indexer {
     return 1;
   }
 
+  /** Undefined also while keys are left out. */
   #extract(key: Bytes, timeMs: number): Extract | undefined {
-    const entry = this.source.find(key);
+    const entry = this.#lacksKeys ? -1 : this.source.find(key);
     return entry < 0 ? undefined : this.#extractor.extract(key, entry, timeMs);
   }
 
-  *#put(key: Bytes, extract: Extract | undefined): Work {
-    if (extract === undefined) this.contents.remove(key);
-    else {
+  *#put(key: Bytes, extract: Extract | undefined): Task {
+    assert(!this.#isPutting, 'Two tasks change an index');
+    const { contents } = this;
+    const { memory, onProgress } = this.#options;
+    if (extract === undefined || memory.isFull) {
+      contents.remove(key);
+      if (extract !== undefined) this.#onKeyLeftOut();
+    } else {
+      const [bytesBefore, reservedBytes] = [contents.byteLength, growthFactor * extract.byteLength];
       this.#isPutting = true;
-      yield* this.contents.put(extract);
+      memory.reservedBytes += reservedBytes;
+      try {
+        yield* contents.put(extract);
+      } finally {
+        memory.reservedBytes -= reservedBytes;
+      }
       this.#isPutting = false;
+      memory.noteGrowth(contents.byteLength - bytesBefore);
     }
-    this.#options.onProgress();
+    this.doneCount++;
+    onProgress();
     yield;
+  }
+
+  /** Their queries have to be asked again. */
+  #reopenBatches(): void {
+    for (const batch of this.#batches) for (const key of batch.keys) this.note(key);
+    this.#abandonBatches();
   }
 
   #abandonBatches(): void {
@@ -274,13 +322,58 @@ export class Indexer {
     }
   }
 
+  // ---------------------------------------------------------------------------- memory
+
+  get #needsSpace(): boolean {
+    const { memory } = this.#options;
+    return !this.#lacksKeys && (memory.isFull || memory.isReserved);
+  }
+
+  *#makeSpace(): Task {
+    const { memory } = this.#options;
+    if (memory.isFull) {
+      yield* this.contents.trim();
+      memory.recount();
+    }
+    yield* memory.awaitReservations();
+  }
+
+  #onKeyLeftOut(): void {
+    this.#lacksKeys = true;
+    this.#reopenBatches();
+    this.settled.wakeAll();
+  }
+
+  *#awaitMemory(): Task<number> {
+    const { memory, scheduler } = this.#options;
+    if (memory.hasSpace) {
+      this.#lacksKeys = false;
+      // Every key that has changed is removed from the contents, or is still in the backlog.
+      this.#scan ??= this.#newScan(true);
+    } else {
+      this.settled.wakeAll();
+      yield scheduler.sleep(fullMemoryWaitMs);
+    }
+    return 1;
+  }
+
   // ---------------------------------------------------------------------------- scans
 
   /** A scan finds the keys instead. */
   forgetBacklog(): void {
+    if (this.isStopped || this.#scan?.findsAll === true) return;
     this.#backlog = new Set();
     this.#longKeyCount = 0;
     this.#scan = this.#newScan(false);
+    this.#wake();
+  }
+
+  *#load(saved: SavedSegments): Task {
+    const { memory } = this.#options;
+    // Loading would delete the files that do not fit.
+    this.#lacksKeys ||= memory.isFull;
+    while (this.#lacksKeys) yield* this.#awaitMemory();
+    yield* saved.load(this.contents, memory, (key) => this.source.findFacts(key));
   }
 
   #newScan(isFirst: boolean): KeyScan {
@@ -288,10 +381,6 @@ export class Indexer {
   }
 
   *#goOnScanning(scan: KeyScan): Task<number> {
-    if (this.#options.isMemoryFull()) {
-      if (this.backlogCount === 0) yield this.#options.scheduler.sleep(fullMemoryWaitMs);
-      return 1;
-    }
     const step = (this.#loading ?? scan.steps).next();
     if (step.done === true && this.#loading !== undefined) this.#loading = undefined;
     else if (step.done === true && scan === this.#scan) {

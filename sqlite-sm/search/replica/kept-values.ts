@@ -1,11 +1,17 @@
 // Reads keys as they were at one moment, while writes go on: just before a key changes, what its
 // reader needs of it is copied.
+//
+// That happens while an entry is applied, so all readers share a small budget for each entry. Once
+// it is spent, keys change without being copied, and a reader fails if it asks for one of them.
 
+import assert from 'node:assert/strict';
+import { stringType } from '../../base/type-codes.js';
 import type { KeyObserver, Keys } from '../../memory/keys.js';
 import { isFatal } from '../../storage/error-kinds.js';
 import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
 import type { DocumentSource } from './document-source.js';
+import type { SearchHost } from './host.js';
 import type { StoredDocument } from './stored-document.js';
 
 export interface Sized {
@@ -17,15 +23,18 @@ export type Keep = <Value extends Sized>(
   load: (document: StoredDocument) => Value,
 ) => (key: Bytes) => Value;
 
-/** What all readers of a replica keep together. */
-export interface KeptTotal {
-  bytes: number;
-}
-
 const keptBytesMax = 64 * 1024 * 1024;
 const totalBytesMax = 2 * keptBytesMax;
 /** Of the objects for one key, roughly. */
 const keyBytes = 256;
+
+/** In the steps of `Budget`: about 10 ms. */
+const entryStepsMax = 1_000_000;
+const stepsPerMs = 100_000;
+/** For each reader that is told of a change, and for each copy besides what it reads. */
+const visitSteps = 20;
+const copySteps = 200;
+const nameBytesPerStep = 8;
 
 export class TooManyChanges extends SearchError {
   constructor() {
@@ -33,48 +42,31 @@ export class TooManyChanges extends SearchError {
   }
 }
 
-export class KeptValues<Value extends Sized> implements KeyObserver {
-  readonly #source: DocumentSource;
-  readonly #total: KeptTotal;
-  readonly #load: (key: Bytes, entry: number) => Value | undefined;
-  readonly #isWanted: ((key: Bytes) => boolean) | undefined;
-  /** Keys with higher ids did not exist at the moment. */
-  readonly #lastId: number;
-  readonly #kept = new Map<Bytes, Value | Error | undefined>();
-  #keptBytes = 0;
-  #hasOverflowed = false;
+/** Tells readers of changes, and limits the time and memory that they take together. */
+export class ValueKeeper implements KeyObserver {
+  byteLength = 0;
+  /** What the present entry may still spend. Negative: nothing more is copied. */
+  steps = entryStepsMax;
+  /** Rises whenever a key changes that some reader may not have copied. */
+  missCount = 0;
+  readonly monotonicMs: () => number;
+  readonly #host: SearchHost;
+  readonly #readers = new Set<KeyObserver>();
+  #appliedIndex = -1;
 
-  /** The moment is now, between two commands. `close` must follow. */
-  constructor(
-    source: DocumentSource,
-    total: KeptTotal,
-    load: (key: Bytes, entry: number) => Value | undefined,
-    isWanted?: (key: Bytes) => boolean,
-  ) {
-    this.#source = source;
-    this.#total = total;
-    this.#load = load;
-    this.#isWanted = isWanted;
-    this.#lastId = source.keyspace.numbers.last;
-    source.keyspace.changes.observers.add(this);
+  constructor(host: SearchHost, monotonicMs: () => number) {
+    this.#host = host;
+    this.monotonicMs = monotonicMs;
   }
 
-  /** Undefined if the key did not exist. Throws what `load` throws, and `TooManyChanges`. */
-  get(key: Bytes): Value | undefined {
-    if (this.#hasOverflowed) throw new TooManyChanges();
-    if (this.#kept.size > 0 && this.#kept.has(key)) {
-      const kept = this.#kept.get(key);
-      if (kept instanceof Error) throw kept;
-      return kept;
-    }
-    const entry = this.#source.find(key);
-    return entry >= 0 && this.#existed(entry) ? this.#load(key, entry) : undefined;
+  add(reader: KeyObserver): void {
+    this.#readers.add(reader);
+    this.#host.keyspace.changes.observers.add(this);
   }
 
-  close(): void {
-    this.#source.keyspace.changes.observers.delete(this);
-    this.#kept.clear();
-    this.#count(-this.#keptBytes);
+  remove(reader: KeyObserver): void {
+    this.#readers.delete(reader);
+    if (this.#readers.size === 0) this.#host.keyspace.changes.observers.delete(this);
   }
 
   onEdit(keys: Keys, entry: number): void {
@@ -82,26 +74,106 @@ export class KeptValues<Value extends Sized> implements KeyObserver {
   }
 
   onChange(keys: Keys, entry: number): void {
-    if (keys !== this.#source.keys || !this.#existed(entry)) return;
+    if (keys.type(entry) === stringType) return;
+    const { appliedIndex } = this.#host;
+    if (appliedIndex !== this.#appliedIndex) this.steps = entryStepsMax;
+    this.#appliedIndex = appliedIndex;
+    for (const reader of this.#readers) {
+      this.steps -= visitSteps;
+      if (this.steps < 0) break;
+      reader.onChange(keys, entry);
+    }
+    if (this.steps < 0) this.missCount++;
+  }
+}
+
+export class KeptValues<Value extends Sized> implements KeyObserver {
+  readonly #source: DocumentSource;
+  readonly #keeper: ValueKeeper;
+  readonly #load: (key: Bytes, entry: number) => Value | undefined;
+  readonly #isWanted: ((key: Bytes) => boolean) | undefined;
+  /** Higher ids and versions were drawn after the moment. */
+  readonly #lastNumber: number;
+  readonly #missCount: number;
+  readonly #kept = new Map<Bytes, Value | Error | undefined>();
+  #keptBytes = 0;
+  #hasOverflowed = false;
+  #isClosed = false;
+
+  /** The moment is now, between two commands. `close` must follow. */
+  constructor(
+    source: DocumentSource,
+    keeper: ValueKeeper,
+    load: (key: Bytes, entry: number) => Value | undefined,
+    isWanted?: (key: Bytes) => boolean,
+  ) {
+    assert(source.keyspace.undo.isEmpty, 'A search begins in the middle of a command');
+    this.#source = source;
+    this.#keeper = keeper;
+    this.#load = load;
+    this.#isWanted = isWanted;
+    this.#lastNumber = source.keyspace.numbers.last;
+    this.#missCount = keeper.missCount;
+    keeper.add(this);
+  }
+
+  /** Undefined if the key did not exist. Throws what `load` throws, and `TooManyChanges`. */
+  get(key: Bytes): Value | undefined {
+    if (this.#hasOverflowed) throw new TooManyChanges();
+    assert(!this.#isClosed, 'A kept value is read after its reader has ended');
+    if (this.#kept.size > 0 && this.#kept.has(key)) {
+      const kept = this.#kept.get(key);
+      if (kept instanceof Error) throw kept;
+      return kept;
+    }
+    const entry = this.#source.find(key);
+    if (entry >= 0 && this.#isOfMoment(entry)) return this.#load(key, entry);
+    if (this.#hasMissed) throw new TooManyChanges();
+    return undefined;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#keeper.remove(this);
+    this.#kept.clear();
+    this.#count(-this.#keptBytes);
+  }
+
+  onChange(keys: Keys, entry: number): void {
+    if (keys !== this.#source.keys || !this.#isOfMoment(entry)) return;
+    const keeper = this.#keeper;
+    const nameSteps = keys.blocks.view(entry).nameLength / nameBytesPerStep;
+    keeper.steps -= nameSteps + this.#source.prefixes.length;
     const key = this.#source.keyOf(entry);
     if (key === undefined || this.#kept.has(key) || this.#isWanted?.(key) === false) return;
-    if (this.#total.bytes > totalBytesMax) return this.#overflow();
+    if (keeper.byteLength > totalBytesMax) return this.#overflow();
+    const [stepsBefore, startMs] = [keeper.steps, keeper.monotonicMs()];
+    const value = this.#source.within(keeper, () => this.#copy(key, entry));
+    // The budget has ended the reading, so the result is not that of the document.
+    if (keeper.steps < 0) return;
+    const byteLength = value instanceof Error ? 0 : (value?.byteLength ?? 0);
+    // The clock covers what has no price, such as the disk. One pause of the process or its garbage
+    // collector must not spend the whole budget.
+    const timedSteps = Math.min((keeper.monotonicMs() - startMs) * stepsPerMs, entryStepsMax / 3);
+    keeper.steps = Math.min(keeper.steps - copySteps, stepsBefore - timedSteps);
+    this.#kept.set(key, value);
+    this.#count(byteLength + keyBytes + key.length);
+    if (this.#keptBytes > keptBytesMax) this.#overflow();
+  }
+
+  #copy(key: Bytes, entry: number): Value | Error | undefined {
     try {
-      const value = this.#load(key, entry);
-      this.#kept.set(key, value);
-      this.#count(value?.byteLength ?? 0);
+      return this.#load(key, entry);
     } catch (error) {
       // Any other error would fail the command that is being applied, on this replica alone.
       if (isFatal(error)) throw error;
-      this.#kept.set(key, error as Error);
+      return error as Error;
     }
-    this.#count(keyBytes + key.length);
-    if (this.#keptBytes > keptBytesMax) this.#overflow();
   }
 
   #count(bytes: number): void {
     this.#keptBytes += bytes;
-    this.#total.bytes += bytes;
+    this.#keeper.byteLength += bytes;
   }
 
   #overflow(): void {
@@ -109,7 +181,14 @@ export class KeptValues<Value extends Sized> implements KeyObserver {
     this.close();
   }
 
-  #existed(entry: number): boolean {
-    return this.#source.keys.entries.id(entry) <= this.#lastId;
+  get #hasMissed(): boolean {
+    return this.#keeper.missCount !== this.#missCount;
+  }
+
+  /** For a key that was not copied: whether it had this value at the moment. */
+  #isOfMoment(entry: number): boolean {
+    const { entries } = this.#source.keys;
+    if (entries.id(entry) > this.#lastNumber) return false;
+    return !this.#hasMissed || entries.version(entry) <= this.#lastNumber;
   }
 }

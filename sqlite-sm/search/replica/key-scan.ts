@@ -13,11 +13,11 @@ export class KeyScan {
   readonly #source: DocumentSource;
   readonly #contents: Contents;
   readonly #note: (key: Bytes) => void;
-  readonly #isFirst: boolean;
+  readonly isFirst: boolean;
   #visitedCount = 0;
   #hasBegun = false;
 
-  /** `isFirst`: the contents have only saved documents, which were checked as they were loaded. */
+  /** `isFirst`: the contents may lack keys, but have no outdated one that is not noted. */
   constructor(
     source: DocumentSource,
     contents: Contents,
@@ -27,7 +27,7 @@ export class KeyScan {
     this.#source = source;
     this.#contents = contents;
     this.#note = note;
-    this.#isFirst = isFirst;
+    this.isFirst = isFirst;
     this.steps = this.#run();
   }
 
@@ -38,12 +38,12 @@ export class KeyScan {
 
   /** It will find a key that changes now. */
   get findsAll(): boolean {
-    return !this.#isFirst && !this.#hasBegun;
+    return !this.isFirst && !this.#hasBegun;
   }
 
   *#run(): Work {
     this.#hasBegun = true;
-    if (!this.#isFirst) yield* this.#checkDocuments();
+    if (!this.isFirst) yield* this.#checkDocuments();
     yield* this.#checkKeys();
   }
 

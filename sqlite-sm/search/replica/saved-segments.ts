@@ -3,9 +3,12 @@
 import type { Bytes } from '../base/bytes.js';
 import { awaited, type Task } from '../base/scheduler.js';
 import type { SegmentFiles } from '../base/segment-files.js';
-import type { Contents } from '../contents/contents.js';
+import { type Contents, segmentBytesMax } from '../contents/contents.js';
 import type { KeyFacts } from '../contents/document-table.js';
 import { Segment } from '../contents/segment.js';
+import type { IndexMemory } from './index-memory.js';
+
+type FactsOf = (key: Bytes) => KeyFacts | undefined;
 
 export class SavedSegments {
   readonly #indexId: string;
@@ -31,24 +34,34 @@ export class SavedSegments {
     this.#names.delete(segment);
   }
 
-  /** Those of an earlier run, or from before a snapshot was installed. */
-  *load(contents: Contents, factsOf: (key: Bytes) => KeyFacts | undefined): Task {
+  /** Those of an earlier run, or from before a snapshot was installed, as far as they fit. */
+  *load(contents: Contents, memory: IndexMemory, factsOf: FactsOf): Task {
     yield* contents.graphs.load();
     const files = this.#files;
     const names = yield* awaited<readonly string[]>((done) => files.list(this.#indexId, done));
     // Those with a dot belong to graphs.
     const own = new Set(this.#names.values());
     for (const name of names.filter((each) => !own.has(each) && !each.includes('.'))) {
-      const parts = yield* awaited<readonly Uint8Array[] | undefined>((done) =>
-        files.read(name, done),
-      );
-      const segment = parts && Segment.from(contents.definition, parts, contents.graphs);
-      if (segment === undefined) {
-        files.remove(name);
-        continue;
+      yield* memory.awaitReservations();
+      memory.reservedBytes += segmentBytesMax;
+      try {
+        if (memory.isFull) files.remove(name);
+        else yield* this.#adopt(name, contents, factsOf);
+      } finally {
+        memory.reservedBytes -= segmentBytesMax;
       }
-      this.#names.set(segment, name);
-      yield* contents.adopt(segment, factsOf);
+      memory.recount();
     }
+  }
+
+  *#adopt(name: string, contents: Contents, factsOf: FactsOf): Task {
+    const files = this.#files;
+    const parts = yield* awaited<readonly Uint8Array[] | undefined>((done) =>
+      files.read(name, done),
+    );
+    const segment = parts && Segment.from(contents.definition, parts, contents.graphs);
+    if (segment === undefined) return files.remove(name);
+    this.#names.set(segment, name);
+    yield* contents.adopt(segment, factsOf);
   }
 }

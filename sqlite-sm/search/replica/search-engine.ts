@@ -12,7 +12,9 @@ import { Cursors } from './cursors.js';
 import { deleteDocuments, type Propose } from './deletion.js';
 import { backlogLimit, GroupQuery, type QueryEnvironment } from './group-query.js';
 import { Abort, type SearchHost } from './host.js';
+import { IndexMemory } from './index-memory.js';
 import type { IndexerOptions } from './indexer.js';
+import { ValueKeeper } from './kept-values.js';
 import { LocalIndexes } from './local-indexes.js';
 import { SetGraphs } from './set-graphs.js';
 import type { SearchStatistics } from './statistics.js';
@@ -50,6 +52,7 @@ export class SearchEngine {
   readonly #graphs: ReplicaGraphs;
   readonly #sets: SetGraphs;
   readonly #cursors: Cursors;
+  readonly #memory: IndexMemory;
   readonly #environment: QueryEnvironment;
   /** By token: whether a query was cancelled. */
   readonly #cancellations = new Map<string, boolean>();
@@ -63,24 +66,25 @@ export class SearchEngine {
     this.#options = options;
     this.#scheduler = new Scheduler(options);
     this.#cursors = new Cursors(options.timers, () => this.#updateSoon());
-    const kept = { bytes: 0 };
+    this.#memory = new IndexMemory(host, this.#scheduler, () => this.#byteLength);
     this.#graphs = new ReplicaGraphs({ ...options, scheduler: this.#scheduler });
-    this.#sets = new SetGraphs(host, this.#graphs, () => this.#updateSoon());
-    this.#indexes = new LocalIndexes({
+    this.#sets = new SetGraphs(host, this.#graphs, this.#memory, () => this.#updateSoon());
+    this.#indexes = new LocalIndexes(host, {
       ...options,
-      kept,
+      // Expensive queries must not spend the budget that all views depend on.
+      keeper: new ValueKeeper(host, options.monotonicMs),
       graphs: this.#graphs,
       scheduler: this.#scheduler,
       timeMs: () => host.stampMs,
       isReadable: () => host.isReadable,
-      isMemoryFull: () => host.isMemoryFull,
+      memory: this.#memory,
       onProgress: () => this.#updateSoon(),
       onError: (error) => this.#onError(error),
     });
     this.#environment = {
       host,
       indexes: this.#indexes,
-      kept,
+      keeper: new ValueKeeper(host, options.monotonicMs),
       isLeader: options.isLeader,
       progress: new Signal(),
       running: new Set(),
@@ -98,7 +102,7 @@ export class SearchEngine {
       documentCount: sum(({ contents }) => contents.view.indexedCount),
       failureCount: sum(({ contents }) => contents.view.failedCount),
       backlogCount: sum(({ backlogCount }) => backlogCount),
-      byteLength: sum(({ contents }) => contents.byteLength) + this.#otherBytes,
+      byteLength: this.#byteLength,
       cursorCount: this.#cursors.count,
       queryCount: this.#queryCount,
       runningCount: this.#environment.running.size,
@@ -167,8 +171,10 @@ export class SearchEngine {
     this.#scheduler.stop();
   }
 
-  get #otherBytes(): number {
-    return this.#cursors.byteLength + this.#sets.byteLength;
+  get #byteLength(): number {
+    let bytes = this.#cursors.byteLength + this.#sets.byteLength;
+    for (const { contents } of this.#indexes.indexers.values()) bytes += contents.byteLength;
+    return bytes;
   }
 
   *#query(query: GroupQuery, token: string): Task<Reply> {
@@ -243,12 +249,9 @@ export class SearchEngine {
     this.#isUpdateDue = true;
     this.#options.timers.atTurnEnd(() => {
       this.#isUpdateDue = false;
-      let [bytes, backlog] = [this.#otherBytes, 0];
-      for (const { contents, backlogCount } of this.#indexes.indexers.values()) {
-        bytes += contents.byteLength;
-        backlog += backlogCount;
-      }
-      this.#host.setIndexBytes(bytes);
+      this.#memory.recount();
+      let backlog = 0;
+      for (const { backlogCount } of this.#indexes.indexers.values()) backlog += backlogCount;
       const wasHeld = this.holdsWrites;
       this.holdsWrites = backlog > backlogLimit;
       if (wasHeld && !this.holdsWrites) this.#options.onSpace();

@@ -6,6 +6,7 @@ import type { Task } from '../base/scheduler.js';
 import type { SegmentFiles } from '../base/segment-files.js';
 import type { ReplicaGraphs } from '../graph/replica-graphs.js';
 import type { SearchHost } from './host.js';
+import type { IndexMemory } from './index-memory.js';
 import { SetIndexer } from './set-indexer.js';
 
 /** What is added meanwhile is scanned. */
@@ -27,15 +28,22 @@ function idOf(collection: number): string {
 export class SetGraphs {
   readonly #host: SearchHost;
   readonly #graphs: ReplicaGraphs;
+  readonly #memory: IndexMemory;
   readonly #onProgress: () => void;
   readonly #indexers = new Map<IndexedVectors, SetIndexer>();
   #isRunning = false;
   #isDue = false;
 
   /** `onProgress`: `byteLength` may have changed. */
-  constructor(host: SearchHost, graphs: ReplicaGraphs, onProgress: () => void) {
+  constructor(
+    host: SearchHost,
+    graphs: ReplicaGraphs,
+    memory: IndexMemory,
+    onProgress: () => void,
+  ) {
     this.#host = host;
     this.#graphs = graphs;
+    this.#memory = memory;
     this.#onProgress = onProgress;
   }
 
@@ -103,6 +111,7 @@ export class SetGraphs {
           idOf(number),
           this.#host,
           this.#graphs,
+          this.#memory,
           this.#onProgress,
         );
         this.#indexers.set(rows, indexer);

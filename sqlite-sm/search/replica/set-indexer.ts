@@ -20,6 +20,7 @@ import { GraphSlot, graphVectorsMin, type ReplicaGraphs } from '../graph/replica
 import { defaultEf, searchGraphs } from '../graph/search.js';
 import type { Decoded } from '../vectors/distances.js';
 import type { SearchHost } from './host.js';
+import type { IndexMemory } from './index-memory.js';
 import { SetCollector } from './set-collector.js';
 
 /** Finding the removed elements takes a pass over all. */
@@ -41,6 +42,7 @@ export class SetIndexer {
   readonly #view: VectorSetView;
   readonly #host: SearchHost;
   readonly #graphs: ReplicaGraphs;
+  readonly #memory: IndexMemory;
   readonly #slot: GraphSlot;
   readonly #onProgress: () => void;
   /** So many elements are read between two yields. */
@@ -60,12 +62,14 @@ export class SetIndexer {
     id: string,
     host: SearchHost,
     graphs: ReplicaGraphs,
+    memory: IndexMemory,
     onProgress: () => void,
   ) {
     this.#rows = rows;
     this.#view = VectorSetView.of(rows);
     this.#host = host;
     this.#graphs = graphs;
+    this.#memory = memory;
     this.#onProgress = onProgress;
     const { dimensions, m: linkCount, ef: buildWidth } = this.#view.shape;
     this.#slot = new GraphSlot(graphs, `${id}-0`, {
@@ -151,7 +155,8 @@ export class SetIndexer {
     const { index } = this.#slot;
     if (index === undefined)
       return this.#slot.isWorth(this.#view.count) && !this.#host.isMemoryFull;
-    return this.#lastNumber < this.#rows.lastNumber || this.#hasManyStale(index);
+    const mayGrow = this.#lastNumber < this.#rows.lastNumber && !this.#memory.isFull;
+    return mayGrow || this.#hasManyStale(index);
   }
 
   #hasManyStale({ owners }: GraphIndex): boolean {
@@ -166,9 +171,9 @@ export class SetIndexer {
       if (slot.index === undefined) yield* slot.create(() => this.#sample());
       const { index } = slot;
       if (index === undefined) break;
-      yield* this.#addNew(index);
+      const isComplete = yield* this.#addNew(index);
       if (this.#hasManyStale(index)) yield* this.#removeStale(index);
-      slot.build(true);
+      slot.build(isComplete);
       if (!slot.isOversized) continue;
       this.#lastNumber = 0;
       this.#owners.fill(0);
@@ -177,11 +182,12 @@ export class SetIndexer {
     this.#isWorking = false;
   }
 
-  /** Up to the element that is the last one now. */
-  *#addNew(index: GraphIndex): Task {
+  /** Up to the element that is the last one now. Returns false if memory is full before. */
+  *#addNew(index: GraphIndex): Task<boolean> {
     const { lastNumber } = this.#rows;
     for (let left = 0; left === 0; ) {
       yield* this.#pause();
+      if (this.#memory.isFull) return false;
       left = this.#step;
       const from = Math.max(this.#lastNumber, headRowCount(this.#view.shape)) + 1;
       this.#rows.walkPlaces(from, (element, place) => {
@@ -191,6 +197,7 @@ export class SetIndexer {
       });
       this.#onProgress();
     }
+    return true;
   }
 
   #add(index: GraphIndex, element: Element, place: number): void {

@@ -3,6 +3,9 @@
 //
 // A search is abandoned without notice when its client leaves. So the copies are held weakly here,
 // and one that nobody reads is taken from its searches when another search needs its place.
+//
+// A write duplicates the slab that it changes, so a few hundred writes can duplicate a whole set.
+// Beyond a limit, the searches lose their copies instead.
 
 import type { Work } from '../../base/work.js';
 import type { IndexedVectors } from './view.js';
@@ -10,6 +13,15 @@ import type { IndexedVectors } from './view.js';
 const keptCopiesMax = 4;
 /** Long reads take turns, so a search that is still wanted gets a slice whenever another does. */
 const idleTurnsMax = 100;
+/** For all sets of the thread, between two slices of searches. It takes about 20 ms. */
+const duplicatedBytesMax = 32 * 1024 * 1024;
+
+let duplicatedBytes = 0;
+
+/** A search gets a slice, so the writes before it are complete. */
+export function onSearchSlice(): void {
+  duplicatedBytes = 0;
+}
 
 export interface CopyReader {
   /** It must forget all that refers to its copy. */
@@ -57,14 +69,21 @@ export class KeptCopies {
         yield;
       }
       for (const [copy, sliceCount] of before) {
-        if (copy.sliceCount > sliceCount) continue;
-        for (const reader of copy.readers) reader.onCopyLost();
-        copy.readers.clear();
+        if (copy.sliceCount === sliceCount) revoke(copy);
       }
     }
   }
 
   readonly #isCurrent = (copy: KeptCopy): boolean => copy.writeCount === this.#rows.writeCount;
+
+  readonly #keepsCopies = (slabBytes: number): boolean => {
+    const copies = this.#inUse();
+    if (copies.length === 0) return false;
+    duplicatedBytes += slabBytes;
+    if (duplicatedBytes <= duplicatedBytesMax) return true;
+    for (const copy of copies) revoke(copy);
+    return false;
+  };
 
   get #isFull(): boolean {
     const copies = this.#inUse();
@@ -79,8 +98,14 @@ export class KeptCopies {
   #add(): KeptCopy {
     const { writeCount } = this.#rows;
     const readers = new Set<CopyReader>();
-    const copy = { rows: this.#rows.copy(), writeCount, readers, sliceCount: 0 };
+    const rows = this.#rows.copyRevocably(this.#keepsCopies);
+    const copy = { rows, writeCount, readers, sliceCount: 0 };
     this.#copies.push(new WeakRef(copy));
     return copy;
   }
+}
+
+function revoke({ readers }: KeptCopy): void {
+  for (const reader of readers) reader.onCopyLost();
+  readers.clear();
 }

@@ -138,6 +138,13 @@ describe('DEBUG DIGEST', () => {
     assert.equal(digest, `+${'0'.repeat(40)}`);
   });
 
+  it('begins anew instead of making one command read many values', () => {
+    const keys = Array.from({ length: 400 }, (_, at) => `key ${at}`);
+    for (const key of keys) run('SETRANGE', key, '60000', 'end');
+    const digest = digestOf(harness().machine, () => void run('DEL', ...keys));
+    assert.equal(digest, `+${'0'.repeat(40)}`);
+  });
+
   it('is no part of an entry', () => {
     const refusal = '-ERR DEBUG DIGEST is not possible here';
     assert.equal(run('debug|digest', 'digest'), refusal);

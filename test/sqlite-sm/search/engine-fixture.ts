@@ -39,6 +39,7 @@ export class EngineHarness extends MachineHarness {
   monotonicMs = 0;
   readonly files = new MemorySegments((callback) => this.#turnEnds.push(callback));
   readonly #options: Partial<SearchEngineOptions>;
+  readonly #ofMachine: Partial<MachineOptions>;
   readonly #random = seededRandom(1);
   readonly #timers = new Set<{ readonly dueMs: number; readonly callback: () => void }>();
   #turnEnds: (() => void)[] = [];
@@ -51,6 +52,7 @@ export class EngineHarness extends MachineHarness {
   ) {
     super(ofMachine);
     this.#options = options;
+    this.#ofMachine = ofMachine;
     assert.equal(this.run(...raiseVersionArgs(applyVersion)), applyVersion);
     this.#openEngine();
   }
@@ -59,7 +61,7 @@ export class EngineHarness extends MachineHarness {
   restart(): void {
     this.engine.stop();
     this.#turnEnds = [];
-    this.reopen();
+    this.reopen(this.#ofMachine);
     this.#openEngine();
   }
 

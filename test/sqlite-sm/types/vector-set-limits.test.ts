@@ -71,6 +71,30 @@ describe('Large vector sets', () => {
       assert.deepEqual(finishAll(reads.slice(0, 4)), [5, 5, 5, 5]);
     });
 
+    it('take the copies that writes would duplicate much for, but none of a key [slow]', () => {
+      const rewrite = (mark: string, step: number) => {
+        const attributes = `{"n":1,"${mark}":"${'x'.repeat(60_000)}"}`;
+        const names = Array.from({ length: count / step }, (_, at) => `e${at * step}`);
+        harness().runBatch(names.map((name) => ['VSETATTR', 'k', name, attributes]));
+      };
+      rewrite('a', 1);
+      run('COPY k other');
+      const ofShared = begin();
+      rewrite('b', 10);
+      run('VREM k e1');
+      assert.deepEqual(finishAll([ofShared]), [0]);
+      for (let at = 0; at < count; at += 10) {
+        assert.match(String(run(`VGETATTR other e${at}`)).slice(0, 12), /"a"/);
+      }
+      const restarted = begin();
+      rewrite('c', 10);
+      run('VREM k e2');
+      assert.deepEqual(finishAll([restarted]), [2]);
+      const failing = begin();
+      const replies = ['d', 'e', 'f'].map((mark) => [rewrite(mark, 10), slice(failing)][1]);
+      assert.match(String(show((replies[2] ?? null) as Reply)), /^-TRYAGAIN Too many elements/);
+    });
+
     it('limit the steps of all slices together', () => {
       const { steps } = recordLimits;
       let reply: Reply | undefined;

@@ -9,7 +9,7 @@ import { finish, type Work } from '../../../base/work.js';
 import { SlicedRead } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { type SetGraph, setGraphs } from '../graph.js';
-import { type CopyReader, KeptCopies, type KeptCopy } from '../kept-copies.js';
+import { type CopyReader, KeptCopies, type KeptCopy, onSearchSlice } from '../kept-copies.js';
 import { QueryError } from '../query-error.js';
 import { type VectorSet, vectorSetType } from '../vector-set.js';
 import { IndexedVectors } from '../view.js';
@@ -32,6 +32,9 @@ export type Prepared = (graph?: SetGraph) => Work<Reply>;
 /** A `Work` yields after half a millisecond, or ten times that before V8 has optimized it. */
 const yieldsPerSlice = 4;
 const tooLong = errorReply('ERR the search takes too long');
+/** A search that loses its copy begins anew, but not without end. */
+const lostCopiesMax = 2;
+const tooManyChanges = errorReply('TRYAGAIN Too many elements have changed while the search ran');
 
 function replyOfError(error: unknown): Reply {
   if (error instanceof QueryError) return errorReply(`ERR ${error.message}`);
@@ -55,6 +58,7 @@ export class SearchRead extends SlicedRead implements CopyReader {
   #work: Work<Reply> | undefined;
   #copy: KeptCopy | undefined;
   #waiting: Work | undefined;
+  #lostCopyCount = 0;
   /** All slices together get the steps of one command. */
   #stepsLeft = recordLimits.steps;
 
@@ -70,6 +74,8 @@ export class SearchRead extends SlicedRead implements CopyReader {
 
   override step(keyspace: Keyspace): Reply | undefined {
     if (this.isInTransaction) return this.#search.run(keyspace, this.#args);
+    if (this.#lostCopyCount > lostCopiesMax) return tooManyChanges;
+    onSearchSlice();
     if (this.#waiting?.next().done === false) return undefined;
     this.#waiting = undefined;
     const { left } = keyspace.budget;
@@ -89,6 +95,7 @@ export class SearchRead extends SlicedRead implements CopyReader {
   }
 
   onCopyLost(): void {
+    this.#lostCopyCount++;
     this.#work = undefined;
     this.#copy = undefined;
   }

@@ -185,6 +185,11 @@ describe('A query in a group', () => {
       return harness;
     }
 
+    /** One entry may copy less than these limits. */
+    function overwrite(harness: EngineHarness, documentCount: number): void {
+      for (let at = 0; at < documentCount; at++) harness.run('HSET', `doc:${at}`, 'n', '1');
+    }
+
     it('returns at most 16 MiB of one, but finds it', () => {
       const harness = withLarge(1, 17 * mebibyte);
       assert.match(String(harness.query(...search)), /^-Reading the document doc:0 takes too much/);
@@ -199,7 +204,7 @@ describe('A query in a group', () => {
       );
       const asked = harness.ask([...search, 'LIMIT', '0', '1']);
       awaitMoment(harness);
-      fill(harness, 5);
+      overwrite(harness, 5);
       harness.settle();
       assert.match(String(asked.reply), /^-TRYAGAIN Too many documents have changed/);
     });
@@ -214,13 +219,13 @@ describe('A query in a group', () => {
     });
 
     it('limits what all searches keep together, and frees it', () => {
-      const harness = withLarge(1, 15 * mebibyte);
+      const harness = withLarge(15, mebibyte);
       harness.run('HSET', 'doc:!', 'n', '1');
       const errorsAfterWrite = (searchCount: number) => {
         const ofSmall = [...search, 'LIMIT', '0', '1'];
         const served = serveCalls(harness, new Array(searchCount).fill(ofSmall));
         awaitMoment(harness);
-        fill(harness, 1);
+        overwrite(harness, 15);
         harness.settle();
         return errorsOf(served);
       };
