@@ -2,7 +2,11 @@
 // Those of index.ts are public as `holt/sqlite-sm`, and must keep working.
 
 export * from './index.js';
+export { usablePrefixes } from './keyspace/command-api/permissions.js';
 export { dependsOnModuleVersion } from './redis-interop/import/replicated-commands.js';
+export { type CursorScope, noPermission } from './search/protocol.js';
+export { PrefixTree } from './search/replica/prefix-tree.js';
+export type { WriteLimit } from './search/replica/write-pace.js';
 // Takes the place of the class in index.ts, which adds deprecated members.
 export { SqliteStateMachine } from './state-machine.js';
 export { definitionOfModuleValue } from './types/registry.js';

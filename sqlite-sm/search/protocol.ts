@@ -29,6 +29,8 @@ export type SearchRequest =
       readonly count: number | undefined;
       /** A request that a link repeats gets the same page. */
       readonly token: string;
+      /** If the cursor has a scope, the answer is only the JSON of that. Older groups ignore it. */
+      readonly asksForScope?: boolean;
     }
   | { readonly kind: 'dropCursor'; readonly id: number; readonly user: string };
 
@@ -46,6 +48,8 @@ export interface QueryRequest {
     /** No other group is asked, so this one needs no counts, and sends only the page. */
     readonly isAlone: boolean;
     readonly counts?: TermCounts | undefined;
+    /** The user's `usablePrefixes`, unless it may read everything. Older groups ignore it. */
+    readonly readable?: readonly (readonly Bytes[])[] | undefined;
   }[];
   /** For MULTI: a transaction of reads with keys of these slots runs on the same state. */
   readonly readSlots?: readonly number[] | undefined;
@@ -57,6 +61,14 @@ export interface CursorFacts {
   readonly total: number;
   readonly count: number;
   readonly idleMs: number;
+  /** Older coordinators send none. */
+  readonly scope?: CursorScope;
+}
+
+/** The keys that a user must be allowed to read, for each page of a cursor. */
+export interface CursorScope {
+  readonly db: number;
+  readonly prefixes: readonly Bytes[];
 }
 
 export interface QueryAnswer {
@@ -82,6 +94,10 @@ export interface IndexLabel {
 
 /** The state or the index was replaced meanwhile, or this replica is a follower that is behind. */
 export const askAgain = errorReply('TRYAGAIN The search was interrupted');
+
+export const noPermission = errorReply(
+  'NOPERM User does not have the required permissions to query the index',
+);
 
 export function packSearchRequest(request: SearchRequest, args: readonly Buffer[] = []): Buffer[] {
   return [searchRequestName, Buffer.from(JSON.stringify(request)), ...args];

@@ -11,7 +11,7 @@
 //   5. Does the group know the command, and have the memory and disk space for it?
 //      Inside MULTI the command is then queued (`transactions.ts`).
 //   6. Can the group take it now?
-//   7. Does it have to wait for earlier commands of its client?
+//   7. Must it wait for earlier commands of its client, or for an index (`paced-writes.ts`)?
 //   8. It is sent: to `base-port/group-links.ts`, or at a replica port to `src/group/admission.ts`.
 //
 // Every write passes all steps. Simple reads of idle clients can share a confirmation instead
@@ -65,6 +65,7 @@ import { type Unfinished, unfinished } from './connection/steps.js';
 import { isQueuedInMulti } from './connection/transaction.js';
 import type { DispatcherOptions, DispatchParts } from './dispatch-parts.js';
 import { Outcomes } from './outcomes.js';
+import { PacedWrites } from './paced-writes.js';
 import { PausedScripts } from './paused-scripts.js';
 import { ReadBatcher } from './read-batcher.js';
 import {
@@ -88,6 +89,7 @@ export class Dispatcher {
   readonly #transactions: Transactions;
   readonly #monitors: Monitors;
   readonly #pausedScripts: PausedScripts;
+  readonly #paced: PacedWrites;
   /** By database. */
   readonly #reads: (ReadBatcher | undefined)[] = [];
 
@@ -102,6 +104,7 @@ export class Dispatcher {
     this.#pops = keys && new BlockedPops({ ...policy, keys, blocked, isPaused, timers });
     this.#serverCommands = new ServerCommandSteps(this.#parts);
     this.#pausedScripts = new PausedScripts(this.#parts);
+    this.#paced = new PacedWrites(this.#parts);
     const showScriptCall = (database: number, args: readonly Buffer[]): void => {
       // Followers apply what another replica has taken.
       if (policy.replica?.isServing !== false) this.#monitors.show(database, 'lua', args);
@@ -289,6 +292,8 @@ export class Dispatcher {
     if (session.transaction !== undefined) {
       if (route.kind !== 'here' && !mayQueue(route, keys))
         return outcomes.redirect(connection, route);
+      if (this.#paced.mustWait(connection, command, keys))
+        return outcomes.hold(connection, 'backpressure');
       this.#parts.statistics.hotKeys.see(session.selectedDatabase, keys);
       return this.#transactions.queueData(connection, session.transaction, command, args);
     }
@@ -302,6 +307,8 @@ export class Dispatcher {
     ) {
       return outcomes.hold(connection, 'order');
     }
+    if (this.#paced.mustWait(connection, command, keys))
+      return outcomes.hold(connection, 'backpressure');
     this.#parts.statistics.hotKeys.see(session.database, keys);
     this.#accept(connection, command, route, args);
     return true;

@@ -5,14 +5,14 @@
 // command run alone.
 
 import { type ErrorReply, errorReply, isErrorReply, type Reply } from '../../resp/internal.js';
-import { mayUsePrefixes } from '../../sqlite-sm/internal.js';
+import { mayUsePrefixes, usablePrefixes } from '../../sqlite-sm/internal.js';
 import { noArguments, PendingCommand, PendingRead } from '../link/index.js';
 import { limits } from '../options/index.js';
 import type { ClientCall, SearchClient } from '../search/index.js';
 import type { CrossGroupTransaction } from '../transactions/index.js';
 import { checkedRow } from './access.js';
 import { findServerCommand } from './commands/index.js';
-import { queuedReplies } from './commands/search.js';
+import { errorCodeOf, queuedReplies } from './commands/search.js';
 import type { ServerCommand } from './commands/table.js';
 import type { Connection } from './connection/connection.js';
 import type { Transaction } from './connection/transaction.js';
@@ -46,6 +46,7 @@ export class SearchSteps {
     else connection.barrier = pending;
     pending.isWrite = command.search === 'change';
     pending.statistics = counts;
+    outcomes.timeWait(connection, pending);
     connection.replyLater(pending);
     const startedAt = nowMicroseconds();
     const done = (reply: Reply): void => {
@@ -100,7 +101,7 @@ export class SearchSteps {
   #settle(pending: PendingCommand, reply: Reply): void {
     const { statistics, context } = this.#parts;
     if (isErrorReply(reply)) {
-      statistics.countError(reply.text);
+      statistics.countError(errorCodeOf(reply));
       if (pending.statistics !== undefined) pending.statistics.failedCalls += 1;
     }
     const connection = pending.connection as Connection;
@@ -139,6 +140,12 @@ class Client implements SearchClient {
     if (this.#permissions === undefined) return true;
     const row = checkedRow(findServerCommand(args[0]!)!);
     return mayUsePrefixes(this.#permissions, row, args, db, prefixes(), isWrite);
+  }
+
+  readablePrefixes({ db, args }: ClientCall): string[][] | undefined {
+    if (this.#permissions === undefined) return undefined;
+    const row = checkedRow(findServerCommand(args[0]!)!);
+    return usablePrefixes(this.#permissions, row, args, db, false);
   }
 }
 

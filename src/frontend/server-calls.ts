@@ -4,6 +4,7 @@
 import { errorReply, isErrorReply, packedReplyLength, type Reply } from '../../resp/internal.js';
 import { limits } from '../options/index.js';
 import type { CommandStatistics, Executed } from '../statistics/index.js';
+import { errorCodeOf } from './commands/search.js';
 import type { ServerCommand } from './commands/table.js';
 import type { Connection } from './connection/connection.js';
 import { advance, type Steps, type Unfinished, unfinished } from './connection/steps.js';
@@ -103,10 +104,10 @@ export class ServerCalls {
     }
   }
 
-  countIfFailed(counts: CommandStatistics, reply: Reply): void {
+  countIfFailed(counts: CommandStatistics, reply: Reply, isOfSearch = false): void {
     if (!isErrorReply(reply)) return;
     counts.failedCalls += 1;
-    this.#options.statistics.countError(reply.text);
+    this.#options.statistics.countError(isOfSearch ? errorCodeOf(reply) : reply.text);
   }
 
   #conclude(
@@ -126,7 +127,7 @@ export class ServerCalls {
     const byteLength = packedReplyLength(result);
     if (byteLength >= chargedReplyBytesMin) connection.spend(byteLength / replyBytesPerMicrosecond);
     const reply = byteLength > limits.outputBytesMax ? replyTooLong : result;
-    this.countIfFailed(counts, reply);
+    this.countIfFailed(counts, reply, command.group === 'search');
     return reply;
   }
 }

@@ -18,6 +18,7 @@ import {
   readKind,
   setShortage,
   versionOfCommand,
+  type WriteLimit,
   writeKind,
 } from '../../sqlite-sm/internal.js';
 import {
@@ -27,6 +28,7 @@ import {
   type OutgoingRecord,
   type PendingCommand,
   type PendingRead,
+  WriteLimits,
 } from '../link/index.js';
 import { limits } from '../options/index.js';
 import type { KeyWaiters } from './blocking/key-waiters.js';
@@ -45,22 +47,20 @@ export interface AdmissionOptions {
   };
   readonly versions: Pick<GroupVersion, 'has' | 'use' | 'isInUse' | 'refusalOfScripts'>;
   readonly capacity: Capacity;
-  /** Writes also wait while indexes are far behind. */
-  readonly search?: { readonly holdsWrites: boolean };
   /** Clients that wait for elements, whose commands follow the writes that may serve them. */
   readonly waiters?: Pick<KeyWaiters, 'isEmpty' | 'serveBehind'>;
 }
 
 export class Admission implements LocalReplica {
+  /** For the replica's own port, where all keys are of one group. */
+  readonly writeLimits = new WriteLimits(() => 0);
   readonly #log: AdmissionOptions['log'];
   readonly #versions: AdmissionOptions['versions'];
   readonly #capacity: Capacity;
   readonly #permissions: SharedPermissions;
-  readonly #search: AdmissionOptions['search'];
   readonly #waiters: AdmissionOptions['waiters'];
 
-  constructor({ log, versions, capacity, waiters, search }: AdmissionOptions) {
-    this.#search = search;
+  constructor({ log, versions, capacity, waiters }: AdmissionOptions) {
     this.#waiters = waiters;
     this.#log = log;
     this.#versions = versions;
@@ -88,11 +88,14 @@ export class Admission implements LocalReplica {
     if (version > 1) this.#versions.use(version);
   }
 
+  limitWrites(limit: WriteLimit | undefined): void {
+    this.writeLimits.set(0, limit);
+  }
+
   delayOf(isWrite: boolean, changesAllKeys: boolean): Delay | undefined {
     if (changesAllKeys && this.#capacity.isHandingOver) return 'election';
     if (this.#log.pendingBytes > limits.pendingBytesMax) return 'overload';
-    const isHeld = isWrite && (this.#capacity.holdsWrites() || this.#search?.holdsWrites === true);
-    return isHeld ? 'backpressure' : undefined;
+    return isWrite && this.#capacity.holdsWrites() ? 'backpressure' : undefined;
   }
 
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined {

@@ -108,7 +108,10 @@ export class ReplicaGate {
       machine,
       timers,
       monotonicMs,
-      onSpace: () => this.onSpace(),
+      onWriteLimit: (limit) => {
+        this.admission.limitWrites(limit);
+        this.links.limitWrites(limit);
+      },
       answer: (pending, reply) => {
         this.replies.settle(pending, reply);
         this.waiting.flush();
@@ -152,12 +155,7 @@ export class ReplicaGate {
       },
       atTurnEnd: (callback) => timers.atTurnEnd(callback),
     });
-    this.admission = new Admission({
-      ...options,
-      log: node,
-      waiters: this.keys,
-      search: this.search,
-    });
+    this.admission = new Admission({ ...options, log: node, waiters: this.keys });
     this.links = new LinkPort({
       ...options,
       log: node,

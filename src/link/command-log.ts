@@ -3,6 +3,7 @@
 import type { ErrorReply } from '../../resp/internal.js';
 import type { Command, DecodedCommand, Shortage } from '../../sqlite-sm/internal.js';
 import type { PendingCommand, PendingRead } from './pending-command.js';
+import type { WriteLimits } from './write-limits.js';
 
 /** A record that writes itself to where it is appended, so that it is copied only once. */
 export interface OutgoingRecord {
@@ -18,6 +19,7 @@ export interface OutgoingRecord {
 
 /** All methods may be called only in the turn in which the slot was routed here. */
 export interface CommandLog {
+  readonly writeLimits: WriteLimits;
   /** Whether the group that owns the slot can execute commands of this apply version. */
   hasVersion(version: number, slot: number): boolean;
   appendCommand(

@@ -78,6 +78,7 @@ import {
   readReply,
   readScripts,
   readTermEnd,
+  readWriteLimit,
   type SlotOwners,
 } from './messages.js';
 import {
@@ -93,6 +94,7 @@ import { framesOf, type SentCommand } from './sent-command.js';
 import { SentCommands } from './sent-commands.js';
 import { SentWaits } from './sent-waits.js';
 import { describe, isDescribable } from './simple-commands.js';
+import type { WriteLimits } from './write-limits.js';
 
 export interface GroupLinkOptions extends LeaderConnectionOptions {
   /** Whether CLIENT PAUSE is in effect at this proxy. */
@@ -131,6 +133,8 @@ export interface GroupLinkOptions extends LeaderConnectionOptions {
   readonly onCall: (number: number) => void;
   /** Whether the command has to stay behind one that was redirected. */
   readonly isBehindRedirected: (command: SentCommand) => boolean;
+  /** Omitted: the leader sends none. */
+  readonly writeLimits?: WriteLimits;
 }
 
 /** Commands that are sent and not answered. Beyond this, clients wait. */
@@ -299,6 +303,7 @@ export class GroupLink {
       wantsMisses: options.wantsMisses(),
       wantsReads: options.scripts?.wantsReads === true,
       wantsCalls: options.scripts?.onScriptCall !== undefined,
+      wantsWriteLimits: options.writeLimits !== undefined,
       wasTold: this.#wasTold && state.kind === 'open',
     };
     if (state.kind === 'open') this.#wasTold = false;
@@ -445,6 +450,7 @@ export class GroupLink {
   #onLost(leader: Peer | undefined, how: Loss, reason: string): void {
     const { onEvent, group } = this.#options;
     for (const { connection } of this.#batches.splice(0)) connection.destroy();
+    this.#options.writeLimits?.set(group, undefined);
     const wasOpen = leader !== undefined;
     if (wasOpen) {
       const [from, termEnd] = [leader.replicaId, this.#termEnd];
@@ -479,6 +485,8 @@ export class GroupLink {
         return this.#onEvents(frame);
       case frameKind.scripts:
         return this.#onScripts(frame);
+      case frameKind.writeLimit:
+        return this.#options.writeLimits?.set(this.#options.group, readWriteLimit(frame));
       default:
         throw new FrameError(`a group sends a frame of kind ${frame.kind}`);
     }

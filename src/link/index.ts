@@ -67,6 +67,7 @@ export {
   savingDetail,
   scriptsFrame,
   trackingDetail,
+  writeLimitFrame,
 } from './messages.js';
 export { ParkedReads } from './parked-reads.js';
 export {
@@ -102,3 +103,4 @@ export {
 } from './records.js';
 export { SentCommand } from './sent-command.js';
 export { isSimple, type SimpleCommand, simpleCommandOf } from './simple-commands.js';
+export { WriteLimits } from './write-limits.js';

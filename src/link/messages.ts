@@ -43,6 +43,7 @@
 //   events        number: of the command that changed keys, if it came on this link;
 //                 body: `KeyEvents`
 //   scripts       number: of a command, whose reply follows; body: `ScriptActions`
+//   writeLimit    number: keys per second, or 0 for no limit; body: the prefixes of `WriteLimit`
 //
 // During an upgrade two versions of these frames meet. The head of a frame, `open` up to its
 // version, and `otherVersion` are the same in all versions. A group that receives an `open` of
@@ -62,7 +63,7 @@ import {
   type Reply,
   unpackReply,
 } from '../../resp/internal.js';
-import type { EventClass, Refusal } from '../../sqlite-sm/internal.js';
+import type { EventClass, Refusal, WriteLimit } from '../../sqlite-sm/internal.js';
 import { FrameError } from './frame-reader.js';
 import {
   encodeFrame,
@@ -112,6 +113,7 @@ export const frameKind = Object.freeze({
   events: 24,
   /** The same. */
   scripts: 25,
+  writeLimit: 26,
 });
 
 /** The group stores the replies to these requests. Others are simply repeated on a new link. */
@@ -212,14 +214,16 @@ export interface PingBody {
   readonly wantsCalls?: boolean;
   /** An earlier leader has told the proxy of changed keys until the link to it was lost. */
   readonly wasTold?: boolean;
+  /** The proxy slows writers while indexes are far behind. */
+  readonly wantsWriteLimits?: boolean;
 }
 
 const slowFromMax = 2 ** 40;
 
 export function pingFrame({ isPaused, slowFrom, ...wants }: PingBody): Buffer {
   const slow = slowFrom <= slowFromMax ? slowFrom + 1 : 0;
-  const { wantsEvents, wantsMisses, wantsReads, wantsCalls, wasTold } = wants;
-  const body = [wantsEvents, wantsMisses, wantsReads, wantsCalls, wasTold];
+  const { wantsEvents, wantsMisses, wantsReads, wantsCalls, wasTold, wantsWriteLimits } = wants;
+  const body = [wantsEvents, wantsMisses, wantsReads, wantsCalls, wasTold, wantsWriteLimits];
   const bytes = Buffer.from(body.map((isWanted) => (isWanted === true ? 1 : 0)));
   return encodeFrame(
     frameKind.ping,
@@ -238,6 +242,7 @@ export function readPing({ number, body }: Frame): Required<PingBody> {
     wantsReads: body[2] === 1,
     wantsCalls: body[3] === 1,
     wasTold: body[4] === 1,
+    wantsWriteLimits: body[5] === 1,
   };
 }
 
@@ -336,6 +341,26 @@ export function readScripts({ body }: Frame): ScriptActions {
       lacks: lacks.toString() as Refusal['lacks'],
       name: name.toString('latin1'),
     })),
+  };
+}
+
+export function writeLimitFrame(limit: WriteLimit | undefined): Buffer {
+  if (limit === undefined) return encodeFrame(frameKind.writeLimit, 0);
+  const prefixes = limit.prefixes.map(([db, isJson, prefix]) => {
+    return [db, Number(isJson), Buffer.from(prefix, 'latin1')];
+  });
+  return encodeFrame(frameKind.writeLimit, limit.keysPerSecond, packedReply(prefixes));
+}
+
+export function readWriteLimit({ number, body }: Frame): WriteLimit | undefined {
+  if (number === 0) return undefined;
+  const list: unknown = readReply(body);
+  const isPrefix = (each: unknown): each is [number, number, Buffer] =>
+    Array.isArray(each) && typeof each[0] === 'number' && Buffer.isBuffer(each[2]);
+  if (!Array.isArray(list) || !list.every(isPrefix)) throw new FrameError('a limit is malformed');
+  return {
+    keysPerSecond: number,
+    prefixes: list.map(([db, isJson, prefix]) => [db, isJson === 1, prefix.toString('latin1')]),
   };
 }
 

@@ -12,6 +12,7 @@ import {
   type IndexDefinition,
   indexChanged,
   indexExists,
+  noPermission,
   noSuchAlias,
   parseCreate,
   SearchError,
@@ -21,7 +22,7 @@ import {
 } from '../../sqlite-sm/internal.js';
 import { awaitDeletion, commit } from './catalog-commit.js';
 import { type ClientCall, randomToken, type SearchClient, type SearchContext } from './context.js';
-import { noPermission, Query } from './query.js';
+import { Query } from './query.js';
 
 /** What a command wants, given the index that `name` stands for. */
 interface Wish {
@@ -107,7 +108,14 @@ function* readEntry(
   name: string,
 ): Task<CatalogEntry | ErrorReply | undefined> {
   // The change is checked instead.
-  const client = { isClosed: false, isReadonly, protocol, userName, mayUse: () => true };
+  const client = {
+    isClosed: false,
+    isReadonly,
+    protocol,
+    userName,
+    mayUse: () => true,
+    readablePrefixes: () => undefined,
+  };
   const args = [Buffer.from(entryCallName), Buffer.from(name, 'latin1')];
   const result = yield* new Query(context, client).run([{ db, args }]);
   const reply = 'kind' in result ? result : result.replies[0]!;

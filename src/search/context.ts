@@ -1,6 +1,7 @@
 import type { Scheduler } from '../../sqlite-sm/internal.js';
 import type { ServerOptions } from '../options/index.js';
 import type { GroupAccess } from './group-access.js';
+import type { QueryMemory } from './query-memory.js';
 
 /** A client, as of the moment at which its command was taken. */
 export interface SearchClient {
@@ -10,6 +11,8 @@ export interface SearchClient {
   readonly userName: string;
   /** Whether its user may read, or write, all keys that begin with these prefixes. */
   mayUse(call: ClientCall, prefixes: () => readonly string[], isWrite: boolean): boolean;
+  /** As `usablePrefixes`, for reading. Undefined: the user has no restrictions. */
+  readablePrefixes(call: ClientCall): readonly (readonly string[])[] | undefined;
 }
 
 export interface ClientCall {
@@ -21,6 +24,7 @@ export interface ClientCall {
 export interface SearchContext {
   readonly access: GroupAccess;
   readonly scheduler: Scheduler;
+  readonly memory: QueryMemory;
   readonly settings: Readonly<Pick<ServerOptions, 'searchTimeout' | 'searchDefaultDialect'>>;
   /** How long a command waits for a leader. */
   readonly holdMs: () => number;

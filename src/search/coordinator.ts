@@ -8,6 +8,7 @@ import type { ClientCall, SearchClient, SearchContext } from './context.js';
 import { runCursorCommand } from './cursors.js';
 import { GroupAccess, type GroupAccessOptions } from './group-access.js';
 import { Query, type QueryResult } from './query.js';
+import { QueryMemory } from './query-memory.js';
 
 export interface SearchCoordinatorOptions extends GroupAccessOptions {
   readonly searchSettings: SearchContext['settings'];
@@ -32,6 +33,7 @@ export class SearchCoordinator {
     this.#context = {
       access: new GroupAccess(options),
       scheduler: new Scheduler(options),
+      memory: new QueryMemory(),
       settings: searchSettings,
       holdMs: () => Math.max(holdMsMin, settings.electionHoldMs),
       monotonicMs,
@@ -60,8 +62,8 @@ export class SearchCoordinator {
     this.#start<Reply>(changeCatalog(this.#context, client, call), () => undefined, done);
   }
 
-  cursor(client: SearchClient, { args }: ClientCall, done: (reply: Reply) => void): void {
-    this.#start<Reply>(runCursorCommand(this.#context, client, args), () => undefined, done);
+  cursor(client: SearchClient, call: ClientCall, done: (reply: Reply) => void): void {
+    this.#start<Reply>(runCursorCommand(this.#context, client, call), () => undefined, done);
   }
 
   stop(): void {

@@ -5,13 +5,21 @@
 // Counts are needed only for scores, and only with several groups. It begins anew if the answers do
 // not cover every slot exactly once, or are of different definitions of an index.
 
-import { type ErrorReply, errorReply, isErrorReply, type Reply } from '../../resp/internal.js';
+import assert from 'node:assert/strict';
+import {
+  type ErrorReply,
+  errorReply,
+  isErrorReply,
+  packedReplyLength,
+  type Reply,
+} from '../../resp/internal.js';
 import {
   applyVersionMax,
   askAgain,
   type Call,
   type CallResult,
   type IndexLabel,
+  noPermission,
   PagedRows,
   packSearchRequest,
   parseCall,
@@ -48,9 +56,6 @@ interface Asked extends ClientCall {
   groups: readonly number[];
 }
 
-export const noPermission = errorReply(
-  'NOPERM User does not have the required permissions to query the index',
-);
 const timedOut = errorReply('Timeout limit was reached');
 /** For TIMEOUT 0, and the most that can be asked for. */
 const timeoutMsMax = 3_600_000;
@@ -76,6 +81,14 @@ export class Query {
 
   /** An error is the reply to all of it. */
   *run(calls: readonly ClientCall[]): Task<QueryResult | ErrorReply> {
+    try {
+      return yield* this.#run(calls);
+    } finally {
+      this.#context.memory.release(this);
+    }
+  }
+
+  *#run(calls: readonly ClientCall[]): Task<QueryResult | ErrorReply> {
     const { monotonicMs, settings } = this.#context;
     const parsed: (Asked | ErrorReply)[] = [];
     for (const each of calls) {
@@ -149,13 +162,17 @@ export class Query {
   }
 
   *#askAll(division: Division | undefined): Task<Map<number, QueryAnswer> | ErrorReply> {
-    const { access } = this.#context;
+    const { access, memory } = this.#context;
+    // The answers to an earlier attempt are dropped.
+    memory.release(this);
     const groups = new Set([
       ...this.#asked.flatMap((each) => each.groups),
       ...(division?.parts.keys() ?? []),
     ]);
     const token = randomToken(this.#context);
     const replies = new Map<number, Reply>();
+    let refusal: ErrorReply | undefined;
+    let isOver = false;
     try {
       yield (resume) => {
         if (groups.size === 0) resume();
@@ -165,24 +182,41 @@ export class Query {
             this.#requestFor(group, token, division),
             this.#client,
             (reply) => {
-              if (replies.set(group, reply).size === groups.size) resume();
+              assert(!replies.has(group), 'A group answers a search twice');
+              if (isOver) return;
+              refusal ??= this.#hold(reply);
+              replies.set(group, refusal ?? reply);
+              if (refusal !== undefined || replies.size === groups.size) resume();
             },
           );
         }
       };
     } finally {
-      // The client has left, or the time is up.
+      isOver = true;
+      // The client has left, the time is up, or memory is short.
       for (const group of replies.size < groups.size ? groups : []) {
         if (!replies.has(group))
           access.read(group, packSearchRequest({ kind: 'cancel', token }), () => {});
       }
     }
+    if (refusal !== undefined) return refusal;
     const answers = new Map<number, QueryAnswer>();
     for (const [group, reply] of replies) {
       if (!isErrorReply(reply)) answers.set(group, readQueryAnswer(reply));
       else if (access.view.slotsOf(group).length > 0) return reply;
     }
     return answers;
+  }
+
+  /** An answer counts twice, because the reply is a copy of it. */
+  #hold(answer: Reply): ErrorReply | undefined {
+    try {
+      this.#context.memory.add(this, 2 * packedReplyLength(answer));
+      return undefined;
+    } catch (error) {
+      if (error instanceof SearchError) return errorReply(error.message);
+      throw error;
+    }
   }
 
   #requestFor(group: number, token: string, division: Division | undefined): Buffer[] {
@@ -195,7 +229,8 @@ export class Query {
       dialect: this.#dialect,
       applyVersionMax,
       calls: own.map(({ db, args, groups, counts }) => {
-        return { db, argumentCount: args.length, isAlone: groups.length === 1, counts };
+        const readable = this.#client.readablePrefixes({ db, args });
+        return { db, argumentCount: args.length, isAlone: groups.length === 1, counts, readable };
       }),
       readSlots: part && [...new Set(part.slots)],
     };
@@ -218,6 +253,7 @@ export class Query {
     for (const [group, { slots, results }] of answers) {
       const own =
         slots.length === 0 ? [] : this.#asked.filter(({ groups }) => groups.includes(group));
+      assert(own.length <= results.length, 'A group has not answered each call');
       for (const [at, each] of own.entries()) all.get(each)!.push(results[at]!);
     }
     for (const [{ groups, slot }, results] of all) {
@@ -234,15 +270,21 @@ export class Query {
     const client = this.#client;
     const { label } = results[0]!;
     const prefixesOf = () => (JSON.parse(label) as IndexLabel).prefixes;
+    // A group of an older release has not checked it.
     if (label !== '' && !client.mayUse(asked, prefixesOf, false)) return noPermission;
     const parts = results.map(({ part }) => part);
     const failure = parts.find(isErrorReply);
     if (failure !== undefined) return failure;
     try {
       const elapsedMs = () => this.#context.monotonicMs() - this.#startMs;
-      const merged = yield* asked.call.merge(parts, client.protocol, elapsedMs);
+      const { call, db, groups } = asked;
+      call.onMemory = (bytes) => this.#context.memory.add(this, bytes);
+      const merged = yield* call.merge(parts, client.protocol, elapsedMs);
       if (!(merged instanceof PagedRows)) return merged;
-      return yield* firstPage(this.#context, client, merged, asked.groups[0]!);
+      return yield* firstPage(this.#context, client, merged, groups[0]!, {
+        db,
+        prefixes: prefixesOf(),
+      });
     } catch (error) {
       if (error instanceof SearchError) return errorReply(error.message);
       throw error;

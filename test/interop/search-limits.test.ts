@@ -114,6 +114,18 @@ describe('The limits of search', () => {
     await assertRefused(['FT.CURSOR', 'READ', 'index', cursor], /Cursor not found/);
   });
 
+  it('refuse large queries that need too much memory together, but not all [slow]', async () => {
+    await fill(searching.holt, 1000);
+    // Each group sends a few bytes, which the coordinator makes 30 MB of and sorts.
+    const steps = `GROUPBY 1 @n APPLY upper("${'x'.repeat(30_000)}") AS s SORTBY 1 @n MAX 1000`;
+    const command = `FT.AGGREGATE index * ${steps} GROUPBY 0 REDUCE COUNT 0 AS c TIMEOUT 0`;
+    const replies = await searching.holt.pipeline(lines(...new Array(40).fill(command)));
+    const kinds = new Set(replies.map((reply) => String(reply).slice(0, 29)));
+    assert.deepEqual([...kinds].sort(), ['-TRYAGAIN The running queries', '1,c,1000']);
+    const later = await searching.holt.pipeline(lines(command, command));
+    assert.deepEqual(later.map(String), ['1,c,1000', '1,c,1000']);
+  });
+
   it('leave out a document with a field of 64 MiB, and name it [slow]', async () => {
     const { holt } = searching;
     const value = Buffer.alloc(64 * mebibyte - 100, 'word ');

@@ -88,6 +88,27 @@ describe('Search indexes of a cluster', () => {
     }
   });
 
+  it('check the permissions for each page of a cursor', async () => {
+    const as = async (rules: string, ...commands: string[]) =>
+      (await ask(port, `ACL SETUSER u reset on >p +@all ${rules}`, 'AUTH u p', ...commands)).at(-1);
+    const opened = await as('~*', 'FT.AGGREGATE books * LOAD 1 @__key WITHCURSOR COUNT 1');
+    const read = `FT.CURSOR READ books ${(opened as unknown[])[1]} COUNT 5`;
+    assert.match(String(await as('~other:*', read)), /^-NOPERM/);
+    assert.match(String(await as('~* db=1', 'SELECT 1', read)), /^-NOPERM/);
+    assert.equal(String(await as('~book:*', read)).match(/book:/g)?.length, 2);
+  });
+
+  it('have one code for their errors, and count in the times of requests', async () => {
+    const timed = async () =>
+      (await scrape(httpPort)).values.get('holt_request_duration_seconds_count')!;
+    const missing = ['FT.SEARCH a *', 'FT.INFO b', 'MULTI', 'FT.AGGREGATE c *', 'EXEC'];
+    const replies = await ask(port, 'CONFIG RESETSTAT', ...missing, 'INFO errorstats');
+    assert.deepEqual(String(replies.at(-1)).match(/errorstat_\S+/g), ['errorstat_ERR:count=3']);
+    const before = await timed();
+    await ask(port, ...new Array<string>(100).fill(count));
+    await eventually('the searches are counted', async () => (await timed()) >= before + 50);
+  });
+
   it('survive a backup, a restore to a point in time and a recovery', async () => {
     const server = cluster.server(1);
     const backup = join(cluster.directory, 'backup');

@@ -326,14 +326,34 @@ export function mayUsePrefixes(
   prefixes: readonly string[],
   isWrite: boolean,
 ): boolean {
-  return permissions.some((grant) => {
-    if (obstacleTo(grant, command, args, database) !== none) return false;
-    if (grant.keys === 'all') return true;
-    const starts = grant.keys.flatMap(({ pattern, mayRead, mayWrite }) => {
+  return coversPrefixes(usablePrefixes(permissions, command, args, database, isWrite), prefixes);
+}
+
+/** Whether one of the lists of `usablePrefixes` covers all these prefixes. */
+export function coversPrefixes(
+  usable: readonly (readonly string[])[],
+  prefixes: readonly string[],
+): boolean {
+  return usable.some((starts) =>
+    prefixes.every((prefix) => starts.some((start) => prefix.startsWith(start))),
+  );
+}
+
+/** For each grant that allows the command: the prefixes whose keys it may all read, or also write. */
+export function usablePrefixes(
+  permissions: Permissions,
+  command: CheckedCommand,
+  args: readonly Buffer[],
+  database: number,
+  isWrite: boolean,
+): string[][] {
+  const grants = permissions.filter((grant) => obstacleTo(grant, command, args, database) === none);
+  return grants.map((grant) => {
+    if (grant.keys === 'all') return [''];
+    return grant.keys.flatMap(({ pattern, mayRead, mayWrite }) => {
       const start = /^([^*?[\\]*)\*$/.exec(pattern.toString('latin1'))?.[1];
       return start !== undefined && mayRead && (mayWrite || !isWrite) ? start : [];
     });
-    return prefixes.every((prefix) => starts.some((start) => prefix.startsWith(start)));
   });
 }
 

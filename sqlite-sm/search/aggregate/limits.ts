@@ -29,10 +29,16 @@ export const pageRowsMax = 20_000;
 /** Counts what one aggregation holds on V8's heap. */
 export class HeldMemory {
   #bytes = 0;
+  readonly #onChange: ((bytes: number) => void) | undefined;
+
+  constructor(onChange?: (bytes: number) => void) {
+    this.#onChange = onChange;
+  }
 
   /** A negative number releases bytes. */
   add(bytes: number): void {
     this.#bytes += bytes;
+    this.#onChange?.(bytes);
     if (this.#bytes > heldBytesMax) {
       throw new SearchError(
         `An aggregation may hold at most ${heldBytesMax} bytes for sorting and grouping`,

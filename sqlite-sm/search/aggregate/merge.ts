@@ -27,13 +27,14 @@ export function* mergeParts(
   request: AggregateRequest,
   parts: readonly (readonly Buffer[])[],
   choice: Choice | undefined,
+  onMemory?: (bytes: number) => void,
 ): Work<{ total: number; rows: PackedRows }> {
   assert(parts.length > 0, 'There is no part to merge');
   const header = commonHeader(parts);
   assert(choice === undefined || !header.hasRunSteps, 'A choice needs all rows');
   const { leading, stages, columns } = planOf(request, new Columns(header.columns));
   const chunks = parts.flatMap((part) => part.slice(1));
-  const memory = new HeldMemory();
+  const memory = new HeldMemory(onMemory);
 
   let rows: Rows;
   let next = 0;
@@ -57,7 +58,10 @@ export function* mergeParts(
 
   const packer = new RowPacker(columns);
   for (const row of rows) {
+    const { byteLength } = packer;
     if (row !== undefined) yield* packer.add(row);
+    // The reply is a second copy.
+    if (packer.byteLength > byteLength) onMemory?.(2 * (packer.byteLength - byteLength));
     yield;
   }
   return { total: counter.count, rows: packer.finish() };

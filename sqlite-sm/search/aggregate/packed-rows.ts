@@ -83,6 +83,10 @@ export class RowPacker {
     this.#columns = columns;
   }
 
+  get byteLength(): number {
+    return this.#packer.byteLength;
+  }
+
   *add({ cells }: Row): Work {
     this.#packer.beginSizedRecord();
     yield* this.#array(this.#itemsOf(cells));

@@ -27,6 +27,11 @@ export class Packer {
   #recordStart = 0;
   #recordCount = 0;
 
+  /** Of the finished chunks. */
+  get byteLength(): number {
+    return this.#chunkedBytes;
+  }
+
   /** A safe integer that is not negative, in seven bits a byte. */
   count(value: number): void {
     assert(Number.isSafeInteger(value) && value >= 0, 'A count is a natural number');

@@ -1,5 +1,6 @@
 // Typed arrays that grow, and the parts in which they are saved.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 
 type Numbers =
@@ -60,12 +61,14 @@ export class PartReader {
   }
 
   take<Array extends Numbers>(Class: NumbersClass<Array>): Array {
-    const { buffer, byteOffset, byteLength } = this.#parts[this.#at++]!;
+    const { buffer, byteOffset, byteLength } = this.takeMany(1)[0]!;
+    assert(byteLength % Class.BYTES_PER_ELEMENT === 0, 'A saved part is read as another type');
     return new Class(buffer, byteOffset, byteLength / Class.BYTES_PER_ELEMENT);
   }
 
   takeMany(count: number): readonly Uint8Array[] {
     this.#at += count;
+    assert(this.#at <= this.#parts.length, 'More parts are read than were saved');
     return this.#parts.slice(this.#at - count, this.#at);
   }
 }

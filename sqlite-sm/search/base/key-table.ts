@@ -3,6 +3,7 @@
 //
 // It has many small hash tables, so that none takes long to grow.
 
+import assert from 'node:assert/strict';
 import type { Bytes } from './bytes.js';
 import { borrowedBytes, hashOf } from './strings.js';
 
@@ -34,6 +35,7 @@ export class KeyTable {
 
   /** Returns the location that it had. */
   set(key: Bytes, location: number): number | undefined {
+    assert(location === (location | 0), 'A location has more than 32 bits');
     const table = this.#seek(key);
     const before = table[this.#place] === 0 ? undefined : table[this.#place + 1];
     table[this.#place] = this.#hash;

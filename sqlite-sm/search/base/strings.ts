@@ -1,5 +1,6 @@
 // A list of byte strings outside V8's heap, to which strings are only appended.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { bufferView, grown, type PartReader, partOf } from './arrays.js';
 import { type Bytes, bufferOf } from './bytes.js';
@@ -68,6 +69,7 @@ export class Strings {
 
   /** After `trim`. */
   parts(): Uint8Array[] {
+    assert(this.offsets.length === this.count + 1, 'Strings are saved before they are trimmed');
     return [this.bytes, partOf(this.offsets)];
   }
 }

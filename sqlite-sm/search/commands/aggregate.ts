@@ -35,7 +35,7 @@ export function aggregateCall(args: readonly Bytes[], dialect: number): Contents
       const [nearestCount] = parts[0]!;
       const chunks = parts.map(([, ...rest]) => rest);
       const choice = nearestCount < 0 ? undefined : nearestRows(nearestCount);
-      const { total, rows } = yield* mergeParts(request, chunks, choice);
+      const { total, rows } = yield* mergeParts(request, chunks, choice, this.onMemory);
       if (request.cursor !== undefined) return new PagedRows(total, rows, request.cursor);
       return yield* aggregateReply(total, rows, protocol);
     },

@@ -26,6 +26,8 @@ interface CommonCall {
    * release that merges the parts supports. Throws `SearchError`.
    */
   prepare?(definition: IndexDefinition, coordinator: Pick<Features, 'correctedSearch'>): Work;
+  /** Set by the coordinator: told of what `merge` holds besides the parts. It may throw. */
+  onMemory?: (bytes: number) => void;
   /** None of the parts is an error. `elapsedMs`: the time since the coordinator began. */
   merge(parts: readonly Reply[], protocol: 2 | 3, elapsedMs: () => number): Work<Reply | PagedRows>;
 }

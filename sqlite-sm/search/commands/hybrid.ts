@@ -40,7 +40,12 @@ export function hybridCall(args: readonly Bytes[], dialect: number): ContentsCal
     *merge(given, protocol, elapsedMs) {
       const parts = (given as readonly HybridPart[]).map(chunksOf);
       const ofRows = parts.map(({ rows }) => rows);
-      const { total, rows } = yield* mergeParts(request, ofRows, fusedRows(request, parts));
+      const { total, rows } = yield* mergeParts(
+        request,
+        ofRows,
+        fusedRows(request, parts),
+        this.onMemory,
+      );
       const results = new EncodedElements(protocol);
       yield* readRows(rows, protocol, (row) => results.add(row));
       return mapReply([

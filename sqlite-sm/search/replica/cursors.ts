@@ -49,7 +49,8 @@ export class Cursors {
     }
     // A link may repeat the request.
     if (this.#cursors.has(facts.id)) return okReply;
-    const byteLength = chunks.reduce((sum, { length }) => sum + length, 0);
+    const scopeBytes = facts.scope?.prefixes.reduce((sum, { length }) => sum + length, 0) ?? 0;
+    const byteLength = chunks.reduce((sum, { length }) => sum + length, scopeBytes);
     if (this.count === cursorsMax || this.byteLength + byteLength > bytesMax) return tooMany;
     const rows = PackedRows.from(chunks);
     const cursor = { ...facts, rows, byteLength, start: 0, end: 0, token: '', cancelExpiry() {} };
@@ -60,10 +61,17 @@ export class Cursors {
     return okReply;
   }
 
-  read({ id, user, count, token }: Extract<SearchRequest, { kind: 'readCursor' }>): Reply {
+  read({
+    id,
+    user,
+    count,
+    token,
+    asksForScope,
+  }: Extract<SearchRequest, { kind: 'readCursor' }>): Reply {
     const cursor = this.#cursors.get(id);
     if (cursor?.user !== user) return notFound;
-    const { rows } = cursor;
+    const { rows, scope } = cursor;
+    if (asksForScope === true && scope !== undefined) return Buffer.from(JSON.stringify(scope));
     const pageRows = Math.min(count ?? cursor.count, pageRowsMax);
     if (token !== cursor.token) {
       cursor.token = token;

@@ -10,6 +10,7 @@ import type { Buffer } from 'node:buffer';
 import { errorReply, packedReplyLength, type Reply } from '../../../resp/internal.js';
 import { type Features, featuresAt } from '../../base/versions.js';
 import type { Work } from '../../base/work.js';
+import { coversPrefixes } from '../../keyspace/command-api/permissions.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import { SearchError } from '../base/errors.js';
 import { Signal, type Task } from '../base/scheduler.js';
@@ -21,6 +22,7 @@ import {
   askAgain,
   type CallResult,
   type IndexLabel,
+  noPermission,
   type QueryAnswer,
   type QueryRequest,
 } from '../protocol.js';
@@ -168,16 +170,17 @@ export class GroupQuery {
     const { calls, dialect } = this.#request;
     const planned: Planned[] = [];
     let end = 0;
-    for (const { db, argumentCount, isAlone } of calls) {
+    for (const each of calls) {
+      const { argumentCount } = each;
       end += argumentCount;
       const call = parseCall(this.#args.slice(end - argumentCount, end), dialect);
-      planned.push(yield* this.#plan(call, db, isAlone));
+      planned.push(yield* this.#plan(call, each));
       yield;
     }
     return planned;
   }
 
-  *#plan(call: Call, db: number, isAlone: boolean): Work<Planned> {
+  *#plan(call: Call, { db, isAlone, readable }: QueryRequest['calls'][number]): Work<Planned> {
     const { host, indexes } = this.#environment;
     const catalog = host.keyspace.indexes;
     if (call.kind === 'catalog' && call.index === undefined) {
@@ -190,6 +193,9 @@ export class GroupQuery {
       return { label: '', reply: errorReply(missing ?? unknownIndex) };
     }
     const label = labelOf(entry, indexer);
+    if (readable !== undefined && !coversPrefixes(readable, indexer.definition.prefixes)) {
+      return { label, reply: noPermission };
+    }
     try {
       if (call.prepare) yield* call.prepare(indexer.definition, this.#coordinator);
       if (call.kind === 'catalog') return { label, reply: call.answer([entry]) };

@@ -229,6 +229,7 @@ export class Indexer {
       return 1;
     }
     values.close();
+    assert(this.#batches[0]?.keys === keys, 'A batch was abandoned while it was indexed');
     this.#batches.shift();
     const { view } = this.contents;
     for (const onView of onViews) onView(view);

@@ -1,5 +1,6 @@
 // Search at one replica: its indexes, and the requests that coordinators send (protocol.ts).
 
+import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import { errorReply, okReply, type Reply } from '../../../resp/internal.js';
 import { isFatal } from '../../storage/error-kinds.js';
@@ -18,11 +19,14 @@ import { ValueKeeper } from './kept-values.js';
 import { LocalIndexes } from './local-indexes.js';
 import { SetGraphs } from './set-graphs.js';
 import type { SearchStatistics } from './statistics.js';
+import { type WriteLimit, WritePace } from './write-pace.js';
 
 export interface SearchEngineOptions
   extends SchedulerOptions,
     Pick<IndexerOptions, 'files' | 'random' | 'sizes'>,
     Pick<ReplicaGraphsOptions, 'linkThreads' | 'graphSizes'> {
+  /** As in `WritePaceOptions`. */
+  readonly onWriteLimit?: (limit: WriteLimit | undefined) => void;
   readonly isLeader: () => boolean;
   /** The log of an earlier run is being applied. Saved segments may be newer than the state. */
   readonly isRecovering: () => boolean;
@@ -53,6 +57,7 @@ export class SearchEngine {
   readonly #sets: SetGraphs;
   readonly #cursors: Cursors;
   readonly #memory: IndexMemory;
+  readonly #pace: WritePace;
   readonly #environment: QueryEnvironment;
   /** By token: whether a query was cancelled. */
   readonly #cancellations = new Map<string, boolean>();
@@ -81,6 +86,7 @@ export class SearchEngine {
       onProgress: () => this.#updateSoon(),
       onError: (error) => this.#onError(error),
     });
+    this.#pace = new WritePace(this.#indexes.indexers, options);
     this.#environment = {
       host,
       indexes: this.#indexes,
@@ -116,6 +122,7 @@ export class SearchEngine {
   onProgress(): void {
     const host = this.#host;
     if (!host.isReadable || host.isMidTransaction) return;
+    assert(host.keyspace.undo.isEmpty, 'Searches would run in the middle of a command');
     if (!this.#options.isRecovering()) {
       this.#indexes.follow(host.keyspace);
       this.#sets.follow();
@@ -168,6 +175,7 @@ export class SearchEngine {
     this.#cursors.clear();
     this.#indexes.stop();
     this.#sets.stop();
+    this.#pace.stop();
     this.#scheduler.stop();
   }
 
@@ -251,10 +259,14 @@ export class SearchEngine {
       this.#isUpdateDue = false;
       this.#memory.recount();
       let backlog = 0;
-      for (const { backlogCount } of this.#indexes.indexers.values()) backlog += backlogCount;
+      for (const { backlogCount, isRescanning } of this.#indexes.indexers.values()) {
+        backlog += backlogCount;
+        if (isRescanning) this.#pace.start();
+      }
       const wasHeld = this.holdsWrites;
       this.holdsWrites = backlog > backlogLimit;
-      if (wasHeld && !this.holdsWrites) this.#options.onSpace();
+      if (this.holdsWrites) this.#pace.start();
+      else if (wasHeld) this.#options.onSpace();
     });
   }
 }

@@ -4,6 +4,7 @@
 // are applied: the elements behind the last one that the graph has are scanned. The labels are the
 // places of elements, and one whose element is gone is passed over until it is removed.
 
+import assert from 'node:assert/strict';
 import type { Element } from '../../base/element.js';
 import type { Work } from '../../base/work.js';
 import { paddedLength } from '../../simd/kernels.js';
@@ -202,6 +203,7 @@ export class SetIndexer {
 
   #add(index: GraphIndex, element: Element, place: number): void {
     const { number, value } = element;
+    assert(number > this.#lastNumber, 'The elements of a set reach its graph out of order');
     if (place >= this.#owners.length) {
       this.#owners = grown(this.#owners, place + 1);
       this.#numbers = grown(this.#numbers, place + 1);

@@ -11,6 +11,7 @@ import {
   shortages,
   singleShardSlot,
   slotCount,
+  slotOf,
   writeKind,
 } from '../../../sqlite-sm/internal.js';
 import type { ClusterView, Route, Router } from '../../cluster/index.js';
@@ -25,6 +26,7 @@ import {
   type PendingRead,
   savingDetail,
   statisticsRequest,
+  WriteLimits,
 } from '../../link/index.js';
 import type { Session } from '../connection/session.js';
 import type { CrossGroupRouting, SpreadOf } from '../routing-policy.js';
@@ -63,6 +65,9 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
   readonly crossGroup: CrossGroupCommands;
   /** Clients that wait for keys. */
   readonly keys = new KeyWaits((slot) => this.#linkTo(slot));
+  readonly writeLimits = new WriteLimits(
+    (db, key) => this.#options.view.ownerOf(slotOf(db, key))?.group ?? 0,
+  );
   readonly #endViewChanges: () => void;
   #isGoingOnSoon = false;
   /** The value that the groups were last told. */
@@ -96,6 +101,7 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
     this.#options = {
       ...options,
       nextLinkNumber,
+      writeLimits: this.writeLimits,
       onOpen: () => {
         this.crossGroup.tick();
         options.onOpen();

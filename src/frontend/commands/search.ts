@@ -3,7 +3,13 @@
 // `search-steps.ts` hands them to the port's coordinator, except for FT.CONFIG.
 
 import assert from 'node:assert/strict';
-import { errorReply, okReply, pairMapReply, type Reply } from '../../../resp/internal.js';
+import {
+  type ErrorReply,
+  errorReply,
+  okReply,
+  pairMapReply,
+  type Reply,
+} from '../../../resp/internal.js';
 import { arg, matchesGlob } from '../../../sqlite-sm/internal.js';
 import { auditOf } from '../audit.js';
 import type { ServerContext } from '../server-context.js';
@@ -11,6 +17,14 @@ import { lowerCase, type Run, type ServerCommand } from './table.js';
 
 /** The replies to the searches of a transaction, by their arguments, once it has run. */
 export const queuedReplies = new WeakMap<readonly Buffer[], Reply>();
+
+const errorCodes =
+  /^(?:CLUSTERDOWN|CROSSSLOT|MISCONF|MOVED|NOPERM|OOM|READONLY|TRYAGAIN|UNCERTAIN)(?= )/;
+
+/** Most errors of search have no code, as in Redis, and some begin with a name from the client. */
+export function errorCodeOf({ text }: ErrorReply): string {
+  return errorCodes.exec(text)?.[0] ?? 'ERR';
+}
 
 const queuedReply: Run = (_context, _session, args) => {
   assert(queuedReplies.has(args), 'A search is answered that has not run');

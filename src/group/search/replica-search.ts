@@ -7,6 +7,7 @@ import {
   type SearchEngineOptions,
   type SqliteStateMachine,
   searchRequestName,
+  type WriteLimit,
 } from '../../../sqlite-sm/internal.js';
 import type { PendingRead } from '../../link/index.js';
 import { InternalCommand, propose } from '../proposals.js';
@@ -29,7 +30,7 @@ export interface ReplicaSearchOptions extends SearchSurroundings {
   readonly machine: SqliteStateMachine;
   readonly timers: Timers;
   readonly monotonicMs: () => number;
-  readonly onSpace: () => void;
+  readonly onWriteLimit: (limit: WriteLimit | undefined) => void;
   /** Sends the reply. */
   readonly answer: (pending: PendingRead, reply: Reply) => void;
   readonly requestNewerStamp: (pending: PendingRead) => void;
@@ -49,6 +50,8 @@ export class ReplicaSearch {
     this.#options = options;
     this.engine = machine.openSearch({
       ...options,
+      // Writers wait at their ports, and not for the engine.
+      onSpace: () => {},
       isLeader: () => node.isServing,
       // The command is answered in the middle of its entry.
       propose: (db, args, done) =>

@@ -15,13 +15,18 @@
 // knows as much.
 
 import type { ReplicaId } from '../../../raft/internal.js';
-import { openSessionArgs, type ProxySession } from '../../../sqlite-sm/internal.js';
+import {
+  openSessionArgs,
+  type ProxySession,
+  type WriteLimit,
+} from '../../../sqlite-sm/internal.js';
 import {
   type KeyEvents,
   type LinkConnection,
   notLeaderFrame,
   type OpenBody,
   PendingCommand,
+  writeLimitFrame,
 } from '../../link/index.js';
 import { propose } from '../proposals.js';
 import type { RecordBuffer } from '../shared-permissions.js';
@@ -106,6 +111,11 @@ export class LinkPort {
   /** The group can take commands again. */
   onSpace(): void {
     for (const link of this.#links) link.takeWaiting();
+  }
+
+  limitWrites(limit: WriteLimit | undefined): void {
+    const frame = writeLimitFrame(limit);
+    for (const link of this.#links) link.sendWriteLimit(frame);
   }
 
   stop(): void {

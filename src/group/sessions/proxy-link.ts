@@ -144,6 +144,7 @@ export class ProxyLink implements ReplyTarget {
   readonly #sentBack = new Map<number, number>();
   /** Commands that have to wait, the first one for capacity or for slots. */
   #waiting: Frame[] = [];
+  #wantsWriteLimits = false;
   #isClosed = false;
 
   constructor(from: ReplicaId, connection: LinkConnection, owner: ProxyLinkOwner) {
@@ -327,6 +328,7 @@ export class ProxyLink implements ReplyTarget {
     const ping = readPing(frame);
     const { isPaused, slowFrom, wantsEvents, wantsMisses, wantsReads, wantsCalls } = ping;
     this.isPaused = isPaused;
+    this.#wantsWriteLimits = ping.wantsWriteLimits;
     this.#executed.slowFrom = slowFrom;
     if (wantsEvents !== this.wantsEvents || wantsMisses !== this.wantsMisses) {
       this.wantsEvents = wantsEvents;
@@ -361,6 +363,12 @@ export class ProxyLink implements ReplyTarget {
       this.#output.addEvents(eventsFrame(author.number, events, coordinatorDetail));
     } else this.#output.addEvents(eventsFrame(0, events));
     this.#owner.markDirty(this);
+  }
+
+  sendWriteLimit(frame: Buffer): void {
+    if (!this.#wantsWriteLimits || this.#isClosed) return;
+    this.#output.addFrame(frame);
+    this.#output.flush();
   }
 
   #greet(frame: Frame): void {

@@ -64,7 +64,11 @@ function make(random: Random): Buffer {
     if (random() < 0.2)
       frames.push(
         pick(random, [
-          pingFrame({ isPaused: random() < 0.5, slowFrom: randomInteger(random, 0, 10) }),
+          pingFrame({
+            wantsWriteLimits: true,
+            isPaused: random() < 0.5,
+            slowFrom: randomInteger(random, 0, 10),
+          }),
           confirmFrame(number),
           waitFrame(1, pop, delegatedDetail),
           leaveFrame(1, pick(random, [0, delegatedDetail])),

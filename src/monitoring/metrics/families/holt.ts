@@ -26,7 +26,7 @@ const server: readonly Family[] = [
   ofDurations(
     'holt_request_duration_seconds',
     'ports',
-    'Sampled time from request to reply, for non-blocking data commands',
+    'Sampled time from request to reply, for searches and non-blocking data commands',
     ({ statistics }) => statistics.requestTimes.durations,
   ),
   ofField('total_uncertain_replies', 'holt_uncertain_replies_total', 'ports'),

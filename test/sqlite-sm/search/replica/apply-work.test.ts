@@ -31,7 +31,7 @@ describe('What an entry does for searches', () => {
   const open = useEngines();
   const countReads = (work: () => void) => countCalls(DocumentSource.prototype, 'read', work);
   const path = '$.items[?(@.price==7)].sku';
-  const items = Array.from({ length: 1000 }, (_, at) => ({ price: at, sku: `sku${at}` }));
+  const items = Array.from({ length: 500 }, (_, at) => ({ price: at, sku: `sku${at}` }));
 
   function writeDocuments(harness: EngineHarness, count: number): void {
     const text = JSON.stringify({ items });
@@ -92,7 +92,7 @@ describe('What an entry does for searches', () => {
     harness.create('index', `ON JSON PREFIX 1 doc: SCHEMA ${path} AS s TAG`);
     harness.settle();
     writeDocuments(harness, 100);
-    const [asked] = begin(harness, 'FT.SEARCH index * LIMIT 0 0');
+    const [asked] = begin(harness, 'FT.SEARCH index * NOCONTENT');
     assert(
       countReads(() => harness.runBatch(keysUpTo(100).map((key) => ['EXPIRE', key, '99']))) < 70,
     );

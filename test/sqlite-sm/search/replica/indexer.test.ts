@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { MemoryBudget } from '../../../../sqlite-sm/index.js';
+import { MemoryBudget, type WriteLimit } from '../../../../sqlite-sm/internal.js';
 import type { EngineHarness } from '../engine-fixture.js';
 import { fill, totalOf, turnUntil, useEngines } from '../requests.js';
 
@@ -49,7 +49,7 @@ describe('An indexer', () => {
     assert(harness.engine.statistics.documentCount < 3000);
   });
 
-  it('holds writes back only while it is more than 10,000 keys behind', () => {
+  it('says when it is more than 10,000 keys behind', () => {
     let backlogAtSpace: number | undefined;
     const onSpace = (): void => {
       backlogAtSpace = harness.engine.statistics.backlogCount;
@@ -62,6 +62,24 @@ describe('An indexer', () => {
     turnUntil(harness, () => harness.engine.holdsWrites);
     turnUntil(harness, () => !harness.engine.holdsWrites);
     assert(backlogAtSpace! > 9000 && backlogAtSpace! <= 10_000, String(backlogAtSpace));
+  });
+
+  it('limits only the writes to its keys, and less as its backlog shrinks', () => {
+    const limits: (WriteLimit | undefined)[] = [];
+    const harness = open({ onWriteLimit: (limit) => limits.push(limit) });
+    harness.create('index', schema);
+    harness.create('other', 'PREFIX 1 other: SCHEMA n NUMERIC');
+    harness.settle();
+    writeStrings(harness, 14_000);
+    while (harness.turn()) harness.advance(100);
+    assert.equal(limits.pop(), undefined);
+    assert(limits.length > 5);
+    for (const limit of limits) assert.deepEqual(limit?.prefixes, [[0, false, 'doc:']]);
+    const rates = limits.map((limit) => limit!.keysPerSecond);
+    assert(
+      rates.every((rate, at) => rate > (rates[at - 1] ?? 0)),
+      String(rates),
+    );
   });
 
   it('lets writes go on when it has failed, and its queries say why', () => {

@@ -167,6 +167,23 @@ describe('A query in a group', () => {
     for (const { reply } of all) assert.deepEqual(reply, [5]);
   });
 
+  it('is refused before it is planned if its user may not read the index', () => {
+    const harness = indexed(1);
+    const args = [...search, 'SORTBY', 'x'].map((word) => Buffer.from(word));
+    const errorFor = (readable: string[][]) => {
+      const calls = [{ db: 0, argumentCount: args.length, isAlone: true, readable }];
+      const served = serve(
+        harness,
+        { kind: 'query', token: '', timeoutMs: 9, dialect: 2, calls },
+        args,
+      );
+      harness.settle();
+      return String(errorsOf(served));
+    };
+    assert.match(errorFor([['doc:1', 'other']]), /^NOPERM/);
+    assert.match(errorFor([['other'], ['do']]), /^Property `x`/);
+  });
+
   it('gives each search of a transaction its own error', () => {
     const harness = indexed(1);
     const served = serveCalls(harness, [search, ['FT.INFO', 'none'], [...search, 'SORTBY', 'x']]);
@@ -229,7 +246,7 @@ describe('A query in a group', () => {
         harness.settle();
         return errorsOf(served);
       };
-      assert.match(String(errorsAfterWrite(20).at(-1)), /^TRYAGAIN Too many documents/);
+      assert.match(String(errorsAfterWrite(20).find(Boolean)), /^TRYAGAIN Too many documents/);
       assert.deepEqual(errorsAfterWrite(2), [undefined, undefined]);
     });
   });

@@ -33,7 +33,7 @@ describe('Search at a replica', () => {
       random: () => 0.5,
       isRecovering: () => false,
       onFailure: assert.ifError,
-      onSpace: () => {},
+      onWriteLimit: () => {},
       answer: (_, reply) => outcomes.push(reply),
       requestNewerStamp: () => outcomes.push('stamp'),
     });

@@ -1,0 +1,37 @@
+// Limits what the queries of one coordinator hold together: the parts of the groups, the working
+// memory of their pipelines, and their replies until these are complete.
+
+import { SearchError } from '../../sqlite-sm/internal.js';
+
+const totalBytesMax = 256 * 1024 * 1024;
+/** A query that holds no more is never refused, so that large queries cannot fail the usual ones. */
+const smallBytesMax = 256 * 1024;
+
+export class QueryMemory {
+  #totalBytes = 0;
+  readonly #held = new Map<object, number>();
+  /** In the order in which they became large. */
+  readonly #large = new Set<object>();
+
+  /**
+   * Negative bytes are given back. Throws `SearchError`, but never for the first of the large
+   * queries: one of them always finishes, within the limits of a single query.
+   */
+  add(query: object, bytes: number): void {
+    const heldBytes = (this.#held.get(query) ?? 0) + bytes;
+    this.#held.set(query, heldBytes);
+    this.#totalBytes += bytes;
+    if (bytes <= 0 || heldBytes <= smallBytesMax) return;
+    this.#large.add(query);
+    if (this.#totalBytes <= totalBytesMax || this.#large.values().next().value === query) return;
+    throw new SearchError(
+      'TRYAGAIN The running queries of this port need more than 256 MiB. Run fewer at a time',
+    );
+  }
+
+  release(query: object): void {
+    this.#totalBytes -= this.#held.get(query) ?? 0;
+    this.#held.delete(query);
+    this.#large.delete(query);
+  }
+}
