@@ -327,7 +327,9 @@ export class Indexer {
 
   get #needsSpace(): boolean {
     const { memory } = this.#options;
-    return !this.#lacksKeys && (memory.isFull || memory.isReserved);
+    // While it loads a segment, it would wait for its own reservation.
+    if (this.#lacksKeys || this.#loading !== undefined) return false;
+    return memory.isFull || memory.isReserved;
   }
 
   *#makeSpace(): Task {

@@ -86,6 +86,34 @@ describe('Indexes at the limit of memory', () => {
     assert.equal(totalOf(harness), '98');
   });
 
+  it('index the keys that change while saved segments are loaded', () => {
+    const { harness } = withWords(8 * mebibyte);
+    run(harness);
+    harness.restart();
+    for (let at = 0; at < 10; at++) {
+      harness.turn();
+      harness.run('DEL', `doc:${at}`);
+    }
+    assert.equal(totalOf(harness), '90');
+  });
+
+  it('include the graphs of vector sets', () => {
+    const memory = new MemoryBudget(2 ** 30);
+    const harness = open({ graphSizes: { vectorsMin: 512 } }, { memory });
+    const add = (from: number, length: number): number => {
+      const lineOf = (at: number) => `VADD set VALUES 2 100 ${at} e${at} NOQUANT M 4 EF 8`;
+      harness.runBatch(Array.from({ length }, (_, at) => lineOf(from + at).split(' ')));
+      harness.advance(1000);
+      run(harness);
+      return harness.engine.statistics.graphVectorCount;
+    };
+    assert.equal(add(0, 520), 520);
+    memory.limitBytes = 1;
+    assert.equal(add(520, 10), 520);
+    memory.limitBytes = 2 ** 30;
+    assert.equal(add(530, 1), 531);
+  });
+
   it('are completed when enough keys are deleted, although no segment is half empty', () => {
     const whole = run(withWords(2 ** 30).harness);
     const { harness } = withWords(0.7 * whole);
