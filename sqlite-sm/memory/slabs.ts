@@ -137,8 +137,8 @@ export class Slabs {
   }
 
   /**
-   * `makeCopy` calls `copy`, for a reader that can give up. Before a slab is duplicated only for such
-   * readers, `keepsCopies` is asked. If it returns false, none of their copies may be read again.
+   * `makeCopy` calls `copy`, for a reader that can give up. Before a slab is duplicated only for
+   * such readers, `keepsCopies` is asked. If it returns false, their copies must not be read again.
    */
   copyRevocably<Copy>(makeCopy: () => Copy, keepsCopies: (slabBytes: number) => boolean): Copy {
     const revocable = this.#slabs.filter((slab) => slab && (!slab.isShared || slab.isRevocable));

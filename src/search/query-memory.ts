@@ -4,7 +4,7 @@
 import { SearchError } from '../../sqlite-sm/internal.js';
 
 const totalBytesMax = 256 * 1024 * 1024;
-/** A query that holds no more is never refused, so that large queries cannot fail the usual ones. */
+/** A query that holds no more is never refused, so large queries cannot fail the usual ones. */
 const smallBytesMax = 256 * 1024;
 
 export class QueryMemory {

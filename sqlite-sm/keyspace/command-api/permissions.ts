@@ -339,7 +339,7 @@ export function coversPrefixes(
   );
 }
 
-/** For each grant that allows the command: the prefixes whose keys it may all read, or also write. */
+/** For each grant that allows the command: the prefixes that it may read, or also write. */
 export function usablePrefixes(
   permissions: Permissions,
   command: CheckedCommand,
