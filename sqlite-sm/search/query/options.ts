@@ -30,8 +30,10 @@ export interface QueryOptions {
   scorer: (typeof scorers)[number];
   /** Undefined: that of the server. */
   timeoutMs: number | undefined;
-  /** Replaces the stemmer. Set by `prepareStems`. */
-  stemOf?: (word: Bytes) => Bytes;
+  /** For the first pass of `prepareStems`: it gets the words that need a stem. */
+  wordsToStem?: Set<Bytes>;
+  /** By word, from `prepareStems`. */
+  stems?: ReadonlyMap<Bytes, Bytes>;
 }
 
 export function defaultQueryOptions(dialect: number): QueryOptions {

@@ -8,6 +8,9 @@ import { hasSlowStemmer, queryStemOf } from '../text/stems.js';
 import type { QueryOptions } from './options.js';
 import { parseQuery } from './parser.js';
 
+/** Up to this length, a query in English is stemmed inside the parser. */
+const shortBytesMax = 1024;
+
 /** Stores the stems in `options`, for `parseQuery`. Throws `SearchError` as that does. */
 export function* prepareStems(
   queries: readonly Bytes[],
@@ -15,18 +18,17 @@ export function* prepareStems(
   options: QueryOptions,
 ): Work {
   const language = options.language ?? definition.language;
-  if (options.isVerbatim || !hasSlowStemmer(language)) return;
-  const stems = new Map<Bytes, Bytes>();
-  options.stemOf = (word) => {
-    if (!stems.has(word)) stems.set(word, word);
-    return stems.get(word)!;
-  };
+  const isSlow = hasSlowStemmer(language) || queries.some(({ length }) => length > shortBytesMax);
+  if (options.isVerbatim || !isSlow) return;
+  const wordsToStem = new Set<Bytes>();
   for (const query of queries) {
-    parseQuery(query, definition, options);
+    parseQuery(query, definition, { ...options, wordsToStem });
     yield;
   }
-  for (const word of stems.keys()) {
+  const stems = new Map<Bytes, Bytes>();
+  for (const word of wordsToStem) {
     stems.set(word, queryStemOf(word, language, definition.isLegacy));
     yield;
   }
+  options.stems = stems;
 }

@@ -1,6 +1,6 @@
 // The position in the text of a query, its smallest parts, and its limits.
 
-import { type Bytes, shown } from '../base/bytes.js';
+import { type Bytes, bufferOf, shown } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
 import { isWordByte } from '../text/words.js';
 import type { QueryOptions } from './options.js';
@@ -14,17 +14,26 @@ const itemCountMax = 10_000;
 const patternCountMax = 256;
 
 const backslash = 0x5c;
+const underscore = 0x5f;
 /** Other punctuation only separates words. */
 const operators = '"$%()*-:;@[]{|}~';
 const isOperator = Uint8Array.from({ length: 256 }, (_, byte) =>
   Number(operators.includes(String.fromCharCode(byte))),
 );
 
-const escaped = /\\([^0-9A-Za-z\x80-\xff])/g;
-
-/** A backslash before a letter or digit stays. */
+/** A backslash before a letter or digit stays. `replace` is too slow for a megabyte of escapes. */
 export function unescaped(text: Bytes): Bytes {
-  return text.includes('\\') ? text.replace(escaped, '$1') : text;
+  if (!text.includes('\\')) return text;
+  const bytes = bufferOf(text);
+  let end = 0;
+  for (let at = 0; at < bytes.length; at++) {
+    if (bytes[at] === backslash && at + 1 < bytes.length) {
+      const next = bytes[at + 1]!;
+      if (next === underscore || !isWordByte(next)) at++;
+    }
+    bytes[end++] = bytes[at]!;
+  }
+  return bytes.toString('latin1', 0, end);
 }
 
 export class Scanner {

@@ -31,7 +31,7 @@ export class TextTerms {
   readonly #stopWords: ReadonlySet<Bytes>;
   /** Undefined: words are not stemmed. */
   readonly #language: string | undefined;
-  readonly #stemOf: QueryOptions['stemOf'];
+  readonly #options: QueryOptions;
   #stemmedCount = 0;
 
   constructor(scanner: Scanner, definition: IndexDefinition, options: QueryOptions) {
@@ -41,7 +41,7 @@ export class TextTerms {
     this.#definition = definition;
     this.#stopWords = options.keepsStopWords ? noStopWords : stopWordsOf(definition);
     this.#language = options.isVerbatim ? undefined : language;
-    this.#stemOf = options.stemOf;
+    this.#options = options;
   }
 
   /** The end of the word or number at the position, or the position. */
@@ -88,8 +88,12 @@ export class TextTerms {
     if (++this.#stemmedCount > countMax) {
       throw new SearchError(`A query in ${this.#language} is limited to ${countMax} stemmed words`);
     }
-    const stem =
-      this.#stemOf?.(word) ?? queryStemOf(word, this.#language, this.#definition.isLegacy);
+    const { wordsToStem, stems } = this.#options;
+    if (wordsToStem !== undefined) {
+      wordsToStem.add(word);
+      return exact;
+    }
+    const stem = stems?.get(word) ?? queryStemOf(word, this.#language, this.#definition.isLegacy);
     const parts: Query[] = [exact, { kind: 'stem', text: stem, fields }];
     if (stem !== word) parts.push({ kind: 'word', text: stem, fields });
     return { kind: 'or', parts };
@@ -111,6 +115,7 @@ export class TextTerms {
     }
     const contents = scanner.wholeParameter(raw) ?? raw;
     if (contents === '') return emptyValue(scope);
+    if (this.#options.wordsToStem !== undefined) return none;
     const parts: TextTerm[][] = [];
     phraseWords ??= new Words();
     for (phraseWords.reset(contents); phraseWords.next(); ) {

@@ -12,3 +12,13 @@ export function cut(bytes: Bytes, lengthMax: number): Bytes {
 export function isContinuation(byte: number): boolean {
   return (byte & 0xc0) === 0x80;
 }
+
+/** Returns the position behind it. */
+export function writeCodePoint(target: Uint8Array, at: number, code: number): number {
+  const restLength = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
+  target[at++] = restLength === 0 ? code : (0xff80 >> restLength) | (code >> (6 * restLength));
+  for (let left = restLength - 1; left >= 0; left--) {
+    target[at++] = 0x80 | ((code >> (6 * left)) & 0x3f);
+  }
+  return at;
+}

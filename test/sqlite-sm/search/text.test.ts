@@ -56,6 +56,14 @@ describe('Words of a text', () => {
 });
 
 describe('Lower case', () => {
+  it('is that of JavaScript for every character [slow]', () => {
+    for (let first = 0; first < 0x110000; first += 0x800) {
+      if (first === 0xd800) continue;
+      const text = String.fromCodePoint(...Array.from({ length: 0x800 }, (_, at) => first + at));
+      assert.equal(lowerCase(bytesOfText(text)), bytesOfText(text.toLowerCase()));
+    }
+  });
+
   it('does not depend on the place in a word', () => {
     assert.equal(textOfBytes(lowerCase(bytesOfText('ΟΔΟΣ Ж'))), 'οδοσ ж');
   });
