@@ -9,7 +9,7 @@ import os from 'node:os';
 import { join } from 'node:path';
 import { findEnclosure } from '../chaos/enclosure.js';
 import { checkout } from './container/containerfile.js';
-import { buildImage } from './container/image.js';
+import { buildImage, imagePath } from './container/image.js';
 import { outputOf } from './container/tools.js';
 import { runProgram } from './run-program.js';
 
@@ -37,13 +37,18 @@ describe('The image', function () {
     assert.equal(outputOf(await runProgram('find', unreadable)), '');
   });
 
-  it('has the libraries of the newest Node.js, and runs as any user', async () => {
+  it('has the libraries of the newest Node.js', async () => {
     const script = fs.readFileSync(join(checkout, '.ci/newest-node'), 'utf8');
     const [, newest] = /^newest=(\d+)/m.exec(script)!;
     const install = ['install', '--prefix', join(root, 'opt/newest'), `node@${newest}`];
     outputOf(await runProgram('npm', install, { deadlineMs: 600_000 }));
-    const holt = ['/opt/newest/node_modules/.bin/node', '/usr/local/bin/holt', '--version'];
-    const result = await runProgram('chroot', ['--userspec=1000650000:0', root, ...holt]);
+    const node = [root, '/opt/newest/node_modules/.bin/node', '--version'];
+    assert.match(outputOf(await runProgram('chroot', node)), new RegExp(`^v${newest}`));
+  });
+
+  it('runs as a user that OpenShift assigns', async () => {
+    const args = ['--userspec=1000650000:0', root, 'env', `PATH=${imagePath}`, 'holt', '--version'];
+    const result = await runProgram('chroot', args);
     assert.match(outputOf(result), /\d+\.\d+\.\d+/);
   });
 
