@@ -36,12 +36,17 @@ const generic = dataCommands.filter(
   ({ name, group }) => !typed.has(name) && group !== 'scripting' && !/^(holt|debug)\|/.test(name),
 );
 
+/** The commands and subcommands that work on a key of this type. */
+export function commandsFor(type: string): DataCommand[] {
+  const own = definitions.find((each) => each.type.name === type)!.commands;
+  return [...own, ...generic].flatMap((each) => each.subcommands ?? each);
+}
+
 /** `size`: the number of elements of a large shape. Returns the results by the titles of forms. */
 export function audit(meter: Meter, size: number, only: RegExp): Map<string, Result> {
   const results = new Map<string, Result>();
   for (const { type, shapes } of samplesOfTypes) {
-    const own = definitions.find((each) => each.type.name === type)!.commands;
-    const commands = [...own, ...generic].flatMap((each) => each.subcommands ?? each);
+    const commands = commandsFor(type);
     for (const shape of shapes(size)) {
       const chosen = commands.filter(({ name }) => only.test(`${name} on ${shape.title}`));
       if (chosen.length > 0) auditShape(shape, chosen, meter, results);
