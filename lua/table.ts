@@ -10,8 +10,11 @@
 //           is linked to the others of its hash.
 //
 // When no place is free, both parts get new sizes: the array the largest of which more than half is
-// used. Keys are found without hashing here, by a map or one after another. Only a new key needs
-// it.
+// used. Strings and objects are found without that hash, by a map or one after another.
+//
+// A script can choose keys that collide: any keys in Lua's hash, and numbers in V8's, which has no
+// seed for them. So numbers are found by their links, and a table in which a chain of links gets
+// long indexes its nodes in a way that does not depend on either hash.
 
 import { OperationError } from './errors.js';
 import type { Heap } from './heap.js';
@@ -20,6 +23,7 @@ import { LuaObject, type Value } from './values.js';
 
 /** With more nodes, keys are found by a map. */
 const scannedNodesMax = 8;
+const walkedLinksMax = 32;
 const arrayBitsMax = 26;
 /** Shorter keys are found at no cost. */
 const paidLengthMin = 64;
@@ -48,7 +52,10 @@ export class LuaTable extends LuaObject {
   #next: number[] = noLinks;
   /** No node from here on is free. */
   #lastFree = 0;
+  /** By `#mapKey`. */
   #nodeOf: Map<Value, number> | undefined;
+  /** The reverse of `#next`, once a chain has got long. From then on the map has numbers too. */
+  #previous: Int32Array | undefined;
 
   constructor(heap: Heap, arraySize = 0, nodeCount = 0) {
     super();
@@ -180,11 +187,60 @@ export class LuaTable extends LuaObject {
       this.#heap.spend(length >> 4);
     }
     const nodeOf = this.#nodeOf;
-    if (nodeOf !== undefined) return nodeOf.get(key) ?? -1;
+    if (nodeOf !== undefined)
+      return typeof key === 'number' ? this.#findNumber(key) : (nodeOf.get(key) ?? -1);
     if (key === undefined) return -1;
     const keys = this.#keys;
     for (let node = 0; node < keys.length; node++) if (keys[node] === key) return node;
     return -1;
+  }
+
+  #findNumber(key: number): number {
+    if (this.#previous === undefined) {
+      let node = this.#mainNode(key);
+      for (let links = 0; links < walkedLinksMax; links++) {
+        if (node < 0 || this.#keys[node] === key) return node;
+        node = this.#next[node]!;
+      }
+      this.#indexChains();
+    }
+    return this.#nodeOf!.get(this.#mapKey(key)) ?? -1;
+  }
+
+  /** The node that links to `node`, in the chain from `first` on. */
+  #findPrevious(node: number, first: number): number {
+    if (this.#previous === undefined) {
+      for (let links = 0, at = first; links < walkedLinksMax; links++, at = this.#next[at]!) {
+        if (this.#next[at] === node) return at;
+      }
+      this.#indexChains();
+    }
+    return this.#previous![node]!;
+  }
+
+  #indexChains(): void {
+    this.#previous = new Int32Array(this.#keys.length);
+    for (const [node, key] of this.#keys.entries()) {
+      this.#link(node, this.#next[node]!);
+      if (typeof key === 'number') this.#map(key, node);
+    }
+  }
+
+  #link(node: number, next: number): void {
+    this.#next[node] = next;
+    if (this.#previous !== undefined && next >= 0) this.#previous[next] = node;
+  }
+
+  /** Undefined for a key that is not in the map. */
+  #mapKey(key: Value): Value {
+    if (typeof key !== 'number') return isLong(key) ? undefined : key;
+    // No string of Lua has this character.
+    return this.#previous === undefined ? undefined : `\u0100${key}`;
+  }
+
+  #map(key: Value, node: number): void {
+    const mapKey = this.#mapKey(key);
+    if (mapKey !== undefined) this.#nodeOf?.set(mapKey, node);
   }
 
   #findLong(key: string): number {
@@ -210,33 +266,31 @@ export class LuaTable extends LuaObject {
       }
       const main = this.#mainNode(this.#keys[node]);
       if (main === node) {
-        this.#next[free] = this.#next[node]!;
-        this.#next[node] = free;
+        this.#link(free, this.#next[node]!);
+        this.#link(node, free);
         node = free;
       } else this.#moveNode(node, free, main);
     }
-    const former = this.#keys[node];
+    const former = this.#mapKey(this.#keys[node]);
     this.#keys[node] = key;
     this.#values[node] = value;
     if (this.#nodeOf === undefined) return;
     // The value of the former key had become nil.
     if (former !== undefined && this.#nodeOf.get(former) === node) this.#nodeOf.delete(former);
-    if (!isLong(key)) this.#nodeOf.set(key, node);
+    this.#map(key, node);
   }
 
   /** Makes room at `node` for a key that belongs there. The present key belongs to `main`. */
   #moveNode(node: number, free: number, main: number): void {
-    let previous = main;
-    while (this.#next[previous] !== node) previous = this.#next[previous]!;
-    this.#next[previous] = free;
-    this.#next[free] = this.#next[node]!;
+    this.#link(this.#findPrevious(node, main), free);
+    this.#link(free, this.#next[node]!);
     this.#next[node] = -1;
     const key = this.#keys[node];
     this.#keys[free] = key;
     this.#values[free] = this.#values[node];
     this.#keys[node] = undefined;
     this.#values[node] = undefined;
-    if (!isLong(key)) this.#nodeOf?.set(key, free);
+    this.#map(key, free);
   }
 
   /** -1 when none is left. */
@@ -330,6 +384,7 @@ export class LuaTable extends LuaObject {
     this.#heap.allocate(size * nodeBytes);
     this.#heap.spendForNodes(size);
     this.#lastFree = size;
+    this.#previous = undefined;
     this.#nodeOf = size > scannedNodesMax ? new Map() : undefined;
     if (size === 0) {
       this.#keys = noValues;
