@@ -33,6 +33,7 @@ export class Heap {
   steps: number;
   /** Returns the size of everything that can be reached. The machine sets this function. */
   measure: () => number = () => 0;
+  readonly #unwoundLevelSteps: number;
   readonly #limits: HeapLimits;
   /** The bytes of each value in the list of a table. */
   readonly slotBytes: number;
@@ -43,7 +44,8 @@ export class Heap {
   #granted: number;
   #numbers: Map<LuaObject, number> | undefined;
 
-  constructor(limits: HeapLimits) {
+  constructor(limits: HeapLimits, unwoundLevelSteps = 0) {
+    this.#unwoundLevelSteps = unwoundLevelSteps;
     this.#limits = limits;
     this.steps = limits.steps;
     this.countsCopies = limits.countsCopies === true;
@@ -64,6 +66,14 @@ export class Heap {
   spend(steps: number): void {
     this.steps -= steps;
     if (this.steps < 0) throw new BudgetError('steps');
+  }
+
+  /**
+   * An error leaves so many levels of JavaScript's stack, which takes microseconds for each. This
+   * does not replace the error: the next step ends a run that has none left.
+   */
+  unwind(levels: number): void {
+    this.steps -= levels * this.#unwoundLevelSteps;
   }
 
   /** A table gets so many nodes, and puts its keys into them. */

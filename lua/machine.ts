@@ -359,6 +359,7 @@ export class Machine {
         frame = next;
       }
     } catch (error) {
+      heap.unwind(1);
       throw this.#toLuaError(error, frame);
     }
   }

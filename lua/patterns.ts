@@ -59,7 +59,12 @@ export class Matcher {
     this.#heap.spend(1);
     this.#captures = [];
     this.#depth = 0;
-    return this.#match(start, this.#start);
+    try {
+      return this.#match(start, this.#start);
+    } catch (error) {
+      this.#heap.unwind(this.#depth);
+      throw error;
+    }
   }
 
   get captureCount(): number {

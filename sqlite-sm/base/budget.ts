@@ -188,6 +188,12 @@ export class Budget {
     this.noteWork(steps);
   }
 
+  /** Does nothing in apply versions without the price, even if the budget is used up. */
+  spendFor(price: keyof Prices, count: number): void {
+    const steps = this.prices[price];
+    if (steps > 0) this.spend(steps * count);
+  }
+
   /** Counts work for `onProgress` only: the apply version has no price for it. */
   noteWork(steps: number): void {
     this.#stepsUntilProgress -= chargeSteps + steps;

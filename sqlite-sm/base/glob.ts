@@ -84,7 +84,7 @@ export function* matchGlobInSlices(
       if (p === pattern.length) return true;
       continue;
     }
-    steps += elementEnd(pattern, p) - p;
+    steps += pattern[p] === openingBracket ? readClass(pattern, p + 1) - p : 1;
     const next = p < pattern.length ? matchOne(pattern, p, text[t] as number) : -1;
     if (next < 0 && retryPattern < 0) return false;
     p = next < 0 ? retryPattern : next;
@@ -94,7 +94,58 @@ export function* matchGlobInSlices(
   return p === pattern.length;
 }
 
-/** A class is as long as its members. */
+/**
+ * For many short texts. The pattern is read only once, so the time of a match does not depend on
+ * its length. No text may be empty, or longer than `textBytesMax`.
+ */
+export function compileGlob(pattern: Uint8Array, textBytesMax: number): (text: string) => boolean {
+  /** For each part between stars: the bytes that each of its elements matches. */
+  const parts: Uint8Array[][] = [[]];
+  for (let p = 0, count = 0; p < pattern.length; ) {
+    if (pattern[p] === star) {
+      while (pattern[p] === star) p++;
+      parts.push([]);
+      continue;
+    }
+    if (++count > textBytesMax) return () => false;
+    const members = new Uint8Array(256);
+    const first = pattern[p++]!;
+    if (first === questionMark) members.fill(1);
+    else if (first === openingBracket) p = readClass(pattern, p, members);
+    else members[first === backslash && p < pattern.length ? pattern[p++]! : first] = 1;
+    parts.at(-1)!.push(members);
+  }
+  return (text) => {
+    let end = 0;
+    return parts.every((part, index) => {
+      const latest = text.length - part.length;
+      const earliest = index === parts.length - 1 ? Math.max(end, latest) : end;
+      for (let at = earliest; at <= latest && (index > 0 || at === 0); at++) {
+        end = at + part.length;
+        if (part.every((members, offset) => members[text.charCodeAt(at + offset)])) return true;
+      }
+      return false;
+    });
+  };
+}
+
+/** `p` is after the opening bracket. Marks the bytes of the class, and returns its end. */
+function readClass(pattern: Uint8Array, p: number, members?: Uint8Array): number {
+  const mark = pattern[p] === caret ? 0 : 1;
+  members?.fill(1 - mark);
+  for (p += 1 - mark; p < pattern.length && pattern[p] !== closingBracket; p++) {
+    if (pattern[p] === backslash && p + 1 < pattern.length) p++;
+    else if (pattern[p + 1] === hyphen && p + 2 < pattern.length) {
+      const [from, to] = [pattern[p]!, pattern[p + 2]!];
+      members?.fill(mark, Math.min(from, to), Math.max(from, to) + 1);
+      p += 2;
+    }
+    if (members !== undefined) members[pattern[p]!] = mark;
+  }
+  return Math.min(p + 1, pattern.length);
+}
+
+/** An estimate that ignores escapes. It is part of the result of a match with `stepsMax`. */
 function elementEnd(pattern: Uint8Array, p: number): number {
   if (pattern[p] !== openingBracket) return p + 1;
   const end = pattern.indexOf(closingBracket, p);

@@ -1,6 +1,7 @@
 // A key with its database.
 
 import type { Buffer } from 'node:buffer';
+import { mapKeyOf } from './map-key.js';
 
 export interface NamedKey {
   readonly db: number;
@@ -9,5 +10,5 @@ export interface NamedKey {
 
 /** Tells the keys of all databases apart. */
 export function idOfKey({ db, name }: NamedKey): string {
-  return `${db} ${name.toString('latin1')}`;
+  return `${db} ${mapKeyOf(name)}`;
 }

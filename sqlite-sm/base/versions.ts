@@ -209,6 +209,23 @@ const priceVersions = {
   hyperLogLogByte: [14, 0.5],
   /** Each digit of a `long double`. */
   longDoubleDigit: [14, 2],
+
+  /** Each byte of a long argument that a script passes to a command, which may parse it. */
+  scriptArgumentByte: [16, 0.5],
+  /** A command that a script calls and that fails, often by an exception. */
+  failedScriptCall: [16, 1000],
+  /** In Lua steps: each nested call or level of a pattern that an error passes through. */
+  unwoundLevel: [16, 30],
+  /** An operation of BITFIELD, which computes with `BigInt`. */
+  bitfieldOperation: [16, 100],
+  /** Each further sub-filter of a Bloom filter in which an item is looked up. */
+  furtherSubFilter: [16, 60],
+  /** Each entry of the matrix of REDUCE, in addition to the half step of all versions. */
+  projectedEntry: [16, 1],
+  /** Each element of a vector set that is searched in a script or a transaction. */
+  scannedVector: [16, 90],
+  /** A FILTER of VSIM that exceeds its limit for one element. */
+  abortedFilter: [16, 1_000_000],
 } as const satisfies Record<string, readonly [number, number]>;
 
 export type Prices = { readonly [Price in keyof typeof priceVersions]: number };

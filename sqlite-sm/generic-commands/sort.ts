@@ -9,6 +9,7 @@ import {
   type Reply,
 } from '../../resp/internal.js';
 import { parseInteger } from '../base/integers.js';
+import { mapKeyOf } from '../base/map-key.js';
 import * as arg from '../keyspace/command-api/argument-docs.js';
 import { isWord } from '../keyspace/command-api/arguments.js';
 import { unlessRemoved } from '../keyspace/command-api/event-rules.js';
@@ -244,10 +245,10 @@ function* lookUpEach(
   patterns: readonly Buffer[],
   chosen: Chosen,
 ): Iterable<Buffer | null> {
-  const texts = patterns.map((pattern) => pattern.toString('latin1'));
+  const texts = patterns.map(mapKeyOf);
   const places = new Map([...new Set(texts)].map((text, place) => [text, place]));
   const order = texts.map((text) => places.get(text) as number);
-  const different = [...places.keys()].map((text) => Buffer.from(text, 'latin1'));
+  const different = [...new Map(texts.map((text, at) => [text, patterns[at]!])).values()];
   for (const element of eachOf(chosen)) {
     keyspace.budget.copy(0, different.length);
     const found = different.map((pattern) => lookUp(keyspace, pattern, element));

@@ -69,7 +69,7 @@ export class ScriptBudget {
   #heapSteps: number;
 
   constructor(keyspace: Payer, limits: HeapLimits) {
-    this.heap = new Heap(limits);
+    this.heap = new Heap(limits, keyspace.budget.prices.unwoundLevel);
     this.#record = chargesScripts(keyspace) ? keyspace.budget : undefined;
     this.#chargesCalls =
       featuresAt(keyspace.applyVersion).recordBudget && keyspace.declared === undefined;
@@ -90,6 +90,16 @@ export class ScriptBudget {
     if (this.#chargesCalls) this.#record?.spend(callPrice);
     else this.heap.spend(callLuaSteps);
     this.settle();
+  }
+
+  passArguments(args: readonly Buffer[]): void {
+    for (const { length } of args) {
+      if (length > shortKeyBytes) this.#record?.spendFor('scriptArgumentByte', length);
+    }
+  }
+
+  failCall(): void {
+    this.#record?.spendFor('failedScriptCall', 1);
   }
 
   /** The call is about to look these keys up. */

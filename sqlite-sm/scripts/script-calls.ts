@@ -9,6 +9,7 @@ import type { Heap } from '../../lua/index.js';
 import {
   type ErrorReply,
   errorReply,
+  isErrorReply,
   okReply,
   type ProtocolVersion,
   pongReply,
@@ -153,9 +154,11 @@ export class ScriptCalls {
   call(given: readonly Buffer[]): Reply {
     const args = hideClaim(this.keyspace.applyVersion, given);
     this.keyspace.budget.noteWork(callWork);
+    this.#budget.passArguments(args);
     this.#budget.beginCall();
     const command = this.#find(args);
     const reply = command === undefined ? this.#callOwn(args) : this.#run(command, args);
+    if (isErrorReply(reply)) this.#budget.failCall();
     this.#budget.settle();
     return reply;
   }
@@ -185,6 +188,7 @@ export class ScriptCalls {
   mayCall(given: readonly Buffer[]): boolean | 'unknown' | 'wrongArity' {
     const args = hideClaim(this.keyspace.applyVersion, given);
     this.#heap.spend(checkSteps);
+    this.#budget.passArguments(args);
     const name = (args[0] as Buffer).toString('latin1').toLowerCase();
     const found = this.#find(args);
     const data = found && args.length > 1 ? memberOf(found, args) : found;

@@ -20,6 +20,7 @@ import {
   findCommand,
   keySlot,
   type PackedSums,
+  parseSignedCursor,
   slotCount,
 } from '../../sqlite-sm/internal.js';
 import type { ClusterView } from '../cluster/index.js';
@@ -228,9 +229,8 @@ function spreadScan(args: readonly Buffer[], all: readonly Owner[]): Spread {
 
 /** Parses a cursor as the groups do. */
 function parseCursor(text: string): bigint | undefined {
-  if (!/^(?:[+-]?\d+)?$/.test(text)) return undefined;
-  const cursor = BigInt(text);
-  return cursor <= cursorMax && cursor >= -cursorMax ? BigInt.asUintN(64, cursor) : undefined;
+  const cursor = parseSignedCursor(text);
+  return cursor === undefined ? undefined : BigInt.asUintN(64, cursor);
 }
 
 function nextCursor(own: bigint, group: number, nextGroup: number | undefined): bigint {

@@ -15,7 +15,7 @@ import {
   setReply,
   simpleString,
 } from '../../../resp/internal.js';
-import { matchesGlob } from '../../base/glob.js';
+import { compileGlob } from '../../base/glob.js';
 import type * as arg from './argument-docs.js';
 import {
   arityFits,
@@ -276,30 +276,33 @@ function keysReply(known: KnownCommands, given: readonly Buffer[], found: readon
 
 // ------------------------------------------------------------------------------ names
 
+/** No command has a longer name, with its subcommand. */
+const nameBytesMax = 64;
+
 /** COMMAND LIST [FILTERBY MODULE name | ACLCAT category | PATTERN glob] */
 const list: Answer = (known, args) => {
   const all = known.withSubcommands;
   if (args.length === 2) return all.map(({ name }) => name);
   if (args.length !== 5 || lowerCase(args[2]!) !== 'filterby') return errors.syntax;
-  const fits = filterOf(lowerCase(args[3]!), args[4]!);
+  const fits = filterOf(lowerCase(args[3]!), lowerCase(args[4]!));
   if (fits === undefined) return errors.syntax;
   return all.filter(fits).map(({ name }) => name);
 };
 
 function filterOf(
   kind: string,
-  value: Buffer,
+  value: string,
 ): ((command: DescribedCommand) => boolean) | undefined {
   switch (kind) {
     case 'module':
-      return ({ module }) => module === lowerCase(value);
+      return ({ module }) => module === value;
     case 'aclcat': {
-      const category = `@${lowerCase(value)}`;
+      const category = `@${value}`;
       return ({ categories }) => categories.some((each) => each === category);
     }
     case 'pattern': {
-      const pattern = Buffer.from(lowerCase(value), 'latin1');
-      return ({ name }) => matchesGlob(pattern, Buffer.from(name));
+      const matches = compileGlob(Buffer.from(value, 'latin1'), nameBytesMax);
+      return ({ name }) => matches(name);
     }
     default:
       return undefined;

@@ -4,6 +4,7 @@
 // Most commands have one event for each key that they change, called like the command, and `del`
 // after it when the key is gone. The rows of the others say what they have (`keyEvents`).
 
+import { mapKeyOf } from '../../base/map-key.js';
 import type { KeyChange } from '../key-changes.js';
 import {
   type ChangedKey,
@@ -59,7 +60,7 @@ export function keyEventsOf({ command, args, reply, changes }: ExecutedCommand):
 function changedKeys(changes: readonly KeyChange[], tell: Tell): ChangedKey[] {
   const keys = new Map<string, ChangedKey>();
   for (const { database, name, kind, event } of changes) {
-    const id = `${database} ${name.toString('latin1')}`;
+    const id = `${database} ${mapKeyOf(name)}`;
     if (kind === 'expired') {
       const expired = { database, name, isNew: false, isRemoved: true, others: [] };
       tell(event ?? 'expired', expired);

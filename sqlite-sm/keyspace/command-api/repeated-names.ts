@@ -3,6 +3,7 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../../resp/internal.js';
+import { mapKeyOf } from '../../base/map-key.js';
 
 /**
  * A short answer is made again, which is quicker than remembering it. So many bytes take little
@@ -17,20 +18,20 @@ const shortBytes = 128;
 export function answerEach(names: readonly Buffer[], answer: (name: Buffer) => Reply): Reply[] {
   const known = new Map<string, Reply>();
   return names.map((name) => {
-    const before = known.size > 0 ? known.get(name.toString('latin1')) : undefined;
+    const before = known.size > 0 ? known.get(mapKeyOf(name)) : undefined;
     if (before !== undefined) return before;
     const reply = answer(name);
     const isLong = reply instanceof Uint8Array && reply.length > shortBytes;
-    if (isLong) known.set(name.toString('latin1'), reply);
+    if (isLong) known.set(mapKeyOf(name), reply);
     return reply;
   });
 }
 
-/** How often each name comes, by its text with one character for each byte. */
+/** How often each name comes, by `mapKeyOf`. */
 export function countNames(names: readonly Buffer[]): Map<string, number> {
   const counts = new Map<string, number>();
   for (const name of names) {
-    const text = name.toString('latin1');
+    const text = mapKeyOf(name);
     counts.set(text, (counts.get(text) ?? 0) + 1);
   }
   return counts;

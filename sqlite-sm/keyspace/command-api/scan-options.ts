@@ -81,12 +81,10 @@ export function parseScanOptions(
  * not a number or does not fit into 64 bits is an error. One above every id is the end.
  */
 export function parseCursor(text: Buffer): number | ErrorReply {
-  const digits = text.toString('latin1');
-  if (!/^(?:[+-]?\d+)?$/.test(digits)) return invalidCursor;
-  const cursor = BigInt(digits.replace(/^[+-]/, '') || '0');
-  if (cursor >= 2n ** 64n) return invalidCursor;
+  const cursor = parseSignedCursor(text.toString('latin1'));
+  if (cursor === undefined) return invalidCursor;
   // A negative number wraps around in C and is far above every id as well.
-  if (cursor > 0n && digits.startsWith('-')) return Number.MAX_SAFE_INTEGER;
+  if (cursor < 0n) return Number.MAX_SAFE_INTEGER;
   return Math.min(Number(cursor), Number.MAX_SAFE_INTEGER);
 }
 
@@ -119,4 +117,14 @@ export function scanElements(
     return true;
   });
   return [String(examined < limit ? 0 : last), found];
+}
+
+/** Undefined unless the text is a cursor whose magnitude fits into 64 bits. */
+export function parseSignedCursor(text: string): bigint | undefined {
+  // The time of `BigInt` grows faster than the number of digits, so it gets at most 20.
+  const digits = text.replace(/^[+-]?0*(?=\d)/, '');
+  if (!/^\d{0,20}$/.test(digits)) return undefined;
+  const magnitude = BigInt(digits);
+  if (magnitude >= 2n ** 64n) return undefined;
+  return text.startsWith('-') ? -magnitude : magnitude;
 }

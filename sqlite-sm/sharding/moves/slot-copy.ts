@@ -11,6 +11,7 @@
 import type { Buffer } from 'node:buffer';
 import { databaseCount } from '../../base/command-codec.js';
 import { copyElement, type Element } from '../../base/element.js';
+import { mapKeyOf } from '../../base/map-key.js';
 import { slotOf } from '../../base/slot.js';
 import { type SlotRange, slotsIn } from '../../base/slot-ranges.js';
 import { stringType } from '../../base/type-codes.js';
@@ -128,7 +129,7 @@ export class SlotCopy {
 
   #onChanged(db: number, name: Buffer): void {
     if (this.#isCopied[slotOf(db, name)] === 0) return;
-    this.#changed.set(`${db} ${name.toString('latin1')}`, { db, name });
+    this.#changed.set(`${db} ${mapKeyOf(name)}`, { db, name });
   }
 
   /**
@@ -221,7 +222,7 @@ export class SlotCopy {
 
   #pieceOf(db: number, keys: Keys, entry: number, bytesMax: number): KeyPiece {
     const name = keys.blocks.name(entry);
-    this.#changed.delete(`${db} ${name.toString('latin1')}`);
+    this.#changed.delete(`${db} ${mapKeyOf(name)}`);
     const head = headOf(db, keys, entry, name);
     if (head.type === stringType) {
       return { kind: 'string', head, value: this.#bytesOf(head, keys, entry, 0, bytesMax) };
@@ -238,7 +239,7 @@ export class SlotCopy {
     const keys = this.#databases[db] as Keys;
     const entry = keys.find(name);
     // A key that has changed is sent as a whole later, also when its version is the same.
-    const hasChanged = this.#changed.has(`${db} ${name.toString('latin1')}`);
+    const hasChanged = this.#changed.has(`${db} ${mapKeyOf(name)}`);
     if (hasChanged || entry < 0 || keys.entries.version(entry) !== version) return undefined;
     const head = headOf(db, keys, entry, name);
     if (head.type === stringType) {

@@ -152,6 +152,7 @@ export class BloomFilter implements Collection {
       if (this.#hasBits(at, positions)) return undefined;
       const next = at + storedLengthOf(bytes.numberAt(at + ofSubFilter.byteLength));
       if (next === bytes.length) return at;
+      this.data.owner.budget.spendFor('furtherSubFilter', 1);
       at = next;
     }
   }

@@ -1,6 +1,7 @@
 // How writes to hashes reach a Redis replica.
 
 import { Buffer } from 'node:buffer';
+import { mapKeyOf } from '../../base/map-key.js';
 import type { NamedKey } from '../../base/named-key.js';
 import {
   type Applied,
@@ -44,7 +45,7 @@ function putFields(log: EffectWriter, applied: Applied, notes: readonly FieldNot
   const fields = new FieldEffects();
   const deletion: Word[] = ['HDEL', key.name];
   for (const { field } of notes) {
-    if (seen.size === seen.add(Buffer.from(field).toString('latin1')).size) continue;
+    if (seen.size === seen.add(mapKeyOf(Buffer.from(field))).size) continue;
     const expiresMs = hash.expiryOf(field);
     if (expiresMs === undefined) deletion.push(field);
     else {

@@ -3,6 +3,7 @@
 // stored.
 
 import type { Buffer } from 'node:buffer';
+import type { Budget } from '../../base/budget.js';
 import type { Work } from '../../base/work.js';
 import { bytesOf } from '../../simd/rows.js';
 import { matrixEntries, type Shape } from './shape.js';
@@ -40,8 +41,8 @@ export function isStandardMatrix(shape: Shape, matrix: Buffer): boolean {
   return true;
 }
 
-export function projectionSteps(shape: Shape): number {
-  return matrixEntries(shape) / 2;
+export function projectionSteps(shape: Shape, { prices }: Budget): number {
+  return matrixEntries(shape) * (0.5 + prices.projectedEntry);
 }
 
 /** Both vectors are float32. Each sum is rounded after every column, as in Redis. */
@@ -51,31 +52,40 @@ export function* project(
   input: Uint8Array,
 ): Work<Uint8Array> {
   const values = floatsOf(input);
-  const entries = matrix && floatsOf(matrix);
   const sums = new Float32Array(shape.dimensions);
-  const weight = weightOf(shape);
-  const sliceColumns = Math.ceil(sliceEntries / sums.length);
-  for (let column = 0; column < values.length; column++) {
-    if (entries === undefined) addSigned(sums, column, fround(values[column]! * weight));
-    else addColumn(sums, entries, column, values);
-    if ((column + 1) % sliceColumns === 0) yield;
-  }
+  yield* matrix === undefined
+    ? multiplyStandard(sums, weightOf(shape), values)
+    : multiplyStored(sums, floatsOf(matrix), values);
   return bytesOf(sums);
 }
 
-function addSigned(sums: Float32Array, column: number, term: number): void {
-  for (let row = 0; row < sums.length; row++) sums[row]! += signAt(row, column) * term;
+function* multiplyStandard(sums: Float32Array, weight: number, values: Float32Array): Work {
+  const signs = new Int8Array(sums.length).map((_, bits) => signAt(bits, bits));
+  const sliceColumns = Math.ceil(sliceEntries / sums.length);
+  for (let column = 0; column < values.length; column++) {
+    addSigned(sums, signs, column, fround(values[column]! * weight));
+    if ((column + 1) % sliceColumns === 0) yield;
+  }
 }
 
-function addColumn(
-  sums: Float32Array,
-  entries: Float32Array,
-  column: number,
-  values: Float32Array,
-): void {
-  const value = values[column]!;
-  for (let row = 0; row < sums.length; row++)
-    sums[row]! += fround(entries[row * values.length + column]! * value);
+function addSigned(sums: Float32Array, signs: Int8Array, column: number, term: number): void {
+  for (let row = 0; row < sums.length; row++) sums[row]! += signs[row & column]! * term;
+}
+
+/** Row by row, because the entries of a column are far apart in memory. */
+function* multiplyStored(sums: Float32Array, entries: Float32Array, values: Float32Array): Work {
+  const sliceRows = Math.ceil(sliceEntries / values.length);
+  for (let row = 0; row < sums.length; row++) {
+    sums[row] = dotProduct(entries, row * values.length, values);
+    if ((row + 1) % sliceRows === 0) yield;
+  }
+}
+
+function dotProduct(entries: Float32Array, start: number, values: Float32Array): number {
+  let sum = 0;
+  for (let at = 0; at < values.length; at++)
+    sum = fround(sum + fround(entries[start + at]! * values[at]!));
+  return sum;
 }
 
 /** Whether a matrix from outside has the right size, and only finite entries. */

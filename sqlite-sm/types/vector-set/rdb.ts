@@ -75,7 +75,7 @@ export function loadVectorSet(source: ValueReader, version: number): VectorSet {
   const { budget } = set.data.owner;
   const matrix = isProjected ? reader.string() : undefined;
   if (matrix !== undefined && !isSoundMatrix(standard, matrix)) throw damaged();
-  budget.spend(projectionSteps(standard));
+  budget.spend(projectionSteps(standard, budget));
   const hasMatrix = matrix !== undefined && !isStandardMatrix(standard, matrix);
   const shape = { ...standard, hasMatrix };
   set.create(shape, hasMatrix ? matrix : undefined);
@@ -130,7 +130,7 @@ export function dumpWithinBudget(writer: RdbWriter, set: VectorSet): number {
   const { shape, count } = set.view;
   const isChained = count * linkSteps(shape) > linkStepsMax;
   const steps = isChained ? chainedSteps : linkSteps(shape);
-  set.data.owner.budget.spend(projectionSteps(shape) + count * steps);
+  set.data.owner.budget.spend(projectionSteps(shape, set.data.owner.budget) + count * steps);
   return dumpVectorSet(writer, set, isChained);
 }
 

@@ -83,7 +83,7 @@ export const vectorFilter: FuzzTarget = {
   check(input) {
     const end = input.indexOf(separator);
     try {
-      const filter = finish(Filter.parse(input.subarray(0, end), { spend() {} }));
+      const filter = finish(Filter.parse(input.subarray(0, end), { spend() {}, spendFor() {} }));
       const given = input.subarray(end + 1);
       const result = filter.matches(given);
       filter.matches(Buffer.from(attributes));

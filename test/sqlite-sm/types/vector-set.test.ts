@@ -270,7 +270,9 @@ describe('Vector sets', () => {
 describe('The filter of VSIM', () => {
   const attributes = '{"n":5,"s":"abc","d":"5","u":null,"a":[1,"x",[2]],"o":{"n":1},"q":"a\\tb"}';
   const matches = (filter: string, text = attributes): boolean =>
-    finish(Filter.parse(Buffer.from(filter), { spend() {} })).matches(Buffer.from(text));
+    finish(Filter.parse(Buffer.from(filter), { spend() {}, spendFor() {} })).matches(
+      Buffer.from(text),
+    );
 
   it('has the operators and conversions of Redis', () => {
     const passing =

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
+import { compileGlob } from '../../../sqlite-sm/base/glob.js';
 import { matchesGlob, matchGlobInSlices } from '../../../sqlite-sm/index.js';
 import { SeededRandom } from '../machine-fixture.js';
 
@@ -91,5 +92,31 @@ describe('matchesGlob', () => {
     assert.equal(within(3000, `*${'a'.repeat(50)}b*`, text), true);
     assert.equal(within(1000, `*[${'c'.repeat(50)}b]*`, text), false);
     assert.equal(within(1000, 'a*b*', text), true);
+  });
+});
+
+describe('Long glob patterns', () => {
+  it('match the same texts when they are compiled', () => {
+    const random = new SeededRandom(1);
+    const draw = (letters: string, length: number) =>
+      Array.from({ length }, () => random.pick([...letters])).join('');
+    for (let round = 0; round < 20_000; round++) {
+      const pattern = Buffer.from(draw('aab***?[[]^-\\', random.below(8)));
+      const text = draw('aaab]^-\\', 1 + random.below(4));
+      const expected = matchesGlob(pattern, Buffer.from(text));
+      assert.equal(compileGlob(pattern, 4)(text), expected, `${pattern} on ${text}`);
+    }
+  });
+
+  it('are not read again after they are compiled', () => {
+    const pattern = Buffer.from(`${'*'.repeat(1000)}[${'a'.repeat(1000)}t]`);
+    const compiled = compileGlob(pattern, 3);
+    pattern.fill(0);
+    assert.deepEqual(['get', 'del'].filter(compiled), ['get']);
+  });
+
+  it('pause in a class with an escaped bracket', () => {
+    const pattern = Buffer.from(`*[\\]${'a'.repeat(50_000)}]`);
+    assert.equal([...matchGlobInSlices(pattern, Buffer.alloc(20))].length, 19);
   });
 });

@@ -9,6 +9,7 @@ import {
   type Reply,
 } from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
+import { mapKeyOf } from '../../../base/map-key.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
 import { unlessRemoved } from '../../../keyspace/command-api/event-rules.js';
@@ -58,7 +59,7 @@ const union: Combine = (sets, onMember) => {
     set?.walkMembers((member) => {
       const { size } = known;
       if (sets.length > 1) {
-        if (known.add(member.toString('latin1')).size === size) return true;
+        if (known.add(mapKeyOf(member)).size === size) return true;
         set.data.owner.budget.copy(member.length);
       }
       return onMember(member);
@@ -114,10 +115,10 @@ const difference: Combine = ([first, ...others], onMember) => {
       set.walkMembers((member) => {
         if (!first.has(member)) return true;
         first.data.owner.budget.copy(member.length);
-        return excluded.add(member.toString('latin1')).size > 0;
+        return excluded.add(mapKeyOf(member)).size > 0;
       });
     }
-    first.walkMembers((member) => excluded.has(member.toString('latin1')) || onMember(member));
+    first.walkMembers((member) => excluded.has(mapKeyOf(member)) || onMember(member));
     return;
   }
   first.walkMembers((member) => excluding.some((set) => set.has(member)) || onMember(member));

@@ -13,6 +13,7 @@ import {
 import type { Budget } from '../../../base/budget.js';
 import { parseDouble } from '../../../base/doubles.js';
 import { parseInteger } from '../../../base/integers.js';
+import { mapKeyOf } from '../../../base/map-key.js';
 import { versionIf } from '../../../base/versions.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
@@ -175,7 +176,6 @@ function scoreIn(set: Members, member: Buffer): number | undefined {
 
 const union: Combine = ({ sources, aggregate, counts }) => {
   const all: Combined[] = [];
-  // By member, as text with one character for each byte.
   const byText = new Map<string, Combined>();
   // Each set is read once, however many weights it has.
   const read = new Map<Members, { readonly members: Combined[]; readonly scores: number[] }>();
@@ -185,7 +185,7 @@ const union: Combine = ({ sources, aggregate, counts }) => {
       known = { members: [], scores: [] };
       const { members, scores } = known;
       walk(set, (member, score) => {
-        const text = member.toString('latin1');
+        const text = mapKeyOf(member);
         let combined = byText.get(text);
         if (combined === undefined) {
           set.data.owner.budget.copy(member.length, 2);

@@ -13,6 +13,7 @@ import {
   type Reply,
 } from '../../../../resp/internal.js';
 import { parseInteger } from '../../../base/integers.js';
+import { mapKeyOf } from '../../../base/map-key.js';
 import { featuresAt } from '../../../base/versions.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { isWord } from '../../../keyspace/command-api/arguments.js';
@@ -166,7 +167,7 @@ function xread(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const known = new Map<string, readonly Reply[]>();
   for (const [at, name] of names.entries()) {
     const id = ids[at] as StreamId;
-    const question = `${id} ${name.toString('latin1')}`;
+    const question = `${id} ${mapKeyOf(name)}`;
     const entries =
       known.get(question) ??
       keyspace.read(name, streamType)?.rangeBehind(id, limit).map(entryReply) ??

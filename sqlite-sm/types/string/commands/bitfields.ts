@@ -170,6 +170,7 @@ function bitfield(mayWrite: boolean): DataCommand['run'] {
     const name = args[1] as Buffer;
     const operations = parseOperations(args);
     if ('kind' in operations) return operations;
+    keyspace.budget.spendFor('bitfieldOperation', operations.length);
     const end = operations.reduce(
       (last, { word, offset, width }) => (word === 'get' ? last : Math.max(last, offset + width)),
       0,

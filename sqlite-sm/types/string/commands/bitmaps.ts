@@ -3,6 +3,7 @@
 import { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, errors, type Reply } from '../../../../resp/internal.js';
 import { type Integer, parseInteger } from '../../../base/integers.js';
+import { mapKeyOf } from '../../../base/map-key.js';
 import { stringType } from '../../../base/type-codes.js';
 import { versionIf } from '../../../base/versions.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
@@ -227,7 +228,7 @@ function combine(
   for (const source of sources) {
     const value = keyspace.strings.view(source);
     if (value === null) return errors.wrongType;
-    const text = source.toString('latin1');
+    const text = mapKeyOf(source);
     const count = counts.get(text);
     if (count === undefined) continue;
     counts.delete(text);

@@ -6,6 +6,7 @@
 import type { Buffer } from 'node:buffer';
 import { errorReply, errors, okReply, type Reply } from '../../../../resp/internal.js';
 import { type Integer, narrow } from '../../../base/integers.js';
+import { mapKeyOf } from '../../../base/map-key.js';
 import { stringType } from '../../../base/type-codes.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
 import { commandRows } from '../../../keyspace/command-api/rows.js';
@@ -65,7 +66,7 @@ function merge(
     const value = keyspace.strings.view(name);
     if (value === null) return errors.wrongType;
     const { size } = merged;
-    if (value === undefined || merged.add(name.toString('latin1')).size === size) continue;
+    if (value === undefined || merged.add(mapKeyOf(name)).size === size) continue;
     if (!isSketch(value)) return noSketch;
     const sketch = sketchOf(keyspace, value);
     sketch.mergeInto(registers);

@@ -13,6 +13,7 @@ import {
   negate,
   parseInteger,
 } from '../../../base/integers.js';
+import { mapKeyOf } from '../../../base/map-key.js';
 import { stringType } from '../../../base/type-codes.js';
 import { featureVersions, versionIf } from '../../../base/versions.js';
 import * as arg from '../../../keyspace/command-api/argument-docs.js';
@@ -94,10 +95,10 @@ export function tellOfPairs(
   [start, end] = [1, args.length],
   events: readonly string[] = ['set'],
 ): void {
-  const byName = new Map(keys.map((key) => [key.name.toString('latin1'), key]));
+  const byName = new Map(keys.map((key) => [mapKeyOf(key.name), key]));
   const fresh = new Set(keys.filter(({ isNew }) => isNew));
   for (let i = start; i < end; i += 2) {
-    const key = byName.get((args[i] as Buffer).toString('latin1'));
+    const key = byName.get(mapKeyOf(args[i] as Buffer));
     if (key === undefined) continue;
     if (fresh.delete(key)) tell('new', key);
     for (const event of events) tell(event, key);

@@ -73,7 +73,7 @@ function add(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const refusal = view && mismatchOf(shape, view.shape);
   if (refusal !== undefined) return refusal;
   if (matrixEntries(shape) > matrixEntriesMax) return errorReply(`ERR ${matrixTooLargeText}`);
-  if (isReduced) keyspace.budget.spend(projectionSteps(shape));
+  if (isReduced) keyspace.budget.spend(projectionSteps(shape, keyspace.budget));
   const vector = isReduced ? finish(project(shape, view?.matrix, given.bytes)) : given.bytes;
   const before = view && set.find(name);
   const value = encode(shape, vector, options.attributes ?? (before && view.attributesOf(before)));
@@ -164,7 +164,7 @@ function loadChunk(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (!set.isNew) {
     if (!writeHeader(shape).equals(writeHeader(set.view.shape))) return invalidChunk;
   } else if (shape.hasMatrix) {
-    keyspace.budget.spend(projectionSteps(shape));
+    keyspace.budget.spend(projectionSteps(shape, keyspace.budget));
     if (!isSoundMatrix(shape, matrix) || isStandardMatrix(shape, matrix)) return invalidChunk;
     set.create(shape, matrix);
   } else set.create(shape);

@@ -45,8 +45,10 @@ export function searchAtOnce(search: Search, keyspace: Keyspace, args: readonly 
   const set = keyspace.read(args[1]!, vectorSetType);
   if (!set) return set === null ? errors.wrongType : search.withoutKey;
   const prepared = search.prepare(set, args);
+  if (typeof prepared !== 'function') return prepared;
+  keyspace.budget.spendFor('scannedVector', set.count);
   try {
-    return typeof prepared === 'function' ? finish(prepared()) : prepared;
+    return finish(prepared());
   } catch (error) {
     return replyOfError(error);
   }

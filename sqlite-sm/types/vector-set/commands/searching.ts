@@ -133,7 +133,7 @@ function* findSimilar(
   if ('kind' in options) return options;
   let vector = given.bytes;
   if (given.dimensions !== shape.dimensions) {
-    budget.spend(projectionSteps(shape));
+    budget.spend(projectionSteps(shape, budget));
     vector = yield* project(shape, view.matrix, vector);
   }
   const value = encode(shape, vector);

@@ -16,20 +16,24 @@ const callSteps = 30;
 const termSteps = 2;
 const attributeBytesPerStep = 4;
 
+type Payer = Pick<Budget, 'spend' | 'spendFor'>;
+
 export class Filter implements Meter {
   /** The cost of the last `matches`. */
   steps = 0;
   readonly #program: Program;
+  readonly #budget: Payer;
   readonly #stack: Value[] = [];
 
   /** Throws `QueryError`. */
-  static *parse(text: Buffer, budget: Pick<Budget, 'spend'>): Work<Filter> {
+  static *parse(text: Buffer, budget: Payer): Work<Filter> {
     if (text.length > filterBytesMax) throw new QueryError('FILTER may have at most 2 MiB');
     budget.spend(parsedByteSteps * text.length);
-    return new Filter(yield* parseFilter(text));
+    return new Filter(yield* parseFilter(text), budget);
   }
 
-  private constructor(program: Program) {
+  private constructor(program: Program, budget: Payer) {
+    this.#budget = budget;
     this.#program = program;
   }
 
@@ -59,7 +63,8 @@ export class Filter implements Meter {
 
   spend(steps: number): void {
     this.steps += steps;
-    if (this.steps > elementStepsMax)
-      throw new QueryError('FILTER takes too long for the attributes of one element');
+    if (this.steps <= elementStepsMax) return;
+    this.#budget.spendFor('abortedFilter', 1);
+    throw new QueryError('FILTER takes too long for the attributes of one element');
   }
 }

@@ -1,0 +1,115 @@
+// Calls that take much longer than the elements and bytes that they touch.
+
+import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { recordLimits } from '../../sqlite-sm/base/budget.js';
+import { raiseVersionArgs } from '../../sqlite-sm/index.js';
+import { useMachine } from './machine-fixture.js';
+
+const loop = (count: number, body: string) => `for i = 1, ${count} do ${body} end`;
+
+describe('Expensive calls in a script', () => {
+  const harness = useMachine();
+  const { steps } = recordLimits;
+  afterEach(() => {
+    recordLimits.steps = steps;
+  });
+
+  /** The command fits into a thousandth of the budget at the older prices, and only at those. */
+  function checkPrice(command: string[], preparation = ''): void {
+    harness().run(...raiseVersionArgs(15));
+    assert.equal(harness().run('EVAL', preparation, '0'), null);
+    recordLimits.steps = steps / 1000;
+    assert.doesNotMatch(`${harness().run(...command)}`, /^-/);
+    harness().raiseVersion();
+    assert.match(`${harness().run(...command)}`, /^-ERR This takes more time or memory/);
+  }
+
+  const deepPattern = "pcall(string.find, 'a', ('.*'):rep(300))";
+  const cases: Record<string, [script: string, preparation?: string]> = {
+    'VADD with REDUCE': [
+      loop(12, "redis.call('VADD', 'k', 'REDUCE', 256, 'FP32', ('>'):rep(1024), 'e')"),
+    ],
+    'BF.EXISTS on a long chain': [
+      loop(200, "redis.call('BF.EXISTS', 'k', -i)"),
+      `redis.call('BF.RESERVE', 'k', 1e-9, 3, 'EXPANSION', 1)
+       ${loop(300, "redis.call('BF.ADD', 'k', i)")}`,
+    ],
+    VSIM: [
+      loop(45, "redis.call('VSIM', 'k', 'ELE', 1)"),
+      loop(200, "redis.call('VADD', 'k', 'VALUES', 2, 1, i, i)"),
+    ],
+    'a FILTER that is aborted': [
+      loop(2, "redis.pcall('VSIM', 'k', 'ELE', 'e', 'FILTER', '1 in .a')"),
+      `local attributes = '{"a":[' .. ('1,'):rep(40000) .. '1]}'
+       redis.call('VADD', 'k', 'VALUES', 1, 1, 'e', 'SETATTR', attributes)`,
+    ],
+    'the operations of BITFIELD': [
+      loop(200, `redis.call('BITFIELD_RO', 'k'${", 'GET', 'i64', '1'".repeat(15)})`),
+    ],
+    'long arguments': [
+      `local min = ('1'):rep(20000) ${loop(100, "redis.call('ZCOUNT', 'k', min, 1)")}`,
+    ],
+    'commands that fail': [loop(600, "redis.pcall('JSON.TOGGLE', 'k', '$')")],
+    'errors in deep patterns': [loop(30, deepPattern)],
+    'errors in nested calls': [
+      `local function f() coroutine.wrap(f)() end ${loop(15, 'pcall(f)')}`,
+    ],
+  };
+  for (const [title, [script, preparation]] of Object.entries(cases))
+    it(`pay for ${title}`, () => checkPrice(['EVAL', script, '0'], preparation));
+});
+
+describe('Long arguments', () => {
+  const harness = useMachine();
+  beforeEach(() => harness().raiseVersion());
+  afterEach(() => mock.restoreAll());
+
+  it('do not reach BigInt as a cursor', () => {
+    const converted = mock.method(globalThis, 'BigInt').mock;
+    for (const cursor of ['9'.repeat(1000), `${2n ** 64n}`, '+', '-', '0-1', '+-1'])
+      assert.equal(harness().run('SCAN', cursor), '-ERR invalid cursor');
+    for (const cursor of ['0'.repeat(1000), `-${'0'.repeat(1000)}${2n ** 64n - 1n}`, '+0', ''])
+      assert.deepEqual(harness().run('SCAN', cursor), ['0', []]);
+    assert.equal(Math.max(...converted.calls.map((call) => `${call.arguments[0]}`.length)), 20);
+  });
+
+  it('are not used as keys of maps, where V8 would compare each with all others', () => {
+    const [a, b] = ['a', 'b'].map((last) => last.padStart(17_000)) as [string, string];
+    harness().runBatch([
+      ['SADD', 'both', a, b],
+      ['SADD', 'one', a],
+      ['MSET', a, a, b, b],
+    ]);
+    const keys: unknown[] = [];
+    const [{ set }, { add }] = [Map.prototype, Set.prototype];
+    Map.prototype.set = function (key, value) {
+      keys.push(key);
+      return set.call(this, key, value);
+    };
+    Set.prototype.add = function (key) {
+      keys.push(key);
+      return add.call(this, key);
+    };
+    try {
+      assert.equal(harness().run('SUNIONSTORE', 'new', 'both', 'one'), 2);
+      assert.equal(harness().run('ZUNIONSTORE', 'new', '2', 'both', 'one'), 2);
+      assert.deepEqual(harness().run('SDIFF', 'both', 'one'), [b]);
+      assert.deepEqual(harness().run('MGET', a, b, a), [a, b, a]);
+      assert.equal(harness().run('BITOP', 'XOR', 'new', a, b, a), b.length);
+      assert.equal(harness().run('GET', 'new'), b);
+    } finally {
+      Map.prototype.set = set;
+      Set.prototype.add = add;
+    }
+    assert.equal(keys.filter((key) => typeof key === 'string' && key.length > 16_383).length, 0);
+  });
+
+  it('are read once by COMMAND LIST, and not for each byte of each name [slow]', () => {
+    // That would take longer than a test may.
+    const call = "redis.call('COMMAND', 'LIST', 'FILTERBY', 'PATTERN', ARGV[1])";
+    const script = `${loop(20, call)} return ${call}`;
+    const pattern = `*[${'~'.repeat(4_000_000)}P]FADD`;
+    assert.deepEqual(harness().run('EVAL', script, '0', pattern), ['pfadd']);
+  });
+});
