@@ -71,6 +71,7 @@ export class Heap {
   /**
    * An error leaves so many levels of JavaScript's stack, which takes microseconds for each. This
    * does not replace the error: the next step ends a run that has none left.
+   * @internal
    */
   unwind(levels: number): void {
     this.steps -= levels * this.#unwoundLevelSteps;

@@ -188,7 +188,7 @@ export class Budget {
     this.noteWork(steps);
   }
 
-  /** Does nothing in apply versions without the price, even if the budget is used up. */
+  /** @internal Does nothing in apply versions without the price, even if the budget is used up. */
   spendFor(price: keyof Prices, count: number): void {
     const steps = this.prices[price];
     if (steps > 0) this.spend(steps * count);

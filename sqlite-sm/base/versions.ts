@@ -216,6 +216,8 @@ const priceVersions = {
   failedScriptCall: [16, 1000],
   /** In Lua steps: each nested call or level of a pattern that an error passes through. */
   unwoundLevel: [16, 30],
+  /** Each byte that FUNCTION RESTORE decompresses. */
+  expandedLibraryByte: [16, 1],
   /** An operation of BITFIELD, which computes with `BigInt`. */
   bitfieldOperation: [16, 100],
   /** Each further sub-filter of a Bloom filter in which an item is looked up. */

@@ -4,11 +4,12 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { recordLimits } from '../../sqlite-sm/base/budget.js';
 import { raiseVersionArgs } from '../../sqlite-sm/index.js';
-import { useMachine } from './machine-fixture.js';
+import { sealPayload } from '../../sqlite-sm/rdb/footer.js';
+import { type Argument, useMachine } from './machine-fixture.js';
 
 const loop = (count: number, body: string) => `for i = 1, ${count} do ${body} end`;
 
-describe('Expensive calls in a script', () => {
+describe('Expensive calls', () => {
   const harness = useMachine();
   const { steps } = recordLimits;
   afterEach(() => {
@@ -16,11 +17,11 @@ describe('Expensive calls in a script', () => {
   });
 
   /** The command fits into a thousandth of the budget at the older prices, and only at those. */
-  function checkPrice(command: string[], preparation = ''): void {
+  function checkPrice(command: Argument[], preparation = '', olderReply = /^null$/): void {
     harness().run(...raiseVersionArgs(15));
     assert.equal(harness().run('EVAL', preparation, '0'), null);
     recordLimits.steps = steps / 1000;
-    assert.doesNotMatch(`${harness().run(...command)}`, /^-/);
+    assert.match(`${harness().run(...command)}`, olderReply);
     harness().raiseVersion();
     assert.match(`${harness().run(...command)}`, /^-ERR This takes more time or memory/);
   }
@@ -58,6 +59,17 @@ describe('Expensive calls in a script', () => {
   };
   for (const [title, [script, preparation]] of Object.entries(cases))
     it(`pay for ${title}`, () => checkPrice(['EVAL', script, '0'], preparation));
+
+  it('pay for decompressing what turns out to be no library', () => {
+    const repeats = 5000;
+    const compressed = Buffer.from(`\0a${'\xe0\xff\0'.repeat(repeats)}`, 'latin1');
+    // The opcode of a library, and the encoding and both lengths of an LZF string.
+    const head = Buffer.from('f5c380000000008000000000', 'hex');
+    head.writeUInt32BE(compressed.length, 3);
+    head.writeUInt32BE(1 + 264 * repeats, 8);
+    const payload = sealPayload(Buffer.concat([head, compressed]), 10);
+    checkPrice(['function|restore', 'RESTORE', payload], '', /Missing library metadata/);
+  });
 });
 
 describe('Long arguments', () => {

@@ -70,7 +70,9 @@ function readAll(keyspace: Keyspace, contents: Buffer): ReadonlyMap<string, Libr
   const libraries = new Map<string, Library>();
   /** By the names of their functions, in lower case. */
   const owners = new Map<string, Library>();
-  const reader = new RdbReader(contents);
+  const reader = new RdbReader(contents, 0, (byteLength) =>
+    keyspace.budget.spendFor('expandedLibraryByte', byteLength),
+  );
   let steps = 0;
   let bytes = 0;
   while (!reader.isAtEnd) {

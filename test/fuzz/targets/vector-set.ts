@@ -5,6 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { isErrorReply, type MapReply, okReply } from '../../../resp/index.js';
+import { Budget } from '../../../sqlite-sm/base/budget.js';
 import { finish } from '../../../sqlite-sm/base/work.js';
 import { openPayload, sealPayload } from '../../../sqlite-sm/rdb/footer.js';
 import { Filter } from '../../../sqlite-sm/types/vector-set/filter/filter.js';
@@ -83,7 +84,7 @@ export const vectorFilter: FuzzTarget = {
   check(input) {
     const end = input.indexOf(separator);
     try {
-      const filter = finish(Filter.parse(input.subarray(0, end), { spend() {}, spendFor() {} }));
+      const filter = finish(Filter.parse(input.subarray(0, end), new Budget()));
       const given = input.subarray(end + 1);
       const result = filter.matches(given);
       filter.matches(Buffer.from(attributes));

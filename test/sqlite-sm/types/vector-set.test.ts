@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Reply } from '../../../resp/index.js';
+import { Budget } from '../../../sqlite-sm/base/budget.js';
 import { finish } from '../../../sqlite-sm/base/work.js';
 import {
   findCommand,
@@ -270,9 +271,7 @@ describe('Vector sets', () => {
 describe('The filter of VSIM', () => {
   const attributes = '{"n":5,"s":"abc","d":"5","u":null,"a":[1,"x",[2]],"o":{"n":1},"q":"a\\tb"}';
   const matches = (filter: string, text = attributes): boolean =>
-    finish(Filter.parse(Buffer.from(filter), { spend() {}, spendFor() {} })).matches(
-      Buffer.from(text),
-    );
+    finish(Filter.parse(Buffer.from(filter), new Budget())).matches(Buffer.from(text));
 
   it('has the operators and conversions of Redis', () => {
     const passing =

@@ -16,23 +16,21 @@ const callSteps = 30;
 const termSteps = 2;
 const attributeBytesPerStep = 4;
 
-type Payer = Pick<Budget, 'spend' | 'spendFor'>;
-
 export class Filter implements Meter {
   /** The cost of the last `matches`. */
   steps = 0;
   readonly #program: Program;
-  readonly #budget: Payer;
+  readonly #budget: Budget;
   readonly #stack: Value[] = [];
 
   /** Throws `QueryError`. */
-  static *parse(text: Buffer, budget: Payer): Work<Filter> {
+  static *parse(text: Buffer, budget: Budget): Work<Filter> {
     if (text.length > filterBytesMax) throw new QueryError('FILTER may have at most 2 MiB');
     budget.spend(parsedByteSteps * text.length);
     return new Filter(yield* parseFilter(text), budget);
   }
 
-  private constructor(program: Program, budget: Payer) {
+  private constructor(program: Program, budget: Budget) {
     this.#budget = budget;
     this.#program = program;
   }
