@@ -189,7 +189,7 @@ function openState(
     directory,
     // This database is never trusted later.
     bootId: nodeChance.bytes(16).toString('hex'),
-    files: machineFiles,
+    files: { ...machineFiles, makeDurable() {} },
     timers: nodeTimers,
     clock: nodeClock,
     random: () => nodeChance.random(),

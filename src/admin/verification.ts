@@ -28,7 +28,7 @@ import {
   inspectMarker,
 } from '../../sqlite-sm/internal.js';
 import { groupDirectory, type HostedReplica, type Identity } from '../datadir/index.js';
-import { bootId, machineFiles, makeScratch } from '../disk/index.js';
+import { bootId, diskSpace, machineFiles, makeScratch } from '../disk/index.js';
 import { counted } from '../export/index.js';
 import { metadataDirectory } from '../metadata/index.js';
 import { type StepListener, unheard } from './steps.js';
@@ -231,8 +231,7 @@ function onCopyOf<Result>(
 ): Result | string {
   const sources = [path, `${path}-wal`].filter((each) => fs.existsSync(each));
   const byteLength = sources.reduce((sum, each) => sum + fs.statSync(each).size, 0);
-  const { bavail, bsize } = fs.statfsSync(os.tmpdir());
-  if (bavail * bsize < byteLength) {
+  if (diskSpace(fs.statfsSync(os.tmpdir())).freeBytes < byteLength) {
     return `a copy of ${byteLength} bytes does not fit into ${os.tmpdir()} (TMPDIR)`;
   }
   const scratch = makeScratch({ parent: os.tmpdir(), purpose: 'verify', heedsSignals: false });

@@ -1,7 +1,7 @@
 // Errors of the disk to which a command writes, as sentences that name it.
 
 import fs from 'node:fs';
-import { DirectoryError } from '../disk/index.js';
+import { DirectoryError, diskSpace } from '../disk/index.js';
 import { inMebibytes } from './progress.js';
 
 /** An error of the local disk, which trying another server would not help. */
@@ -43,10 +43,9 @@ export function fullDiskError(directory: string, error: unknown): DiskError | un
  * than `reserveBytes` free.
  */
 export function checkFreeSpace(directory: string, byteLength: number, reserveBytes = 0): void {
-  const { blocks, bavail, bsize } = fs.statfsSync(directory);
-  const freeBytes = bavail * bsize;
+  const { freeBytes, totalBytes } = diskSpace(fs.statfsSync(directory));
   // Some file systems do not report their size.
-  if (blocks === 0 || freeBytes >= byteLength + reserveBytes) return;
+  if (totalBytes === 0 || freeBytes >= byteLength + reserveBytes) return;
   const [needed, free] = [byteLength, freeBytes].map(inMebibytes);
   const reserve =
     reserveBytes === 0

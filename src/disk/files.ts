@@ -8,7 +8,9 @@ import { pipeline } from 'node:stream/promises';
 import { nodeFiles } from '../../raft/effects/index.js';
 import type { CopyProgress, MachineFiles } from '../../sqlite-sm/storage/disk/index.js';
 import { DirectoryError } from './directory-error.js';
+import { diskSpace } from './disk-space.js';
 import type { FreeBytes } from './disk-watch.js';
+import { mountId } from './mount-id.js';
 
 /** The order: bytes durable under another name, rename, directory durable. */
 export function writeFileDurably(path: string, bytes: Uint8Array): void {
@@ -77,10 +79,8 @@ export const freeBytes: FreeBytes = (path, done) => {
   freeBytesAsked.set(device, asked);
   fs.statfs(path, (error, stats) => {
     freeBytesAsked.delete(device);
-    for (const each of asked) {
-      if (error !== null) each(error, undefined);
-      else each(undefined, stats.bavail * stats.bsize, stats.blocks * stats.bsize);
-    }
+    const space = error === null ? diskSpace(stats) : undefined;
+    for (const each of asked) each(error ?? undefined, space?.freeBytes, space?.totalBytes);
   });
 };
 
@@ -112,6 +112,15 @@ export const machineFiles: MachineFiles = {
       modifiedNs: stat.mtimeNs,
       changedNs: stat.ctimeNs,
     };
+  },
+  mountId: (path) => mountId(dirname(path)),
+  makeDurable(path) {
+    const file = nodeFiles.open(path, 'read');
+    try {
+      file.syncSync();
+    } finally {
+      file.closeSync();
+    }
   },
   open: (path, mode) => nodeFiles.open(path, mode),
   copy(source, target, done) {

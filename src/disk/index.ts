@@ -4,6 +4,7 @@ export { bootId } from './boot-id.js';
 export { checkInThread } from './check-thread.js';
 export { DirectoryError } from './directory-error.js';
 export { lockDirectory, lockForReading } from './directory-lock.js';
+export { diskSpace } from './disk-space.js';
 export { connectToDiskThread, startDiskThread } from './disk-thread.js';
 export { DiskWatch } from './disk-watch.js';
 export {
@@ -20,6 +21,7 @@ export {
   writeFileDurably,
 } from './files.js';
 export { collectGarbage } from './garbage.js';
+export { mountId } from './mount-id.js';
 export { makeScratch, type Scratch } from './scratch.js';
 export { uncachedFiles } from './uncached-files.js';
 export { belongsToVolume } from './volume-entries.js';

@@ -50,6 +50,8 @@ export class MachineDisk {
       ...machineFiles,
       writeFileDurably: (path, bytes) => fs.writeFileSync(path, bytes),
       unlinkDurably: (path) => fs.rmSync(path, { force: true }),
+      mountId: () => 'simulated',
+      makeDurable() {},
       open: (path, mode) => {
         const { disk, diskRoot } = options;
         return path.startsWith(`${diskRoot}/`) ? disk.open(path, mode) : this.#openReal(path, mode);

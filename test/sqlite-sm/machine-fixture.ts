@@ -48,6 +48,7 @@ export const realFiles: MachineFiles = {
   ...machineFiles,
   writeFileDurably: (name, bytes) => fs.writeFileSync(name, bytes),
   unlinkDurably: (name) => fs.rmSync(name, { force: true }),
+  makeDurable() {},
 };
 
 /** Fired by hand, in the order in which they are due. */

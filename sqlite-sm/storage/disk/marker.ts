@@ -9,9 +9,12 @@
 // the exact file (device, inode, birth time) that is trusted:
 //
 //   open    marker fits           → the database is intact
-//           anything else         → it is deleted and made again from a snapshot and the log
+//           anything else         → it is made again from a snapshot and the log
 //   delete  1. marker  2. live.db, -wal, -shm     in this order: a crash between the two steps
 //   create  1. live.db 2. marker                  leaves no marker, and so no trust
+//
+// A volume that is detached by force loses unsynced pages without a reboot. So the marker of an
+// open database also names the mount, and a database is synced before it is marked as closed.
 //
 // An old live.db that was copied into this file has the same inode. So while the database is
 // closed, the marker also has the times at which the file, its WAL and its journal last changed.
@@ -45,11 +48,18 @@ export function checkMarker(
   if (identity === undefined) return distrust('there is a marker but no database');
   const lines = bytes.toString('latin1').split('\n');
   const isClosed = lines[0] === closedFormat;
-  const expected = markerLines(identity, bootId, isClosed ? closedFormat : format);
+  // Releases before 0.15.0 named no mount.
+  const hasMount = lines[0]!.startsWith(mountedFormat);
+  const openLine = hasMount ? openFormat(files, databasePath) : format;
+  const expected = markerLines(identity, bootId, isClosed ? closedFormat : openLine);
   const changes = isClosed ? changeLines(files, databasePath) : [];
   // There is one empty line more than fields, because a complete marker ends with a line feed.
   if (lines.length !== expected.length + changes.length + 1 || lines.at(-1) !== '') {
     return distrust('the marker is damaged');
+  }
+  // After a reboot the mount differs as well, but the reboot is the reason.
+  if (hasMount && lines[0] !== openLine) {
+    return distrust(`the marker is of another ${lines[1] === expected[1] ? 'mount' : 'boot'}`);
   }
   const wrong = expected.findIndex((line, i) => line !== lines[i]);
   if (wrong >= 0) return distrust(`the marker is of another ${fieldNames[wrong]}`);
@@ -61,13 +71,14 @@ export function checkMarker(
 
 /** The last step of creating a database. */
 export function writeMarker(files: MachineFiles, databasePath: string, bootId: string): void {
-  write(files, databasePath, markerLines(identityOf(files, databasePath), bootId));
+  const firstLine = openFormat(files, databasePath);
+  write(files, databasePath, markerLines(identityOf(files, databasePath), bootId, firstLine));
 }
 
 /** Before a database that is trusted is opened: from here on it changes. */
 export function markOpen(files: MachineFiles, databasePath: string, bootId: string): void {
   const marker = files.readFile(markerPath(databasePath))?.toString('latin1');
-  if (marker?.startsWith(closedFormat) !== true) return;
+  if (marker === undefined || marker.startsWith(`${openFormat(files, databasePath)}\n`)) return;
   const isMarked = attempt(() => writeMarker(files, databasePath, bootId));
   // As on a full disk. After a kill the database is made anew.
   if (!isMarked) removeMarker(files, databasePath);
@@ -77,6 +88,12 @@ export function markOpen(files: MachineFiles, databasePath: string, bootId: stri
 export function markClosed(files: MachineFiles, databasePath: string, bootId: string): void {
   // Without a marker the database is not trusted.
   if (files.stat(markerPath(databasePath)) === undefined) return;
+  const paths = [databasePath, `${databasePath}-wal`].filter((path) => files.stat(path));
+  if (!paths.every((path) => attempt(() => files.makeDurable?.(path)))) {
+    // The kernel may drop the pages that it could not write.
+    attempt(() => removeMarker(files, databasePath));
+    return;
+  }
   // Where that fails, as on a full disk, the database is trusted as after a kill.
   attempt(() => {
     const fields = markerLines(identityOf(files, databasePath), bootId, closedFormat);
@@ -116,8 +133,14 @@ function identityOf(files: MachineFiles, databasePath: string): FileIdentity {
 const fieldNames = ['format', 'boot', 'device', 'inode', 'birth time'] as const;
 const format = `holt live database marker ${formatVersion}`;
 const closedFormat = `${format}, closed`;
+const mountedFormat = `${format}, open on mount `;
 
-function markerLines(identity: FileIdentity, bootId: string, firstLine = format): string[] {
+function openFormat(files: MachineFiles, databasePath: string): string {
+  const mount = files.mountId?.(databasePath);
+  return mount === undefined ? format : mountedFormat + mount;
+}
+
+function markerLines(identity: FileIdentity, bootId: string, firstLine: string): string[] {
   return [
     firstLine,
     `boot ${bootId}`,

@@ -85,6 +85,37 @@ describe('The marker beside live.db', () => {
     assertDiscarded('the marker is of another boot', { bootId: 'another' });
   });
 
+  const remounted: MachineFiles = { ...realFiles, mountId: () => 'second' };
+
+  it('is of another mount, and the database was not closed', () => {
+    writeMarker({ ...realFiles, mountId: () => 'first' }, database(), bootId);
+    assertDiscarded('the marker is of another mount', { files: remounted });
+  });
+
+  it('gets the mount when an earlier release has left it without one', () => {
+    writeMarker({ ...realFiles, mountId: () => undefined }, database(), bootId);
+    const { disk, startedFrom } = openDisk(directory, { files: remounted });
+    assert.equal(startedFrom, 'live');
+    assert.equal(checkMarker(realFiles, database(), bootId).isTrusted, false);
+    disk.close();
+  });
+
+  it('is believed on another mount once the database is synced and closed', () => {
+    const isTrusted = (): boolean => checkMarker(remounted, database(), bootId).isTrusted;
+    const synced: [string, boolean][] = [];
+    const makeDurable = (path: string): void => void synced.push([path, isTrusted()]);
+    const files = { ...realFiles, mountId: () => 'first', makeDurable };
+    openDisk(directory, { files }).disk.close();
+    assert.deepEqual(synced, [[database(), false]]);
+    assert(isTrusted());
+  });
+
+  it('is removed when the database cannot be synced at a stop', () => {
+    const makeDurable = (): void => assert.fail('EIO');
+    openDisk(directory, { files: { ...realFiles, makeDurable } }).disk.close();
+    assertDiscarded('there is no marker');
+  });
+
   it('is of another file: the directory was copied', () => {
     directory = copyAsAfterKill(directory);
     assertDiscarded('the marker is of another inode');

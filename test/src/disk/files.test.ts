@@ -2,15 +2,34 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
+import { checkFreeSpace } from '../../../src/cli/disk-error.js';
 import { freeBytes, machineFiles } from '../../../src/disk/files.js';
 
 describe('freeBytes', () => {
   const directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-free-'));
-  const { statfs } = fs;
+  const { statfs, statfsSync } = fs;
   afterEach(() => {
-    fs.statfs = statfs;
+    Object.assign(fs, { statfs, statfsSync });
   });
   after(() => fs.rmSync(directory, { recursive: true }));
+
+  for (const [frsize, unit] of [
+    [4096, 4096],
+    [undefined, 2 ** 20],
+    [0, 2 ** 20],
+  ] as const) {
+    it(`counts in blocks of ${unit} bytes when frsize is ${frsize}`, async () => {
+      const stats = { bsize: 2 ** 20, frsize, blocks: 1000, bavail: 10 };
+      Object.assign(fs, {
+        statfs: (_: string, done: (error: null, found: object) => void) => done(null, stats),
+        statfsSync: () => stats,
+      });
+      const answer = await new Promise((resolve) => freeBytes(directory, (...all) => resolve(all)));
+      assert.deepEqual(answer, [undefined, 10 * unit, 1000 * unit]);
+      checkFreeSpace(directory, 10 * unit);
+      assert.throws(() => checkFreeSpace(directory, 10 * unit + 1), /MiB free/);
+    });
+  }
 
   it('asks a disk once for all who want to know at a time', async () => {
     const paths = ['a', 'b', 'c'].map((name) => join(directory, name));

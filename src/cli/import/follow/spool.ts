@@ -4,17 +4,19 @@
 //   shard-N.OFFSET.stream   the replication stream from that offset on
 //   shard-N.json            the copy that they belong to, the replication id, and the boot id
 //
-// Nothing is synced. After a reboot the files are ignored, and the source is asked again.
+// Nothing is synced. After a reboot or on a new mount the files are ignored, and the source is
+// asked again.
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
-import { bootId, DirectoryError } from '../../../disk/index.js';
+import { bootId, DirectoryError, mountId } from '../../../disk/index.js';
 import type { ShardPosition } from './position.js';
 
 interface Label {
   readonly copy: string;
   readonly boot: string;
+  readonly mount: string | undefined;
   readonly replicationId: string;
 }
 
@@ -49,11 +51,12 @@ export class Spool {
     this.#copy = copy;
   }
 
-  /** Undefined unless the files belong to this copy and this boot. */
+  /** Undefined unless the files belong to this copy, this boot and this mount. */
   get label(): Label | undefined {
     try {
       const label = JSON.parse(fs.readFileSync(this.#path('json'), 'utf8')) as Label;
-      return label.copy === this.#copy && label.boot === bootId() ? label : undefined;
+      const isIntact = label.boot === bootId() && label.mount === mountId(this.#directory);
+      return label.copy === this.#copy && isIntact ? label : undefined;
     } catch {
       return undefined;
     }
@@ -90,7 +93,8 @@ export class Spool {
   /** After a failover, the same history has a new id. */
   rename(replicationId: string): void {
     this.replicationId = replicationId;
-    const label: Label = { copy: this.#copy, boot: bootId(), replicationId };
+    const mount = mountId(this.#directory);
+    const label: Label = { copy: this.#copy, boot: bootId(), mount, replicationId };
     this.#write('json', JSON.stringify(label), 'w');
   }
 
