@@ -43,6 +43,13 @@ type InspectOptions = Pick<StorageOptions, 'directory' | 'identity' | 'files'>;
  * the files.
  */
 export function inspectStorage(options: InspectOptions, recorded: FileIdentity): StorageContents {
+  return { ...inspectVoteAndLog(options, recorded), snapshots: inspectSnapshots(options) };
+}
+
+export function inspectVoteAndLog(
+  options: InspectOptions,
+  recorded: FileIdentity,
+): Omit<StorageContents, 'snapshots'> {
   const { directory, identity, files } = options;
   const found = voteFileIdentity(files, directory);
   const vote = { path: join(directory, 'vote'), identity, files };
@@ -62,7 +69,6 @@ export function inspectStorage(options: InspectOptions, recorded: FileIdentity):
     log: contentsOrError(() =>
       inspectLog({ directory: join(directory, 'log'), identity, files, durableFrames }),
     ),
-    snapshots: inspectSnapshots(options),
   };
 }
 

@@ -1,4 +1,8 @@
 // What the rest of Holt imports. The package does not export this file, so new names go here.
 // Those of index.ts are public as `holt/raft`, and must keep working.
 
+export { rejoinAdvice } from './errors.js';
 export * from './index.js';
+export { inspectVoteAndLog } from './inspection.js';
+export { uncheckedSlice } from './node/index.js';
+export { checkStateJoinsLog, membershipAtStart, verifySnapshot } from './snapshot/index.js';

@@ -170,10 +170,10 @@ function votePath(directory: string): string {
   return join(directory, 'vote');
 }
 
-type LogDemands = Pick<JournalOptions, 'mustExist' | 'durableFrames'>;
+type LogDemands = Pick<JournalOptions, 'mustExist' | 'durableFrames' | 'onFirstFrame'>;
 
 function mustHave(seal: Seal | undefined): LogDemands {
-  return { mustExist: true, durableFrames: seal?.frames };
+  return { mustExist: true, durableFrames: seal?.frames, onFirstFrame: () => seal?.update() };
 }
 
 function journalOptions(options: StorageOptions, demands: LogDemands): JournalOptions {

@@ -4,6 +4,7 @@
 export * from './index.js';
 export { usablePrefixes } from './keyspace/command-api/permissions.js';
 export { parseSignedCursor } from './keyspace/command-api/scan-options.js';
+export { convertToSnapshot } from './machine/inspect.js';
 export { dependsOnModuleVersion } from './redis-interop/import/replicated-commands.js';
 export { type CursorScope, noPermission } from './search/protocol.js';
 export { PrefixTree } from './search/replica/prefix-tree.js';

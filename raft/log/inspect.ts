@@ -5,11 +5,16 @@
 
 import type { LogIndex, Term } from '../core/index.js';
 import { readOnly } from '../effects/read-only-files.js';
-import { RaftError, rejoinAdvice } from '../errors.js';
+import { attempt, RaftError, rejoinAdvice } from '../errors.js';
 import { checkDurable, type JournalOptions, openSegments } from './opening.js';
 import { checkFollows, closeAll, scanSegments } from './recovery.js';
 import type { ScannedSegment } from './scanned.js';
-import { isSpareName, segmentNumberOf } from './segment.js';
+import {
+  decodeSegmentHeader,
+  isSpareName,
+  segmentHeaderBytes,
+  segmentNumberOf,
+} from './segment.js';
 
 /** The contents of an intact log. */
 export interface LogContents {
@@ -62,6 +67,31 @@ export function openForReading(given: InspectOptions): {
   }
   const segments = openSegments(options, numbers);
   return { segments, spareCount: names.filter(isSpareName).length };
+}
+
+/** The segments with an intact header, ascending, even if they are cut short. */
+export function openReadableSegments({
+  directory,
+  identity,
+  files,
+}: InspectOptions): ScannedSegment[] {
+  const names = files.stat(directory) === undefined ? [] : files.list(directory);
+  const segments: ScannedSegment[] = [];
+  for (const name of names.filter((each) => segmentNumberOf(each) !== undefined).sort()) {
+    const path = `${directory}/${name}`;
+    const file = files.open(path, 'read');
+    const error = attempt(() => {
+      const block = Buffer.alloc(segmentHeaderBytes);
+      const header = decodeSegmentHeader(
+        block.subarray(0, file.readSync(block, 0)),
+        identity,
+        path,
+      );
+      segments.push({ ...header, path, file, byteLength: files.stat(path)!.byteLength });
+    });
+    if (error !== undefined) file.closeSync();
+  }
+  return segments;
 }
 
 function scan(

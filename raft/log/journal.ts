@@ -293,6 +293,8 @@ export class Journal {
       this.#pending = undefined;
       if (error !== undefined) return pending.done(diskError('write to the log', error));
       this.#onWritten(pending.entries, frame);
+      if (this.#nextOffset === segmentHeaderBytes + frame.byteLength)
+        this.#options.onFirstFrame?.();
       this.#spares.onUsed(this.#nextOffset, this.#currentByteLength);
       pending.done(undefined);
     });

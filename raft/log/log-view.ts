@@ -4,9 +4,9 @@
 import { crc32 } from 'node:zlib';
 import type { LogIndex, Term } from '../core/index.js';
 import type { Entry } from '../entry.js';
-import { RaftError } from '../errors.js';
+import { attempt, RaftError } from '../errors.js';
 import { decodeMembership, type Membership } from '../membership.js';
-import { openForReading } from './inspect.js';
+import { openForReading, openReadableSegments } from './inspect.js';
 import { LogIndexTable } from './log-index.js';
 import type { JournalOptions } from './opening.js';
 import { checkFollows, closeAll, locateEntries, scanSegments } from './recovery.js';
@@ -20,17 +20,42 @@ export class LogView {
   static open(options: Pick<JournalOptions, 'directory' | 'identity' | 'files'>): LogView {
     const { segments } = openForReading(options);
     try {
-      return new LogView(segments);
+      const view = new LogView(segments);
+      view.#scan();
+      return view;
     } catch (error) {
       closeAll(segments);
       throw error;
     }
   }
 
+  /**
+   * What a damaged log still has: the entries from the segment that continues `index` up to the
+   * first damage. Undefined when no segment begins early enough.
+   * @internal
+   */
+  static openIntactPart(
+    options: Pick<JournalOptions, 'directory' | 'identity' | 'files'>,
+    index: LogIndex,
+  ): LogView | undefined {
+    const all = openReadableSegments(options);
+    const first = all.findLastIndex(({ previousIndex }) => previousIndex <= index);
+    const end = all.findIndex(({ voidsEarlier }, at) => voidsEarlier && at > first);
+    const segments = first < 0 ? [] : all.slice(first, end < 0 ? undefined : end);
+    closeAll(all.filter((segment) => !segments.includes(segment)));
+    if (segments.length === 0) return undefined;
+    const view = new LogView(segments);
+    attempt(() => view.#scan());
+    return view;
+  }
+
   private constructor(segments: readonly ScannedSegment[]) {
     this.#segments = segments;
     this.#table = new LogIndexTable(segments[0]!.previousIndex);
-    scanSegments(segments, (found) => this.#take(found));
+  }
+
+  #scan(): void {
+    scanSegments(this.#segments, (found) => this.#take(found));
   }
 
   /** Entries up to here are gone, and a snapshot replaces them. */

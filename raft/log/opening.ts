@@ -29,6 +29,12 @@ export interface JournalOptions {
   /** Frames up to this one were durable, according to the owner's records. */
   readonly durableFrames?: number | undefined;
   /**
+   * The first frame of a segment is durable, and not acknowledged yet. Only `durableFrames` can
+   * show that the newest segment is missing, so the owner updates its records now.
+   * @internal
+   */
+  readonly onFirstFrame?: () => void;
+  /**
    * Payloads in old segments are not checked at the start. Damage in them is reported when they are
    * read, which a `RaftNode` does for all of them in the background.
    */

@@ -53,7 +53,7 @@ interface FoundSeal extends SealNumbers {
   readonly mark: FileMark;
 }
 
-/** How often the seal is renamed at most. */
+/** How often the seal is renamed, besides once for each segment of the log. */
 const periodMs = 1000;
 
 export class Seal {
@@ -114,7 +114,7 @@ export class Seal {
   follow(progress: () => SealNumbers, timers: Pick<Timers, 'every'> | undefined): void {
     this.#progress = progress;
     this.#renameDurably();
-    this.#cancel = timers?.every(periodMs, () => this.#rename());
+    this.#cancel = timers?.every(periodMs, () => this.update());
   }
 
   /** The name changes no more, because nothing is known of what is on the disk. */
@@ -130,11 +130,12 @@ export class Seal {
   }
 
   #renameDurably(): void {
-    this.#rename();
+    this.update();
     this.#files.syncDirectorySync(this.#directory);
   }
 
-  #rename(): void {
+  /** @internal Brings the name up to date, without waiting for the disk. */
+  update(): void {
     if (this.#progress === undefined) return;
     const { votes, frames } = this.#progress();
     const name = nameOf({ votes, frames });

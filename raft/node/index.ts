@@ -3,6 +3,7 @@
 
 export { BatchPace } from './batch-pace.js';
 export type { Fate, RaftNodeEvents } from './events.js';
+export { uncheckedSlice } from './log-check.js';
 export type {
   MembershipChange,
   MembershipChangeResult,

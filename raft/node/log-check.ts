@@ -43,19 +43,27 @@ export class LogCheck {
   #checkSlice(): void {
     const { journal, reader } = this.#options;
     // The log may have been compacted or truncated since the last slice.
-    const first = journal.uncheckedAfter(0);
-    if (first === undefined) return;
-    let last = first;
-    let { byteLength } = journal.at(first);
-    while (last - first + 1 < sliceEntriesMax && journal.uncheckedAfter(last) !== undefined) {
-      byteLength += journal.at(last + 1).byteLength;
-      if (byteLength > sliceBytesMax) break;
-      last += 1;
-    }
+    const slice = uncheckedSlice(journal);
+    if (slice === undefined) return;
+    const [first, last] = slice;
     reader.load(first, last, (_entries, blocks) => {
       for (const block of blocks) block.release();
       journal.onChecked(last);
       this.start();
     });
   }
+}
+
+/** The first and the last index of the entries to check next; undefined when all are checked. */
+export function uncheckedSlice(journal: LogCheckOptions['journal']): [number, number] | undefined {
+  const first = journal.uncheckedAfter(0);
+  if (first === undefined) return undefined;
+  let last = first;
+  let { byteLength } = journal.at(first);
+  while (last - first + 1 < sliceEntriesMax && journal.uncheckedAfter(last) !== undefined) {
+    byteLength += journal.at(last + 1).byteLength;
+    if (byteLength > sliceBytesMax) break;
+    last += 1;
+  }
+  return [first, last];
 }

@@ -97,6 +97,8 @@ export interface RaftNodeConfig {
   readonly journal: Journal;
   readonly voteFile: VoteFile;
   readonly snapshots: SnapshotStore;
+  /** @internal Replaces `snapshots.verifySync` at the start, if the owner has read them. */
+  readonly verifySnapshot?: (snapshot: Snapshot) => Error | undefined;
   /** For the snapshots. */
   readonly files: Files;
   readonly transport: Transport;
@@ -968,7 +970,9 @@ function repairAtStart(config: RaftNodeConfig): Snapshot | undefined {
   const { journal, machine, snapshots } = config;
   if (machine.awaitsSnapshot === true) return undefined;
   const onWarning = (text: string): void => config.events.onWarning(text);
-  const toRestore = repairInstallation({ journal, store: snapshots, machine, onWarning });
+  const verifySync = config.verifySnapshot ?? ((snapshot) => snapshots.verifySync(snapshot));
+  const store = { all: snapshots.all, verifySync };
+  const toRestore = repairInstallation({ journal, store, machine, onWarning });
   if (toRestore === undefined) checkStateJoinsLog(machine, journal);
   return toRestore;
 }

@@ -8,11 +8,16 @@ import type { FileSum } from '../state-machine.js';
 const sliceBytes = 1024 * 1024;
 const nothing: FileSum = Object.freeze({ byteLength: 0, crc32: 0 });
 
-/** `isSynced`: also makes the file durable. */
+interface SumOptions {
+  /** Also makes the file durable. */
+  readonly isSynced: boolean;
+  readonly onRead?: (byteLength: number) => void;
+}
+
 export function sumFile(
   files: Files,
   path: string,
-  { isSynced }: { readonly isSynced: boolean },
+  { isSynced, onRead }: SumOptions,
   done: (error: Error | undefined, sum: FileSum) => void,
 ): void {
   let byteLength: number;
@@ -35,6 +40,7 @@ export function sumFile(
     file.read(part, sum.byteLength, (error) => {
       if (error !== undefined) return finish(error);
       sum = { byteLength: sum.byteLength + part.length, crc32: crc32(part, sum.crc32) };
+      onRead?.(part.length);
       next();
     });
   }

@@ -24,6 +24,7 @@ export {
   type SnapshotHead,
   SnapshotStore,
   type SnapshotStoreOptions,
+  verifySnapshot,
   verifySnapshotSync,
 } from './store.js';
 export {

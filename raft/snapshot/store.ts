@@ -102,10 +102,7 @@ export class SnapshotStore {
 
   /** Checks whether every file is there as it was published. */
   verify(snapshot: Snapshot, done: Done): void {
-    const { files } = this.#options;
-    const sum = (path: string, onSummed: Summed): void =>
-      sumFile(files, path, { isSynced: false }, onSummed);
-    this.#verifyFiles(snapshot.path, snapshot.manifest.files, sum, done);
+    verifySnapshot(this.#options.files, snapshot, () => {}, done);
   }
 
   /** As `verify`, at a start. */
@@ -341,7 +338,7 @@ export class SnapshotStore {
     if (error !== undefined) return fail(error);
     const sum = (path: string, onSummed: Summed): void =>
       this.#syncAndSum(path, sums.get(basename(path)), onSummed);
-    this.#verifyFiles(receiving, manifest.files, sum, (wrong) => {
+    verifyFiles(receiving, manifest.files, sum, (wrong) => {
       if (wrong !== undefined) return fail(wrong);
       this.#complete(receiving, manifest, done);
     });
@@ -353,24 +350,6 @@ export class SnapshotStore {
     for (const name of files.list(directory)) {
       if (!wanted.some((file) => file.name === name)) files.remove(join(directory, name));
     }
-  }
-
-  #verifyFiles(
-    directory: string,
-    wanted: readonly SnapshotFile[],
-    sumOf: (path: string, onSummed: Summed) => void,
-    done: Done,
-  ): void {
-    const next = (at: number): void => {
-      const file = wanted[at];
-      if (file === undefined) return done(undefined);
-      sumOf(join(directory, file.name), (error, sum) => {
-        const wrong = whatIsWrongWith(directory, file, error, sum);
-        if (wrong !== undefined) return done(wrong);
-        next(at + 1);
-      });
-    };
-    next(0);
   }
 
   // ---------------------------------------------------------------------------- removing
@@ -488,6 +467,36 @@ export function readManifest(files: Files, path: string): SnapshotManifest {
   } finally {
     file.closeSync();
   }
+}
+
+/** As `SnapshotStore.verify`. `onRead` is called with the length of each slice. */
+export function verifySnapshot(
+  files: Files,
+  snapshot: Snapshot,
+  onRead: (byteLength: number) => void,
+  done: Done,
+): void {
+  const sum = (path: string, onSummed: Summed): void =>
+    sumFile(files, path, { isSynced: false, onRead }, onSummed);
+  verifyFiles(snapshot.path, snapshot.manifest.files, sum, done);
+}
+
+function verifyFiles(
+  directory: string,
+  wanted: readonly SnapshotFile[],
+  sumOf: (path: string, onSummed: Summed) => void,
+  done: Done,
+): void {
+  const next = (at: number): void => {
+    const file = wanted[at];
+    if (file === undefined) return done(undefined);
+    sumOf(join(directory, file.name), (error, sum) => {
+      const wrong = whatIsWrongWith(directory, file, error, sum);
+      if (wrong !== undefined) return done(wrong);
+      next(at + 1);
+    });
+  };
+  next(0);
 }
 
 /** Undefined when every file is there as it was published. */

@@ -53,9 +53,9 @@ export interface MachineFiles {
   unlinkDurably(path: string): void;
   /** `undefined` when there is no such file. */
   stat(path: string): MachineFileStat | undefined;
-  /** Changes when the file system of the file is mounted again; `undefined` if that is unknown. */
+  /** @internal Changes when the file system is mounted again; `undefined` if that is unknown. */
   mountId?(path: string): string | undefined;
-  /** On return the bytes of the file are on the disk. Needed together with `mountId`. */
+  /** @internal On return the bytes of the file are on the disk. Needed together with `mountId`. */
   makeDurable?(path: string): void;
   /** `read`: an existing file. `create`: a new one for reading and writing; it must not exist. */
   open(path: string, mode: 'read' | 'create'): MachineFile;

@@ -5,6 +5,8 @@ import type { MachineOptions } from '../state-machine.js';
 import { Database, sqliteErrorCode } from '../storage/database.js';
 import { findSnapshotDamage } from '../storage/disk/integrity.js';
 import { checkMarker, type MarkerVerdict, removeMarker } from '../storage/disk/marker.js';
+import type { SnapshotEnd } from '../storage/disk/snapshot.js';
+import { isDamage, isOfOtherTables } from '../storage/error-kinds.js';
 import { readMeta } from '../storage/schema.js';
 
 /** Whether a machine would go on with the database in this directory, and why. Changes nothing. */
@@ -66,5 +68,26 @@ export function checkSnapshotDatabase(directory: string): readonly string[] {
     return damage === undefined ? [] : [damage];
   } catch (error) {
     return [verdictOf(error)];
+  }
+}
+
+/**
+ * Turns a copy of live.db and its WAL into the database of a snapshot, which has yet to be checked.
+ * Returns its last entry, or why it cannot be read. Throws when the cause is not in the file.
+ */
+export function convertToSnapshot(path: string): SnapshotEnd | string {
+  try {
+    const database = Database.open(path);
+    try {
+      const { appliedIndex: index, appliedTerm: term, stamp } = readMeta(database);
+      database.execute('PRAGMA journal_mode = DELETE');
+      return { index, term, stamp };
+    } finally {
+      database.close();
+    }
+  } catch (error) {
+    if (error instanceof IncompleteDatabaseError) return error.reason;
+    if (!isDamage(error) && !isOfOtherTables(error)) throw error;
+    return (error as Error).message;
   }
 }

@@ -37,6 +37,7 @@ export {
 export { missingSlots } from './past-moves.js';
 export { parseBound } from './past-state.js';
 export { keepUsers, localUsersIn, usersIn } from './past-users.js';
+export { isComplete, salvage } from './salvage.js';
 export {
   checkOneCluster,
   newestMembership,

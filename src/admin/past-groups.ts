@@ -65,10 +65,11 @@ function isFurther(one: OpenSource, other: OpenSource): boolean {
 }
 
 /** The stamp of that entry. Throws `RaftError` when it is damaged. */
-function lastStampOf(source: OpenSource): number {
+export function lastStampOf(source: OpenSource): number {
   const { log, snapshots } = source;
   const { index } = endOf(source);
-  const [entry] = log !== undefined && log.lastIndex === index ? log.entries(index) : [];
+  const [entry] =
+    log !== undefined && log.lastIndex === index && index > log.baseIndex ? log.entries(index) : [];
   return entry?.stamp ?? snapshots.at(-1)?.manifest.stamp ?? 0;
 }
 

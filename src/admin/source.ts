@@ -4,10 +4,13 @@ import fs from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import {
   type Files,
+  inspectVoteAndLog,
   type Membership,
   nodeFiles,
   openLoneSnapshot,
   openSnapshotsToRead,
+  RaftError,
+  type ReplicaIdentity,
 } from '../../raft/internal.js';
 import {
   groupDirectory,
@@ -26,6 +29,10 @@ export interface OpenSource extends Source {
   readonly group: number;
   /** A name for messages: `backup of index 12` or `server 2`. */
   readonly title: string;
+  /** Set for a replica in the directory of a server. */
+  readonly replica?: { readonly directory: string; readonly identity: ReplicaIdentity };
+  /** Why `log` is undefined, although the replica has had one. */
+  readonly logDamage?: RaftError | undefined;
   close(): void;
 }
 
@@ -115,7 +122,7 @@ export function newestMembership(source: Source, identity: Identity, group: numb
 function openReplica(
   directory: string,
   { clusterId, serverNumber }: Identity,
-  { group, replicaId }: HostedReplica,
+  { group, replicaId, born }: HostedReplica,
   files: Files,
 ): OpenSource {
   const path = groupDirectory(directory, group);
@@ -131,13 +138,19 @@ function openReplica(
     if (error !== undefined) process.stderr.write(`left out: ${error.message}\n`);
     return error === undefined;
   });
-  const log = logOf(path, replica, files);
+  // Unlike `logOf`, this notices that the log or its end is missing.
+  const found =
+    born && inspectVoteAndLog({ directory: path, identity: replica, files: nodeFiles }, born).log;
+  const isDamaged = found instanceof RaftError && ['DAMAGED', 'MISSING'].includes(found.code);
+  const log = isDamaged ? undefined : logOf(path, replica, files);
   return {
     clusterId,
     group,
     title: `server ${serverNumber}`,
     snapshots,
     log,
+    replica: { directory: path, identity: replica },
+    logDamage: isDamaged ? found : undefined,
     leftOut: readLeftOut(files, path),
     close: () => log?.close(),
   };

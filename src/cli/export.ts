@@ -160,7 +160,7 @@ async function exportSources(
     }
     checkOneCluster(opened, 'export');
     const options = { format, nowMs: Date.now(), isOnlyLibraries: false };
-    const sources = furthestOfEach(await intactSources(opened, 'export', progress));
+    const sources = furthestOfEach(await intactSources(opened, 'export', () => scratch, progress));
     const states: PastGroup[] = [];
     for (const source of sources) states.push(await stateOf(source, scratch, progress));
     const groups = await endTwoPhaseCommits(sources, states, scratch, progress);

@@ -1,46 +1,81 @@
-// Checks the databases that `holt restore` and `holt export` are about to read.
+// Checks the databases that `holt restore`, `holt export` and `holt recover` are about to read.
 
-import type { Snapshot } from '../../raft/internal.js';
-import { checkDatabase, NewerDatabaseError, type OpenSource } from '../admin/index.js';
+import { rejoinAdvice, type Snapshot } from '../../raft/internal.js';
+import {
+  checkDatabase,
+  isComplete,
+  NewerDatabaseError,
+  type OpenSource,
+  salvage,
+} from '../admin/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { Progress } from './progress.js';
 
 /**
- * Leaves out damaged snapshots, and the sources that cannot do without them. Throws
+ * Leaves out damaged snapshots. Of a replica that cannot do without them, or whose log is damaged,
+ * the rest is salvaged into `scratch` and added to `opened`, which the caller closes. Throws
  * `DirectoryError` if no source of a group is left.
+ *
+ * Only `recover` asks for confirmation, so only it may give up entries of a log.
  */
 export async function intactSources(
-  opened: readonly OpenSource[],
-  verb: 'restore' | 'export',
+  opened: OpenSource[],
+  verb: 'restore' | 'export' | 'recover',
+  scratch: () => string,
   progress: Progress,
 ): Promise<OpenSource[]> {
-  const intact: OpenSource[] = [];
-  const lost = new Map<number, Error>();
-  for (const source of opened) {
-    const { group, title, log } = source;
-    progress.begin(`group ${group}: checking ${title}`);
-    const snapshots: Snapshot[] = [];
-    const errors: Error[] = [];
-    for (const snapshot of source.snapshots) {
-      await checkDatabase(snapshot.path, `"${snapshot.path}"`).then(
-        () => snapshots.push(snapshot),
-        (error: Error) => {
-          // Not damage: an older source in its place would silently lose writes.
-          if (error instanceof NewerDatabaseError) throw error;
-          errors.push(error);
-        },
+  const checked: OpenSource[] = [];
+  for (const source of opened) checked.push(await withIntactSnapshots(source, progress));
+  const warn = (text: string): void => {
+    progress.end();
+    process.stderr.write(`warning: ${text}\n`);
+  };
+  // These come first, so that they are preferred to salvaged ones that get no further.
+  const intact = checked.filter(isComplete);
+  for (const source of checked.filter((each) => each.replica && !isComplete(each))) {
+    const { group, title, logDamage } = source;
+    const damage = logDamage?.message.replace(`. ${rejoinAdvice}`, '');
+    if (logDamage?.code === 'DAMAGED' && verb !== 'recover') {
+      throw new DirectoryError(
+        `${damage}. Leave this source out, or run \`holt recover\` on it. To ${verb} only its ` +
+          'snapshot or live.db, without later writes, move its directory log/ elsewhere',
       );
     }
-    const base = log?.baseIndex ?? Number.POSITIVE_INFINITY;
-    const isUsable = base === 0 || snapshots.some(({ manifest }) => manifest.index >= base);
-    if (errors.length === 0 || isUsable) intact.push({ ...source, snapshots });
-    else lost.set(group, errors[0]!);
-    if (errors.length > 0) progress.end();
-    for (const { message } of errors) process.stderr.write(`left out: ${message}\n`);
+    if (damage !== undefined) warn(damage);
+    progress.begin(`group ${group}: looking for intact data of ${title}`);
+    const rest = await salvage(source, scratch());
+    if (rest === undefined) continue;
+    opened.push(rest);
+    if (rest.isLossless || source.log === undefined || verb === 'recover') {
+      for (const text of rest.warnings) warn(text);
+      intact.push(rest);
+    } else if (source.snapshots.length > 0) {
+      // --until can still name a snapshot from before the gap.
+      intact.push(source);
+    }
   }
-  for (const [group, cause] of lost) {
-    if (intact.some((source) => source.group === group)) continue;
-    throw new DirectoryError(`Cannot ${verb}: no source has an intact group ${group}`, { cause });
+  const lost = checked.find(({ group }) => !intact.some((source) => source.group === group));
+  if (lost === undefined) return intact;
+  throw new DirectoryError(`Cannot ${verb}: no source has an intact group ${lost.group}`);
+}
+
+export async function withIntactSnapshots(
+  source: OpenSource,
+  progress: Progress,
+): Promise<OpenSource> {
+  progress.begin(`group ${source.group}: checking ${source.title}`);
+  const snapshots: Snapshot[] = [];
+  for (const snapshot of source.snapshots) {
+    try {
+      await checkDatabase(snapshot.path, `"${snapshot.path}"`);
+      snapshots.push(snapshot);
+    } catch (error) {
+      // Not damage: an older source in its place would silently lose writes.
+      if (error instanceof NewerDatabaseError) throw error;
+      progress.end();
+      process.stderr.write(`left out: ${(error as Error).message}\n`);
+    }
   }
-  return intact;
+  progress.end();
+  return { ...source, snapshots };
 }

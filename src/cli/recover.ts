@@ -1,8 +1,9 @@
 // `holt recover`: turns one surviving replica into a new cluster of one server.
 //
-// It is for the case that a majority is lost for good. Everything in the survivor's log counts from
-// then on, acknowledged or not, and everything else is lost, even if it was acknowledged. So the
-// operator has to confirm it, and the old files are kept next to the new ones.
+// It is for the case that a majority is lost for good, or that the files of a single server are
+// damaged. Everything in the survivor's log counts from then on, acknowledged or not, and
+// everything else is lost, even if it was acknowledged. So the operator has to confirm it, and the
+// old files are kept next to the new ones.
 //
 //   identity.json, group-1/, …   →  before-recovery-TIME/     as they were
 //   new ids, and for each group a snapshot of its whole log   in their place
@@ -14,6 +15,7 @@ import { nodeFiles } from '../../raft/internal.js';
 import {
   checkWhole,
   endOf,
+  furthestOfEach,
   giveSnapshot,
   newestMembership,
   type OpenSource,
@@ -34,10 +36,11 @@ import {
   serverOf,
   writeIdentity,
 } from '../datadir/index.js';
-import { DirectoryError, makeScratch } from '../disk/index.js';
+import { DirectoryError, makeScratch, type Scratch } from '../disk/index.js';
 import { readMap, setUpMetadata, writeMap } from '../metadata/index.js';
 import { addressText } from '../options/index.js';
 import { fullDiskError } from './disk-error.js';
+import { intactSources } from './intact-sources.js';
 import { checkHasAllGroups } from './missing-groups.js';
 import { bytesToRead, Progress } from './progress.js';
 
@@ -59,10 +62,18 @@ export async function runRecover(args: RecoverArguments): Promise<void> {
   checkHasAllGroups(args.dir, identity);
   const progress = new Progress();
   progress.begin(`reading "${args.dir}"`, bytesToRead(args.dir));
-  const sources = openOwnSources(args.dir, identity, progress.reading(nodeFiles));
+  const opened = openOwnSources(args.dir, identity, progress.reading(nodeFiles));
   progress.end();
+  let scratch: Scratch | undefined;
+  const scratchPath = (): string => {
+    scratch ??= makeScratch({ parent: args.dir, purpose: 'recover', heedsSignals: true });
+    return scratch.path;
+  };
   try {
-    process.stdout.write(warningText(args.dir, identity, sources));
+    const others = otherReplicas(identity, opened);
+    const sources = furthestOfEach(await intactSources(opened, 'recover', scratchPath, progress));
+    progress.end();
+    process.stdout.write(warningText(args.dir, others, sources));
     if (!args.yes && !(await isConfirmed())) {
       throw new DirectoryError('Not recovered: not confirmed');
     }
@@ -77,8 +88,12 @@ export async function runRecover(args: RecoverArguments): Promise<void> {
     process.stdout.write(
       `recovered ${at} as cluster ${successor.clusterId}; the old files are in ${kept}\n`,
     );
+  } catch (error) {
+    throw fullDiskError(args.dir, error) ?? error;
   } finally {
-    for (const source of sources) source.close();
+    progress.end();
+    scratch?.remove();
+    for (const source of opened) source.close();
   }
 }
 
@@ -156,17 +171,20 @@ export async function replaceReplicas(
   }
 }
 
-function warningText(
-  directory: string,
-  identity: Identity,
-  sources: readonly OpenSource[],
-): string {
-  const others = sources.flatMap((source) =>
+function otherReplicas(identity: Identity, sources: readonly OpenSource[]): string[] {
+  return sources.flatMap((source) =>
     allMembers(newestMembership(source, identity, source.group))
       .map(groupMemberOf)
       .filter(({ serverNumber }) => serverNumber !== identity.serverNumber)
       .map(({ host, clientPort }) => addressText({ host, port: clientPort })),
   );
+}
+
+function warningText(
+  directory: string,
+  others: readonly string[],
+  sources: readonly OpenSource[],
+): string {
   const ends = sources.map((source) => `${endOf(source).index} (group ${source.group})`);
   return [
     `The server in "${directory}" becomes a new cluster of its own. ` +
@@ -229,5 +247,6 @@ function keepOldFiles(directory: string): string {
       fs.renameSync(join(directory, name), join(kept, name));
     }
   }
+  nodeFiles.syncDirectorySync(kept);
   return kept;
 }

@@ -55,6 +55,10 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
   const opened: OpenSource[] = [];
   const progress = new Progress();
   let scratch: Scratch | undefined;
+  const scratchPath = (): string => {
+    scratch ??= makeScratch({ parent: args.dir, purpose: 'restore', heedsSignals: true });
+    return scratch.path;
+  };
   try {
     for (const from of args.from) {
       progress.begin(`reading "${from}"`, bytesToRead(from));
@@ -64,7 +68,7 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
     checkOneCluster(opened, 'restore');
     const users = usersIn(args.from);
     const localUsers = users === undefined ? localUsersIn(args.from) : undefined;
-    const sources = furthestOfEach(await intactSources(opened, 'restore', progress));
+    const sources = furthestOfEach(await intactSources(opened, 'restore', scratchPath, progress));
     if (bound.kind === 'index' && sources.length > 1) {
       throw new DirectoryError(
         `Cannot go to index ${bound.index}: each of the ${sources.length} groups has its ` +
@@ -72,13 +76,12 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
       );
     }
     checkTime(sources, bound);
-    scratch = makeScratch({ parent: args.dir, purpose: 'restore', heedsSignals: true });
-    const groups = await writeGroups(sources, bound, scratch.path, progress);
+    const groups = await writeGroups(sources, bound, scratchPath(), progress);
     const slots = groups.map(({ at }) => at.slots);
     checkWhole(groups, bound);
     const size = { ...layoutSize({ ...args, groups: groups.length }), slots };
     const servers = planCluster(args.dir, addresses, size);
-    await makeRestoredServers(servers, { groups, users, localUsers }, scratch.path, progress);
+    await makeRestoredServers(servers, { groups, users, localUsers }, scratchPath(), progress);
     progress.end();
     for (const { directory } of servers) process.stdout.write(`${directory}\n`);
     for (const [number, { title, at, sourceIndex }] of groups.entries()) {

@@ -61,6 +61,7 @@ export class ReplicatedMachine implements StateMachine {
   readonly #onFatal: (error: Error) => void;
   readonly #guard: Guard | undefined;
   readonly #checkSnapshot: ((directory: string) => Promise<Error | undefined>) | undefined;
+  readonly #onInstalled: (() => void) | undefined;
   readonly #awaitedIndex: number;
   readonly #timers: Pick<Timers, 'atTurnEnd'>;
   #log: AppliedLog | undefined;
@@ -105,6 +106,8 @@ export class ReplicatedMachine implements StateMachine {
     readonly checkSnapshot?: (directory: string) => Promise<Error | undefined>;
     /** The state is lost until a snapshot from the leader reaches this index. */
     readonly awaitedIndex?: number | undefined;
+    /** All keys of an installed snapshot are loaded. */
+    readonly onInstalled?: () => void;
     readonly timers: Pick<Timers, 'atTurnEnd'>;
     readonly times: ExecutionTimes;
     readonly nowMicroseconds: () => number;
@@ -116,6 +119,7 @@ export class ReplicatedMachine implements StateMachine {
     this.#onFatal = options.onFatal;
     this.#guard = options.guard;
     this.#checkSnapshot = options.checkSnapshot;
+    this.#onInstalled = options.onInstalled;
     this.#awaitedIndex = options.awaitedIndex ?? 0;
     this.#timers = options.timers;
     this.#times = options.times;
@@ -271,6 +275,7 @@ export class ReplicatedMachine implements StateMachine {
     this.#machine.readSnapshot(directory, (error) => {
       if (error === undefined) this.#guard?.onApplied(this.appliedIndex);
       this.#onReplaced?.();
+      if (error === undefined && !this.awaitsSnapshot) this.#onInstalled?.();
       done(error);
     });
   }

@@ -40,7 +40,7 @@ import {
   type ServerCertificates,
   type ThreadLoad,
 } from '../frontend/index.js';
-import { memoryBudget } from '../group/index.js';
+import { memoryBudget, withFittingAdvice } from '../group/index.js';
 import type { Connect } from '../link/index.js';
 import {
   type Answer,
@@ -224,7 +224,9 @@ export class Server {
     await this.#monitor.listen();
     if (this.#threads !== undefined) await this.#startThreads(this.#threads);
     await replicas.start();
-    const cluster = await this.#startMetadata();
+    const cluster = await this.#startMetadata().catch((error: Error) => {
+      throw withFittingAdvice(error, view.map, 0, this.#opened.options.dir);
+    });
     this.#cluster = cluster;
     this.#threads?.state.change({ map: cluster.map });
     view.replaceMap(cluster.map);

@@ -173,13 +173,9 @@ describe('Snapshots', () => {
     fs.renameSync(snapshotsPath, aside);
     distrustDatabase();
     const sentence = await server.refusal();
-    assert.match(sentence, /no intact snapshot covers the gap.*replace the replica/);
+    assert.match(sentence, /no intact snapshot covers the gap.*holt recover/);
     fs.rmSync(snapshotsPath, { recursive: true });
     fs.renameSync(aside, snapshotsPath);
-    // What was made from nothing, before it was clear that it is of no use.
-    for (const name of fs.readdirSync(server.groupDirectory)) {
-      if (name.startsWith('live.db')) fs.rmSync(join(server.groupDirectory, name));
-    }
     await server.start();
     await assertAllThere();
   });

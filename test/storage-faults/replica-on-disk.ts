@@ -1,4 +1,4 @@
-// One replica that is a group by itself, on real files: the real log, vote file, snapshots and
+// One replica, alone or with peers, on real files: the real log, vote file, snapshots and
 // database, opened as a server opens them, with live.db in its thread.
 //
 // The state that it must have is known without it: what each entry makes of a handful of keys is
@@ -10,11 +10,14 @@ import type { Logger } from 'pino';
 import { attempt } from '../../raft/errors.js';
 import {
   BufferPool,
+  Bus,
   createStorage,
   defaultRaftOptions,
   type FileIdentity,
+  type Membership,
   nodeChance,
   nodeClock,
+  nodeEffects,
   nodeFiles,
   nodeTimers,
   openStorage,
@@ -126,11 +129,19 @@ export interface StartOptions {
   /** Which file the vote file is. */
   readonly recorded: FileIdentity;
   readonly bootId: string;
+  /** Without it, the replica is a group by itself. */
+  readonly group?: Group | undefined;
+}
+
+export interface Group {
+  readonly replicaId: string;
+  readonly membership: Membership;
+  readonly electionTimeoutMs: number;
 }
 
 /** Creates the files of a replica. Returns which file the vote file is. */
-export function createReplica(directory: string): FileIdentity {
-  return createStorage(storageOptions(directory, []));
+export function createReplica(directory: string, replicaId = self.replicaId): FileIdentity {
+  return createStorage({ ...storageOptions(directory, []), identity: { ...identity, replicaId } });
 }
 
 /** As a start opens it. */
@@ -163,6 +174,7 @@ interface Opened {
   storage?: Storage;
   machine?: SqliteStateMachine;
   node?: RaftNode;
+  bus?: Transport;
   readonly failure: Failure;
 }
 
@@ -186,7 +198,7 @@ export class ReplicaOnDisk {
   readonly #node: RaftNode;
   readonly #failure: Failure;
 
-  /** Leads, and has applied all that its log holds. Rejects with `Refused`. */
+  /** Without peers it leads, and has applied all that its log holds. Rejects with `Refused`. */
   static async start(start: StartOptions): Promise<ReplicaOnDisk> {
     const warnings: string[] = [];
     const opened: Opened = { failure: new Failure() };
@@ -213,6 +225,26 @@ export class ReplicaOnDisk {
 
   get baseIndex(): number {
     return this.#storage.journal.baseIndex;
+  }
+
+  get isServing(): boolean {
+    return this.#node.isServing;
+  }
+
+  /** Resolves when the keys are loaded and include that entry. Rejects when the replica fails. */
+  async untilApplied(index: number): Promise<void> {
+    const deadline = Date.now() + startMsMax;
+    while (this.#machine.isInstalling || this.#machine.appliedIndex < index) {
+      if (Date.now() > deadline) throw new TooSlow();
+      await Promise.race([sleep(5), this.#failure.promise]);
+    }
+  }
+
+  async writeBack(): Promise<void> {
+    while (this.#machine.savedIndex < this.#machine.appliedIndex) {
+      this.#machine.save();
+      await sleep(5);
+    }
   }
 
   /** Resolves when the whole log has been checked. Rejects when the replica fails before. */
@@ -254,6 +286,13 @@ export class ReplicaOnDisk {
     });
   }
 
+  /** Stops at once, without a handover. Resolves when its files are closed. */
+  async halt(): Promise<void> {
+    this.#node.fail(new Error('Halted'));
+    await new Promise<void>((resolve) => this.#node.stop(resolve));
+    await new Promise<void>((resolve) => this.#machine.close(resolve));
+  }
+
   /** As far as that works: the process ends. */
   abandon(): void {
     closeAll({
@@ -280,13 +319,17 @@ class TooSlow extends Error {
 
 /** Fills `opened` as it goes. */
 async function open(start: StartOptions, opened: Opened, warnings: string[]): Promise<void> {
-  const { directory, recorded, bootId } = start;
+  const { directory, recorded, bootId, group } = start;
+  const own = { ...identity, replicaId: group?.replicaId ?? self.replicaId };
+  const initial = group?.membership ?? membership;
+  const pool = new BufferPool(4 * KiB * KiB);
   const { failure } = opened;
   const onFatal = (error: Error): void => failure.tell(error);
-  const { storage, snapshots, machine } = await openReplicaState({
+  const { storage, snapshots, machine, awaitedIndex } = await openReplicaState({
     directory,
-    identity,
+    identity: own,
     voteFile: recorded,
+    members: { initial, present: initial.voters.map(({ replicaId }) => replicaId) },
     maxSegmentFileSize: options.maxSegmentFileSize,
     bootId,
     counts: new KeyspaceCounts(),
@@ -295,18 +338,28 @@ async function open(start: StartOptions, opened: Opened, warnings: string[]): Pr
   });
   opened.storage = storage;
   opened.machine = machine;
+  const transport = group === undefined ? nobody : await listen(group, pool);
+  opened.bus = transport;
   const timeout = setTimeout(() => failure.tell(new TooSlow()), startMsMax);
   const isServing = new Promise<void>((resolve) => {
     const node: RaftNode = new RaftNode({
       ...storage,
-      identity,
-      membership,
-      options,
+      identity: own,
+      membership: initial,
+      options: {
+        ...options,
+        ...(group && {
+          electionTimeoutMilliseconds: group.electionTimeoutMs,
+          heartbeatPeriodMilliseconds: 20,
+          snapshotsKept: 1,
+        }),
+      },
+      electsAtOnce: group !== undefined,
       files: nodeFiles,
       snapshots,
-      transport: nobody,
-      machine: replicated(machine, onFatal),
-      pool: new BufferPool(4 * KiB * KiB),
+      transport,
+      machine: replicated(machine, onFatal, awaitedIndex),
+      pool,
       clock: nodeClock,
       timers: nodeTimers,
       chance: nodeChance,
@@ -321,12 +374,24 @@ async function open(start: StartOptions, opened: Opened, warnings: string[]): Pr
     });
     opened.node = node;
     node.start();
+    if (group !== undefined) resolve();
   });
   try {
     await Promise.race([isServing, failure.promise]);
   } finally {
     clearTimeout(timeout);
   }
+}
+
+function listen({ replicaId, membership: { voters } }: Group, pool: BufferPool): Promise<Bus> {
+  const { host, port } = voters.find((each) => each.replicaId === replicaId)!;
+  const own = { identity: { ...identity, replicaId }, host, port, secret: Buffer.from('secret') };
+  return new Promise((resolve, reject) =>
+    Bus.listen(
+      { ...nodeEffects, ...own, pool, heartbeatPeriodMs: 100, onEvent() {} },
+      (error, bus) => (bus === undefined ? reject(error) : resolve(bus)),
+    ),
+  );
 }
 
 /** What is worth a look is kept. */
@@ -336,8 +401,18 @@ function loggerInto(warnings: string[]): Logger {
 }
 
 /** What `src/group/replicated-machine.ts` is to clients: the proposer hears the index. */
-function replicated(machine: SqliteStateMachine, fail: (error: Error) => void): StateMachine {
+function replicated(
+  machine: SqliteStateMachine,
+  fail: (error: Error) => void,
+  awaitedIndex = 0,
+): StateMachine {
   return {
+    get awaitsSnapshot() {
+      return machine.appliedIndex < awaitedIndex;
+    },
+    get heldIndex() {
+      return machine.appliedIndex < awaitedIndex ? awaitedIndex : undefined;
+    },
     get appliedIndex() {
       return machine.appliedIndex;
     },
@@ -382,7 +457,8 @@ const nothingHappens: RaftNodeEvents = {
 };
 
 /** As far as that works: the process would end here. */
-function closeAll({ storage, machine, node }: Opened): void {
+function closeAll({ storage, machine, node, bus }: Opened): void {
+  if (node === undefined) bus?.stop();
   node?.fail(new Error('The start has failed'));
   for (const part of [storage?.journal, storage?.voteFile]) {
     attempt(() => part?.closeSync());

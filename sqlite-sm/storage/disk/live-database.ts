@@ -67,3 +67,13 @@ export function createEmptyDatabase(path: string, options: DatabaseOptions): voi
 export function removeDatabaseFiles(files: MachineFiles, path: string): void {
   for (const suffix of ['-wal', '-shm', '-journal', '']) files.unlinkDurably(path + suffix);
 }
+
+/**
+ * How many frames of the WAL a killed process had begun to copy into the main file. SQLite records
+ * that in the WAL's index (`nBackfillAttempted`), and discards it when the database is opened.
+ */
+export function checkpointedFrames(files: MachineFiles, path: string): number {
+  const field = files.readFile(`${path}-shm`)?.subarray(128, 132);
+  // It has the byte order of the machine.
+  return field?.length === 4 ? new Uint32Array(new Uint8Array(field).buffer)[0]! : 0;
+}

@@ -18,7 +18,7 @@ import type { DatabaseOptions } from '../database.js';
 import { isDamage, isOfOtherTables, isOutdated } from '../error-kinds.js';
 import type { Disk, DiskDone, StoredState, WriteBackHead } from './disk.js';
 import { sumStoredKeys } from './key-sums.js';
-import { createEmptyDatabase, removeDatabaseFiles } from './live-database.js';
+import { checkpointedFrames, createEmptyDatabase, removeDatabaseFiles } from './live-database.js';
 import { checkMarker, markClosed, markOpen, removeMarker, writeMarker } from './marker.js';
 import { damaged } from './page-file.js';
 import { Reclaimer } from './reclaimer.js';
@@ -484,8 +484,16 @@ function openStore(
 ): OpenedDisk {
   const { files, bootId } = options;
   const path = livePath(options);
+  const checkpointed = options.isShared ? checkpointedFrames(files, path) : 0;
   const { store, state } = Store.open(files, path, options);
   try {
+    // SQLite ignores a WAL from its first damaged frame on. If the main file has later frames
+    // already, the database is a mixture of two states.
+    const frames = checkpointed > 0 ? store.live.database.checkpoint('NOOP').frames : 0;
+    if (frames > 0 && frames < checkpointed) {
+      removeMarker(files, path);
+      throw damaged('The WAL of live.db has lost frames');
+    }
     if (startedFrom !== 'live') writeMarker(files, path, bootId);
   } catch (error) {
     store.live.close();

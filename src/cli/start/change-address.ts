@@ -5,14 +5,21 @@
 
 import fs from 'node:fs';
 import { nodeFiles } from '../../../raft/internal.js';
-import { newestMembership, openOwnSources } from '../../admin/index.js';
+import {
+  isComplete,
+  newestMembership,
+  type OpenSource,
+  openOwnSources,
+} from '../../admin/index.js';
 import { allMembers, type ServerAddress } from '../../cluster/index.js';
 import { type Identity, readIdentity, serverOf } from '../../datadir/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { readMap } from '../../metadata/index.js';
 import { addressText } from '../../options/index.js';
+import { withIntactSnapshots } from '../intact-sources.js';
 import { Progress } from '../progress.js';
 import { replaceReplicas } from '../recover.js';
+import { shellWord } from '../shell-word.js';
 
 /** `onChecked` is called before anything changes. Throws `DirectoryError` or `RaftError`. */
 export async function changeAddress(
@@ -30,10 +37,21 @@ export async function changeAddress(
       const members = allMembers(newestMembership(source, identity, source.group));
       if (members.length !== 1) throw refusal(directory, identity);
     }
+    const progress = new Progress();
+    const intact: OpenSource[] = [];
+    for (const source of sources) intact.push(await withIntactSnapshots(source, progress));
+    // The old files are deleted below.
+    const damaged = intact.find((source) => !isComplete(source));
+    if (damaged !== undefined) {
+      throw new DirectoryError(
+        `Cannot change the address: the log or the snapshot of group ${damaged.group} is ` +
+          `damaged. Run \`holt recover --dir ${shellWord(directory)}\` first`,
+      );
+    }
     onChecked();
     const { zone } = serverOf(identity);
     const next = { ...(zone !== undefined && { zone }), ...address };
-    const { kept } = await replaceReplicas(directory, identity, next, sources, new Progress());
+    const { kept } = await replaceReplicas(directory, identity, next, intact, progress);
     // A half-removed directory under its old name would look like an interrupted recovery.
     const discarded = kept.replace(/before-recovery(?=[^/]*$)/, 'discarded');
     fs.renameSync(kept, discarded);

@@ -7,48 +7,48 @@ import { join } from 'node:path';
 import type { Logger } from 'pino';
 import {
   type FileIdentity,
-  findRestorable,
   nodeChance,
   nodeClock,
   nodeFiles,
   nodeTimers,
   openStorageInBackground,
   type ReplicaIdentity,
+  type Snapshot,
   SnapshotStore,
   type Storage,
   snapshotBytes,
 } from '../../../raft/internal.js';
 import {
   type Disk,
-  isDamage,
   type KeyspaceCounts,
   type OpenedDisk,
   SqliteStateMachine,
   ThreadDisk,
 } from '../../../sqlite-sm/internal.js';
-import {
-  connectToDiskThread,
-  DirectoryError,
-  machineFiles,
-  startDiskThread,
-} from '../../disk/index.js';
+import { connectToDiskThread, machineFiles, startDiskThread } from '../../disk/index.js';
 import { memoryShares } from '../../options/index.js';
 import { memoryBudget } from '../capacity/thread-memory.js';
 import { guardedTimers } from '../guarded-timers.js';
 import { ReplicaListener } from '../replica-listener.js';
+import { keepPreviousDatabase, removePreviousDatabase } from './previous-database.js';
 import { restoreProgress } from './restore-progress.js';
+import {
+  checkFirstSnapshot,
+  checkMembers,
+  findReplacement,
+  type KnownMembers,
+  type StoredParts,
+} from './start-checks.js';
+import { StartProgress } from './start-progress.js';
 import { UsableSnapshots } from './usable-snapshots.js';
 
 export type { Logger } from 'pino';
 
-export interface ReplicaState {
-  readonly storage: Storage;
-  readonly snapshots: SnapshotStore;
+export interface ReplicaState extends StoredParts {
   /** The keys are not loaded yet. */
   readonly machine: SqliteStateMachine;
   /** The machine's listener. It is not connected yet. */
   readonly listener: ReplicaListener;
-  readonly usable: UsableSnapshots;
   /** Set when the state is lost: it has to come from the leader, in a snapshot of this index. */
   readonly awaitedIndex: number | undefined;
 }
@@ -57,6 +57,7 @@ export interface ReplicaStateOptions {
   readonly directory: string;
   readonly identity: ReplicaIdentity;
   readonly voteFile: FileIdentity;
+  readonly members: KnownMembers;
   readonly maxSegmentFileSize: number;
   /** Changes with every start of the operating system. */
   readonly bootId: string;
@@ -67,6 +68,18 @@ export interface ReplicaStateOptions {
 }
 
 export async function openReplicaState(options: ReplicaStateOptions): Promise<ReplicaState> {
+  const progress = new StartProgress(options.log, nodeTimers);
+  try {
+    return await openFiles(options, progress);
+  } finally {
+    progress.stop();
+  }
+}
+
+async function openFiles(
+  options: ReplicaStateOptions,
+  progress: StartProgress,
+): Promise<ReplicaState> {
   const { directory, identity, voteFile, maxSegmentFileSize, log } = options;
   const onWarning = (text: string): void => log.warn(text);
   const common = { identity, files: nodeFiles, chance: nodeChance, onWarning };
@@ -80,23 +93,23 @@ export async function openReplicaState(options: ReplicaStateOptions): Promise<Re
     );
   });
   try {
-    const snapshots = SnapshotStore.open({
-      ...common,
-      directory: join(directory, 'snapshots'),
-      clock: nodeClock,
-    });
+    const snapshotsPath = join(directory, 'snapshots');
+    await removeUnfinished(snapshotsPath);
+    const snapshots = SnapshotStore.open({ ...common, directory: snapshotsPath, clock: nodeClock });
     const usable = new UsableSnapshots(snapshots, storage.journal, ({ path }, problem) =>
       log.error({ path }, `a snapshot is damaged: ${problem}`),
     );
     const parts = { storage, snapshots, usable, listener: new ReplicaListener() };
-    // The snapshots may be copies of the damaged database. Other starts do not wait for a check.
-    if (wasDistrusted(directory)) await usable.canRebuild();
-    const machine = await openMachine(options, parts).catch(async (error: unknown) => {
-      if (!isDamage(error)) throw error;
-      await usable.canRebuild();
-      return openMachine(options, parts);
-    });
-    const isLost = machine.appliedIndex < storage.journal.baseIndex && !(await usable.canRebuild());
+    checkMembers(parts, options.members);
+    await checkFirstSnapshot(snapshotsPath, parts, progress);
+    const machine = await openOrRebuild(options, parts, progress);
+    const isBehind = machine.appliedIndex < storage.journal.baseIndex;
+    const { newest } = snapshots;
+    // The node completes an interrupted installation, and would block while it reads the snapshot.
+    const needsSnapshot = isBehind || (newest !== undefined && !usable.isInLog(newest));
+    const intact = needsSnapshot ? await usable.findIntact(progress) : undefined;
+    const isLost = isBehind && intact === undefined;
+    if (!isLost) await removePreviousDatabase(directory);
     const awaitedIndex = isLost ? usable.indexFromLeader : undefined;
     if (awaitedIndex !== undefined) {
       log.error(
@@ -112,23 +125,52 @@ export async function openReplicaState(options: ReplicaStateOptions): Promise<Re
   }
 }
 
-function wasDistrusted(directory: string): boolean {
-  const path = join(directory, 'live.db');
-  return fs.existsSync(path) && !fs.existsSync(`${path}.marker`);
+/** `SnapshotStore.open` would block while it removes them, and they may have gigabytes. */
+async function removeUnfinished(directory: string): Promise<void> {
+  for (const name of fs.existsSync(directory) ? fs.readdirSync(directory) : []) {
+    if (!name.startsWith('tmp-')) continue;
+    await fs.promises.rm(join(directory, name), { recursive: true, force: true });
+  }
 }
 
-type StoredParts = Pick<ReplicaState, 'storage' | 'snapshots' | 'usable'>;
+type MachineParts = StoredParts & Pick<ReplicaState, 'listener'>;
+
+async function openOrRebuild(
+  options: ReplicaStateOptions,
+  parts: MachineParts,
+  progress: StartProgress,
+): Promise<SqliteStateMachine> {
+  const { directory, log } = options;
+  const untrusted = new Error('live.db is not trusted');
+  progress.report('opening live.db');
+  try {
+    // The files stay as they are when `restoreFrom` throws.
+    return await openMachine(options, parts, () => {
+      throw untrusted;
+    });
+  } catch (error) {
+    if (error !== untrusted) throw error;
+  }
+  const source = await findReplacement(parts, progress);
+  if (source === 'leader') keepPreviousDatabase(directory);
+  else await removePreviousDatabase(directory);
+  progress.report('rebuilding live.db');
+  return openMachine(options, parts, () =>
+    typeof source === 'string' ? undefined : pathToRestore(source, parts, log),
+  );
+}
 
 async function openMachine(
   { directory, bootId, counts, log, onFatal }: ReplicaStateOptions,
-  parts: StoredParts & Pick<ReplicaState, 'listener'>,
+  parts: MachineParts,
+  restoreFrom: () => string | undefined,
 ): Promise<SqliteStateMachine> {
   const diskOptions = {
     directory,
     bootId,
     files: machineFiles,
     cacheBytes: memoryShares.pageCacheBytes,
-    restoreFrom: () => snapshotToRestore(parts, log),
+    restoreFrom,
     onRestoreProgress: restoreProgress((fields) => log.info(fields, 'restoring a snapshot')),
   };
   const opened = await new Promise<OpenedDisk<Disk>>((resolve, reject) => {
@@ -159,25 +201,15 @@ async function openMachine(
   return machine;
 }
 
-/** The snapshot with which the state begins when the database cannot be trusted. */
-function snapshotToRestore(
-  { storage: { journal }, snapshots, usable }: StoredParts,
+function pathToRestore(
+  snapshot: Snapshot,
+  { storage, usable }: StoredParts,
   log: Logger,
 ): string | undefined {
-  const all = snapshots.all.filter((each) => !usable.damaged.has(each));
-  const verifySync = snapshots.verifySync.bind(snapshots);
-  const snapshot = findRestorable({ all, verifySync }, journal, (text) => log.error(text));
-  usable.restored = snapshot;
-  if (snapshot === undefined) {
-    const isLost = usable.damaged.size > 0 && journal.baseIndex > 0;
-    if (!isLost || usable.indexFromLeader !== undefined) return undefined;
-    // Before live.db is deleted: what is left in it may be the only copy.
-    throw new DirectoryError(
-      'Cannot rebuild the state: no intact snapshot joins the log, and no other replica is known ' +
-        'to have one. Restore a backup (docs/operations.md)',
-    );
-  }
   const { index } = snapshot.manifest;
+  usable.restored = snapshot;
+  // The log has another entry there, which was never committed. The node replaces log and state.
+  if (index <= storage.journal.lastIndex && !usable.isInLog(snapshot)) return undefined;
   log.info(
     { index, bytes: snapshotBytes(snapshot.manifest) },
     'restoring the state from a snapshot',

@@ -3,8 +3,16 @@
 // New snapshots are checked before they are published. But one that an earlier release took, here
 // or at the leader, may be a faithful copy of a damaged database.
 
-import type { Snapshot, SnapshotStore, Storage } from '../../../raft/internal.js';
+import {
+  nodeFiles,
+  type Snapshot,
+  type SnapshotStore,
+  type Storage,
+  snapshotBytes,
+  verifySnapshot,
+} from '../../../raft/internal.js';
 import { checkInThread } from '../../disk/index.js';
+import type { StartProgress } from './start-progress.js';
 
 /** After this many damaged databases that were built from a snapshot, it is taken as the cause. */
 const failuresMax = 3;
@@ -16,6 +24,7 @@ export class UsableSnapshots {
   readonly #journal: Pick<Storage['journal'], 'baseIndex' | 'lastIndex' | 'termAt'>;
   readonly #onDamaged: (snapshot: Snapshot, problem: string) => void;
   readonly damaged = new Set<Snapshot>();
+  #intact: Snapshot | undefined;
   /** The snapshot from which the present database was built. */
   restored: Snapshot | undefined;
 
@@ -29,20 +38,37 @@ export class UsableSnapshots {
     this.#onDamaged = onDamaged;
   }
 
-  /**
-   * Whether the replica can rebuild its state without the leader. Checks snapshots from the newest
-   * on, until one is intact.
-   */
+  /** Whether the replica can rebuild its state without the leader. Reads the snapshots again. */
   async canRebuild(): Promise<boolean> {
+    this.#intact = undefined;
+    return (await this.findIntact()) !== undefined || this.#journal.baseIndex === 0;
+  }
+
+  /** The newest intact snapshot that the log continues, or that is about to replace the log. */
+  async findIntact(progress?: StartProgress): Promise<Snapshot | undefined> {
     for (const snapshot of this.#store.all.toReversed()) {
-      if (snapshot.manifest.index < this.#journal.baseIndex) break;
+      if (this.#intact !== undefined || snapshot.manifest.index < this.#journal.baseIndex) break;
       if (this.damaged.has(snapshot)) continue;
-      const problem = await this.#problemOf(snapshot);
-      if (problem === undefined) return true;
-      this.damaged.add(snapshot);
-      this.#onDamaged(snapshot, problem);
+      if (!this.isInLog(snapshot) && snapshot !== this.#store.newest) continue;
+      const problem = await this.#problemOf(snapshot, progress);
+      if (problem === undefined) this.#intact = snapshot;
+      else {
+        this.damaged.add(snapshot);
+        this.#onDamaged(snapshot, problem);
+      }
     }
-    return this.#journal.baseIndex === 0;
+    return this.#intact;
+  }
+
+  /** Whether the log has the last entry of the snapshot, or begins right after it. */
+  isInLog({ manifest }: Snapshot): boolean {
+    return this.#journal.termAt(manifest.index) === manifest.term;
+  }
+
+  /** As `SnapshotStore.verifySync`, but does not read again what `findIntact` has checked. */
+  verifySync(snapshot: Snapshot): Error | undefined {
+    if (this.damaged.has(snapshot)) return new Error(`"${snapshot.path}" is damaged`);
+    return snapshot === this.#intact ? undefined : this.#store.verifySync(snapshot);
   }
 
   /**
@@ -67,16 +93,23 @@ export class UsableSnapshots {
     if (id !== undefined) failures.set(id, (failures.get(id) ?? 0) + 1);
   }
 
-  async #problemOf(snapshot: Snapshot): Promise<string | undefined> {
+  async #problemOf(snapshot: Snapshot, progress?: StartProgress): Promise<string | undefined> {
     if ((failures.get(snapshot.manifest.snapshotId) ?? 0) >= failuresMax) {
       return `${failuresMax} databases that were built from it were damaged`;
     }
     const release = this.#store.acquire(snapshot);
     try {
+      let readBytes = 0;
+      const onRead = (byteLength: number): void => {
+        readBytes += byteLength;
+        progress?.report('verifying a snapshot', readBytes / snapshotBytes(snapshot.manifest));
+      };
       const error = await new Promise<Error | undefined>((done) =>
-        this.#store.verify(snapshot, done),
+        verifySnapshot(nodeFiles, snapshot, onRead, done),
       );
-      return error?.message ?? (await checkInThread(snapshot.path)).damage;
+      if (error !== undefined) return error.message;
+      progress?.report('checking the database of a snapshot');
+      return (await checkInThread(snapshot.path)).damage;
     } finally {
       release();
     }

@@ -36,6 +36,7 @@ import {
   ReplicaGate,
   type ReplicaState,
   ReplicatedMachine,
+  removePreviousDatabase,
   SegmentDirectory,
   ServedSlots,
   SlowEntries,
@@ -193,6 +194,10 @@ function withRaft(parts: ReturnType<typeof withPort>) {
     machine,
     onAnswered: (source) => keyChanges.tell(source),
     onReplaced: () => watch.tracking.forgetAll(),
+    onInstalled: () =>
+      void removePreviousDatabase(config.directory).catch((err) =>
+        log.warn({ err }, 'cannot remove previous.db'),
+      ),
     onBrokenPromise: ({ command }, reply) =>
       log.error(
         { command: command?.name, reply },
@@ -215,6 +220,7 @@ function withRaft(parts: ReturnType<typeof withPort>) {
     ...storage,
     files: nodeFiles,
     snapshots,
+    verifySnapshot: (snapshot) => usable.verifySync(snapshot),
     transport: bus,
     machine: replicated,
     pool: bufferPool,

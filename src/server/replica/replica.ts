@@ -11,7 +11,13 @@ import type {
 } from '../../cluster/index.js';
 import { servePart } from '../../export/index.js';
 import type { ServerContext } from '../../frontend/index.js';
-import { guardedTimers, StateChecks, stateCheckMs, summaryOf } from '../../group/index.js';
+import {
+  guardedTimers,
+  reportLoading,
+  StateChecks,
+  stateCheckMs,
+  summaryOf,
+} from '../../group/index.js';
 import { connectInProcess } from '../../link/index.js';
 import {
   type GroupReport,
@@ -87,6 +93,7 @@ export class Replica {
     const guarded = guardedTimers(nodeTimers, (error) => this.#parts.events.onFatal(error));
     this.#cancels = [
       measurements.start(nodeTimers),
+      reportLoading(machine, node.status().lastIndex, log, nodeTimers),
       nodeTimers.every(loopCheckMs, () => this.#checkLoop()),
       // A sample may read live.db, and find it damaged.
       guarded.every(stateCheckMs, () => this.#checks.check()),

@@ -12,7 +12,13 @@ import {
 import { applyVersionMax } from '../../../sqlite-sm/internal.js';
 import { exportTopic } from '../../export/index.js';
 import { checkPort } from '../../frontend/index.js';
-import { bufferPool, type Logger, openReplicaState, StateRepair } from '../../group/index.js';
+import {
+  bufferPool,
+  type Logger,
+  openReplicaState,
+  StateRepair,
+  withFittingAdvice,
+} from '../../group/index.js';
 import { checkFor, networkOn, parseBind, Settings } from '../../options/index.js';
 import { Measurements } from '../../statistics/index.js';
 import { assemble } from './assemble.js';
@@ -27,9 +33,14 @@ export async function startReplica(
   server: ReplicaEvents,
 ): Promise<Replica> {
   const repair = new StateRepair(config.directory, log, server);
+  const placed = config.map.groups.find(({ group }) => group === config.group)?.replicas ?? [];
+  // The map changes while the replica runs.
+  let mapOf = () => config.map;
+  const advise = (error: Error): Error =>
+    withFittingAdvice(error, mapOf(), config.group, config.options.dir);
   const events: ReplicaEvents = {
     ...server,
-    onFatal: (error) => repair.onFatal(error),
+    onFatal: (error) => repair.onFatal(advise(error)),
     onFailed: (error) => repair.onFailed(error),
   };
   const peerNames: PeerNames = new Map();
@@ -54,6 +65,7 @@ export async function startReplica(
       directory: config.directory,
       identity: identityOf(config),
       voteFile: config.voteFile,
+      members: { initial: config.membership, present: placed.map(({ replicaId }) => replicaId) },
       maxSegmentFileSize: config.raft.maxSegmentFileSize,
       bootId: config.bootId,
       counts: measurements.statistics.keyspace,
@@ -61,14 +73,16 @@ export async function startReplica(
       onFatal: (error) => events.onFatal(error),
     });
     const opened = { config, log, events, bus, peerNames, settings, measurements, state, repair };
-    replica = new Replica(assemble(opened));
+    const parts = assemble(opened);
+    mapOf = () => parts.group.cluster.map;
+    replica = new Replica(parts);
     await replica.start();
     return replica;
   } catch (error) {
     // The files must be closed before the replica is started again.
     await replica?.stop();
     bus.stop();
-    throw error;
+    throw advise(error as Error);
   }
 }
 

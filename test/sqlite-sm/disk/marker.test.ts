@@ -202,6 +202,26 @@ describe('The marker beside live.db', () => {
     assertDiscarded('the database is damaged');
   });
 
+  it('fits a database whose WAL has lost frames that the main file has', () => {
+    const killed = Database.open(database(), { isShared: true });
+    killed.execute('UPDATE meta SET applied_index = 10');
+    const firstCommitBytes = fs.statSync(`${database()}-wal`).size;
+    killed.execute("UPDATE meta SET applied_index = 11; UPDATE keys SET value = x'3131'");
+    killed.checkpoint('PASSIVE');
+    const [intact, cut] = [makeDirectory(), makeDirectory()];
+    for (const copy of [intact, cut]) {
+      fs.cpSync(directory, copy, { recursive: true });
+      writeMarker(realFiles, `${copy}/live.db`, bootId);
+    }
+    killed.close();
+    const { disk, state } = openDisk(intact, { isShared: true });
+    disk.close();
+    assert.equal(state.index, 11);
+    directory = cut;
+    fs.truncateSync(`${database()}-wal`, firstCommitBytes);
+    assertDiscarded('the database is damaged', { isShared: true });
+  });
+
   it('fits a database that has lost what it held', () => {
     const executed = (sql: string) => () => {
       const opened = Database.open(database(), { cacheBytes: 64 * 1024 });
