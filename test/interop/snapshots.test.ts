@@ -178,6 +178,9 @@ describe('Snapshots', () => {
     fs.renameSync(aside, snapshotsPath);
     await server.start();
     await assertAllThere();
+    // The snapshot that was damaged above stays until the operator deletes it.
+    const [, damaged] = /"path":"([^"]+)","msg":"a snapshot is damaged/.exec(server.log)!;
+    fs.rmSync(damaged!, { recursive: true, force: true });
   });
 
   it('open in SQLite, and have what was acknowledged before them', async () => {
