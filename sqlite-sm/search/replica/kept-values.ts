@@ -154,7 +154,7 @@ export class KeptValues<Value extends Sized> implements KeyObserver {
     const byteLength = value instanceof Error ? 0 : (value?.byteLength ?? 0);
     // The clock covers what has no price, such as the disk. One pause of the process or its garbage
     // collector must not spend the whole budget.
-    const timedSteps = Math.min((keeper.monotonicMs() - startMs) * stepsPerMs, entryStepsMax / 3);
+    const timedSteps = Math.min((keeper.monotonicMs() - startMs) * stepsPerMs, entryStepsMax / 2);
     keeper.steps = Math.min(keeper.steps - copySteps, stepsBefore - timedSteps);
     this.#kept.set(key, value);
     this.#count(byteLength + keyBytes + key.length);

@@ -62,6 +62,20 @@ describe('What an entry does for searches', () => {
     for (const { reply } of asked) assert.match(String(reply), changed);
   });
 
+  it('also counts the time of reads that take longer than their price', () => {
+    let [nowMs, tickMs] = [0, 0];
+    const harness = open({ yieldsMax: 1, monotonicMs: () => (nowMs += tickMs) });
+    harness.create('index', 'SCHEMA n NUMERIC');
+    fill(harness, 10);
+    harness.settle();
+    begin(harness, 'FT.SEARCH index *');
+    tickMs = 20;
+    assert.equal(
+      countReads(() => harness.run('DEL', ...keysUpTo(10))),
+      2,
+    );
+  });
+
   it('has a new budget in each entry', () => {
     const harness = withDocuments();
     const [asked] = begin(harness, aggregate);
