@@ -1,6 +1,7 @@
 // What the rest of Holt imports. The package does not export this file, so new names go here.
 // Those of index.ts are public as `holt/sqlite-sm`, and must keep working.
 
+export { compareKeysArgs } from './apply/internal-commands/compare-keys.js';
 export * from './index.js';
 export { usablePrefixes } from './keyspace/command-api/permissions.js';
 export { parseSignedCursor } from './keyspace/command-api/scan-options.js';
@@ -11,4 +12,5 @@ export { PrefixTree } from './search/replica/prefix-tree.js';
 export type { WriteLimit } from './search/replica/write-pace.js';
 // Takes the place of the class in index.ts, which adds deprecated members.
 export { SqliteStateMachine } from './state-machine.js';
+export { isRepairable } from './storage/error-kinds.js';
 export { definitionOfModuleValue } from './types/registry.js';

@@ -2,8 +2,8 @@
 //
 // A command that throws is undone alone, and answers with an error. The error is a mistake in its
 // code, and happens on every replica, so the process must not end: the entry would end it again
-// after each restart. An error that other replicas may not have, such as a lack of memory, ends
-// this replica.
+// after each restart. To be sure, the replicas then compare its keys. An error that other replicas
+// may not have, such as a lack of memory, stops this replica.
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
@@ -14,13 +14,18 @@ import { FatalMachineError } from '../base/errors.js';
 import { plainArguments } from '../base/lazy-arguments.js';
 import { RowTooLongError, rowTooLong } from '../base/row-limit.js';
 import type { ExecutedCommand } from '../keyspace/command-api/executed-command.js';
-import { arityFits, type Command, type CommandTable } from '../keyspace/command-api/table.js';
+import {
+  arityFits,
+  type Command,
+  type CommandTable,
+  commandKeys,
+} from '../keyspace/command-api/table.js';
 import { importRefusal } from '../keyspace/group-state/import-mode.js';
 import { LockedSlotError, lockedSlot } from '../keyspace/group-state/two-phase-state.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { KeyspaceCounts } from '../keyspace/keyspace-counts.js';
 import { changesData } from '../redis-interop/import/replicated-commands.js';
-import { isFatal } from '../storage/error-kinds.js';
+import { isLocalFailure } from '../storage/error-kinds.js';
 import { disguisedWrite, internalError, notAgreed } from './replies.js';
 
 /** Answers the clients. It must not call the machine while it is being called. */
@@ -83,11 +88,10 @@ export class CommandRunner {
     try {
       return this.#run(command, decoded, stamp, isLone);
     } catch (error) {
-      if (isFatal(error)) throw error;
+      if (isLocalFailure(error)) throw error;
       keyspace.rollBack(counter);
-      if (error instanceof RowTooLongError) return rowTooLong;
-      if (error instanceof BeyondBudgetError) return beyondBudget;
-      if (error instanceof LockedSlotError) return lockedSlot;
+      const refusal = refusalOf(error);
+      if (refusal !== undefined) return refusal;
       Object.assign(keyspace.budget.left, { steps, bytes, cheapChanges });
       return this.#runAgain(command, decoded, stamp, error);
     }
@@ -150,10 +154,12 @@ export class CommandRunner {
       onCommandFailure(cause, undefined);
       return reply;
     } catch (error) {
-      if (isFatal(error)) throw error;
+      if (isLocalFailure(error)) throw error;
       this.#keyspace.rollBack(counter);
-      if (error instanceof BeyondBudgetError) return beyondBudget;
+      const refusal = refusalOf(error);
+      if (refusal !== undefined) return refusal;
       onCommandFailure(error, command.name);
+      this.#keyspace.skippedKeys.add(decoded.db, keysOf(command, decoded.args));
       return internalError(command.name);
     }
   }
@@ -192,6 +198,21 @@ export class CommandRunner {
     if (failure === undefined) return;
     this.#sinkFailure = undefined;
     throw failure.error;
+  }
+}
+
+function refusalOf(error: unknown): Reply | undefined {
+  if (error instanceof RowTooLongError) return rowTooLong;
+  if (error instanceof BeyondBudgetError) return beyondBudget;
+  return error instanceof LockedSlotError ? lockedSlot : undefined;
+}
+
+/** The arguments that made the command throw may also break the search for its keys. */
+function keysOf(command: Command, args: readonly Buffer[]): readonly Buffer[] {
+  try {
+    return commandKeys(command, plainArguments(args));
+  } catch {
+    return [];
   }
 }
 

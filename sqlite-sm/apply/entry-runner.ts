@@ -33,7 +33,7 @@ import type { Run } from '../keyspace/command-api/runs.js';
 import { leftOutReply } from '../keyspace/group-state/left-out.js';
 import { takenBefore } from '../keyspace/group-state/proxy-sessions.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
-import { isFatal } from '../storage/error-kinds.js';
+import { isLocalFailure } from '../storage/error-kinds.js';
 import {
   CommandRunner,
   type CommandRunnerOptions,
@@ -243,7 +243,7 @@ export class EntryRunner {
     try {
       reply = run.next(decoder.values[at]!, decoder.names[at]);
     } catch (error) {
-      if (isFatal(error)) throw error;
+      if (isLocalFailure(error)) throw error;
       keyspace.rollBack(counter);
       const isLimit = error instanceof BeyondBudgetError || error instanceof RowTooLongError;
       if (!isLimit) this.#options.onCommandFailure(error, undefined);

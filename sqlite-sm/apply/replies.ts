@@ -25,6 +25,13 @@ export function internalError(commandName: string): ErrorReply {
   return errorReply(`ERR internal error in '${commandName}' command`);
 }
 
+/** Only for reads outside the log, whose replies no other replica has to match. */
+export function localFailure(commandName: string): ErrorReply {
+  return errorReply(
+    `ERR this server lacks a file or resource for the '${commandName}' command: see its log`,
+  );
+}
+
 /** A group does not know commands that its members have not agreed on. */
 export function notAgreed(commandName: string): Reply {
   return errorReply(`ERR unknown command '${commandName}'`);

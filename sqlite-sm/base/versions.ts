@@ -147,6 +147,9 @@ export const featureVersions = {
 
   vectorSets: 15,
 
+  /** A replica that has skipped a command can have its keys compared. */
+  keyComparison: 16,
+
   /** Corrections of what search indexes and finds. See `isLegacy` of `IndexDefinition`. */
   correctedSearch: 16,
 

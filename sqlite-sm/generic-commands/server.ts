@@ -5,7 +5,7 @@ import type { Reply } from '../../resp/internal.js';
 import { errorReply, errors, okReply } from '../../resp/internal.js';
 import { parseInteger } from '../base/integers.js';
 import { singleShardSlot } from '../base/slot.js';
-import { featureVersions } from '../base/versions.js';
+import { applyVersionMax, featureVersions } from '../base/versions.js';
 import * as arg from '../keyspace/command-api/argument-docs.js';
 import { isWord } from '../keyspace/command-api/arguments.js';
 import { commandRows } from '../keyspace/command-api/rows.js';
@@ -178,6 +178,22 @@ export const serverCommands = commandRows({ group: 'server', keySpecs: [] }, [
     summary: 'Delete all keys of the database.',
     run: flushdb,
     concernsDatabase: true,
+  },
+  {
+    name: 'holt|finish-upgrade',
+    arity: 2,
+    flags: ['noscript'],
+    categories: ['@slow', '@dangerous'],
+    tips: ['request_policy:all_shards', 'response_policy:all_succeeded'],
+    since: '-',
+    summary:
+      'Enable the corrected results and limits of this release, which rules out a downgrade.',
+    complexity: 'O(1)',
+    isLogged: true,
+    applyVersion: 16,
+    // The leader raises the version before it logs a command that needs it.
+    applyVersionFor: () => applyVersionMax,
+    run: () => okReply,
   },
   {
     name: 'swapdb',

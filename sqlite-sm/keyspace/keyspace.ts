@@ -43,6 +43,7 @@ import type { KeyChange, KeyChanges } from './key-changes.js';
 import { KeyFinder, type KeyFinderOptions } from './key-finder.js';
 import { entryColumn, type KeyHead, type KeyLength, typeColumn } from './key-head.js';
 import { Strings } from './strings.js';
+import { SuspectKeys } from './suspect-keys.js';
 
 /** A command that a script has called. */
 export interface ScriptCall {
@@ -112,6 +113,10 @@ export class Keyspace extends KeyFinder {
   readonly scripts: ScriptStore;
   readonly libraries: LibraryStore;
   readonly leftOut = new LeftOutRecords();
+  /** @internal Those of commands that threw on this replica. They are not part of the state. */
+  readonly skippedKeys = new SuspectKeys();
+  /** @internal Those to sample after this entry. */
+  readonly comparedKeys = new SuspectKeys();
   /** The state of open two-phase commits: locks and unacknowledged commits. */
   readonly rounds: TwoPhaseState;
   readonly importMode = new ImportMode(this.undo);

@@ -21,7 +21,7 @@ import type { Disk, StoredState } from '../storage/disk/disk.js';
 import { damaged } from '../storage/disk/page-file.js';
 import { checkSnapshot, snapshotPath, type WrittenSnapshot } from '../storage/disk/snapshot.js';
 import { type DiskOptions, SqliteDisk } from '../storage/disk/sqlite-disk.js';
-import { isFatal } from '../storage/error-kinds.js';
+import { isLocalFailure } from '../storage/error-kinds.js';
 import { promptValueBytesMax, ValueFetch } from '../storage/value-fetch.js';
 import { MemoryBudget, ValueMemory } from '../storage/value-memory.js';
 import { WriteBack } from '../storage/write-back.js';
@@ -224,7 +224,7 @@ export class LiveState {
           keyspace.databases.loadRows(rows, this.valueMemory.isFull());
         } catch (error) {
           // Rows that SQLite can read but that make no sense would fail every start.
-          done(this.fail(isFatal(error) ? error : damaged(String(error)), 'read live.db'));
+          done(this.fail(isLocalFailure(error) ? error : damaged(String(error)), 'read live.db'));
         }
       },
       (error) => {

@@ -1,5 +1,6 @@
 // Detects a state that differs from that of other replicas, or from live.db.
 
+import type { NamedKey } from '../base/named-key.js';
 import { stateDigest } from './audit/state-digest.js';
 import type { SampleOptions } from './audit/state-samples.js';
 import type { LiveState } from './live-state.js';
@@ -21,6 +22,11 @@ export class StateAudit {
   /** A sample without an entry. Those of replicas are equal at the same index and `period`. */
   takeIdleSample(period: number): void {
     this.#state.takeIdleSample(period);
+  }
+
+  /** @internal The keys of the commands that threw since the last call; undefined if none did. */
+  takeSkippedKeys(): readonly NamedKey[] | undefined {
+    return this.#state.keyspace.skippedKeys.take();
   }
 
   /** Compares the next rows of live.db with memory, now or at the next write-back. */

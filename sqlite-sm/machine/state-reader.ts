@@ -10,12 +10,24 @@ import {
   wrongArity,
 } from '../../resp/internal.js';
 import type { RunnerOptions } from '../apply/entry-runner.js';
-import { internalError, notAgreed, replyBytesMaxAt, replyTooLong } from '../apply/replies.js';
+import {
+  internalError,
+  localFailure,
+  notAgreed,
+  replyBytesMaxAt,
+  replyTooLong,
+} from '../apply/replies.js';
 import { BeyondBudgetError, beyondBudget } from '../base/budget.js';
 import { type DecodedTransaction, decodeRecord, transactionKind } from '../base/command-codec.js';
-import { arityFits, type Command, SlicedRead } from '../keyspace/command-api/table.js';
+import { applyVersionMax } from '../base/versions.js';
+import {
+  arityFits,
+  type Command,
+  SlicedRead,
+  versionOfCommand,
+} from '../keyspace/command-api/table.js';
 import { LockedSlotError, lockedSlot } from '../keyspace/group-state/two-phase-state.js';
-import { isFatal } from '../storage/error-kinds.js';
+import { isFatal, isLocalFailure } from '../storage/error-kinds.js';
 import type { LiveState } from './live-state.js';
 
 /** Returned by `read` when the applied stamp must first catch up with the reader's clock. */
@@ -27,6 +39,8 @@ export interface ReaderOptions extends Omit<RunnerOptions, 'onRecord' | 'onKeyCh
 }
 
 export class StateReader {
+  /** @internal Whether all members know a version that the log has not enabled yet. */
+  isVersionKnown: (version: number) => boolean = () => false;
   readonly #state: LiveState;
   readonly #options: ReaderOptions;
   /** The reads share a budget. */
@@ -58,8 +72,14 @@ export class StateReader {
     const command = this.#options.commands.find(args[0] as Buffer);
     assert(command !== undefined && !command.isWrite, 'Only known reads may bypass the log');
     if (!arityFits(command, args.length)) return wrongArity(command.name);
-    if ((command.applyVersion ?? 1) > this.#state.keyspace.applyVersion)
-      return notAgreed(command.name);
+    const { applyVersion } = this.#state.keyspace;
+    if (applyVersion < applyVersionMax) {
+      const needed = versionOfCommand(command, db, args);
+      if (needed > applyVersion && this.isVersionKnown(needed)) {
+        return this.#readAt(needed, db, args, nowMs, isNoTouch, permissions, isForProxy);
+      }
+    }
+    if ((command.applyVersion ?? 1) > applyVersion) return notAgreed(command.name);
     if (command.runsScripts === true) {
       // The rest of an entry runs with its own value.
       this.#options.finishEntry();
@@ -71,6 +91,22 @@ export class StateReader {
     sliced.isInTransaction = this.#isInTransaction;
     sliced.isNoTouch = isNoTouch;
     return sliced;
+  }
+
+  /** A read changes nothing, so it can use a newer version and still leave a downgrade possible. */
+  #readAt(
+    version: number,
+    ...read: Parameters<StateReader['read']>
+  ): Reply | typeof needsNewerStamp | SlicedRead {
+    this.#options.finishEntry();
+    const { keyspace } = this.#state;
+    const { applyVersion } = keyspace;
+    keyspace.applyVersion = Math.max(applyVersion, version);
+    try {
+      return this.read(...read);
+    } finally {
+      keyspace.applyVersion = applyVersion;
+    }
   }
 
   /** As `Databases` does it. */
@@ -131,7 +167,7 @@ export class StateReader {
       if (error instanceof LockedSlotError) return lockedSlot;
       const name = isSlice ? read.commandName : read.name;
       this.#options.onCommandFailure(error, name);
-      return internalError(name);
+      return isLocalFailure(error) ? localFailure(name) : internalError(name);
     } finally {
       if (!this.#isInTransaction) budget.end();
     }

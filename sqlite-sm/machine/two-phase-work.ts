@@ -11,7 +11,7 @@ import type { SlotLock } from '../keyspace/group-state/two-phase-state.js';
 import { KeyspaceCounts } from '../keyspace/keyspace-counts.js';
 import { type DryRun, dryRunLock } from '../sharding/two-phase-commit/dry-run.js';
 import { SlotChanges } from '../sharding/two-phase-commit/slot-changes.js';
-import { isFatal } from '../storage/error-kinds.js';
+import { isLocalFailure } from '../storage/error-kinds.js';
 import type { LiveState } from './live-state.js';
 
 export interface TwoPhaseWorkOptions extends Pick<RunnerOptions, 'onCommandFailure'> {
@@ -78,7 +78,7 @@ export class TwoPhaseWork {
         report,
       };
     } catch (error) {
-      throw isFatal(error) ? state.fail(error) : error;
+      throw isLocalFailure(error) ? state.fail(error) : error;
     } finally {
       keyspace.onMiss = onMiss;
     }

@@ -4,6 +4,7 @@
 import { assemble } from './assembler.js';
 import { type Kernel, type KernelName, kernelSources } from './kernels.js';
 import type { Rows } from './rows.js';
+import { scalarKernels } from './scalar-kernels.js';
 import { type UnitKernels, unitKernelSources } from './unit-kernels.js';
 
 declare const WebAssembly: {
@@ -28,6 +29,18 @@ export function rowsPerBlock(rows: Rows): number {
   return Math.min(blockRowsMax, Math.floor(blockBytesMax / 8 / rows.rowWords));
 }
 
+function instantiate(byteLength: number) {
+  const bytes = assemble([...kernelSources(), ...unitKernelSources()], byteLength);
+  try {
+    const { exports } = new WebAssembly.Instance(new WebAssembly.Module(bytes));
+    return { kernels: exports, buffer: exports.memory.buffer };
+  } catch {
+    // WebAssembly is turned off, the processor lacks SIMD, or the address space is limited.
+    const buffer = new ArrayBuffer(byteLength);
+    return { kernels: scalarKernels(buffer), buffer };
+  }
+}
+
 /** Every call overwrites its contents, so nothing may stay here across a yield or a callback. */
 class Scratch {
   /** The rows of the last `compare`, one after the other. */
@@ -42,14 +55,9 @@ class Scratch {
   readonly #kernels: Record<KernelName, Kernel>;
 
   constructor() {
-    const bytes = assemble(
-      [...kernelSources(), ...unitKernelSources()],
-      resultsAt + blockRowsMax * 8,
-    );
-    const { exports } = new WebAssembly.Instance(new WebAssembly.Module(bytes));
-    const { buffer } = exports.memory;
-    this.#kernels = exports;
-    this.unitKernels = exports;
+    const { kernels, buffer } = instantiate(resultsAt + blockRowsMax * 8);
+    this.#kernels = kernels;
+    this.unitKernels = kernels;
     this.bytes = new Uint8Array(buffer);
     this.floats = new Float32Array(buffer);
     this.#operand = new Float64Array(buffer, operandAt, operandBytesMax / 8);

@@ -8,7 +8,8 @@
 //
 // A new group begins with the commands that its first members know. An older one gets the version
 // by itself when all members have known it for an hour, because corrected results need it, too. For
-// that long an upgrade can be taken back.
+// that long an upgrade can be taken back, unless an operator sends HOLT FINISH-UPGRADE. Reads of
+// new commands are answered without raising the version.
 
 import type { Membership, ReplicaId } from '../../raft/internal.js';
 import { type ErrorReply, errorReply } from '../../resp/internal.js';
@@ -64,6 +65,11 @@ export class GroupVersion {
     return version <= this.#options.applied() || version <= (this.#knownToAll ?? 0);
   }
 
+  /** The newest version whose commands the group accepts now. */
+  get available(): number {
+    return Math.max(this.#options.applied(), this.#knownToAll ?? 0);
+  }
+
   isInUse(version: number): boolean {
     return version <= this.#options.applied();
   }
@@ -116,11 +122,12 @@ export class GroupVersion {
 
   /** To be called once a minute. A member that is away for a while changes nothing. */
   onMinute(): void {
-    const known = this.#options.log.isServing ? this.#knownToAll : 0;
+    const known = this.#knownToAll;
     if (known === undefined) return;
     this.#minutesKnown = known === this.#known ? this.#minutesKnown + 1 : 0;
     this.#known = known;
-    if (this.#minutesKnown >= minutesUntilRaised) this.use(known);
+    // Followers count too, so that an election does not restart the hour.
+    if (this.#minutesKnown >= minutesUntilRaised && this.#options.log.isServing) this.use(known);
   }
 
   /** Undefined when a member is not connected. */

@@ -12,6 +12,7 @@ export { guardedTimers } from './guarded-timers.js';
 export { KeyChanges } from './key-changes.js';
 export { withFittingAdvice } from './recovery/advice.js';
 export { ApplyingNote } from './recovery/applying-note.js';
+export { KeyComparison } from './recovery/key-comparison.js';
 export { LeftOut, readLeftOut } from './recovery/left-out.js';
 export { previousDatabaseName, removePreviousDatabase } from './recovery/previous-database.js';
 export { RecordGuard } from './recovery/record-guard.js';

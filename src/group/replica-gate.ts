@@ -78,6 +78,7 @@ export class ReplicaGate {
     const { statistics, times, nowMicroseconds } = options.measurements;
     const monotonicMs = (): number => clock.monotonicMs();
     const owns = (slot: number): boolean => slots?.owns(slot) ?? machine.ownsSlot(slot);
+    machine.reader.isVersionKnown = (version) => options.versions.has(version);
     this.blocked = options.blocked;
     this.waiting = options.waiting;
     this.scripts = new ScriptWatch({

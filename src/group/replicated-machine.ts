@@ -19,6 +19,7 @@ import {
   decodeRecord,
   endOfRecord,
   FatalMachineError,
+  isRepairable,
   mayTakeLong,
   numberedKind,
   peekRecord,
@@ -205,7 +206,7 @@ export class ReplicatedMachine implements StateMachine {
       isDone = this.#machine.goOn(this.#isPauseDue);
     } catch (error) {
       this.#hasFailed = true;
-      this.#guard?.onFailed();
+      this.#guard?.onFailed(isRepairable(error));
       throw error;
     }
     if (!isDone) {

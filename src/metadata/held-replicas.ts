@@ -23,8 +23,8 @@ export interface RecordSummary {
   readonly text: string;
   readonly keys: readonly string[];
   /**
-   * Where it comes from: `client`, `answered` when the client may have been told OK before the
-   * record was applied, `internal` when the group needs it itself, or `unknown` when it is damaged.
+   * Where it comes from: `client`, `answered` when the client may have its reply already,
+   * `internal` when the group needs it itself, or `unknown` when it is damaged.
    */
   readonly source: 'client' | 'answered' | 'internal' | 'unknown';
 }

@@ -295,6 +295,8 @@ export class ServerUnderTest {
   #watchedLog: WatchedLog | undefined;
   #isPaused = false;
   #isFatalExpected = false;
+  /** A shell command that runs before each start, such as `ulimit`. */
+  prelude = ':';
 
   constructor(parent: string, number: number, basePort: number, options: ClusterOptions) {
     this.number = number;
@@ -343,7 +345,7 @@ export class ServerUnderTest {
     const limit = openFilesMax === undefined ? '' : `ulimit -n ${openFilesMax}; `;
     this.#child = spawn(
       '/bin/sh',
-      ['-c', `${limit}exec "$0" "$@"`, process.execPath, this.program, ...args],
+      ['-c', `${this.prelude}; ${limit}exec "$0" "$@"`, process.execPath, this.program, ...args],
       {
         env: { ...inherited, ...this.#variables(), ...environment },
         stdio: ['ignore', log, log],

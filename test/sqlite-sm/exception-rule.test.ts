@@ -1,9 +1,18 @@
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { createRequire } from 'node:module';
+import { lazyPackage } from '../../sqlite-sm/base/lazy-package.js';
 import type { DataCommand } from '../../sqlite-sm/index.js';
-import { FatalMachineError } from '../../sqlite-sm/index.js';
+import { FatalMachineError, takeSlotsArgs, twoPhaseArgs } from '../../sqlite-sm/index.js';
 import type { Keyspace } from '../../sqlite-sm/keyspace/keyspace.js';
 import { Sqlite } from '../../sqlite-sm/storage/driver.js';
-import { encodeBatch, MachineHarness, openMachine, removeDirectories } from './machine-fixture.js';
+import {
+  encodeBatch,
+  encodeTransactionRecord,
+  MachineHarness,
+  openMachine,
+  removeDirectories,
+} from './machine-fixture.js';
 
 /** Writes two keys, then throws what its test has put here. */
 let thrown: unknown;
@@ -49,6 +58,15 @@ const commands: readonly DataCommand[] = [
     },
   },
 ];
+
+function errorOf(work: () => unknown): unknown {
+  try {
+    work();
+  } catch (error) {
+    return error;
+  }
+  assert.fail('It has not thrown');
+}
 
 const internalError = "-ERR internal error in 'breakdown' command";
 
@@ -201,6 +219,12 @@ describe('A command that throws', () => {
     assert.equal(harness.read('GET', 'a'), '1');
   });
 
+  it('as a read outside the log says that this server lacks a file, and does not stop it', () => {
+    thrown = errorOf(lazyPackage<{ absent: 1 }>('./missing.js', 'absent'));
+    assert.match(String(harness.read('BROKENREAD')), /^-ERR this server lacks a file/);
+    assert.equal(harness.run('INCR', 'n'), 1);
+  });
+
   it('does not hide what the sink threw', () => {
     const payload = encodeBatch([
       ['SET', 'a', '1'],
@@ -225,6 +249,14 @@ describe('A command that throws', () => {
     ['an unknown error of SQLite', sqliteError('SQLITE_SOMETHING_NEW')],
     ['a full stack', new RangeError('Maximum call stack size exceeded')],
     ['a failed allocation', new RangeError('Array buffer allocation failed')],
+    ['a wrapped failure', new Error('no', { cause: sqliteError('SQLITE_NOMEM') })],
+    ['no address space', new RangeError('WebAssembly.Instance(): Out of memory')],
+    ['a missing global', new ReferenceError('WebAssembly is not defined')],
+    ['no stack for a pattern', new SyntaxError('Invalid regular expression: /a/: Stack overflow')],
+    ['a disabled digest', Object.assign(new Error('no'), { code: 'ERR_OSSL_EVP_UNSUPPORTED' })],
+    ['a file that cannot be read', errorOf(() => fs.readFileSync(import.meta.dirname))],
+    ['a missing module', errorOf(() => createRequire(import.meta.url)('./missing.js'))],
+    ['a damaged package', errorOf(lazyPackage<{ absent: 1 }>('node:os', 'absent'))],
   ];
   for (const [title, error] of fatal) {
     it(`ends the machine for ${title}`, () => {
@@ -253,6 +285,17 @@ describe('A command that throws', () => {
       assert.equal(harness.run('GET', 'a'), '1');
     });
   }
+
+  it('ends the machine for a missing file in the dry run of a two-phase commit', () => {
+    harness.raiseVersion();
+    harness.run(...takeSlotsArgs([[0, 16_383]]));
+    const parts = [encodeTransactionRecord([encodeBatch([['BREAKDOWN', 'b']])])];
+    harness.run(...twoPhaseArgs.hold({ round: 'r', crossingGroup: 1, slots: [3300], parts }));
+    const { twoPhase } = harness.machine;
+    assert.equal(twoPhase.try(twoPhase.loans[0]!, 1).outcomes[0]!.kind, 'refused');
+    thrown = errorOf(() => fs.readFileSync(`${harness.directory}/missing`));
+    assert.throws(() => twoPhase.try(twoPhase.loans[0]!, 1), FatalMachineError);
+  });
 
   const catching = [
     "redis.pcall('breakdown', 'x')",

@@ -6,6 +6,7 @@ import { keepScriptCommand } from '../../sharding/keep-script.js';
 import { slotMoveCommands } from '../../sharding/moves/commands.js';
 import { takeSlotsCommand } from '../../sharding/take-slots.js';
 import { twoPhaseCommands } from '../../sharding/two-phase-commit/commands.js';
+import { compareKeysCommand } from './compare-keys.js';
 import { evictCommand } from './evict.js';
 import { expireDueCommand } from './expire-due.js';
 import { closeSessionCommand, openSessionCommand } from './proxy-sessions.js';
@@ -23,9 +24,15 @@ export const internalCommands: readonly DataCommand[] = [
   ...twoPhaseCommands,
   ...searchLinkCommands,
   deleteDocumentsCommand,
+  compareKeysCommand,
 ];
 
-const linkTable = new CommandTable([...slotMoveCommands, keepScriptCommand, ...searchLinkCommands]);
+const linkTable = new CommandTable([
+  ...slotMoveCommands,
+  keepScriptCommand,
+  ...searchLinkCommands,
+  compareKeysCommand,
+]);
 
 /** These commands come from other groups or from proxies, and never from clients. */
 export function findSlotMoveCommand(name: Uint8Array): Command | undefined {

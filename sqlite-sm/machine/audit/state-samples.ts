@@ -13,6 +13,7 @@
 import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import type { MachineTimers } from '../../base/effects.js';
+import type { NamedKey } from '../../base/named-key.js';
 import { stringType } from '../../base/type-codes.js';
 import type { Collection } from '../../keyspace/containers/collection-type.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -24,7 +25,10 @@ import { StoredValues } from './stored-values.js';
 export interface StateSample {
   /** As of this entry. */
   readonly index: number;
-  /** Of a sample that was taken while no entries came. It chooses the keys, instead of a stamp. */
+  /**
+   * Of a sample that was taken while no entries came. It chooses the keys, instead of a stamp.
+   * It is 0 if the entry has named the keys.
+   */
   readonly period?: number;
   readonly hash: string;
   /**
@@ -79,7 +83,13 @@ export class StateSampler {
   /** An entry was applied, after one with the stamp `beforeMs`. */
   onApplied(keyspace: Keyspace, index: number, stampMs: number, beforeMs: number): void {
     const { options } = this;
+    const named = keyspace.comparedKeys.take();
     if (options === undefined) return;
+    if (named !== undefined && options.isWanted(stampMs)) {
+      // Only the latest sample is reported, so none may follow right away.
+      this.stop();
+      return this.#take(keyspace, 0, { index, period: 0 }, named);
+    }
     const number = Math.floor(stampMs / (options.everyMs ?? sampleEveryMs));
     if (number === Math.floor(beforeMs / (options.everyMs ?? sampleEveryMs))) return;
     if (options.isWanted(stampMs)) this.#take(keyspace, number, { index });
@@ -89,12 +99,19 @@ export class StateSampler {
     this.#take(keyspace, period, { index, period });
   }
 
-  #take(keyspace: Keyspace, number: number, at: Pick<StateSample, 'index' | 'period'>): void {
+  #take(
+    keyspace: Keyspace,
+    number: number,
+    at: Pick<StateSample, 'index' | 'period'>,
+    named?: readonly NamedKey[],
+  ): void {
     const { options } = this;
     // The last sample is not done.
     if (options === undefined || this.#cancel !== undefined) return;
     const stored = new StoredValues(number, this.#isSaving());
-    const sample = new Sample(keyspace, number, stored);
+    const sample = new Sample(keyspace, stored);
+    if (named === undefined) sample.addRange(keyspace, number);
+    else sample.addNamed(keyspace, named);
     this.#sum(stored, (sum) =>
       this.#finish(sample, () =>
         options.onSample({ ...at, ...sample.hashes, ...(sum !== undefined && { stored: sum }) }),
@@ -135,9 +152,24 @@ class Sample {
   #nextElement = Number.NEGATIVE_INFINITY;
   #steps = 0;
 
-  constructor(keyspace: Keyspace, number: number, stored: StoredValues) {
+  constructor(keyspace: Keyspace, stored: StoredValues) {
     this.#stored = stored;
     this.#addRest(keyspace);
+  }
+
+  addNamed(keyspace: Keyspace, named: readonly NamedKey[]): void {
+    for (const { db, name } of named) {
+      const keys = keyspace.databases.all[db];
+      if (keys === undefined) continue;
+      const entry = keys.find(name);
+      this.#heads.addNumbers(entry < 0 ? 0 : keys.entries.version(entry));
+      if (entry < 0 || this.#steps >= stepsMax) continue;
+      this.#addKey(keyspace, keys, entry);
+      this.#stored.add(keyspace, keys, entry);
+    }
+  }
+
+  addRange(keyspace: Keyspace, number: number): void {
     const databases = keyspace.databases.all;
     const total = databases.reduce((sum, { orders }) => sum + orders.count, 0);
     // It may begin before the first key, or that would hardly ever be among them.

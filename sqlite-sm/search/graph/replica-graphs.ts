@@ -153,11 +153,10 @@ export class GraphSlot {
         seed,
         nodesMax: graphSizes?.nodesMax,
       });
-    } catch (error) {
-      if (!(error instanceof RangeError)) throw error;
-      // Without address space for a graph, its vectors are scanned.
+    } catch (cause) {
+      // A graph needs WebAssembly, and gigabytes of address space.
       this.#isStopped = true;
-      onFailure(error);
+      onFailure(new Error('Cannot create a graph, so searches scan all its vectors', { cause }));
       return undefined;
     }
   }

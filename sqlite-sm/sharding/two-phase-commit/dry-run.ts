@@ -22,7 +22,7 @@ import { RowTooLongError, rowTooLong } from '../../base/row-limit.js';
 import { arityFits, type Command, type CommandTable } from '../../keyspace/command-api/table.js';
 import type { SlotLock } from '../../keyspace/group-state/two-phase-state.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
-import { isFatal } from '../../storage/error-kinds.js';
+import { isLocalFailure } from '../../storage/error-kinds.js';
 import { definitionOf } from '../../types/registry.js';
 import { ContentPacker, contentBytesMax, TooMuchContentError } from './contents.js';
 
@@ -93,7 +93,7 @@ export function dryRunLock(options: DryRunOptions, lock: SlotLock, fetchedFrom: 
       outcomes.push(underLock(keyspace, lock, place, () => run.try(part, place >= fetchedFrom)));
     }
   } catch (error) {
-    if (isFatal(error)) throw error;
+    if (isLocalFailure(error)) throw error;
     const reply = refusalOf(error) ?? options.onFailure(error);
     const isOfContents = error instanceof TooMuchContentError || error instanceof NewerTypeError;
     // Those before it may have used up what it lacks.

@@ -100,6 +100,8 @@ export const holtHelp = [
   '    Make another voter the leader.',
   'WAIT-FOLLOWERS <milliseconds> [<replication id>]',
   '    Return how many Redis replicas of this port have all writes acknowledged so far.',
+  'FINISH-UPGRADE',
+  '    Enable the corrected results and limits of this release now. It rules out a downgrade.',
   'IMPORT-APPLY | IMPORT-OWN | IMPORT-PEEK | IMPORT-STATUS',
   '    Used by `holt import --follow`.',
   ...clusterHelp,

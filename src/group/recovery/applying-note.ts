@@ -37,6 +37,8 @@ export interface Note {
   readonly memoryBytes: number;
   /** Left out between two entries. */
   readonly applying?: NotedPlace;
+  /** The entries up to this one may have been executed here, and their clients answered. */
+  readonly executedIndex?: number;
   /** The records that are known from earlier starts. */
   readonly fatal: readonly FatalRecord[];
 }
@@ -130,8 +132,14 @@ function decode(bytes: Buffer, replicaId: string): Note | undefined {
     readonly replicaId: string;
   };
   if (found.format !== format || found.replicaId !== replicaId) return undefined;
-  const { version, memoryBytes, applying, fatal } = found;
-  return { version, memoryBytes, fatal, ...(applying !== undefined && { applying }) };
+  const { version, memoryBytes, applying, executedIndex, fatal } = found;
+  return {
+    version,
+    memoryBytes,
+    fatal,
+    ...(applying !== undefined && { applying }),
+    ...(executedIndex !== undefined && { executedIndex }),
+  };
 }
 
 function checksum(bytes: Buffer): string {

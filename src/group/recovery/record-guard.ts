@@ -12,7 +12,9 @@
 // that only threw disturbs nobody else, and the reason may have been a moment without memory. So it
 // is tried again after a minute, and then after twice as long each time.
 //
-// While the replica serves it notes nothing, so the end in which a record arrives does not count.
+// While the replica serves it notes no place, so the crash in which a record arrives does not
+// count. It only notes how far it has come: a record that has succeeded before fails because of the
+// machine, and must not be left out, because its client may have been answered.
 //
 // The next start also waits at a record that takes too long, however the process has stopped
 // (slow-entries.ts).
@@ -61,12 +63,21 @@ export class RecordGuard {
   /** The last entry with a record that takes too long. */
   #slowIndex: LogIndex = 0;
   #isStopping = false;
+  #hasFailed = false;
+  #executedIndex: LogIndex;
+  /** An earlier start may have come this far. */
+  readonly #replayedIndex: LogIndex;
 
   constructor(options: RecordGuardOptions) {
     this.#options = options;
     this.#notedIndex = options.lastIndex;
     const note = options.note.read();
+    this.#executedIndex = note?.executedIndex ?? 0;
     this.#fatal = note === undefined ? [] : this.#fatalOf(note);
+    // No start has passed a known record, unless it was executed before it began to fail.
+    const [first] = this.#fatal;
+    const isPassed = first === undefined || this.mayHaveExecuted(first.index);
+    this.#replayedIndex = isPassed ? options.lastIndex : first.index - 1;
     for (const record of this.#fatal) {
       if (this.#isRetryDue(record)) this.#released.add(record.index);
     }
@@ -76,6 +87,18 @@ export class RecordGuard {
   /** The record before whose entry the replica stops applying; undefined when it does not. */
   get held(): FatalRecord | undefined {
     return this.#held;
+  }
+
+  /** Whether an earlier start may have executed the entry. */
+  mayHaveExecuted(index: LogIndex): boolean {
+    return index <= this.#executedIndex;
+  }
+
+  /** To be called periodically, and not while a record runs. */
+  noteExecuted(appliedIndex: LogIndex): void {
+    if (this.#hasFailed || appliedIndex <= this.#executedIndex) return;
+    this.#executedIndex = appliedIndex;
+    this.#write(undefined);
   }
 
   /** To be called before an entry is applied, and when it is gone on with after a pause. */
@@ -90,16 +113,22 @@ export class RecordGuard {
    */
   onPause(): void {
     const position = this.#position ?? 0;
-    if (this.#options.isTooSlow?.(this.#index, position) === true) this.#waitAtNextStart(position);
+    if (this.#isTooSlow(position)) this.#waitAtNextStart(position);
     if (this.#index <= this.#notedIndex) this.#write(undefined);
   }
 
   /** To be called often while a record runs. A script does not pause, however long it takes. */
   onProgress(): void {
     const position = this.#position ?? 0;
-    if (this.#options.isTooSlow?.(this.#index, position) !== true) return;
+    if (!this.#isTooSlow(position)) return;
     this.#waitAtNextStart(position);
     this.#write(undefined);
+  }
+
+  /** A record that has finished before will finish again. */
+  #isTooSlow(position: number): boolean {
+    if (this.mayHaveExecuted(this.#index)) return false;
+    return this.#options.isTooSlow?.(this.#index, position) === true;
   }
 
   /** To be called before each record of the entry. */
@@ -121,8 +150,16 @@ export class RecordGuard {
     if (this.#notedIndex > 0) this.#forgetUpTo(index);
   }
 
-  /** The record was not applied but threw, and the replica is about to start again. */
-  onFailed(): void {
+  /**
+   * The record was not applied but threw, and the replica is about to start again. `isRepairable`:
+   * the machine lacks memory or a file.
+   */
+  onFailed(isRepairable = false): void {
+    const index = this.#index;
+    // The noted progress lags behind, and is lost with the power.
+    if (isRepairable && index <= this.#replayedIndex)
+      this.#executedIndex = Math.max(this.#executedIndex, index);
+    this.#hasFailed = true;
     this.#write({ ...this.#applying, hasThrown: true });
   }
 
@@ -198,12 +235,20 @@ export class RecordGuard {
     if (index < this.#notedIndex) return this.#write(undefined);
     this.#notedIndex = 0;
     this.#fatal = [];
-    this.#options.note.remove();
+    if (this.#executedIndex > 0) this.#write(undefined);
+    else this.#options.note.remove();
   }
 
   #write(applying: NotedPlace | undefined): void {
     const { note, version, memoryBytes } = this.#options;
-    note.write({ version, memoryBytes, fatal: this.#fatal, ...(applying && { applying }) });
+    const executedIndex = this.#executedIndex;
+    note.write({
+      version,
+      memoryBytes,
+      fatal: this.#fatal,
+      ...(applying && { applying }),
+      ...(executedIndex > 0 && { executedIndex }),
+    });
   }
 }
 

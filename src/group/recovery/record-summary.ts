@@ -30,12 +30,15 @@ type ShownEntry = Pick<CommittedEntry, 'payload' | 'stamp'>;
 export function summaryOf(
   { payload, stamp }: ShownEntry,
   position: number,
+  mayHaveExecuted = false,
 ): RecordSummary | undefined {
   const offset = startOf(payload, position);
   if (offset === undefined) return undefined;
   const storedAt = new Date(stamp).toISOString();
   try {
-    return { storedAt, ...read(payload, offset) };
+    const summary = { storedAt, ...read(payload, offset) };
+    const isAnswered = mayHaveExecuted && summary.source === 'client';
+    return isAnswered ? { ...summary, source: 'answered' } : summary;
   } catch {
     return { storedAt, ...readDamaged(payload, offset), keys: [] };
   }

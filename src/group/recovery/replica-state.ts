@@ -20,6 +20,7 @@ import {
 } from '../../../raft/internal.js';
 import {
   type Disk,
+  isRepairable,
   type KeyspaceCounts,
   type OpenedDisk,
   SqliteStateMachine,
@@ -191,7 +192,9 @@ async function openMachine(
       onCommandFailure: (error, commandName) =>
         log.error(
           { err: error, command: commandName },
-          'a command failed because of a bug in Holt',
+          isRepairable(error)
+            ? 'a read failed because this server lacks a file or resource'
+            : 'a command failed because of a bug in Holt',
         ),
     },
     opened,

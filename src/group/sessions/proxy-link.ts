@@ -520,6 +520,9 @@ export class ProxyLink implements ReplyTarget {
     const refusal = isEarly ? unknownReply(record) : admission.refusalOf(command, db, args);
     if (refusal !== undefined) return this.#answer(frame.number, refusal);
     const pending = new LinkCommand(this, frame, db, command.replyAtCommit?.(args) === true);
+    // It is logged outside the session, which has another id on a replica that has skipped a write.
+    if (command.name === 'holt|compare-keys')
+      return admission.appendCommand(pending, command, args, undefined);
     if (!command.name.startsWith('holt|')) this.#timeLater(pending, command);
     this.#append(pending, frame.body, version, record);
   }

@@ -25,6 +25,7 @@ import {
   guardedTimers,
   Housekeeping,
   KeyChanges,
+  KeyComparison,
   LeftOut,
   type Logger,
   linkThreads,
@@ -43,6 +44,7 @@ import {
   type StateRepair,
   TwoPhaseCommit,
 } from '../../group/index.js';
+import { GroupCommands } from '../../link/index.js';
 import { slotMovesVersion } from '../../metadata/index.js';
 import type { Settings } from '../../options/index.js';
 import type { Measurements } from '../../statistics/index.js';
@@ -320,7 +322,9 @@ function withAdmission(parts: ReturnType<typeof withRaft>) {
   return { ...parts, versions, capacityWatch, gate, segments, search };
 }
 
-/** Slot moves, two-phase commit and expiry, which append entries of their own. */
+const linkIdBytes = 16;
+
+/** Slot moves, two-phase commit, expiry and comparisons, which append entries of their own. */
 function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
   const { config, log, machine, node, served, versions, gate, timers, group: view } = parts;
   const common = {
@@ -364,5 +368,17 @@ function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
     isSessionInUse: ({ server }) => view.isServerThere(server) || gate.links.hasLink(server),
     isPaused: () => gate.isPaused,
   });
-  return { ...parts, slots, twoPhase, housekeeping };
+  const keyComparison = new KeyComparison({
+    machine,
+    openLink: () =>
+      new GroupCommands({
+        ...common,
+        view: view.cluster,
+        incarnation: nodeChance.bytes(linkIdBytes),
+        server: nodeChance.bytes(linkIdBytes),
+        monotonicMs: () => nodeClock.monotonicMs(),
+        onEvent: parts.onEvent,
+      }),
+  });
+  return { ...parts, slots, twoPhase, housekeeping, keyComparison };
 }

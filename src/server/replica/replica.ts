@@ -44,6 +44,7 @@ const handOverPollMs = 5;
 /** How soon clients are told that slots have moved. */
 const slotCheckMs = 1000;
 const versionCheckMs = 1000;
+const failureCheckMs = 1000;
 
 const differenceSentence =
   'THE REPLICAS OF THIS GROUP DO NOT HAVE THE SAME DATA: docs/operations.md says what to do. ' +
@@ -97,6 +98,8 @@ export class Replica {
       nodeTimers.every(loopCheckMs, () => this.#checkLoop()),
       // A sample may read live.db, and find it damaged.
       guarded.every(stateCheckMs, () => this.#checks.check()),
+      nodeTimers.every(failureCheckMs, () => this.#checkFailures()),
+      () => this.#parts.keyComparison.stop(),
       nodeTimers.every(slotCheckMs, () => this.#checkSlots()),
       nodeTimers.every(versionCheckMs, () => this.#checkVersion()),
     ];
@@ -133,6 +136,7 @@ export class Replica {
     keyChanges.onServing(false);
     await new Promise<void>((resolve) => machine.close(resolve));
     await this.#parts.segments.close();
+    guard.noteExecuted(machine.appliedIndex);
     guard.stop();
     log.info('replica stopped');
   }
@@ -169,6 +173,12 @@ export class Replica {
   #checkVersion(): void {
     const { node, group, versions } = this.#parts;
     if (group.cluster.map.users !== undefined && node.isServing) versions.useIfKnown(usersVersion);
+  }
+
+  #checkFailures(): void {
+    const { guard, keyComparison, machine } = this.#parts;
+    guard.noteExecuted(machine.appliedIndex);
+    keyComparison.check();
   }
 
   #checkLoop(): void {
@@ -271,10 +281,10 @@ export class Replica {
     return report && { ...report, ...twoPhase.longLocks, applyVersion: machine.applyVersion };
   }
 
-  /** Undefined while the group has no slots, as before its first entries. */
+  /** What clients may use. Undefined while the group has no slots, as before its first entries. */
   get applyVersion(): number | undefined {
-    const { machine } = this.#parts;
-    return machine.ownedSlots.length > 0 ? machine.applyVersion : undefined;
+    const { machine, versions } = this.#parts;
+    return machine.ownedSlots.length > 0 ? versions.available : undefined;
   }
 
   get isDiskLow(): boolean {
@@ -291,7 +301,7 @@ export class Replica {
       this.#heldSummary = { index, record: undefined };
       node.readEntry(index, (entry) => {
         if (position === undefined) return;
-        const record = summaryOf(entry, position);
+        const record = summaryOf(entry, position, guard.mayHaveExecuted(index));
         this.#heldSummary = { index, record };
         log.error({ index, position, ...record }, 'this command is not executed here');
       });

@@ -145,6 +145,15 @@ describe('The version of a group', () => {
     assert.deepEqual(await pass(200), [raised]);
   });
 
+  it('is raised by a new leader that has seen the hour pass as a follower', async () => {
+    const world = new World();
+    world.isServing = false;
+    for (let i = 0; i < 60; i++) world.version.onMinute();
+    world.isServing = true;
+    world.version.onMinute();
+    assert.deepEqual(await world.proposals(), [raised]);
+  });
+
   it('is not raised by a replica that does not lead', async () => {
     const world = new World();
     world.isServing = false;

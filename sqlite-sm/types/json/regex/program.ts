@@ -1,7 +1,7 @@
 // Compiles a regular expression with RE2JS, whose version is pinned. Its Unicode tables are its
 // own, so results do not depend on the version of Node.js.
 
-import { createRequire } from 'node:module';
+import { lazyPackage } from '../../../base/lazy-package.js';
 import { type Token, tokensOf } from './tokens.js';
 
 /** An instruction of RE2JS. */
@@ -22,11 +22,11 @@ export interface Program {
 }
 
 /** Loaded at its first use, because that takes ten milliseconds. */
-let library: typeof import('re2js') | undefined;
+const loadLibrary = lazyPackage<typeof import('re2js')>('re2js', 'RE2JS');
 
 /** Undefined: the pattern is invalid. This cannot be interrupted, so pay `costOf` first. */
 export function compile(source: string, hasUnicodeClasses: boolean): Program | undefined {
-  library ??= createRequire(import.meta.url)('re2js') as typeof import('re2js');
+  const library = loadLibrary();
   const text = hasUnicodeClasses ? tokensOf(source).map(translate).join('') : source;
   try {
     return library.RE2JS.compile(text).re2().prog as Program;

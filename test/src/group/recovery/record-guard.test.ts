@@ -304,3 +304,43 @@ describe('RecordGuard', () => {
     assert.equal(world.start().apply(), 'waits at 12');
   });
 });
+
+describe('A record whose client may have been answered', () => {
+  it('is known by the progress that an earlier start has noted', () => {
+    const world = new World().start();
+    world.apply(7);
+    world.guard.noteExecuted(7);
+    world.fatal.add('6/1');
+    for (let crash = 0; crash < 2; crash++) assert.equal(world.start().apply(), 'ends at 6/1');
+    assert.equal(world.start().apply(), 'waits at 6');
+    assert(world.guard.mayHaveExecuted(6));
+    assert(!world.guard.mayHaveExecuted(8));
+  });
+
+  for (const index of [10, 11]) {
+    const isReplayed = index === 10;
+    it(`is ${isReplayed ? 'one that lacks memory in a replay' : 'not one that failed at once'}`, () => {
+      const world = new World().start();
+      world.lastIndex = 11;
+      world.fatal.add(`${index}/0`);
+      for (let failure = 0; failure < 2; failure++) {
+        assert.equal(world.apply(), `ends at ${index}/0`);
+        world.guard.onFailed(true);
+        world.guard.noteExecuted(index - 1);
+        world.start();
+      }
+      assert.equal(world.apply(), `waits at ${index}`);
+      assert.equal(world.guard.mayHaveExecuted(index), isReplayed);
+    });
+  }
+
+  it('is executed again however long it takes', () => {
+    const world = new World().start();
+    world.apply();
+    world.guard.noteExecuted(10);
+    world.slow.add('3/0');
+    world.start().guard.onEntry(3);
+    world.guard.onProgress();
+    assert.equal(world.start().apply(), 'done');
+  });
+});
