@@ -222,7 +222,15 @@ const priceVersions = {
   /** Each byte that FUNCTION RESTORE decompresses. */
   expandedLibraryByte: [16, 1],
   /** An operation of BITFIELD, which computes with `BigInt`. */
-  bitfieldOperation: [16, 100],
+  bitfieldOperation: [16, 250],
+  /** The fixed work of ZUNION, ZINTER and ZDIFF, and of their variants. */
+  sortedSetCombination: [16, 3000],
+  /** The fixed work of a geographic search, which computes the cells of its area. */
+  searchedArea: [16, 5000],
+  /** An element that DUMP writes. */
+  dumpedElement: [16, 15],
+  /** A JSON filter that tests a value with an invalid regular expression. */
+  invalidPatternTest: [16, 100],
   /** Each further sub-filter of a Bloom filter in which an item is looked up. */
   furtherSubFilter: [16, 60],
   /** Each entry of the matrix of REDUCE, in addition to the half step of all versions. */

@@ -46,8 +46,12 @@ function dump(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (collection === undefined) return null;
   try {
     const style = keyspace.features.wholeStreamDumps ? 'whole' : 'legacy';
-    if (collection !== null)
+    if (collection !== null) {
+      // Counting may have a price itself, which older apply versions must not pay.
+      const { dumpedElement } = keyspace.budget.prices;
+      if (dumpedElement > 0) keyspace.budget.spend(dumpedElement * collection.count);
       return checksummed(keyspace, dumpValue(collection, keyspace.budget, style));
+    }
     const value = keyspace.strings.viewOf(keyspace.peekLength(name) as KeyHead);
     keyspace.budget.write(value.length);
     return checksummed(keyspace, dumpValue(value));

@@ -10,7 +10,7 @@ import type { Outcome, Request } from './runner.js';
 /** The first runs of an input also pay for V8's compilers, and any run for the machine's noise. */
 const runsMin = 2;
 /** A finding is repeated for so long. */
-const confirmationMs = 500;
+const confirmationMs = 1500;
 
 const hangMs = Number(process.argv[2]);
 const deadline = new Int32Array(new SharedArrayBuffer(4));

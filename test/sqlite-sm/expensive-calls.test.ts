@@ -48,6 +48,19 @@ describe('Expensive calls', () => {
     'the operations of BITFIELD': [
       loop(200, `redis.call('BITFIELD_RO', 'k'${", 'GET', 'i64', '1'".repeat(15)})`),
     ],
+    'ZUNIONSTORE of small sets': [loop(400, "redis.call('ZUNIONSTORE', 'new', 1, 'k')")],
+    'GEOSEARCH in a small set': [
+      loop(200, "redis.call('GEOSEARCH', 'k', 'FROMLONLAT', 1, 1, 'BYRADIUS', 1, 'km')"),
+      "redis.call('GEOADD', 'k', 1, 1, 'a')",
+    ],
+    'DUMP of short elements': [
+      loop(65, "redis.call('DUMP', 'k')"),
+      loop(1000, "redis.call('RPUSH', 'k', 1)"),
+    ],
+    'tests with an invalid regular expression': [
+      `redis.call('JSON.GET', 'k', '$[?(@=~"(")]')`,
+      `redis.call('JSON.SET', 'k', '$', '[' .. ('"a",'):rep(9000) .. '1]')`,
+    ],
     'long arguments': [
       `local min = ('1'):rep(20000) ${loop(100, "redis.call('ZCOUNT', 'k', min, 1)")}`,
     ],

@@ -107,7 +107,10 @@ export class Patterns {
     const { pricedPatterns } = budget.features;
     const pattern = this.#admit(textOf(source));
     const matcher = pricedPatterns ? pattern.compile() : this.#compileAsReleased(pattern);
-    if (matcher === undefined) return false;
+    if (matcher === undefined) {
+      budget.spendFor('invalidPatternTest', 1);
+      return false;
+    }
     const subject = readSubject();
     budget.spend(testSteps + (pricedPatterns ? 0 : subject.length * matcher.instructionCount));
     return matcher.test(subject.toString(), (steps) => {

@@ -79,6 +79,7 @@ function parse(
     return errorReply(`ERR at least 1 input key is needed for '${commandName}' command`);
   const keyCount = Number(given);
   if (keyCount > args.length - 1) return errors.syntax;
+  keyspace.budget.spendFor('sortedSetCombination', 1);
   const sets: Members[] = [];
   const byEntry = new Map<number, Members>();
   for (const key of args.slice(1, 1 + keyCount)) {

@@ -254,6 +254,7 @@ const objectsOfFound = 2;
 /** With `isAny` the first members that are met, otherwise all. */
 function findPoints(set: SortedSet, area: SearchArea, { isAny, count }: Search): Found[] {
   const { budget } = set.data.owner;
+  budget.spendFor('searchedArea', 1);
   const found: Found[] = [];
   const isEnough = (): boolean => isAny && found.length >= count;
   for (const { min, max } of scoreRanges(area)) {
