@@ -38,6 +38,14 @@ const blanks: Value[] = new Array(16).fill(undefined);
 const doubles = new Float64Array(1);
 const halves = new Uint32Array(doubles.buffer);
 
+interface NodeMap extends Map<Value, number> {
+  /**
+   * The reverse of the links, once a chain has got long. From then on the map has numbers too. As a
+   * field of the table, it would make every small table larger.
+   */
+  previous?: Int32Array;
+}
+
 export class LuaTable extends LuaObject {
   readonly typeName = 'table';
   metatable: LuaTable | undefined;
@@ -53,9 +61,7 @@ export class LuaTable extends LuaObject {
   /** No node from here on is free. */
   #lastFree = 0;
   /** By `#mapKey`. */
-  #nodeOf: Map<Value, number> | undefined;
-  /** The reverse of `#next`, once a chain has got long. From then on the map has numbers too. */
-  #previous: Int32Array | undefined;
+  #nodeOf: NodeMap | undefined;
 
   constructor(heap: Heap, arraySize = 0, nodeCount = 0) {
     super();
@@ -195,6 +201,10 @@ export class LuaTable extends LuaObject {
     return -1;
   }
 
+  get #previous(): Int32Array | undefined {
+    return this.#nodeOf?.previous;
+  }
+
   #findNumber(key: number): number {
     if (this.#previous === undefined) {
       let node = this.#mainNode(key);
@@ -219,7 +229,7 @@ export class LuaTable extends LuaObject {
   }
 
   #indexChains(): void {
-    this.#previous = new Int32Array(this.#keys.length);
+    this.#nodeOf!.previous = new Int32Array(this.#keys.length);
     for (const [node, key] of this.#keys.entries()) {
       this.#link(node, this.#next[node]!);
       if (typeof key === 'number') this.#map(key, node);
@@ -384,7 +394,6 @@ export class LuaTable extends LuaObject {
     this.#heap.allocate(size * nodeBytes);
     this.#heap.spendForNodes(size);
     this.#lastFree = size;
-    this.#previous = undefined;
     this.#nodeOf = size > scannedNodesMax ? new Map() : undefined;
     if (size === 0) {
       this.#keys = noValues;
