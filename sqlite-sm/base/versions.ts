@@ -221,22 +221,26 @@ const priceVersions = {
   unwoundLevel: [16, 30],
   /** Each byte that FUNCTION RESTORE decompresses. */
   expandedLibraryByte: [16, 1],
-  /** An operation of BITFIELD, which computes with `BigInt`. */
-  bitfieldOperation: [16, 250],
+  /** Each argument of the operations of BITFIELD, which computes with `BigInt`. */
+  bitfieldArgument: [16, 70],
   /** The fixed work of ZUNION, ZINTER and ZDIFF, and of their variants. */
   sortedSetCombination: [16, 3000],
   /** The fixed work of a geographic search, which computes the cells of its area. */
   searchedArea: [16, 5000],
   /** An element that DUMP writes. */
   dumpedElement: [16, 15],
+  /** Each byte that a command scans in a JSON document, in addition to the fifth of a step. */
+  scannedJsonByte: [16, 0.6],
+  /** Each comparison in a JSON filter of a command. */
+  jsonComparison: [16, 30],
   /** A JSON filter that tests a value with an invalid regular expression. */
   invalidPatternTest: [16, 100],
   /** Each further sub-filter of a Bloom filter in which an item is looked up. */
-  furtherSubFilter: [16, 60],
+  furtherSubFilter: [16, 180],
   /** Each entry of the matrix of REDUCE, in addition to the half step of all versions. */
-  projectedEntry: [16, 1],
+  projectedEntry: [16, 2],
   /** Each element of a vector set that is searched in a script or a transaction. */
-  scannedVector: [16, 90],
+  scannedVector: [16, 200],
   /** A FILTER of VSIM that exceeds its limit for one element. */
   abortedFilter: [16, 1_000_000],
 } as const satisfies Record<string, readonly [number, number]>;

@@ -61,6 +61,15 @@ describe('Expensive calls', () => {
       `redis.call('JSON.GET', 'k', '$[?(@=~"(")]')`,
       `redis.call('JSON.SET', 'k', '$', '[' .. ('"a",'):rep(9000) .. '1]')`,
     ],
+    'scanning a JSON document': [
+      loop(30, "redis.call('JSON.GET', 'k', '$[*].a')"),
+      `local row = '[' .. ('1,'):rep(250) .. '1],'
+       redis.call('JSON.SET', 'k', '$', '[' .. row:rep(100) .. '1]')`,
+    ],
+    'comparisons in a JSON filter': [
+      `redis.call('JSON.GET', 'k', '$[?(${'@==1||'.repeat(29)}@==1)]')`,
+      `redis.call('JSON.SET', 'k', '$', '[' .. ('null,'):rep(1000) .. '1]')`,
+    ],
     'long arguments': [
       `local min = ('1'):rep(20000) ${loop(100, "redis.call('ZCOUNT', 'k', min, 1)")}`,
     ],

@@ -60,7 +60,7 @@ export class JsonDocument implements Collection {
   constructor(data: CollectionData) {
     this.data = data;
     this.#stored = (data.large as LargeDocument | undefined)?.sequence ?? unpack(data);
-    this.text = new JsonText(this.#stored, data.owner.budget);
+    this.text = new JsonText(this.#stored, data.owner.budget, data.owner.budget.prices);
   }
 
   /** 0 if there is no document yet. */

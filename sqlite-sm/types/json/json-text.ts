@@ -4,6 +4,7 @@
 import type { Buffer } from 'node:buffer';
 import type { Budget } from '../../base/budget.js';
 import { isSameName } from '../../base/bytes.js';
+import type { Prices } from '../../base/versions.js';
 import { documentBytesMax } from './errors.js';
 import { type Piece, pieceOf } from './pieces/piece.js';
 import { Sequence } from './pieces/sequence.js';
@@ -24,6 +25,8 @@ export type OnChild = (from: number, start: number, end: number) => boolean | un
 export class JsonText {
   readonly budget: Budget;
   sequence: Sequence;
+  readonly comparisonSteps: number;
+  readonly #byteSteps: number;
   /** The texts of pieces with floats, as far as the command has needed them. */
   #decoded: Map<Piece, Buffer> | undefined;
   // The piece that was read last. The byte at a position is `#bytes[position + #offset]`.
@@ -36,7 +39,10 @@ export class JsonText {
   #depth = 0;
   #passed = 0;
 
-  constructor(sequence: Sequence, budget: Budget) {
+  /** A search passes no `prices`: with them, its indexes would lose large documents. */
+  constructor(sequence: Sequence, budget: Budget, prices?: Prices) {
+    this.comparisonSteps = prices?.jsonComparison ?? 0;
+    this.#byteSteps = scannedByteSteps + (prices?.scannedJsonByte ?? 0);
     this.sequence = sequence;
     this.budget = budget;
   }
@@ -190,7 +196,7 @@ export class JsonText {
       }
       if (index !== this.#index) this.#enter(index);
       const end = this.#read(position + this.#offset, commasMax, name) - this.#offset;
-      steps += scannedByteSteps * (end - position);
+      steps += this.#byteSteps * (end - position);
       index++;
       if (end === this.#end) continue;
       this.budget.spend(steps);

@@ -10,6 +10,9 @@ export interface Operand {
 }
 
 export function compare(left: Operand, operator: Exclude<Operator, '=~'>, right: Operand): boolean {
+  // A literal has a text of its own, without that price.
+  const steps = Math.max(left.text.comparisonSteps, right.text.comparisonSteps);
+  if (steps > 0) left.text.budget.spend(steps);
   const order = orderOf(left, right);
   switch (operator) {
     case '==':

@@ -168,9 +168,9 @@ function extend(keyspace: Keyspace, name: Buffer, length: number): KeyHead | nul
 function bitfield(mayWrite: boolean): DataCommand['run'] {
   return (keyspace, args) => {
     const name = args[1] as Buffer;
+    keyspace.budget.spendFor('bitfieldArgument', args.length - 2);
     const operations = parseOperations(args);
     if ('kind' in operations) return operations;
-    keyspace.budget.spendFor('bitfieldOperation', operations.length);
     const end = operations.reduce(
       (last, { word, offset, width }) => (word === 'get' ? last : Math.max(last, offset + width)),
       0,
