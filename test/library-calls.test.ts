@@ -6,7 +6,7 @@ const read = (file: string) => fs.readFileSync(new URL(file, root), 'utf8');
 
 /** Calls whose time may grow faster than their input. */
 const calls = [
-  /createRequire\(|lazy-package\.js|from '(?!node:|\.)[^']+';/,
+  /createRequire\(|\blazyPackage\b|from '(?!node:|\.)[^']+';/,
   /\bRegExp\(/,
   /\.normalize\(|\.localeCompare\(|\bIntl\.\w/,
   /import (?!\{ crc32 \}).* from 'node:zlib'/,
