@@ -227,6 +227,8 @@ const priceVersions = {
   sortedSetCombination: [16, 3000],
   /** The fixed work of a geographic search, which computes the cells of its area. */
   searchedArea: [16, 5000],
+  /** In passes over a hash that may be packed: a lookup, if some of its fields expire. */
+  timedFieldPasses: [16, 6],
   /** An element that DUMP writes. */
   dumpedElement: [16, 15],
   /** Each byte that a command scans in a JSON document, in addition to the fifth of a step. */

@@ -70,6 +70,10 @@ describe('Expensive calls', () => {
       `redis.call('JSON.GET', 'k', '$[?(${'@==1||'.repeat(29)}@==1)]')`,
       `redis.call('JSON.SET', 'k', '$', '[' .. ('null,'):rep(1000) .. '1]')`,
     ],
+    'small hashes whose fields expire': [
+      loop(250, "redis.call('HSET', 'k', 'f', i)"),
+      loop(500, "redis.call('HSETEX', 'k', 'EX', 1000, 'FIELDS', 1, i, i)"),
+    ],
     'long arguments': [
       `local min = ('1'):rep(20000) ${loop(100, "redis.call('ZCOUNT', 'k', min, 1)")}`,
     ],

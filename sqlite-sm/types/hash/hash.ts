@@ -196,7 +196,8 @@ export class Hash implements Collection, Expiring {
   // ---------------------------------------------------------------------------- inside
 
   #find(field: Uint8Array): boolean {
-    if (this.#isTimed()) this.#fields.chargePasses(timedPasses);
+    if (this.#isTimed())
+      this.#fields.chargePasses(timedPasses + this.data.owner.budget.prices.timedFieldPasses);
     if (!this.#fields.search(field)) return false;
     if (!this.#isTimed()) return true;
     const { detail } = this.#fields;
