@@ -229,6 +229,10 @@ const priceVersions = {
   searchedArea: [16, 5000],
   /** In passes over a hash that may be packed: a lookup, if some of its fields expire. */
   timedFieldPasses: [16, 6],
+  /** Each byte of both strings of LCS, whose table has rows even if one string is empty. */
+  subsequenceByte: [16, 1],
+  /** Each key after the first of a command that a script calls. */
+  furtherScriptKey: [16, 60],
   /** An element that DUMP writes. */
   dumpedElement: [16, 15],
   /** Each byte that a command scans in a JSON document, in addition to the fifth of a step. */

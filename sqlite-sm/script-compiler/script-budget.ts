@@ -104,6 +104,7 @@ export class ScriptBudget {
 
   /** The call is about to look these keys up. */
   useKeys(keys: readonly Buffer[]): void {
+    if (keys.length > 1) this.#record?.spendFor('furtherScriptKey', keys.length - 1);
     for (const { length } of keys) {
       if (length > shortKeyBytes) this.#record?.spend(keyBytePrice * length);
     }

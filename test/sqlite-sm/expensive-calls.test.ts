@@ -74,6 +74,11 @@ describe('Expensive calls', () => {
       loop(250, "redis.call('HSET', 'k', 'f', i)"),
       loop(500, "redis.call('HSETEX', 'k', 'EX', 1000, 'FIELDS', 1, i, i)"),
     ],
+    'LCS with an empty string': [
+      loop(20, "redis.call('LCS', 'k', 'missing')"),
+      "redis.call('SETRANGE', 'k', 80000, 'x')",
+    ],
+    'many keys': [loop(200, `redis.call('EXISTS'${", 'k'".repeat(100)})`)],
     'long arguments': [
       `local min = ('1'):rep(20000) ${loop(100, "redis.call('ZCOUNT', 'k', min, 1)")}`,
     ],

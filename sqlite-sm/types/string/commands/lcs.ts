@@ -33,6 +33,7 @@ function lcs(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const b = right ?? Buffer.alloc(0);
   if ((a.length + 1) * (b.length + 1) > cellsMax) return tooMuchMemory;
   keyspace.budget.spend((a.length * b.length) / cellsPerStep);
+  keyspace.budget.spendFor('subsequenceByte', a.length + b.length);
 
   const found = longestCommonSubsequence(a, b);
   if (options.idx) {
