@@ -29,7 +29,7 @@ export type SearchRequest =
       readonly count: number | undefined;
       /** A request that a link repeats gets the same page. */
       readonly token: string;
-      /** If the cursor has a scope, the answer is only the JSON of that. Older groups ignore it. */
+      /** @internal The answer is only the JSON of the cursor's scope. Older groups ignore it. */
       readonly asksForScope?: boolean;
     }
   | { readonly kind: 'dropCursor'; readonly id: number; readonly user: string };
@@ -40,7 +40,7 @@ export interface QueryRequest {
   readonly token: string;
   readonly timeoutMs: number;
   readonly dialect: number;
-  /** That of the coordinator's release, from 16 on. It may be lower than the group's version. */
+  /** @internal That of the coordinator's release, from 16 on. The group's may be higher. */
   readonly applyVersionMax?: number;
   readonly calls: readonly {
     readonly db: number;
@@ -48,7 +48,7 @@ export interface QueryRequest {
     /** No other group is asked, so this one needs no counts, and sends only the page. */
     readonly isAlone: boolean;
     readonly counts?: TermCounts | undefined;
-    /** The user's `usablePrefixes`, unless it may read everything. Older groups ignore it. */
+    /** @internal The user's `usablePrefixes`, unless it may read all. Older groups ignore it. */
     readonly readable?: readonly (readonly Bytes[])[] | undefined;
   }[];
   /** For MULTI: a transaction of reads with keys of these slots runs on the same state. */
@@ -61,7 +61,7 @@ export interface CursorFacts {
   readonly total: number;
   readonly count: number;
   readonly idleMs: number;
-  /** Older coordinators send none. */
+  /** @internal Older coordinators send none. */
   readonly scope?: CursorScope;
 }
 

@@ -24,9 +24,10 @@ interface CommonCall {
   /**
    * A group runs it before `plan` or `answer`, which cannot be paused. `coordinator`: what the
    * release that merges the parts supports. Throws `SearchError`.
+   * @internal
    */
   prepare?(definition: IndexDefinition, coordinator: Pick<Features, 'correctedSearch'>): Work;
-  /** Set by the coordinator: told of what `merge` holds besides the parts. It may throw. */
+  /** @internal Tells the coordinator what `merge` holds besides the parts. It may throw. */
   onMemory?: (bytes: number) => void;
   /** None of the parts is an error. `elapsedMs`: the time since the coordinator began. */
   merge(parts: readonly Reply[], protocol: 2 | 3, elapsedMs: () => number): Work<Reply | PagedRows>;

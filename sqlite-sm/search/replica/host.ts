@@ -9,6 +9,7 @@ export interface SearchHost {
   readonly keyspace: Keyspace;
   /** False while the state is being replaced, and after a failure or `close`. */
   readonly isReadable: boolean;
+  /** @internal */
   readonly appliedIndex: number;
   readonly isMidEntry: boolean;
   /** Between two records the state is whole, even in the middle of an entry. */
@@ -20,7 +21,7 @@ export interface SearchHost {
   readonly isHidden: ((slot: number) => boolean) | undefined;
   /** Writes that need more memory are refused. */
   readonly isMemoryFull: boolean;
-  /** Of the whole server. */
+  /** @internal Of the whole server. */
   readonly memory: { readonly neededBytes: number; readonly limitBytes: number };
   /** Indexes count against the memory of the server, but not against `maxmemory`. */
   setIndexBytes(bytes: number): void;

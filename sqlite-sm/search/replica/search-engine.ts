@@ -25,7 +25,7 @@ export interface SearchEngineOptions
   extends SchedulerOptions,
     Pick<IndexerOptions, 'files' | 'random' | 'sizes'>,
     Pick<ReplicaGraphsOptions, 'linkThreads' | 'graphSizes'> {
-  /** As in `WritePaceOptions`. */
+  /** @internal As in `WritePaceOptions`. */
   readonly onWriteLimit?: (limit: WriteLimit | undefined) => void;
   readonly isLeader: () => boolean;
   /** The log of an earlier run is being applied. Saved segments may be newer than the state. */

@@ -26,6 +26,7 @@ export interface IndexDefinition {
   /**
    * The group lacks the feature `correctedSearch`, so it may have replicas of release 0.14, and
    * this replica must index and find what they do. It is not stored: `definitionAt` sets it.
+   * @internal
    */
   readonly isLegacy?: true;
 }
