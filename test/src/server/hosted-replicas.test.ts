@@ -89,7 +89,14 @@ describe('A replica that waits for its port', () => {
           identity,
           log,
           configOf: (_, { replicaId }) =>
-            ({ clusterId, group, replicaId, options, self: own }) as unknown as ReplicaConfig,
+            ({
+              clusterId,
+              group,
+              replicaId,
+              options,
+              self: own,
+              map: mapWith(own, placedAt),
+            }) as unknown as ReplicaConfig,
           messages: noOtherPorts,
           network: nodeNetwork,
           watchdog: { watch: () => () => {} },
