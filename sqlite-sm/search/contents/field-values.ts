@@ -32,9 +32,10 @@ const valuesPerYield = 1024;
  * field is indexed.
  */
 export function* valuesOf(
-  { fields, keyType, isLegacy }: IndexDefinition,
+  definition: IndexDefinition,
   texts: readonly (readonly Bytes[])[],
 ): Work<(FieldValues | undefined)[]> {
+  const { fields, keyType, isLegacy } = definition;
   const isJson = keyType === 'JSON';
   const all: FieldValues[] = [];
   let count = 0;
