@@ -20,11 +20,11 @@ import { plain, RespConnection } from './resp-connection.js';
 const fixedAccounts = ['b', 'c', 'a'];
 const movingAccounts = ['f', 'g', 'e'];
 
-for (const release of ['0.5.0', '0.11.0'] as const) {
+for (const release of ['0.5.0', '0.11.0', '0.14.3'] as const) {
   describe(`A rolling upgrade from release ${release} with three groups`, () => testFrom(release));
 }
 
-function testFrom(release: '0.5.0' | '0.11.0'): void {
+function testFrom(release: '0.5.0' | '0.11.0' | '0.14.3'): void {
   let cluster: ClusterUnderTest;
   let load: TransferLoad;
   let expiringKeyCount = 0;
