@@ -8,7 +8,7 @@
 //     whole    …
 
 import { existsSync } from 'node:fs';
-import { nodeFiles } from '../../raft/internal.js';
+import { nodeFiles, rejoinAdvice } from '../../raft/internal.js';
 import {
   type Finding,
   isBackup,
@@ -18,8 +18,10 @@ import {
   verifyMetadataReplica,
   verifyReplica,
 } from '../admin/index.js';
-import { groupDirectory, identityPath, readIdentity } from '../datadir/index.js';
+import { firstMap, groupDirectory, identityPath, readIdentity } from '../datadir/index.js';
 import { DirectoryError, lockForReading } from '../disk/index.js';
+import { adviceWithoutPeers } from '../group/index.js';
+import { readMap } from '../metadata/index.js';
 import { bytesToRead, Progress } from './progress.js';
 
 const exitCodes = { whole: 0, damaged: 1, unusable: 2 } as const;
@@ -72,10 +74,14 @@ function sayFindings(directory: string): boolean {
     const identity = readIdentity(directory);
     const findings: Finding[] = [];
     const progress = new Progress();
-    const sayAll = (title: string, ofReplica: readonly Finding[]): void => {
+    const map = readMap(nodeFiles, directory, identity.clusterId) ?? firstMap(identity);
+    const sayAll = (group: number, title: string, ofReplica: readonly Finding[]): void => {
       progress.end();
       say(title);
-      for (const finding of ofReplica) sayFinding(finding);
+      const advice = adviceWithoutPeers(map, group, directory) ?? rejoinAdvice;
+      for (const finding of ofReplica) {
+        sayFinding({ ...finding, text: finding.text.replace(rejoinAdvice, () => advice) });
+      }
       findings.push(...ofReplica);
     };
     for (const replica of identity.replicas) {
@@ -84,9 +90,9 @@ function sayFindings(directory: string): boolean {
       steps.begin('reading', bytesToRead(groupDirectory(directory, group)));
       const options = { files: progress.reading(nodeFiles), steps };
       const found = verifyReplica(directory, identity, replica, options);
-      sayAll(`group ${group}, replica ${replicaId}`, found);
+      sayAll(group, `group ${group}, replica ${replicaId}`, found);
     }
-    sayAll("the cluster's metadata", verifyMetadataReplica(directory));
+    sayAll(0, "the cluster's metadata", verifyMetadataReplica(directory));
     return findings.every(({ verdict }) => verdict !== 'damaged');
   } catch (error) {
     if (!(error instanceof DirectoryError)) throw error;

@@ -10,7 +10,7 @@ export { Housekeeping } from './expiry/housekeeping.js';
 export { GroupVersion } from './group-version.js';
 export { guardedTimers } from './guarded-timers.js';
 export { KeyChanges } from './key-changes.js';
-export { withFittingAdvice } from './recovery/advice.js';
+export { adviceWithoutPeers, withFittingAdvice } from './recovery/advice.js';
 export { ApplyingNote } from './recovery/applying-note.js';
 export { KeyComparison } from './recovery/key-comparison.js';
 export { LeftOut, readLeftOut } from './recovery/left-out.js';

@@ -116,6 +116,9 @@ describe('The last copy of the data', () => {
       if (!name.includes('metadata')) assert(database.equals(fs.readFileSync(fileOf('live.db'))));
       assert(message.includes(`holt recover --dir "${server.directory}"`), message);
       assert.doesNotMatch(message, /other replicas/);
+      const verified = await runHolt(['verify', server.directory]);
+      assert.equal(verified.code, 1, verified.stdout);
+      assert.doesNotMatch(verified.stdout, /other replicas/);
       await recover();
       await assertServesAll();
     });

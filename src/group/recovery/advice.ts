@@ -3,22 +3,33 @@
 import { RaftError, rejoinAdvice } from '../../../raft/internal.js';
 import type { ClusterMap } from '../../cluster/index.js';
 
-/** Corrects the advice in the error for a replica without peers. `group` 0 is the metadata. */
-export function withFittingAdvice(
-  error: Error,
+/** The advice for a replica without peers; undefined if it has some. `group` 0 is the metadata. */
+export function adviceWithoutPeers(
   { servers, groups }: ClusterMap,
   group: number,
   serverDirectory: string,
-): Error {
+): string | undefined {
   const members = groups.find((each) => each.group === group)?.replicas ?? servers;
-  if (!(error instanceof RaftError) || members.length > 1) return error;
+  if (members.length > 1) return undefined;
   const command =
     servers.length === 1
       ? `\`holt recover --dir "${serverDirectory}"\``
       : '`holt restore` with a --from for each server';
-  const advice =
+  return (
     `No other server has this data, and nothing was deleted. Run ${command} to rebuild it ` +
-    'from the intact files, or restore a backup (docs/operations.md, "Damaged files")';
+    'from the intact files, or restore a backup (docs/operations.md, "Damaged files")'
+  );
+}
+
+/** Corrects the advice in the error for a replica without peers. */
+export function withFittingAdvice(
+  error: Error,
+  map: ClusterMap,
+  group: number,
+  serverDirectory: string,
+): Error {
+  const advice = adviceWithoutPeers(map, group, serverDirectory);
+  if (!(error instanceof RaftError) || advice === undefined) return error;
   const { code, message } = error;
   if (message.includes(rejoinAdvice)) {
     return new RaftError(
