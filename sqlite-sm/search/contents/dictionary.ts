@@ -1,10 +1,11 @@
 // Numbers the terms of a segment. A term is a byte string in a space, such as that of the words or
 // that of the tags of one field.
 
+import assert from 'node:assert/strict';
 import type { Work } from '../../base/work.js';
 import { grown, type PartReader, partOf } from '../base/arrays.js';
 import type { Bytes } from '../base/bytes.js';
-import { doubledTable } from '../base/key-table.js';
+import { copyPairs, doubledTable } from '../base/key-table.js';
 import { borrowedBytes, hashOf, Strings } from '../base/strings.js';
 
 export const spaces = {
@@ -19,6 +20,10 @@ export const spaces = {
 
 /** So many bytes of terms are compared with a pattern between two yields. */
 const yieldBytes = 8192;
+/** A table of more than this length is doubled in parts of this length. */
+const copiedLength = 16_384;
+/** More than a writer adds between two of its pauses. */
+const spareTermCount = 1024;
 
 export class Dictionary {
   terms = new Strings();
@@ -64,6 +69,24 @@ export class Dictionary {
     table[place + 1] = term;
     if (3 * term > table.length) this.#table = doubledTable(table);
     return term;
+  }
+
+  /** `add` will soon have to double a large table, without a pause, unless `grow` runs first. */
+  get shouldGrow(): boolean {
+    const { length } = this.#table;
+    return length > copiedLength && 3 * (this.terms.count + spareTermCount) > length;
+  }
+
+  /** Terms may be looked up meanwhile, but not added. */
+  *grow(): Work {
+    const [table, { count }] = [this.#table, this.terms];
+    const larger = new Int32Array(2 * table.length);
+    for (let from = 0; from < table.length; from += copiedLength) {
+      copyPairs(table, from, from + copiedLength, larger);
+      yield;
+    }
+    assert(count === this.terms.count, 'A term is added while the dictionary grows');
+    this.#table = larger;
   }
 
   addText(space: number, text: Bytes): number {

@@ -86,14 +86,14 @@ export class SegmentWriter {
       }
       const texts = values as readonly Bytes[];
       if (field.isSortable) this.#addSortKey(at, sortKeyOf(field, texts[0]!));
-      if (field.isSortable && this.#isPauseDueAfter(texts[0]!.length)) yield;
+      if (field.isSortable && this.#isPauseDueAfter(texts[0]!.length)) yield* this.#pause();
       for (const text of field.isUnindexed ? [] : texts) {
         if (field.type === 'TAG') yield* this.#addTags(at, field, text);
         else {
           this.#beginText(at, field, text);
-          while (this.#addWords(at, field, language)) yield;
+          while (this.#addWords(at, field, language)) yield* this.#pause();
         }
-        if (this.#isPauseDueAfter(text.length)) yield;
+        if (this.#isPauseDueAfter(text.length)) yield* this.#pause();
       }
     }
   }
@@ -111,6 +111,12 @@ export class SegmentWriter {
     this.#length = 0;
     this.#frequencyMax = 0;
     return this.#document++;
+  }
+
+  *#pause(): Work {
+    const { dictionary } = this.segment;
+    if (dictionary.shouldGrow) yield* dictionary.grow();
+    yield;
   }
 
   /** Counts the work for a text of this length. */
@@ -164,7 +170,7 @@ export class SegmentWriter {
   *#addTags(at: number, field: TagField, text: Bytes): Work {
     for (const tag of tagsOf(text, field)) {
       this.#addTerm(spaces.tag(at), tag);
-      if (this.#isPauseDueAfter(tag.length)) yield;
+      if (this.#isPauseDueAfter(tag.length)) yield* this.#pause();
     }
   }
 
