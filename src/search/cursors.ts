@@ -2,7 +2,7 @@
 // the leader of a group, whose number is in the low bits of the cursor.
 
 import assert from 'node:assert/strict';
-import { errorReply, isErrorReply, type Reply } from '../../resp/internal.js';
+import { errorReply, isErrorReply, packedReplyLength, type Reply } from '../../resp/internal.js';
 import {
   Arguments,
   aggregateReply,
@@ -74,12 +74,16 @@ export function* runCursorCommand(
   if (isErrorReply(reply)) return reply;
   const [hasMore, total, ...chunks] = reply as unknown as [number, number, ...Buffer[]];
   try {
+    // It counts twice, because the page is a copy of it.
+    context.memory.add(request, 2 * packedReplyLength(reply));
     const page = yield* aggregateReply(total, PackedRows.from(chunks), client.protocol);
     return [page, hasMore ? id : 0];
   } catch (error) {
     // The next page would skip these rows.
     yield* ask(context, { kind: 'dropCursor', id, user });
     throw error;
+  } finally {
+    context.memory.release(request);
   }
 }
 

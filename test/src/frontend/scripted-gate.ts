@@ -131,6 +131,7 @@ export class Gate {
   readonly harness = new MachineHarness();
   readonly topology = new Topology(1, members, ids[0]!, allSlots);
   readonly dispatcher: Dispatcher;
+  readonly admission: ReturnType<typeof admissionTo>;
   /** By which the clock goes on whenever it is read. */
   microsecondsOfCommand = 0;
   #microseconds = 0;
@@ -182,6 +183,7 @@ export class Gate {
       { disk: this.disk, holdsWrites: () => this.holdsWrites },
       () => this.refusalOfScripts,
     );
+    this.admission = replica;
     this.dispatcher = new Dispatcher({
       scripts: this.harness.machine,
       search: noSearch,
