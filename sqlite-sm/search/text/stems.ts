@@ -1,7 +1,7 @@
 // The stemmers of Snowball 2.1. Their libraries are loaded at their first use.
 
 import { isUtf8 } from 'node:buffer';
-import { createRequire } from 'node:module';
+import { lazyPackage } from '../../base/lazy-package.js';
 import { type Bytes, bufferOf, bytesOfText, isAscii, textOfBytes } from '../base/bytes.js';
 
 interface Stemmer {
@@ -10,6 +10,10 @@ interface Stemmer {
 
 interface Snowball {
   newStemmer(language: string): Stemmer;
+}
+
+interface Orama {
+  stemmer(word: string): string;
 }
 
 /** Those of Redis for which there is a stemmer. */
@@ -24,6 +28,15 @@ export const languages: ReadonlySet<string> = new Set(
 const stemmedBytesMin = 4;
 /** It bounds the time of a call, which cannot be paused. */
 const stemmedBytesMax = 128;
+
+const loadEnglish = lazyPackage<Stemmer>('porter2', 'stem');
+/** This port of an older Snowball also has the two languages that Orama lacks. */
+const loadSnowball = lazyPackage<Snowball>('snowball-stemmers', 'newStemmer');
+const oramaLoaders = new Map(
+  [...languages]
+    .filter((language) => !['english', 'basque', 'catalan'].includes(language))
+    .map((language) => [language, lazyPackage<Orama>(`@orama/stemmers/${language}`, 'stemmer')]),
+);
 
 const stemmers = new Map<string, Stemmer>();
 /** For `isLegacy` of `IndexDefinition`. */
@@ -67,12 +80,7 @@ function stemmerOf(language: string, isLegacy: boolean): Stemmer {
 }
 
 function loadStemmer(language: string, isLegacy: boolean): Stemmer {
-  const require = createRequire(import.meta.url);
-  if (language === 'english') return require('porter2') as Stemmer;
-  // This port of an older Snowball also has the two languages that Orama lacks.
-  if (isLegacy || language === 'basque' || language === 'catalan') {
-    return (require('snowball-stemmers') as Snowball).newStemmer(language);
-  }
-  const { stemmer } = require(`@orama/stemmers/${language}`) as { stemmer: Stemmer['stem'] };
-  return { stem: stemmer };
+  if (language === 'english') return loadEnglish();
+  const loadOrama = isLegacy ? undefined : oramaLoaders.get(language);
+  return loadOrama ? { stem: loadOrama().stemmer } : loadSnowball().newStemmer(language);
 }
