@@ -53,10 +53,12 @@ const usersOfTypes: Readonly<Record<string, readonly string[]>> = {
   'scripts/script-calls.ts': ['stream'],
   'scripts/server-facts.ts': ['stream'],
   'search/replica/document-source.ts': ['hash', 'json'],
+  'search/replica/read-context.ts': ['json'],
   'search/replica/set-collector.ts': ['vector-set'],
   'search/replica/set-graphs.ts': ['vector-set'],
   'search/replica/set-indexer.ts': ['vector-set'],
-  'search/replica/stored-document.ts': ['hash', 'json'],
+  'search/replica/stored-document.ts': ['hash'],
+  'search/replica/stored-json.ts': ['json'],
   'search/schema/field-arguments.ts': ['json'],
   'types/sorted-set/commands/combinations.ts': ['set'],
 };

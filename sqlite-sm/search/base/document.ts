@@ -11,7 +11,10 @@ export interface Document {
    * value that the path selects, and none if the path is invalid.
    */
   read(identifier: Bytes): readonly Bytes[];
-  /** Names and values in turn. A JSON document is one field, `$`. */
+  /**
+   * Names and values in turn. A JSON document is one field, `$`. The list may end once it has more
+   * fields than an aggregation can load.
+   */
   readAll(): readonly Bytes[];
 }
 

@@ -32,6 +32,9 @@ interface Job {
 }
 
 const sliceMs = 2;
+/** A command takes several turns. So that it meets only one long slice, some are left out then. */
+const longSliceMs = 8;
+const skippedTurnCount = 4;
 const guardMs = 100;
 
 export class Scheduler {
@@ -90,7 +93,12 @@ export class Scheduler {
   #runLater(): void {
     if (this.#isSliceDue) return;
     this.#isSliceDue = true;
+    this.#runAfter(this.#spentMs >= longSliceMs ? skippedTurnCount : 0);
+  }
+
+  #runAfter(turnCount: number): void {
     this.#options.timers.atTurnEnd(() => {
+      if (turnCount > 0) return this.#runAfter(turnCount - 1);
       this.#isSliceDue = false;
       this.#spentMs = 0;
       this.#run();
@@ -156,6 +164,23 @@ export class Signal {
     const sleepers = this.#sleepers;
     this.#sleepers = [];
     for (const resume of sleepers) resume();
+  }
+}
+
+/** Runs one task at a time, in the order of their arrival. */
+export class Mutex {
+  readonly #queue: Signal[] = [];
+
+  *run<Result>(task: Task<Result>): Task<Result> {
+    const own = new Signal();
+    this.#queue.push(own);
+    try {
+      while (this.#queue[0] !== own) yield own.wait;
+      return yield* task;
+    } finally {
+      this.#queue.splice(this.#queue.indexOf(own), 1);
+      this.#queue[0]?.wakeAll();
+    }
   }
 }
 

@@ -8,8 +8,8 @@ import { aggregateReply } from '../aggregate/reply.js';
 import { type AggregateRequest, parseAggregate } from '../aggregate/request.js';
 import type { Bytes } from '../base/bytes.js';
 import { Selection } from '../matching/selection.js';
-import { parseQuery } from '../query/parser.js';
-import { prepareStems } from '../query/prepared-stems.js';
+import { parseQuery, prepareQueries } from '../query/parser.js';
+import { loadWithPauses } from '../replica/long-read.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { type ContentsCall, PagedRows, type Plan } from './call.js';
 import { noSuchIndex } from './search.js';
@@ -27,7 +27,7 @@ export function aggregateCall(args: readonly Bytes[], dialect: number): Contents
     timeoutMs: request.options.timeoutMs,
     prepare(definition, coordinator) {
       groupsByArrays = coordinator.correctedSearch && !definition.isLegacy;
-      return prepareStems([request.query], definition, request.options);
+      return prepareQueries([request.query], definition, request.options);
     },
     plan: (_, { definition }, isAlone) => planOf(request, definition, isAlone, groupsByArrays),
     *merge(given, protocol) {
@@ -63,7 +63,8 @@ function planOf(
         yield* selection.run(view, counts, function* ({ segment, documents, scores, distancesAt }) {
           for (let at = 0; at < documents.length; at++) {
             const key = segment.documents.keys.at(documents[at]!);
-            if (!part.add(key, scores?.[at] ?? 0, distancesAt(at), load?.(key))) return false;
+            const loaded = load && (yield* loadWithPauses(load, key));
+            if (!part.add(key, scores?.[at] ?? 0, distancesAt(at), loaded)) return false;
             yield;
           }
           return true;

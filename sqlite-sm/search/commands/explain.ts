@@ -7,8 +7,7 @@ import { type Bytes, bufferOf } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
 import { Selection } from '../matching/selection.js';
 import { explain } from '../query/explain.js';
-import { parseQuery } from '../query/parser.js';
-import { prepareStems } from '../query/prepared-stems.js';
+import { parseQuery, prepareQueries } from '../query/parser.js';
 import type { ParsedQuery } from '../query/syntax.js';
 import type { IndexDefinition, VectorField } from '../schema/definition.js';
 import type { Call } from './call.js';
@@ -30,7 +29,7 @@ export function explainCall(args: readonly Bytes[], dialect: number, asLines: bo
   let prepared: IndexDefinition | undefined;
   const prepare = (definition: IndexDefinition): Work => {
     prepared = definition;
-    return prepareStems([query], definition, options);
+    return prepareQueries([query], definition, options);
   };
   if (!/=>\s*\[\s*KNN/i.test(query)) {
     return {

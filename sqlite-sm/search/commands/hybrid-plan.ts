@@ -17,6 +17,7 @@ import { defaultQueryOptions } from '../query/options.js';
 import { parseQuery } from '../query/parser.js';
 import type { Nearest, Query } from '../query/syntax.js';
 import type { Keep } from '../replica/kept-values.js';
+import { loadWithPauses } from '../replica/long-read.js';
 import type { IndexDefinition, VectorField } from '../schema/definition.js';
 import type { Plan } from './call.js';
 import { type Hit, hitOrder, hitsPerYield, offerHits, packHit } from './hits.js';
@@ -78,7 +79,8 @@ export class HybridPlan implements Plan {
       const packer = new Packer();
       for (const hit of hits) {
         packHit(packer, hit, undefined);
-        if (!keys.has(hit.key)) this.#rows.add(hit.key, 0, [], load?.(hit.key));
+        if (!keys.has(hit.key))
+          this.#rows.add(hit.key, 0, [], load && (yield* loadWithPauses(load, hit.key)));
         keys.add(hit.key);
         yield;
       }

@@ -14,7 +14,7 @@ import type { Bytes } from '../base/bytes.js';
 import { EncodedElements } from '../base/encoded-elements.js';
 import { sortInSlices } from '../base/sorting.js';
 import { objectBytes, sizeOf } from '../expressions/values.js';
-import { prepareStems } from '../query/prepared-stems.js';
+import { prepareQueries } from '../query/parser.js';
 import type { ContentsCall } from './call.js';
 import { hitOrder, mergedHits } from './hits.js';
 import { type HybridRequest, parseHybrid, type ScoreKind } from './hybrid-arguments.js';
@@ -35,7 +35,7 @@ export function hybridCall(args: readonly Bytes[], dialect: number): ContentsCal
     missing: noSuchIndex(request.index),
     timeoutMs: request.options.timeoutMs,
     prepare: (definition) =>
-      prepareStems([request.query, request.vectorSearch.filter], definition, request.options),
+      prepareQueries([request.query, request.vectorSearch.filter], definition, request.options),
     plan: (_, { definition }) => new HybridPlan(request, definition),
     *merge(given, protocol, elapsedMs) {
       const parts = (given as readonly HybridPart[]).map(chunksOf);

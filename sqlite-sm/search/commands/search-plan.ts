@@ -16,6 +16,7 @@ import type { IndexView } from '../matching/visibility.js';
 import { parseQuery } from '../query/parser.js';
 import type { ParsedQuery, Query } from '../query/syntax.js';
 import type { Keep } from '../replica/kept-values.js';
+import { loadWithPauses } from '../replica/long-read.js';
 import type { Field, IndexDefinition } from '../schema/definition.js';
 import type { Plan } from './call.js';
 import { HitContents, type Loaded } from './hit-contents.js';
@@ -30,11 +31,10 @@ import {
 } from './hits.js';
 import type { SearchArguments } from './search-arguments.js';
 
-/** Gives the rank of each of some matches. `isSlow`: it reads the document. */
-interface Ranking {
-  readonly isSlow: boolean;
-  rankerOf(matches: Matches): (at: number) => Rank;
-}
+type RankerOf = (matches: Matches) => (at: number) => Rank;
+
+/** The rank of a match comes from the index, or else from its document. */
+type Ranking = { readonly rankerOf: RankerOf } | { readonly load: (key: Bytes) => { rank: Rank } };
 
 export class SearchPlan implements Plan {
   readonly selection: Selection;
@@ -94,7 +94,8 @@ export class SearchPlan implements Plan {
     const packer = new Packer();
     const skippedCount = this.#isAlone ? offset : 0;
     for (const hit of (yield* best.sorted()).slice(skippedCount)) {
-      packHit(packer, hit, load && this.#contents!.replyOf(load(hit.key), hit.distances));
+      const loaded = load && (yield* loadWithPauses(load, hit.key));
+      packHit(packer, hit, loaded && this.#contents!.replyOf(loaded, hit.distances));
       yield;
     }
     const head = [total, nearest?.count ?? null, isDescending ? 1 : 0, this.#isNumeric] as const;
@@ -102,12 +103,22 @@ export class SearchPlan implements Plan {
   }
 
   *#offer(best: Best<Hit> | undefined, matches: Matches, ranking: Ranking): Work<boolean> {
+    if (best === undefined) return true;
+    const { segment, documents } = matches;
+    if ('load' in ranking) {
+      for (let at = 0; at < documents.length; at++) {
+        const key = segment.documents.keys.at(documents[at]!);
+        const { rank } = yield* loadWithPauses(ranking.load, key);
+        offerHits(best, matches, at, 1, () => rank, this.#isDescending);
+        yield;
+      }
+      return true;
+    }
     const rankAt = ranking.rankerOf(matches);
-    const step = ranking.isSlow ? 1 : hitsPerYield;
-    for (let at = 0; best !== undefined && at < matches.documents.length; at += step) {
-      offerHits(best, matches, at, step, rankAt, this.#isDescending);
+    for (let at = 0; at < documents.length; at += hitsPerYield) {
+      offerHits(best, matches, at, hitsPerYield, rankAt, this.#isDescending);
       // KNN reports its matches one by one.
-      if (ranking.isSlow || matches.documents.length > 1) yield;
+      if (documents.length > 1) yield;
     }
     return true;
   }
@@ -124,7 +135,7 @@ export class SearchPlan implements Plan {
 
   #rankingOf(keep: Keep): Ranking {
     const field = this.#sortedBy;
-    const fast = (rankerOf: Ranking['rankerOf']): Ranking => ({ isSlow: false, rankerOf });
+    const fast = (rankerOf: RankerOf): Ranking => ({ rankerOf });
     if (field === undefined) return fast((matches) => (at) => matches.scores![at]!);
     if (typeof field === 'number')
       return fast((each) => (at) => each.distancesAt(at)[field] ?? null);
@@ -151,13 +162,7 @@ export class SearchPlan implements Plan {
       const rank = field.type === 'NUMERIC' ? (parseNumber(text) ?? null) : text;
       return { rank, byteLength: 2 * text.length };
     });
-    return {
-      isSlow: true,
-      rankerOf:
-        ({ segment, documents }) =>
-        (at) =>
-          load(segment.documents.keys.at(documents[at]!)).rank,
-    };
+    return { load };
   }
 }
 

@@ -7,7 +7,7 @@ import { resultsReply } from '../aggregate/reply.js';
 import { type Bytes, bufferOf, shown } from '../base/bytes.js';
 import { EncodedElements } from '../base/encoded-elements.js';
 import { Best } from '../base/sorting.js';
-import { prepareStems } from '../query/prepared-stems.js';
+import { prepareQueries } from '../query/parser.js';
 import type { ContentsCall } from './call.js';
 import {
   type Hit,
@@ -29,7 +29,7 @@ export function searchCall(args: readonly Bytes[], dialect: number): ContentsCal
     index: search.index,
     missing: noSuchIndex(search.index),
     timeoutMs: search.options.timeoutMs,
-    prepare: (definition) => prepareStems([search.query], definition, search.options),
+    prepare: (definition) => prepareQueries([search.query], definition, search.options),
     plan: (_, { definition }, isAlone) => new SearchPlan(search, definition, isAlone),
     merge: (parts, protocol) => merge(search, parts as readonly HitsPart[], protocol),
   };

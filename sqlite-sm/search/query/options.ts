@@ -3,6 +3,7 @@
 import { type Arguments, badArguments } from '../base/arguments.js';
 import { type Bytes, shown } from '../base/bytes.js';
 import { SearchError, unsupported } from '../base/errors.js';
+import type { ParsedQuery } from './syntax.js';
 
 export const scorers = [
   'BM25STD',
@@ -30,10 +31,8 @@ export interface QueryOptions {
   scorer: (typeof scorers)[number];
   /** Undefined: that of the server. */
   timeoutMs: number | undefined;
-  /** For the first pass of `prepareStems`: it gets the words that need a stem. */
-  wordsToStem?: Set<Bytes>;
-  /** By word, from `prepareStems`. */
-  stems?: ReadonlyMap<Bytes, Bytes>;
+  /** From `prepareQueries`. */
+  prepared?: { readonly text: Bytes; readonly query: ParsedQuery }[];
 }
 
 export function defaultQueryOptions(dialect: number): QueryOptions {

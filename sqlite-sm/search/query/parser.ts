@@ -7,6 +7,7 @@
 //
 // Where a method returns undefined, it has read only stop words.
 
+import { finish, type Work } from '../../base/work.js';
 import { type Bytes, shown } from '../base/bytes.js';
 import { SearchError, unsupported } from '../base/errors.js';
 import type { IndexDefinition } from '../schema/definition.js';
@@ -25,13 +26,26 @@ import { VectorClauses } from './vector-clauses.js';
 /** Query builders put each further condition into another pair of parentheses. */
 const depthMax = 128;
 
-/** Throws `SearchError`. */
+/** Parses with pauses, and leaves the results in `options`. Throws `SearchError`. */
+export function* prepareQueries(
+  texts: readonly Bytes[],
+  definition: IndexDefinition,
+  options: QueryOptions,
+): Work {
+  options.prepared = [];
+  for (const text of texts) {
+    options.prepared.push({ text, query: yield* new Parser(text, definition, options).parse() });
+  }
+}
+
+/** Returns what `prepareQueries` has left, or parses without a pause. Throws `SearchError`. */
 export function parseQuery(
   text: Bytes,
   definition: IndexDefinition,
   options: QueryOptions,
 ): ParsedQuery {
-  return new Parser(text, definition, options).parse();
+  const prepared = options.prepared?.find((each) => each.text === text);
+  return prepared?.query ?? finish(new Parser(text, definition, options).parse());
 }
 
 class Parser {
@@ -60,12 +74,12 @@ class Parser {
     return this.#vectorClauses;
   }
 
-  parse(): ParsedQuery {
+  *parse(): Work<ParsedQuery> {
     const scanner = this.#scanner;
     const { inFields = [] } = this.#options;
     if (inFields.length > 0) this.#narrow(inFields.map((name) => this.#fields.positionOf(name)));
     if (scanner.peek() === '') return { filter: none };
-    const query = this.#acceptStar() ? all : (this.#expression() ?? none);
+    const query = this.#acceptStar() ? all : ((yield* this.#expression()) ?? none);
     const filter = nearEverywhere(query, this.#options, this.#definition);
     const nearest = acceptArrow(scanner, '[') ? this.#vectors.readNearest() : undefined;
     if (scanner.peek() !== '') throw scanner.error();
@@ -90,57 +104,60 @@ class Parser {
 
   // ---------------------------------------------------------------------------- operators
 
-  #expression(): Query | undefined {
+  #expression(): Work<Query | undefined> {
     return this.#scanner.isDialect1 ? this.#intersection('') : this.#union();
   }
 
-  #union(): Query | undefined {
+  *#union(): Work<Query | undefined> {
     const parts: Query[] = [];
     do {
-      const part = this.#scanner.isDialect1 ? this.#clause() : this.#intersection('|');
+      const part = this.#scanner.isDialect1
+        ? yield* this.#clause()
+        : yield* this.#intersection('|');
       if (part !== undefined) parts.push(part);
     } while (this.#scanner.accept('|'));
     return combined('or', parts);
   }
 
   /** It also ends before each of the `operators`. */
-  #intersection(operators: string): Query | undefined {
+  *#intersection(operators: string): Work<Query | undefined> {
     const parts: Query[] = [];
     do {
-      const part = this.#scanner.isDialect1 ? this.#union() : this.#clause();
+      const part = this.#scanner.isDialect1 ? yield* this.#union() : yield* this.#clause();
       if (part !== undefined) parts.push(part);
     } while (!this.#isAtEnd() && !(operators.includes(this.#scanner.current) && !this.#isAtWord()));
     return combined('and', parts);
   }
 
-  #clause(): Query | undefined {
+  *#clause(): Work<Query | undefined> {
     const scanner = this.#scanner;
     if (++this.#depth > depthMax) {
       throw new SearchError(`A query is limited to ${depthMax} levels of nesting`);
     }
     const first = scanner.peek();
     let query: Query | undefined;
-    if (first === '~' || (first === '-' && !this.#isAtWord())) query = this.#prefixed(first);
-    else if (first === '@') query = this.#attributed(this.#field());
-    else if (first === '(') query = this.#attributed(this.#group());
-    else query = this.#attributed(this.#missing() ?? this.#text());
+    if (first === '~' || (first === '-' && !this.#isAtWord())) query = yield* this.#prefixed(first);
+    else if (first === '@') query = this.#attributed(yield* this.#field());
+    else if (first === '(') query = this.#attributed(yield* this.#group());
+    else query = this.#attributed(this.#missing() ?? (yield* this.#text()));
     this.#depth--;
+    if (scanner.isPauseDue()) yield;
     return query;
   }
 
-  #prefixed(operator: '-' | '~'): Query | undefined {
+  *#prefixed(operator: '-' | '~'): Work<Query | undefined> {
     this.#scanner.at++;
     const part = this.#scanner.isDialect1
-      ? this.#intersection(operator === '-' ? '-~"' : '~')
-      : this.#clause();
+      ? yield* this.#intersection(operator === '-' ? '-~"' : '~')
+      : yield* this.#clause();
     return part && { kind: operator === '-' ? 'not' : 'optional', part };
   }
 
-  #group(): Query | undefined {
+  *#group(): Work<Query | undefined> {
     const scanner = this.#scanner;
     scanner.at++;
     const isAll = !scanner.isDialect1 && !this.#isTextOnly && this.#acceptStar();
-    const query = isAll ? all : this.#expression();
+    const query = isAll ? all : yield* this.#expression();
     scanner.expect(')');
     return query;
   }
@@ -156,13 +173,14 @@ class Parser {
 
   // ---------------------------------------------------------------------------- operands
 
-  #text(): Query | undefined {
+  *#text(): Work<Query | undefined> {
     const scanner = this.#scanner;
-    if (!scanner.isDialect1 || !this.#isAtPlainWord()) return this.#terms.read(this.#scope);
+    if (!scanner.isDialect1 || !this.#isAtPlainWord()) return yield* this.#terms.read(this.#scope);
     const parts: Query[] = [];
     do {
-      const part = this.#terms.read(this.#scope);
+      const part = yield* this.#terms.read(this.#scope);
       if (part !== undefined) parts.push(part);
+      if (scanner.isPauseDue()) yield;
       scanner.peek();
     } while (this.#isAtPlainWord());
     return combined('and', parts);
@@ -199,7 +217,7 @@ class Parser {
     return isUnindexed ? none : { kind: 'missing', field: position };
   }
 
-  #field(): Query | undefined {
+  *#field(): Work<Query | undefined> {
     const scanner = this.#scanner;
     const fields = this.#fields;
     if (this.#isTextOnly) throw scanner.error();
@@ -212,25 +230,25 @@ class Parser {
       references.push(fields.readName(scanner));
     }
     scanner.expect(':');
-    if (references.length > 1) return this.#inFields(references);
-    if (scanner.accept('{')) return this.#tags(reference);
+    if (references.length > 1) return yield* this.#inFields(references);
+    if (scanner.accept('{')) return yield* this.#tags(reference);
     if (scanner.accept('[')) return this.#brackets(reference);
-    return this.#tagLists(reference) ?? this.#inFields(references);
+    return (yield* this.#tagLists(reference)) ?? (yield* this.#inFields(references));
   }
 
-  #tags(reference: Reference): Query {
+  #tags(reference: Reference): Work<Query> {
     const field = this.#fields.typed(this.#scanner, reference, 'TAG');
     return readTagList(this.#scanner, reference.position!, field);
   }
 
   /** LangChain writes `{a|b}` as `({a}|{b})`. Undefined, and takes nothing, for other text. */
-  #tagLists(reference: Reference): Query | undefined {
+  *#tagLists(reference: Reference): Work<Query | undefined> {
     const scanner = this.#scanner;
     if (!scanner.acceptHere('({')) return undefined;
-    const parts = [this.#tags(reference)];
+    const parts = [yield* this.#tags(reference)];
     while (scanner.accept('|')) {
       scanner.expect('{');
-      parts.push(this.#tags(reference));
+      parts.push(yield* this.#tags(reference));
     }
     scanner.expect(')');
     return combined('or', parts);
@@ -243,12 +261,12 @@ class Parser {
     return readBrackets(scanner, this.#fields, reference);
   }
 
-  #inFields(references: readonly Reference[]): Query | undefined {
+  *#inFields(references: readonly Reference[]): Work<Query | undefined> {
     const scanner = this.#scanner;
     const outer = this.#scope;
     this.#narrow(references.map(({ position }) => position));
     this.#isTextOnly = !scanner.isDialect1;
-    const query = scanner.isDialect1 ? this.#union() : this.#clause();
+    const query = scanner.isDialect1 ? yield* this.#union() : yield* this.#clause();
     this.#isTextOnly = false;
     this.#scope = outer;
     for (const reference of references) this.#fields.typed(scanner, reference, 'TEXT');

@@ -12,6 +12,9 @@ const parameterBytesMax = 1024 * 1024;
 const itemCountMax = 10_000;
 /** Each pattern has a table, and is compared with all words or tags of the index. */
 const patternCountMax = 256;
+/** The work between two pauses, in bytes that are read. An item counts as `itemBytes` more. */
+const pauseBytes = 4096;
+const itemBytes = 64;
 
 const backslash = 0x5c;
 const underscore = 0x5f;
@@ -46,6 +49,7 @@ export class Scanner {
   #parameterBytes = 0;
   #itemCount = 0;
   #patternCount = 0;
+  #pauseAt = pauseBytes;
 
   constructor(text: Bytes, options: QueryOptions, isLegacy: boolean) {
     if (text.length > queryBytesMax) throw new SearchError('A query is limited to 256 KiB');
@@ -189,6 +193,15 @@ export class Scanner {
     if (this.isDialect1 || contents[0] !== '$') return undefined;
     const name = contents.slice(1);
     return this.#parameters.has(name) ? this.#valueOf(name) : undefined;
+  }
+
+  /** The caller then yields. `otherBytes`: what it has read that does not move the position. */
+  isPauseDue(otherBytes = 0): boolean {
+    const done = this.at + this.#parameterBytes + itemBytes * this.#itemCount;
+    this.#pauseAt -= otherBytes;
+    if (done < this.#pauseAt) return false;
+    this.#pauseAt = done + pauseBytes;
+    return true;
   }
 
   countItem(): void {

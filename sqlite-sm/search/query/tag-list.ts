@@ -1,6 +1,7 @@
 // `{tag | tag …}`. Unlike in Redis, only `{`, `}`, `|`, `\` and a leading `$` need a backslash, and
 // `*` at either end.
 
+import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
 import type { TagField } from '../schema/definition.js';
@@ -25,13 +26,18 @@ const unknownField: TagField = {
 };
 
 /** The scanner is behind the opening brace. */
-export function readTagList(scanner: Scanner, position: number, field = unknownField): Query {
+export function* readTagList(
+  scanner: Scanner,
+  position: number,
+  field = unknownField,
+): Work<Query> {
   const parts: Query[] = [];
   do {
     scanner.countItem();
     const text = readTag(scanner, field);
     if (typeof text !== 'string') scanner.countPattern();
     parts.push({ kind: 'tag', text, field: position });
+    if (scanner.isPauseDue()) yield;
     scanner.peekPunctuation();
   } while (scanner.acceptHere('|'));
   if (!scanner.acceptHere('}')) throw scanner.error();

@@ -1,5 +1,6 @@
 // Words, phrases and patterns in text fields.
 
+import type { Work } from '../../base/work.js';
 import { type Bytes, shown } from '../base/bytes.js';
 import { SearchError, unsupported } from '../base/errors.js';
 import type { IndexDefinition } from '../schema/definition.js';
@@ -22,8 +23,8 @@ const quotedWildcard = /^w'.*'$/s;
 const englishWordCountMax = 4096;
 const otherWordCountMax = 512;
 const noStopWords: ReadonlySet<Bytes> = new Set();
-/** Made at its first use. */
-let phraseWords: Words | undefined;
+/** Of the last phrase, for the next one. Each needs its own while it is paused. */
+let spareWords: Words | undefined;
 
 export class TextTerms {
   readonly #scanner: Scanner;
@@ -31,7 +32,6 @@ export class TextTerms {
   readonly #stopWords: ReadonlySet<Bytes>;
   /** Undefined: words are not stemmed. */
   readonly #language: string | undefined;
-  readonly #options: QueryOptions;
   #stemmedCount = 0;
 
   constructor(scanner: Scanner, definition: IndexDefinition, options: QueryOptions) {
@@ -41,7 +41,6 @@ export class TextTerms {
     this.#definition = definition;
     this.#stopWords = options.keepsStopWords ? noStopWords : stopWordsOf(definition);
     this.#language = options.isVerbatim ? undefined : language;
-    this.#options = options;
   }
 
   /** The end of the word or number at the position, or the position. */
@@ -54,11 +53,11 @@ export class TextTerms {
   }
 
   /** Reads the term at the position. Undefined for a stop word. */
-  read(scope: Scope): Query | undefined {
+  *read(scope: Scope): Work<Query | undefined> {
     const scanner = this.#scanner;
     scanner.countItem();
     const first = scanner.current;
-    if (first === '"' || first === "'") return this.#quoted(scope);
+    if (first === '"' || first === "'") return yield* this.#quoted(scope);
     if (first === '%') return this.#fuzzy(scope);
     if (first === 'w' && scanner.isAtWildcard) return this.#wildcard(scanner.wildcard(), scope);
     const isOpenAtStart = scanner.acceptHere('*');
@@ -70,6 +69,7 @@ export class TextTerms {
     }
     if (word === '') return emptyValue(scope);
     if (!isParameter && this.#stopWords.has(word)) return undefined;
+    if (this.#language !== undefined && hasSlowStemmer(this.#language)) yield;
     return this.#withStems(word, scope);
   }
 
@@ -88,19 +88,14 @@ export class TextTerms {
     if (++this.#stemmedCount > countMax) {
       throw new SearchError(`A query in ${this.#language} is limited to ${countMax} stemmed words`);
     }
-    const { wordsToStem, stems } = this.#options;
-    if (wordsToStem !== undefined) {
-      wordsToStem.add(word);
-      return exact;
-    }
-    const stem = stems?.get(word) ?? queryStemOf(word, this.#language, this.#definition.isLegacy);
+    const stem = queryStemOf(word, this.#language, this.#definition.isLegacy);
     const parts: Query[] = [exact, { kind: 'stem', text: stem, fields }];
     if (stem !== word) parts.push({ kind: 'word', text: stem, fields });
     return { kind: 'or', parts };
   }
 
   /** The words of a phrase are cut as those of a document, and not stemmed. */
-  #quoted(scope: Scope): Query {
+  *#quoted(scope: Scope): Work<Query> {
     const scanner = this.#scanner;
     const start = scanner.at;
     // Redis refuses two words with apostrophes, and does not take what is between as a phrase.
@@ -115,15 +110,17 @@ export class TextTerms {
     }
     const contents = scanner.wholeParameter(raw) ?? raw;
     if (contents === '') return emptyValue(scope);
-    if (this.#options.wordsToStem !== undefined) return none;
     const parts: TextTerm[][] = [];
-    phraseWords ??= new Words();
-    for (phraseWords.reset(contents); phraseWords.next(); ) {
-      const { word } = phraseWords;
+    const words = spareWords ?? new Words();
+    spareWords = undefined;
+    for (words.reset(contents); words.next(); ) {
+      const { word } = words;
       scanner.countItem();
+      if (word === '' || scanner.isPauseDue(word.length)) yield;
       if (word === '' || this.#stopWords.has(word)) continue;
       parts.push([{ kind: 'word', text: word, fields: scope.fields }]);
     }
+    spareWords = words;
     if (parts.length === 0 || scope.fields?.length === 0) return none;
     return parts.length === 1 ? parts[0]![0]! : near(parts, 0, true, this.#definition);
   }

@@ -12,6 +12,7 @@ import { deleteDocumentsArgs } from '../log-commands.js';
 import { definitionAt } from '../schema/definition.js';
 import { DocumentSource } from './document-source.js';
 import type { SearchHost } from './host.js';
+import { LongRead } from './long-read.js';
 
 /** `done` is called once: when the command was applied, or never will be here. */
 export type Propose = (db: number, args: readonly Buffer[], done: () => void) => void;
@@ -35,19 +36,20 @@ export function* deleteDocuments(
   const send = (keys: readonly KeyVersion[]): Task =>
     awaited<void>((done) => propose(deletion.db, deleteDocumentsArgs(deletion.id, keys), done));
 
-  const isDocument = (entry: number): boolean => {
+  function* isDocument(entry: number): Work<boolean> {
     const key = source.keyOf(entry);
     // A key that has come from another group has a new id, and may have any version.
     const newest = Math.max(entries.id(entry), entries.version(entry));
     if (key === undefined || newest > deletion.lastVersion) return false;
     if (host.isHidden?.(source.keys.slot(entry)) === true) return false;
     try {
-      return filter === undefined || source.read(key, entry, host.stampMs, filter) === true;
+      const passes = filter === undefined || source.read(key, entry, host.stampMs, filter);
+      return passes instanceof LongRead ? yield* passes.run() : passes === true;
     } catch (error) {
       if (error instanceof SearchError) return false;
       throw error;
     }
-  };
+  }
 
   let afterId = 0;
   function* find(): Work<KeyVersion[]> {
@@ -59,7 +61,10 @@ export function* deleteDocuments(
         return false;
       });
       afterId = next < 0 ? deletion.lastVersion : entries.id(next);
-      if (next >= 0 && isDocument(next)) found.push([afterId, entries.version(next)]);
+      if (next < 0) break;
+      // The key may change while it is read.
+      const version = entries.version(next);
+      if (yield* isDocument(next)) found.push([afterId, version]);
       yield;
     }
     return found;

@@ -6,8 +6,9 @@
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
-import { BeyondBudgetError, Budget } from '../../base/budget.js';
+import { BeyondBudgetError } from '../../base/budget.js';
 import { codeOf } from '../../base/type-codes.js';
+import { finish, type Work } from '../../base/work.js';
 import type { Collection } from '../../keyspace/containers/collection-type.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Keys } from '../../memory/keys.js';
@@ -15,19 +16,23 @@ import { type Hash, hashType } from '../../types/hash/hash.js';
 import { type JsonDocument, jsonType } from '../../types/json/document.js';
 import { JsonError } from '../../types/json/errors.js';
 import { JsonText } from '../../types/json/json-text.js';
-import { parseSearchPath, searchPatternStepsMax } from '../../types/json/path/in-search.js';
-import type { Step } from '../../types/json/path/syntax.js';
 import { pieceOf } from '../../types/json/pieces/piece.js';
-import { Patterns, PatternTooLargeError } from '../../types/json/regex/patterns.js';
+import type { Sequence } from '../../types/json/pieces/sequence.js';
+import { PatternTooLargeError } from '../../types/json/regex/patterns.js';
 import { type Bytes, bufferOf, shown } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
 import type { KeyFacts } from '../contents/document-table.js';
 import type { IndexDefinition } from '../schema/definition.js';
-import { type StoredDocument, StoredHash, StoredJson } from './stored-document.js';
+import { LongRead, withPauses } from './long-read.js';
+import { ReadContext, readLimits } from './read-context.js';
+import { type StoredDocument, StoredHash } from './stored-document.js';
+import { StoredJson } from './stored-json.js';
 
-/** Reading a document cannot be paused. These keep it to some 30 ms. */
-const readLimits = { steps: 3_000_000, bytes: 16 * 1024 * 1024 };
-const cachedIdentifiersMax = 4096;
+/** It has no side effects, because a long read calls it several times. */
+type Use<Result> = (document: StoredDocument) => Result;
+
+/** A read of a JSON document that needs more begins again, with pauses. */
+const shortReadSteps = 100_000;
 /** For finding a field of a hash. */
 const lookupSteps = 100;
 
@@ -40,16 +45,17 @@ export class DocumentSource {
   readonly #typeCode: number;
   /** It stays, because an index is built again when a new version changes its paths. */
   readonly #applyVersion: number;
-  readonly #budget = new Budget(() => this.#applyVersion);
-  readonly #patterns = new Patterns(this.#budget);
-  /** By identifier: the name of a field, or the steps of a path. */
-  readonly #names = new Map<Bytes, Buffer>();
-  readonly #paths = new Map<Bytes, readonly Step[] | undefined>();
+  readonly #context: ReadContext;
+  /** Of the last long read, for the next one. Each needs its own while it is paused. */
+  #spareContext: ReadContext | undefined;
+  /** Their last read was long, so the next one does not try to be short. */
+  readonly #slowUses = new WeakSet<Use<unknown>>();
   #allowance: { steps: number } | undefined;
 
   constructor(keyspace: Keyspace, db: number, { keyType, prefixes }: IndexDefinition) {
     this.keyspace = keyspace;
     this.#applyVersion = keyspace.applyVersion;
+    this.#context = new ReadContext(this.#applyVersion);
     this.keys = keyspace.databases.all[db]!;
     for (const prefix of prefixes.toSorted()) {
       const last = this.prefixes.at(-1);
@@ -108,72 +114,90 @@ export class DocumentSource {
     key: Bytes,
     entry: number,
     timeMs: number,
-    use: (document: StoredDocument) => Result,
-  ): Result | undefined {
+    use: Use<Result>,
+  ): Result | LongRead<Result> | undefined {
     const { keyspace } = this;
     const { stampMs, nowMs } = keyspace;
-    let result: Result | undefined;
+    const allowance = this.#allowance;
+    const isJson = this.#typeCode === jsonType.code;
+    let result: Result | LongRead<Result> | undefined;
     keyspace.stampMs = timeMs;
     keyspace.nowMs = timeMs;
-    this.#budget.stepsMax = this.#allowance?.steps ?? readLimits.steps;
-    this.#budget.begin(readLimits.bytes);
-    this.#patterns.reset(searchPatternStepsMax(this.#budget));
+    this.#context.begin(isJson ? shortReadSteps : (allowance?.steps ?? readLimits.steps));
     try {
       keyspace.budget.free(() => {
-        const document = this.#open(key, entry);
-        result = document && use(document);
+        const value: Collection = keyspace.collections.at(this.keys, entry);
+        if (value.count === 0) return;
+        result = isJson
+          ? this.#readJson(key, entry, value as JsonDocument, use)
+          : use(new StoredHash(key, value as Hash, this.#context.budget, this.#nameOf));
       });
     } catch (error) {
-      if (error instanceof PatternTooLargeError) throw new SearchError(error.message);
-      if (!(error instanceof BeyondBudgetError || error instanceof JsonError)) throw error;
-      throw new SearchError(`Reading the document ${shown(key)} takes too much time or memory`);
+      throw errorOfRead(key, error);
     } finally {
       keyspace.stampMs = stampMs;
       keyspace.nowMs = nowMs;
-      if (this.#allowance !== undefined) this.#allowance.steps = this.#budget.left.steps;
+      if (allowance !== undefined) {
+        // The charge that ends a short read is for work that was not done.
+        const { spentSteps } = this.#context;
+        allowance.steps -= isJson ? Math.min(spentSteps, shortReadSteps) : spentSteps;
+      }
     }
     return result;
   }
 
-  #open(key: Bytes, entry: number): StoredDocument | undefined {
-    const { keys, keyspace } = this;
-    const value: Collection = keyspace.collections.at(keys, entry);
-    if (value.count === 0) return undefined;
-    if (this.#typeCode === hashType.code) {
-      return new StoredHash(key, value as Hash, this.#budget, this.#nameOf);
+  #readJson<Result>(
+    key: Bytes,
+    entry: number,
+    { data, text: { sequence } }: JsonDocument,
+    use: Use<Result>,
+  ): Result | LongRead<Result> | undefined {
+    const context = this.#context;
+    const isArriving = this.keyspace.slotMoves.isHidden(this.keys.slot(entry));
+    if (isArriving && !isComplete(sequence)) return undefined;
+    try {
+      if (!this.#slowUses.has(use))
+        return use(new StoredJson(key, new JsonText(sequence, context.budget), context, finish));
+    } catch (error) {
+      if (!(error instanceof BeyondBudgetError)) throw error;
+      this.#slowUses.add(use);
     }
-    const text = new JsonText((value as JsonDocument).text.sequence, this.#budget);
-    const isPartial = keyspace.slotMoves.isHidden(keys.slot(entry)) && !isComplete(text);
-    return isPartial ? undefined : new StoredJson(key, text, this.#pathOf);
+    // The pieces of a large document never change. Those of a packed one are views of its key.
+    if (data.large === undefined) for (const piece of sequence.pieces) piece.detach();
+    return new LongRead(sequence.byteLength, () => this.#readLong(key, sequence, use));
+  }
+
+  *#readLong<Result>(key: Bytes, sequence: Sequence, use: Use<Result>): Work<Result> {
+    // The attempt at a short read may have used up this step.
+    yield;
+    const context = this.#spareContext ?? new ReadContext(this.#applyVersion);
+    this.#spareContext = undefined;
+    context.begin(readLimits.steps);
+    const text = new JsonText(sequence, context.budget);
+    try {
+      return yield* withPauses((run) => use(new StoredJson(key, text, context, run)));
+    } catch (error) {
+      throw errorOfRead(key, error);
+    } finally {
+      if (context.spentSteps <= shortReadSteps) this.#slowUses.delete(use);
+      this.#spareContext = context;
+    }
   }
 
   readonly #nameOf = (identifier: Bytes): Buffer => {
-    if (this.#allowance !== undefined) this.#budget.spend(lookupSteps);
-    return cached(this.#names, identifier, bufferOf);
+    if (this.#allowance !== undefined) this.#context.budget.spend(lookupSteps);
+    return this.#context.nameOf(identifier);
   };
-
-  readonly #pathOf = (identifier: Bytes): readonly Step[] | undefined =>
-    cached(this.#paths, identifier, () => {
-      try {
-        return parseSearchPath(identifier, this.#budget, this.#patterns).steps;
-      } catch (error) {
-        if (error instanceof JsonError) return undefined;
-        throw error;
-      }
-    });
 }
 
-function cached<Value>(cache: Map<Bytes, Value>, key: Bytes, make: (key: Bytes) => Value): Value {
-  if (key.length > 256) return make(key);
-  if (!cache.has(key)) {
-    if (cache.size === cachedIdentifiersMax) cache.clear();
-    cache.set(key, make(key));
-  }
-  return cache.get(key) as Value;
+function errorOfRead(key: Bytes, error: unknown): unknown {
+  if (error instanceof PatternTooLargeError) return new SearchError(error.message);
+  if (!(error instanceof BeyondBudgetError || error instanceof JsonError)) return error;
+  return new SearchError(`Reading the document ${shown(key)} takes too much time or memory`);
 }
 
 /** Whether all its brackets are closed. The first piece has no summary of its own. */
-function isComplete({ sequence: { pieces } }: JsonText): boolean {
+function isComplete({ pieces }: Sequence): boolean {
   const first = pieceOf(pieces[0]!.text(), false).depthChange;
   return pieces.slice(1).reduce((depth, piece) => depth + piece.depthChange, first) === 0;
 }

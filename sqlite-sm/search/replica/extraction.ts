@@ -1,14 +1,17 @@
-// Copies from a key what its index needs. Unlike indexing, this cannot be paused.
+// Copies from a key what its index needs.
 
+import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import { unquoted } from '../base/document.js';
 import { SearchError } from '../base/errors.js';
 import { parseNumber } from '../base/numbers.js';
+import type { KeyFacts } from '../contents/document-table.js';
 import type { Extract } from '../contents/field-values.js';
 import { compileKeyFilter } from '../expressions/key-filter.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { isLanguage } from '../text/stems.js';
 import type { DocumentSource } from './document-source.js';
+import { LongRead } from './long-read.js';
 import type { StoredDocument } from './stored-document.js';
 
 /** Of the indexed values of one document. They bound the size of a segment. */
@@ -18,10 +21,13 @@ const valueBytes = 32;
 
 type Values = Pick<Extract, 'texts' | 'language' | 'score' | 'byteLength'>;
 
+export type Extracted = Extract | LongRead<Extract>;
+
 export class Extractor {
   readonly #source: DocumentSource;
   readonly #definition: IndexDefinition;
   readonly #filter: ReturnType<typeof compileKeyFilter>;
+  readonly #use = (document: StoredDocument): Values => this.#valuesOf(document);
 
   constructor(source: DocumentSource, definition: IndexDefinition) {
     this.#source = source;
@@ -30,18 +36,28 @@ export class Extractor {
   }
 
   /** Undefined as for `DocumentSource.read`. */
-  extract(key: Bytes, entry: number, timeMs: number): Extract | undefined {
-    let values: Values | undefined;
+  extract(key: Bytes, entry: number, timeMs: number): Extracted | undefined {
+    let values: Values | LongRead<Values> | undefined;
     try {
-      values = this.#source.read(key, entry, timeMs, (document) => this.#valuesOf(document));
+      values = this.#source.read(key, entry, timeMs, this.#use);
     } catch (error) {
       if (!(error instanceof SearchError)) throw error;
       values = this.#without(error);
     }
     if (values === undefined) return undefined;
-    const { id, version, slot, expiresMs } = this.#source.factsOf(key, entry);
-    const { texts, language, score, byteLength } = values;
-    return { key, id, version, slot, expiresMs, texts, language, score, byteLength };
+    const facts = this.#source.factsOf(key, entry);
+    if (!(values instanceof LongRead)) return extractOf(facts, values);
+    const { byteLength, run } = values;
+    return new LongRead(byteLength, () => this.#finish(facts, run()));
+  }
+
+  *#finish(facts: KeyFacts, reading: Work<Values>): Work<Extract> {
+    try {
+      return extractOf(facts, yield* reading);
+    } catch (error) {
+      if (!(error instanceof SearchError)) throw error;
+      return extractOf(facts, this.#without(error));
+    }
   }
 
   #without(texts: SearchError | undefined): Values {
@@ -73,6 +89,11 @@ export class Extractor {
       byteLength: byteLength + valueBytes * count,
     };
   }
+}
+
+function extractOf({ key, id, version, slot, expiresMs }: KeyFacts, values: Values): Extract {
+  const { texts, language, score, byteLength } = values;
+  return { key, id, version, slot, expiresMs, texts, language, score, byteLength };
 }
 
 /** Empty unless the document has it, and it may be a language or a number. */

@@ -30,6 +30,7 @@ import { Abort, type SearchHost } from './host.js';
 import type { Indexer } from './indexer.js';
 import { type Keep, KeptValues, type ValueKeeper } from './kept-values.js';
 import type { LocalIndexes } from './local-indexes.js';
+import { LongRead } from './long-read.js';
 
 export interface QueryEnvironment {
   readonly host: SearchHost;
@@ -252,6 +253,7 @@ export class GroupQuery {
       return (key) => {
         const value = values.get(key);
         assert(value !== undefined, 'An index has a document that its database does not have');
+        if (value instanceof LongRead) throw value;
         return value;
       };
     };

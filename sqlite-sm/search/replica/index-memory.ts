@@ -3,7 +3,7 @@
 // Writes are refused at `value-memory`, and indexing stops a little above it. So the writes that
 // were accepted last are still indexed, and a server that has filled up goes on answering searches.
 
-import type { Scheduler, Task } from '../base/scheduler.js';
+import { Mutex, type Scheduler, type Task } from '../base/scheduler.js';
 import type { SearchHost } from './host.js';
 
 const headroom = 1 / 16;
@@ -11,6 +11,8 @@ const unreportedBytesMax = 256 * 1024;
 const reservationWaitMs = 5;
 
 export class IndexMemory {
+  /** A paused read may hold tens of megabytes, so the indexers take turns. */
+  readonly longReads = new Mutex();
   /** For work in progress. Many indexers take turns, and each could otherwise pass the limit. */
   reservedBytes = 0;
   readonly #host: SearchHost;

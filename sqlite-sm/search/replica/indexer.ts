@@ -20,10 +20,11 @@ import type { Segment } from '../contents/segment.js';
 import type { ReplicaGraphs } from '../graph/replica-graphs.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import type { DocumentSource } from './document-source.js';
-import { Extractor } from './extraction.js';
+import { type Extracted, Extractor } from './extraction.js';
 import type { IndexMemory } from './index-memory.js';
 import { KeptValues, TooManyChanges, type ValueKeeper } from './kept-values.js';
 import { KeyScan, keysPerStep } from './key-scan.js';
+import { LongRead } from './long-read.js';
 import { SavedSegments } from './saved-segments.js';
 
 export interface IndexerOptions {
@@ -50,7 +51,7 @@ export interface IndexerOptions {
 interface Batch {
   /** Those that are not indexed yet. */
   readonly keys: Set<Bytes>;
-  readonly values: KeptValues<Extract>;
+  readonly values: KeptValues<Extracted>;
   readonly timeMs: number;
   /** Called with undefined if there will be no view. */
   readonly onViews: ((view: ContentsView | undefined) => void)[];
@@ -94,7 +95,7 @@ export class Indexer {
   /** Keys were left out because memory was full. */
   #lacksKeys = false;
   #isWorking = false;
-  /** A document is half written. */
+  /** A document is half read or half written. */
   #isPutting = false;
 
   constructor(
@@ -281,13 +282,14 @@ export class Indexer {
   }
 
   /** Undefined also while keys are left out. */
-  #extract(key: Bytes, timeMs: number): Extract | undefined {
+  #extract(key: Bytes, timeMs: number): Extracted | undefined {
     const entry = this.#lacksKeys ? -1 : this.source.find(key);
     return entry < 0 ? undefined : this.#extractor.extract(key, entry, timeMs);
   }
 
-  *#put(key: Bytes, extract: Extract | undefined): Task {
+  *#put(key: Bytes, extracted: Extracted | undefined): Task {
     assert(!this.#isPutting, 'Two tasks change an index');
+    const extract = extracted instanceof LongRead ? yield* this.#finish(extracted) : extracted;
     const { contents } = this;
     const { memory, onProgress } = this.#options;
     if (extract === undefined || memory.isFull) {
@@ -308,6 +310,14 @@ export class Indexer {
     this.doneCount++;
     onProgress();
     yield;
+  }
+
+  *#finish(read: LongRead<Extract>): Task<Extract> {
+    this.#isPutting = true;
+    const extract = yield* this.#options.memory.longReads.run(read.run());
+    if (this.#needsSpace) yield* this.#makeSpace();
+    this.#isPutting = false;
+    return extract;
   }
 
   /** Their queries have to be asked again. */

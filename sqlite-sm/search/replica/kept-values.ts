@@ -18,7 +18,10 @@ export interface Sized {
   readonly byteLength: number;
 }
 
-/** Returns a function that gives what `load` makes of a key of the view, as of the moment. */
+/**
+ * Returns a function that gives what `load` makes of a key of the view, as of the moment. For JSON
+ * documents, call that function through `loadWithPauses`.
+ */
 export type Keep = <Value extends Sized>(
   load: (document: StoredDocument) => Value,
 ) => (key: Bytes) => Value;

@@ -1,18 +1,14 @@
-// A hash or a JSON document in the keyspace, read within a budget of its own.
+// A document in the keyspace, read within a budget of its own. stored-json.ts has the JSON type.
 
 import type { Buffer } from 'node:buffer';
 import type { BulkWriter } from '../../../resp/internal.js';
 import type { Budget } from '../../base/budget.js';
 import type { Hash } from '../../types/hash/hash.js';
-import type { JsonText } from '../../types/json/json-text.js';
-import { select } from '../../types/json/path/select.js';
-import type { Step } from '../../types/json/path/syntax.js';
-import { openBracket } from '../../types/json/text/characters.js';
-import { Output } from '../../types/json/text/output.js';
-import { type Bytes, bufferOf } from '../base/bytes.js';
+import { loadedFieldsMax } from '../aggregate/limits.js';
+import type { Bytes } from '../base/bytes.js';
 import type { Document } from '../base/document.js';
 
-const valueSteps = 30;
+export const valueSteps = 30;
 
 export interface StoredDocument extends Document {
   /** As `read`, but an array stands for its elements. */
@@ -54,6 +50,7 @@ export class StoredHash implements StoredDocument {
   readAll(): readonly Bytes[] {
     const all: Bytes[] = [];
     this.#visit((bytes, start, valueStart, end) => {
+      if (all.length > 2 * loadedFieldsMax) return;
       all.push(
         bytes.toString('latin1', start, valueStart),
         bytes.toString('latin1', valueStart, end),
@@ -79,64 +76,5 @@ export class StoredHash implements StoredDocument {
       this.#budget.write(end - start);
       onField(bytes as Buffer, start, valueStart, end);
     });
-  }
-}
-
-const rootName = bufferOf('$');
-
-export class StoredJson implements StoredDocument {
-  readonly key: Bytes;
-  readonly isJson = true;
-  readonly #text: JsonText;
-  readonly #pathOf: (identifier: Bytes) => readonly Step[] | undefined;
-
-  constructor(
-    key: Bytes,
-    text: JsonText,
-    pathOf: (identifier: Bytes) => readonly Step[] | undefined,
-  ) {
-    this.key = key;
-    this.#text = text;
-    this.#pathOf = pathOf;
-  }
-
-  read(identifier: Bytes): readonly Bytes[] {
-    if (identifier === '$') return [this.#whole().toString('latin1')];
-    return this.#select(identifier).map(({ start }) => this.#slice(start));
-  }
-
-  readElements(identifier: Bytes): readonly Bytes[] {
-    const values: Bytes[] = [];
-    for (const { start } of this.#select(identifier)) {
-      if (this.#text.byteAt(start) !== openBracket) values.push(this.#slice(start));
-      else this.#text.walk(start, (_, from, end) => values.push(this.#slice(from, end)) > 0);
-    }
-    return values;
-  }
-
-  readAll(): readonly Bytes[] {
-    return ['$', this.#whole().toString('latin1')];
-  }
-
-  writeAll(writer: BulkWriter): void {
-    writer.add(rootName);
-    writer.add(this.#whole());
-  }
-
-  #whole(): Buffer {
-    const output = new Output(this.#text.budget);
-    this.#text.writeTo(output, 0, this.#text.length);
-    return output.written;
-  }
-
-  #select(identifier: Bytes): readonly { readonly start: number }[] {
-    const steps = this.#pathOf(identifier);
-    return steps === undefined ? [] : select(this.#text, steps);
-  }
-
-  #slice(start: number, end = this.#text.endOf(start)): Bytes {
-    this.#text.budget.spend(valueSteps);
-    this.#text.budget.write(end - start);
-    return this.#text.slice(start, end).toString('latin1');
   }
 }

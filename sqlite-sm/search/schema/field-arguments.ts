@@ -1,6 +1,7 @@
 // One field of a schema: `identifier [AS name] TYPE options`.
 
 import { Budget } from '../../base/budget.js';
+import { finish } from '../../base/work.js';
 import { JsonError } from '../../types/json/errors.js';
 import { checkPatterns, parseSearchPath } from '../../types/json/path/in-search.js';
 import { type Arguments, badArguments } from '../base/arguments.js';
@@ -77,7 +78,7 @@ export function readField(args: Arguments, keyType: KeyType): Field {
 export function checkIdentifier(identifier: Bytes, name: Bytes, keyType: KeyType): void {
   if (keyType !== 'JSON') return;
   try {
-    parseSearchPath(identifier, new Budget());
+    finish(parseSearchPath(identifier, new Budget()));
   } catch (error) {
     if (!(error instanceof JsonError)) throw error;
     throw new SearchError(`Invalid JSONPath '${shown(identifier)}' in attribute '${shown(name)}'`);

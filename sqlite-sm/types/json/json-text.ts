@@ -19,6 +19,9 @@ const skippedPieceSteps = 1;
 const floatSteps = 20;
 const viewSteps = 8;
 
+/** The work between two pauses of a search. */
+const pauseSteps = 20_000;
+
 /** `from` is the position of its name in an object, and otherwise `start`. False ends the walk. */
 export type OnChild = (from: number, start: number, end: number) => boolean | undefined;
 
@@ -38,6 +41,8 @@ export class JsonText {
   // How deep a scan is within its container, and how many commas of that it has passed.
   #depth = 0;
   #passed = 0;
+  /** What was left of the budget at the last pause. */
+  #stepsAtPause: number | undefined;
 
   /** A search passes no `prices`: with them, its indexes would lose large documents. */
   constructor(sequence: Sequence, budget: Budget, prices?: Prices) {
@@ -54,6 +59,15 @@ export class JsonText {
 
   get length(): number {
     return this.sequence.textLength;
+  }
+
+  /** True once after each `pauseSteps` of the budget. The caller then yields. */
+  isPauseDue(): boolean {
+    const { steps } = this.budget.left;
+    this.#stepsAtPause ??= steps;
+    if (steps >= this.#stepsAtPause - pauseSteps) return false;
+    this.#stepsAtPause = steps;
+    return true;
   }
 
   /** The document has changed. */
@@ -158,12 +172,22 @@ export class JsonText {
   walk(container: number, onChild: OnChild, first = container + 1): void {
     if (this.isEmpty(container)) return;
     const isObject = this.byteAt(container) === c.openBrace;
-    for (let from = first; ; ) {
+    for (let from = first; from >= 0; ) {
       const start = isObject ? this.endOfName(from) : from;
       const end = this.endOf(start);
-      if (onChild(from, start, end) === false || this.byteAt(end) !== c.comma) return;
-      from = end + 1;
+      if (onChild(from, start, end) === false) return;
+      from = this.nextChild(end);
     }
+  }
+
+  /** The position of its first element or member; -1 if there is none. */
+  firstChild(container: number): number {
+    return this.isEmpty(container) ? -1 : container + 1;
+  }
+
+  /** The position of the element or member after the one that ends here; -1 if there is none. */
+  nextChild(end: number): number {
+    return this.byteAt(end) === c.comma ? end + 1 : -1;
   }
 
   /** The position after the colon. */

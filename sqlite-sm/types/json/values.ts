@@ -1,6 +1,7 @@
 // What commands do with whole values: comparing them, and removing them from their containers.
 
 import { Buffer } from 'node:buffer';
+import { finish, type Work } from '../../base/work.js';
 import type { Edit } from './document.js';
 import type { JsonText } from './json-text.js';
 import * as c from './text/characters.js';
@@ -10,34 +11,57 @@ const sortedMemberSteps = 100;
 
 /** The text of a value with the members of all objects sorted, which is equal for equal values. */
 export function sortedText(text: JsonText, start: number): Buffer {
+  return finish(sortText(text, start));
+}
+
+/** As `sortedText`, with pauses. */
+export function* sortText(text: JsonText, start: number): Work<Buffer> {
   const output = new Output(text.budget);
-  writeSorted(output, text, start, text.endOf(start));
+  yield* writeSorted(output, text, start, text.endOf(start));
   return output.written;
 }
 
-function writeSorted(output: Output, text: JsonText, start: number, end: number): void {
+function* writeSorted(output: Output, text: JsonText, start: number, end: number): Work {
+  if (text.isPauseDue()) yield;
   const first = text.byteAt(start);
   if (!c.isOpening(first)) return text.writeTo(output, start, end);
-  let count = 0;
-  const write = (from: number, valueStart: number, valueEnd: number): undefined => {
-    if (count++ > 0) output.addByte(c.comma);
-    text.writeTo(output, from, valueStart);
-    writeSorted(output, text, valueStart, valueEnd);
-  };
   output.addByte(first);
-  if (first === c.openBracket) text.walk(start, write);
-  else {
-    const members: (readonly [name: Buffer, from: number, start: number, end: number])[] = [];
-    text.walk(start, (from, valueStart, valueEnd) => {
-      text.budget.spend(sortedMemberSteps);
-      text.budget.copy(0, 2);
-      members.push([text.slice(from, valueStart), from, valueStart, valueEnd]);
-      return true;
-    });
-    members.sort(([a], [b]) => Buffer.compare(a, b));
-    for (const [, from, valueStart, valueEnd] of members) write(from, valueStart, valueEnd);
+  if (first === c.openBracket) {
+    for (let from = text.firstChild(start); from >= 0; ) {
+      const to = text.endOf(from);
+      if (from > start + 1) output.addByte(c.comma);
+      yield* writeSorted(output, text, from, to);
+      from = text.nextChild(to);
+    }
+  } else if (!text.isEmpty(start)) {
+    const members = yield* sortedMembers(text, start);
+    for (const member of members) {
+      if (member !== members[0]) output.addByte(c.comma);
+      text.writeTo(output, member.from, member.start);
+      yield* writeSorted(output, text, member.start, member.to);
+    }
   }
   output.addByte(text.byteAt(end - 1));
+}
+
+interface Member extends Child {
+  /** One character for each byte, because strings are compared much faster than buffers. */
+  readonly name: string;
+  readonly start: number;
+}
+
+function* sortedMembers(text: JsonText, object: number): Work<Member[]> {
+  const members: Member[] = [];
+  for (let from = text.firstChild(object); from >= 0; ) {
+    const start = text.endOfName(from);
+    const to = text.endOf(start);
+    text.budget.spend(sortedMemberSteps);
+    text.budget.copy(0, 2);
+    members.push({ name: text.slice(from, start).toString('latin1'), from, start, to });
+    if (text.isPauseDue()) yield;
+    from = text.nextChild(to);
+  }
+  return members.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 /** An element, or a member with its name. */

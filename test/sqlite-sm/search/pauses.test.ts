@@ -35,6 +35,21 @@ describe('Stemming and case folding', () => {
     });
   }
 
+  for (const [name, query, value] of [
+    ['tags', `@g:{${new Array(40).fill('$p').join('|')}}`, 'Σ'.repeat(2048)],
+    ['a phrase', '"$p"', texts(200, 'Σ'.repeat(500)).join(' ')],
+  ] as const) {
+    it(`pause within the parameters of ${name}`, () => {
+      const harness = open({ yieldsMax: 0 });
+      harness.create('i', 'SCHEMA t TEXT g TAG');
+      harness.settle();
+      const rest = ['PARAMS', '2', 'p', Buffer.from(value), 'DIALECT', '2'];
+      const asked = harness.ask(['FT.EXPLAIN', 'i', query, ...rest]);
+      assert(countPauses(harness) >= 40);
+      assert.doesNotMatch(String(asked.reply ?? '-'), /^-/);
+    });
+  }
+
   for (const [name, type, value] of [
     ['long word', 'TEXT', words.join(' ')],
     ['long word of an array', 'TEXT', words],

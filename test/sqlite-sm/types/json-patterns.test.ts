@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { recordLimits } from '../../../sqlite-sm/base/budget.js';
+import { finish } from '../../../sqlite-sm/base/work.js';
 import { findCommand, raiseVersionArgs, versionOfCommand } from '../../../sqlite-sm/index.js';
 import { costOf } from '../../../sqlite-sm/types/json/regex/cost.js';
 import { Matcher } from '../../../sqlite-sm/types/json/regex/matcher.js';
@@ -133,7 +134,7 @@ describe('Regular expressions in JSON paths', () => {
         for (let tries = 0; tries < 8; tries++) {
           const text = join([...`aaabk1 -]\n😀${isUnicode ? '' : 'éÉ'}`], 6);
           assert.equal(
-            matcher.test(text, () => {}),
+            finish(matcher.test(text, () => {})),
             expected.test(text),
             `${source} on ${text}`,
           );

@@ -1,7 +1,8 @@
 // The comparisons in filters. Values of different types are unequal, and have no order.
 
+import type { Work } from '../../../base/work.js';
 import type { JsonText } from '../json-text.js';
-import { sortedText } from '../values.js';
+import { sortText } from '../values.js';
 import type { Operator } from './syntax.js';
 
 export interface Operand {
@@ -9,11 +10,8 @@ export interface Operand {
   readonly start: number;
 }
 
-export function compare(left: Operand, operator: Exclude<Operator, '=~'>, right: Operand): boolean {
-  // A literal has a text of its own, without that price.
-  const steps = Math.max(left.text.comparisonSteps, right.text.comparisonSteps);
-  if (steps > 0) left.text.budget.spend(steps);
-  const order = orderOf(left, right);
+/** `order` is a result of `orderOf` or `orderOfContainers`. */
+export function isInOrder(order: number, operator: Exclude<Operator, '=~'>): boolean {
   switch (operator) {
     case '==':
       return order === 0;
@@ -30,8 +28,11 @@ export function compare(left: Operand, operator: Exclude<Operator, '=~'>, right:
   }
 }
 
-/** NaN: they are unequal, and neither comes first. */
-function orderOf(a: Operand, b: Operand): number {
+/** NaN: they are unequal, and neither comes first. Undefined: `orderOfContainers` has to tell. */
+export function orderOf(a: Operand, b: Operand): number | undefined {
+  // A literal has a text of its own, without that price.
+  const steps = Math.max(a.text.comparisonSteps, b.text.comparisonSteps);
+  if (steps > 0) a.text.budget.spend(steps);
   const kind = a.text.kindAt(a.start);
   if (kind !== b.text.kindAt(b.start)) return Number.NaN;
   switch (kind) {
@@ -43,9 +44,14 @@ function orderOf(a: Operand, b: Operand): number {
       return a.text.stringAt(a.start).compare(b.text.stringAt(b.start));
     case 'array':
     case 'object':
-      return sortedText(a.text, a.start).equals(sortedText(b.text, b.start)) ? 0 : Number.NaN;
+      return undefined;
     default:
       // `false` comes before `true`.
       return a.text.byteAt(a.start) - b.text.byteAt(b.start);
   }
+}
+
+export function* orderOfContainers(a: Operand, b: Operand): Work<number> {
+  const left = yield* sortText(a.text, a.start);
+  return left.equals(yield* sortText(b.text, b.start)) ? 0 : Number.NaN;
 }

@@ -2,8 +2,9 @@
 
 import { Buffer } from 'node:buffer';
 import { Budget } from '../../../base/budget.js';
+import { finish, type Work } from '../../../base/work.js';
 import { Patterns } from '../regex/patterns.js';
-import { parsePath } from './parser.js';
+import { parsePathWithPauses } from './parser.js';
 import { type Path, patternsOf } from './syntax.js';
 
 /**
@@ -15,10 +16,14 @@ export function searchPatternStepsMax({ features }: Budget): number {
 }
 
 /** Throws `JsonError`. Commands take `$name` for a member whose name begins with `$`. */
-export function parseSearchPath(identifier: string, budget: Budget, patterns?: Patterns): Path {
+export function parseSearchPath(
+  identifier: string,
+  budget: Budget,
+  patterns?: Patterns,
+): Work<Path> {
   const lacksDot = budget.features.correctedPaths && /^\$[^.[]/.test(identifier);
   const text = lacksDot ? `$.${identifier.slice(1)}` : identifier;
-  return parsePath(Buffer.from(text, 'latin1'), budget, patterns);
+  return parsePathWithPauses(Buffer.from(text, 'latin1'), budget, patterns);
 }
 
 /** Throws `PatternTooLargeError` if no document could be read with these valid paths. */
@@ -26,7 +31,7 @@ export function checkPatterns(identifiers: readonly string[]): void {
   const budget = new Budget();
   const patterns = new Patterns(budget, searchPatternStepsMax(budget));
   for (const identifier of identifiers.filter((each) => each.includes('=~'))) {
-    for (const source of patternsOf(parseSearchPath(identifier, budget))) {
+    for (const source of patternsOf(finish(parseSearchPath(identifier, budget)))) {
       if (source !== undefined) patterns.admit(source);
     }
   }

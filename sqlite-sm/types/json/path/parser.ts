@@ -3,6 +3,7 @@
 
 import { Buffer, isUtf8 } from 'node:buffer';
 import type { Budget } from '../../../base/budget.js';
+import { finish, type Work } from '../../../base/work.js';
 import { depthMax, JsonError, tooDeepText } from '../errors.js';
 import { JsonText } from '../json-text.js';
 import { Patterns } from '../regex/patterns.js';
@@ -17,6 +18,8 @@ const dollarPath: Path = { steps: [], isLegacy: false, shown: '$' };
 export const pathBytesMax = 64 * 1024;
 const shownLengthMax = 200;
 const byteSteps = 15;
+/** So many characters are parsed between two pauses. */
+const pauseLength = 512;
 
 const bareName = /[\w\-+~$#:/^`\\@%\u0080-\uffff]+/y;
 /** `@.a+1` and `@.a+@.b` are sums in Redis 8.10, and must not silently select nothing. */
@@ -27,8 +30,21 @@ const literal = /-?\d+(?:\.\d+)?(?:[eE][-+]?\d+)?|true|false|null/y;
 
 /** Throws `JsonError`. The paths of one command share their `patterns`. */
 export function parsePath(bytes: Buffer, budget: Budget, patterns?: Patterns): Path {
-  if (bytes.length === 1 && bytes[0] === 0x24) return dollarPath;
-  if (bytes.length === 1 && bytes[0] === 0x2e) return rootPath;
+  return rootOf(bytes) ?? finish(parsePathWithPauses(bytes, budget, patterns));
+}
+
+function rootOf(bytes: Buffer): Path | undefined {
+  if (bytes.length !== 1) return undefined;
+  return bytes[0] === 0x24 ? dollarPath : bytes[0] === 0x2e ? rootPath : undefined;
+}
+
+export function* parsePathWithPauses(
+  bytes: Buffer,
+  budget: Budget,
+  patterns?: Patterns,
+): Work<Path> {
+  const root = rootOf(bytes);
+  if (root !== undefined) return root;
   if (bytes.length > pathBytesMax) throw new JsonError('ERR a path can have at most 64 KiB');
   if (!isUtf8(bytes)) throw new JsonError('ERR the path is not valid UTF-8');
   budget.spend(byteSteps * bytes.length);
@@ -37,7 +53,10 @@ export function parsePath(bytes: Buffer, budget: Budget, patterns?: Patterns): P
   const isLegacy = !/^\$[.[]/.test(given);
   const text = isLegacy ? `${given.startsWith('.') ? '$' : '$.'}${given}` : given;
   const shown = text.length > shownLengthMax ? `${text.slice(0, shownLengthMax)}...` : text;
-  return { steps: new Parser(text, shown, budget, patterns).parse(), isLegacy, shown };
+  const parser = new Parser(text, shown, budget, patterns);
+  const steps = yield* parser.steps();
+  parser.expectEnd();
+  return { steps, isLegacy, shown };
 }
 
 class Parser {
@@ -48,6 +67,7 @@ class Parser {
   /** After the `$`. */
   #at = 1;
   #depth = 0;
+  #pauseAt = pauseLength;
 
   constructor(text: string, shown: string, budget: Budget, patterns: Patterns | undefined) {
     this.#text = text;
@@ -56,20 +76,21 @@ class Parser {
     this.#patterns = patterns;
   }
 
-  parse(): Step[] {
-    const steps = this.#steps();
+  expectEnd(): void {
     if (this.#at < this.#text.length) throw this.#error('`.` or `[`');
-    return steps;
   }
 
-  #steps(): Step[] {
+  *steps(): Work<Step[]> {
     const steps: Step[] = [];
     for (;;) {
+      if (this.#isPauseDue()) yield;
       const isDescent = this.#take('..');
       const hasDot = isDescent || this.#take('.');
       if (isDescent) steps.push({ kind: 'descent' });
-      if (this.#take('[')) steps.push(this.#inBrackets());
-      else if (!hasDot) return steps;
+      if (this.#take('[')) {
+        steps.push(yield* this.#selector());
+        if (!this.#take(']')) throw this.#error('`]`');
+      } else if (!hasDot) return steps;
       else if (this.#take('*')) steps.push({ kind: 'wildcard' });
       else steps.push({ kind: 'names', names: [nameToken(this.#bareName())] });
     }
@@ -80,17 +101,11 @@ class Parser {
     return this.#expect(this.#depth === 0 ? bareName : bareNameInFilter, 'a name');
   }
 
-  #inBrackets(): Step {
-    const step = this.#selector();
-    if (!this.#take(']')) throw this.#error('`]`');
-    return step;
-  }
-
-  #selector(): Step {
+  *#selector(): Work<Step> {
     if (this.#take('*')) return { kind: 'wildcard' };
-    if (this.#take('?')) return { kind: 'filter', condition: this.#or() };
+    if (this.#take('?')) return { kind: 'filter', condition: yield* this.#or() };
     if (this.#isAtString()) {
-      return { kind: 'names', names: this.#list(',', () => nameToken(this.#string())) };
+      return { kind: 'names', names: yield* this.#list(() => nameToken(this.#string())) };
     }
     const start = this.#at;
     const first = this.#match(integer);
@@ -103,38 +118,45 @@ class Parser {
     this.#at = start;
     return {
       kind: 'indexes',
-      indexes: this.#list(',', () => Number(this.#expect(integer, 'an index'))),
+      indexes: yield* this.#list(() => Number(this.#expect(integer, 'an index'))),
     };
   }
 
   // ---------------------------------------------------------------------------- filters
 
-  #or(): Condition {
+  *#or(): Work<Condition> {
     if (++this.#depth > depthMax) throw new JsonError(tooDeepText);
-    const and = (): Condition => ({ kind: 'and', parts: this.#list('&&', () => this.#test()) });
-    const parts = this.#list('||', and);
+    const parts: Condition[] = [];
+    do {
+      const tests: Condition[] = [];
+      do {
+        tests.push(yield* this.#test());
+        if (this.#isPauseDue()) yield;
+      } while (this.#take('&&'));
+      parts.push({ kind: 'and', parts: tests });
+    } while (this.#take('||'));
     this.#depth--;
     return { kind: 'or', parts };
   }
 
-  #test(): Condition {
+  *#test(): Work<Condition> {
     if (this.#take('(')) {
-      const condition = this.#or();
+      const condition = yield* this.#or();
       if (!this.#take(')')) throw this.#error('a comparison, `&&`, `||` or `)`');
       return condition;
     }
-    const left = this.#term();
+    const left = yield* this.#term();
     const operator = operators.find((each) => this.#take(each));
     if (operator === undefined) return { kind: 'exists', term: left };
-    const right = this.#term();
+    const right = yield* this.#term();
     if (operator !== '=~') return { kind: 'comparison', operator, left, right };
     this.#patterns ??= new Patterns(this.#budget);
     return { kind: 'match', left, right, patterns: this.#patterns };
   }
 
-  #term(): Term {
-    if (this.#take('@')) return { kind: 'current', steps: this.#steps() };
-    if (this.#take('$')) return { kind: 'root', steps: this.#steps() };
+  *#term(): Work<Term> {
+    if (this.#take('@')) return { kind: 'current', steps: yield* this.steps() };
+    if (this.#take('$')) return { kind: 'root', steps: yield* this.steps() };
     const json = this.#isAtString()
       ? JSON.stringify(this.#string())
       : this.#expect(literal, '`@`, `$` or a literal');
@@ -144,9 +166,18 @@ class Parser {
 
   // ---------------------------------------------------------------------------- tokens
 
-  #list<Item>(separator: string, readItem: () => Item): Item[] {
+  #isPauseDue(): boolean {
+    if (this.#at < this.#pauseAt) return false;
+    this.#pauseAt = this.#at + pauseLength;
+    return true;
+  }
+
+  *#list<Item>(readItem: () => Item): Work<Item[]> {
     const items = [readItem()];
-    while (this.#take(separator)) items.push(readItem());
+    while (this.#take(',')) {
+      items.push(readItem());
+      if (this.#isPauseDue()) yield;
+    }
     return items;
   }
 

@@ -1,6 +1,7 @@
 // Runs a compiled regular expression by Thompson's simulation, which follows all alternatives at
-// once and never backtracks. Unlike the matchers of RE2JS, it can be stopped after any character.
+// once and never backtracks. Unlike the matchers of RE2JS, it can be paused after any character.
 
+import type { Work } from '../../../base/work.js';
 import { type Instruction, isWordCharacter, type Program } from './program.js';
 
 // The codes of RE2JS. Operations from `rune` on consume a character.
@@ -23,6 +24,8 @@ const instructionSteps = 3;
 /** An assertion, a large class or a letter of either case needs a lookup in a table. */
 const lookupSteps = 12;
 
+const pauseSteps = 20_000;
+
 function stepsOf({ op, runes: { length } }: Instruction): number {
   const hasLookup = op === ops.assertion || (op === ops.rune && (length === 1 || length > 8));
   return hasLookup ? lookupSteps : instructionSteps;
@@ -30,6 +33,14 @@ function stepsOf({ op, runes: { length } }: Instruction): number {
 
 /** Called before each character is compared. It may throw. */
 export type OnWork = (steps: number) => void;
+
+/** Where a test goes on after a pause. */
+interface Progress {
+  readonly at: number;
+  readonly previous: number;
+  /** A copy, because other tests use the same matcher meanwhile. */
+  readonly pending: Int32Array;
+}
 
 export class Matcher {
   readonly #instructions: readonly Instruction[];
@@ -64,13 +75,22 @@ export class Matcher {
   }
 
   /** Whether a part of the text matches. */
-  test(text: string, onWork: OnWork): boolean {
+  *test(text: string, onWork: OnWork): Work<boolean> {
+    let outcome = this.#run(text, onWork, undefined);
+    for (; typeof outcome !== 'boolean'; outcome = this.#run(text, onWork, outcome)) yield;
+    return outcome;
+  }
+
+  #run(text: string, onWork: OnWork, from: Progress | undefined): boolean | Progress {
     const instructions = this.#instructions;
     const reachedAt = this.#reachedAt;
     const pending = this.#pending;
     const waiting = this.#waiting;
-    let pendingCount = 0;
-    for (let at = 0, previous = none; ; at += previous > 0xffff ? 2 : 1) {
+    if (from !== undefined) pending.set(from.pending);
+    let pendingCount = from?.pending.length ?? 0;
+    let previous = from?.previous ?? none;
+    for (let at = from?.at ?? 0, totalSteps = 0; ; at += previous > 0xffff ? 2 : 1) {
+      if (totalSteps > pauseSteps) return { at, previous, pending: pending.slice(0, pendingCount) };
       const next = at < text.length ? text.codePointAt(at)! : none;
       const position = ++this.#position;
       if (at === 0 || !this.#isAnchored) pending[pendingCount++] = this.#start;
@@ -96,6 +116,7 @@ export class Matcher {
         }
       }
       onWork(steps);
+      totalSteps += steps;
       if (isMatch || next === none) return isMatch;
       while (waitingCount > 0) {
         const instruction = instructions[waiting[--waitingCount]!]!;

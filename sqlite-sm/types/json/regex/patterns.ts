@@ -3,10 +3,11 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Budget } from '../../../base/budget.js';
+import type { Work } from '../../../base/work.js';
 import { JsonError } from '../errors.js';
 import { costOf, type PatternCost, releasedCostOf } from './cost.js';
 import { Matcher } from './matcher.js';
-import { compile } from './program.js';
+import { compile, loadLibrary } from './program.js';
 
 const patternBytesMax = 1024;
 const instructionsMax = 100_000;
@@ -26,6 +27,10 @@ class Pattern {
     this.source = source;
     this.cost = costOf(source, hasUnicodeClasses);
     this.hasUnicodeClasses = hasUnicodeClasses;
+  }
+
+  get isCompiled(): boolean {
+    return this.#compiled !== undefined;
   }
 
   /** Undefined: the pattern is invalid. */
@@ -102,18 +107,25 @@ export class Patterns {
   }
 
   /** Whether a part of the subject matches. An invalid pattern matches nothing. */
-  test(source: Buffer, readSubject: () => Buffer): boolean {
+  *test(source: Buffer, readSubject: () => Buffer): Work<boolean> {
     const budget = this.#budget;
     const { pricedPatterns } = budget.features;
     const pattern = this.#admit(textOf(source));
+    // Compiling cannot be paused, so it gets a step of its own.
+    const isNew = !pattern.isCompiled;
+    if (isNew) {
+      loadLibrary();
+      yield;
+    }
     const matcher = pricedPatterns ? pattern.compile() : this.#compileAsReleased(pattern);
+    if (isNew) yield;
     if (matcher === undefined) {
       budget.spendFor('invalidPatternTest', 1);
       return false;
     }
     const subject = readSubject();
     budget.spend(testSteps + (pricedPatterns ? 0 : subject.length * matcher.instructionCount));
-    return matcher.test(subject.toString(), (steps) => {
+    return yield* matcher.test(subject.toString(), (steps) => {
       if (pricedPatterns) budget.spend(steps);
       else budget.noteWork(steps);
     });

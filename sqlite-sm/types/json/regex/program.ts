@@ -22,7 +22,7 @@ export interface Program {
 }
 
 /** Loaded at its first use, because that takes ten milliseconds. */
-const loadLibrary = lazyPackage<typeof import('re2js')>('re2js', 'RE2JS');
+export const loadLibrary = lazyPackage<typeof import('re2js')>('re2js', 'RE2JS');
 
 /** Undefined: the pattern is invalid. This cannot be interrupted, so pay `costOf` first. */
 export function compile(source: string, hasUnicodeClasses: boolean): Program | undefined {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import {
   awaited,
   type Guard,
+  Mutex,
   Scheduler,
   Signal,
   type Task,
@@ -70,6 +71,28 @@ describe('A scheduler', () => {
   it('lets short tasks begin at once until they have used up the slice', () => {
     for (const name of ['a', 'b', 'c']) start(steps(name, 1));
     assert.deepEqual([seen(), turn()], ['a a! b', 'b! c c!']);
+  });
+
+  it('leaves some turns to others after a long step', () => {
+    function* slow(): Task<string> {
+      nowMs += 20;
+      yield;
+      return yield* steps('a', 3);
+    }
+    start(slow());
+    assert.deepEqual(Array.from({ length: 6 }, turn), ['', '', '', '', 'a a', 'a a!']);
+  });
+
+  it('runs the tasks of a mutex in their order, also if one is ended while it waits', () => {
+    const [mutex, signal] = [new Mutex(), new Signal()];
+    const errors: Error[] = [];
+    start(mutex.run(sleeper(signal)));
+    start(mutex.run(steps('a', 0)), () => errors.pop());
+    for (const name of ['b', 'c']) start(mutex.run(steps(name, 0)));
+    errors.push(new Error('late'));
+    timers.fire();
+    signal.wakeAll();
+    assert.equal(seen(), 'Error: late finally woken b! c!');
   });
 
   it('does not run a task inside another one', () => {
