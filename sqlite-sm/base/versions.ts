@@ -227,8 +227,8 @@ const priceVersions = {
   sortedSetCombination: [16, 3000],
   /** The fixed work of a geographic search, which computes the cells of its area. */
   searchedArea: [16, 5000],
-  /** In passes over a hash that may be packed: a lookup, if some of its fields expire. */
-  timedFieldPasses: [16, 6],
+  /** In passes over a hash that may be packed: reading the times at which its fields expire. */
+  timedFieldPasses: [16, 8],
   /** Each byte of both strings of LCS, whose table has rows even if one string is empty. */
   subsequenceByte: [16, 1],
   /** Each key after the first of a command that a script calls. */
@@ -249,6 +249,18 @@ const priceVersions = {
   scannedVector: [16, 200],
   /** A FILTER of VSIM that exceeds its limit for one element. */
   abortedFilter: [16, 1_000_000],
+  /** Each sub-filter of a Bloom filter that DUMP writes, and each further 64 KiB of it. */
+  dumpedSubFilter: [16, 250],
+  /** Each byte of attributes that a FILTER of VSIM reads in a script or a transaction. */
+  filteredAttributeByte: [16, 1.5],
+  /** Each member or array element that a command looks up in a JSON document. */
+  jsonLookup: [16, 25],
+  /** Each element of a vector set that DUMP links, in addition to the price of all versions. */
+  linkedVector: [16, 8000],
+  /** Each step by which the regular expression of a command exceeds the cost of a usual one. */
+  largePatternStep: [16, 2],
+  /** Each register of a union of HyperLogLogs, which is read once more for the result. */
+  mergedRegister: [16, 0.5],
 } as const satisfies Record<string, readonly [number, number]>;
 
 export type Prices = { readonly [Price in keyof typeof priceVersions]: number };

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { recordLimits } from '../../sqlite-sm/base/budget.js';
 import { raiseVersionArgs } from '../../sqlite-sm/index.js';
+import { PackedElements } from '../../sqlite-sm/keyspace/containers/packed-elements.js';
 import { sealPayload } from '../../sqlite-sm/rdb/footer.js';
 import { type Argument, useMachine } from './machine-fixture.js';
 
@@ -74,6 +75,40 @@ describe('Expensive calls', () => {
       loop(250, "redis.call('HSET', 'k', 'f', i)"),
       loop(500, "redis.call('HSETEX', 'k', 'EX', 1000, 'FIELDS', 1, i, i)"),
     ],
+    'counting fields that expire': [
+      loop(300, "redis.call('HLEN', 'k')"),
+      loop(500, "redis.call('HSETEX', 'k', 'EX', 1000, 'FIELDS', 1, i, i)"),
+    ],
+    'DUMP of a long Bloom chain': [
+      loop(40, "redis.call('DUMP', 'k')"),
+      `redis.call('BF.RESERVE', 'k', 1e-9, 3, 'EXPANSION', 1)
+       ${loop(300, "redis.call('BF.ADD', 'k', i)")}`,
+    ],
+    'DUMP of a vector set': [
+      "redis.call('DUMP', 'k')",
+      loop(100, "redis.call('VADD', 'k', 'VALUES', 2, 1, i, i)"),
+    ],
+    'attributes that a FILTER skips': [
+      loop(8, "redis.call('VSIM', 'k', 'ELE', 'e', 'FILTER', '.b')"),
+      `redis.call('VADD', 'k', 'VALUES', 1, 1, 'e', 'SETATTR', '{"a":' .. ('['):rep(100000))`,
+    ],
+    'repeated names in a JSON path': [
+      `redis.call('JSON.RESP', 'k', '$' .. ('[' .. ('"a",'):rep(170) .. '"a"]'):rep(2) .. '.b')`,
+      `redis.call('JSON.SET', 'k', '$', '{"a":{"a":1}}')`,
+    ],
+    'repeated indexes in a JSON path': [
+      `redis.call('JSON.RESP', 'k', '$' .. ('[' .. ('0,'):rep(190) .. '0]'):rep(2) .. '.b')`,
+      "redis.call('JSON.SET', 'k', '$', '[[1]]')",
+    ],
+    'compiling a large regular expression': [
+      `redis.call('JSON.DEL', 'k', '$[?(@=~"(?:a.){450}(?:b.){450}")]')`,
+      `redis.call('JSON.SET', 'k', '$', '["a"]')`,
+    ],
+    'matching a large regular expression': [
+      `redis.call('JSON.DEL', 'k', '$[?(@=~"a{100}!")]')`,
+      `redis.call('JSON.SET', 'k', '$', '["' .. ('a'):rep(2000) .. '"]')`,
+    ],
+    PFMERGE: [loop(80, "redis.call('PFMERGE', i)")],
     'LCS with an empty string': [
       loop(20, "redis.call('LCS', 'k', 'missing')"),
       "redis.call('SETRANGE', 'k', 80000, 'x')",
@@ -100,6 +135,33 @@ describe('Expensive calls', () => {
     head.writeUInt32BE(1 + 264 * repeats, 8);
     const payload = sealPayload(Buffer.concat([head, compressed]), 10);
     checkPrice(['function|restore', 'RESTORE', payload], '', /Missing library metadata/);
+  });
+});
+
+describe('A search among packed elements', () => {
+  const harness = useMachine();
+  beforeEach(() => harness().raiseVersion());
+  afterEach(() => mock.restoreAll());
+
+  it('does not move the cursor to the elements that it passes', () => {
+    harness().run('SADD', 'k', ...Array.from({ length: 400 }, (_, at) => `m${at}`));
+    const moves = mock.method(PackedElements.prototype, 'next').mock;
+    assert.equal(harness().run('SREM', 'k', 'm400', 'm399', 'm200'), 2);
+    assert(moves.callCount() > 0 && moves.callCount() < 10, `${moves.callCount()} moves`);
+  });
+
+  it('tells names apart that differ in any one byte', () => {
+    for (const length of [1, 5, 64, 65, 128]) {
+      const names = [length - 1, 0, length >> 1].map((at, i) =>
+        `${'-'.repeat(at)}${i}`.padEnd(length, '-'),
+      );
+      names.push('');
+      assert.equal(harness().run('HSET', `${length}`, ...names.flatMap((name) => [name, name])), 4);
+      assert.deepEqual(harness().run('HMGET', `${length}`, '-'.repeat(length), ...names), [
+        null,
+        ...names,
+      ]);
+    }
   });
 });
 

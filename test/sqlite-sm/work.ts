@@ -8,6 +8,7 @@ import { combinations } from '../../sqlite-sm/types/string/bits.js';
 import { Sketch } from '../../sqlite-sm/types/string/hyperloglog/sketch.js';
 
 type Functions = Record<string, (...args: unknown[]) => unknown>;
+type StepsOf = (given: unknown, target: unknown) => number;
 
 /** As many bytes are a step as a look at an element is. */
 const stepBytes = 64;
@@ -22,8 +23,9 @@ const ofWords = (given: unknown): number => ofBytes(4 * (given as Int32Array).le
 const ofValue = (): number => 100;
 
 /** What looks at an element, copies bytes or combines strings, and how many steps that is. */
-const steps: readonly (readonly [object, string, (given: unknown) => number])[] = [
+const steps: readonly (readonly [object, string, StepsOf])[] = [
   [PackedElements.prototype, 'next', one],
+  [PackedElements.prototype, 'find', (_, elements) => (elements as PackedElements).count],
   [ElementStore.prototype, 'isNamed', one],
   [ElementStore.prototype, 'numberOf', one],
   [Buffer, 'from', ofBytes],
@@ -42,7 +44,8 @@ export function countSteps(run: () => void): number {
     const functions = owner as Functions;
     const before = functions[name]!;
     functions[name] = function (this: unknown, ...args: unknown[]): unknown {
-      count += stepsOf(args[0]);
+      const added = stepsOf(args[0], this);
+      count += added;
       return before.apply(this, args);
     };
     replaced.push(() => {

@@ -25,6 +25,8 @@ export interface PackedLayout {
 }
 
 const detailBytes = 8;
+/** Longer names are compared by native code. */
+const loopedBytesMax = 64;
 /**
  * Redis packs up to 128 elements of 64 bytes. Beyond these an index is quicker than a search.
  * Prices depend on both limits, so changing one needs a new apply version.
@@ -44,6 +46,8 @@ export class PackedElements {
   #walked = 0;
   /** Known once the cursor has been after the last element. */
   #count: number | undefined;
+  /** Kept until the next change, because a command asks for them several times. */
+  #details: readonly number[] | undefined;
   /** The offsets of the element at the cursor and of the next one. */
   #at: number;
   #nextAt: number;
@@ -110,19 +114,10 @@ export class PackedElements {
       number += (byte & 127) * scale;
     }
     this.number = number;
-    let nameLength = bytes[at++] as number;
-    if (nameLength > 127) {
-      nameLength = readLength(bytes, at - 1);
-      at = lengthEnd;
-    }
-    let valueLength = 0;
-    if (hasValues) {
-      valueLength = bytes[at++] as number;
-      if (valueLength > 127) {
-        valueLength = readLength(bytes, at - 1);
-        at = lengthEnd;
-      }
-    }
+    const nameLength = lengthAt(bytes, at);
+    at += sizeOfLength(nameLength);
+    const valueLength = hasValues ? lengthAt(bytes, at) : 0;
+    if (hasValues) at += sizeOfLength(valueLength);
     if (this.#hasDetail) at += detailBytes;
     this.nameStart = at;
     this.nameLength = nameLength;
@@ -138,12 +133,34 @@ export class PackedElements {
    * then after the last one.
    */
   find(name: Uint8Array): boolean {
-    const { bytes } = this.#data;
-    this.rewind();
-    while (this.next()) {
-      if (this.nameLength === name.length && isSameName(name, bytes, this.nameStart)) return true;
+    const { bytes, start, end } = this.#data;
+    const { hasValues } = this.#layout;
+    const { length } = name;
+    // Names often share a prefix or a suffix, so the byte that differed last is compared first.
+    let probeAt = Math.max(0, length - 1);
+    let isFound = false;
+    let elementAt = start;
+    let passed = 0;
+    // This is several times as fast as moving the cursor to each element.
+    for (let at = start; at < end && !isFound; passed++) {
+      elementAt = at;
+      const detailLength = (bytes[at]! & 1) * detailBytes;
+      while (bytes[at++]! > 127);
+      const nameLength = lengthAt(bytes, at);
+      at += sizeOfLength(nameLength);
+      const valueLength = hasValues ? lengthAt(bytes, at) : 0;
+      at += detailLength + (hasValues ? sizeOfLength(valueLength) : 0);
+      if (nameLength === length && (length === 0 || bytes[at + probeAt] === name[probeAt])) {
+        probeAt = lastDifference(name, bytes, at);
+        isFound = probeAt < 0;
+      }
+      at += nameLength + valueLength;
     }
-    return false;
+    this.rewind();
+    this.#nextAt = elementAt;
+    this.#walked = Math.max(0, passed - 1);
+    this.next();
+    return isFound || this.next();
   }
 
   get detail(): number | undefined {
@@ -191,30 +208,30 @@ export class PackedElements {
   // --------------------------------------------------------------------- as NamedElements has them
 
   get firstDetail(): number | undefined {
-    let first: number | undefined;
-    for (this.rewind(); this.next(); ) {
-      const { detail } = this;
-      if (detail !== undefined && (first === undefined || detail < first)) first = detail;
-    }
-    return first;
+    const details = this.#readDetails();
+    return details.length === 0 ? undefined : details.reduce((a, b) => (b < a ? b : a));
   }
 
   get lastDetail(): number | undefined {
-    let last: number | undefined;
-    for (this.rewind(); this.next(); ) {
-      const { detail } = this;
-      if (detail === undefined) return undefined;
-      if (last === undefined || detail > last) last = detail;
-    }
-    return last;
+    const details = this.#readDetails();
+    if (details.length === 0 || details.length < this.count) return undefined;
+    return details.reduce((a, b) => (b > a ? b : a));
   }
 
   countBefore(isBefore: (detail: number) => boolean): number {
-    let count = 0;
+    return this.#readDetails().reduce((count, detail) => (isBefore(detail) ? count + 1 : count), 0);
+  }
+
+  #readDetails(): readonly number[] {
+    if (this.#details !== undefined) return this.#details;
+    const { bytes } = this.#data;
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    const details: number[] = [];
     for (this.rewind(); this.next(); ) {
-      if (this.detail !== undefined && isBefore(this.detail)) count++;
+      if (this.#hasDetail) details.push(view.getFloat64(this.nameStart - detailBytes, true));
     }
-    return count;
+    this.#details = details;
+    return details;
   }
 
   namesBefore(isBefore: (detail: number) => boolean, limit: number): Buffer[] {
@@ -240,6 +257,7 @@ export class PackedElements {
     const replacedBytes = this.#nextAt - this.#at;
     const tailBytes = this.#data.end - this.#nextAt;
     this.#own(space);
+    this.#details = undefined;
     const { bytes } = this.#data;
     const at = this.#at;
     const { hasValues } = this.#layout;
@@ -264,6 +282,7 @@ export class PackedElements {
   /** Removes the element at the cursor, which is then before the next one. */
   remove(): void {
     this.#own(0);
+    this.#details = undefined;
     const { bytes, end } = this.#data;
     bytes.copyWithin(this.#at, this.#nextAt, end);
     this.#data.end = end - (this.#nextAt - this.#at);
@@ -294,21 +313,21 @@ export class PackedElements {
 
 const noBytes = Buffer.alloc(0);
 
-/** The offset after the length that `readLength` has read. */
-let lengthEnd = 0;
+function lengthAt(bytes: Buffer, at: number): number {
+  const byte = bytes[at]!;
+  return byte < 128 ? byte : (byte & 127) + 128 * lengthAt(bytes, at + 1);
+}
 
-function readLength(bytes: Buffer, start: number): number {
-  let length = 0;
-  let scale = 1;
-  let at = start;
-  for (;;) {
-    const byte = bytes[at++] as number;
-    length += (byte & 127) * scale;
-    if (byte < 128) break;
-    scale *= 128;
-  }
-  lengthEnd = at;
-  return length;
+function sizeOfLength(length: number): number {
+  return length < 128 ? 1 : 1 + sizeOfLength(length >>> 7);
+}
+
+/** -1 if the name is at `start`. Otherwise where it differs, or the last byte of a long one. */
+function lastDifference(name: Uint8Array, bytes: Buffer, start: number): number {
+  let at = name.length - 1;
+  if (at >= loopedBytesMax) return isSameName(name, bytes, start) ? -1 : at;
+  while (at >= 0 && name[at] === bytes[start + at]) at--;
+  return at;
 }
 
 /** Returns the offset after the number. */

@@ -60,8 +60,16 @@ export function readShape(bytes: FilterBytes): Shape & { readonly starts: readon
   const subFilters: SubFilter[] = [];
   const starts: number[] = [];
   for (let left = bytes.numberAt(ofHead.subFilterCount), at = headBytes; left > 0; left--) {
-    const subFilter = {} as Record<keyof SubFilter, number>;
-    for (const [field, offset] of subFilterFields) subFilter[field] = bytes.numberAt(at + offset);
+    const subFilter = {
+      byteLength: bytes.numberAt(at + ofSubFilter.byteLength),
+      bitCount: bytes.numberAt(at + ofSubFilter.bitCount),
+      hashCount: bytes.numberAt(at + ofSubFilter.hashCount),
+      itemCount: bytes.numberAt(at + ofSubFilter.itemCount),
+      capacity: bytes.numberAt(at + ofSubFilter.capacity),
+      errorRate: bytes.numberAt(at + ofSubFilter.errorRate),
+      bitsPerItem: bytes.numberAt(at + ofSubFilter.bitsPerItem),
+      exponent: bytes.numberAt(at + ofSubFilter.exponent),
+    };
     subFilters.push(subFilter);
     starts.push(at + subFilterHeadBytes);
     at += storedLengthOf(subFilter.byteLength);

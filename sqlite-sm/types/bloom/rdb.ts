@@ -73,7 +73,8 @@ function readSubFilter(reader: ModuleReader): readonly [SubFilter, bits: Buffer]
 
 export function dumpFilter(writer: RdbWriter, filter: BloomFilter): number {
   writer.byte(valueTypes.module);
-  Array.from(writeFilter(writer, filter.bytes));
+  for (const _ of writeFilter(writer, filter.bytes))
+    filter.data.owner.budget.spendFor('dumpedSubFilter', 1);
   return firstVersions.modules;
 }
 

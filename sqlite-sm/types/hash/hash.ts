@@ -50,6 +50,7 @@ export class Hash implements Collection, Expiring {
   readonly #fields: NamedElements;
   /** For `at`. */
   #ranksOfLive: readonly number[] | undefined;
+  #chargedCommand = -1;
 
   constructor(data: CollectionData) {
     this.data = data;
@@ -158,7 +159,9 @@ export class Hash implements Collection, Expiring {
   }
 
   get lastDueMs(): number | undefined {
-    return this.#fields.lastDetail;
+    const { lastDetail } = this.#fields;
+    this.chargeTimes();
+    return lastDetail;
   }
 
   get dueCount(): number {
@@ -174,6 +177,15 @@ export class Hash implements Collection, Expiring {
       this.#fields.remove();
     }
     return names;
+  }
+
+  /** A command pays once for reading the times of all fields. */
+  chargeTimes(): void {
+    const { budget, undo } = this.data.owner;
+    if (!this.#isTimed() || this.#chargedCommand === undo.commandNumber) return;
+    this.#chargedCommand = undo.commandNumber;
+    const { timedFieldPasses } = budget.prices;
+    if (timedFieldPasses > 0) this.#fields.chargePasses(timedFieldPasses);
   }
 
   #isTimed(): boolean {
@@ -196,8 +208,10 @@ export class Hash implements Collection, Expiring {
   // ---------------------------------------------------------------------------- inside
 
   #find(field: Uint8Array): boolean {
-    if (this.#isTimed())
-      this.#fields.chargePasses(timedPasses + this.data.owner.budget.prices.timedFieldPasses);
+    if (this.#isTimed()) {
+      this.chargeTimes();
+      this.#fields.chargePasses(timedPasses);
+    }
     if (!this.#fields.search(field)) return false;
     if (!this.#isTimed()) return true;
     const { detail } = this.#fields;

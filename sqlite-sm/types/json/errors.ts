@@ -3,6 +3,14 @@
 
 export class JsonError extends Error {
   override readonly name = 'JsonError';
+
+  /** It has no stack trace, which would take longer than most commands. */
+  constructor(message: string) {
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
+    super(message);
+    Error.stackTraceLimit = stackTraceLimit;
+  }
 }
 
 /** Levels of arrays and objects in a document, and of parentheses and filters in a path. */

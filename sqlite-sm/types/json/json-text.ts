@@ -30,6 +30,7 @@ export class JsonText {
   sequence: Sequence;
   readonly comparisonSteps: number;
   readonly #byteSteps: number;
+  readonly #lookupSteps: number;
   /** The texts of pieces with floats, as far as the command has needed them. */
   #decoded: Map<Piece, Buffer> | undefined;
   // The piece that was read last. The byte at a position is `#bytes[position + #offset]`.
@@ -48,6 +49,7 @@ export class JsonText {
   constructor(sequence: Sequence, budget: Budget, prices?: Prices) {
     this.comparisonSteps = prices?.jsonComparison ?? 0;
     this.#byteSteps = scannedByteSteps + (prices?.scannedJsonByte ?? 0);
+    this.#lookupSteps = prices?.jsonLookup ?? 0;
     this.sequence = sequence;
     this.budget = budget;
   }
@@ -154,6 +156,7 @@ export class JsonText {
 
   /** The start of an array's element; -1 if there is none. A negative index counts from the end. */
   elementAt(array: number, index: number): number {
+    if (this.#lookupSteps > 0) this.budget.spend(this.#lookupSteps);
     const rank = index < 0 ? index + this.measure(array).count : index;
     if (rank < 0 || this.isEmpty(array)) return -1;
     if (rank === 0) return array + 1;
@@ -164,6 +167,7 @@ export class JsonText {
   /** The position of a member's name; -1 if there is none. Its value follows the token. */
   findMember(object: number, token: Buffer): number {
     this.budget.handle(token.length);
+    if (this.#lookupSteps > 0) this.budget.spend(this.#lookupSteps);
     const at = this.#scan(object + 1, documentBytesMax, token);
     return this.byteAt(at) === c.quote ? at : -1;
   }

@@ -12,7 +12,7 @@
 import { seededRandom } from '../../base/random-ranks.js';
 import type { Work } from '../../base/work.js';
 import type { Shape } from './shape.js';
-import { bitCount, decode } from './vectors.js';
+import { decode } from './vectors.js';
 
 const signatureWords = 16;
 const signatureBits = 32 * signatureWords;
@@ -115,7 +115,7 @@ export class Links {
       }
       transform(sums);
       for (let at = 0; at < signatureBits; at++)
-        this.#signatures[start + (at & 15)]! |= Number(sums[at]! > 0) << (at >>> 4);
+        this.#signatures[start + (at & 15)]! |= +(sums[at]! > 0) << (at >>> 4);
       start += signatureWords;
       yield;
     }
@@ -158,16 +158,30 @@ export class Links {
     ends[placeOf(ends, (to / stride) * width, from + 1)] = from + 1;
   }
 
+  /** Unrolled, because V8 checks the array again in each iteration. */
   #distance(a: number, b: number): number {
-    const signatures = this.#signatures;
+    const words = this.#signatures;
     let count = 0;
-    for (let at = 0; at < signatureWords; at++)
-      count += bitCount(
-        signatures[a * signatureWords + at]! ^ signatures[b * signatureWords + at]!,
-      );
+    for (let i = a * signatureWords, j = b * signatureWords, end = i + signatureWords; i < end; ) {
+      const first =
+        nibbleCounts(words[i]! ^ words[j]!) + nibbleCounts(words[i + 1]! ^ words[j + 1]!);
+      const second =
+        nibbleCounts(words[i + 2]! ^ words[j + 2]!) + nibbleCounts(words[i + 3]! ^ words[j + 3]!);
+      count += Math.imul(byteCounts(first) + byteCounts(second), 0x01010101) >>> 24;
+      i += 4;
+      j += 4;
+    }
     return count;
   }
 }
+
+/** Each four bits are replaced by the number of ones in them. */
+const nibbleCounts = (word: number): number => {
+  const pairs = (word - ((word >>> 1) & 0x55555555)) | 0;
+  return (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333);
+};
+const byteCounts = (nibbles: number): number =>
+  (nibbles & 0x0f0f0f0f) + ((nibbles >>> 4) & 0x0f0f0f0f);
 
 /** The first free place from `start` on, or -1 if the link exists. No path overfills an element. */
 function placeOf(ends: Uint32Array, start: number, end: number): number {
@@ -176,16 +190,26 @@ function placeOf(ends: Uint32Array, start: number, end: number): number {
   return at;
 }
 
-/** The Walsh-Hadamard transform, in place. */
+/** The Walsh-Hadamard transform of a signature's sums, in place, two of its nine stages at a time. */
 function transform(values: Float32Array): void {
-  for (let half = 1; half < values.length; half *= 2) {
-    for (let start = 0; start < values.length; start += 2 * half) {
-      for (let at = start; at < start + half; at++) {
-        const first = values[at]!;
-        const second = values[at + half]!;
-        values[at] = first + second;
-        values[at + half] = first - second;
+  const half = signatureBits / 2;
+  for (let gap = 1; gap < half; gap *= 4) {
+    for (let start = 0; start < signatureBits; start += 4 * gap) {
+      for (let at = start; at < start + gap; at++) {
+        const a = Math.fround(values[at]! + values[at + gap]!);
+        const b = Math.fround(values[at]! - values[at + gap]!);
+        const c = Math.fround(values[at + 2 * gap]! + values[at + 3 * gap]!);
+        const d = Math.fround(values[at + 2 * gap]! - values[at + 3 * gap]!);
+        values[at] = a + c;
+        values[at + gap] = b + d;
+        values[at + 2 * gap] = a - c;
+        values[at + 3 * gap] = b - d;
       }
     }
+  }
+  for (let at = 0; at < half; at++) {
+    const first = values[at]!;
+    values[at] = first + values[at + half]!;
+    values[at + half] = first - values[at + half]!;
   }
 }

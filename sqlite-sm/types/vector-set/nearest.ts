@@ -16,6 +16,8 @@ export interface Wanted {
   /** On the scale of `Query.distanceTo`. */
   readonly distanceMax: number;
   readonly filter: Filter | undefined;
+  /** In addition to the steps of the filter. */
+  readonly attributeByteSteps?: number;
   /** The number of an element that is left out. */
   readonly excluded: number | undefined;
 }
@@ -87,8 +89,9 @@ export class Nearest {
     const hit = { element, distance };
     if (isFull && this.#isFarther(hit, hits[0]!)) return;
     if (filter !== undefined) {
-      const isMatch = filter.matches(this.view.attributesOf(element));
-      this.#pay(filter.steps);
+      const attributes = this.view.attributesOf(element);
+      const isMatch = filter.matches(attributes);
+      this.#pay(filter.steps + (this.wanted.attributeByteSteps ?? 0) * attributes.length);
       if (!isMatch) return;
     }
     if (isFull) return this.#replaceFirst(hit);

@@ -44,6 +44,8 @@ const numberSteps = 2;
 const elementSteps = 100;
 /** Half the budget of a command. */
 const linkStepsMax = 500_000_000;
+/** With `linkedVector`. Every set that gets links must still fit into the budget. */
+const linkPriceMax = 800_000_000;
 const chainedSteps = 200;
 /** A quarter of a second, which an entry takes longer for each Redis replica. */
 const replicatedStepsMax = 25_000_000;
@@ -129,8 +131,10 @@ function* rowsOf({ view }: VectorSet): Generator<Row, void, void> {
 export function dumpWithinBudget(writer: RdbWriter, set: VectorSet): number {
   const { shape, count } = set.view;
   const isChained = count * linkSteps(shape) > linkStepsMax;
-  const steps = isChained ? chainedSteps : linkSteps(shape);
-  set.data.owner.budget.spend(projectionSteps(shape, set.data.owner.budget) + count * steps);
+  const { budget } = set.data.owner;
+  const steps = count * (isChained ? chainedSteps : linkSteps(shape));
+  budget.spend(projectionSteps(shape, budget) + steps);
+  if (!isChained) budget.spend(Math.min(budget.prices.linkedVector * count, linkPriceMax - steps));
   return dumpVectorSet(writer, set, isChained);
 }
 

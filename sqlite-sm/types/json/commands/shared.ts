@@ -31,7 +31,7 @@ export function noPath({ shown }: Path, more = ''): JsonError {
 
 /** For all paths of a command. A read need not wait for the apply version to refuse a pattern. */
 export function patternsFor({ budget, isOutsideLog }: Keyspace): Patterns {
-  return new Patterns(budget, isOutsideLog ? recordLimits.steps : undefined);
+  return new Patterns(budget, isOutsideLog ? recordLimits.steps : undefined, budget.prices);
 }
 
 /** Without an argument it is the legacy path of the root. */

@@ -3,6 +3,7 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Budget } from '../../../base/budget.js';
+import type { Prices } from '../../../base/versions.js';
 import type { Work } from '../../../base/work.js';
 import { JsonError } from '../errors.js';
 import { costOf, type PatternCost, releasedCostOf } from './cost.js';
@@ -13,6 +14,8 @@ const patternBytesMax = 1024;
 const instructionsMax = 100_000;
 
 const testSteps = 100;
+/** A command pays a surcharge for the steps beyond these, to compile and for each character. */
+const usualSteps = { compiling: 250_000, character: 32 };
 
 export class PatternTooLargeError extends JsonError {}
 
@@ -74,6 +77,7 @@ const keptStepsMax = 100_000_000;
 
 export class Patterns {
   readonly #budget: Budget;
+  readonly #surcharge: number;
   #unloggedStepsMax: number | undefined;
   /** Those that are paid for. */
   #kept: PatternCache | undefined;
@@ -82,9 +86,10 @@ export class Patterns {
 
   /**
    * `unloggedStepsMax` limits all patterns together, at every apply version. It is only for work
-   * outside the log, which no other replica has to repeat.
+   * outside the log, which no other replica has to repeat. A search passes no `prices`.
    */
-  constructor(budget: Budget, unloggedStepsMax?: number) {
+  constructor(budget: Budget, unloggedStepsMax?: number, prices?: Prices) {
+    this.#surcharge = prices?.largePatternStep ?? 0;
     this.#budget = budget;
     this.#unloggedStepsMax = unloggedStepsMax;
   }
@@ -126,9 +131,13 @@ export class Patterns {
     const subject = readSubject();
     budget.spend(testSteps + (pricedPatterns ? 0 : subject.length * matcher.instructionCount));
     return yield* matcher.test(subject.toString(), (steps) => {
-      if (pricedPatterns) budget.spend(steps);
+      if (pricedPatterns) this.#spend(steps, usualSteps.character);
       else budget.noteWork(steps);
     });
+  }
+
+  #spend(steps: number, usual: number): void {
+    this.#budget.spend(steps + this.#surcharge * Math.max(0, steps - usual));
   }
 
   #admit(source: string): Pattern {
@@ -143,7 +152,7 @@ export class Patterns {
     }
     if (features.pricedPatterns || this.#unloggedStepsMax !== undefined) this.#checkSize(pattern);
     if (features.pricedPatterns) {
-      this.#budget.spend(pattern.cost.steps);
+      this.#spend(pattern.cost.steps, usualSteps.compiling);
       this.#kept.add(pattern, pattern.cost.steps);
     }
     return pattern;

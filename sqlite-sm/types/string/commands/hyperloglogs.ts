@@ -59,6 +59,7 @@ function merge(
   names: readonly Buffer[],
 ): { readonly registers: Uint8Array; readonly isDense: boolean } | ReturnType<typeof errorReply> {
   keyspace.budget.spend(keyspace.budget.prices.hyperLogLogByte * registerCount);
+  keyspace.budget.spendFor('mergedRegister', registerCount);
   const registers = new Uint8Array(registerCount);
   let isDense = false;
   const merged = new Set<string>();
@@ -94,7 +95,7 @@ function pfcount(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const merged = merge(keyspace, args.slice(1));
   if ('kind' in merged) return merged;
   const counts = new Uint32Array(64);
-  for (const value of merged.registers) counts[value]!++;
+  for (let at = 0; at < registerCount; at++) counts[merged.registers[at]!]!++;
   return countReply(estimate(counts));
 }
 
@@ -105,7 +106,8 @@ function pfmerge(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const head = keyspace.strings.findLength(target);
   const sketch = sketchOf(keyspace, head === undefined ? undefined : keyspace.strings.viewOf(head));
   if (merged.isDense) sketch.makeDense();
-  for (const [register, value] of merged.registers.entries()) {
+  for (let register = 0; register < registerCount; register++) {
+    const value = merged.registers[register]!;
     if (value > 0) sketch.raise(register, value);
   }
   keyspace.strings.putWritten(target, head, sketch.changedBytes());

@@ -90,6 +90,7 @@ export class Sketch {
   /** Raises `registers` to those of this one, where they are lower. */
   mergeInto(registers: Uint8Array): void {
     this.#walk((register, count, value) => {
+      if (value === 0) return;
       for (let at = register; at < register + count; at++) {
         if ((registers[at] as number) < value) registers[at] = value;
       }

@@ -25,9 +25,9 @@ export interface Search {
 
 /**
  * Each call begins the search anew. It reads only `set.view`, and may throw `QueryError`. Without a
- * graph it is exact.
+ * graph it is exact. Only a search that does not pause pays `attributeByteSteps`.
  */
-export type Prepared = (graph?: SetGraph) => Work<Reply>;
+export type Prepared = (graph?: SetGraph, attributeByteSteps?: number) => Work<Reply>;
 
 /** A `Work` yields after half a millisecond, or ten times that before V8 has optimized it. */
 const yieldsPerSlice = 4;
@@ -48,7 +48,7 @@ export function searchAtOnce(search: Search, keyspace: Keyspace, args: readonly 
   if (typeof prepared !== 'function') return prepared;
   keyspace.budget.spendFor('scannedVector', set.count);
   try {
-    return finish(prepared());
+    return finish(prepared(undefined, keyspace.budget.prices.filteredAttributeByte));
   } catch (error) {
     return replyOfError(error);
   }

@@ -116,7 +116,7 @@ function prepareSimilar(set: VectorSet, args: readonly Buffer[]): Reply | Prepar
   if ('kind' in given) return given;
   const { shape } = set.view;
   if (given.dimensions === shape.dimensions || given.dimensions === shape.inputDimensions)
-    return (graph) => findSimilar(set, given, args, graph);
+    return (graph, byteSteps) => findSimilar(set, given, args, graph, byteSteps);
   const mismatch = shape.inputDimensions === 0 ? dimensionMismatch : inputMismatch;
   return mismatch(given.dimensions, shape);
 }
@@ -126,6 +126,7 @@ function* findSimilar(
   given: GivenVector,
   args: readonly Buffer[],
   graph: SetGraph | undefined,
+  attributeByteSteps = 0,
 ): Work<Reply> {
   const { shape } = view;
   const { budget } = data.owner;
@@ -140,7 +141,7 @@ function* findSimilar(
   if (value === undefined) return notFinite;
   const { count, distanceMax, filter } = options;
   const query = new Query(shape, value);
-  const wanted = { query, count, distanceMax, filter, excluded: undefined };
+  const wanted = { query, count, distanceMax, filter, attributeByteSteps, excluded: undefined };
   const nearest = new Nearest(view, wanted, budget);
   const { isExact, ef, filterEf = Number.POSITIVE_INFINITY } = options;
   const find = (each: Nearest) => (graph && !isExact ? graph.offerNearest(each, ef) : each.scan(0));

@@ -14,6 +14,7 @@ const words = [
 const escaped: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 
 const [quote, backslash] = [0x22, 0x5c];
+const [openBracket, closeBracket, openBrace, closeBrace] = [0x5b, 0x5d, 0x7b, 0x7d];
 const isBlank = (code: number): boolean => code === 0x20 || (code >= 0x09 && code <= 0x0d);
 const numberText = /[-+.\deE]+/y;
 
@@ -83,21 +84,24 @@ class Reader {
   #skipValue(): boolean {
     const first = this.#next();
     if (first === '"') return this.#skipString();
-    if (first === '[') return this.#skipNested('[', ']');
-    if (first === '{') return this.#skipNested('{', '}');
+    if (first === '[') return this.#skipNested(openBracket, closeBracket);
+    if (first === '{') return this.#skipNested(openBrace, closeBrace);
     return this.#numberText() !== undefined || this.#word() !== undefined;
   }
 
-  #skipNested(open: string, close: string): boolean {
-    for (let depth = 0; this.#at < this.#text.length; ) {
-      const character = this.#text[this.#at];
-      if (character === '"') {
+  #skipNested(open: number, close: number): boolean {
+    const text = this.#text;
+    for (let at = this.#at, depth = 0; at < text.length; at++) {
+      const code = text.charCodeAt(at);
+      if (code === quote) {
+        this.#at = at;
         if (!this.#skipString()) return false;
-        continue;
+        at = this.#at - 1;
+      } else if (code === open) depth++;
+      else if (code === close && --depth === 0) {
+        this.#at = at + 1;
+        return true;
       }
-      this.#at++;
-      if (character === open) depth++;
-      else if (character === close && --depth === 0) return true;
     }
     return false;
   }
