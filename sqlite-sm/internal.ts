@@ -2,6 +2,7 @@
 // Those of index.ts are public as `holt/sqlite-sm`, and must keep working.
 
 export { compareKeysArgs } from './apply/internal-commands/compare-keys.js';
+export { NameMap, NameSet } from './base/name-collections.js';
 export * from './index.js';
 export { usablePrefixes } from './keyspace/command-api/permissions.js';
 export { parseSignedCursor } from './keyspace/command-api/scan-options.js';

@@ -9,3 +9,8 @@ export function mapKeyOf(name: Buffer): string {
   // No name of bytes has the first character of a digest.
   return name.length <= plainBytesMax ? name.toString('latin1') : `\u0100${hash('sha256', name)}`;
 }
+
+/** For a name as latin1. One map must not have keys of both functions. */
+export function mapKeyOfText(name: string): string {
+  return name.length <= plainBytesMax ? name : `\u0100${hash('sha256', name)}`;
+}

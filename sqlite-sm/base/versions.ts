@@ -261,6 +261,8 @@ const priceVersions = {
   largePatternStep: [16, 2],
   /** Each register of a union of HyperLogLogs, which is read once more for the result. */
   mergedRegister: [16, 0.5],
+  /** Each byte of the names of libraries and functions that are indexed or listed. */
+  functionNameByte: [16, 1],
 } as const satisfies Record<string, readonly [number, number]>;
 
 export type Prices = { readonly [Price in keyof typeof priceVersions]: number };

@@ -12,6 +12,7 @@ import {
   typeNameOf,
   type Value,
 } from '../../lua/index.js';
+import { NameMap } from '../base/name-collections.js';
 import { failure, log, logLevels, releasedVersion, version74 } from './redis-log.js';
 import { scriptFlags } from './script.js';
 
@@ -29,7 +30,7 @@ interface Registered extends LibraryFunction {
 /** The functions that the running code has registered. It is the `host` of its machine. */
 export class Registration {
   /** By name, in lower case: FCALL finds them in any case. */
-  readonly functions = new Map<string, Registered>();
+  readonly functions = new NameMap<Registered>();
 }
 
 export const wrongName =

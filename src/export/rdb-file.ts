@@ -13,6 +13,7 @@ import {
   firstSingleShardDatabase,
   firstVersions,
   holdersOf,
+  NameMap,
   needsModuleText,
   type RecordCounts,
   type RecordSelection,
@@ -218,8 +219,8 @@ function chooseLibraries(parts: readonly Part[]): {
   readonly chosen: ReadonlyMap<string, Chosen>;
   readonly warnings: string[];
 } {
-  const chosen = new Map<string, Chosen>();
-  const functionGroups = new Map<string, number>();
+  const chosen = new NameMap<Chosen>();
+  const functionGroups = new NameMap<number>();
   const warnings: string[] = [];
   const refused = new Set<string>();
   for (const { group, survey } of parts) {

@@ -10,6 +10,7 @@ import assert from 'node:assert/strict';
 import type { Timers } from '../../raft/internal.js';
 import {
   type ExecutedCommand,
+  NameSet,
   type SlotRange,
   type SqliteStateMachine,
   slotOf,
@@ -177,7 +178,7 @@ function merged(keyEvents: readonly KeyEvents[]): readonly KeyEvents[] {
   }
   return runs.flatMap((run) => {
     if (run.length <= 1) return run;
-    const names = new Set(run.flatMap((each) => each.names));
+    const names = new NameSet(run.flatMap((each) => each.names));
     return { names: [...names], events: run.flatMap(({ events }) => events) };
   });
 }
@@ -188,10 +189,10 @@ function byAuthor(
   changes: readonly ExecutedCommand['changes'][],
   authors: Authors,
 ): KeyEvents[] {
-  const names = new Map<Author | undefined, Set<string>>([[undefined, new Set()]]);
+  const names = new Map<Author | undefined, NameSet>([[undefined, new NameSet()]]);
   for (const { database, name } of changes.flatMap((each) => (each === 'all' ? [] : each))) {
     const author = authors.get(slotOf(database, name));
-    names.set(author, (names.get(author) ?? new Set()).add(name.toString('latin1')));
+    names.set(author, (names.get(author) ?? new NameSet()).add(name.toString('latin1')));
   }
   const events = keyEvents.flatMap((each) => each.events);
   return [...names].map(([author, keys]) =>

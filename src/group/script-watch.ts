@@ -9,6 +9,7 @@
 import {
   commandKeys,
   findCommand,
+  NameSet,
   type Refusal,
   type SqliteStateMachine,
 } from '../../sqlite-sm/internal.js';
@@ -34,7 +35,7 @@ export class ScriptWatch implements ScriptListener {
   #show: ScriptListener['onScriptCall'];
   #collectsReads = false;
   #collectsCalls = false;
-  #reads = new Set<string>();
+  #reads = new NameSet();
   #calls: ScriptActions['calls'][number][] = [];
   #callsBytes = 0;
   #refusals: Refusal[] = [];
@@ -103,7 +104,7 @@ export class ScriptWatch implements ScriptListener {
 
   /** It will run again. */
   forget(): void {
-    if (this.#reads.size > 0) this.#reads = new Set();
+    if (this.#reads.size > 0) this.#reads = new NameSet();
     this.#calls = [];
     this.#callsBytes = 0;
     this.#refusals = [];

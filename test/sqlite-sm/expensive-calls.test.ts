@@ -6,6 +6,7 @@ import { recordLimits } from '../../sqlite-sm/base/budget.js';
 import { raiseVersionArgs } from '../../sqlite-sm/index.js';
 import { PackedElements } from '../../sqlite-sm/keyspace/containers/packed-elements.js';
 import { sealPayload } from '../../sqlite-sm/rdb/footer.js';
+import { assertNoLongMapKeys } from './long-map-keys.js';
 import { type Argument, useMachine } from './machine-fixture.js';
 
 const loop = (count: number, body: string) => `for i = 1, ${count} do ${body} end`;
@@ -126,6 +127,15 @@ describe('Expensive calls', () => {
   for (const [title, [script, preparation]] of Object.entries(cases))
     it(`pay for ${title}`, () => checkPrice(['EVAL', script, '0'], preparation));
 
+  it('pay for the names of functions', () => {
+    harness().run(...raiseVersionArgs(15));
+    const source = `#!lua name=long
+      ${loop(60, "redis.register_function(('f'):rep(20000) .. i, function() end)")}`;
+    assert.equal(harness().run('function|load', 'LOAD', source), 'long');
+    const other = "#!lua name=other\nredis.register_function('f', function() end)";
+    checkPrice(['function|load', 'LOAD', 'REPLACE', other], '', /^other$/);
+  });
+
   it('pay for decompressing what turns out to be no library', () => {
     const repeats = 5000;
     const compressed = Buffer.from(`\0a${'\xe0\xff\0'.repeat(repeats)}`, 'latin1');
@@ -186,28 +196,29 @@ describe('Long arguments', () => {
       ['SADD', 'one', a],
       ['MSET', a, a, b, b],
     ]);
-    const keys: unknown[] = [];
-    const [{ set }, { add }] = [Map.prototype, Set.prototype];
-    Map.prototype.set = function (key, value) {
-      keys.push(key);
-      return set.call(this, key, value);
-    };
-    Set.prototype.add = function (key) {
-      keys.push(key);
-      return add.call(this, key);
-    };
-    try {
+    assertNoLongMapKeys(() => {
       assert.equal(harness().run('SUNIONSTORE', 'new', 'both', 'one'), 2);
       assert.equal(harness().run('ZUNIONSTORE', 'new', '2', 'both', 'one'), 2);
       assert.deepEqual(harness().run('SDIFF', 'both', 'one'), [b]);
       assert.deepEqual(harness().run('MGET', a, b, a), [a, b, a]);
       assert.equal(harness().run('BITOP', 'XOR', 'new', a, b, a), b.length);
       assert.equal(harness().run('GET', 'new'), b);
-    } finally {
-      Map.prototype.set = set;
-      Set.prototype.add = add;
-    }
-    assert.equal(keys.filter((key) => typeof key === 'string' && key.length > 16_383).length, 0);
+    });
+  });
+
+  it('are not used as keys of maps when they name libraries and functions', () => {
+    const names = ['a', 'b'].map((last) => last.padStart(17_000, 'x'));
+    assertNoLongMapKeys(() => {
+      for (const [at, name] of names.entries()) {
+        const source = `#!lua name=${name}
+          redis.register_function('${name}', function() return ${at} end)`;
+        assert.equal(harness().run('function|load', 'LOAD', source), name);
+      }
+      assert.deepEqual(
+        names.map((name) => harness().run('FCALL', name, '0')),
+        [0, 1],
+      );
+    });
   });
 
   it('are read once by COMMAND LIST, and not for each byte of each name [slow]', () => {

@@ -1,5 +1,6 @@
 // The libraries of functions that FCALL can call. They are state of the group.
 
+import { NameMap } from '../../base/name-collections.js';
 import type { Undo } from '../../memory/undo.js';
 import { Library } from '../../script-compiler/library.js';
 import type { LibraryFunction } from '../../script-compiler/register-function.js';
@@ -12,7 +13,7 @@ export interface FoundFunction extends LibraryFunction {
 export class LibraryStore {
   readonly #undo: Undo;
   /** Another map after each change. */
-  #libraries: ReadonlyMap<string, Library> = new Map();
+  #libraries: ReadonlyMap<string, Library> = new NameMap();
   /** By name in lower case. Undefined until a function is looked for. */
   #functions: ReadonlyMap<string, FoundFunction> | undefined;
   #isChanged = false;
@@ -59,7 +60,7 @@ export class LibraryStore {
       settle: () => {},
     });
     const byName = [...libraries].sort((a, b) => (a.name < b.name ? -1 : 1));
-    this.#use(new Map(byName.map((library) => [library.name, library])));
+    this.#use(new NameMap(byName.map((library) => [library.name, library])));
     this.#isChanged = true;
   }
 
@@ -92,7 +93,7 @@ export class LibraryStore {
 
   #read(rows: readonly LibraryRow[], isCorrected: boolean): void {
     this.#use(
-      new Map(rows.map(({ name, source }) => [name, new Library(name, source, isCorrected)])),
+      new NameMap(rows.map(({ name, source }) => [name, new Library(name, source, isCorrected)])),
     );
   }
 
@@ -103,8 +104,8 @@ export class LibraryStore {
 }
 
 /** By name in lower case. */
-export function functionsOf(libraries: Iterable<Library>): Map<string, FoundFunction> {
-  const found = new Map<string, FoundFunction>();
+export function functionsOf(libraries: Iterable<Library>): NameMap<FoundFunction> {
+  const found = new NameMap<FoundFunction>();
   for (const library of libraries) {
     for (const each of library.functions) found.set(each.name.toLowerCase(), { ...each, library });
   }

@@ -15,7 +15,11 @@ export function chargeNewLibrary(keyspace: Keyspace, library: Library): void {
 /** The functions of these libraries are about to be indexed or listed. */
 export function chargeFunctions(keyspace: Keyspace, libraries: Iterable<Library>): void {
   if (!chargesScripts(keyspace)) return;
-  for (const { functions } of libraries) keyspace.budget.spend(functionSteps * functions.length);
+  for (const { name, functions } of libraries) {
+    const nameBytes = functions.reduce((sum, each) => sum + each.name.length, name.length);
+    keyspace.budget.spend(functionSteps * functions.length);
+    keyspace.budget.spendFor('functionNameByte', nameBytes);
+  }
 }
 
 /** The source of a library is about to be copied into a reply. */

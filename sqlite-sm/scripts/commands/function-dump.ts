@@ -4,6 +4,7 @@
 
 import { Buffer } from 'node:buffer';
 import { type ErrorReply, errorReply, okReply, type Reply } from '../../../resp/internal.js';
+import { NameMap } from '../../base/name-collections.js';
 import { assertFitsRow } from '../../base/row-limit.js';
 import { isWord } from '../../keyspace/command-api/arguments.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -67,9 +68,9 @@ export function restore(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 function readAll(keyspace: Keyspace, contents: Buffer): ReadonlyMap<string, Library> | ErrorReply {
   const isCorrected = keyspace.features.correctedLua;
   const bytesMax = isCorrected ? sourceBytesMax : Number.POSITIVE_INFINITY;
-  const libraries = new Map<string, Library>();
+  const libraries = new NameMap<Library>();
   /** By the names of their functions, in lower case. */
-  const owners = new Map<string, Library>();
+  const owners = new NameMap<Library>();
   const reader = new RdbReader(contents, 0, (byteLength) =>
     keyspace.budget.spendFor('expandedLibraryByte', byteLength),
   );

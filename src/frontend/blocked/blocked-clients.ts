@@ -3,7 +3,7 @@
 
 import type { Timers } from '../../../raft/internal.js';
 import { type ErrorReply, errorReply, type Reply } from '../../../resp/internal.js';
-import { type DecodedCommand, decodeCommand } from '../../../sqlite-sm/internal.js';
+import { type DecodedCommand, decodeCommand, NameSet } from '../../../sqlite-sm/internal.js';
 import type { PendingCommand } from '../../link/index.js';
 import type { Blocking, Wait } from '../commands/table.js';
 import type { Connection } from '../connection/connection.js';
@@ -41,7 +41,7 @@ export class BlockedClients {
 
   /** Keys for which clients wait. `areNeeded`: only those whose deletion ends a wait. */
   countKeys(areNeeded: boolean): number {
-    const found = new Set<string>();
+    const found = new NameSet();
     for (const { blocking } of this.#clients.values()) {
       const { keys } = blocking;
       if (keys === undefined || blocking.isNew?.() === true) continue;

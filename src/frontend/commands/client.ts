@@ -13,7 +13,7 @@ import {
   setReply,
   verbatim,
 } from '../../../resp/internal.js';
-import { arg } from '../../../sqlite-sm/internal.js';
+import { arg, NameSet } from '../../../sqlite-sm/internal.js';
 import { clientLine, redirectOf } from '../client-line.js';
 import { ClientTracking } from '../connection/client-tracking.js';
 import { Session } from '../connection/session.js';
@@ -174,7 +174,7 @@ function refusalOfMode(mode: ClientTracking, before: ClientTracking | undefined)
 /** In sorted order, a prefix that begins others is directly followed by one of them. */
 function overlapOf(prefixes: readonly string[], existing: readonly string[]): string | undefined {
   if (prefixes.length === 0) return undefined;
-  const given = new Set(prefixes);
+  const given = new NameSet(prefixes);
   const sorted = [...prefixes, ...existing].sort();
   for (let at = 1; at < sorted.length; at += 1) {
     // A BCAST without PREFIX adds the empty one, which may overlap existing ones.

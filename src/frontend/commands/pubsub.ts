@@ -4,7 +4,7 @@
 // Redis to its clients, so it counts the subscribers of the whole cluster (`runEverywhere`).
 
 import { errorReply, type Reply, severalReplies } from '../../../resp/internal.js';
-import { arg, type CommandKeys, keySlot } from '../../../sqlite-sm/internal.js';
+import { arg, type CommandKeys, keySlot, NameMap } from '../../../sqlite-sm/internal.js';
 import { crossSlotReply, movedReply, slotNotServedReply } from '../../link/index.js';
 import type { Message } from '../../pubsub/index.js';
 import type { SubscriptionKind } from '../connection/client-subscriptions.js';
@@ -128,7 +128,7 @@ function refusalOfNames(args: readonly Buffer[]): Reply | undefined {
 }
 
 function union(answers: readonly (readonly Reply[])[]): Reply[] {
-  const byText = new Map(answers.flat().map((name) => [String(latin1(name)), name]));
+  const byText = new NameMap(answers.flat().map((name) => [String(latin1(name)), name]));
   return [...byText.values()];
 }
 

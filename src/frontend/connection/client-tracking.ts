@@ -2,7 +2,7 @@
 // keys change. `../subscriptions/key-tracking.ts` remembers them.
 
 import { pushReply, type Reply } from '../../../resp/internal.js';
-import { type Command, commandKeys } from '../../../sqlite-sm/internal.js';
+import { type Command, commandKeys, NameSet } from '../../../sqlite-sm/internal.js';
 
 export class ClientTracking {
   /** The id of the client that is told instead; 0: none. */
@@ -18,7 +18,7 @@ export class ClientTracking {
   /** The client that is to be told instead has gone. */
   isRedirectBroken = false;
   /** For broadcasts, as latin1. */
-  readonly prefixes = new Set<string>();
+  readonly prefixes = new NameSet();
 
   /** Whether the client may keep what the next command reads. */
   get keepsNext(): boolean {

@@ -1,21 +1,22 @@
 // Tracked reads that were executed, but whose replies still wait behind earlier commands of their
 // connection. An invalidation must follow these replies, or the client would cache the old value.
 
+import { NameMap, NameSet } from '../../../sqlite-sm/internal.js';
 import type { PendingCommand } from '../../link/index.js';
 
 interface UnsentRead {
   /** As latin1. */
-  readonly names: Set<string>;
-  readonly changed: Set<string>;
+  readonly names: NameSet;
+  readonly changed: NameSet;
 }
 
 export class UnsentReads {
   readonly #byCommand = new Map<PendingCommand, UnsentRead>();
-  readonly #byName = new Map<string, Set<UnsentRead>>();
+  readonly #byName = new NameMap<Set<UnsentRead>>();
 
   /** May be called again for a command that is read in parts. */
   add(command: PendingCommand, names: readonly string[]): void {
-    const read = this.#byCommand.get(command) ?? { names: new Set(), changed: new Set() };
+    const read = this.#byCommand.get(command) ?? { names: new NameSet(), changed: new NameSet() };
     this.#byCommand.set(command, read);
     for (const name of names) {
       read.names.add(name);

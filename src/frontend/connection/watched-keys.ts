@@ -4,12 +4,12 @@
 // later: an UNWATCH in between must take effect. Versions are compared where the transaction is
 // applied (`sqlite-sm/state-machine.ts`); changes of the keys are not tracked here.
 
-import { slotOf, watchedByteLength } from '../../../sqlite-sm/internal.js';
+import { NameMap, slotOf, watchedByteLength } from '../../../sqlite-sm/internal.js';
 import { WatchedKey } from '../../link/index.js';
 
 export class WatchedKeys {
   /** By database and name. */
-  readonly #keys = new Map<string, WatchedKey>();
+  readonly #keys = new NameMap<WatchedKey>();
   #byteLength = 0;
   readonly #slots = new Set<number>();
 

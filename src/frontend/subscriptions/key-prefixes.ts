@@ -1,6 +1,8 @@
 // The prefixes of CLIENT TRACKING BCAST, in a radix tree. Finding those of a key takes time in
 // proportion to the length of the key, however many prefixes there are.
 
+import { NameSet } from '../../../sqlite-sm/internal.js';
+
 interface Node<Client> {
   /** What this node adds to the prefix of its parent. */
   label: string;
@@ -50,11 +52,12 @@ export class KeyPrefixes<Client> {
   }
 
   /** For each prefix that matches: its clients, and the keys that begin with it. */
-  match(names: Iterable<string>): Map<ReadonlySet<Client>, Set<string>> {
-    const matches = new Map<ReadonlySet<Client>, Set<string>>();
+  match(names: Iterable<string>): Map<ReadonlySet<Client>, NameSet> {
+    const matches = new Map<ReadonlySet<Client>, NameSet>();
     for (const name of names) {
       for (const { clients } of this.#pathTo(name)) {
-        if (clients.size > 0) matches.set(clients, (matches.get(clients) ?? new Set()).add(name));
+        if (clients.size > 0)
+          matches.set(clients, (matches.get(clients) ?? new NameSet()).add(name));
       }
     }
     return matches;

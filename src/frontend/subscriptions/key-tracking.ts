@@ -16,7 +16,7 @@
 // lost its leader or its state was replaced, or the proxy has lost the leader of a group.
 
 import { isErrorReply, pushReply, type Reply } from '../../../resp/internal.js';
-import { mayKnowKey, type Permissions } from '../../../sqlite-sm/internal.js';
+import { mayKnowKey, NameMap, NameSet, type Permissions } from '../../../sqlite-sm/internal.js';
 import type { PendingCommand } from '../../link/index.js';
 import { type ClientTracking, invalidationOf } from '../connection/client-tracking.js';
 import { type Session, sessionOf } from '../connection/session.js';
@@ -43,7 +43,7 @@ const evictedMax = 2000;
 /** What writes of a client have changed whose replies are still to come. */
 interface OwnChanges {
   isAll: boolean;
-  readonly names: Set<string>;
+  readonly names: NameSet;
 }
 
 /** Whether a client is told now. */
@@ -55,7 +55,7 @@ export class KeyTracking {
   readonly #options: KeyTrackingOptions;
   readonly #clients = new Map<number, Session>();
   /** By key: the id of the client that has read it, or of several. */
-  readonly #readers = new Map<string, number | Set<number>>();
+  readonly #readers = new NameMap<number | Set<number>>();
   #readCount = 0;
   /** For broadcasts: the clients that want to be told of keys with a prefix. */
   readonly #prefixes = new KeyPrefixes<Session>();
@@ -191,7 +191,7 @@ export class KeyTracking {
   /** The client is told of these changes of its own in `onAnswered`. */
   addOwnChanges(session: Session, names: readonly string[] | 'all'): void {
     if (session.tracking === undefined || (session.tracking.isNoLoop && names !== 'all')) return;
-    const own = this.#ownChanges.get(session) ?? { isAll: false, names: new Set() };
+    const own = this.#ownChanges.get(session) ?? { isAll: false, names: new NameSet() };
     this.#ownChanges.set(session, own);
     if (names === 'all') own.isAll = true;
     else for (const name of names) own.names.add(name);

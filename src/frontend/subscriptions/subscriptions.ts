@@ -10,7 +10,7 @@
 
 import type { Timers } from '../../../raft/internal.js';
 import { pushReply, type Reply } from '../../../resp/internal.js';
-import { keySlot, matchesGlob, matchGlobInSlices } from '../../../sqlite-sm/internal.js';
+import { keySlot, matchesGlob, matchGlobInSlices, NameMap } from '../../../sqlite-sm/internal.js';
 import type { ExchangeMember, ExchangePort, Message, MessageExchange } from '../../pubsub/index.js';
 import { ClientSubscriptions, type SubscriptionKind } from '../connection/client-subscriptions.js';
 import type { Session } from '../connection/session.js';
@@ -51,10 +51,10 @@ export class Subscriptions implements ExchangePort {
   readonly #queue: PacedQueue;
   /** The sum of `retriedBytes` over the patterns. */
   #retriedBytes = 0;
-  readonly #subscribers: Readonly<Record<SubscriptionKind, Map<string, Subscribers>>> = {
-    channel: new Map(),
-    pattern: new Map(),
-    shard: new Map(),
+  readonly #subscribers: Readonly<Record<SubscriptionKind, NameMap<Subscribers>>> = {
+    channel: new NameMap(),
+    pattern: new NameMap(),
+    shard: new NameMap(),
   };
 
   constructor(exchange: MessageExchange, timers: Pick<Timers, 'atTurnEnd'>) {

@@ -14,7 +14,7 @@
 // Streams keep what they have, so their clients are in another list: stream-waiters.ts.
 
 import type { Buffer } from 'node:buffer';
-import { type KeyContents, slotOf } from '../../../sqlite-sm/internal.js';
+import { type KeyContents, NameMap, NameSet, slotOf } from '../../../sqlite-sm/internal.js';
 import type { Attempts, KeyWait, KeyWaiter } from '../../link/index.js';
 import { type Feed, feedsOf, guessedAttemptsMax, seenWaitersMax } from './feeds.js';
 import { type IdleEntries, StreamWaiters } from './stream-waiters.js';
@@ -54,9 +54,9 @@ export interface KeyWaitersOptions {
 
 export class KeyWaiters {
   readonly #options: KeyWaitersOptions;
-  readonly #queues = new Map<string, Queue>();
+  readonly #queues = new NameMap<Queue>();
   /** Keys that may have elements for a client. */
-  readonly #changed = new Set<string>();
+  readonly #changed = new NameSet();
   /** Clients that joined while the state was behind: the types of their keys are not known yet. */
   readonly #unchecked = new Map<Waiter, KeyWait>();
   readonly #flushed = new Set<number>();
@@ -81,7 +81,7 @@ export class KeyWaiters {
   /** It may be called before this returns to the loop, and again after `waitOn`. */
   join(wait: KeyWait, onCall: () => void): KeyWaiter {
     const { database, names, type, stream, attempts } = wait;
-    const keys = [...new Set(names.map((name) => keyOf(database, name)))];
+    const keys = [...new NameSet(names.map((name) => keyOf(database, name)))];
     if (stream !== undefined) return this.#joinStreams(keys, wait, onCall);
     const waiter: Waiter = { keys, type, onCall, attempts, isCalled: false, isPromised: false };
     for (const name of names) this.#queueOf(database, name).waiters.add(waiter);
@@ -133,7 +133,7 @@ export class KeyWaiters {
     if (!isFirst) return;
     // The attempt of a BLMOVE adds to the feeds. Each key gets one guess, so cycles end.
     this.#feeds = feeds;
-    const guessed = new Set<string>();
+    const guessed = new NameSet();
     for (const feed of feeds) {
       if (feed.count === undefined && guessed.has(feed.key)) continue;
       if (feed.count === undefined) guessed.add(feed.key);

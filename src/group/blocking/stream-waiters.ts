@@ -14,6 +14,7 @@
 
 import { Buffer } from 'node:buffer';
 import type { AwaitedStreams } from '../../../sqlite-sm/internal.js';
+import { NameMap, NameSet } from '../../../sqlite-sm/internal.js';
 import type { Attempts, KeyWaiter } from '../../link/index.js';
 import { guessedAttemptsMax, seenWaitersMax } from './feeds.js';
 
@@ -41,8 +42,8 @@ export class StreamWaiters {
   readonly #atTurnEnd: (callback: () => void) => void;
   readonly #isOfOtherType: (database: number, name: Buffer) => boolean;
   /** By database and name, as in `5:key`; in the order in which they came. */
-  readonly #queues = new Map<string, Set<Waiter>>();
-  readonly #changed = new Set<string>();
+  readonly #queues = new NameMap<Set<Waiter>>();
+  readonly #changed = new NameSet();
   readonly #idle: IdleEntries | undefined;
   /** Those with CLAIM, and their minimum idle times. */
   readonly #claimers = new Map<Waiter, number>();
@@ -97,7 +98,7 @@ export class StreamWaiters {
 
   /** A write that adds `count` entries has just been logged. Undefined: it may add any number. */
   attempt(key: string, count: number | undefined): void {
-    const leftOf = new Map<string, number>();
+    const leftOf = new NameMap<number>();
     let seen = 0;
     for (const waiter of this.#queues.get(key) ?? []) {
       if (++seen > seenWaitersMax) return;
@@ -137,7 +138,7 @@ export class StreamWaiters {
   }
 
   #poll(): void {
-    const known = new Map<string, number>();
+    const known = new NameMap<number>();
     for (const [waiter, claimMs] of this.#claimers) {
       const group = Buffer.from(waiter.group!, 'latin1');
       const ready = waiter.keys.filter((key) => {
@@ -169,7 +170,7 @@ export class StreamWaiters {
   #call(): void {
     const called: Waiter[] = [];
     for (const key of this.#changed) {
-      const groups = new Set<string>();
+      const groups = new NameSet();
       const isOfOtherType = this.#isOfOtherType(...partsOf(key));
       for (const waiter of this.#queues.get(key) ?? []) {
         const { group, isCalled, hasNewElements } = waiter;

@@ -6,8 +6,10 @@ import type { Reply } from '../../../resp/index.js';
 import { serverCommands } from '../../../src/frontend/commands/index.js';
 import type { Session } from '../../../src/frontend/connection/session.js';
 import { SharedReply } from '../../../src/frontend/connection/shared-reply.js';
+import { WatchedKeys } from '../../../src/frontend/connection/watched-keys.js';
 import { Subscriptions } from '../../../src/frontend/subscriptions/subscriptions.js';
 import { limits } from '../../../src/options/limits.js';
+import { assertNoLongMapKeys } from '../../sqlite-sm/long-map-keys.js';
 import { removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { noOtherPorts } from '../pubsub/no-other-ports.js';
 import { type Client, Gate } from './scripted-gate.js';
@@ -44,6 +46,22 @@ describe('Messages of clients to clients', () => {
       '*3 $7 message $1 a $3 one *4 $8 pmessage $5 [ab]* $1 a $3 one ' +
         '*4 $8 pmessage $5 [ab]* $2 bb $5 three',
     );
+  });
+
+  it('do not use long channels as keys of maps, nor long watched keys', () => {
+    const [a, b] = ['a', 'b'].map((last) => last.padStart(17_000, 'x')) as [string, string];
+    assertNoLongMapKeys(() => {
+      client.send(`SUBSCRIBE ${a}`);
+      assert.equal(publisher.send(`PUBSUB NUMSUB ${a} ${b}`), `*4 $17000 ${a} :1 $17000 ${b} :0`);
+      assert.equal(client.send('UNSUBSCRIBE'), `*3 $11 unsubscribe $17000 ${a} :0`);
+      assert.equal(
+        new WatchedKeys().add(
+          0,
+          [a, b, a].map((name) => Buffer.from(name)),
+        ).length,
+        2,
+      );
+    });
   });
 
   function makeQueue() {

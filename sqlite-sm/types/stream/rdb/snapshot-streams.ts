@@ -6,6 +6,7 @@
 
 import { Buffer } from 'node:buffer';
 import { encodeReply } from '../../../../resp/internal.js';
+import { NameSet } from '../../../base/name-collections.js';
 import type { RdbWriter } from '../../../rdb/writer.js';
 import type { Database, RowStatement } from '../../../storage/database.js';
 import type { ExportedValue, ExportSource } from '../../shared/export.js';
@@ -284,7 +285,7 @@ class SnapshotStreams {
 
 /** Before Redis 8.8, every pending entry needs a consumer. */
 function ownerOfReleased(number: number, others: readonly Consumer[]): Consumer {
-  const names = new Set(others.map(({ name }) => name.toString('latin1')));
+  const names = new NameSet(others.map(({ name }) => name.toString('latin1')));
   let name = 'released';
   while (names.has(name)) name += '_';
   return { name: Buffer.from(name), number, seenMs: 0, activeMs: 0 };

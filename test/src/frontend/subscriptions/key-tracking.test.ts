@@ -9,6 +9,7 @@ import { Session } from '../../../../src/frontend/connection/session.js';
 import { KeyTracking } from '../../../../src/frontend/subscriptions/key-tracking.js';
 import { TurnEndFlush } from '../../../../src/frontend/subscriptions/turn-end-flush.js';
 import type { PendingCommand, ReplyTarget } from '../../../../src/link/pending-command.js';
+import { assertNoLongMapKeys } from '../../../sqlite-sm/long-map-keys.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
 import { Gate } from '../scripted-gate.js';
 
@@ -74,6 +75,20 @@ describe('Clients that keep what they read', () => {
       reply,
     );
   }
+
+  it('are told of long names, which are not used as keys of maps', () => {
+    const [a, b] = ['a', 'b'].map((last) => last.padStart(17_000, 'x')) as [string, string];
+    assertNoLongMapKeys(() => {
+      const reader = connect(1);
+      start(reader);
+      start(connect(2), { isBroadcast: true }, b);
+      read(reader, [a, b]);
+      tracking.onChanged([b], undefined);
+      tracking.forgetAll();
+    });
+    const message = (id: number, name: string) => `${id}: >2 invalidate *1 ${name}`;
+    assert.deepEqual(told, [message(1, b), message(2, b), message(1, a), '2: >2 invalidate _']);
+  });
 
   it('forget everything when checking the keys against their patterns would take long', () => {
     const session = connect(1);

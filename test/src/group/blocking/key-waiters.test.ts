@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { KeyWaiters } from '../../../../src/group/blocking/key-waiters.js';
 import type { KeyWaiter } from '../../../../src/link/key-wait.js';
+import { assertNoLongMapKeys } from '../../../sqlite-sm/long-map-keys.js';
 import { SeededRandom } from '../../../sqlite-sm/machine-fixture.js';
 
 /**
@@ -56,6 +57,19 @@ class Fixture {
 }
 
 describe('KeyWaiters', () => {
+  it('do not use long names as keys of maps', () => {
+    const [a, b] = ['a', 'b'].map((last) => last.padStart(17_000, 'x')) as [string, string];
+    const fixture = new Fixture();
+    assertNoLongMapKeys(() => {
+      fixture.wait('first', a);
+      fixture.wait('second', b);
+      fixture.endTurn();
+      fixture.push(b);
+      fixture.endTurn();
+    });
+    assert.deepEqual(fixture.served, ['second']);
+  });
+
   it('call a client that is not the first when a write before its command sets another type', () => {
     const fixture = new Fixture();
     const called: string[] = [];
