@@ -24,8 +24,6 @@ import type {
 } from './syntax.js';
 import type { Value } from './values.js';
 
-/** Constants beyond these are loaded when they are needed. */
-const constantRegistersMax = 64;
 /** Values of a constructor that are kept until they are set together. */
 const listItemsMax = 50;
 
@@ -62,10 +60,7 @@ class FunctionCompiler {
   compile(): Prototype {
     const { parameters, isVariadic, argTable, usesVarargs } = this.#body;
     const { upvalues, constants, block, endLine } = this.#body;
-    for (const value of constants) {
-      if (this.#constants.size === constantRegistersMax) break;
-      this.#constants.set(value, this.#reserve());
-    }
+    for (const value of constants) this.#constants.set(value, this.#reserve());
     const firstParameter = this.#free;
     const given = argTable === undefined ? parameters : [...parameters, argTable];
     for (const _ of given) this.#reserve();

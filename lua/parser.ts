@@ -2,6 +2,7 @@
 //
 // The limits and the messages are those of Lua 5.1.
 
+import { hash } from 'node:crypto';
 import type { LuaSyntaxError } from './errors.js';
 import { endOfSource, Lexer, type Token, type TokenCount } from './lexer.js';
 import {
@@ -20,10 +21,13 @@ import {
   type TableItem,
   type Upvalue,
 } from './syntax.js';
+import { hashedLengthMax } from './text.js';
 
 const nestingMax = 195;
 const localsMax = 200;
 const upvaluesMax = 60;
+/** Further constants are loaded when they are needed. In a `Set`, they could all collide. */
+const constantRegistersMax = 64;
 
 /** How strongly an operator binds what is on its left and on its right. */
 const priorities: Readonly<Record<string, readonly [number, number]>> = {
@@ -164,24 +168,25 @@ class Parser {
   #declare(local: Local): void {
     const scope = this.#scope;
     const { locals } = scope;
-    const { name } = local;
+    const key = mapKeyOf(local.name);
     locals.push(local);
     this.#limit(locals.length, localsMax, 'local variables');
-    const alike = this.#visible.get(name);
-    if (alike === undefined) this.#visible.set(name, [{ local, scope }]);
+    const alike = this.#visible.get(key);
+    if (alike === undefined) this.#visible.set(key, [{ local, scope }]);
     else alike.push({ local, scope });
   }
 
   /** Only the first locals of the function can still be seen. */
   #keepLocals(count: number): void {
     const { locals } = this.#scope;
-    while (locals.length > count) this.#visible.get(locals.pop()!.name)!.pop();
+    while (locals.length > count) this.#visible.get(mapKeyOf(locals.pop()!.name))!.pop();
   }
 
   #resolve(name: string): Expression {
-    const found = this.#visible.get(name)?.at(-1);
+    const key = mapKeyOf(name);
+    const found = this.#visible.get(key)?.at(-1);
     if (found === undefined) {
-      this.#globals?.add(name);
+      this.#globals?.add(key);
       return { kind: 'global', name };
     }
     if (found.scope === this.#scope) return { kind: 'local', local: found.local };
@@ -205,7 +210,8 @@ class Parser {
   }
 
   #constant(value: Constant): Expression {
-    this.#scope.constants.add(value);
+    const { constants } = this.#scope;
+    if (constants.size < constantRegistersMax) constants.add(value);
     return { kind: 'constant', value };
   }
 
@@ -610,4 +616,9 @@ class Parser {
 
 function isCall(expression: Expression): expression is Suffixed {
   return expression.kind === 'suffixed' && expression.suffixes.at(-1)?.kind === 'call';
+}
+
+/** V8 hashes a long name by its length alone, so a digest replaces it. */
+function mapKeyOf(name: string): string {
+  return name.length <= hashedLengthMax ? name : `#${hash('sha256', name)}`;
 }

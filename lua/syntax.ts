@@ -31,6 +31,7 @@ export interface FunctionBody {
   readonly argTable: Local | undefined;
   readonly usesVarargs: boolean;
   readonly upvalues: readonly Upvalue[];
+  /** Those that get a register. */
   readonly constants: ReadonlySet<Constant>;
   readonly block: Block;
   readonly endLine: number;

@@ -263,6 +263,10 @@ const priceVersions = {
   mergedRegister: [16, 0.5],
   /** Each byte of the names of libraries and functions that are indexed or listed. */
   functionNameByte: [16, 1],
+  /** Each dimension of an element that VSIM decodes and encodes again as its query. */
+  restoredDimension: [16, 3],
+  /** Each path of JSON.GET after the first. */
+  furtherJsonPath: [16, 200],
 } as const satisfies Record<string, readonly [number, number]>;
 
 export type Prices = { readonly [Price in keyof typeof priceVersions]: number };

@@ -109,6 +109,11 @@ describe('Expensive calls', () => {
       `redis.call('JSON.DEL', 'k', '$[?(@=~"a{100}!")]')`,
       `redis.call('JSON.SET', 'k', '$', '["' .. ('a'):rep(2000) .. '"]')`,
     ],
+    'VSIM with a long element as its query': [
+      loop(70, "redis.call('VSIM', 'k', 'ELE', 'e')"),
+      "redis.call('VADD', 'k', 'FP32', ('>'):rep(16384), 'e', 'BIN')",
+    ],
+    'many JSON paths': [loop(50, `redis.call('JSON.GET', 'k'${", '$.a'".repeat(100)})`)],
     PFMERGE: [loop(80, "redis.call('PFMERGE', i)")],
     'LCS with an empty string': [
       loop(20, "redis.call('LCS', 'k', 'missing')"),
@@ -211,7 +216,7 @@ describe('Long arguments', () => {
     assertNoLongMapKeys(() => {
       for (const [at, name] of names.entries()) {
         const source = `#!lua name=${name}
-          redis.register_function('${name}', function() return ${at} end)`;
+          redis.register_function(('x'):rep(16999) .. '${name.at(-1)}', function() return ${at} end)`;
         assert.equal(harness().run('function|load', 'LOAD', source), name);
       }
       assert.deepEqual(
@@ -219,6 +224,13 @@ describe('Long arguments', () => {
         [0, 1],
       );
     });
+  });
+
+  it('are not used as keys of maps when they are variables or further constants of a script', () => {
+    const [a, b] = ['a', 'b'].map((last) => last.padStart(17_000, 'x'));
+    const firstConstants = Array.from({ length: 64 }, (_, at) => at).join();
+    const script = `local t = {${firstConstants}} local ${a}, ${b} = '${a}', 2 return {#${a}, ${b}}`;
+    assertNoLongMapKeys(() => assert.deepEqual(harness().run('EVAL', script, '0'), [17_000, 2]));
   });
 
   it('are read once by COMMAND LIST, and not for each byte of each name [slow]', () => {

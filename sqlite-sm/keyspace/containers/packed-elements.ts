@@ -141,7 +141,7 @@ export class PackedElements {
     let isFound = false;
     let elementAt = start;
     let passed = 0;
-    // This is several times as fast as moving the cursor to each element.
+    // This is faster than moving the cursor to each element.
     for (let at = start; at < end && !isFound; passed++) {
       elementAt = at;
       const detailLength = (bytes[at]! & 1) * detailBytes;
@@ -209,13 +209,13 @@ export class PackedElements {
 
   get firstDetail(): number | undefined {
     const details = this.#readDetails();
-    return details.length === 0 ? undefined : details.reduce((a, b) => (b < a ? b : a));
+    return details.length === 0 ? undefined : details.reduce((a, b) => Math.min(a, b));
   }
 
   get lastDetail(): number | undefined {
     const details = this.#readDetails();
     if (details.length === 0 || details.length < this.count) return undefined;
-    return details.reduce((a, b) => (b > a ? b : a));
+    return details.reduce((a, b) => Math.max(a, b));
   }
 
   countBefore(isBefore: (detail: number) => boolean): number {

@@ -36,6 +36,7 @@ function get(keyspace: Keyspace, args: readonly Buffer[]): Reply {
       if (!isWord(args[++at]!, 'string'))
         throw new JsonError('ERR only FORMAT STRING is supported');
     } else if (!isWord(given, 'noescape')) {
+      if (paths.length > 0) keyspace.budget.spendFor('furtherJsonPath', 1);
       paths.push([given, pathOf(keyspace, given, patterns)]);
       pathBytes += given.length;
       if (pathBytes > pathBytesMax)

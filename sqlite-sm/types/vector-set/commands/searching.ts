@@ -108,6 +108,7 @@ function givenVector(set: VectorSet, args: readonly Buffer[]): GivenVector | Err
   const { shape } = set.view;
   const { dimensions } = shape;
   budget.spend(dimensions);
+  budget.spendFor('restoredDimension', dimensions);
   return { bytes: bytesOf(restoredVector(shape, element.value!)), dimensions, end: 4 };
 }
 

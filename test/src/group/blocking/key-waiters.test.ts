@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { NameMap } from '../../../../sqlite-sm/internal.js';
 import { KeyWaiters } from '../../../../src/group/blocking/key-waiters.js';
 import type { KeyWaiter } from '../../../../src/link/key-wait.js';
 import { assertNoLongMapKeys } from '../../../sqlite-sm/long-map-keys.js';
@@ -9,7 +10,7 @@ import { SeededRandom } from '../../../sqlite-sm/machine-fixture.js';
  * called.
  */
 class Fixture {
-  readonly lengths = new Map<string, number>();
+  readonly lengths = new NameMap<number>();
   readonly served: string[] = [];
   isCurrent = true;
   ownsSlots = true;
