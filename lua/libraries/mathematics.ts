@@ -54,8 +54,11 @@ function random({ random: numbers }: Machine, args: Arguments): Value {
 /** A number from 0.5 to 1, and the power of two by which it is multiplied. */
 function frexp(x: number): [number, number] {
   if (x === 0 || !Number.isFinite(x)) return [x, 0];
+  const wordFactor = 0x1_0000_0000;
   let mantissa = x;
   let exponent = 0;
+  for (; Math.abs(mantissa) >= wordFactor; exponent += 32) mantissa /= wordFactor;
+  for (; Math.abs(mantissa) < 1 / wordFactor; exponent -= 32) mantissa *= wordFactor;
   while (Math.abs(mantissa) >= 1) {
     mantissa /= 2;
     exponent++;

@@ -19,6 +19,8 @@ const stepsPerMs = 100_000;
 const noiseMs = 1;
 /** The length of a record limits what a client sends, so the budget does not count it. */
 const sentByteSteps = 1;
+/** What RESP adds to the shortest argument. */
+const framingBytes = 6;
 const [madeAtMs, nowMs] = [1_000_000, 2_000_000];
 /** Undone changes stay in the log of the next write-back, which never comes. */
 const usesMax = 100;
@@ -60,7 +62,8 @@ function measureRecord(
   budget.end();
   // A record ends when either its steps or its bytes run out.
   const leftShare = Math.max(0, Math.min(steps / recordLimits.steps, bytes / recordLimits.bytes));
-  const sentSteps = sentByteSteps * args.reduce((sum, { length }) => sum + length, 0);
+  const sentSteps =
+    sentByteSteps * args.reduce((sum, { length }) => sum + length + framingBytes, 0);
   const priceMs = ((budgetShare - leftShare) * recordLimits.steps + sentSteps) / stepsPerMs;
   const error = isErrorReply(reply) ? `, ${reply.text.slice(0, 60)}` : '';
   return {

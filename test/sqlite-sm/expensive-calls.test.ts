@@ -16,6 +16,7 @@ describe('Expensive calls', () => {
   const { steps } = recordLimits;
   afterEach(() => {
     recordLimits.steps = steps;
+    mock.restoreAll();
   });
 
   /** The command fits into a thousandth of the budget at the older prices, and only at those. */
@@ -131,6 +132,15 @@ describe('Expensive calls', () => {
   };
   for (const [title, [script, preparation]] of Object.entries(cases))
     it(`pay for ${title}`, () => checkPrice(['EVAL', script, '0'], preparation));
+
+  it('do not include math.frexp of a very large or small number', () => {
+    harness().raiseVersion();
+    const script = `local a, b = math.frexp(-1.5 * 2^1023) local c, d = math.frexp(5e-324)
+      return {4 * a, b, 4 * c, d}`;
+    const tests = mock.method(Math, 'abs').mock;
+    assert.deepEqual(harness().run('EVAL', script, '0'), [-3, 1024, 2, -1073]);
+    assert(tests.callCount() < 200, `${tests.callCount()} iterations`);
+  });
 
   it('pay for the names of functions', () => {
     harness().run(...raiseVersionArgs(15));
