@@ -267,6 +267,8 @@ const priceVersions = {
   restoredDimension: [16, 3],
   /** Each path of JSON.GET after the first. */
   furtherJsonPath: [16, 200],
+  /** Each argument after the eighth of a command that a script calls. */
+  furtherScriptArgument: [16, 30],
 } as const satisfies Record<string, readonly [number, number]>;
 
 export type Prices = { readonly [Price in keyof typeof priceVersions]: number };

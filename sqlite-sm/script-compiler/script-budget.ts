@@ -12,6 +12,8 @@ import { featuresAt } from '../base/versions.js';
 // that reaches its own step limit, or for a loop of a million simple writes.
 const luaStepPrice = 14;
 const callPrice = 400;
+/** `callPrice` covers so many. */
+const usualArgumentCount = 8;
 /** A key is hashed several times for each call. `callPrice` covers a short one. */
 const keyBytePrice = 1;
 const shortKeyBytes = 64;
@@ -93,6 +95,8 @@ export class ScriptBudget {
   }
 
   passArguments(args: readonly Buffer[]): void {
+    if (args.length > usualArgumentCount)
+      this.#record?.spendFor('furtherScriptArgument', args.length - usualArgumentCount);
     for (const { length } of args) {
       if (length > shortKeyBytes) this.#record?.spendFor('scriptArgumentByte', length);
     }

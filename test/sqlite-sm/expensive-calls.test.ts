@@ -120,7 +120,10 @@ describe('Expensive calls', () => {
       loop(20, "redis.call('LCS', 'k', 'missing')"),
       "redis.call('SETRANGE', 'k', 80000, 'x')",
     ],
-    'many keys': [loop(200, `redis.call('EXISTS'${", 'k'".repeat(100)})`)],
+    'many keys': [loop(130, `redis.call('EXISTS'${", 'k'".repeat(100)})`)],
+    'many arguments': [
+      `local t = {} ${loop(1000, "t[i] = '1'")} ${loop(35, "redis.call('ZADD', 'k', unpack(t))")}`,
+    ],
     'long arguments': [
       `local min = ('1'):rep(20000) ${loop(100, "redis.call('ZCOUNT', 'k', min, 1)")}`,
     ],
