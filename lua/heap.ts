@@ -34,6 +34,8 @@ export class Heap {
   /** Returns the size of everything that can be reached. The machine sets this function. */
   measure: () => number = () => 0;
   readonly #unwoundLevelSteps: number;
+  /** @internal For each swap of `table.sort`. */
+  readonly swapSteps: number;
   readonly #limits: HeapLimits;
   /** The bytes of each value in the list of a table. */
   readonly slotBytes: number;
@@ -44,7 +46,8 @@ export class Heap {
   #granted: number;
   #numbers: Map<LuaObject, number> | undefined;
 
-  constructor(limits: HeapLimits, unwoundLevelSteps = 0) {
+  constructor(limits: HeapLimits, unwoundLevelSteps = 0, swapSteps = 0) {
+    this.swapSteps = swapSteps;
     this.#unwoundLevelSteps = unwoundLevelSteps;
     this.#limits = limits;
     this.steps = limits.steps;

@@ -2,7 +2,6 @@
 //
 // The limits and the messages are those of Lua 5.1.
 
-import { hash } from 'node:crypto';
 import type { LuaSyntaxError } from './errors.js';
 import { endOfSource, Lexer, type Token, type TokenCount } from './lexer.js';
 import {
@@ -89,6 +88,7 @@ class Parser {
   #scope = new Scope(undefined, 0);
   /** All variables that can be seen now, by name, the innermost last. */
   readonly #visible = new Map<string, Visible[]>();
+  readonly #namePieces = new Map<string, number>();
   #nesting = 0;
 
   constructor(lexer: Lexer, globals: Set<string> | undefined) {
@@ -165,10 +165,23 @@ class Parser {
 
   // ---------------------------------------------------------------------------- variables
 
+  /** V8 hashes a long name by its length alone, so the numbers of its pieces replace it. */
+  #mapKeyOf(name: string): string {
+    if (name.length <= hashedLengthMax) return name;
+    const pieces = this.#namePieces;
+    let key = '';
+    for (let at = 0; at < name.length; at += hashedLengthMax) {
+      const piece = name.slice(at, at + hashedLengthMax);
+      if (!pieces.has(piece)) pieces.set(piece, pieces.size);
+      key += `#${pieces.get(piece)}`;
+    }
+    return key;
+  }
+
   #declare(local: Local): void {
     const scope = this.#scope;
     const { locals } = scope;
-    const key = mapKeyOf(local.name);
+    const key = this.#mapKeyOf(local.name);
     locals.push(local);
     this.#limit(locals.length, localsMax, 'local variables');
     const alike = this.#visible.get(key);
@@ -179,11 +192,11 @@ class Parser {
   /** Only the first locals of the function can still be seen. */
   #keepLocals(count: number): void {
     const { locals } = this.#scope;
-    while (locals.length > count) this.#visible.get(mapKeyOf(locals.pop()!.name))!.pop();
+    while (locals.length > count) this.#visible.get(this.#mapKeyOf(locals.pop()!.name))!.pop();
   }
 
   #resolve(name: string): Expression {
-    const key = mapKeyOf(name);
+    const key = this.#mapKeyOf(name);
     const found = this.#visible.get(key)?.at(-1);
     if (found === undefined) {
       this.#globals?.add(key);
@@ -616,9 +629,4 @@ class Parser {
 
 function isCall(expression: Expression): expression is Suffixed {
   return expression.kind === 'suffixed' && expression.suffixes.at(-1)?.kind === 'call';
-}
-
-/** V8 hashes a long name by its length alone, so a digest replaces it. */
-function mapKeyOf(name: string): string {
-  return name.length <= hashedLengthMax ? name : `#${hash('sha256', name)}`;
 }

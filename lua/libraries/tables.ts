@@ -146,6 +146,7 @@ function partition(
       if (j < low) throw new CallError('invalid order function for sorting');
     }
     if (j < i) return i;
+    if (heap.swapSteps > 0) heap.spend(heap.swapSteps);
     swap(table, i, j);
   }
 }

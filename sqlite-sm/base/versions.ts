@@ -269,6 +269,8 @@ const priceVersions = {
   furtherJsonPath: [16, 200],
   /** Each argument after the eighth of a command that a script calls. */
   furtherScriptArgument: [16, 30],
+  /** In Lua steps: each swap of `table.sort`. Equal values are swapped all the time. */
+  sortSwap: [16, 1],
 } as const satisfies Record<string, readonly [number, number]>;
 
 export type Prices = { readonly [Price in keyof typeof priceVersions]: number };

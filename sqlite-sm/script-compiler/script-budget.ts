@@ -71,7 +71,8 @@ export class ScriptBudget {
   #heapSteps: number;
 
   constructor(keyspace: Payer, limits: HeapLimits) {
-    this.heap = new Heap(limits, keyspace.budget.prices.unwoundLevel);
+    const { unwoundLevel, sortSwap } = keyspace.budget.prices;
+    this.heap = new Heap(limits, unwoundLevel, sortSwap);
     this.#record = chargesScripts(keyspace) ? keyspace.budget : undefined;
     this.#chargesCalls =
       featuresAt(keyspace.applyVersion).recordBudget && keyspace.declared === undefined;

@@ -121,6 +121,7 @@ describe('Expensive calls', () => {
       "redis.call('SETRANGE', 'k', 80000, 'x')",
     ],
     'many keys': [loop(130, `redis.call('EXISTS'${", 'k'".repeat(100)})`)],
+    'sorting equal values': [`local t = {} ${loop(1000, 't[i] = 1')} ${loop(20, 'table.sort(t)')}`],
     'many arguments': [
       `local t = {} ${loop(1000, "t[i] = '1'")} ${loop(35, "redis.call('ZADD', 'k', unpack(t))")}`,
     ],

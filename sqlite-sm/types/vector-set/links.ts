@@ -190,7 +190,7 @@ function placeOf(ends: Uint32Array, start: number, end: number): number {
   return at;
 }
 
-/** The Walsh-Hadamard transform of a signature's sums, in place, two of its nine stages at a time. */
+/** The Walsh-Hadamard transform of a signature's sums, in place, two stages at a time. */
 function transform(values: Float32Array): void {
   const half = signatureBits / 2;
   for (let gap = 1; gap < half; gap *= 4) {
