@@ -73,9 +73,10 @@ export function* runCursorCommand(
   }
   if (isErrorReply(reply)) return reply;
   const [hasMore, total, ...chunks] = reply as unknown as [number, number, ...Buffer[]];
+  const holder = { heldBytes: 0 };
   try {
     // It counts twice, because the page is a copy of it.
-    context.memory.add(request, 2 * packedReplyLength(reply));
+    context.memory.add(holder, 2 * packedReplyLength(reply));
     const page = yield* aggregateReply(total, PackedRows.from(chunks), client.protocol);
     return [page, hasMore ? id : 0];
   } catch (error) {
@@ -83,7 +84,7 @@ export function* runCursorCommand(
     yield* ask(context, { kind: 'dropCursor', id, user });
     throw error;
   } finally {
-    context.memory.release(request);
+    context.memory.release(holder);
   }
 }
 

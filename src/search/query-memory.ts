@@ -7,21 +7,24 @@ const totalBytesMax = 256 * 1024 * 1024;
 /** A query that holds no more is never refused, so large queries cannot fail the usual ones. */
 const smallBytesMax = 256 * 1024;
 
+/** Only `QueryMemory` changes the count. A map of all queries would keep the collector busy. */
+export interface MemoryHolder {
+  heldBytes: number;
+}
+
 export class QueryMemory {
   #totalBytes = 0;
-  readonly #held = new Map<object, number>();
   /** In the order in which they became large. */
-  readonly #large = new Set<object>();
+  readonly #large = new Set<MemoryHolder>();
 
   /**
    * Negative bytes are given back. Throws `SearchError`, but never for the first of the large
    * queries: one of them always finishes, within the limits of a single query.
    */
-  add(query: object, bytes: number): void {
-    const heldBytes = (this.#held.get(query) ?? 0) + bytes;
-    this.#held.set(query, heldBytes);
+  add(query: MemoryHolder, bytes: number): void {
+    query.heldBytes += bytes;
     this.#totalBytes += bytes;
-    if (bytes <= 0 || heldBytes <= smallBytesMax) return;
+    if (bytes <= 0 || query.heldBytes <= smallBytesMax) return;
     this.#large.add(query);
     if (this.#totalBytes <= totalBytesMax || this.#large.values().next().value === query) return;
     throw new SearchError(
@@ -29,9 +32,9 @@ export class QueryMemory {
     );
   }
 
-  release(query: object): void {
-    this.#totalBytes -= this.#held.get(query) ?? 0;
-    this.#held.delete(query);
+  release(query: MemoryHolder): void {
+    this.#totalBytes -= query.heldBytes;
+    query.heldBytes = 0;
     this.#large.delete(query);
   }
 }

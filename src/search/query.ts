@@ -64,6 +64,7 @@ const retryMsMax = 50;
 export class Query {
   /** On the monotonic clock. */
   untilMs = Number.POSITIVE_INFINITY;
+  heldBytes = 0;
   readonly #context: SearchContext;
   readonly #client: SearchClient;
   readonly #reads: CrossGroupTransaction | undefined;

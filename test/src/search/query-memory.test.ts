@@ -14,7 +14,8 @@ const mebibyte = 2 ** 20;
 describe('The memory of the queries of a port', () => {
   it('refuses large queries beyond the limit, but not the oldest one nor small ones', () => {
     const memory = new QueryMemory();
-    const [small, first, second, third] = [{}, {}, {}, {}];
+    const query = () => ({ heldBytes: 0 });
+    const [small, first, second, third] = [query(), query(), query(), query()];
     memory.add(small, 1000);
     memory.add(first, 100 * mebibyte);
     memory.add(second, 100 * mebibyte);
@@ -40,11 +41,12 @@ describe('A coordinator whose memory is short', () => {
     readablePrefixes: () => undefined,
   };
   const refusal = /^-TRYAGAIN The running queries of this port/;
-  const olderQuery = {};
+  let olderQuery: { heldBytes: number };
   let harness: EngineHarness;
   let context: SearchContext;
 
   beforeEach(() => {
+    olderQuery = { heldBytes: 0 };
     harness = open();
     harness.run(...takeSlotsArgs([[0, 16383]]));
     harness.create('index', 'SCHEMA n NUMERIC');
