@@ -149,6 +149,8 @@ export const featureVersions = {
 
   /** A replica that has skipped a command can have its keys compared. */
   keyComparison: 16,
+  /** A sample of the state limits the bytes of collections, and not only their elements. */
+  boundedSamples: 16,
 
   /** Corrections of what search indexes and finds. See `isLegacy` of `IndexDefinition`. */
   correctedSearch: 16,

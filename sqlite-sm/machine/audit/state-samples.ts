@@ -13,6 +13,7 @@
 import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import type { MachineTimers } from '../../base/effects.js';
+import type { Element } from '../../base/element.js';
 import type { NamedKey } from '../../base/named-key.js';
 import { stringType } from '../../base/type-codes.js';
 import type { Collection } from '../../keyspace/containers/collection-type.js';
@@ -51,9 +52,9 @@ export interface SampleOptions {
 }
 
 export const sampleEveryMs = 10_000;
-/** Keys and elements of a sample, and kibibytes of strings. */
+/** Keys and elements of a sample, and their kibibytes. */
 const stepsMax = 1500;
-/** Only the beginning and the end of a long string are hashed. */
+/** Only the beginning and the end of a long string or element are hashed. */
 const endsMax = 32 * 1024;
 /**
  * Elements of a collection that are hashed at once. With more it is in a structure of its own at
@@ -63,6 +64,8 @@ const promptElementsMax = 5000;
 /** Elements of a kept collection that are hashed at once, and the pause then. */
 const elementsOfSlice = 500;
 const pauseMs = 20;
+/** Limits both. No packed collection has as many bytes. */
+const bytesOfSlice = 256 * 1024;
 /** Its multiples are spread evenly, however many there are. */
 const goldenSection = (Math.sqrt(5) - 1) / 2;
 
@@ -148,12 +151,14 @@ class Sample {
   readonly #values = new Hasher();
   #areValuesHere = true;
   readonly #stored: StoredValues;
+  readonly #isBounded: boolean;
   readonly #kept: Collection[] = [];
   #nextElement = Number.NEGATIVE_INFINITY;
   #steps = 0;
 
   constructor(keyspace: Keyspace, stored: StoredValues) {
     this.#stored = stored;
+    this.#isBounded = keyspace.features.boundedSamples;
     this.#addRest(keyspace);
   }
 
@@ -188,10 +193,11 @@ class Sample {
     const collection = this.#kept[0];
     if (collection === undefined) return true;
     let left = elementsOfSlice;
+    let bytes = 0;
     let next: number | undefined;
-    collection.walk(this.#nextElement, ({ number, name, value, detail }) => {
-      if (left === 0) next = number;
-      else this.#heads.addElement(name, value, detail);
+    collection.walk(this.#nextElement, (element) => {
+      if (left === 0 || bytes >= bytesOfSlice) next = element.number;
+      else bytes += this.#addElement(element);
       left -= 1;
       return next === undefined;
     });
@@ -245,13 +251,34 @@ class Sample {
   #addCollection({ collections }: Keyspace, keys: Keys, entry: number): void {
     const collection = collections.at(keys, entry);
     let count = 0;
-    collection.walk(Number.NEGATIVE_INFINITY, ({ name, value, detail }) => {
-      this.#heads.addElement(name, value, detail);
+    let bytes = 0;
+    const isLarge = () => count === promptElementsMax || bytes >= bytesOfSlice;
+    collection.walk(Number.NEGATIVE_INFINITY, (element) => {
+      const added = this.#addElement(element);
+      if (this.#isBounded) bytes += added;
       count += 1;
-      return count < promptElementsMax;
+      return !isLarge();
     });
-    this.#steps += count;
-    if (count === promptElementsMax) this.#kept.push(collections.keep(keys, entry));
+    this.#steps += count + bytes / 1024;
+    if (isLarge()) this.#kept.push(collections.keep(keys, entry));
+  }
+
+  /** Returns the number of bytes that it has hashed. */
+  #addElement({ name, value, detail }: Element): number {
+    const bytes = this.#addPart(name) + (value === undefined ? 0 : this.#addPart(value));
+    if (detail !== undefined) this.#heads.addNumbers(detail);
+    return bytes;
+  }
+
+  #addPart(bytes: Uint8Array): number {
+    if (!this.#isBounded || bytes.length <= 2 * endsMax) {
+      this.#heads.add(bytes);
+      return bytes.length;
+    }
+    this.#heads.addNumbers(bytes.length);
+    this.#heads.add(bytes.subarray(0, endsMax));
+    this.#heads.add(bytes.subarray(-endsMax));
+    return 2 * endsMax;
   }
 }
 
@@ -277,12 +304,6 @@ class Hasher {
     }
     this.#scratch.set(bytes, this.#end);
     this.#end += bytes.length;
-  }
-
-  addElement(name: Uint8Array, value: Uint8Array | undefined, detail: number | undefined): void {
-    this.add(name);
-    if (value !== undefined) this.add(value);
-    if (detail !== undefined) this.addNumbers(detail);
   }
 
   digest(): string {

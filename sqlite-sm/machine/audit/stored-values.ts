@@ -15,6 +15,8 @@ import { addToSum, summedElementsMax } from '../../storage/disk/key-sums.js';
 const stringBytesPerSample = 1024 * 1024;
 /** Strings that are summed on the event loop. */
 const memoryBytesMax = 8 * 1024 * 1024;
+/** The same for collections, whose elements may have to be decoded first. */
+const elementBytesMax = 2 * 1024 * 1024;
 const changedFlags = valueChangedFlag | listedFlags[0] | listedFlags[1];
 
 export class StoredValues {
@@ -26,6 +28,7 @@ export class StoredValues {
   /** During a write-back the flags of a key do not say whether its row has arrived. */
   readonly #isSaving: boolean;
   #memoryBytes = 0;
+  #elementBytes = 0;
 
   constructor(sampleNumber: number, isSaving: boolean) {
     this.#sampleNumber = sampleNumber;
@@ -55,11 +58,13 @@ export class StoredValues {
     else {
       let count = 0;
       collections.at(keys, entry).walk(Number.NEGATIVE_INFINITY, ({ name, value }) => {
+        this.#elementBytes += name.length + (value?.length ?? 0);
+        if (this.#elementBytes > elementBytesMax) return false;
         sum = addToSum(addToSum(sum, name), value);
         count += 1;
         return count < summedElementsMax;
       });
     }
-    this.sumInMemory += sum;
+    this.sumInMemory = this.#elementBytes > elementBytesMax ? undefined : this.sumInMemory + sum;
   }
 }

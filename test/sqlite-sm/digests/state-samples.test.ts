@@ -4,6 +4,7 @@ import { fillWithLarge } from '../large-contents.js';
 import {
   encodeBatch,
   MachineHarness,
+  ManualTimers,
   removeDirectories,
   SeededRandom,
 } from '../machine-fixture.js';
@@ -99,6 +100,67 @@ describe('Samples of the state', () => {
     assert.equal(hashes[0], hashes[1]);
     assert.notEqual(hashes[0], hashes[2]);
   });
+
+  const longElements: Record<string, (parts: string[]) => string[][]> = {
+    list: (parts) => [['RPUSH', 'k', ...parts]],
+    set: (parts) => [['SADD', 'k', ...parts]],
+    hash: (parts) => parts.map((part, at) => ['HSET', 'k', `${at}`, part]),
+    'sorted set': (parts) => parts.map((part) => ['ZADD', 'k', '1', part]),
+    stream: (parts) => parts.map((part, at) => ['XADD', 'k', `1-${at}`, 'f', part]),
+    document: (parts) => [['JSON.SET', 'k', '$', JSON.stringify(parts)]],
+    'vector set': (parts) => parts.map((part) => ['VADD', 'k', 'VALUES', '1', '1', part]),
+    // Pages without a bit are not stored.
+    'Bloom filter': (parts) => [
+      ['BF.INSERT', 'k', 'CAPACITY', '2000000', 'ITEMS', ...parts],
+      ['BF.MADD', 'k', ...Array.from({ length: 100 * parts.length }, (_, at) => `${at}`)],
+    ],
+  };
+  for (const [type, commandsOf] of Object.entries(longElements)) {
+    it(`read a ${type} of a few long elements, which may be packed`, () => {
+      for (const letters of ['a', 'ab', 'abcd']) {
+        const timers = new ManualTimers();
+        const harness = new MachineHarness({ timers });
+        harness.raiseVersion();
+        const samples: StateSample[] = [];
+        harness.machine.takeSamples({ isWanted: () => true, onSample: (it) => samples.push(it) });
+        harness.nowMs += 60_000;
+        harness.runBatch(commandsOf([...letters].map((it) => it.repeat(300_000))));
+        while (samples.length === 0) timers.fire();
+        assert.equal(samples[0]!.index, harness.machine.appliedIndex);
+        harness.machine.close();
+      }
+    });
+
+    it(`read a ${type} of some megabytes in slices, and alike after a restart`, () => {
+      const cases = [{ last: 'v' }, { last: 'v', restarts: true }, { last: 'w' }];
+      const hashes = cases.map(({ last, restarts }) => {
+        const later = new Set<() => void>();
+        const after = (ms: number, callback: () => void) => {
+          if (ms === 20) later.add(callback);
+          return () => void later.delete(callback);
+        };
+        const harness = new MachineHarness({ timers: { after } });
+        harness.raiseVersion();
+        const parts = Array.from({ length: 32 }, (_, at) => `${at}`.padEnd(70_000, '.'));
+        harness.runBatch(commandsOf(parts.with(-1, parts.at(-1) + last)));
+        if (restarts) harness.reopen({ timers: { after } });
+        const samples: StateSample[] = [];
+        harness.machine.takeSamples({ isWanted: () => true, onSample: (it) => samples.push(it) });
+        harness.nowMs += 60_000;
+        harness.moveStamp();
+        let sliceCount = 0;
+        for (const callback of later) {
+          callback();
+          sliceCount += 1;
+        }
+        assert(sliceCount >= 6, `${sliceCount} slices`);
+        harness.machine.close();
+        return samples[0]!.hash;
+      });
+      assert.equal(hashes[0], hashes[1]);
+      assert.notEqual(hashes[0], hashes[2]);
+    });
+  }
 
   it('come by every key in time', () => {
     const { harness, samples } = open('any');
