@@ -239,7 +239,7 @@ const priceVersions = {
   dumpedElement: [16, 15],
   /** Each byte that a command scans in a JSON document, in addition to the fifth of a step. */
   scannedJsonByte: [16, 0.6],
-  /** Each comparison in a JSON filter of a command. */
+  /** Each comparison in a JSON filter of a command, and each value in a compared container. */
   jsonComparison: [16, 30],
   /** A JSON filter that tests a value with an invalid regular expression. */
   invalidPatternTest: [16, 100],
@@ -273,6 +273,8 @@ const priceVersions = {
   furtherScriptArgument: [16, 30],
   /** In Lua steps: each swap of `table.sort`. Equal values are swapped all the time. */
   sortSwap: [16, 1],
+  /** In passes over a vector set that may be packed: counting it, and finding a random element. */
+  randomVectorPasses: [16, 3],
 } as const satisfies Record<string, readonly [number, number]>;
 
 export type Prices = { readonly [Price in keyof typeof priceVersions]: number };

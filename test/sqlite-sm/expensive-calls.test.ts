@@ -115,6 +115,14 @@ describe('Expensive calls', () => {
       "redis.call('VADD', 'k', 'FP32', ('>'):rep(16384), 'e', 'BIN')",
     ],
     'many JSON paths': [loop(50, `redis.call('JSON.GET', 'k'${", '$.a'".repeat(100)})`)],
+    'seeking a deeply nested value': [
+      loop(70, "redis.call('JSON.ARRINDEX', 'k', '$', ('['):rep(120) .. (']'):rep(120))"),
+      "redis.call('JSON.SET', 'k', '$', '[1]')",
+    ],
+    VRANDMEMBER: [
+      loop(700, "redis.call('VRANDMEMBER', 'k', 1)"),
+      loop(400, "redis.call('VADD', 'k', 'VALUES', 2, 1, i, i, 'NOQUANT')"),
+    ],
     PFMERGE: [loop(80, "redis.call('PFMERGE', i)")],
     'LCS with an empty string': [
       loop(20, "redis.call('LCS', 'k', 'missing')"),

@@ -55,8 +55,8 @@ export class JsonText {
   }
 
   /** `text` is canonical. */
-  static of(text: Buffer, budget: Budget): JsonText {
-    return new JsonText(new Sequence([pieceOf(text, true)]), budget);
+  static of(text: Buffer, budget: Budget, prices?: Prices): JsonText {
+    return new JsonText(new Sequence([pieceOf(text, true)]), budget, prices);
   }
 
   get length(): number {

@@ -23,6 +23,7 @@ export function* sortText(text: JsonText, start: number): Work<Buffer> {
 
 function* writeSorted(output: Output, text: JsonText, start: number, end: number): Work {
   if (text.isPauseDue()) yield;
+  if (text.comparisonSteps > 0) text.budget.spend(text.comparisonSteps);
   const first = text.byteAt(start);
   if (!c.isOpening(first)) return text.writeTo(output, start, end);
   output.addByte(first);

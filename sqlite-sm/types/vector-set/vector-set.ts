@@ -70,6 +70,8 @@ export class VectorSet implements Collection {
 
   /** A copy of the name with this rank, in the order of the numbers. */
   nameAt(rank: number): Buffer {
+    const passCount = this.data.owner.budget.prices.randomVectorPasses;
+    if (passCount > 0) this.#rows.chargePasses(passCount);
     const headRows = this.#rows.count - this.view.count;
     return Buffer.from(nameOf(this.#rows.at(headRows + rank).name));
   }

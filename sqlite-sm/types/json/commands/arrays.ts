@@ -103,7 +103,9 @@ function arrindex(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const path = pathOf(keyspace, args[2]);
   const given = parseJson(args[3]!, keyspace.budget).text;
   const isScalar = !isOpening(given[0]!);
-  const sought = isScalar ? given : sortedText(JsonText.of(given, keyspace.budget), 0);
+  const sought = isScalar
+    ? given
+    : sortedText(JsonText.of(given, keyspace.budget, keyspace.budget.prices), 0);
   const [startIndex = 0, stopIndex = 0] = args.slice(4).map(indexOf);
   const text = readDocument(keyspace, args[1]!)?.text;
   if (text === undefined) throw new JsonError(noKeyText);

@@ -118,7 +118,7 @@ function addMember(document: JsonDocument, { steps }: Path, value: JsonValue): b
 function mergeInto(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const path = pathOf(keyspace, args[2]);
   const value = parseJson(args[3]!, keyspace.budget);
-  const patch = JsonText.of(value.text, keyspace.budget);
+  const patch = JsonText.of(value.text, keyspace.budget, keyspace.budget.prices);
   const document = editDocument(keyspace, args[1]!);
   const { text } = document;
   const matches = document.count === 0 ? [] : outermost(text, select(text, path.steps));
