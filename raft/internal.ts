@@ -2,7 +2,19 @@
 // Those of index.ts are public as `holt/raft`, and must keep working.
 
 export { rejoinAdvice } from './errors.js';
+export {
+  type AcquiredHistory,
+  History,
+  listHistory,
+  segmentsAfter,
+  withoutGap,
+} from './history/index.js';
 export * from './index.js';
 export { inspectVoteAndLog } from './inspection.js';
 export { uncheckedSlice } from './node/index.js';
-export { checkStateJoinsLog, membershipAtStart, verifySnapshot } from './snapshot/index.js';
+export {
+  checkStateJoinsLog,
+  membershipAtStart,
+  verifySnapshot,
+  verifySnapshotSync,
+} from './snapshot/index.js';

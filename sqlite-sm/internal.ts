@@ -4,6 +4,7 @@
 export { compareKeysArgs } from './apply/internal-commands/compare-keys.js';
 export { NameMap, NameSet } from './base/name-collections.js';
 export * from './index.js';
+export type { AppliedBulkChange, BulkChange } from './keyspace/bulk-change.js';
 export { usablePrefixes } from './keyspace/command-api/permissions.js';
 export { parseSignedCursor } from './keyspace/command-api/scan-options.js';
 export { convertToSnapshot } from './machine/inspect.js';

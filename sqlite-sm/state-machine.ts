@@ -160,6 +160,13 @@ export class SqliteStateMachine {
           if (!listener.wantsScriptCalls) return;
           if (keyspace.isOutsideLog || this.#runner.isHeard) listener.onScriptCall(db, args);
         };
+        keyspace.onBulkChange = (change) => {
+          // After a slot move, the time of commands may be ahead of the log.
+          const stamp = Math.min(change.stamp, this.#runner.entry?.stamp ?? change.stamp);
+          // The client of a two-phase commit has been answered by the coordinator.
+          const isHeard = this.#runner.isHeard && keyspace.part === undefined;
+          listener.onBulkChange?.({ ...change, stamp }, isHeard);
+        };
         keyspace.budget.onProgress = () => {
           if (this.#isApplying) listener.onProgress();
         };

@@ -14,6 +14,8 @@ export interface DroppedSegmentsOptions {
   readonly spares: Spares;
   /** Whether segments are being read: then their files cannot be reused. */
   readonly isReading: () => boolean;
+  /** Returns true if the file was moved out of the directory, to be kept. */
+  readonly retire: (segment: Segment, onDurable: () => void) => boolean;
   /** The size of the segment that is written to. */
   readonly currentByteLength: () => number;
 }
@@ -38,6 +40,11 @@ export class DroppedSegments {
     return this.#isDropping;
   }
 
+  /** Those whose files are still untouched, oldest first. */
+  get waiting(): readonly Segment[] {
+    return this.#dropped;
+  }
+
   /** Nothing is written to them any more. */
   add(segments: readonly Segment[]): void {
     for (const segment of segments) this.#dropped.push(segment);
@@ -55,6 +62,7 @@ export class DroppedSegments {
     const dropped = this.#isClosed ? undefined : this.#dropped.shift();
     this.#isDropping = dropped !== undefined;
     if (dropped === undefined) return;
+    if (this.#options.retire(dropped, () => this.#finish(undefined))) return;
     let spare: Spare | undefined;
     const error = attempt(() => {
       if (!isReading()) spare = spares.recycle(dropped, currentByteLength());

@@ -48,6 +48,7 @@ import {
   segmentIdBytes,
   segmentPath,
 } from './segment.js';
+import type { SegmentFile } from './segment-file.js';
 import { nextPiece, SegmentReads, type WantedEntry } from './segment-reads.js';
 import { countSkimmable } from './skim.js';
 import { type Spare, Spares } from './spares.js';
@@ -65,6 +66,12 @@ interface SnapshotEnd {
 }
 
 export class Journal {
+  /**
+   * Called for each dropped segment. Returns true if it has moved the file elsewhere. The next
+   * one waits for `onDurable`, so that a power loss leaves no gap in the log.
+   * @internal
+   */
+  retire: ((segment: SegmentFile, onDurable: () => void) => boolean) | undefined;
   readonly #options: JournalOptions;
   #table: LogIndexTable;
   #baseTerm: Term;
@@ -123,6 +130,7 @@ export class Journal {
     this.#dropped = new DroppedSegments({
       ...options,
       spares: this.#spares,
+      retire: (segment, onDurable) => this.retire?.(segment, onDurable) === true,
       isReading: () => this.#readsUnderWay > 0,
       currentByteLength: () => this.#currentByteLength,
     });
@@ -191,6 +199,15 @@ export class Journal {
 
   get segmentCount(): number {
     return this.#segments.length;
+  }
+
+  /**
+   * Ascending, including dropped ones that are still there. The last one ends at its last frame.
+   * @internal
+   */
+  get segmentFiles(): SegmentFile[] {
+    const current = { ...this.#segments.at(-1)!, byteLength: this.#nextOffset };
+    return [...this.#dropped.waiting, ...this.#segments.slice(0, -1), current];
   }
 
   /** Approximate size of the log after `index`, including padding. */
@@ -529,6 +546,26 @@ export class Journal {
   /** Keeps recycled segments for a log of this size, if that is more than the usual number. */
   keepSpares(logBytes: number): void {
     this.#spares.keep(logBytes);
+  }
+
+  /**
+   * Takes back a retired segment as a spare. Returns false, without `done`, if it is of no use.
+   * @internal
+   */
+  recycle(segment: SegmentFile, done: Done): boolean {
+    const { files, directory } = this.#options;
+    let spare: Spare | undefined;
+    attempt(() => {
+      const isWhole = files.stat(segment.path)?.byteLength === segment.byteLength;
+      if (!isWhole || this.#isClosed || this.#readsUnderWay > 0) return;
+      spare = this.#spares.recycle(segment, this.#currentByteLength);
+    });
+    if (spare === undefined) return false;
+    files.syncDirectory(directory, (error) => {
+      if (error === undefined) this.#spares.add(spare!);
+      done(error);
+    });
+    return true;
   }
 
   /** Removes recycled segments, because the disk is short of space. */

@@ -3,14 +3,16 @@
 
 import { crc32 } from 'node:zlib';
 import type { LogIndex, Term } from '../core/index.js';
+import type { Files } from '../effects/effects.js';
 import type { Entry } from '../entry.js';
-import { attempt, RaftError } from '../errors.js';
+import { attempt, orClose, RaftError } from '../errors.js';
 import { decodeMembership, type Membership } from '../membership.js';
 import { openForReading, openReadableSegments } from './inspect.js';
 import { LogIndexTable } from './log-index.js';
 import type { JournalOptions } from './opening.js';
 import { checkFollows, closeAll, locateEntries, scanSegments } from './recovery.js';
 import type { ScannedFrame, ScannedSegment } from './scanned.js';
+import type { SegmentFile } from './segment-file.js';
 
 export class LogView {
   readonly #segments: readonly ScannedSegment[];
@@ -47,6 +49,26 @@ export class LogView {
     const view = new LogView(segments);
     attempt(() => view.#scan());
     return view;
+  }
+
+  /**
+   * The entries of consecutive segments in any directories, up to `lastIndex`. Throws `RaftError`
+   * when they are damaged.
+   * @internal
+   */
+  static ofSegments(files: Files, given: readonly SegmentFile[], lastIndex: LogIndex): LogView {
+    const segments: ScannedSegment[] = [];
+    return orClose({ closeSync: () => closeAll(segments) }, () => {
+      for (const each of given) segments.push({ ...each, file: files.open(each.path, 'read') });
+      const view = new LogView(segments);
+      view.#scan();
+      if (view.lastIndex < lastIndex) {
+        const what = `it ends at index ${view.lastIndex} instead of ${lastIndex}`;
+        throw new RaftError('DAMAGED', `Cannot trust the log: ${what}`);
+      }
+      if (view.lastIndex > lastIndex) view.#table.truncateAfter(lastIndex);
+      return view;
+    });
   }
 
   private constructor(segments: readonly ScannedSegment[]) {

@@ -21,6 +21,7 @@ export {
   type SnapshotterConfig,
 } from './snapshotter.js';
 export {
+  readManifest,
   type SnapshotHead,
   SnapshotStore,
   type SnapshotStoreOptions,

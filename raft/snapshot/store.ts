@@ -63,6 +63,11 @@ type Published = (error: Error | undefined, snapshot: Snapshot | undefined) => v
 type Summed = (error: Error | undefined, sum: FileSum) => void;
 
 export class SnapshotStore {
+  /**
+   * Called for each pruned snapshot. Returns true if it has moved the directory elsewhere.
+   * @internal
+   */
+  retire: ((snapshot: Snapshot) => boolean) | undefined;
   readonly #options: SnapshotStoreOptions;
   #all: Snapshot[] = [];
   /** By id: how many users a snapshot has. */
@@ -363,7 +368,9 @@ export class SnapshotStore {
       .filter((one) => !this.#uses.has(one.manifest.snapshotId) && !this.#isHeld(one));
     if (removed.length === 0) return;
     this.#all = this.#all.filter((one) => !removed.includes(one));
-    for (const { path } of removed) this.#remove(path);
+    for (const snapshot of removed) {
+      if (this.retire?.(snapshot) !== true) this.#remove(snapshot.path);
+    }
   }
 
   /**

@@ -21,7 +21,7 @@ function dbsize(keyspace: Keyspace): Reply {
 /** It is not answered at commit: the next write of its client may need the space that it frees. */
 function flushall(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (!isFlush(args)) return errors.syntax;
-  const refusal = refusalOfFlush(keyspace, undefined) ?? dropIndexes(keyspace, undefined);
+  const refusal = refusalOfFlush(keyspace, undefined) ?? beginFlush(keyspace, undefined);
   if (refusal !== undefined) return refusal;
   chargeFlush(keyspace, keyspace.databases.all);
   keyspace.databases.flushAll();
@@ -40,7 +40,7 @@ function chargeFlush({ budget }: Keyspace, flushed: readonly Keys[]): void {
 function flushdb(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (!isFlush(args)) return errors.syntax;
   const refusal =
-    refusalOfFlush(keyspace, singleShardSlot(keyspace.db)) ?? dropIndexes(keyspace, keyspace.db);
+    refusalOfFlush(keyspace, singleShardSlot(keyspace.db)) ?? beginFlush(keyspace, keyspace.db);
   if (refusal !== undefined) return refusal;
   chargeFlush(keyspace, [keyspace.keys]);
   keyspace.databases.flush(keyspace.db);
@@ -56,7 +56,7 @@ export const flushNeedsAllGroups = errorReply(
  * As in Redis, a flush drops the indexes of its databases. At a replica port it empties only one
  * group, and the indexes that all groups have stay. Returns a refusal, or undefined.
  */
-function dropIndexes(keyspace: Keyspace, db: number | undefined): Reply | undefined {
+function beginFlush(keyspace: Keyspace, db: number | undefined): Reply | undefined {
   const { indexes, ownedSlots, part, isForProxy } = keyspace;
   const isFlushed = (entry: CatalogEntry): boolean => db === undefined || entry.db === db;
   const isInAll = part !== undefined || ownedSlots.isAlone;
@@ -65,8 +65,19 @@ function dropIndexes(keyspace: Keyspace, db: number | undefined): Reply | undefi
     return flushNeedsAllGroups;
   }
   keyspace.budget.visit(indexes.entries.length);
-  indexes.drop((each) => isFlushed(each) && !isKept(each));
+  const isDropped = (entry: CatalogEntry): boolean => isFlushed(entry) && !isKept(entry);
+  keyspace.reportBulkChange({
+    command: db === undefined ? 'flushall' : 'flushdb',
+    databases: db === undefined ? [] : [db],
+    keyCount: countKeys(db === undefined ? keyspace.databases.all : [keyspace.keys]),
+    names: indexes.entries.filter(isDropped).map(({ name }) => name),
+  });
+  indexes.drop(isDropped);
   return undefined;
+}
+
+function countKeys(databases: readonly Keys[]): number {
+  return databases.reduce((sum, { orders }) => sum + orders.count, 0);
 }
 
 const handedOver = errorReply(
@@ -132,6 +143,8 @@ function swapdb(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   keyspace.budget.copy(0, keyspace.databaseCount);
   if (first === second) return okReply;
   keyspace.budget.copy(0, keyspace.indexes.entries.length);
+  const keyCount = countKeys(both.map((db) => keyspace.databases.all[db]!));
+  keyspace.reportBulkChange({ command: 'swapdb', databases: both, keyCount, names: [] });
   keyspace.databases.swap(...both);
   keyspace.indexes.swap(...both);
   return okReply;

@@ -30,6 +30,7 @@ import type { MeasuredUses, UseMeasure } from '../memory/access-clock.js';
 import type { Expiry } from '../memory/entries.js';
 import type { Keys } from '../memory/keys.js';
 import type { StoredState } from '../storage/disk/disk.js';
+import type { AppliedBulkChange, BulkChange } from './bulk-change.js';
 import type { Collection, CollectionType } from './containers/collection-type.js';
 import type { DatabaseChanges } from './databases.js';
 import { ImportMode } from './group-state/import-mode.js';
@@ -133,6 +134,8 @@ export class Keyspace extends KeyFinder {
   calls: ScriptCall[] | undefined;
   /** Asked after each addition to `calls`. False ends the collection. */
   wantsMoreCalls: (() => boolean) | undefined;
+  /** @internal Set by the owner. */
+  onBulkChange: ((change: AppliedBulkChange) => void) | undefined;
   /** Told of every command that a script calls, before that runs. */
   onScriptCall: ((database: number, args: readonly Buffer[]) => void) | undefined;
   /**
@@ -523,6 +526,12 @@ export class Keyspace extends KeyFinder {
   addEvent(name: Buffer, event: string): void {
     const touch = { keys: this.keys, name, kind: 'changed', expiresMs: null, event } as const;
     this.undo.push({ describe: () => touch, undo: () => {}, settle: () => {} });
+  }
+
+  /** @internal The owner hears of it when the command is complete, unless it is undone. */
+  reportBulkChange(change: BulkChange): void {
+    const applied = { ...change, stamp: this.stampMs, isInScript: this.isInScript };
+    this.undo.push({ undo: () => {}, settle: () => this.onBulkChange?.(applied) });
   }
 
   #keysIn(db: number): Keys {

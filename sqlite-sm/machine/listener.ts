@@ -1,4 +1,5 @@
 import type { Buffer } from 'node:buffer';
+import type { AppliedBulkChange } from '../keyspace/bulk-change.js';
 import type { ExecutedCommand } from '../keyspace/command-api/executed-command.js';
 import type { Refusal } from '../keyspace/command-api/permissions.js';
 import type { ScriptMessage } from '../scripts/script-calls.js';
@@ -17,6 +18,8 @@ export interface MachineListener {
   onNewElements(db: number, name: Buffer): void;
   /** A database was emptied or swapped. The command may still be undone. */
   onFlush(db: number): void;
+  /** @internal It has taken effect. Called on followers too, and again after a restart. */
+  onBulkChange?(change: AppliedBulkChange, isHeard: boolean): void;
 
   /** While it is false, the machine collects nothing for `onKeyChanges`. */
   readonly wantsKeyChanges: boolean;

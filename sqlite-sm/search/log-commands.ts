@@ -43,6 +43,10 @@ function changeCatalog(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     indexes.replace({ deletions: [...indexes.deletions, deletion] });
   }
   indexes.replace({ entries });
+  if (change.kind === 'drop') {
+    const names = [known!.name];
+    keyspace.reportBulkChange({ command: 'ft.dropindex', databases: [db], keyCount: 0, names });
+  }
   return okReply;
 }
 

@@ -78,6 +78,8 @@ export interface DatabaseOptions {
   readonly cacheBytes?: number;
   /** `openReader` may open the database at the same time. */
   readonly isShared?: boolean;
+  /** @internal False: pages that were read do not count as memory of the process. */
+  readonly isMapped?: boolean;
 }
 
 /**
@@ -96,7 +98,7 @@ export class Database {
   /** Opens or creates the file. Throws SQLite's errors, and an error when SQLite is too old. */
   static open(
     path: string,
-    { cacheBytes = cacheBytesDefault, isShared = false }: DatabaseOptions = {},
+    { cacheBytes = cacheBytesDefault, isShared = false, isMapped = true }: DatabaseOptions = {},
   ): Database {
     const connection = connect(path, { timeout: isShared ? sharedTimeoutMs : 0 });
     try {
@@ -114,7 +116,7 @@ export class Database {
       connection.pragma(`wal_autocheckpoint = ${checkpointPages}`);
       connection.pragma(`journal_size_limit = ${walBytesKept}`);
       connection.pragma(`cache_size = -${Math.floor(cacheBytes / 1024)}`);
-      connection.pragma(`mmap_size = ${mappedBytesMax}`);
+      if (isMapped) connection.pragma(`mmap_size = ${mappedBytesMax}`);
       connection.pragma('temp_store = MEMORY');
       connection.pragma('foreign_keys = OFF');
       return new Database(connection);

@@ -11,6 +11,7 @@ export {
   UncheckedError,
   verifyBackup,
 } from './backup-check.js';
+export { endsAfter, type GroupHistory, storedHistories, withBackups } from './history.js';
 export {
   checkNoServers,
   initCluster,
@@ -23,19 +24,18 @@ export {
 } from './init.js';
 export { giveSnapshot } from './new-cluster.js';
 export {
-  checkTime,
   checkWhole,
   endOf,
   endTwoPhaseCommits,
   furthestOfEach,
-  leftOut,
   type PastGroup,
   warningsOf,
   writeGroup,
   writeGroups,
 } from './past-groups.js';
+export { type PastMoment, replayHistories } from './past-moment.js';
 export { missingSlots } from './past-moves.js';
-export { parseBound } from './past-state.js';
+export { type Bound, isWithin, parseBound } from './past-state.js';
 export { keepUsers, localUsersIn, usersIn } from './past-users.js';
 export { isComplete, salvage } from './salvage.js';
 export {

@@ -22,8 +22,10 @@ import type { PastState, Source } from './past-state.js';
 export interface GroupWithSteps {
   readonly group: number;
   readonly log: Source['log'];
-  readonly at: Pick<PastState, 'index' | 'stamp' | 'slots'>;
+  readonly at: Pick<PastState, 'index' | 'slots'>;
   readonly twoPhase: SnapshotCommits;
+  /** Its later entries have no stamp below this one. */
+  readonly nextStamp: number;
 }
 
 type Commands = readonly (readonly Buffer[])[];
@@ -43,7 +45,7 @@ export function lastWholeEntries(groups: readonly GroupWithSteps[]): ReadonlyMap
   const note = ({ group, loan: lock }: UnacknowledgedCommit): void =>
     void lastDecided.set(group, Math.max(lock, lastDecided.get(group) ?? 0));
   /** By group: its later steps have no stamp below this one. */
-  const endStamps = new Map(groups.map(({ group, at }) => [group, at.stamp]));
+  const endStamps = new Map(groups.map(({ group, nextStamp }) => [group, nextStamp]));
   for (const each of groups) {
     for (const { index, stamp, step } of stepsIn(each)) {
       if (step.kind !== 'decide') continue;

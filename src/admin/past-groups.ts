@@ -9,10 +9,11 @@ import {
   slotCount,
   slotsIn,
 } from '../../sqlite-sm/internal.js';
+import { haveCommonSlots } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { endsOfCommits, type GroupWithSteps, lastWholeEntries } from './past-commits.js';
 import { equalIndexes } from './past-indexes.js';
-import { endsOfMoves } from './past-moves.js';
+import { endsOfMoves, missingSlots } from './past-moves.js';
 import {
   type Bound,
   changePastState,
@@ -109,6 +110,16 @@ export async function writeGroups(
 ): Promise<PastGroup[]> {
   const written: PastGroup[] = [];
   for (const source of sources) written.push(await writeGroup(source, bound, scratch, listener));
+  return settleGroups(sources, written, scratch, listener);
+}
+
+/** Ends the transactions and slot moves that are under way in the results of `writeGroup`. */
+export async function settleGroups(
+  sources: readonly OpenSource[],
+  written: readonly PastGroup[],
+  scratch: string,
+  listener: StepListener,
+): Promise<PastGroup[]> {
   const groups = await endTwoPhaseCommits(sources, written, scratch, listener);
   const numbered = groups.map(({ at }, position) => ({ group: sources[position]!.group, at }));
   const settled = await changeGroups(sources, groups, endsOfMoves(numbered), scratch);
@@ -144,26 +155,37 @@ export async function endTwoPhaseCommits(
   scratch: string,
   listener: StepListener,
 ): Promise<PastGroup[]> {
-  const withSteps = (list: readonly PastGroup[]): GroupWithSteps[] =>
-    list.map(({ at, files }, position) => {
-      const { group, log, snapshots } = sources[position]!;
-      const newest = snapshots.at(-1);
-      const isOverruled = newest?.manifest.index === at.index && isOther(newest, log);
-      return {
-        group,
-        log: isOverruled ? undefined : log,
-        at,
-        twoPhase: readSnapshotCommits(files),
-      };
-    });
   const whole = [...groups];
-  const lasts = groups.length > 1 ? lastWholeEntries(withSteps(groups)) : new Map();
+  const lasts = groups.length > 1 ? lastWholeEntries(withSteps(sources, groups)) : new Map();
   for (const [position, source] of sources.entries()) {
     const index = lasts.get(source.group);
     if (index === undefined) continue;
     whole[position] = await goBack(source, groups[position]!, index, scratch, listener);
   }
-  return changeGroups(sources, whole, endsOfCommits(withSteps(whole)), scratch);
+  return changeGroups(sources, whole, endsOfCommits(withSteps(sources, whole)), scratch);
+}
+
+function withSteps(sources: readonly OpenSource[], groups: readonly PastGroup[]): GroupWithSteps[] {
+  return groups.map(({ at, files }, position) => {
+    const { group, log: whole, snapshots, completeUntilMs = 0 } = sources[position]!;
+    const newest = snapshots.at(-1);
+    const isOverruled = newest?.manifest.index === at.index && isOther(newest, whole);
+    const log = isOverruled ? undefined : whole;
+    const [next] = log !== undefined && at.index >= log.baseIndex ? log.entries(at.index + 1) : [];
+    // `completeUntilMs` is by another clock than the stamps, so it only breaks a tie.
+    const nextStamp = next?.stamp ?? at.stamp + Number(completeUntilMs > at.stamp);
+    return { group, log, at, nextStamp, twoPhase: readSnapshotCommits(files) };
+  });
+}
+
+/** Whether each slot is in one group, and no step of a transaction lacks its cause. */
+export function isOneMoment(sources: readonly OpenSource[], groups: readonly PastGroup[]): boolean {
+  const numbered = groups.map(({ at }, position) => ({ group: sources[position]!.group, at }));
+  return (
+    missingSlots(numbered).length === 0 &&
+    !haveCommonSlots(groups.map(({ at }) => at.slots)) &&
+    (groups.length === 1 || lastWholeEntries(withSteps(sources, groups)).size === 0)
+  );
 }
 
 async function goBack(

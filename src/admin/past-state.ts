@@ -21,19 +21,32 @@ import {
 import {
   commandByteLength,
   encodeCommand,
+  endOfRecord,
+  type MachineEntry,
   type RecordPlace,
   type SnapshotSlots,
   SqliteStateMachine,
+  twoPhaseSteps,
   writeKind,
 } from '../../sqlite-sm/internal.js';
 import { DirectoryError, machineFiles } from '../disk/index.js';
+import { ReplayMemory } from './past-memory.js';
 import { type StepListener, unheard } from './steps.js';
 
 /** The last entry to include. */
 export type Bound =
   | { readonly kind: 'index'; readonly index: LogIndex }
   /** Entries with a stamp up to here. Milliseconds since the epoch. */
-  | { readonly kind: 'time'; readonly ms: number }
+  | {
+      readonly kind: 'time';
+      readonly ms: number;
+      /**
+       * By group: later records are included up to just before this one, because writes and the
+       * mistake after them may share a stamp. Steps of two-phase commits still end at `ms`, so that
+       * all groups agree on them.
+       */
+      readonly stops?: ReadonlyMap<number, RecordPlace>;
+    }
   | { readonly kind: 'all' };
 
 export interface PastState extends SnapshotSlots {
@@ -54,6 +67,7 @@ type Log = Pick<LogView, 'baseIndex' | 'lastIndex' | 'termAt' | 'entries' | 'mem
 const sliceMs = 100;
 
 export interface Source {
+  readonly group?: number;
   /** Ascending by index. */
   readonly snapshots: readonly Snapshot[];
   /** Undefined where there is only a snapshot. */
@@ -116,7 +130,7 @@ export function logOf(
  * both exist and are empty. Throws `DirectoryError` when the sources do not reach back that far.
  */
 export async function writePastState(
-  { snapshots, log, leftOut = [] }: Source,
+  { group = 0, snapshots, log, leftOut = [] }: Source,
   bound: Bound,
   scratch: string,
   target: string,
@@ -129,12 +143,13 @@ export async function writePastState(
   if (start !== undefined && log !== undefined) checkGap(start, log, bound);
   const rest = start === undefined || joins(start, log) ? log : undefined;
   steps.begin('copying the snapshot');
-  const machine = openState(scratch, start?.path, steps);
+  const memory = new ReplayMemory();
+  const machine = openState(scratch, start?.path, steps, memory);
   machine.leaveOut(leftOut);
   try {
     if (rest !== undefined) {
       steps.begin('applying the log', rest.byteLengthBehind?.(machine.appliedIndex));
-      await applyWithin(machine, rest, bound);
+      await applyAll(machine, entriesWithin(rest, machine.appliedIndex + 1, bound, group), memory);
     }
     if (machine.appliedIndex === 0 && bound.kind !== 'all') {
       throw new DirectoryError('Cannot go back that far: that is before the first entry');
@@ -170,7 +185,7 @@ export async function changePastState(
       return record;
     }),
   );
-  const machine = openState(scratch, files, unheard);
+  const machine = openState(scratch, files, unheard, new ReplayMemory());
   try {
     machine.apply({ index: index + 1, term, stamp, kind: 'command', payload });
     return await writeSnapshot(machine, target);
@@ -184,12 +199,15 @@ function openState(
   directory: string,
   from: string | undefined,
   steps: StepListener,
+  memory: ReplayMemory,
 ): SqliteStateMachine {
   return SqliteStateMachine.open({
     directory,
     // This database is never trusted later.
     bootId: nodeChance.bytes(16).toString('hex'),
     files: { ...machineFiles, makeDurable() {} },
+    memory: memory.budget,
+    isMapped: false,
     timers: nodeTimers,
     clock: nodeClock,
     random: () => nodeChance.random(),
@@ -202,7 +220,7 @@ function newestWithin(snapshots: readonly Snapshot[], bound: Bound): Snapshot | 
   return snapshots.findLast(({ manifest }) => isWithin(manifest, bound));
 }
 
-function isWithin(
+export function isWithin(
   entry: { readonly index: LogIndex; readonly stamp: number },
   bound: Bound,
 ): boolean {
@@ -243,11 +261,37 @@ export function isOther({ manifest: { index, term } }: Snapshot, log: Log | unde
   return log.termAt(index) !== term;
 }
 
-async function applyWithin(machine: SqliteStateMachine, log: Log, bound: Bound): Promise<void> {
+function* entriesWithin(
+  log: Log,
+  firstIndex: LogIndex,
+  bound: Bound,
+  group: number,
+): Generator<MachineEntry> {
+  const stop = bound.kind === 'time' ? bound.stops?.get(group) : undefined;
+  for (const entry of log.entries(firstIndex)) {
+    const { index, kind, payload } = entry;
+    if (!isWithin(entry, bound)) {
+      if (stop === undefined || (kind === 'command' && twoPhaseSteps(payload).length > 0)) return;
+    }
+    if (index === stop?.index) {
+      let offset = 0;
+      for (let at = 0; at < stop.position; at += 1) offset = endOfRecord(payload, offset);
+      if (offset > 0) yield { ...entry, payload: payload.subarray(0, offset) };
+      return;
+    }
+    yield entry;
+  }
+}
+
+async function applyAll(
+  machine: SqliteStateMachine,
+  entries: Iterable<MachineEntry>,
+  memory: ReplayMemory,
+): Promise<void> {
   let pausedMs = nodeClock.monotonicMs();
-  for (const { index, term, stamp, kind, payload } of log.entries(machine.appliedIndex + 1)) {
-    if (!isWithin({ index, stamp }, bound)) return;
+  for (const { index, term, stamp, kind, payload } of entries) {
     machine.apply({ index, term, stamp, kind, payload });
+    if (memory.isReleaseDue) await memory.release(machine);
     if (nodeClock.monotonicMs() - pausedMs < sliceMs) continue;
     // Signals are handled only between two turns of the loop.
     await nextTurn();

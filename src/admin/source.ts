@@ -33,6 +33,8 @@ export interface OpenSource extends Source {
   readonly replica?: { readonly directory: string; readonly identity: ReplicaIdentity };
   /** Why `log` is undefined, although the replica has had one. */
   readonly logDamage?: RaftError | undefined;
+  /** The group has no other entry up to this time, even if `log` ends earlier. */
+  readonly completeUntilMs?: number;
   close(): void;
 }
 
@@ -57,7 +59,10 @@ export function openSources(from: string, files: Files = nodeFiles): OpenSource[
 }
 
 /** Throws `DirectoryError`. */
-export function checkOneCluster(sources: readonly OpenSource[], verb: 'restore' | 'export'): void {
+export function checkOneCluster(
+  sources: readonly Pick<OpenSource, 'clusterId'>[],
+  verb: 'restore' | 'export',
+): void {
   if (new Set(sources.map(({ clusterId }) => clusterId)).size > 1) {
     throw new DirectoryError(`Cannot ${verb}: the sources belong to different clusters`);
   }

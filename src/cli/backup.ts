@@ -156,7 +156,7 @@ function clientSource(args: BackupArguments, cluster: ClusterQuestions): BackupS
 }
 
 /** Replicas are named by their addresses. The master comes last, because it has the most work. */
-async function readShards(client: AdminClient): Promise<Shard[]> {
+export async function readShards(client: AdminClient): Promise<Shard[]> {
   const shards = (await client.command('CLUSTER', 'SHARDS')) as readonly AdminReply[];
   return shards.map((shard) => {
     const fields = fieldsOf(shard);

@@ -35,6 +35,8 @@ export function statusText(status: ClusterStatus | Diagnosis): string {
     const repair = desiredReplicas === undefined ? 'off' : `on (${desiredReplicas} replicas)`;
     lines.push('', `The cluster ${toleranceText(redundancy)}. Automatic repair is ${repair}.`);
   }
+  if (status.historyFrom !== undefined)
+    lines.push(`History reaches back to ${status.historyFrom}.`);
   const problems = problemsText(status);
   return `${lines.join('\n')}\n${problems === '' ? '' : `\n${problems}`}`;
 }

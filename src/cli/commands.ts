@@ -2,6 +2,7 @@
 // docs/cli.md are made from them.
 
 import type { Argv } from 'yargs';
+import { accessOptions } from './access.js';
 import { runAdopt } from './adopt.js';
 import { runBackup } from './backup.js';
 import { clusterCommands, printStatus } from './cluster.js';
@@ -21,6 +22,7 @@ import {
   replicaOptions,
 } from './find-server.js';
 import { runHealth } from './health.js';
+import { runHistory, untilOption } from './history/index.js';
 import { importCommands } from './import/commands.js';
 import { runInit } from './init.js';
 import { membersCommands } from './members.js';
@@ -197,22 +199,32 @@ export function holtCommands(program: Argv): Argv {
       (args) => runBackup(findReplica(args, { effect: 'reads' }, 'first')),
     )
     .command(
+      'history',
+      'Show how far back a cluster can go, and the flushes, swaps and dropped indexes since then',
+      (command) =>
+        command
+          .options(connectOptions)
+          .option('json', { type: 'boolean', default: false, describe: 'Print JSON' }),
+      (args) => runHistory(findServer(args, { effect: 'reads' })),
+    )
+    .command(
       'restore',
-      'Create the directories of a new cluster from a backup',
+      'Create the directories of a new cluster from a backup, or from the history of a running one',
       (command) =>
         command
           .option('from', {
             type: 'string',
             array: true,
-            demandOption: true,
             describe: 'A backup, or the directory of a stopped server. Several, if each has a part',
           })
-          .option('until', {
+          .option('until', untilOption)
+          .option('connect', {
             type: 'string',
             describe:
-              'Leave out what is later: ' +
-              'the index of an entry, or a time such as 2026-03-01T12:00:00Z',
+              'host:port of a running server. Default without --from: the server in ' +
+              'HOLT_DIR or in the current directory',
           })
+          .options(accessOptions)
           .options(newServerOptions)
           .options(placementOptions),
       (args) => runRestore(args),

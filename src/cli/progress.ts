@@ -92,7 +92,7 @@ export class Progress {
 /** Total size of the snapshots and logs in `path`, which have to be read. */
 export function bytesToRead(path: string): number {
   const stat = fs.statSync(path, { throwIfNoEntry: false });
-  if (stat === undefined || /^(live\.db|spare-)/.test(basename(path))) return 0;
+  if (stat === undefined || /^(live\.db|spare-|history$)/.test(basename(path))) return 0;
   if (!stat.isDirectory()) return stat.size;
   return fs
     .readdirSync(path)

@@ -1,58 +1,54 @@
-// `holt restore`: makes a new cluster that starts with the data of a backup or of a stopped server.
+// `holt restore`: makes a new cluster that starts with the data of a backup, of a stopped server,
+// or of a running cluster at an earlier time.
 //
-// With `--until` it goes back in time: a snapshot and the log after it, in a server's directory,
-// give the state as of an entry or a moment, for example before a mistaken FLUSHALL. Existing files
-// are not changed: the new cluster gets its own directories and ids, and as many groups as the old
-// one, with the same slots.
+// Existing files are not changed: the new cluster gets its own directories and ids, and the groups
+// and slots that the old one had.
 
 import fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { nodeFiles } from '../../raft/internal.js';
 import {
-  checkListedFiles,
   checkNoServers,
-  checkOneCluster,
-  checkTime,
-  checkWhole,
-  furthestOfEach,
   giveSnapshot,
-  leftOut,
+  keepUsers,
   localUsersIn,
   makeServers,
-  type OpenSource,
-  openSources,
   type PastGroup,
   type PlannedServer,
-  parseBound,
   planCluster,
   usersIn,
-  warningsOf,
-  writeGroups,
 } from '../admin/index.js';
 import { groupDirectory, hasServer } from '../datadir/index.js';
 import { DirectoryError, makeScratch, type Scratch, writeFileDurably } from '../disk/index.js';
 import { restoredUsersName, type User } from '../users/index.js';
+import type { AccessArguments } from './access.js';
+import { readUsers } from './backup-users.js';
 import { passwordPath } from './data-directory.js';
 import { fullDiskError } from './disk-error.js';
+import { UsageError } from './exit.js';
+import { type Connected, findServer } from './find-server.js';
+import { buildPastCluster } from './history/index.js';
 import { type InitArguments, layoutSize, serverAddresses } from './init.js';
-import { intactSources } from './intact-sources.js';
-import { bytesToRead, Progress } from './progress.js';
+import { Progress } from './progress.js';
+import { withReplica } from './snapshot.js';
 
-export interface RestoreArguments extends Omit<InitArguments, 'groups'> {
+export interface RestoreArguments extends Omit<InitArguments, 'groups'>, AccessArguments {
   /** Sources from one cluster. If several have a group, the one with the newest log counts. */
-  readonly from: readonly string[];
-  /** The index of an entry, or a time. */
+  readonly from?: readonly string[] | undefined;
+  /** `host:port` of a running server. */
+  readonly connect?: string | undefined;
+  /** See `untilOption`. */
   readonly until?: string | undefined;
 }
 
 /** Throws `DirectoryError` or `RaftError`, each with what is wrong. */
 export async function runRestore(args: RestoreArguments): Promise<void> {
-  const bound = parseBound(args.until);
+  const { from = [] } = args;
+  const cluster = runningCluster(args);
   const addresses = serverAddresses(args);
   // Checked before hours of reading.
   checkNoServers(args.dir, addresses.length);
   layoutSize(args);
-  const opened: OpenSource[] = [];
   const progress = new Progress();
   let scratch: Scratch | undefined;
   const scratchPath = (): string => {
@@ -60,47 +56,65 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
     return scratch.path;
   };
   try {
-    for (const from of args.from) {
-      progress.begin(`reading "${from}"`, bytesToRead(from));
-      opened.push(...openSources(from, progress.reading(nodeFiles)));
-      await checkListedFiles(from);
-    }
-    checkOneCluster(opened, 'restore');
-    const users = usersIn(args.from);
-    const localUsers = users === undefined ? localUsersIn(args.from) : undefined;
-    const sources = furthestOfEach(await intactSources(opened, 'restore', scratchPath, progress));
-    if (bound.kind === 'index' && sources.length > 1) {
-      throw new DirectoryError(
-        `Cannot go to index ${bound.index}: each of the ${sources.length} groups has its ` +
-          'own log indexes. Give a time',
-      );
-    }
-    checkTime(sources, bound);
-    const groups = await writeGroups(sources, bound, scratchPath(), progress);
+    const { until } = args;
+    const { groups, reachedMs, warnings } = await buildPastCluster({
+      cluster,
+      from,
+      until,
+      scratch: scratchPath,
+      progress,
+    });
+    const withUsers = cluster === undefined ? from : [await fetchUsers(cluster, scratchPath())];
+    const users = usersIn(withUsers);
+    const localUsers = users === undefined ? localUsersIn(withUsers) : undefined;
     const slots = groups.map(({ at }) => at.slots);
-    checkWhole(groups, bound);
     const size = { ...layoutSize({ ...args, groups: groups.length }), slots };
     const servers = planCluster(args.dir, addresses, size);
     await makeRestoredServers(servers, { groups, users, localUsers }, scratchPath(), progress);
     progress.end();
     for (const { directory } of servers) process.stdout.write(`${directory}\n`);
-    for (const [number, { title, at, sourceIndex }] of groups.entries()) {
+    for (const [number, { title, at, sourceIndex, omitted }] of groups.entries()) {
       process.stdout.write(
         `group ${number + 1}: the state of ${title} at index ${sourceIndex}, ` +
-          `${new Date(at.stamp).toISOString()}${leftOut(sources[number]!, sourceIndex)}\n`,
+          `${new Date(at.stamp).toISOString()}${omitted}\n`,
       );
     }
-    for (const text of warningsOf(groups)) process.stderr.write(`warning: ${text}\n`);
+    if (cluster !== undefined)
+      process.stdout.write(`restored to ${new Date(reachedMs).toISOString()}\n`);
+    for (const text of warnings) process.stderr.write(`warning: ${text}\n`);
     if (users === undefined && localUsers === undefined) {
-      process.stderr.write(`warning: ${noUsersWarning(args.from)}\n`);
+      process.stderr.write(`warning: ${noUsersWarning(withUsers)}\n`);
     }
   } catch (error) {
     throw fullDiskError(args.dir, error) ?? error;
   } finally {
     progress.end();
     scratch?.remove();
-    for (const source of opened) source.close();
   }
+}
+
+function runningCluster(args: RestoreArguments): Connected<AccessArguments> | undefined {
+  if (args.connect === undefined && args.from?.length) return undefined;
+  if (args.until === undefined) {
+    throw new UsageError('Give --from for a backup, or --until for a running cluster');
+  }
+  // Here --dir is the new cluster.
+  try {
+    return findServer({ ...args, dir: undefined }, { effect: 'reads' });
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    throw new UsageError(
+      'Found no single running cluster here. Give --connect HOST:PORT or --from',
+    );
+  }
+}
+
+/** The present users, so that no revoked password comes back. Returns their directory. */
+async function fetchUsers(cluster: Connected<AccessArguments>, scratch: string): Promise<string> {
+  const directory = fs.mkdtempSync(join(scratch, 'users-'));
+  const users = await withReplica(cluster, (client) => readUsers(client, cluster));
+  if (users !== undefined) keepUsers(directory, users);
+  return directory;
 }
 
 /** Unlike a backup, a server's directory does not tell whether its options set a password. */

@@ -42,6 +42,7 @@ export {
   type StateDifference,
   toleranceText,
 } from './health.js';
+export { earliestCommonMs, type HistoryStart } from './history-start.js';
 export {
   askIntroduction,
   candidateText,

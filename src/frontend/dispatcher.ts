@@ -47,6 +47,7 @@ import { checkedRow } from './access.js';
 import { AccessChecks } from './access-checks.js';
 import type { BatchedReads } from './batched-reads.js';
 import { BlockedPops, mayFollowWrites } from './blocked/blocked-pops.js';
+import { auditBulkCommand, auditBulkScript, isBulkCommand } from './bulk-audit.js';
 import {
   keyTooLong,
   limitedImporter,
@@ -114,6 +115,9 @@ export class Dispatcher {
     });
     this.#searches = new SearchSteps(this.#parts);
     this.#transactions = new Transactions(this.#parts, this.#monitors, this.#searches);
+    scripts.onBulkCalls = (caller, calls) => {
+      if (caller instanceof Session) auditBulkScript(options.context, caller, calls);
+    };
     scripts.onRefusals = (caller, refusals) => {
       if (caller instanceof Session) access.logRefusals(caller, refusals);
     };
@@ -310,7 +314,7 @@ export class Dispatcher {
     if (this.#paced.mustWait(connection, command, keys))
       return outcomes.hold(connection, 'backpressure');
     this.#parts.statistics.hotKeys.see(session.database, keys);
-    this.#accept(connection, command, route, args);
+    this.#accept(connection, command, route, args, keys.length > 0);
     return true;
   }
 
@@ -358,6 +362,7 @@ export class Dispatcher {
     command: Command,
     { slot, isSlotOpen }: Extract<Route, { kind: 'here' }>,
     args: readonly Buffer[],
+    hasKeys: boolean,
   ): void {
     const isLogged = command.isWrite || isBehindWrite(connection);
     const pending = this.#pend(connection, command, slot, args, isLogged);
@@ -367,6 +372,9 @@ export class Dispatcher {
     if (awaited !== undefined)
       return this.#pops!.start(connection, pending, command, args, awaited);
     this.#outcomes.timeWait(connection, pending);
+    if (!hasKeys && isBulkCommand(command.name)) {
+      auditBulkCommand(this.#parts.context, connection.session, pending, args);
+    }
     connection.replyLater(pending);
     this.#send(connection.session, pending, command, args);
   }
@@ -424,6 +432,9 @@ export class Dispatcher {
     const whole = this.#pend(connection, command, parts[0]!.slot, noArguments, isLogged);
     this.#outcomes.timeLater(connection, whole, command);
     this.#outcomes.timeWait(connection, whole);
+    if (isBulkCommand(command.name)) {
+      auditBulkCommand(this.#parts.context, connection.session, whole, parts[0]!.args);
+    }
     connection.replyLater(whole);
     if (command.isWrite && isOfKeyspace(command)) connection.barrier = whole;
     const gathering = gather(whole);

@@ -11,6 +11,7 @@ import { limits } from '../options/index.js';
 import type { ClientCall, SearchClient } from '../search/index.js';
 import type { CrossGroupTransaction } from '../transactions/index.js';
 import { checkedRow } from './access.js';
+import { auditBulkCommand, isBulkCommand } from './bulk-audit.js';
 import { findServerCommand } from './commands/index.js';
 import { errorCodeOf, queuedReplies } from './commands/search.js';
 import type { ServerCommand } from './commands/table.js';
@@ -47,6 +48,9 @@ export class SearchSteps {
     pending.isWrite = command.search === 'change';
     pending.statistics = counts;
     outcomes.timeWait(connection, pending);
+    if (!isQuery && isBulkCommand(command.name)) {
+      auditBulkCommand(this.#parts.context, connection.session, pending, args);
+    }
     connection.replyLater(pending);
     const startedAt = nowMicroseconds();
     const done = (reply: Reply): void => {

@@ -91,6 +91,7 @@ export interface ServerContext {
   /** At a proxy: those of the leaders of all groups. See `GroupSnapshots`. */
   readonly groupSnapshots?: {
     readonly savedMs: number | undefined;
+    readonly historyStartMs?: number | undefined;
     readonly isTaking: boolean;
     readonly changes: number;
     readonly take: (
@@ -153,6 +154,10 @@ export interface ReplicaContext {
   };
   /** Snapshots that are being read over a connection. */
   readonly leases: SnapshotLeases;
+  /** Left out where there are no files, as in the simulator. */
+  readonly history?: HistoryAccess;
+  /** Resolves with whether the replica has applied every write that was acknowledged before. */
+  readonly confirmState?: () => Promise<boolean>;
   readonly locks: LockAdministration | undefined;
   readonly progress: {
     readonly statistics: RaftStatistics;
@@ -163,6 +168,16 @@ export interface ReplicaContext {
     readonly slotMoves: () => readonly SlotProgress[];
   };
   readonly twoPhase: TwoPhaseCommitFacts;
+}
+
+/** See `ReplicaHistory`. */
+export interface HistoryAccess {
+  readonly earliest: { readonly stamp: number } | undefined;
+  readonly byteLength: number;
+  offer(isCurrent: boolean): object;
+  renew(leaseId: string): boolean;
+  read(leaseId: string, name: string, offset: number): Promise<Buffer>;
+  end(leaseId: string): boolean;
 }
 
 /** What a replica has seen of two-phase commits since its start. */
@@ -270,6 +285,9 @@ export interface ClusterAccess {
 export interface AuditRecord {
   /** The command, as in `CONFIG SET`. No other line has this field. */
   readonly audit: string;
+  /** For flushes, swaps and dropped indexes: the selected database, and what sent the command. */
+  readonly database?: number;
+  readonly within?: 'transaction' | 'script';
   /** Its arguments, without passwords. Long ones are cut. */
   readonly arguments: readonly string[];
   readonly user: string;

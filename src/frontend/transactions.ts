@@ -34,6 +34,7 @@ import {
   WatchRead,
 } from '../link/index.js';
 import { limits } from '../options/index.js';
+import { auditBulkTransaction, isBulkCommand } from './bulk-audit.js';
 import { keyTooLong, notInMultiReply, notMemberReply } from './client-errors.js';
 import { isPausedAsWrite } from './client-pause.js';
 import { parseDatabase } from './commands/connection.js';
@@ -356,6 +357,9 @@ export class Transactions {
     }
     if (transaction.hasServerCommands) pending.transaction = transaction;
     if (this.#monitors.isWatched) this.#showMonitors(connection, pending, transaction);
+    if (transaction.isAboutAllKeys && transaction.names.some(isBulkCommand)) {
+      auditBulkTransaction(this.#parts.context, connection.session, pending, transaction);
+    }
     connection.replyLater(pending);
   }
 

@@ -8,7 +8,7 @@
 import type { Clock, RaftNode, Timers } from '../../raft/internal.js';
 import type { Reply } from '../../resp/internal.js';
 import type { SearchEngine, SlotRange, SqliteStateMachine } from '../../sqlite-sm/internal.js';
-import type { Topology } from '../cluster/index.js';
+import type { HistoryStart, Topology } from '../cluster/index.js';
 import type { KeyCounts, KeyEvents, PendingCommand, PendingRead } from '../link/index.js';
 import type { ServerOptions } from '../options/index.js';
 import type { Measurements } from '../statistics/index.js';
@@ -48,6 +48,7 @@ export interface ReplicaGateOptions extends PortEvents {
   readonly onWantsEvents?: () => void;
   /** See `LinkGroup`. */
   readonly keptEvents?: () => readonly KeyEvents[];
+  readonly historyStart?: () => HistoryStart | undefined;
   readonly search: SearchSurroundings;
   readonly onEvent: (level: 'info' | 'warn', text: string, fields: object) => void;
 }
@@ -171,6 +172,7 @@ export class ReplicaGate {
       snapshots: {
         status: () => node.snapshotStatus,
         changes: () => machine.changesSinceSnapshot,
+        historyStart: options.historyStart,
         take: (done) => node.takeSnapshot(done),
       },
       statistics,

@@ -3,11 +3,13 @@
 
 import assert from 'node:assert/strict';
 import type {
+  AppliedBulkChange,
   ExecutedCommand,
   MachineListener,
   Refusal,
   ScriptMessage,
 } from '../../sqlite-sm/internal.js';
+import type { ReplicaHistory } from './history/replica-history.js';
 import type { KeyChanges } from './key-changes.js';
 import type { RecordGuard } from './recovery/record-guard.js';
 import type { ReplicaGate } from './replica-gate.js';
@@ -16,11 +18,14 @@ export interface EventReceivers {
   readonly guard: Pick<RecordGuard, 'onRecord' | 'onProgress'> | undefined;
   readonly gate: Pick<ReplicaGate, 'keys' | 'scripts'>;
   readonly keyChanges: KeyChanges;
+  /** Left out where there are no files, as in the simulator. */
+  readonly history?: Pick<ReplicaHistory, 'onBulkChange'>;
   readonly subscriptions: { publish(message: ScriptMessage): unknown };
 }
 
 export class ReplicaListener implements MachineListener {
   #receivers: EventReceivers | undefined;
+  #position = 0;
 
   connect(receivers: EventReceivers): void {
     assert(this.#receivers === undefined, 'A listener is connected once');
@@ -28,6 +33,7 @@ export class ReplicaListener implements MachineListener {
   }
 
   onRecord(position: number): void {
+    this.#position = position;
     this.#receivers?.guard?.onRecord(position);
   }
 
@@ -41,6 +47,11 @@ export class ReplicaListener implements MachineListener {
 
   onFlush(database: number): void {
     this.#receivers?.gate.keys.onFlush(database);
+  }
+
+  onBulkChange(change: AppliedBulkChange, isHeard: boolean): void {
+    if (isHeard && change.isInScript) this.#receivers?.gate.scripts.onBulkChange(change);
+    this.#receivers?.history?.onBulkChange(change, this.#position);
   }
 
   get wantsKeyChanges(): boolean {

@@ -7,6 +7,7 @@
 // The state machine is asked for keys and commands only while somebody wants to know.
 
 import {
+  type BulkChange,
   commandKeys,
   findCommand,
   NameSet,
@@ -20,6 +21,7 @@ const callsMax = 10_000;
 const callsBytesMax = 16 * 1024 * 1024;
 /** It may be refused as many. A few of them say what is wrong. */
 const refusalsMax = 10;
+const bulkCallsMax = 32;
 
 export interface ScriptWatchOptions {
   readonly machine: Pick<SqliteStateMachine, 'readFormOf'>;
@@ -39,6 +41,8 @@ export class ScriptWatch implements ScriptListener {
   #calls: ScriptActions['calls'][number][] = [];
   #callsBytes = 0;
   #refusals: Refusal[] = [];
+  #bulkCalls: ScriptActions['calls'][number][] = [];
+  onBulkCalls: ScriptListener['onBulkCalls'];
   onRefusals: ScriptListener['onRefusals'];
 
   constructor(options: ScriptWatchOptions) {
@@ -78,6 +82,13 @@ export class ScriptWatch implements ScriptListener {
     if (this.#refusals.length < refusalsMax) this.#refusals.push(refusal);
   }
 
+  onBulkChange({ command, databases }: BulkChange): void {
+    if (this.#bulkCalls.length === bulkCallsMax) return;
+    const words = command === 'swapdb' ? [command, ...databases] : [command];
+    const args = words.map((word) => Buffer.from(String(word)));
+    this.#bulkCalls.push({ database: databases[0] ?? 0, args });
+  }
+
   #addReads(args: readonly Buffer[]): void {
     const command = findCommand(args[0]!);
     if (command?.flags.includes('readonly') !== true) return;
@@ -92,13 +103,21 @@ export class ScriptWatch implements ScriptListener {
 
   /** The last command is about to be answered. */
   tell(pending: PendingCommand): void {
-    if (this.#reads.size + this.#calls.length + this.#refusals.length === 0) return;
-    const done = { reads: [...this.#reads], calls: this.#calls, refusals: this.#refusals };
+    const bulkCalls = this.#bulkCalls;
+    if (this.#reads.size + this.#calls.length + this.#refusals.length + bulkCalls.length === 0)
+      return;
+    const done = {
+      reads: [...this.#reads],
+      calls: this.#calls,
+      refusals: this.#refusals,
+      bulkCalls,
+    };
     this.forget();
     const { tracked, connection } = pending;
     if (tracked !== undefined) tracked.names = [...tracked.names, ...done.reads];
     if (connection.onScripts !== undefined) return connection.onScripts(pending, done);
     for (const { database, args } of done.calls) this.#show?.(database, args);
+    if (bulkCalls.length > 0) this.onBulkCalls?.(connection.session, bulkCalls);
     if (done.refusals.length > 0) this.onRefusals?.(connection.session, done.refusals);
   }
 
@@ -108,5 +127,6 @@ export class ScriptWatch implements ScriptListener {
     this.#calls = [];
     this.#callsBytes = 0;
     this.#refusals = [];
+    if (this.#bulkCalls.length > 0) this.#bulkCalls = [];
   }
 }

@@ -511,14 +511,15 @@ export class GroupLink {
   }
 
   #onScripts(frame: Frame): void {
-    const { reads, calls, refusals } = readScripts(frame);
+    const { reads, calls, refusals, bulkCalls } = readScripts(frame);
     const pending = this.#sent.pendingOf(frame.number);
     const tracked = pending?.tracked;
     if (tracked !== undefined) tracked.names = [...tracked.names, ...reads];
     const { scripts } = this.#options;
     for (const { database, args } of calls) scripts?.onScriptCall?.(database, args);
-    if (pending === undefined || refusals.length === 0) return;
-    scripts?.onRefusals?.(pending.connection.session, refusals);
+    if (pending === undefined) return;
+    if (bulkCalls.length > 0) scripts?.onBulkCalls?.(pending.connection.session, bulkCalls);
+    if (refusals.length > 0) scripts?.onRefusals?.(pending.connection.session, refusals);
   }
 
   #onEvents(frame: Frame): void {

@@ -24,6 +24,8 @@ export interface SnapshotReport {
   readonly error: string;
   /** Changed keys since the newest one. For releases before 0.7.0: log entries. */
   readonly changes: number;
+  /** The earliest state that can be rebuilt. Leaders of earlier releases omit it. */
+  readonly historyStart?: { readonly index: number; readonly stamp: number };
 }
 
 /** What has happened since the last statistics message on the same link. */

@@ -298,11 +298,15 @@ export function readEvents({ body }: Frame): KeyEvents {
   };
 }
 
-export function scriptsFrame(number: number, { reads, calls, refusals }: ScriptActions): Buffer {
+export function scriptsFrame(
+  number: number,
+  { reads, calls, refusals, bulkCalls }: ScriptActions,
+): Buffer {
   const actions: Reply = [
     reads.map((name) => Buffer.from(name, 'latin1')),
     calls.map(({ database, args }) => [database, args]),
     refusals.map(({ lacks, name }) => [Buffer.from(lacks), Buffer.from(name, 'latin1')]),
+    bulkCalls.map(({ database, args }) => [database, args]),
   ];
   return encodeFrame(frameKind.scripts, number, packedReply(actions));
 }
@@ -312,17 +316,21 @@ type PackedActions = readonly [
   calls: readonly (readonly [database: number, args: readonly Buffer[]])[],
   /** Leaders of earlier releases send none. */
   refusals?: readonly (readonly [lacks: Buffer, name: Buffer])[],
+  bulkCalls?: readonly (readonly [database: number, args: readonly Buffer[]])[],
 ];
 
 function isActions(value: unknown): value is PackedActions {
   if (!Array.isArray(value)) return false;
-  const [reads, calls, refusals = []] = value;
+  const [reads, calls, refusals = [], bulkCalls = []] = value;
   return (
     areTexts(reads) &&
     Array.isArray(refusals) &&
     refusals.every((each) => areTexts(each) && each.length === 2) &&
     Array.isArray(calls) &&
-    calls.every((call) => Array.isArray(call) && areTexts(call[1]) && call[1].length > 0)
+    Array.isArray(bulkCalls) &&
+    [...calls, ...bulkCalls].every(
+      (call) => Array.isArray(call) && areTexts(call[1]) && call[1].length > 0,
+    )
   );
 }
 
@@ -333,10 +341,11 @@ function areTexts(value: unknown): value is readonly Buffer[] {
 export function readScripts({ body }: Frame): ScriptActions {
   const actions: unknown = unpackReply(body);
   if (!isActions(actions)) throw new FrameError('a script report is malformed');
-  const [reads, calls, refusals = []] = actions;
+  const [reads, calls, refusals = [], bulkCalls = []] = actions;
   return {
     reads: reads.map((name) => name.toString('latin1')),
     calls: calls.map(([database, args]) => ({ database, args })),
+    bulkCalls: bulkCalls.map(([database, args]) => ({ database, args })),
     refusals: refusals.map(([lacks, name]) => ({
       lacks: lacks.toString() as Refusal['lacks'],
       name: name.toString('latin1'),

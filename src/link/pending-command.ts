@@ -28,11 +28,14 @@ export interface ScriptActions {
   readonly calls: readonly { readonly database: number; readonly args: readonly Buffer[] }[];
   /** What they may not do, because their user may not: the first of it, for ACL LOG. */
   readonly refusals: readonly Refusal[];
+  /** Their first flushes and swaps, for the audit trail. */
+  readonly bulkCalls: ScriptActions['calls'];
 }
 
 /** Hears what scripts do. Groups collect it only while a callback is set. */
 export interface ScriptListener {
   onScriptCall?: ((database: number, args: readonly Buffer[]) => void) | undefined;
+  onBulkCalls?: ((caller: Caller, calls: ScriptActions['calls']) => void) | undefined;
   /** The scripts of a client lacked a permission. */
   onRefusals?: ((caller: Caller, refusals: readonly Refusal[]) => void) | undefined;
 }

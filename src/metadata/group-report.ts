@@ -2,7 +2,7 @@
 
 import type { Member, RaftNode } from '../../raft/internal.js';
 import type { SlotRange } from '../../sqlite-sm/internal.js';
-import type { GroupLeadership, GroupMember } from '../cluster/index.js';
+import type { GroupLeadership, GroupMember, HistoryStart } from '../cluster/index.js';
 import { allMembers, memberOf } from '../cluster/index.js';
 
 /** Sent only by the leader of the group. */
@@ -45,6 +45,8 @@ export interface GroupReport extends GroupLeadership {
   readonly applyVersion?: number;
   /** Left out when there are none. */
   readonly heldSlots?: readonly LongLock[];
+  /** That of the leader. Servers of earlier releases do not tell. */
+  readonly historyStart?: HistoryStart;
   /** Left out: there is no import. `stalled`: its importer has not written here for a while. */
   readonly importing?: 'running' | 'stalled' | 'failback';
 }

@@ -2,6 +2,7 @@
 
 import type { SlotRange } from '../../sqlite-sm/internal.js';
 import type { GroupRecord, PlacedReplica, Redundancy, StateDifference } from '../cluster/index.js';
+import { earliestCommonMs } from '../cluster/index.js';
 import type { GroupReport, LongLock, SlotProgress } from './group-report.js';
 import { importingOf } from './group-report.js';
 import type { HeldReplica } from './held-replicas.js';
@@ -30,6 +31,8 @@ export interface ClusterStatus {
   readonly redundancy?: Redundancy;
   /** Left out: there is no import. */
   readonly importing?: 'running' | 'stalled' | 'failback';
+  /** How far back the leaders of all groups can go, as an ISO time. Left out if unknown. */
+  readonly historyFrom?: string;
   /** The number of the asked server, if the cluster has removed it. The status is then outdated. */
   readonly removedServer?: number;
 }
@@ -124,6 +127,9 @@ export function clusterStatus(facts: StatusFacts): ClusterStatus {
       if (server === leader) count.leads += 1;
     }
   }
+  const historyMs = earliestCommonMs(
+    groups.map(({ group }) => facts.reports.get(group)?.historyStart),
+  );
   return {
     clusterId,
     revision,
@@ -143,6 +149,7 @@ export function clusterStatus(facts: StatusFacts): ClusterStatus {
     ...(moves.length > 0 && { moves }),
     ...(areMovesPaused && { areMovesPaused }),
     ...importingOf(facts.reports.values()),
+    ...(historyMs !== undefined && { historyFrom: new Date(historyMs).toISOString() }),
     ...(isEncrypted && { isEncrypted }),
     ...(desiredReplicas > 0 && { desiredReplicas }),
   };

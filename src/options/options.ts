@@ -514,6 +514,18 @@ export const serverOptionTable = {
       'snapshots are kept in addition',
     whyDefault: 'each takes as much space as all data',
   },
+  'history-window': {
+    type: 'integer',
+    default: 3600,
+    unit: 's',
+    min: 0,
+    max: 31_536_000,
+    isMutable: true,
+    meaning:
+      'How far back a replica keeps earlier snapshots and log, to undo mistakes. Heavy writing ' +
+      'and low disk space shorten it; 0: none are kept',
+    whyDefault: 'most mistakes are noticed within an hour, and it costs about one more snapshot',
+  },
   'backup-dir': {
     type: 'text',
     default: '',

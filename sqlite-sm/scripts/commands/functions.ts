@@ -84,13 +84,16 @@ function remove(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   return okReply;
 }
 
-function flush({ libraries: store }: Keyspace, args: readonly Buffer[]): Reply {
+function flush(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (args.length > 3) return wrongSubcommand(args);
   const [, , mode] = args;
   if (mode !== undefined && !isWord(mode, 'sync') && !isWord(mode, 'async')) {
     return errorReply('ERR FUNCTION FLUSH only supports SYNC|ASYNC option');
   }
-  if (store.libraries.size > 0) store.replace([]);
+  const names = [...keyspace.libraries.libraries.keys()];
+  if (names.length === 0) return okReply;
+  keyspace.libraries.replace([]);
+  keyspace.reportBulkChange({ command: 'function flush', databases: [], keyCount: 0, names });
   return okReply;
 }
 

@@ -5,7 +5,7 @@
 // another, and so does the next leader when one is lost.
 
 import { type ErrorReply, errorReply } from '../../../resp/internal.js';
-import type { ClusterView } from '../../cluster/index.js';
+import { type ClusterView, earliestCommonMs } from '../../cluster/index.js';
 import type { Caller, SnapshotReport } from '../../link/index.js';
 import { saveInProgressReply } from '../client-errors.js';
 
@@ -61,6 +61,10 @@ export class GroupSnapshots {
       Number.POSITIVE_INFINITY,
     );
     return oldest === 0 || !Number.isFinite(oldest) ? undefined : oldest;
+  }
+
+  get historyStartMs(): number | undefined {
+    return earliestCommonMs(this.#keyspaces.told.map((each) => each?.historyStart));
   }
 
   /** Keys that have changed since the newest snapshots of the leaders. */

@@ -4,6 +4,7 @@
 //   HOLT BACKUP READ id file offset        up to 256 KiB; empty after the end
 //   HOLT BACKUP END id                     the snapshot is no longer needed
 //   HOLT BACKUP USERS                      the users as JSON, or nil
+//   HOLT BACKUP HISTORY …                  see backup-history.ts
 
 import fs from 'node:fs';
 import { join } from 'node:path';
@@ -13,6 +14,7 @@ import { isOutvoted, sizeOfCut } from '../../cluster/index.js';
 import { usersForBackup } from '../../users/index.js';
 import { noStateReply } from '../client-errors.js';
 import type { ServerContext } from '../server-context.js';
+import { historyHelp, runHistory } from './backup-history.js';
 import { withNewSnapshot } from './holt-snapshot.js';
 import { parseCount } from './numbers.js';
 import { type Blocking, lowerCase } from './table.js';
@@ -34,6 +36,7 @@ export const backupHelp = [
   '    Release the snapshot.',
   'BACKUP USERS',
   '    Return the users as JSON, or nil if there are neither users nor a password.',
+  ...historyHelp,
 ];
 
 const hasOtherData = errorReply('ERR the data of this replica differs from that of the others');
@@ -44,7 +47,8 @@ const noLease = errorReply(
 /** `words`: from BACKUP on. */
 export function runBackup(context: ServerContext, words: readonly Buffer[]): Reply | Blocking {
   const action = lowerCase(words[1]!);
-  if (action === 'begin' && differs(context)) return hasOtherData;
+  if ((action === 'begin' || action === 'history') && differs(context)) return hasOtherData;
+  if (action === 'history') return runHistory(context, words.slice(2));
   if (action === 'begin' && words.length === 2) return begin(context);
   if (action === 'begin' && words.length === 3) return beginAtCut(context, words[2]!.toString());
   if (action === 'read' && words.length === 5) return read(context, words);

@@ -8,6 +8,8 @@ import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';
 import { DiskWatch, freeBytes, machineFiles } from '../../disk/index.js';
 import type { ServerOptions } from '../../options/index.js';
 import { type GroupLimit, groupLimitOf, packGroupLimit } from '../expiry/group-limit.js';
+import { countingHistoryAsFree, freeBytesForHistory } from '../history/disk-space.js';
+import type { ReplicaHistory } from '../history/replica-history.js';
 import type { Logger } from '../recovery/replica-state.js';
 import { memoryBudget } from './thread-memory.js';
 
@@ -17,6 +19,7 @@ export interface OwnCapacityOptions {
   /** Read for each use, because CONFIG SET changes them. */
   readonly settings: Readonly<Pick<ServerOptions, 'maxmemoryPolicy' | 'minFreeDisk'>>;
   readonly machine: Pick<SqliteStateMachine, 'dataBytes' | 'neededBytes'>;
+  readonly history: Pick<ReplicaHistory, 'onDiskChecked'>;
   readonly log: Logger;
 }
 
@@ -30,7 +33,11 @@ export class OwnCapacity {
     this.disk = new DiskWatch({
       path: directory,
       minFreeBytes: () => settings.minFreeDisk,
-      freeBytes,
+      freeBytes: countingHistoryAsFree(
+        freeBytes,
+        () => freeBytesForHistory(settings.minFreeDisk, this.serverDataBytes),
+        (isShort) => options.history.onDiskChecked(isShort),
+      ),
       timers: nodeTimers,
       onChange: (isLow, bytes) => this.#onDiskChange(isLow, bytes),
       onFailed: (error) => log.warn({ err: error }, 'cannot read the free disk space'),

@@ -646,13 +646,16 @@ export class ProxyLink implements ReplyTarget {
   }
 
   /** Leaves before the reply. */
-  onScripts(pending: PendingCommand, { reads, calls, refusals }: ScriptActions): void {
-    const isWanted = this.wantsReads || this.wantsCalls || refusals.length > 0;
+  onScripts(pending: PendingCommand, { reads, calls, refusals, bulkCalls }: ScriptActions): void {
+    // Early releases would close the link. Every proxy that asks for limits knows this frame.
+    const hasBulkCalls = bulkCalls.length > 0 && this.#wantsWriteLimits;
+    const isWanted = this.wantsReads || this.wantsCalls || refusals.length > 0 || hasBulkCalls;
     if (this.#isClosed || !isWanted) return;
     const wanted = {
       reads: this.wantsReads ? reads : [],
       calls: this.wantsCalls ? calls : [],
       refusals,
+      bulkCalls,
     };
     this.#output.addFrame(scriptsFrame((pending as Numbered).number, wanted));
   }

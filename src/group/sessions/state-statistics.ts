@@ -6,7 +6,7 @@ import {
   type SearchStatistics,
   type SqliteStateMachine,
 } from '../../../sqlite-sm/internal.js';
-import type { GroupStatistics, KeyCounts } from '../../link/index.js';
+import type { GroupStatistics, KeyCounts, SnapshotReport } from '../../link/index.js';
 
 export interface StatisticsSource {
   readonly keyspace: (database: number) => KeyCounts;
@@ -17,6 +17,7 @@ export interface StatisticsSource {
     readonly status: () => Pick<SnapshotStatus, 'isTaking' | 'newest' | 'lastError'>;
     /** Keys that have changed since the newest one. */
     readonly changes: () => number;
+    readonly historyStart?: (() => SnapshotReport['historyStart']) | undefined;
     readonly take: (done: SnapshotTaken) => void;
   };
 }
@@ -34,6 +35,7 @@ export function stateStatistics(
     });
   }
   const { isTaking, newest, lastError } = snapshots.status();
+  const historyStart = snapshots.historyStart?.();
   return {
     databases: Array.from({ length: databaseCount }, (_, database) => keyspace(database)),
     slots: machine.ownedSlots,
@@ -46,6 +48,7 @@ export function stateStatistics(
       appliedIndex,
       error: refusal ?? lastError ?? '',
       changes: snapshots.changes(),
+      ...(historyStart && { historyStart }),
     },
   };
 }

@@ -19,7 +19,8 @@ export const statisticsRequest = encodedCommand(readKind, 0, [Buffer.from('dbsiz
 export function packStatistics(statistics: Required<GroupStatistics>): Reply {
   const { databases, slots, scripts, snapshots, search, activity } = statistics;
   const { keyspace, commands, slow } = activity;
-  const { isTaking, index, savedMs, appliedIndex, error, changes } = snapshots;
+  const { isTaking, index, savedMs, appliedIndex, error, changes, historyStart } = snapshots;
+  const history = historyStart === undefined ? [] : [historyStart.index, historyStart.stamp];
   const sharded = databases.slice(0, firstSingleShardDatabase);
   const singleShard = databases.slice(firstSingleShardDatabase);
   return [
@@ -39,7 +40,7 @@ export function packStatistics(statistics: Required<GroupStatistics>): Reply {
     scripts.libraryBytes,
     keyspace.expiredElements,
     ...singleShard.flatMap(({ keys, expires, averageTtlMs }) => [keys, expires, averageTtlMs]),
-    [isTaking ? 1 : 0, index, savedMs, appliedIndex, Buffer.from(error), changes],
+    [isTaking ? 1 : 0, index, savedMs, appliedIndex, Buffer.from(error), changes, ...history],
     slots.flat(),
     databases.map(({ volatileHashes = 0 }) => volatileHashes),
     searchStatisticNames.map((name) => search[name]),
@@ -99,7 +100,10 @@ function unpackSnapshots(told: Reply | undefined): SnapshotReport | undefined {
   const [isTaking = 0, index = 0, savedMs = 0, appliedIndex = 0] = told.slice(0, 4).map(Number);
   const error = String(told[4]);
   const changes = Number(told[5] ?? Math.max(0, appliedIndex - index));
-  return { isTaking: isTaking === 1, index, savedMs, appliedIndex, error, changes };
+  const history = told.length >= 8 && {
+    historyStart: { index: Number(told[6]), stamp: Number(told[7]) },
+  };
+  return { isTaking: isTaking === 1, index, savedMs, appliedIndex, error, changes, ...history };
 }
 
 function unpackSearch(told: Reply | undefined): SearchStatistics | undefined {

@@ -141,6 +141,16 @@ export const persistenceSection: MetricSection = {
       meaning: '1 while writes that need space are refused because of `min-free-disk`',
       read: ({ replica }) => (replica?.disk.isLow ? 1 : 0),
     },
+    {
+      name: 'history_seconds',
+      kind: 'gauge',
+      unit: 's',
+      meaning: 'How far back the history reaches. A proxy reports what all leaders have',
+      read: ({ replica, groupSnapshots, nowMs }) => {
+        const startMs = replica?.history?.earliest?.stamp ?? groupSnapshots?.historyStartMs;
+        return startMs === undefined ? 0 : Math.max(0, wholeSeconds(nowMs() - startMs));
+      },
+    },
     ...backupMetrics,
   ],
 };

@@ -163,6 +163,13 @@ export const raftSection: MetricSection = {
       },
     },
     {
+      name: 'raft_history_bytes',
+      kind: 'gauge',
+      unit: 'bytes',
+      meaning: 'Size of the snapshots and log that are kept only as history',
+      read: ({ replica }) => replica?.history?.byteLength ?? 0,
+    },
+    {
       name: 'raft_snapshot_log_bytes',
       kind: 'gauge',
       unit: 'bytes',

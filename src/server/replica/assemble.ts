@@ -35,6 +35,7 @@ import {
   postponesSnapshot,
   RecordGuard,
   ReplicaGate,
+  ReplicaHistory,
   type ReplicaState,
   ReplicatedMachine,
   removePreviousDatabase,
@@ -71,8 +72,9 @@ export function assemble(opened: Opened): ReplicaParts {
   const state = withRecovery(withState(opened));
   const port = withPort(state, () => parts);
   const parts: ReplicaParts = withBackgroundWork(withAdmission(withRaft(port)));
-  const { node, gate, frontend, guard, keyChanges } = parts;
-  parts.listener.connect({ guard, gate, keyChanges, subscriptions: frontend.subscriptions });
+  const { node, gate, frontend, guard, keyChanges, history } = parts;
+  const { subscriptions } = frontend;
+  parts.listener.connect({ guard, gate, keyChanges, history, subscriptions });
   keyChanges.attach({ watch: frontend.watch, links: gate.links, scripts: gate.scripts });
   parts.replicated.attach(node, gate.replies);
   parts.observer.attach(parts);
@@ -98,7 +100,15 @@ function withState(parts: Opened) {
   const isRecovering = (): boolean =>
     machine.appliedIndex < Math.min(lastIndexAtStart, storage.journal.lastIndex);
   machine.writeBacks.isRecovering = isRecovering;
-  const ownCapacity = new OwnCapacity({ directory, settings: settings.values, machine, log });
+  const common = { directory, settings: settings.values, machine, log };
+  const history = new ReplicaHistory({
+    ...common,
+    identity: identityOf(config),
+    journal: storage.journal,
+    store: parts.state.snapshots,
+    timers: nodeTimers,
+  });
+  const ownCapacity = new OwnCapacity({ ...common, history });
   return {
     ...parts,
     ...parts.state,
@@ -107,6 +117,7 @@ function withState(parts: Opened) {
     owns,
     group: view,
     isRecovering,
+    history,
     ownCapacity,
   };
 }
@@ -301,6 +312,7 @@ function withAdmission(parts: ReturnType<typeof withRaft>) {
     onTrackedRead: (pending, reply) => watch.tracking.onRead(pending, reply),
     isTracking: () => watch.tracking.isInUse,
     onWantsEvents: () => keyChanges.onUse(),
+    historyStart: () => parts.history.earliest,
     keptEvents: () => keyChanges.kept,
     search: {
       files: segments,

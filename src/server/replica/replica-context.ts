@@ -3,9 +3,13 @@
 import { nodeClock, nodeTimers } from '../../../raft/internal.js';
 import { allMembers, ask, groupMemberOf } from '../../cluster/index.js';
 import { MemberAdministration, type ServerContext } from '../../frontend/index.js';
+import { confirmState } from '../../group/index.js';
 import { infoText } from '../../monitoring/index.js';
 import type { ReplicaParts } from './assemble.js';
 import { snapshotOffer } from './snapshot-offer.js';
+
+/** A leader that has lost its majority may take much longer to notice. */
+const confirmMs = 4000;
 
 export function replicaContext(parts: ReplicaParts): ServerContext {
   const { config, events, node, machine, group, gate, bus, snapshots } = parts;
@@ -45,6 +49,12 @@ export function replicaContext(parts: ReplicaParts): ServerContext {
           }),
       },
       leases: parts.leases,
+      history: parts.history,
+      confirmState: () =>
+        new Promise((resolve) => {
+          const cancel = nodeTimers.after(confirmMs, () => resolve(false));
+          void confirmState(node).then(resolve).then(cancel);
+        }),
       locks: parts.twoPhase.orphanedLocks,
       progress: {
         statistics: parts.measurements.raft,

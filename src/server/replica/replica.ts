@@ -89,6 +89,7 @@ export class Replica {
     housekeeping.start();
     slots.start();
     this.#parts.twoPhase.start();
+    this.#parts.history.start();
     capacityWatch.start(gate);
     this.#loopCheckedMs = nodeClock.monotonicMs();
     const guarded = guardedTimers(nodeTimers, (error) => this.#parts.events.onFatal(error));
@@ -136,6 +137,7 @@ export class Replica {
     keyChanges.onServing(false);
     await new Promise<void>((resolve) => machine.close(resolve));
     await this.#parts.segments.close();
+    await this.#parts.history.stop();
     guard.noteExecuted(machine.appliedIndex);
     guard.stop();
     log.info('replica stopped');
@@ -278,7 +280,14 @@ export class Replica {
       twoPhase.addTo(slots.report),
       isTooOld,
     );
-    return report && { ...report, ...twoPhase.longLocks, applyVersion: machine.applyVersion };
+    if (report === undefined) return undefined;
+    const historyStart = this.#parts.history.earliest;
+    return {
+      ...report,
+      ...twoPhase.longLocks,
+      applyVersion: machine.applyVersion,
+      ...(historyStart && { historyStart }),
+    };
   }
 
   /** What clients may use. Undefined while the group has no slots, as before its first entries. */

@@ -14,6 +14,7 @@ import { exportTopic } from '../../export/index.js';
 import { checkPort } from '../../frontend/index.js';
 import {
   bufferPool,
+  dropHistoryIfDiskIsLow,
   type Logger,
   openReplicaState,
   StateRepair,
@@ -61,6 +62,9 @@ export async function startReplica(
       publish: (change) => events.onSettings(change),
     });
     const measurements = new Measurements(settings.values, nodeClock);
+    await dropHistoryIfDiskIsLow(config.directory, config.options.minFreeDisk).catch((err) =>
+      log.warn({ err }, 'cannot delete the history'),
+    );
     const state = await openReplicaState({
       directory: config.directory,
       identity: identityOf(config),

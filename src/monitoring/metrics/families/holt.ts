@@ -172,6 +172,8 @@ const data: readonly Family[] = [
     read: ({ replica }) => replica?.progress.keyCount(),
   },
   ofField('raft_snapshot_bytes', 'holt_snapshot_bytes', 'group'),
+  ofField('history_seconds', 'holt_history_seconds', 'group'),
+  ofField('raft_history_bytes', 'holt_history_bytes', 'replicas'),
   ofField('raft_snapshots_taken', 'holt_snapshots_total', 'replicas', { survivesReset: true }),
   ofField('raft_snapshots_failed', 'holt_snapshot_failures_total', 'replicas', {
     survivesReset: true,

@@ -1,0 +1,217 @@
+// The history of a running replica: how long it is kept, and how clients read it under a lease.
+
+import fs from 'node:fs';
+import { basename, join } from 'node:path';
+import {
+  type AcquiredHistory,
+  History,
+  type LogIndex,
+  nodeChance,
+  nodeClock,
+  nodeFiles,
+  type ReplicaIdentity,
+  type SnapshotManifest,
+  type SnapshotStore,
+  type Storage,
+  type Timers,
+} from '../../../raft/internal.js';
+import type {
+  AppliedBulkChange,
+  RecordPlace,
+  SqliteStateMachine,
+} from '../../../sqlite-sm/internal.js';
+import type { ServerOptions } from '../../options/index.js';
+import { readLeftOut } from '../recovery/left-out.js';
+
+import { historyDirectory } from './disk-space.js';
+import { EventLog, type HistoryEvent } from './event-log.js';
+
+/** The reply to HOLT BACKUP HISTORY. */
+export interface HistoryOffer {
+  readonly format: 1;
+  readonly leaseId: string;
+  readonly identity: ReplicaIdentity;
+  /** As `History.start`. */
+  readonly start: History['start'];
+  /** The last applied entry. The segments may have later ones, which may be uncommitted. */
+  readonly end: { readonly index: LogIndex; readonly stamp: number };
+  readonly nowMs: number;
+  /** It has every write that was acknowledged before the request. */
+  readonly isCurrent: boolean;
+  readonly snapshots: readonly SnapshotManifest[];
+  readonly segments: readonly {
+    readonly name: string;
+    readonly previousIndex: LogIndex;
+    readonly byteLength: number;
+  }[];
+  readonly leftOut: readonly RecordPlace[];
+  readonly events: readonly HistoryEvent[];
+}
+
+export interface ReplicaHistoryOptions {
+  /** The replica's. */
+  readonly directory: string;
+  readonly identity: ReplicaIdentity;
+  readonly journal: Storage['journal'];
+  readonly store: SnapshotStore;
+  readonly machine: Pick<SqliteStateMachine, 'appliedIndex' | 'lastStamp'>;
+  /** Read for each use, because CONFIG SET changes them. */
+  readonly settings: Readonly<Pick<ServerOptions, 'historyWindow' | 'snapshotMinLogSize'>>;
+  readonly timers: Pick<Timers, 'after' | 'every'>;
+  readonly log: { warn(fields: object, text: string): void };
+}
+
+interface Lease {
+  readonly files: AcquiredHistory;
+  cancelEnd?: () => void;
+}
+
+const trimMs = 1000;
+/** An unused lease ends after this long. */
+const leaseMs = 60_000;
+const leasesMax = 100;
+const pieceBytes = 1024 * 1024;
+
+export class ReplicaHistory {
+  readonly #options: ReplicaHistoryOptions;
+  readonly #history: History;
+  readonly #events: EventLog;
+  readonly #leases = new Map<string, Lease>();
+  #isDiskShort = false;
+  /** Set while the replica runs. */
+  #cancelTrims: (() => void) | undefined;
+
+  constructor(options: ReplicaHistoryOptions) {
+    this.#options = options;
+    const { settings, log } = options;
+    const directory = historyDirectory(options.directory);
+    this.#history = new History({
+      ...options,
+      directory,
+      files: nodeFiles,
+      clock: nodeClock,
+      windowMs: () => (this.#isDiskShort ? 0 : settings.historyWindow * 1000),
+      snapshotMinLogSize: settings.snapshotMinLogSize,
+      onWarning: (text) => log.warn({}, text),
+    });
+    this.#events = new EventLog(directory, (err) => log.warn({ err }, 'cannot save events.json'));
+  }
+
+  start(): void {
+    this.#cancelTrims = this.#options.timers.every(trimMs, () => this.#history.trim());
+  }
+
+  stop(): Promise<void> {
+    this.#cancelTrims?.();
+    this.#cancelTrims = undefined;
+    this.#endLeases();
+    this.#history.stop();
+    return this.#events.saved;
+  }
+
+  get earliest(): History['start'] {
+    return this.#history.start;
+  }
+
+  get byteLength(): number {
+    return this.#history.byteLength;
+  }
+
+  onDiskChecked(isShort: boolean): void {
+    this.#isDiskShort = isShort;
+    if (!isShort || this.#cancelTrims === undefined) return;
+    const bytes = this.byteLength;
+    // A lease of files that Raft still needs takes no space.
+    if (bytes === 0) return;
+    this.#options.log.warn({ bytes }, 'deleting the history, because the disk is short of space');
+    this.#endLeases();
+    this.#history.trim();
+  }
+
+  /** `position`: of the record in the entry that is being applied. */
+  onBulkChange({ isInScript: _, ...change }: AppliedBulkChange, position: number): void {
+    this.#events.add({ ...change, index: this.#options.machine.appliedIndex + 1, position });
+  }
+
+  /** Begins a lease of everything that the offer lists. */
+  offer(isCurrent: boolean): HistoryOffer {
+    if (this.#leases.size >= leasesMax) throw new Error('too many clients are reading the history');
+    const { directory, identity, machine } = this.#options;
+    const leaseId = nodeChance.bytes(16).toString('hex');
+    const files = this.#history.acquire();
+    this.#leases.set(leaseId, { files });
+    this.renew(leaseId);
+    return {
+      format: 1,
+      leaseId,
+      identity,
+      start: this.earliest,
+      end: { index: machine.appliedIndex, stamp: machine.lastStamp },
+      nowMs: nodeClock.wallMs(),
+      isCurrent,
+      snapshots: files.snapshots
+        .map(({ manifest }) => manifest)
+        .filter(({ index }) => index <= machine.appliedIndex),
+      segments: files.segments.map(({ path, previousIndex, byteLength }) => {
+        return { name: basename(path), previousIndex, byteLength };
+      }),
+      leftOut: readLeftOut(nodeFiles, directory),
+      events: this.#events.all,
+    };
+  }
+
+  /** Returns false when there is no such lease. */
+  renew(leaseId: string): boolean {
+    const lease = this.#leases.get(leaseId);
+    if (lease === undefined) return false;
+    lease.cancelEnd?.();
+    lease.cancelEnd = this.#options.timers.after(leaseMs, () => this.end(leaseId));
+    return true;
+  }
+
+  /** Returns false when there is no such lease. */
+  end(leaseId: string): boolean {
+    const lease = this.#leases.get(leaseId);
+    lease?.cancelEnd?.();
+    lease?.files.release();
+    return this.#leases.delete(leaseId);
+  }
+
+  /** `name`: of a segment, or `SNAPSHOT-ID/FILE`. Returns an empty buffer after the end. */
+  async read(leaseId: string, name: string, offset: number): Promise<Buffer> {
+    const lease = this.#leases.get(leaseId);
+    const file = lease && fileNamed(lease.files, name);
+    if (file === undefined) throw new Error('the history has no such file');
+    const piece = Buffer.allocUnsafeSlow(
+      Math.max(0, Math.min(pieceBytes, file.byteLength - offset)),
+    );
+    // Opened in this turn, because the file may be renamed in the next.
+    const descriptor = fs.openSync(file.path, 'r');
+    return new Promise((resolve, reject) =>
+      fs.read(descriptor, piece, 0, piece.length, offset, (error, byteLength) =>
+        fs.close(descriptor, () =>
+          error ? reject(error) : resolve(piece.subarray(0, byteLength)),
+        ),
+      ),
+    );
+  }
+
+  #endLeases(): void {
+    for (const leaseId of this.#leases.keys()) this.end(leaseId);
+  }
+}
+
+/** A client's name is only compared, and never becomes part of a path. */
+function fileNamed(
+  { segments, snapshots, pathOf }: AcquiredHistory,
+  name: string,
+): { readonly path: string; readonly byteLength: number } | undefined {
+  const segment = segments.find(({ path }) => basename(path) === name);
+  if (segment !== undefined) return { ...segment, path: pathOf(segment) };
+  for (const snapshot of snapshots) {
+    const { snapshotId, files } = snapshot.manifest;
+    const file = files.find((each) => `${snapshotId}/${each.name}` === name);
+    if (file !== undefined) return { ...file, path: join(pathOf(snapshot), file.name) };
+  }
+  return undefined;
+}
