@@ -84,7 +84,9 @@ export function parseBound(text: string | undefined): Bound {
   if (text === undefined) return { kind: 'all' };
   if (/^\d{1,15}$/.test(text)) return { kind: 'index', index: Number(text) };
   const ms = Date.parse(text);
-  const forms = 'the index of an entry, or a time as in 2026-03-01T12:00:00Z or …T13:00:00+01:00';
+  const forms =
+    'the index of an entry, or a time as in 2026-03-01T12:00:00Z or …T13:00:00+01:00, ' +
+    'or an age as in 10m, or before:EVENT';
   if (Number.isNaN(ms) || !isDay(text)) {
     throw new DirectoryError(`Cannot read "${text}": expected ${forms}`);
   }

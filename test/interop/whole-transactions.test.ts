@@ -138,6 +138,11 @@ describe('Transactions over several groups', () => {
       assertWhole(await restored(accounts, '--from', path), least);
     });
 
+    it('at the very end of the history of the running cluster', async () => {
+      const from = ['--connect', server.baseAddress, '--until', '0s'];
+      assertWhole(await restored(accounts, ...from), 1);
+    });
+
     it('in the file of redis-cli --rdb', async () => {
       for (let count = 0; count < 3; count += 1) {
         const [file, least] = [newPath(), transfers!.count];

@@ -11,6 +11,7 @@ import {
   segmentsAfter,
   verifySnapshotSync,
 } from '../../../raft/internal.js';
+import { applyVersionMax } from '../../../sqlite-sm/internal.js';
 import { type Bound, isWithin, type OpenSource } from '../../admin/index.js';
 import type { AdminClient } from '../../cluster/index.js';
 import { DirectoryError } from '../../disk/index.js';
@@ -66,7 +67,8 @@ export class ReplicaLease {
           'its directory with --from',
       );
     });
-    if (offer.format === 1) return new ReplicaLease(address, offer);
+    if (offer.format === 1 && offer.applyVersion <= applyVersionMax)
+      return new ReplicaLease(address, offer);
     throw new DirectoryError("the servers are newer than this program. Use the servers' release");
   }
 

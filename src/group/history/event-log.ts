@@ -6,6 +6,7 @@
 
 import fs from 'node:fs';
 import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { BulkChange, RecordPlace } from '../../../sqlite-sm/internal.js';
 import { isObject } from '../../disk/index.js';
 
@@ -16,6 +17,8 @@ export interface HistoryEvent extends BulkChange, RecordPlace {
 const eventsMax = 1000;
 /** A script may flush in a loop, and must not push all other events out. */
 const eventsPerRecordMax = 32;
+/** Frequent flushes, as in a test suite, must not keep the disk busy. */
+const savePauseMs = 100;
 const namesMax = 8;
 const nameLengthMax = 100;
 
@@ -70,6 +73,7 @@ export class EventLog {
     const text = JSON.stringify({ format: 1, events: this.#events });
     await fs.promises.writeFile(`${path}.new`, text, { mode: 0o600, flush: true });
     await fs.promises.rename(`${path}.new`, path);
+    await sleep(savePauseMs);
   }
 }
 

@@ -30,6 +30,8 @@ import { EventLog, type HistoryEvent } from './event-log.js';
 export interface HistoryOffer {
   readonly format: 1;
   readonly leaseId: string;
+  /** A reader needs it to replay the log. */
+  readonly applyVersion: number;
   readonly identity: ReplicaIdentity;
   /** As `History.start`. */
   readonly start: History['start'];
@@ -54,11 +56,11 @@ export interface ReplicaHistoryOptions {
   readonly identity: ReplicaIdentity;
   readonly journal: Storage['journal'];
   readonly store: SnapshotStore;
-  readonly machine: Pick<SqliteStateMachine, 'appliedIndex' | 'lastStamp'>;
+  readonly machine: Pick<SqliteStateMachine, 'appliedIndex' | 'applyVersion' | 'lastStamp'>;
   /** Read for each use, because CONFIG SET changes them. */
   readonly settings: Readonly<Pick<ServerOptions, 'historyWindow' | 'snapshotMinLogSize'>>;
   readonly timers: Pick<Timers, 'after' | 'every'>;
-  readonly log: { warn(fields: object, text: string): void };
+  readonly log: Record<'info' | 'warn', (fields: object, text: string) => void>;
 }
 
 interface Lease {
@@ -118,12 +120,16 @@ export class ReplicaHistory {
   }
 
   onDiskChecked(isShort: boolean): void {
+    const { log, settings } = this.#options;
+    if (isShort && !this.#isDiskShort && settings.historyWindow > 0) {
+      log.info({}, 'no history is kept until the disk has more free space');
+    }
     this.#isDiskShort = isShort;
     if (!isShort || this.#cancelTrims === undefined) return;
     const bytes = this.byteLength;
     // A lease of files that Raft still needs takes no space.
     if (bytes === 0) return;
-    this.#options.log.warn({ bytes }, 'deleting the history, because the disk is short of space');
+    log.warn({ bytes }, 'deleting the history, because the disk is short of space');
     this.#endLeases();
     this.#history.trim();
   }
@@ -144,6 +150,7 @@ export class ReplicaHistory {
     return {
       format: 1,
       leaseId,
+      applyVersion: machine.applyVersion,
       identity,
       start: this.earliest,
       end: { index: machine.appliedIndex, stamp: machine.lastStamp },

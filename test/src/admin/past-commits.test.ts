@@ -141,6 +141,19 @@ describe('A restored transaction over several groups', () => {
     }
   });
 
+  it('is absent just before an event that is part of it', async () => {
+    const stops = new Map(
+      [
+        [2, 5],
+        [5, 4],
+        [9, 4],
+      ].map(([group, index]) => [group!, { index: index!, position: 0 }]),
+    );
+    const sources = groups.map((group) => group.source());
+    const restored = await restore(sources, { kind: 'time', ms: beginMs + 999, stops });
+    assert.deepEqual(restored, { balances: nothing, warnings: [] });
+  });
+
   it('is said to be in doubt when a snapshot has a decision without its hold', async () => {
     const decided = groups[0]!.source(entriesBeforeTwoPhase + 2);
     const { at, files } = await writeGroup(decided, { kind: 'all' }, makeDirectory(), unheard);

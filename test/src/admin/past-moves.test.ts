@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { type SlotRange, slotMoveArgs, takeSlotsArgs } from '../../../sqlite-sm/index.js';
 import { checkWhole, writeGroups } from '../../../src/admin/past-groups.js';
+import { replayHistories } from '../../../src/admin/past-moment.js';
 import { endsOfMoves, missingSlots } from '../../../src/admin/past-moves.js';
 import type { OpenSource } from '../../../src/admin/source.js';
 import { unheard } from '../../../src/admin/steps.js';
@@ -142,6 +143,28 @@ describe('A moment at which slots move', () => {
     assert.deepEqual(given(1), ['holt|hand-over 0 0 100 250']);
     assert.deepEqual(given(2), ['holt|hand-over 0 0 150 200 300 400']);
     assert.deepEqual(given(3), ['holt|hand-over 0 0 350 450']);
+  });
+
+  it('is left for an earlier one, if complete histories have slots twice or not at all [slow]', async () => {
+    for (const [errorMs, second] of [
+      [4000, 9],
+      [-4000, 4],
+    ] as const) {
+      const histories = moveAll(errorMs).map((source) => ({
+        group: source.group,
+        events: [],
+        open: async () => source,
+      }));
+      const ms = beginMs + second * 1000;
+      const options = { isComplete: true, scratch: makeDirectory, progress: unheard };
+      const past = await replayHistories(histories, { kind: 'time', ms }, options);
+      assert.equal(past.reachedMs, ms - 100);
+      assert.deepEqual(
+        past.groups.map(({ at }) => at.slots),
+        [[all], []],
+      );
+      assert.match(past.warnings.join(), /^stepped back to 2026-03-01T12:00:0[38]\.900Z, because/);
+    }
   });
 
   it('is refused when the source had deleted what the other did not have yet', async () => {
