@@ -8,6 +8,7 @@
 import fs from 'node:fs';
 import { join, relative } from 'node:path';
 import { build, type Plugin } from 'rolldown';
+import { bundleLibraries } from './bundle-libraries.js';
 
 const dist = join(import.meta.dirname, '..');
 const bundles = join(dist, 'bundles');
@@ -87,5 +88,6 @@ await build({
     comments: false,
   },
 });
+await bundleLibraries(bundles);
 // These declarations import nothing, so they hold for CommonJS too.
 fs.copyFileSync(join(dist, 'src/testing/start.d.ts'), join(bundles, 'testing.d.cts'));

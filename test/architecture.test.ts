@@ -23,8 +23,8 @@ const sourceFolders = [
 ];
 /** The folders of `src/`. Each may import only those of earlier levels. */
 const serverLevels = [
-  ['disk', 'options', 'statistics', 'threads', 'users'],
-  ['cluster', 'link'],
+  ['disk', 'object-store', 'options', 'statistics', 'threads', 'users'],
+  ['cluster', 'link', 'remote-backups'],
   ['backups', 'datadir', 'export', 'metadata', 'pubsub', 'transactions'],
   ['search'],
   ['config', 'frontend', 'group'],
@@ -145,6 +145,9 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
       /^node:(assert|buffer|crypto|module|zlib)/,
     ],
   },
+  // These two are loaded beside the bundle, so anything else of Holt would be loaded twice.
+  { folder: 'src/object-store', may: [/^(@aws-sdk\/client-s3|age-encryption)$/, /^node:/] },
+  { folder: 'src/remote-backups', may: [/^src\/object-store\//, /^node:/] },
   ...serverLayers.map((name) => ({
     folder: `src/${name}`,
     may: [
@@ -161,7 +164,7 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
     folder: 'cluster-scripts',
     may: [/^resp\/internal\.ts$/, /^(yargs.*|redis-parser)$/, /^node:/],
   },
-  { folder: 'scripts', may: [/^rolldown$/, /^node:/] },
+  { folder: 'scripts', may: [/^rolldown$/, /^src\/object-store\//, /^node:/] },
   { folder: 'examples', may: [/^(io)?redis$/, /^holt\/raft$/, /^node:/] },
   {
     folder: 'bench',

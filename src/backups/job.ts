@@ -4,7 +4,12 @@ import type { PeerAddress } from '../../raft/internal.js';
 import type { SlotRange } from '../../sqlite-sm/internal.js';
 import type { BackupPlace, BackupRecord, HookOutcome } from './kept-backups.js';
 
+/** Its `directory` may be `s3://bucket/path`. */
 export interface BackupJob extends BackupPlace {
+  /** Identifies the server that holds the lease in a bucket. */
+  readonly serverId: string;
+  /** Public keys in the age format; none: no encryption. */
+  readonly encryptTo: readonly string[];
   readonly everyMs: number;
   readonly keep: number;
   /** The path or name of a program; empty: none. */

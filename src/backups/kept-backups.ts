@@ -49,6 +49,14 @@ export function backupName(begunMs: number, suffix: string): string {
   return `backup-${new Date(begunMs).toISOString().replace(/[-:]|\.\d+/g, '')}-${suffix}`;
 }
 
+export function isBackupName(name: string): boolean {
+  return namePattern.test(name);
+}
+
+export function isRecordOf(found: unknown, name: string, clusterId: string): found is BackupRecord {
+  return isObject(found) && isRecord(found) && found.name === name && found.clusterId === clusterId;
+}
+
 export function workDirectory({ directory, clusterId }: BackupPlace): string {
   return join(directory, `.holt-schedule-${clusterId}`);
 }
@@ -78,12 +86,10 @@ export async function listBackups({ directory, clusterId }: BackupPlace): Promis
   const entries = await unlessMissing(fs.promises.readdir(directory, { withFileTypes: true }));
   const records: BackupRecord[] = [];
   for (const entry of entries ?? []) {
-    if (!entry.isDirectory() || !namePattern.test(entry.name)) continue;
+    if (!entry.isDirectory() || !isBackupName(entry.name)) continue;
     // Those of another cluster may belong to another user.
     const found = await readJson(join(directory, entry.name, recordName), ['EACCES']);
-    if (isRecord(found) && found.name === entry.name && found.clusterId === clusterId) {
-      records.push(found);
-    }
+    if (isRecordOf(found, entry.name, clusterId)) records.push(found);
   }
   return records.sort((one, other) => other.sequence - one.sequence);
 }
@@ -118,7 +124,10 @@ export async function newestWhole(
 }
 
 export async function readHookOutcome(place: BackupPlace): Promise<HookOutcome | undefined> {
-  const found = await readJson(join(workDirectory(place), hookName));
+  return hookOutcomeOf(await readJson(join(workDirectory(place), hookName)));
+}
+
+export function hookOutcomeOf(found: Fields | undefined): HookOutcome | undefined {
   if (typeof found?.name !== 'string') return undefined;
   const { name, trouble: problem } = found;
   return problem === undefined ? { name } : { name, trouble: String(problem) };

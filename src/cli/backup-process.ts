@@ -32,6 +32,7 @@ async function run(job: BackupJob): Promise<void> {
   await runBackupJob(job, {
     source: busSource(job.clusterId, askLayout),
     users: async () => (await askLayout()).users,
+    openStore: async (bucket) => (await import('../object-store/index.js')).openS3Store(bucket),
     clock: nodeClock,
     report: (report) => void send(report),
     onBytes: (byteLength) => {

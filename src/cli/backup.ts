@@ -5,6 +5,7 @@
 // checksums of the manifests.
 
 import fs from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { nodeFiles, snapshotBytes } from '../../raft/internal.js';
 import type { SlotRange } from '../../sqlite-sm/internal.js';
@@ -14,13 +15,14 @@ import { DirectoryError, makeScratch } from '../disk/index.js';
 import type { AccessArguments } from './access.js';
 import { type BackupSource, copyAll, type Shard, type SnapshotReader } from './backup-copy.js';
 import { readUsers } from './backup-users.js';
+import { backupUploader, type EncryptionArguments } from './buckets.js';
 import { checkFreeSpace, onDisk } from './disk-error.js';
 import { inMebibytes, Progress } from './progress.js';
 import { fieldsOf } from './reply-fields.js';
 import { withReplica } from './snapshot.js';
 
-export interface BackupArguments extends AccessArguments {
-  /** Does not exist yet. */
+export interface BackupArguments extends AccessArguments, EncryptionArguments {
+  /** A directory or `s3://bucket/path` that does not exist yet. */
   readonly to: string;
   /** `host:port` of any replica. */
   readonly connect: string;
@@ -28,17 +30,18 @@ export interface BackupArguments extends AccessArguments {
 
 /** Throws `DirectoryError` or `RaftError`. */
 export async function runBackup(args: BackupArguments): Promise<void> {
+  const progress = new Progress();
+  const upload = await backupUploader(args, progress);
   const target = resolve(args.to);
-  if (fs.existsSync(target)) {
+  if (upload === undefined && fs.existsSync(target)) {
     throw new DirectoryError(
       `Cannot back up to "${args.to}": it exists, and nothing is overwritten`,
     );
   }
-  const parent = dirname(target);
+  const parent = upload === undefined ? dirname(target) : tmpdir();
   const scratch = onDisk(parent, () =>
     makeScratch({ parent, purpose: 'backup', heedsSignals: true }),
   );
-  const progress = new Progress();
   try {
     const whole = join(scratch.path, 'backup');
     onDisk(parent, () => fs.mkdirSync(whole));
@@ -57,11 +60,14 @@ export async function runBackup(args: BackupArguments): Promise<void> {
     if (users !== undefined) onDisk(parent, () => keepUsers(whole, users));
     progress.begin('reading the backup back');
     for (const what of checkBackup(whole, users)) unchecked.add(what);
-    onDisk(parent, () => {
-      nodeFiles.syncDirectorySync(whole);
-      fs.renameSync(whole, target);
-      nodeFiles.syncDirectorySync(parent);
-    });
+    if (upload !== undefined) await upload(whole, manifests[0]!.clusterId);
+    else {
+      onDisk(parent, () => {
+        nodeFiles.syncDirectorySync(whole);
+        fs.renameSync(whole, target);
+        nodeFiles.syncDirectorySync(parent);
+      });
+    }
     progress.end();
     for (const manifest of manifests) {
       process.stdout.write(

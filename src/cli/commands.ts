@@ -5,6 +5,7 @@ import type { Argv } from 'yargs';
 import { accessOptions } from './access.js';
 import { runAdopt } from './adopt.js';
 import { runBackup } from './backup.js';
+import { decryptionOptions, encryptionOptions } from './buckets.js';
 import { clusterCommands, printStatus } from './cluster.js';
 import { commandsOf } from './command-tree.js';
 import { completionScript, shells } from './completion.js';
@@ -160,11 +161,13 @@ export function holtCommands(program: Argv): Argv {
       'Check a backup, or the directory of a stopped server. Exit codes: 0 intact, 1 damaged, ' +
         '2 not checked',
       (command) =>
-        command.option('dir', {
-          type: 'string',
-          describe: "The backup, or the server's directory",
-        }),
-      (args) => runVerify({ dir: findDirectory(args.dir, { effect: 'reads' }) }),
+        command
+          .option('dir', {
+            type: 'string',
+            describe: "The backup, also at s3://bucket/path, or the server's directory",
+          })
+          .options(decryptionOptions),
+      (args) => runVerify({ ...args, dir: findDirectory(args.dir, { effect: 'reads' }) }),
     )
     .command(
       'cluster',
@@ -189,13 +192,16 @@ export function holtCommands(program: Argv): Argv {
     )
     .command(
       'backup',
-      'Copy all data of a running cluster into a new directory',
+      'Copy all data of a running cluster into a new directory, or to a bucket',
       (command) =>
-        command.options(replicaOptions).option('to', {
-          type: 'string',
-          demandOption: true,
-          describe: 'The directory to make',
-        }),
+        command
+          .options(replicaOptions)
+          .option('to', {
+            type: 'string',
+            demandOption: true,
+            describe: 'The directory to make, or s3://bucket/path',
+          })
+          .options(encryptionOptions),
       (args) => runBackup(findReplica(args, { effect: 'reads' }, 'first')),
     )
     .command(
@@ -226,6 +232,7 @@ export function holtCommands(program: Argv): Argv {
           })
           .options(accessOptions)
           .options(newServerOptions)
+          .options(decryptionOptions)
           .options(placementOptions),
       (args) => runRestore(args),
     )

@@ -4,6 +4,7 @@
 // server it is made here. The file gets its name only when it is complete and on the disk.
 
 import fs from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { nodeFiles } from '../../raft/internal.js';
@@ -36,13 +37,21 @@ import {
   writeRdbFile,
 } from '../export/index.js';
 import type { AccessArguments } from './access.js';
+import {
+  type DecryptionArguments,
+  decryptionOptions,
+  type EncryptionArguments,
+  encryptionOptions,
+  fileUploader,
+  localSources,
+} from './buckets.js';
 import { fullDiskError, onDisk } from './disk-error.js';
 import { intactSources } from './intact-sources.js';
 import { bytesToRead, inMebibytes, Progress } from './progress.js';
 import { receiveRdbFile } from './rdb-receiver.js';
 import { withReplica } from './snapshot.js';
 
-export interface ExportArguments extends AccessArguments {
+export interface ExportArguments extends AccessArguments, EncryptionArguments, DecryptionArguments {
   /** Does not exist yet. */
   readonly to: string;
   /** `host:port` of any base port or replica. */
@@ -55,11 +64,17 @@ export interface ExportArguments extends AccessArguments {
 
 /** For yargs, with `connectOptions`. */
 export const exportOptions = {
-  to: { type: 'string', demandOption: true, describe: 'The file to create, such as dump.rdb' },
+  to: {
+    type: 'string',
+    demandOption: true,
+    describe: 'The file to create, such as dump.rdb or s3://bucket/dump.rdb',
+  },
   from: {
     type: 'string',
     array: true,
-    describe: 'A backup, or the directory of a stopped server. Several, if each has a part',
+    describe:
+      'A backup, also at s3://bucket/path, or the directory of a stopped server. Several, if ' +
+      'each has a part',
   },
   for: {
     choices: rdbFormats,
@@ -70,6 +85,8 @@ export const exportOptions = {
     type: 'boolean',
     describe: 'The server has the modules of Redis 8, for JSON, Bloom filters and vector sets',
   },
+  ...encryptionOptions,
+  ...decryptionOptions,
 } as const;
 
 /** Throws `DirectoryError` or `RaftError`, each with what is wrong. */
@@ -80,13 +97,14 @@ export async function runExport(args: ExportArguments): Promise<void> {
       'Give either --connect for a running cluster, or --from for a backup or a stopped server',
     );
   }
+  const progress = new Progress();
+  const upload = await fileUploader(args, progress);
   const target = resolve(args.to);
-  checkIsFree(args.to);
-  const parent = dirname(target);
+  if (upload === undefined) checkIsFree(args.to);
+  const parent = upload === undefined ? dirname(target) : tmpdir();
   const scratch = onDisk(parent, () =>
     makeScratch({ parent, purpose: 'export', heedsSignals: true }),
   );
-  const progress = new Progress();
   try {
     const path = join(scratch.path, 'export.rdb');
     const descriptor = onDisk(parent, () => fs.openSync(path, 'wx', 0o600));
@@ -100,7 +118,8 @@ export async function runExport(args: ExportArguments): Promise<void> {
     let summary: ExportSummary;
     try {
       if (connect === undefined) {
-        summary = await exportSources(from, args, scratch.path, write, progress);
+        const paths = await localSources(args, () => scratch.path);
+        summary = await exportSources(paths, args, scratch.path, write, progress);
       } else {
         progress.begin('the groups take snapshots');
         summary = await withReplica({ ...args, connect }, (client) =>
@@ -111,11 +130,14 @@ export async function runExport(args: ExportArguments): Promise<void> {
     } finally {
       fs.closeSync(descriptor);
     }
-    checkIsFree(args.to);
-    onDisk(parent, () => {
-      fs.renameSync(path, target);
-      nodeFiles.syncDirectorySync(parent);
-    });
+    if (upload !== undefined) await upload(path);
+    else {
+      checkIsFree(args.to);
+      onDisk(parent, () => {
+        fs.renameSync(path, target);
+        nodeFiles.syncDirectorySync(parent);
+      });
+    }
     progress.end();
     report(summary, args.to);
   } catch (error) {

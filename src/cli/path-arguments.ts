@@ -1,7 +1,12 @@
-// Refuses an address, such as s3://bucket, in any argument of a command that takes a path.
+// Refuses an address, such as host:/backups, in any argument of a command that takes a path.
 
 import { serversIn } from '../datadir/index.js';
-import { looksLikeAddress, notAPathText } from '../options/index.js';
+import {
+  isBackupLocation,
+  looksLikeAddress,
+  notABackupLocationText,
+  notAPathText,
+} from '../options/index.js';
 import { UsageError } from './exit.js';
 import { isSourceUrl } from './import/source.js';
 
@@ -15,6 +20,10 @@ export function checkPathArguments(args: Arguments): void {
     for (const text of [value].flat().map(String).filter(looksLikeAddress)) {
       // A server that an earlier release has created there must remain manageable.
       if (name === 'dir' && serversIn(text).length > 0) continue;
+      if (name === 'to' || name === 'from' || (command === 'verify' && name === 'dir')) {
+        if (isBackupLocation(text)) continue;
+        throw new UsageError(notABackupLocationText(`--${name}`));
+      }
       if (name !== 'file') throw new UsageError(notAPathText(`--${name}`));
       if (isSourceUrl(text)) continue;
       throw new UsageError(

@@ -23,6 +23,7 @@ import { DirectoryError, makeScratch, type Scratch, writeFileDurably } from '../
 import { restoredUsersName, type User } from '../users/index.js';
 import type { AccessArguments } from './access.js';
 import { readUsers } from './backup-users.js';
+import type { DecryptionArguments } from './buckets.js';
 import { passwordPath } from './data-directory.js';
 import { fullDiskError } from './disk-error.js';
 import { UsageError } from './exit.js';
@@ -32,7 +33,10 @@ import { type InitArguments, layoutSize, serverAddresses } from './init.js';
 import { Progress } from './progress.js';
 import { withReplica } from './snapshot.js';
 
-export interface RestoreArguments extends Omit<InitArguments, 'groups'>, AccessArguments {
+export interface RestoreArguments
+  extends Omit<InitArguments, 'groups'>,
+    AccessArguments,
+    DecryptionArguments {
   /** Sources from one cluster. If several have a group, the one with the newest log counts. */
   readonly from?: readonly string[] | undefined;
   /** `host:port` of a running server. */
@@ -57,14 +61,15 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
   };
   try {
     const { until } = args;
-    const { groups, reachedMs, warnings } = await buildPastCluster({
+    const { groups, reachedMs, warnings, paths } = await buildPastCluster({
       cluster,
       from,
+      decryptionKeyFile: args.decryptionKeyFile,
       until,
       scratch: scratchPath,
       progress,
     });
-    const withUsers = cluster === undefined ? from : [await fetchUsers(cluster, scratchPath())];
+    const withUsers = cluster === undefined ? paths : [await fetchUsers(cluster, scratchPath())];
     const users = usersIn(withUsers);
     const localUsers = users === undefined ? localUsersIn(withUsers) : undefined;
     const slots = groups.map(({ at }) => at.slots);

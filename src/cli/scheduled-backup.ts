@@ -1,14 +1,10 @@
 // One job of a server's schedule, in a process that may be killed at any moment.
 //
-//   lock ─▶ due? ─▶ copy ─▶ verify ─▶ rename ─▶ remove older ones ─▶ hook
-//
-// A backup comes and goes by one rename, from and to the hidden directory of the schedule. So what
-// has the name of a backup is complete, and what a job leaves behind is removed by the next one.
+//   lock ─▶ due? ─▶ copy ─▶ verify ─▶ publish ─▶ remove older ones ─▶ hook
 
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
-import { join } from 'node:path';
-import { type Clock, nodeFiles } from '../../raft/internal.js';
+import type { Clock } from '../../raft/internal.js';
 import { checkBackup, keepUsers, unheard } from '../admin/index.js';
 import {
   type BackupJob,
@@ -17,19 +13,16 @@ import {
   filesOf,
   isHookOwed,
   isWanted,
-  isWhole,
-  listBackups,
-  newestWhole,
   outdated,
   type Report,
-  readHookOutcome,
   reserveBytes,
-  workDirectory,
-  writeHookOutcome,
-  writeRecord,
 } from '../backups/index.js';
-import { DirectoryError, lockDirectory } from '../disk/index.js';
+import { DirectoryError } from '../disk/index.js';
+import type { ObjectStore } from '../object-store/index.js';
+import { bucketAddressOf } from '../options/index.js';
 import { type BackupSource, copyAll } from './backup-copy.js';
+import type { BackupDestination } from './backup-destination.js';
+import { directoryDestination } from './backup-directory.js';
 import { runHook } from './backup-hook.js';
 import { checkFreeSpace, fullDiskError, onDisk } from './disk-error.js';
 
@@ -37,6 +30,7 @@ export interface JobEffects {
   readonly source: BackupSource;
   /** As HOLT BACKUP USERS returns them. */
   readonly users: () => Promise<string | undefined>;
+  readonly openStore: (bucket: string) => Promise<ObjectStore>;
   readonly clock: Clock;
   readonly report: (report: Report) => void;
   /** Nothing else happens in this process while so many bytes are synced, checked or removed. */
@@ -46,88 +40,68 @@ export interface JobEffects {
 /** Reports its failures, and throws none. */
 export async function runBackupJob(job: BackupJob, effects: JobEffects): Promise<void> {
   const { report } = effects;
+  let destination: BackupDestination | undefined;
   const fail = (error: unknown): void => {
-    const { message } = fullDiskError(job.directory, error) ?? (error as Error);
+    const { message } = (destination && fullDiskError(destination.disk, error)) ?? (error as Error);
     report({ kind: 'failed', reason: message });
   };
-  let unlock: (() => void) | undefined;
   try {
-    unlock = lock(job);
+    destination = await openDestination(job, effects);
+    const hasLock = await destination.lock();
     // Also without the lock: the other server may only be at its hook.
-    const records = await listBackups(job);
-    let newest = await newestWhole(job.directory, records);
-    const hook = await readHookOutcome(job);
+    const records = await destination.list();
+    let newest = await newestWhole(destination, records);
+    const hook = await destination.readHookOutcome();
     report({ kind: 'found', newest, hook });
-    if (unlock === undefined) return report({ kind: 'locked' });
+    if (!hasLock) return report({ kind: 'locked' });
     // What cannot be removed keeps no backup from being taken, and is reported after it.
-    const errors = removeUnfinished(job);
+    const errors = await destination.removeUnfinished();
     try {
       if (isWanted(job, newest, effects.clock.wallMs())) {
-        newest = await takeBackup(job, records[0], effects);
-        errors.push(...(await removeOutdated(job, [newest, ...records], report)));
+        newest = await takeBackup(job, destination, records[0], effects);
+        errors.push(...(await removeOutdated(job, destination, [newest, ...records], report)));
       }
     } catch (error) {
       // An earlier backup may still wait for the hook.
       errors.unshift(error);
     }
     if (errors.length > 0) fail(errors[0]);
-    if (job.hook !== '' && isHookOwed(newest, hook)) await callHook(job, newest!.name, report);
+    if (job.hook !== '' && isHookOwed(newest, hook)) {
+      await callHook(job, destination, newest!.name, report);
+    }
   } catch (error) {
     fail(error);
   } finally {
-    unlock?.();
+    await destination?.close().catch(fail);
   }
 }
 
-/** Undefined when another process has the lock. */
-function lock(job: BackupJob): (() => void) | undefined {
-  const work = workDirectory(job);
-  onDisk(job.directory, () => nodeFiles.makeDirectory(work));
-  try {
-    return lockDirectory(work);
-  } catch (error) {
-    const { code } = ((error as Error).cause ?? {}) as { readonly code?: string };
-    if (code?.startsWith('SQLITE_BUSY') === true) return undefined;
-    throw error;
-  }
+async function openDestination(job: BackupJob, effects: JobEffects): Promise<BackupDestination> {
+  const address = bucketAddressOf(job.directory);
+  if (address === undefined) return directoryDestination(job);
+  const { BucketDestination } = await import('./backup-bucket.js');
+  return new BucketDestination(await effects.openStore(address.bucket), address.prefix, job);
 }
 
-function unfinishedPath(job: BackupJob): string {
-  return join(workDirectory(job), `unfinished-${randomBytes(4).toString('hex')}`);
-}
-
-/**
- * The rename comes first, so that no part of it is ever found under its name. Returns the error,
- * if there is one.
- */
-function discard(job: BackupJob, path: string): Error | undefined {
-  const trash = unfinishedPath(job);
-  try {
-    fs.renameSync(path, trash);
-    nodeFiles.syncDirectorySync(job.directory);
-    fs.rmSync(trash, { recursive: true, force: true });
-    return undefined;
-  } catch (cause) {
-    return new DirectoryError(`Cannot remove "${path}": ${(cause as Error).message}`, { cause });
-  }
-}
-
-/** Returns the errors. */
-function removeUnfinished(job: BackupJob): unknown[] {
-  const work = workDirectory(job);
-  const names = fs.readdirSync(work).filter((name) => /^unfinished-|\.tmp$/.test(name));
-  return names.flatMap((name) => discard(job, join(work, name)) ?? []);
+async function newestWhole(
+  destination: BackupDestination,
+  records: readonly BackupRecord[],
+): Promise<BackupRecord | undefined> {
+  for (const record of records) if (await destination.isWhole(record)) return record;
+  return undefined;
 }
 
 async function takeBackup(
   job: BackupJob,
+  destination: BackupDestination,
   previous: BackupRecord | undefined,
   { source, users: askUsers, clock, report, onBytes }: JobEffects,
 ): Promise<BackupRecord> {
-  const { directory: disk, clusterId, minFreeBytes } = job;
+  const { clusterId, minFreeBytes } = job;
+  const { disk } = destination;
   const [begunMs, sinceMs] = [Math.floor(clock.wallMs()), clock.monotonicMs()];
   report({ kind: 'begun', pid: process.pid });
-  const directory = unfinishedPath(job);
+  const directory = destination.temporaryPath();
   try {
     onDisk(disk, () => fs.mkdirSync(directory, { mode: 0o700 }));
     const hasData = fs.statSync(job.dataDirectory).dev === fs.statSync(disk).dev;
@@ -144,16 +118,15 @@ async function takeBackup(
     const users = await askUsers();
     if (users !== undefined) onDisk(disk, () => keepUsers(directory, users));
     const files = filesOf(directory);
-    await onBytes(Object.values(files).reduce((sum, byteLength) => sum + byteLength, 0));
+    const totalBytes = Object.values(files).reduce((sum, byteLength) => sum + byteLength, 0);
+    await destination.beforeVerifying?.(totalBytes);
+    await onBytes(totalBytes);
     verify(directory, users);
     const name = backupName(begunMs, randomBytes(4).toString('hex'));
-    const durationMs = Math.round(clock.monotonicMs() - sinceMs);
     const sequence = Math.max((previous?.sequence ?? 0) + 1, begunMs);
-    const backup = { format: 1, name, clusterId, sequence, begunMs, durationMs, files } as const;
-    onDisk(disk, () => {
-      writeRecord(directory, backup);
-      fs.renameSync(directory, join(disk, name));
-      nodeFiles.syncDirectorySync(disk);
+    const backup = await destination.publish(directory, () => {
+      const durationMs = Math.round(clock.monotonicMs() - sinceMs);
+      return { format: 1, name, clusterId, sequence, begunMs, durationMs, files };
     });
     report({ kind: 'made', backup });
     return backup;
@@ -174,37 +147,42 @@ function verify(directory: string, users: string | undefined): void {
 /** `records`: newest first. Returns the errors. */
 async function removeOutdated(
   job: BackupJob,
+  destination: BackupDestination,
   records: readonly BackupRecord[],
   report: JobEffects['report'],
 ): Promise<Error[]> {
   const errors: Error[] = [];
   const backups = [];
   for (const record of records) {
-    backups.push({ name: record.name, isWhole: await isWhole(job.directory, record) });
+    backups.push({ name: record.name, isWhole: await destination.isWhole(record) });
   }
   for (const { name } of outdated(backups, job.keep).reverse()) {
-    const path = join(job.directory, name);
-    // The operator may have taken it away meanwhile.
-    if (!fs.existsSync(path)) continue;
-    const error = discard(job, path);
-    if (error === undefined) report({ kind: 'removed', name });
-    else errors.push(error);
+    try {
+      if (await destination.remove(name)) report({ kind: 'removed', name });
+    } catch (error) {
+      errors.push(error as Error);
+    }
   }
   return errors;
 }
 
-async function callHook(job: BackupJob, name: string, report: JobEffects['report']): Promise<void> {
+async function callHook(
+  job: BackupJob,
+  destination: BackupDestination,
+  name: string,
+  report: JobEffects['report'],
+): Promise<void> {
   report({ kind: 'hookBegun', name });
   let output = '';
   let problem: string | undefined;
   try {
     ({ trouble: problem, output } = await runHook(
       job.hook,
-      join(job.directory, name),
+      destination.locationOf(name),
       job.hookTimeoutMs,
     ));
     const outcome = { name, ...(problem !== undefined && { trouble: problem }) };
-    onDisk(job.directory, () => writeHookOutcome(job, outcome));
+    await destination.writeHookOutcome(outcome);
   } catch (error) {
     problem ??= (error as Error).message;
   }

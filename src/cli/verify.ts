@@ -8,6 +8,7 @@
 //     whole    …
 
 import { existsSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { nodeFiles, rejoinAdvice } from '../../raft/internal.js';
 import {
   type Finding,
@@ -19,22 +20,60 @@ import {
   verifyReplica,
 } from '../admin/index.js';
 import { firstMap, groupDirectory, identityPath, readIdentity } from '../datadir/index.js';
-import { DirectoryError, lockForReading } from '../disk/index.js';
+import { DirectoryError, lockForReading, makeScratch } from '../disk/index.js';
 import { adviceWithoutPeers } from '../group/index.js';
 import { readMap } from '../metadata/index.js';
+import type { ObjectStoreError } from '../object-store/index.js';
+import {
+  checkObjects,
+  type DecryptionArguments,
+  isBucket,
+  localSources,
+  MissingKeyError,
+} from './buckets.js';
 import { bytesToRead, Progress } from './progress.js';
 
 const exitCodes = { whole: 0, damaged: 1, unusable: 2 } as const;
 
-export async function runVerify(args: { readonly dir: string }): Promise<void> {
-  process.exitCode = exitCodes[await verify(args.dir)];
+interface VerifyArguments extends DecryptionArguments {
+  readonly dir: string;
 }
 
-async function verify(directory: string): Promise<keyof typeof exitCodes> {
-  if (existsSync(identityPath(directory))) return verifyServer(directory);
+export async function runVerify(args: VerifyArguments): Promise<void> {
+  process.exitCode = exitCodes[await verify(args)];
+}
+
+async function verify(args: VerifyArguments): Promise<keyof typeof exitCodes> {
+  const { dir } = args;
+  if (existsSync(identityPath(dir))) return verifyServer(dir);
+  if (!isBucket(dir)) return verifyDirectory(dir, dir);
+  try {
+    return await verifyBucket(args);
+  } catch (error) {
+    const { code, message } = error as ObjectStoreError;
+    if (code !== 'damaged') return refuse(message);
+    return sayBackup(dir, [{ verdict: 'damaged', about: 'objects', text: message }]);
+  }
+}
+
+async function verifyBucket(args: VerifyArguments): Promise<keyof typeof exitCodes> {
+  const scratch = makeScratch({ parent: tmpdir(), purpose: 'verify', heedsSignals: true });
+  try {
+    const [path] = await localSources({ ...args, from: [args.dir] }, () => scratch.path);
+    return await verifyDirectory(path!, args.dir);
+  } catch (error) {
+    if (!(error instanceof MissingKeyError)) throw error;
+    await checkObjects(args.dir);
+    return refuse(`${error.message} to check its contents. All objects match their checksums`);
+  } finally {
+    scratch.remove();
+  }
+}
+
+async function verifyDirectory(directory: string, title: string): Promise<keyof typeof exitCodes> {
   if (!isBackup(directory)) {
     return refuse(
-      `Cannot verify "${directory}": it is not a directory made by \`holt init\`, and not a backup`,
+      `Cannot verify "${title}": it is not a directory made by \`holt init\`, and not a backup`,
     );
   }
   let findings: readonly Finding[];
@@ -44,7 +83,11 @@ async function verify(directory: string): Promise<keyof typeof exitCodes> {
     if (error instanceof UncheckedError) return refuse(error.message);
     throw error;
   }
-  say(directory);
+  return sayBackup(title, findings);
+}
+
+function sayBackup(title: string, findings: readonly Finding[]): keyof typeof exitCodes {
+  say(title);
   for (const finding of findings) sayFinding(finding);
   const isWhole = findings.every(({ verdict }) => verdict !== 'damaged');
   say(isWhole ? 'whole' : 'damaged: use another backup');

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { hasServer, serverDirectory } from '../datadir/index.js';
 import { DirectoryError, firstLine, readFileIfExists } from '../disk/index.js';
 import {
+  bucketAddressOf,
   fieldOf,
   looksLikeAddress,
   notAPathText,
@@ -14,6 +15,7 @@ import {
   optionRows,
   parseOption,
   rangeText,
+  redactAddress,
   type ServerOptions,
   variableOf,
 } from '../options/index.js';
@@ -77,11 +79,29 @@ export function optionsFrom(sources: readonly Source[]): ServerOptions {
   if (looksLikeAddress(dir) && !hasServer(dir))
     throw new DirectoryError(notAPathText('Option dir'));
   values.dir = dir;
+  values.backupDir = redactAddress(values.backupDir as string);
   values.requirepass = secretOf(['requirepass', 'requirepass-file'], sources) ?? '';
   values.busSecret = secretOf(['bus-secret', 'bus-secret-file'], sources) ?? ownBusSecret(dir);
   const options = values as unknown as ServerOptions;
   assertHeartbeat(options);
+  checkBackupEncryption(options);
   return options;
+}
+
+/** The value is not quoted, because it may be a private key. */
+function checkBackupEncryption({ backupEncryptTo: keys, backupDir }: ServerOptions): void {
+  if (keys === '') return;
+  if (
+    !keys
+      .trim()
+      .split(/\s+/)
+      .every((key) => /^age1[a-z0-9]+$/.test(key))
+  ) {
+    throw new DirectoryError('Option backup-encrypt-to takes age public keys (age1...)');
+  }
+  if (bucketAddressOf(backupDir) === undefined) {
+    throw new DirectoryError('Option backup-encrypt-to needs s3://bucket/path in backup-dir');
+  }
 }
 
 /**

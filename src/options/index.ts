@@ -25,9 +25,13 @@ export {
 } from './options.js';
 export { outputLimitsOf } from './output-limits.js';
 export {
+  bucketAddressOf,
+  isBackupLocation,
   looksLikeAddress,
+  notABackupLocationText,
   notAPathText,
   optionsWithAddresses,
+  redactAddress,
   resolveUnlessAddress,
 } from './paths.js';
 export { olderNames, redisLogLevels, redisParameters } from './redis-parameters.js';

@@ -529,7 +529,9 @@ export const serverOptionTable = {
   'backup-dir': {
     type: 'text',
     default: '',
-    meaning: 'Directory for scheduled backups of the whole cluster. Servers may share one',
+    meaning:
+      'Directory or `s3://bucket/path` for scheduled backups of the whole cluster. Servers may ' +
+      'share one',
   },
   'backup-every': {
     type: 'integer',
@@ -546,6 +548,13 @@ export const serverOptionTable = {
     max: 10_000,
     meaning:
       'The number of backups that are kept. An older one is removed when a new one is verified',
+  },
+  'backup-encrypt-to': {
+    type: 'text',
+    default: '',
+    isList: true,
+    meaning:
+      'The age public keys, separated by blanks, for which backups in a bucket are encrypted',
   },
   'backup-hook': {
     type: 'text',

@@ -1,7 +1,6 @@
 // A server's part in scheduled backups: its own schedule, if it has one, and the snapshots that it
 // offers to the backups of all servers.
 
-import { resolve } from 'node:path';
 import { type Connection, nodeClock, nodeTimers } from '../../raft/internal.js';
 import {
   type BackupFacts,
@@ -18,14 +17,26 @@ import {
 import type { ClusterView, ServerRecord } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { Logger } from '../group/index.js';
-import { looksLikeAddress, notAPathText, type ServerOptions } from '../options/index.js';
+import {
+  isBackupLocation,
+  looksLikeAddress,
+  notABackupLocationText,
+  resolveUnlessAddress,
+  type ServerOptions,
+} from '../options/index.js';
 import { type User, usersForBackup } from '../users/index.js';
 import { groupsToCopy } from './backup-layout.js';
 import type { Replica } from './replica/replica.js';
 
 type BackupOptions = Pick<
   ServerOptions,
-  'dir' | 'backupDir' | 'backupEvery' | 'backupKeep' | 'backupHook' | 'backupHookTimeout'
+  | 'dir'
+  | 'backupDir'
+  | 'backupEvery'
+  | 'backupKeep'
+  | 'backupEncryptTo'
+  | 'backupHook'
+  | 'backupHookTimeout'
 >;
 
 /** The parts of the server that backups need. */
@@ -80,7 +91,7 @@ export class ServerBackups {
     log: Pick<Logger, 'info' | 'error'>,
   ) {
     this.#options = options;
-    this.#place = { directory: resolve(options.backupDir), clusterId };
+    this.#place = { directory: resolveUnlessAddress('.', options.backupDir), clusterId };
     if (options.backupEvery === 0) return;
     const launcher = new Launcher(() => this.#layout());
     this.#launcher = launcher;
@@ -96,8 +107,8 @@ export class ServerBackups {
         );
       },
       startJob: (decision, events) => {
-        if (looksLikeAddress(options.backupDir)) events.onEnd(notAPathText('backup-dir'));
-        else launcher.run(this.#job(decision), events);
+        if (isBackupLocation(options.backupDir)) launcher.run(this.#job(decision), events);
+        else events.onEnd(notABackupLocationText('backup-dir'));
       },
       onEvent: (level, text, fields) => log[level](fields, text),
     });
@@ -136,7 +147,10 @@ export class ServerBackups {
   /** Returns what went wrong. Then the first job looks again. */
   async #look(): Promise<string | undefined> {
     if (this.#schedule === undefined) return undefined;
-    if (looksLikeAddress(this.#options.backupDir)) return notAPathText('backup-dir');
+    const { backupDir } = this.#options;
+    if (!isBackupLocation(backupDir)) return notABackupLocationText('backup-dir');
+    // The server has no S3 client, so the first job reads a bucket.
+    if (looksLikeAddress(backupDir)) return undefined;
     const place = this.#place;
     const reading = Promise.all([
       listBackups(place).then((records) => newestWhole(place.directory, records)),
@@ -158,6 +172,8 @@ export class ServerBackups {
     return {
       ...this.#place,
       ...decision,
+      serverId: this.#host!.self.directoryReplicaId,
+      encryptTo: this.#options.backupEncryptTo.match(/\S+/g) ?? [],
       everyMs: backupEvery * 1000,
       keep: backupKeep,
       hook: backupHook,

@@ -30,6 +30,11 @@ const notRun: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'node-gyp': 'It compiles SQLite for minutes',
     systemctl: 'It changes the machine. systemd.test.ts checks the unit',
   },
+  'docs/object-storage.md': {
+    'before-upgrade': 'It needs a bucket. object-storage.test.ts has these commands',
+    'age-keygen': 'It needs a bucket. object-storage.test.ts has these commands',
+    'aws s3 sync': 'object-storage.test.ts runs it, with rclone for the download',
+  },
   'docs/operations.md': {
     'leave-out': 'It needs a command that crashes its replicas',
     'free-slots': 'It needs a coordinator that is lost while it holds locks',

@@ -58,20 +58,20 @@ describe('holt start', () => {
 
   it('takes no address for a path', async () => {
     const start = `start --port ${ports[0]}`;
-    await refused(`${start} --dir s3://bucket/data`, /dir takes a path/);
-    await refused(`${start} --dir s3://bucket/data --servers 1`, /dir takes a path/);
-    const server = await running(`${start} --backup-dir s3://bucket/all --backup-every 1h`);
+    await refused(`${start} --dir gs://bucket/data`, /dir takes a path/);
+    await refused(`${start} --dir gs://bucket/data --servers 1`, /dir takes a path/);
+    const server = await running(`${start} --backup-dir gs://bucket/all --backup-every 1h`);
     await server.prints(/backup-dir takes a path.*backup failed/);
     await holt('status').prints(/address instead of a path on server 1.*backup-dir/s);
-    const backup = await holt('backup --to s3://bucket/today').prints(/--to takes a path/);
+    const backup = await holt('backup --to gs://bucket/today').prints(/--to takes a path/);
     assert.equal(await backup.exited, 2);
     assert.deepEqual(fs.readdirSync(cwd), ['holt-data']);
   });
 
   it('keeps starting a server whose directory is named like an address', async () => {
-    assert.equal(await holt(`init --dir ./s3:/data --server 127.0.0.1:${ports[0]}`).exited, 0);
-    await running('start --dir s3://data');
-    await holt('status --dir s3://data').prints(/the address in dir/);
+    assert.equal(await holt(`init --dir ./gs:/data --server 127.0.0.1:${ports[0]}`).exited, 0);
+    await running('start --dir gs://data');
+    await holt('status --dir gs://data').prints(/the address in dir/);
   });
 
   it('ignores what a storage system keeps in its directory', async () => {

@@ -13,6 +13,7 @@ import {
   withBackups,
 } from '../../admin/index.js';
 import { DirectoryError } from '../../disk/index.js';
+import { type DecryptionArguments, localSources } from '../buckets.js';
 import { intactSources } from '../intact-sources.js';
 import { bytesToRead, type Progress } from '../progress.js';
 import { type ClusterHistory, leaseHistory } from './cluster-history.js';
@@ -20,7 +21,7 @@ import { clusterEvents } from './events.js';
 import type { ReplicaAddress } from './replica-lease.js';
 import { parseUntil } from './until.js';
 
-export interface PastRequest {
+export interface PastRequest extends DecryptionArguments {
   /** Any port of a running cluster. It needs `until`. */
   readonly cluster?: ReplicaAddress | undefined;
   /** Backups and directories of stopped servers. With `cluster`, its log continues them. */
@@ -34,16 +35,21 @@ export interface PastRequest {
 
 export interface PastCluster extends PastMoment {
   readonly clusterId: string;
+  /** `from`, with a local copy in place of each backup in a bucket. */
+  readonly paths: readonly string[];
 }
 
 /** Holds the history with leases while it runs. Throws `DirectoryError` or `RaftError`. */
 export async function buildPastCluster(request: PastRequest): Promise<PastCluster> {
-  const { from = [], scratch, progress } = request;
+  const { scratch, progress } = request;
   const until = parseUntil(request.until);
   const cluster = request.cluster && (await leaseHistory(request.cluster));
+  // A relative time must not depend on how long a download takes.
+  const nowMs = cluster?.nowMs ?? Date.now();
   const opened: OpenSource[] = [];
   try {
-    for (const path of from) {
+    const paths = await localSources(request, scratch);
+    for (const path of paths) {
       progress.begin(`reading "${path}"`, bytesToRead(path));
       opened.push(...openSources(path, progress.reading(nodeFiles)));
       await checkListedFiles(path);
@@ -56,11 +62,11 @@ export async function buildPastCluster(request: PastRequest): Promise<PastCluste
     const histories =
       cluster?.groups.map((group) => group.history({ localSnapshots, scratch, progress })) ??
       storedHistories(stored);
-    const bound = until(cluster?.nowMs ?? Date.now(), clusterEvents(histories));
+    const bound = until(nowMs, clusterEvents(histories));
     if (cluster !== undefined) checkIsPast(bound, cluster);
     const options = { isComplete: cluster !== undefined, scratch, progress };
     const moment = await replayHistories(histories, bound, options);
-    return { ...moment, clusterId: origins[0]!.clusterId };
+    return { ...moment, paths, clusterId: origins[0]!.clusterId };
   } finally {
     for (const source of opened) source.close();
     await cluster?.end();

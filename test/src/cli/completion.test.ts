@@ -23,7 +23,7 @@ describe('Completion in bash', () => {
   it('offers the flags of a command and its parent, and the options of a server', () => {
     assert.equal(offered('holt cluster drain 2 --d'), '--dir --dry-run');
     assert.equal(offered('holt cluster rebalance --no'), '--no-wait');
-    assert.equal(offered('holt start --backup-e'), '--backup-every');
+    assert.equal(offered('holt start --backup-e'), '--backup-every --backup-encrypt-to');
   });
 
   it('offers fixed values, and leaves file names to the shell', () => {

@@ -7,7 +7,12 @@ import { checkPathArguments } from '../../../src/cli/path-arguments.js';
 describe('An argument that takes a path', () => {
   it('refuses addresses, without repeating their passwords', () => {
     for (const to of [
-      's3://bucket/today',
+      'gs://bucket/today',
+      's3://ada:secret@bucket/today',
+      's3://bucket/today?key=secret',
+      's3://bucket/a/../b',
+      's3://bucket//b',
+      's3://',
       's3:/bucket',
       's3:bucket/today',
       'HTTPS://ada:secret@example.org/x',
@@ -31,6 +36,16 @@ describe('An argument that takes a path', () => {
     }
     const args = { _: ['import'], file: 'redis://host', to: '127.0.0.1:6379' };
     assert.doesNotThrow(() => checkPathArguments(args));
+  });
+
+  it('accepts a bucket only for backups and exports', () => {
+    const check = (command: string, name: string) => () =>
+      checkPathArguments({ _: [command], [name]: 's3://bucket/today' });
+    assert.doesNotThrow(check('backup', 'to'));
+    assert.doesNotThrow(check('restore', 'from'));
+    assert.doesNotThrow(check('verify', 'dir'));
+    assert.throws(check('restore', 'dir'), UsageError);
+    assert.throws(check('import', 'file'), UsageError);
   });
 
   it('is checked in every command whose help describes one', () => {

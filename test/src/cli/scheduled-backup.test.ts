@@ -11,11 +11,13 @@ import type { BackupJob, Report } from '../../../src/backups/job.js';
 import { workDirectory } from '../../../src/backups/kept-backups.js';
 import { type JobEffects, runBackupJob } from '../../../src/cli/scheduled-backup.js';
 import { lockDirectory } from '../../../src/disk/index.js';
+import { checkObjects, openBackup } from '../../../src/remote-backups/index.js';
 import {
   MachineHarness,
   makeDirectory,
   removeDirectories,
 } from '../../sqlite-sm/machine-fixture.js';
+import { MemoryStore } from '../object-store/memory-store.js';
 
 const clusterId = 'c'.repeat(32);
 const hourMs = 3600_000;
@@ -23,6 +25,7 @@ const hourMs = 3600_000;
 describe('A job of scheduled backups', () => {
   let database: Buffer;
   let directory: string;
+  let store: MemoryStore;
   let wallMs: number;
   let knownName: string | undefined;
 
@@ -40,6 +43,7 @@ describe('A job of scheduled backups', () => {
     directory = join(makeDirectory(), 'backups');
     wallMs = Date.UTC(2026, 2, 1, 2);
     knownName = undefined;
+    store = new MemoryStore();
   });
   afterEach(() => removeDirectories());
 
@@ -78,6 +82,8 @@ describe('A job of scheduled backups', () => {
         directory,
         clusterId,
         dataDirectory: join(directory, '..'),
+        serverId: 'one',
+        encryptTo: [],
         minFreeBytes: 0,
         everyMs: hourMs,
         keep: 1,
@@ -90,6 +96,7 @@ describe('A job of scheduled backups', () => {
       {
         source: sourceOf(database),
         users: async () => undefined,
+        openStore: async () => store,
         clock: { wallMs: () => wallMs, monotonicMs: () => 0 },
         report: (report) => reports.push(report),
         onBytes: async () => {},
@@ -285,5 +292,105 @@ describe('A job of scheduled backups', () => {
     assert(last.kind === 'hookEnded');
     assert.match(last.outcome.trouble!, /no such program.*without arguments/);
     assert.deepEqual(visible(), [last.outcome.name]);
+  });
+
+  describe('in a bucket', () => {
+    const bucket = { directory: 's3://bucket/all' };
+    const names = (pattern = /^all\/backup-/) => [
+      ...new Set(store.keys(pattern).map((key) => key.split('/')[1]!)),
+    ];
+    const kindsOf = (reports: Report[]) => reports.map(({ kind }) => kind);
+
+    async function assertRestorable(): Promise<void> {
+      const complete = names(/holt-backup\.json$/);
+      assert(complete.length > 0);
+      for (const name of complete)
+        await checkObjects(await openBackup(store, `all/${name}/`), () => {});
+    }
+
+    it('removes only old backups and unfinished uploads of its own cluster', async () => {
+      const old = await take(bucket);
+      const otherId = 'd'.repeat(32);
+      const upload = (id: string, n: number) =>
+        `all/backup-20200101T000000Z-0000000${n}/data-${id}-${'0'.repeat(16)}/a.gz`;
+      await take({ ...bucket, clusterId: otherId });
+      for (const key of store.keys(RegExp(old))) {
+        for (const name of ['protected', 'backup-20200101T000000Z-00000000']) {
+          store.objects.set(key.replace(old, name), store.objects.get(key)!);
+        }
+      }
+      const unreadable = [
+        upload(clusterId, 3),
+        upload(clusterId, 3).replace(/data-.*/, 'holt-backup.json'),
+      ];
+      for (const key of [upload(otherId, 1), `all/${old}/notes`, ...unreadable])
+        await store.put(key, []);
+      const kept = store.keys().filter((key) => !key.includes(old) || key.endsWith('notes'));
+      await store.put(upload(clusterId, 2), []);
+      store.uploads = [upload(otherId, 1), upload(clusterId, 2)];
+      wallMs += hourMs;
+      const name = await take(bucket);
+      assert.deepEqual(
+        store.keys().filter((key) => !key.includes(name)),
+        kept,
+      );
+      assert.deepEqual(store.uploads, [upload(otherId, 1)]);
+    });
+
+    it('does not count a backup that has lost an object', async () => {
+      const job = { ...bucket, keep: 2 };
+      const [good, bad] = [await take(job), await take(job)];
+      store.objects.delete(store.keys(RegExp(`${bad}/data-`))[0]!);
+      wallMs += hourMs;
+      await take(job);
+      assert(names().includes(good));
+    });
+
+    it('leaves the work to the server that has begun it', async () => {
+      const other = { ...bucket, serverId: 'two', knownName: undefined };
+      let meanwhile: Report[] = [];
+      store.before = async (operation, key) => {
+        if (operation === 'put' && key.endsWith('holt-backup.json')) meanwhile = await run(other);
+      };
+      await take(bucket);
+      assert.deepEqual(
+        [kindsOf(meanwhile), kindsOf(await run(other))],
+        [['found', 'locked'], ['found']],
+      );
+      await assertRestorable();
+    });
+
+    it('keeps the older backup if another server has deleted its overdue upload', async () => {
+      const good = await take(bucket);
+      store.before = async (operation, key) => {
+        if (operation !== 'put' || !key.endsWith('holt-backup.json')) return;
+        store.nowMs += hourMs;
+        await run({ ...bucket, serverId: 'two', isDue: false });
+      };
+      assert.deepEqual(kindsOf(await run(bucket)), ['found', 'begun', 'failed']);
+      assert.deepEqual(names(), [good]);
+      await assertRestorable();
+    });
+
+    it('gives the hook the address of the backup, once', async () => {
+      const job = { ...bucket, hook: 'echo' };
+      const last = (await run(job)).at(-1)!;
+      assert.equal(last.kind === 'hookEnded' && last.output, `memory:all/${names()[0]}`);
+      assert.deepEqual(kindsOf(await run(job)), ['found']);
+    });
+
+    it('has only complete backups if it is cut off at any step [slow]', async function () {
+      this.timeout(240_000);
+      await take(bucket);
+      for (let step = 0, count = 1; count >= step; step += 1) {
+        count = 0;
+        store.before = () => assert(count++ < step, 'cut off');
+        await run(bucket);
+        store.before = () => {};
+        await assertRestorable();
+        wallMs += hourMs;
+        assert.deepEqual([await take(bucket)], names());
+      }
+    });
   });
 });

@@ -116,8 +116,7 @@ const rules: readonly Rule[] = [
     detail: ({ addressOptions }) =>
       `Nothing is stored at or read from the address in ${addressOptions!.join(' and ')}.`,
     advice:
-      'Restart the server with a path on its machine. To upload backups, write them to a local ' +
-      'backup-dir, and name a program in backup-hook.',
+      'Restart the server with a path on its machine. Only backup-dir also takes s3://bucket/path.',
   },
   {
     id: 'clients',

@@ -1,0 +1,16 @@
+// S3-compatible storage, with compression and encryption (decision 108).
+//
+// This folder imports nothing else of Holt, and is never loaded in a server's process.
+
+export { type Cipher, compress, decompress, decryptor, encryptor } from './encoding.js';
+export { Lease } from './lease.js';
+export { ageExports, s3Exports } from './libraries.js';
+export {
+  type Chunks,
+  type ObjectStore,
+  ObjectStoreError,
+  putJson,
+  readJson,
+  type StoredObject,
+} from './object-store.js';
+export { openS3Store } from './s3-store.js';

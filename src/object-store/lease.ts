@@ -1,0 +1,99 @@
+// A lock in a bucket that expires when its owner stops renewing it.
+//
+// Each contender writes an object of its own, and then lists them all. It has the lease if no other
+// one is current. Of two contenders, at least one sees the other, so this needs no conditional
+// writes. All times come from the store, so the contenders' clocks do not matter.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  type ObjectStore,
+  ObjectStoreError,
+  putJson,
+  readJson,
+  type StoredObject,
+} from './object-store.js';
+
+const leaseMs = 120_000;
+const renewalMs = 20_000;
+const contentionPausesMs = [50, 500];
+
+export class Lease {
+  readonly #store: ObjectStore;
+  readonly #prefix: string;
+  readonly #key: string;
+  #extraMs = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #renewal: Promise<unknown> = Promise.resolve();
+
+  /** An `owner` that restarts gets its lease back without waiting. */
+  constructor(store: ObjectStore, prefix: string, owner: string) {
+    this.#store = store;
+    this.#prefix = prefix;
+    this.#key = prefix + owner;
+  }
+
+  /** False if another owner has it. */
+  async acquire(): Promise<boolean> {
+    if (!(await this.#claim())) return false;
+    // `confirm` reports a failure that persists.
+    this.#timer = setInterval(() => this.confirm().catch(() => {}), renewalMs).unref();
+    return true;
+  }
+
+  /** Renews the lease. Throws if another owner has it now. */
+  async confirm(): Promise<void> {
+    const claim = this.#renewal.then(() => this.#claim(true));
+    this.#renewal = claim.catch(() => {});
+    if (await claim) return;
+    const url = this.#store.urlOf(this.#key);
+    throw new ObjectStoreError('failed', `Another server has taken over the lease "${url}"`);
+  }
+
+  /** From now on the lease lasts `extraMs` longer, for work that keeps timers from running. */
+  extend(extraMs: number): Promise<void> {
+    this.#extraMs = extraMs;
+    return this.confirm();
+  }
+
+  async release(): Promise<void> {
+    if (this.#timer === undefined) return;
+    clearInterval(this.#timer);
+    await this.#renewal;
+    // If this fails, the lease expires.
+    await this.#store.remove(this.#key).catch(() => {});
+  }
+
+  async #claim(isHeld = false): Promise<boolean> {
+    await putJson(this.#store, this.#key, { isHeld, validMs: leaseMs + this.#extraMs });
+    let rivals = await this.#rivals();
+    // A mere contender sees this owner's object, and withdraws.
+    if (isHeld) rivals = rivals.filter((rival) => rival.isHeld);
+    for (const pauseMs of contentionPausesMs) {
+      // Of simultaneous contenders, the first in the alphabet waits for the others to withdraw.
+      if (rivals.length === 0 || rivals.some(({ key, isHeld }) => isHeld || key < this.#key)) break;
+      await sleep(pauseMs);
+      rivals = await this.#rivals();
+    }
+    if (rivals.length === 0) return isHeld || this.#claim(true);
+    await this.#store.remove(this.#key);
+    return false;
+  }
+
+  async #rivals(): Promise<{ key: string; isHeld: boolean }[]> {
+    const objects: StoredObject[] = [];
+    for await (const object of this.#store.list(this.#prefix)) objects.push(object);
+    const nowMs = objects.find(({ key }) => key === this.#key)?.modifiedMs;
+    if (nowMs === undefined) {
+      const url = this.#store.urlOf(this.#key);
+      throw new ObjectStoreError('failed', `The bucket does not list "${url}" after writing it`);
+    }
+    const rivals = [];
+    for (const { key, modifiedMs } of objects) {
+      const found = key === this.#key ? undefined : await readJson(this.#store, key);
+      // An expired object stays: removing it could undo a renewal at that moment.
+      if (found === undefined || !(nowMs - modifiedMs < Number(found.validMs))) continue;
+      rivals.push({ key, isHeld: found.isHeld === true });
+    }
+    return rivals;
+  }
+}

@@ -1,0 +1,40 @@
+// Transfers a large object in parts, a few at a time.
+
+import type { Chunks } from './object-store.js';
+
+/** All parts but the last have `partBytes`, as some providers require. The last may be empty. */
+export async function* partsOf(chunks: Chunks, partBytes: number): AsyncGenerator<Buffer, void> {
+  let held: Uint8Array[] = [];
+  let heldBytes = 0;
+  for await (let chunk of chunks) {
+    while (heldBytes + chunk.length >= partBytes) {
+      const part = Buffer.concat([...held, chunk], partBytes);
+      chunk = chunk.subarray(partBytes - heldBytes);
+      [held, heldBytes] = [[], 0];
+      yield part;
+    }
+    held.push(chunk);
+    heldBytes += chunk.length;
+  }
+  yield Buffer.concat(held);
+}
+
+/** Yields the results in order. When it ends, also with an error, no call is running. */
+export async function* mapConcurrently<Item, Result>(
+  items: AsyncIterable<Item> | Iterable<Item>,
+  concurrency: number,
+  map: (item: Item) => Promise<Result>,
+): AsyncGenerator<Result> {
+  const running: Promise<Result>[] = [];
+  try {
+    for await (const item of items) {
+      running.push(map(item));
+      // A failure is thrown when its turn comes.
+      running.at(-1)!.catch(() => {});
+      if (running.length >= concurrency) yield await running.shift()!;
+    }
+    while (running.length > 0) yield await running.shift()!;
+  } finally {
+    await Promise.allSettled(running);
+  }
+}

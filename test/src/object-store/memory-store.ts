@@ -1,0 +1,62 @@
+// A bucket in memory, with a hook before each operation.
+
+import {
+  type Chunks,
+  type ObjectStore,
+  ObjectStoreError,
+  type PutOptions,
+} from '../../../src/object-store/object-store.js';
+
+export async function bytesOf(chunks: Chunks): Promise<Buffer> {
+  const all: Uint8Array[] = [];
+  for await (const chunk of chunks) all.push(chunk);
+  return Buffer.concat(all);
+}
+
+export class MemoryStore implements ObjectStore {
+  readonly objects = new Map<string, { bytes: Buffer; modifiedMs: number }>();
+  /** The keys of unfinished multipart uploads. */
+  uploads: string[] = [];
+  nowMs = 0;
+  before: (operation: string, key: string) => unknown = () => {};
+
+  keys(pattern = /./): string[] {
+    return [...this.objects.keys()].filter((key) => pattern.test(key)).sort();
+  }
+
+  urlOf(key: string): string {
+    return `memory:${key}`.replace(/\/$/, '');
+  }
+
+  async put(key: string, chunks: Chunks, options?: PutOptions): Promise<void> {
+    await this.before('put', key);
+    const bytes = await bytesOf(chunks);
+    if (options?.isExclusive && this.objects.has(key)) throw new ObjectStoreError('exists', key);
+    this.objects.set(key, { bytes, modifiedMs: this.nowMs });
+    await this.before('acknowledge', key);
+  }
+
+  async *get(key: string) {
+    await this.before('get', key);
+    const bytes = this.objects.get(key)?.bytes;
+    if (bytes === undefined) throw new ObjectStoreError('missing', key);
+    for (let at = 0; at < bytes.length; at += 4096) yield bytes.subarray(at, at + 4096);
+  }
+
+  async *list(prefix: string) {
+    await this.before('list', prefix);
+    for (const [key, { bytes, modifiedMs }] of [...this.objects]) {
+      if (key.startsWith(prefix)) yield { key, byteLength: bytes.length, modifiedMs };
+    }
+  }
+
+  async remove(key: string): Promise<void> {
+    await this.before('remove', key);
+    this.objects.delete(key);
+  }
+
+  async abortUploads(prefix: string, matches: (key: string) => boolean): Promise<void> {
+    await this.before('abort', prefix);
+    this.uploads = this.uploads.filter((key) => !(key.startsWith(prefix) && matches(key)));
+  }
+}

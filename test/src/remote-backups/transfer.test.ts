@@ -1,0 +1,179 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import fs from 'node:fs';
+import { join } from 'node:path';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
+import { filesOf } from '../../../src/backups/index.js';
+import { resolveOptions } from '../../../src/config/resolve-options.js';
+import {
+  checkIsUnused,
+  checkObjects,
+  decryptor,
+  downloadBackup,
+  encryptor,
+  openBackup,
+  uploadBackup,
+} from '../../../src/remote-backups/index.js';
+import { makeDirectory, removeDirectories } from '../../sqlite-sm/machine-fixture.js';
+import { MemoryStore } from '../object-store/memory-store.js';
+
+describe('A backup in a bucket', () => {
+  const data = Buffer.from(randomBytes(100_000).toString('hex'));
+  let store: MemoryStore;
+  let privateKey: string;
+  let publicKey: string;
+
+  before(async () => {
+    privateKey = await generateX25519Identity();
+    publicKey = await identityToRecipient(privateKey);
+  });
+  beforeEach(() => {
+    store = new MemoryStore();
+  });
+  afterEach(() => removeDirectories());
+
+  function upload(keys: string[] = [], bytes = data): Promise<void> {
+    const directory = makeDirectory();
+    fs.mkdirSync(join(directory, 'group-1'));
+    fs.writeFileSync(join(directory, 'group-1/data.db'), bytes);
+    fs.writeFileSync(join(directory, 'users.json'), '');
+    const files = filesOf(directory);
+    return uploadBackup(store, 'a/b/', {
+      directory,
+      files,
+      clusterId: 'c',
+      encrypt: encryptor(keys),
+    });
+  }
+
+  async function download(key = privateKey, directory = makeDirectory()): Promise<Buffer> {
+    await downloadBackup(await openBackup(store, 'a/b/'), directory, decryptor(key), () => {});
+    return fs.readFileSync(join(directory, 'group-1/data.db'));
+  }
+
+  const object = (pattern: RegExp) => store.objects.get(store.keys(pattern)[0]!)!;
+
+  for (const isEncrypted of [false, true]) {
+    it(`shows a changed, short or missing object${isEncrypted ? ', if encrypted' : ''}`, async () => {
+      await upload(isEncrypted ? [publicKey] : []);
+      assert.deepEqual(await download(), data);
+      const stored = object(/data\.db/);
+      assert(stored.bytes.length < 0.7 * data.length);
+      // gzip ignores byte 5, and byte 90 is in age's wrapped key.
+      for (const at of [0, 5, 90, 5000, stored.bytes.length - 1]) {
+        stored.bytes[at]! ^= 1;
+        await assert.rejects(download(), { code: 'damaged' });
+        await assert.rejects(
+          checkObjects(await openBackup(store, 'a/b/'), () => {}),
+          /checksum/,
+        );
+        stored.bytes[at]! ^= 1;
+      }
+      stored.bytes = stored.bytes.subarray(0, 100);
+      await assert.rejects(download(), { code: 'damaged', message: /has 100 bytes/ });
+      store.objects.delete(store.keys(/data\.db/)[0]!);
+      await assert.rejects(download(), { code: 'damaged', message: /is missing/ });
+    });
+  }
+
+  it('opens with each of its keys, and with no other', async () => {
+    const [second, other] = [await generateX25519Identity(), await generateX25519Identity()];
+    await upload([publicKey, await identityToRecipient(second)]);
+    assert.deepEqual(await download(`# created: today\r\n${other}\r\n${second}\r\n`), data);
+    await assert.rejects(download(other), { code: 'failed', message: /for another key/ });
+  });
+
+  it('never quotes a private key or a password that is in the wrong place', () => {
+    const options = (given: object) => resolveOptions({ dir: makeDirectory(), ...given }, {});
+    for (const misuse of [
+      () => encryptor([privateKey]),
+      () => decryptor(`${privateKey}Q`),
+      () => options({ 'backup-dir': 's3://bucket', 'backup-encrypt-to': privateKey }),
+    ]) {
+      assert.throws(
+        misuse,
+        ({ message }: Error) => /age p/.test(message) && !/secret/i.test(message),
+      );
+    }
+    for (const address of [
+      's3://id:sec/ret@bucket/x',
+      's3://bucket/x?key=secret',
+      's3://id:secret',
+    ]) {
+      assert.doesNotMatch(options({ 'backup-dir': address }).backupDir, /sec|ret/);
+    }
+    assert.throws(
+      () => options({ 'backup-dir': '/mnt', 'backup-encrypt-to': publicKey }),
+      /needs s3/,
+    );
+  });
+
+  it('writes nothing for a manifest with unsafe names or wrong contents', async () => {
+    await upload();
+    const stored = object(/holt-backup/);
+    const manifest = JSON.parse(String(stored.bytes));
+    const [first, second] = manifest.files;
+    const parent = makeDirectory();
+    const refused = async (changes: object, message: RegExp): Promise<void> => {
+      stored.bytes = Buffer.from(JSON.stringify({ ...manifest, ...changes }));
+      await assert.rejects(download(privateKey, join(parent, 'target')), message);
+    };
+    for (const path of [
+      '../x',
+      'a/../../x',
+      join(parent, 'x'),
+      '..\\x',
+      '',
+      'a\0',
+      7,
+      second.path,
+    ]) {
+      await refused({ files: [{ ...first, path }, second] }, /not a valid manifest/);
+    }
+    for (const changes of [{ folder: '../c' }, { files: [null] }, { files: [] }, { format: 'x' }]) {
+      await refused(changes, /not a valid manifest/);
+    }
+    await refused({ format: 2 }, /newer release/);
+    await refused({ files: [first] }, /users\.json\.gz" is not in the manifest/);
+    assert.deepEqual(fs.readdirSync(parent), []);
+    await refused({ files: [{ ...first, byteLength: 10 }, second] }, /does not have the size/);
+    assert(fs.statSync(join(parent, 'target', first.path)).size <= 10);
+  });
+
+  it('is not changed by a second upload to its path', async () => {
+    await upload();
+    await assert.rejects(checkIsUnused(store, 'a/b/'), /nothing is overwritten/);
+    await assert.rejects(upload([], Buffer.from('other')), { code: 'exists' });
+    assert.deepEqual(await download(), data);
+  });
+
+  it('gets no manifest if an object was lost, and keeps its objects if a response was', async () => {
+    store.before = (operation) => operation === 'list' && store.objects.delete(store.keys()[0]!);
+    await assert.rejects(upload(), /lost or changed/);
+    assert.deepEqual(store.keys(), []);
+    store.before = (operation, key) =>
+      assert(operation !== 'acknowledge' || !/holt-/.test(key), 'reset');
+    await assert.rejects(upload(), /reset/);
+    assert.deepEqual(await download(), data);
+  });
+
+  it('says what is at a path without a manifest', async () => {
+    await upload();
+    await assert.rejects(openBackup(store, 'a/'), /choose one.*\n {2}memory:a\/b$/);
+    await assert.rejects(openBackup(store, 'x/'), /nothing is there/);
+    store.objects.delete('a/b/holt-backup.json');
+    await assert.rejects(download(), /upload has not finished/);
+  });
+
+  it('has no code in the bundles of a server', () => {
+    const bundles = join(import.meta.dirname, '../../../bundles');
+    const names = fs
+      .readdirSync(bundles)
+      .filter((name) =>
+        /S3Client|age-encryption\.org|ObjectStoreError/.test(
+          fs.readFileSync(join(bundles, name), 'latin1'),
+        ),
+      );
+    assert.deepEqual(names.sort(), ['age.cjs', 's3.cjs']);
+  });
+});
