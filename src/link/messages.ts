@@ -306,7 +306,7 @@ export function scriptsFrame(
     reads.map((name) => Buffer.from(name, 'latin1')),
     calls.map(({ database, args }) => [database, args]),
     refusals.map(({ lacks, name }) => [Buffer.from(lacks), Buffer.from(name, 'latin1')]),
-    bulkCalls.map(({ database, args }) => [database, args]),
+    ...(bulkCalls.length > 0 ? [bulkCalls.map(({ database, args }) => [database, args])] : []),
   ];
   return encodeFrame(frameKind.scripts, number, packedReply(actions));
 }

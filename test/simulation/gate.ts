@@ -87,6 +87,7 @@ export class Gate extends ReplicaGate {
     // What the clients of a simulation ask for needs no more.
     const context: Partial<ServerContext> = {
       process: { applyVersion: () => 11 } as ServerContext['process'],
+      cluster: { audit: () => {} } as unknown as ServerContext['cluster'],
       topology,
       settings: new Settings(defaultOptions),
       serverCommands,

@@ -70,6 +70,7 @@ export class SimProxy {
     this.#gate.attach(this.#watch);
     const context: Partial<ServerContext> = {
       process: { applyVersion: () => 11 } as ServerContext['process'],
+      cluster: { audit: () => {} } as unknown as ServerContext['cluster'],
       // HELLO asks for a role.
       topology: {} as ServerContext['topology'],
       tracking: this.#watch.tracking,

@@ -197,6 +197,7 @@ export class Gate {
       timers: { after: () => () => {}, atTurnEnd: setImmediate },
       context: {
         process: { applyVersion: () => 11 } as ServerContext['process'],
+        cluster: { audit: () => {} } as unknown as ServerContext['cluster'],
         topology: this.topology,
         settings,
         serverCommands,

@@ -580,6 +580,7 @@ export class ScriptedProxy {
         () => world.nowMs,
       ),
       settings: new Settings({ ...defaultOptions, enableDebugCommand: 'yes' }),
+      cluster: { audit: () => {} },
     } as unknown as ServerContext);
   }
 
