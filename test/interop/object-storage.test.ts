@@ -27,7 +27,6 @@ import { StartedProgram } from './started-program.js';
 
 const program = join(import.meta.dirname, '../../src/holt.cjs');
 const kinds = ['SeaweedFS', 'rclone'] as const;
-const slowIf = (kind: string): string => (kind === 'rclone' ? ' [slow]' : '');
 
 describe('Object storage', function () {
   this.timeout(240_000);
@@ -90,7 +89,7 @@ describe('Object storage', function () {
   }
 
   for (const kind of kinds) {
-    describe(`the client, with ${kind}${slowIf(kind)}`, () => {
+    describe(`the client, with ${kind}${kind === 'rclone' ? ' [slow]' : ''}`, () => {
       beforeEach(() => {
         proxy.target = servers.get(kind)!.port;
       });
@@ -125,7 +124,7 @@ describe('Object storage', function () {
         assert.deepEqual(await bytesOf(store.get('changed')), small);
       });
 
-      it('leaves nothing in a full bucket, and frees parts after an outage', async () => {
+      it('leaves nothing in a full bucket, and frees parts after an outage [slow]', async () => {
         proxy.fault = (line) => /partNumber=2/.test(line) && s3Error(507, 'StorageFull');
         await assert.rejects(store.put('full/a', [large]), /full\/a" at http\S+ StorageFull/);
         assert.deepEqual([await keys('full/'), await uploads('full/')], [[], []]);
@@ -377,7 +376,7 @@ describe('Object storage', function () {
         assert.deepEqual(temporaries(), []);
       });
 
-      it(`keeps a schedule in ${kind}${slowIf(kind)}`, async () => {
+      it(`keeps a schedule in ${kind} [slow]`, async () => {
         proxy.target = servers.get(kind)!.port;
         const [port] = await freeBasePorts(1);
         const server = start(
