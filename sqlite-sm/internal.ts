@@ -3,16 +3,26 @@
 
 export { compareKeysArgs } from './apply/internal-commands/compare-keys.js';
 export { NameMap, NameSet } from './base/name-collections.js';
+export { stagedKeyPrefix } from './base/staged-keys.js';
 export * from './index.js';
 export type { AppliedBulkChange, BulkChange } from './keyspace/bulk-change.js';
 export { usablePrefixes } from './keyspace/command-api/permissions.js';
 export { parseSignedCursor } from './keyspace/command-api/scan-options.js';
 export { convertToSnapshot } from './machine/inspect.js';
+export {
+  type SnapshotKey,
+  SnapshotKeys,
+  type SnapshotValue,
+} from './redis-interop/export/snapshot-keys.js';
 export { dependsOnModuleVersion } from './redis-interop/import/replicated-commands.js';
 export { type CursorScope, noPermission } from './search/protocol.js';
 export { PrefixTree } from './search/replica/prefix-tree.js';
 export type { WriteLimit } from './search/replica/write-pace.js';
+export { argumentsOfDefinition } from './search/schema/from-definition.js';
 // Takes the place of the class in index.ts, which adds deprecated members.
 export { SqliteStateMachine } from './state-machine.js';
+export { Database, type WriteStatement } from './storage/database.js';
+export { snapshotPath } from './storage/disk/snapshot.js';
 export { isRepairable } from './storage/error-kinds.js';
 export { definitionOfModuleValue } from './types/registry.js';
+export type { Rebuild } from './types/shared/rebuild.js';

@@ -74,6 +74,8 @@ export interface CollectionDefinition<Value extends Collection = Collection>
   exporter(source: ExportSource): (collection: number) => ExportedValue | undefined;
   /** For an import of a value that is too large for one RESTORE. Each call of `load` has a copy. */
   rebuild(load: () => Value): Rebuild;
+  /** For a type whose RDB form lacks something: false if only `rebuild` gives this value. */
+  isDumpExact?(value: Value): boolean;
   /** Replaces the key at a Redis replica by this value, without an expiry. */
   replicate(log: EffectWriter, key: NamedKey, value: Value): void;
 }

@@ -35,6 +35,7 @@ import { runSnapshot } from './snapshot.js';
 import { runToken } from './start/secrets.js';
 import { runStart, startOptions } from './start/start.js';
 import { runStop } from './stop.js';
+import { undoOptions } from './undo/options.js';
 import { runVerify } from './verify.js';
 
 /** For commands that rewrite a directory, and therefore never look for one. */
@@ -212,6 +213,12 @@ export function holtCommands(program: Argv): Argv {
           .options(connectOptions)
           .option('json', { type: 'boolean', default: false, describe: 'Print JSON' }),
       (args) => runHistory(findServer(args, { effect: 'reads' })),
+    )
+    .command(
+      'undo',
+      'Bring back keys, indexes and functions of an earlier time into the running cluster',
+      (command) => command.options(undoOptions),
+      async (args) => (await import('./undo/run.js')).runUndo(args),
     )
     .command(
       'restore',

@@ -37,6 +37,7 @@ export function checkPathArguments(args: Arguments): void {
 function takesPath(command: string, name: string): boolean {
   // A server must keep starting, and reports such options as a problem.
   if (command === 'start' || command === 'server') return false;
-  if (name === 'to' || name === 'from') return ['backup', 'restore', 'export'].includes(command);
+  if (name === 'to' || name === 'from')
+    return ['backup', 'restore', 'export', 'undo'].includes(command);
   return /(^|-)(dir|file|spool|cacert|cert|key)$/.test(name);
 }

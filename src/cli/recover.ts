@@ -10,7 +10,6 @@
 
 import fs from 'node:fs';
 import { basename, join } from 'node:path';
-import { createInterface } from 'node:readline/promises';
 import { nodeFiles } from '../../raft/internal.js';
 import {
   checkWhole,
@@ -39,6 +38,7 @@ import {
 import { DirectoryError, makeScratch, type Scratch } from '../disk/index.js';
 import { readMap, setUpMetadata, writeMap } from '../metadata/index.js';
 import { addressText } from '../options/index.js';
+import { isConfirmed } from './confirmation.js';
 import { fullDiskError } from './disk-error.js';
 import { intactSources } from './intact-sources.js';
 import { checkHasAllGroups } from './missing-groups.js';
@@ -74,7 +74,7 @@ export async function runRecover(args: RecoverArguments): Promise<void> {
     const sources = furthestOfEach(await intactSources(opened, 'recover', scratchPath, progress));
     progress.end();
     process.stdout.write(warningText(args.dir, others, sources));
-    if (!args.yes && !(await isConfirmed())) {
+    if (!args.yes && !(await isConfirmed(confirmation))) {
       throw new DirectoryError('Not recovered: not confirmed');
     }
     const { successor, indexes, kept } = await replaceReplicas(
@@ -202,16 +202,6 @@ function warningText(
     'If a majority of them can still be started, do that instead.',
     '',
   ].join('\n');
-}
-
-async function isConfirmed(): Promise<boolean> {
-  if (!process.stdin.isTTY) return false;
-  const terminal = createInterface({ input: process.stdin, output: process.stdout });
-  try {
-    return (await terminal.question(`Type "${confirmation}" to continue: `)) === confirmation;
-  } finally {
-    terminal.close();
-  }
 }
 
 /** The same server as the only one, with new ids. */

@@ -18,7 +18,7 @@ export interface Scratch {
 export interface ScratchOptions {
   /** Created when it is missing. */
   readonly parent: string;
-  readonly purpose: 'backup' | 'export' | 'restore' | 'recover' | 'verify';
+  readonly purpose: 'backup' | 'export' | 'restore' | 'recover' | 'undo' | 'verify';
   /**
    * Remove it when a signal ends the command. A command that works for minutes without a pause must
    * not use this: it would notice the signal only afterwards.
@@ -28,7 +28,7 @@ export interface ScratchOptions {
 
 /** The second and the third alternative are names that release 0.1.0 gave. */
 const scratchName =
-  /^(\.holt-(backup|export|restore|recover|verify)-\w{6}|\..+-[0-9a-f]{8}\.partial|holt-verify-\w{6})$/;
+  /^(\.holt-(backup|export|restore|recover|undo|verify)-\w{6}|\..+-[0-9a-f]{8}\.partial|holt-verify-\w{6})$/;
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 export function makeScratch({ parent, purpose, heedsSignals }: ScratchOptions): Scratch {

@@ -15,7 +15,6 @@ const notRun: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'holt token': 'install.test.ts runs it',
     '--replace 1': 'install.test.ts runs it',
   },
-  'docs/backup.md': { 'aws s3': 'It needs an account at AWS' },
   'docs/benchmarks.md': { 'npm run load': 'It is a measurement of a minute' },
   'docs/clients.md': { sentinelPassword: 'It is a fragment. sentinel.test.ts has such clients' },
   'docs/cluster.md': {
@@ -65,14 +64,20 @@ const stories: Readonly<Record<string, (reader: Reader) => Promise<void>>> = {
       'holt server --dir data/server-2 --requirepass-file password',
     );
     const client = 'REDISCLI_AUTH=secret redis-cli -h 10.0.0.2';
-    await reader.type(`${client} SET key value`);
+    await reader.type(`${client} MSET key value user:1 Ada`);
     await reader.follow('holt backup');
     await reader.follow('holt verify');
-    await reader.follow('--from backups');
+    await reader.follow('restore --from backups');
     await pause(1100);
     const until = new Date().toISOString();
     await pause(1100);
-    await reader.type(`${client} FLUSHALL`, 'holt stop --dir data/server-2', 'rm -r restored');
+    await reader.type(`${client} FLUSHALL`, 'rm -r restored');
+    await reader.follow('undo --from', { undo: 'undo --yes' });
+    assert.equal(await reader.type(`${client} KEYS '*'`), 'user:1\n');
+    await reader.follow('undo --until', { undo: 'undo --yes' });
+    assert.equal(await reader.type(`${client} GET key`), 'value\n');
+    await reader.follow('restore --connect', { '10m': '1s' });
+    await reader.type('holt stop --dir data/server-2', 'rm -r restored');
     await reader.type('cp password data/server-2/');
     const restored = await reader.follow('--until', { '2026-03-01T11:59:00Z': until });
     assert.match(restored, /the password in "data\/server-2\/password" is not restored/);

@@ -1,9 +1,11 @@
 // Parses the commands that read indexes. Those that read only the catalog are here too.
 
 import type { Buffer } from 'node:buffer';
-import { setReply } from '../../../resp/internal.js';
+import { mapReply, type Reply, setReply } from '../../../resp/internal.js';
+import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
+import { argumentsOfDefinition } from '../schema/from-definition.js';
 import { aggregateCall } from './aggregate.js';
 import type { Call, CatalogCall } from './call.js';
 import { explainCall } from './explain.js';
@@ -33,6 +35,7 @@ const parsers = new Map<string, (args: readonly Bytes[], dialect: number) => Cal
     'ft._list',
     () => catalogCall(undefined, (all) => setReply(all.map(({ name }) => bufferOf(name)))),
   ],
+  ['ft._definition', ([, index]) => catalogCall(index, ([entry]) => definitionReply(entry!))],
   [entryCallName, ([, index]) => catalogCall(index, ([entry]) => JSON.stringify(entry))],
 ]);
 
@@ -50,6 +53,13 @@ export function bytesOfArguments(args: readonly Buffer[]): Bytes[] {
     throw new SearchError(`A search command can have at most ${argumentsMax} arguments and 4 MiB`);
   }
   return args.map((arg) => arg.toString('latin1'));
+}
+
+function definitionReply({ definition, aliases }: CatalogEntry): Reply {
+  return mapReply([
+    ['arguments', argumentsOfDefinition(JSON.parse(definition)).map(bufferOf)],
+    ['aliases', aliases.map(bufferOf)],
+  ]);
 }
 
 function catalogCall(index: Bytes | undefined, answer: CatalogCall['answer']): Call {

@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import { BeyondBudgetError } from '../../base/budget.js';
+import { stagedKeyPrefix } from '../../base/staged-keys.js';
 import { codeOf } from '../../base/type-codes.js';
 import { finish, type Work } from '../../base/work.js';
 import type { Collection } from '../../keyspace/containers/collection-type.js';
@@ -43,6 +44,7 @@ export class DocumentSource {
   /** None begins with another one. */
   readonly prefixes: Bytes[] = [];
   readonly #typeCode: number;
+  readonly #hidesStagedKeys: boolean;
   /** It stays, because an index is built again when a new version changes its paths. */
   readonly #applyVersion: number;
   readonly #context: ReadContext;
@@ -56,6 +58,7 @@ export class DocumentSource {
     this.keyspace = keyspace;
     this.#applyVersion = keyspace.applyVersion;
     this.#context = new ReadContext(this.#applyVersion);
+    this.#hidesStagedKeys = keyspace.features.correctedSearch;
     this.keys = keyspace.databases.all[db]!;
     for (const prefix of prefixes.toSorted()) {
       const last = this.prefixes.at(-1);
@@ -70,13 +73,19 @@ export class DocumentSource {
     if (codeOf(keys.type(entry)) !== this.#typeCode) return undefined;
     const { memory, start, nameLength } = keys.blocks.view(entry);
     const key = memory.bytes.toString('latin1', start, start + nameLength);
+    if (this.#isStaged(key)) return undefined;
     return this.prefixes.some((prefix) => key.startsWith(prefix)) ? key : undefined;
   }
 
   /** The entry of a key that has the type, whether or not it has expired; otherwise -1. */
   find(key: Bytes): number {
+    if (this.#isStaged(key)) return -1;
     const entry = this.keys.find(bufferOf(key));
     return entry >= 0 && codeOf(this.keys.type(entry)) === this.#typeCode ? entry : -1;
+  }
+
+  #isStaged(key: Bytes): boolean {
+    return this.#hidesStagedKeys && key.startsWith(stagedKeyPrefix);
   }
 
   findFacts(key: Bytes): KeyFacts | undefined {

@@ -18,6 +18,16 @@ export class ElementReader {
   }
 
   read(typeCode: number, collection: number): Element[] {
+    return this.#statementOf(typeCode).all(collection).map(decoderOf(typeCode, collection));
+  }
+
+  /** @internal As `read`, without having all rows in memory. */
+  *iterate(typeCode: number, collection: number): Generator<Element, void, void> {
+    const decode = decoderOf(typeCode, collection);
+    for (const row of this.#statementOf(typeCode).iterate(collection)) yield decode(row);
+  }
+
+  #statementOf(typeCode: number): RowStatement<Row> {
     const elements = elementTableOf(typeCode)!;
     const statement =
       this.#statements[elements.code] ??
@@ -26,19 +36,16 @@ export class ElementReader {
        FROM ${elements.table} WHERE ${elements.collection} = ? ORDER BY number`,
       );
     this.#statements[elements.code] = statement;
-    const bytesOf = (column: unknown): Buffer => {
-      if (Buffer.isBuffer(column)) return column;
-      throw damaged(`an element of collection ${collection} is not a blob`);
-    };
-    return statement
-      .all(collection)
-      .map(([number, name, value, detail]) =>
-        makeElement(
-          number,
-          bytesOf(name),
-          elements.value === undefined ? undefined : bytesOf(value),
-          detail ?? undefined,
-        ),
-      );
+    return statement;
   }
+}
+
+function decoderOf(typeCode: number, collection: number): (row: Row) => Element {
+  const hasValues = elementTableOf(typeCode)!.value !== undefined;
+  const bytesOf = (column: unknown): Buffer => {
+    if (Buffer.isBuffer(column)) return column;
+    throw damaged(`an element of collection ${collection} is not a blob`);
+  };
+  return ([number, name, value, detail]) =>
+    makeElement(number, bytesOf(name), hasValues ? bytesOf(value) : undefined, detail ?? undefined);
 }

@@ -11,7 +11,7 @@ import { changingCommands } from './commands/changing.js';
 import { readingCommands } from './commands/reading.js';
 import { searchingCommands } from './commands/searching.js';
 import { dumpForReplica, dumpWithinBudget, exportVectorSets, loadVectorSet } from './rdb.js';
-import { dumpedHeader, headerName, nameOf, readHeader, writeHeader } from './shape.js';
+import { defaultEf, dumpedHeader, headerName, nameOf, readHeader, writeHeader } from './shape.js';
 import { type VectorSet, vectorSetType } from './vector-set.js';
 
 /** What DUMP keeps of a row. */
@@ -62,6 +62,7 @@ export const vectorSetDefinition: CollectionDefinition<VectorSet> = {
       fieldTimes: () => [],
     };
   },
+  isDumpExact: ({ view }) => view.shape.ef === defaultEf,
   digestNumber: 5,
   addToDigest,
   verbatimWrites: '',

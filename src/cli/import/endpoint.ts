@@ -94,6 +94,19 @@ export class Endpoint {
     return results.map((result) => (isTransient(result) ? again.shift()! : result));
   }
 
+  /**
+   * Runs the commands as one transaction, and does not repeat it. Returns their replies, the first
+   * error, or null if a watched key has changed.
+   */
+  async transact(commands: readonly Words[]): Promise<Result> {
+    // If MULTI were refused in the pipeline, the commands would run one by one.
+    await this.call('MULTI');
+    const results = await this.attempt([...commands, ['EXEC']], 0);
+    const replies = results.at(-1) as RawReply;
+    const inner = Array.isArray(replies) && replies.find((reply) => reply instanceof Error);
+    return results.find(isError) ?? (inner ? new AdminReplyError(inner.message) : replies);
+  }
+
   async callAll(commands: readonly Words[]): Promise<RawReply[]> {
     const results = await this.attempt(commands);
     return results.map((result, at) => this.#checked(result, commands[at]!));
@@ -218,7 +231,7 @@ export function isError(result: Result): result is AdminReplyError {
   return result instanceof AdminReplyError;
 }
 
-function isTransient(result: Result): boolean {
+export function isTransient(result: Result): boolean {
   return isError(result) && transientCodes.includes(result.code);
 }
 

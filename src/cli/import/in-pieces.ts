@@ -3,7 +3,12 @@
 
 import { randomBytes } from 'node:crypto';
 import { defaultRequestLimits } from '../../../resp/internal.js';
-import { keySlot, type LargeValue, type RdbKey } from '../../../sqlite-sm/internal.js';
+import {
+  keySlot,
+  type LargeValue,
+  type RdbKey,
+  type Rebuild,
+} from '../../../sqlite-sm/internal.js';
 import { AdminReplyError } from '../../cluster/index.js';
 import type { Endpoint, Result, Words } from './endpoint.js';
 import { keyOfSlot } from './slot-keys.js';
@@ -20,21 +25,12 @@ export async function storeInPieces(
   value: LargeValue,
   replaces: boolean,
 ): Promise<Result> {
-  const tag = keyOfSlot(keySlot(name));
-  const temporary = Buffer.from(`holt-import:{${tag}}:${randomBytes(16).toString('hex')}`);
-  const send = async (piece: readonly Words[]): Promise<void> => {
-    if (piece.some(isTooLong)) {
-      throw new AdminReplyError(`ERR one of its elements has over ${restoreBytesMax} bytes`);
-    }
-    await holt.callAll([...piece, ['EXPIRE', temporary, temporarySeconds]]);
-  };
+  const temporary = temporaryKeyFor(name, 'holt-import:');
   try {
     if (!replaces && (await holt.call('EXISTS', name)) === 1) return null;
-    for (const piece of value.elements(temporary)) await send(piece);
-    if ((await holt.call(value.lengthCommand, temporary)) !== value.length) {
+    if (!(await buildValue(holt, temporary, value, (piece) => holt.callAll(piece)))) {
       throw new AdminReplyError('ERR it was evicted, or a piece was stored twice. Try again');
     }
-    for (const piece of value.fieldTimes(temporary)) await send(piece);
     if (expiresMs === undefined) await holt.call('PERSIST', temporary);
     else await holt.call('PEXPIREAT', temporary, String(expiresMs));
     const reply = await holt.call(replaces ? 'RENAME' : 'RENAMENX', temporary, name);
@@ -47,6 +43,32 @@ export async function storeInPieces(
   } finally {
     await holt.attempt([['UNLINK', temporary]]);
   }
+}
+
+/** A new name in the slot of `name`. */
+export function temporaryKeyFor(name: Buffer, prefix: string): Buffer {
+  return Buffer.from(`${prefix}{${keyOfSlot(keySlot(name))}}:${randomBytes(16).toString('hex')}`);
+}
+
+/** Each piece renews the expiry of the key. Returns false if the result has the wrong length. */
+export async function buildValue(
+  holt: Endpoint,
+  temporary: Buffer,
+  value: Rebuild,
+  send: (piece: readonly Words[]) => Promise<unknown>,
+): Promise<boolean> {
+  const sendAll = async (pieces: Iterable<readonly Words[]>): Promise<void> => {
+    for (const piece of pieces) {
+      if (piece.some(isTooLong)) {
+        throw new AdminReplyError(`ERR one of its elements has over ${restoreBytesMax} bytes`);
+      }
+      await send([...piece, ['EXPIRE', temporary, temporarySeconds]]);
+    }
+  };
+  await sendAll(value.elements(temporary));
+  if ((await holt.call(value.lengthCommand, temporary)) !== value.length) return false;
+  await sendAll(value.fieldTimes(temporary));
+  return true;
 }
 
 function isTooLong(words: Words): boolean {

@@ -153,6 +153,15 @@ export const searchCommands: readonly ServerCommand[] = [
   query('tagvals', 3, 'Return the tags of a field.', index, arg.string('field')),
   { ...query('info', 2, 'Describe an index and its size.', index), ...constant },
   { ...query('_list', 1, 'Return the names of the indexes.'), ...constant },
+  {
+    ...query(
+      '_definition',
+      2,
+      'Return the arguments that create an index, and its aliases.',
+      index,
+    ),
+    ...constant,
+  },
   { ...query('explain', -3, 'Show how a query is parsed.', index, text, options), ...constant },
   { ...query('explaincli', -3, 'As FT.EXPLAIN, line by line.', index, text, options), ...constant },
   {

@@ -37,6 +37,14 @@ describe('The results of a search before and from apply version 16', () => {
         .join(' ');
   const keys = (...args: string[]) => search(...args, 'NOCONTENT', 'DIALECT', '2');
 
+  it('leave out the temporary keys of an undo', () => {
+    const results = resultsOf('SCHEMA t TAG', [['t', 'x']], (harness) => {
+      harness.run('HSET', 'holt-undo-staging:1', 't', 'x');
+      return keys('@t:{x}')(harness);
+    });
+    assert.deepEqual(results, ['a holt-undo-staging:1', 'a']);
+  });
+
   for (const [filter, ...expected] of [
     ['@x==1||@y==1', 'a', 'a b'],
     ['(@x>0&&@y>0)||startswith(@y,"1")', '', 'b'],

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { mapReply, type Reply } from '../../../resp/index.js';
 import { Arguments } from '../../../sqlite-sm/search/base/arguments.js';
 import { SearchError } from '../../../sqlite-sm/search/base/errors.js';
-import { withFields } from '../../../sqlite-sm/search/schema/create-arguments.js';
+import { parseCreate, withFields } from '../../../sqlite-sm/search/schema/create-arguments.js';
 import type { IndexDefinition } from '../../../sqlite-sm/search/schema/definition.js';
 import { describeIndex, describeStopWords } from '../../../sqlite-sm/search/schema/description.js';
+import { argumentsOfDefinition } from '../../../sqlite-sm/search/schema/from-definition.js';
 import {
   createArgumentsOf,
   isSameIndex,
@@ -210,5 +211,17 @@ describe('The description of an index', () => {
     assert(!isSame(`STOPWORDS 2 a b SCHEMA v VECTOR HNSW 8 ${vector} M 8`));
     assert(!isSame(`STOPWORDS 1 a SCHEMA v VECTOR HNSW 6 ${vector}`));
     assert(!isSame(`PREFIX 1 p ${given}`));
+  });
+});
+
+describe('The arguments of a stored definition', () => {
+  it('create the same definition', () => {
+    for (const args of [
+      everything,
+      `STOPWORDS 0 SCHEMA a TAG v VECTOR FLAT 8 ${vector} INITIAL_CAP 5`,
+    ]) {
+      const definition = definitionOf(args);
+      assert.deepEqual(parseCreate(new Arguments(argumentsOfDefinition(definition))), definition);
+    }
   });
 });

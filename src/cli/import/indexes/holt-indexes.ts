@@ -73,7 +73,10 @@ export async function repairIndex(
   return isRefused ? leftOutText(difference, reply) : undefined;
 }
 
-async function listIndexes(holt: Caller, databases: readonly number[]): Promise<IndexName[]> {
+export async function listIndexes(
+  holt: Caller,
+  databases: readonly number[],
+): Promise<IndexName[]> {
   const indexes: IndexName[] = [];
   for (const db of databases) {
     const names = await attempt(holt, db, 'FT._LIST');

@@ -1,0 +1,44 @@
+// The inverse of `parseCreate`, for creating an index again from its stored definition.
+
+import type { Bytes } from '../base/bytes.js';
+import type { Field, IndexDefinition, VectorField } from './definition.js';
+import { type FlagMembers, fieldFlags } from './field-arguments.js';
+
+/** The arguments of FT.CREATE behind the name. Equal definitions give the same ones. */
+export function argumentsOfDefinition(definition: IndexDefinition): Bytes[] {
+  const { keyType, prefixes, language, score, stopWords, options, fields } = definition;
+  return [
+    ...['ON', keyType, 'PREFIX', ...counted(prefixes), 'LANGUAGE', language, 'SCORE', `${score}`],
+    ...ifGiven('FILTER', definition.filter),
+    ...ifGiven('LANGUAGE_FIELD', definition.languageField),
+    ...ifGiven('SCORE_FIELD', definition.scoreField),
+    ...(stopWords === undefined ? [] : ['STOPWORDS', ...counted(stopWords)]),
+    ...options,
+    'SCHEMA',
+    ...fields.flatMap(fieldArguments),
+  ];
+}
+
+function fieldArguments(field: Field): Bytes[] {
+  const { identifier, name, type } = field;
+  const args = name === identifier ? [identifier, type] : [identifier, 'AS', name, type];
+  if (type === 'TEXT') args.push('WEIGHT', `${field.weight}`);
+  else if (type === 'TAG' && field.separator !== '') args.push('SEPARATOR', field.separator);
+  else if (type === 'VECTOR') args.push(field.algorithm, ...counted(vectorAttributes(field)));
+  const members: FlagMembers = field;
+  for (const [flag, member] of Object.entries(fieldFlags)) if (members[member]) args.push(flag);
+  return args;
+}
+
+function vectorAttributes({ elementType, dimensions, metric, settings }: VectorField): Bytes[] {
+  const attributes = { TYPE: elementType, DIM: dimensions, DISTANCE_METRIC: metric, ...settings };
+  return Object.entries(attributes).sort().flat().map(String);
+}
+
+function counted(list: readonly Bytes[]): Bytes[] {
+  return [`${list.length}`, ...list];
+}
+
+function ifGiven(option: string, value: Bytes | undefined): Bytes[] {
+  return value === undefined ? [] : [option, value];
+}

@@ -1,0 +1,33 @@
+// The command line of `holt undo`. The rest of this folder is loaded only when the command runs.
+
+import { decryptionOptions } from '../buckets.js';
+import { connectOptions } from '../find-server.js';
+import { untilOption } from '../history/index.js';
+
+/** For yargs. */
+export const undoOptions = {
+  until: untilOption,
+  from: {
+    type: 'string',
+    array: true,
+    describe: 'Take the past from a backup, or from the directories of stopped servers',
+  },
+  match: {
+    type: 'string',
+    array: true,
+    nargs: 1,
+    describe: 'Only keys, indexes and libraries whose names match a pattern. May be repeated',
+  },
+  database: {
+    type: 'number',
+    array: true,
+    nargs: 1,
+    describe: 'Only this database, and no libraries. May be repeated',
+  },
+  replace: { type: 'boolean', describe: 'Also revert what has changed since' },
+  delete: { type: 'boolean', describe: 'Also delete what was created since' },
+  'dry-run': { type: 'boolean', describe: 'Only show what would be done' },
+  yes: { type: 'boolean', describe: 'Do not ask for confirmation' },
+  ...decryptionOptions,
+  ...connectOptions,
+} as const;

@@ -1,0 +1,172 @@
+// `holt undo`: builds a past state, shows how the cluster differs from it, asks, and writes.
+
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { AdminReplyError } from '../../cluster/index.js';
+import { DirectoryError, makeScratch } from '../../disk/index.js';
+import type { ClusterStatus } from '../../metadata/index.js';
+import type { DecryptionArguments } from '../buckets.js';
+import { isConfirmed } from '../confirmation.js';
+import { DiskError, fullDiskError, onDisk } from '../disk-error.js';
+import { UsageError } from '../exit.js';
+import { type Connected, findServer, type ServerArguments } from '../find-server.js';
+import { buildPastCluster } from '../history/index.js';
+import { Endpoint } from '../import/endpoint.js';
+import { partOfKeys } from '../import/target.js';
+import { Progress } from '../progress.js';
+import { shellWord } from '../shell-word.js';
+import { withReplica } from '../snapshot.js';
+import { isSavedPast, readSavedPast, type SavedPast, savePast } from './saved-past.js';
+import { Scope, type ScopeArguments } from './scope.js';
+import { Undo } from './undo.js';
+
+export interface UndoArguments extends ServerArguments, ScopeArguments, DecryptionArguments {
+  readonly until?: string | undefined;
+  readonly from?: readonly string[] | undefined;
+  readonly dryRun?: boolean | undefined;
+  readonly yes?: boolean | undefined;
+}
+
+const answerMs = 300_000;
+
+/** Throws `DirectoryError` or `RaftError`. If anything is left out, the exit code is 1. */
+export async function runUndo(given: UndoArguments): Promise<void> {
+  const { until, from = [] } = given;
+  if (until === undefined && from.length === 0) {
+    throw new UsageError(
+      'Give --until, such as `--until 10m`. `holt history` shows how far back you can go',
+    );
+  }
+  const scope = new Scope(given);
+  const overwritesUnasked = (scope.replaces || scope.deletes) && given.yes && !given.dryRun;
+  const args = findServer(given, { effect: overwritesUnasked ? 'overwrites' : 'changes' });
+  await withHolt(args, checkBasePort);
+  const parent = tmpdir();
+  const scratch = onDisk(parent, () =>
+    makeScratch({ parent, purpose: 'undo', heedsSignals: true }),
+  );
+  const progress = new Progress();
+  let undo: Undo | undefined;
+  try {
+    const past = await pastOf(args, scratch.path, progress);
+    if (from.length > 0) await withHolt(args, (holt) => warnIfForeign(holt, past.clusterId));
+    undo = new Undo(past, scope, scratch.path, progress);
+    if (await compareAndAsk(args, undo, past, progress)) {
+      const saved = from.length > 0 ? undefined : onDisk(parent, () => savePast(past, parent));
+      await write(args, undo, saved, progress);
+    }
+    if (undo.hasLeftOut) process.exitCode = 1;
+  } catch (cause) {
+    const error = fullDiskError(parent, cause) ?? cause;
+    if (!(error instanceof DiskError)) throw error;
+    throw new DirectoryError(`${error.message}. Set TMPDIR to use another directory`, { cause });
+  } finally {
+    progress.end();
+    undo?.close();
+    scratch.remove();
+  }
+}
+
+async function pastOf(
+  args: Connected<UndoArguments>,
+  scratch: string,
+  progress: Progress,
+): Promise<SavedPast> {
+  const { until, from = [] } = args;
+  const saved = from.find(isSavedPast);
+  if (saved !== undefined) {
+    if (from.length === 1 && until === undefined) return readSavedPast(saved);
+    throw new UsageError(`"${saved}" has one point in time: leave out --until and other sources`);
+  }
+  const cluster = from.length === 0 ? args : undefined;
+  const past = await buildPastCluster({
+    ...args,
+    cluster,
+    until,
+    scratch: () => scratch,
+    progress,
+  });
+  progress.end();
+  for (const text of past.warnings) process.stderr.write(`warning: ${text}\n`);
+  return past;
+}
+
+/** Returns whether to write. */
+async function compareAndAsk(
+  args: Connected<UndoArguments>,
+  undo: Undo,
+  { reachedMs }: SavedPast,
+  progress: Progress,
+): Promise<boolean> {
+  await withHolt(args, (holt) => undo.compare(holt));
+  progress.end();
+  print(`Plan for ${args.connect}, from the state of ${new Date(reachedMs).toISOString()}:`);
+  for (const line of undo.planned.planLines) print(`  ${line}`);
+  const isEmpty = undo.planned.count('restore', 'replace', 'delete') === 0;
+  if (isEmpty || args.dryRun) {
+    print(isEmpty ? 'nothing to do' : 'dry run: nothing was changed');
+    return false;
+  }
+  if (args.yes || (await isConfirmed('undo'))) return true;
+  const hint = process.stdin.isTTY ? '' : '. Without a terminal, confirm with --yes';
+  throw new DirectoryError(`Nothing was changed${hint}`);
+}
+
+/** `saved`: the directory of `savePast`, which is removed on success. */
+async function write(
+  args: Connected<UndoArguments>,
+  undo: Undo,
+  saved: string | undefined,
+  progress: Progress,
+): Promise<void> {
+  const again = `run it again${saved ? ` with --from ${shellWord(saved)} instead of --until` : ''}`;
+  print(`If this is interrupted, ${again}`);
+  try {
+    // A new connection, because the server may close one that is idle during the question.
+    await withHolt(args, (holt) => undo.write(holt));
+  } catch (cause) {
+    const reason = (cause as Error).message.replace(/\.$/, '');
+    throw new DirectoryError(`The undo stopped: ${reason}. To continue, ${again}`, { cause });
+  } finally {
+    progress.end();
+    for (const line of undo.written.resultLines) print(line);
+  }
+  if (undo.hasLeftOut) print(`To retry what was left out, ${again}`);
+  else if (saved !== undefined) fs.rmSync(saved, { recursive: true });
+  else if (args.from?.some(isSavedPast))
+    print(`Delete "${args.from[0]}" when you no longer need it`);
+}
+
+function print(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
+
+function withHolt(
+  args: Connected<UndoArguments>,
+  use: (holt: Endpoint) => Promise<void>,
+): Promise<void> {
+  // `withReplica` would take an error of a local file for one of the connection.
+  const onError = (cause: Error): never => {
+    if (cause instanceof AdminReplyError || cause instanceof DirectoryError) throw cause;
+    throw new DirectoryError(cause.message, { cause });
+  };
+  return withReplica(
+    args,
+    (client) => use(new Endpoint(client, args.connect)).catch(onError),
+    answerMs,
+  );
+}
+
+async function checkBasePort(holt: Endpoint): Promise<void> {
+  const info = await holt.info('server');
+  if (!info.has('holt_version')) throw new DirectoryError(`${holt.name} is not Holt`);
+  if (info.get('redis_mode') === 'cluster') throw new DirectoryError(`${holt.name}: ${partOfKeys}`);
+}
+
+/** No error: a restored cluster has another id than the backups of its predecessor. */
+async function warnIfForeign(holt: Endpoint, clusterId: string): Promise<void> {
+  const [status] = await holt.attempt([['HOLT', 'CLUSTER', 'STATUS']], 0);
+  if (!Buffer.isBuffer(status)) return;
+  if ((JSON.parse(String(status)) as ClusterStatus).clusterId === clusterId) return;
+  process.stderr.write(`warning: --from has the data of another cluster than ${holt.name}\n`);
+}
