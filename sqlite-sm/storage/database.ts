@@ -96,10 +96,8 @@ export class Database {
   }
 
   /** Opens or creates the file. Throws SQLite's errors, and an error when SQLite is too old. */
-  static open(
-    path: string,
-    { cacheBytes = cacheBytesDefault, isShared = false, isMapped = true }: DatabaseOptions = {},
-  ): Database {
+  static open(path: string, options: DatabaseOptions = {}): Database {
+    const { cacheBytes = cacheBytesDefault, isShared = false, isMapped = true } = options;
     const connection = connect(path, { timeout: isShared ? sharedTimeoutMs : 0 });
     try {
       // This must come before any other statement, since even one without a table opens the file:
