@@ -266,6 +266,7 @@ describe('Object storage', function () {
   describe('the program', () => {
     let publicKey: string;
     let backup: string;
+    let basePort: number;
     const withKey = '--decryption-key-file key.txt';
 
     function start(line: string): StartedProgram {
@@ -304,7 +305,8 @@ describe('Object storage', function () {
       const [port] = await freeBasePorts(1);
       await holt(`init --dir data --groups 2 --server 127.0.0.1:${port}`);
       start('server --dir data/server-1');
-      await fill(port!);
+      basePort = port!;
+      await fill(basePort);
       assert.equal(await call(port!, 'ACL', 'SETUSER', 'ada', 'on', '>password'), 'OK');
       backup = `backup --connect 127.0.0.1:${port! + 1} --to`;
     });
@@ -400,6 +402,13 @@ describe('Object storage', function () {
         );
       });
     }
+
+    it('undoes a deletion from an encrypted backup [slow]', async () => {
+      await holt(`${backup} s3://bucket/undo --encrypt-to ${publicKey}`);
+      assert.equal(await call(basePort, 'DEL', 'a', 'b'), 2);
+      await holt(`undo --connect 127.0.0.1:${basePort} --from s3://bucket/undo ${withKey} --yes`);
+      assert.deepEqual(await call(basePort, 'MGET', 'a', 'b'), ['1', '2']);
+    });
 
     it('leaves no backup when it is killed at any write, and can be run again [slow]', async () => {
       const url = 's3://bucket/killed';
