@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { hasServer, serverDirectory } from '../datadir/index.js';
 import { DirectoryError, firstLine, readFileIfExists } from '../disk/index.js';
 import {
-  bucketAddressOf,
   fieldOf,
   looksLikeAddress,
   notAPathText,
@@ -84,24 +83,7 @@ export function optionsFrom(sources: readonly Source[]): ServerOptions {
   values.busSecret = secretOf(['bus-secret', 'bus-secret-file'], sources) ?? ownBusSecret(dir);
   const options = values as unknown as ServerOptions;
   assertHeartbeat(options);
-  checkBackupEncryption(options);
   return options;
-}
-
-/** The value is not quoted, because it may be a private key. */
-function checkBackupEncryption({ backupEncryptTo: keys, backupDir }: ServerOptions): void {
-  if (keys === '') return;
-  if (
-    !keys
-      .trim()
-      .split(/\s+/)
-      .every((key) => /^age1[a-z0-9]+$/.test(key))
-  ) {
-    throw new DirectoryError('Option backup-encrypt-to takes age public keys (age1...)');
-  }
-  if (bucketAddressOf(backupDir) === undefined) {
-    throw new DirectoryError('Option backup-encrypt-to needs s3://bucket/path in backup-dir');
-  }
 }
 
 /**

@@ -18,6 +18,7 @@ import type { ClusterView, ServerRecord } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { Logger } from '../group/index.js';
 import {
+  bucketAddressOf,
   isBackupLocation,
   looksLikeAddress,
   notABackupLocationText,
@@ -76,6 +77,7 @@ export class ServerBackups {
     if (backupEvery > 0 && backupDir === '') {
       throw new DirectoryError('Option backup-every needs a directory: give one by --backup-dir');
     }
+    checkEncryption(options);
     if (backupEvery === 0 && (backupDir !== '' || backupHook !== '')) {
       log.warn('no backups are taken: set the option backup-every');
     }
@@ -193,5 +195,21 @@ export class ServerBackups {
       secret: secrets.values[0]!,
       isEncrypted: isEncrypted === true,
     };
+  }
+}
+
+/** The value is not quoted, because it may be a private key. */
+function checkEncryption({ backupEncryptTo: keys, backupDir }: BackupOptions): void {
+  if (keys === '') return;
+  if (
+    !keys
+      .trim()
+      .split(/\s+/)
+      .every((key) => /^age1[a-z0-9]+$/.test(key))
+  ) {
+    throw new DirectoryError('Option backup-encrypt-to takes age public keys (age1...)');
+  }
+  if (bucketAddressOf(backupDir) === undefined) {
+    throw new DirectoryError('Option backup-encrypt-to needs s3://bucket/path in backup-dir');
   }
 }

@@ -14,6 +14,7 @@ import {
   openBackup,
   uploadBackup,
 } from '../../../src/remote-backups/index.js';
+import { ServerBackups } from '../../../src/server/server-backups.js';
 import { makeDirectory, removeDirectories } from '../../sqlite-sm/machine-fixture.js';
 import { MemoryStore } from '../object-store/memory-store.js';
 
@@ -83,15 +84,17 @@ describe('A backup in a bucket', () => {
     await assert.rejects(download(other), { code: 'failed', message: /for another key/ });
   });
 
-  it('never quotes a private key or a password that is in the wrong place', () => {
+  it('never quotes a private key or a password that is in the wrong place', async () => {
     const options = (given: object) => resolveOptions({ dir: makeDirectory(), ...given }, {});
+    const log = { info() {}, warn() {}, error() {} };
+    const start = (given: object) => ServerBackups.open(options(given), 'c', log);
     for (const misuse of [
       () => encryptor([privateKey]),
       () => decryptor(`${privateKey}Q`),
-      () => options({ 'backup-dir': 's3://bucket', 'backup-encrypt-to': privateKey }),
+      () => start({ 'backup-dir': 's3://bucket', 'backup-encrypt-to': privateKey }),
     ]) {
-      assert.throws(
-        misuse,
+      await assert.rejects(
+        async () => misuse(),
         ({ message }: Error) => /age p/.test(message) && !/secret/i.test(message),
       );
     }
@@ -102,8 +105,8 @@ describe('A backup in a bucket', () => {
     ]) {
       assert.doesNotMatch(options({ 'backup-dir': address }).backupDir, /sec|ret/);
     }
-    assert.throws(
-      () => options({ 'backup-dir': '/mnt', 'backup-encrypt-to': publicKey }),
+    await assert.rejects(
+      start({ 'backup-dir': '/mnt', 'backup-encrypt-to': publicKey }),
       /needs s3/,
     );
   });
