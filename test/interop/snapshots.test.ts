@@ -49,6 +49,8 @@ describe('Snapshots', () => {
         '8mb',
         '--max-segment-file-size',
         '2mb',
+        '--history-window',
+        '0',
         '--snapshots-kept',
         '2',
       ],
