@@ -333,6 +333,11 @@ describe('Object storage', function () {
       const client = await RespConnection.open(port!);
       assert(large.equals((await client.callBytes('GET', 'large')) as Buffer));
       assert.deepEqual(await client.call('ACL', 'USERS'), ['ada', 'default']);
+      await client.call('DEL', 'a');
+      assert.match(
+        await holt(`undo --from ${url} ${withKey} --dir restored --yes`),
+        /another cluster.*restored 1 key/s,
+      );
       client.close();
       await server.stop();
       assert.deepEqual([temporaries(), temporaries('restored')], [[], []]);

@@ -226,18 +226,32 @@ describe('holt undo', () => {
     });
   }
 
-  it('neither brings back nor touches keys whose expiry time has passed', async () => {
+  it('neither brings back nor touches keys whose expiry time has passed [slow]', async () => {
     await call('SET renewed old PX 1500', 'HSETEX all PX 1500 FIELDS 1 a 1');
     await call('HSET some a 1 b 2', 'HPEXPIRE some 1500 FIELDS 1 a');
     const endMs = Date.now() + 1600;
     const past = await takePast();
     await call('FLUSHALL', 'SET renewed new');
-    const meanwhile = () => eventually('they have expired', async () => Date.now() > endMs);
-    assert.equal((await undo(past, everything, { meanwhile }))[0], 'restored 1 key');
-    assert.deepEqual(await undo(past, everything), []);
+    await eventually('they have expired', async () => Date.now() > endMs);
+    assert.deepEqual(await undo(past, { replace: true }), ['restored 1 key']);
+    assert.deepEqual(await undo(past, { replace: true }), []);
     assert.deepEqual(await call('HGETALL some'), ['b', '2']);
     assert.equal(await call('GET renewed'), 'new');
     assert.equal(await call('DBSIZE'), 2);
+  });
+
+  it('keeps a present value if the past one expires before it is written', async () => {
+    await call(`SET renewed old PXAT ${farMs}`);
+    const past = await takePast();
+    await call('SET renewed new');
+    const later = [Buffer.from('4000000001'), Buffer.from('0')];
+    const intercept: Intercept = async (commands, send) =>
+      (await send()).map((result, at) => (commands[at]![0] === 'TIME' ? later : result));
+    assert.match(
+      String(await undo(past, everything, { intercept })),
+      /^skipped 1 key that expired/,
+    );
+    assert.equal(await call('GET renewed'), 'new');
   });
 
   it('reverts SWAPDB, and keeps to the chosen databases and patterns', async () => {
@@ -257,7 +271,7 @@ describe('holt undo', () => {
     assert.deepEqual(await call('FT._LIST'), ['index']);
   });
 
-  it('restores, replaces and deletes indexes, aliases and libraries', async () => {
+  it('restores, replaces and deletes indexes, aliases and libraries [slow]', async () => {
     await call('FT.CREATE one SCHEMA a TAG', 'FT.CREATE two SCHEMA a TEXT');
     await call('FT.ALIASADD first one', 'FT.ALIASADD second two');
     await callAll(['f', 'g'].map((name) => ['FUNCTION', 'LOAD', library(name, 1)]));
@@ -343,7 +357,7 @@ describe('holt undo', () => {
     assert.equal(await call('TTL hash'), -1);
   });
 
-  it('does not publish a value that has lost a piece', async () => {
+  it('does not publish a value that has lost a piece [slow]', async () => {
     await call(`RPUSH list a ${large}`);
     const past = await takePast();
     await call('DEL list');
@@ -355,7 +369,7 @@ describe('holt undo', () => {
     assert.equal(await call('DBSIZE'), 0);
   });
 
-  it('writes everything once although replies are uncertain', async () => {
+  it('writes everything once although replies are uncertain [slow]', async () => {
     await call('MSET missing old changed old', `RPUSH list a ${large}`, 'FT.CREATE i SCHEMA a TAG');
     await client.command('FUNCTION', 'LOAD', library('f', 1));
     const past = await takePast();
