@@ -423,7 +423,7 @@ describe('Server commands', () => {
     const reads = allowed('+@search', '-@write', '-@dangerous', '-ft.sugadd');
     assert.equal(
       reads.join(' ').replaceAll('ft.', ''),
-      'search aggregate hybrid tagvals info _list explain explaincli cursor',
+      'search aggregate hybrid tagvals info _list _definition explain explaincli cursor',
     );
   });
 
