@@ -244,8 +244,11 @@ export class LuaTable extends LuaObject {
   /** Undefined for a key that is not in the map. */
   #mapKey(key: Value): Value {
     if (typeof key !== 'number') return isLong(key) ? undefined : key;
-    // No string of Lua has this character.
-    return this.#previous === undefined ? undefined : `\u0100${key}`;
+    if (this.#previous === undefined) return undefined;
+    // Adding 0 makes -0 the same key as 0. No string of Lua has the first character.
+    doubles[0] = key + 0;
+    const [low, high] = [halves[0]!, halves[1]!];
+    return String.fromCharCode(0x100, low, low >>> 16, high, high >>> 16);
   }
 
   #map(key: Value, node: number): void {
