@@ -81,6 +81,14 @@ describe('Expensive calls', () => {
       loop(300, "redis.call('HLEN', 'k')"),
       loop(500, "redis.call('HSETEX', 'k', 'EX', 1000, 'FIELDS', 1, i, i)"),
     ],
+    'a random one of fields that expire': [
+      loop(200, "redis.call('HRANDFIELD', 'k')"),
+      loop(500, "redis.call('HSETEX', 'k', 'EX', 1000, 'FIELDS', 1, i, i)"),
+    ],
+    'HSETEX NX among fields that expire': [
+      loop(300, "redis.call('HSETEX', 'k', 'NX', 'FIELDS', 1, 'f', i)"),
+      loop(500, "redis.call('HSETEX', 'k', 'EX', 1000, 'FIELDS', 1, i, i)"),
+    ],
     'DUMP of a long Bloom chain': [
       loop(40, "redis.call('DUMP', 'k')"),
       `redis.call('BF.RESERVE', 'k', 1e-9, 3, 'EXPANSION', 1)

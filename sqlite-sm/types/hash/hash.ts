@@ -112,6 +112,7 @@ export class Hash implements Collection, Expiring {
 
   /** The field with this rank, from 0, below `count`; views until the next change. For reads. */
   at(rank: number): Element {
+    this.chargeTimes();
     if (this.#isTimed()) this.#fields.chargePasses(timedPasses);
     if (this.#isTimed()) this.#ranksOfLive ??= this.#findRanksOfLive();
     return this.#fields.at(this.#ranksOfLive?.[rank] ?? rank);

@@ -131,6 +131,7 @@ function hsetex(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const { keyCondition, condition, keepsExpiry, expiresMs, pairs } = options;
   const hash = keyspace.edit(args[1] as Buffer, hashType);
   if (hash === null) return errors.wrongType;
+  hash.chargeTimes();
   if (keyCondition === (hash.count > 0 ? 'nx' : 'xx')) return 0;
   const fields = pairs.filter((_, i) => i % 2 === 0);
   const exists = (field: Buffer): boolean => hash.get(field) !== undefined;
