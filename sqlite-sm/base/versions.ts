@@ -274,7 +274,7 @@ const priceVersions = {
   /** In Lua steps: each swap of `table.sort`. Equal values are swapped all the time. */
   sortSwap: [16, 1],
   /** In passes over a vector set that may be packed: counting it, and finding a random element. */
-  randomVectorPasses: [16, 3],
+  randomVectorPasses: [16, 7],
 } as const satisfies Record<string, readonly [number, number]>;
 
 export type Prices = { readonly [Price in keyof typeof priceVersions]: number };

@@ -8,6 +8,8 @@ import * as c from './text/characters.js';
 import { Output } from './text/output.js';
 
 const sortedMemberSteps = 100;
+/** Entering a container costs as much as this many comparisons. */
+const containerComparisons = 7;
 
 /** The text of a value with the members of all objects sorted, which is equal for equal values. */
 export function sortedText(text: JsonText, start: number): Buffer {
@@ -23,8 +25,9 @@ export function* sortText(text: JsonText, start: number): Work<Buffer> {
 
 function* writeSorted(output: Output, text: JsonText, start: number, end: number): Work {
   if (text.isPauseDue()) yield;
-  if (text.comparisonSteps > 0) text.budget.spend(text.comparisonSteps);
   const first = text.byteAt(start);
+  const steps = text.comparisonSteps * (c.isOpening(first) ? containerComparisons : 1);
+  if (steps > 0) text.budget.spend(steps);
   if (!c.isOpening(first)) return text.writeTo(output, start, end);
   output.addByte(first);
   if (first === c.openBracket) {
