@@ -2,9 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import net from 'node:net';
-import { resolve } from 'node:path';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
 import { eventually } from './eventually.js';
 import { RespConnection } from './resp-connection.js';
 
@@ -42,7 +43,10 @@ export class RedisOracle {
       : more[0]?.endsWith('.conf')
         ? [...more, ...options]
         : [...options, ...more];
-    const child = spawn(redisServer, args.map(String), { stdio: 'ignore' });
+    // A replica saves dump.rdb in its directory, and the next server there would load it.
+    const cwd = mkdtempSync(join(tmpdir(), 'holt-redis-'));
+    const child = spawn(redisServer, args.map(String), { cwd, stdio: 'ignore' });
+    child.once('exit', () => rmSync(cwd, { recursive: true, force: true }));
     const oracle = new RedisOracle(port, child);
     await eventually('redis-server takes connections', async () => {
       assert.equal(child.exitCode, null, 'redis-server ended by itself');
