@@ -152,7 +152,8 @@ describe('holt undo', () => {
       cluster.server(1).address,
     ]);
     assert.match(stderr, /Give the base port/);
-    await call('SET a 1', 'SADD set 1', 'FLUSHALL', 'MSET b 1 c 1 d 1');
+    // Both keys are in one batch, so the string is restored although the set is refused.
+    await call('SET a 1', 'SADD {a}set 1', 'FLUSHALL', 'MSET b 1 c 1 d 1');
     const command = ['undo', '--until', 'before:last', '--yes'];
     const rules = '~* +@read +@write +@transaction +@scripting +select +info +time';
     await call(`ACL SETUSER limited on nopass ${rules}`);
@@ -168,7 +169,7 @@ describe('holt undo', () => {
       await call('CONFIG SET maxmemory 0');
     }
     assert.match(await holt(0, ...again), /^restored 1 key\ndeleted 3 keys$/m);
-    assert.equal(await call('EXISTS a set'), 2);
+    assert.equal(await call('EXISTS a {a}set'), 2);
   });
 
   it('reaches a Redis replica [slow]', async () => {
