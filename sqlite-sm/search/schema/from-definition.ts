@@ -8,7 +8,14 @@ import { type FlagMembers, fieldFlags } from './field-arguments.js';
 export function argumentsOfDefinition(definition: IndexDefinition): Bytes[] {
   const { keyType, prefixes, language, score, stopWords, options, fields } = definition;
   return [
-    ...['ON', keyType, 'PREFIX', ...counted(prefixes), 'LANGUAGE', language, 'SCORE', `${score}`],
+    'ON',
+    keyType,
+    'PREFIX',
+    ...counted(prefixes),
+    'LANGUAGE',
+    language,
+    'SCORE',
+    `${score}`,
     ...ifGiven('FILTER', definition.filter),
     ...ifGiven('LANGUAGE_FIELD', definition.languageField),
     ...ifGiven('SCORE_FIELD', definition.scoreField),

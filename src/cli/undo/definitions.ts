@@ -129,7 +129,7 @@ async function readDefinitions(
 ): Promise<Definitions> {
   const all: Definition[] = [];
   for (const { db, name } of await listIndexes(holt, scope.databases)) {
-    all.push(...(await readIndex(holt, db, name)));
+    for (const definition of await readIndex(holt, db, name)) all.push(definition);
   }
   if (!scope.hasLibraries) return byId(all);
   await holt.call('SELECT', '0');
