@@ -91,7 +91,7 @@ export class History {
     };
   }
 
-  /** Deletes what is no longer wanted. To be called regularly, because history also ages. */
+  /** Deletes unused files beyond the retention limits. Call it regularly: files also expire. */
   trim(): void {
     const { clock, snapshotMinLogSize } = this.#options;
     const { bases, segments } = this.#usable();

@@ -1,4 +1,4 @@
-/** A command that has removed or exchanged much at once, and that somebody may want to undo. */
+/** A flush, a swap of databases or a dropped index, as `holt history` lists it. */
 export interface BulkChange {
   readonly command: 'flushall' | 'flushdb' | 'swapdb' | 'ft.dropindex' | 'function flush';
   /** Empty if it concerns all. */
