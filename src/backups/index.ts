@@ -6,6 +6,7 @@
 //                                      ▼
 //                                 snapshot-port.ts of any server
 
+export type { ArchiveFacts, ArchiveStatus } from './archive-facts.js';
 export type { BackupFacts } from './backup-facts.js';
 export type { BackupJob, BackupLayout, JobMessage, ParentMessage, Report } from './job.js';
 export {

@@ -78,6 +78,7 @@ export function optionsFrom(sources: readonly Source[]): ServerOptions {
   if (looksLikeAddress(dir) && !hasServer(dir))
     throw new DirectoryError(notAPathText('Option dir'));
   values.dir = dir;
+  values.archive = redactAddress(values.archive as string);
   values.backupDir = redactAddress(values.backupDir as string);
   values.requirepass = secretOf(['requirepass', 'requirepass-file'], sources) ?? '';
   values.busSecret = secretOf(['bus-secret', 'bus-secret-file'], sources) ?? ownBusSecret(dir);

@@ -10,7 +10,7 @@ import type {
 } from '../../raft/internal.js';
 import type { ErrorReply } from '../../resp/internal.js';
 import type { ScriptCounts, SearchStatistics } from '../../sqlite-sm/internal.js';
-import type { BackupFacts } from '../backups/index.js';
+import type { ArchiveFacts, BackupFacts } from '../backups/index.js';
 import type { ClusterProblems, Shard, Standing, Topology } from '../cluster/index.js';
 import type { DiskWatch } from '../disk/index.js';
 import type { Exports, RedisReplicas } from '../export/index.js';
@@ -219,6 +219,8 @@ export interface ProcessFacts {
   readonly threads?: () => readonly ThreadLoad[];
   /** Returns undefined when the server takes no backups by itself. */
   readonly backups?: () => BackupFacts | undefined;
+  /** Undefined without an archive. */
+  readonly archive?: () => ArchiveFacts | undefined;
   /** Undefined when there is no certificate for clients. */
   readonly certificates?: PresentCertificates | undefined;
   /** The users of `aclfile`, which hold until the cluster has users. */

@@ -13,7 +13,7 @@ const topicStarts: Partial<Record<OptionName, string>> = {
   'slowlog-log-slower-than': 'Monitoring',
   'election-timeout-ms': 'Raft',
   'max-segment-file-size': 'Storage',
-  'backup-dir': 'Backups',
+  archive: 'Backups',
   'min-free-disk': 'Storage',
   'slot-move-rate': 'Server and cluster',
   'value-memory': 'Memory and eviction',

@@ -526,6 +526,32 @@ export const serverOptionTable = {
       'and low disk space shorten it; 0: none are kept',
     whyDefault: 'most mistakes are noticed within an hour, and it costs about one more snapshot',
   },
+  archive: {
+    type: 'text',
+    default: '',
+    meaning:
+      'Directory or `s3://bucket/path` to which the cluster continuously copies its log and base ' +
+      'backups. Give all servers the same one',
+  },
+  'archive-keep': {
+    type: 'integer',
+    default: 604_800,
+    unit: 's',
+    min: 1,
+    max: 31_536_000,
+    meaning: 'How far back the archive reaches. Seven base backups are taken in this time',
+  },
+  'archive-max-backlog': {
+    type: 'memory',
+    default: 4096 * MiB,
+    unit: 'bytes',
+    min: 0,
+    max: 1024 * 1024 * MiB,
+    isMutable: true,
+    meaning:
+      'How much log a replica keeps only because it is not archived yet. With more, the archive ' +
+      'gets a gap',
+  },
   'backup-dir': {
     type: 'text',
     default: '',
@@ -554,7 +580,8 @@ export const serverOptionTable = {
     default: '',
     isList: true,
     meaning:
-      'The age public keys, separated by blanks, for which backups in a bucket are encrypted',
+      'The age public keys, separated by blanks, for which the archive and backups in a bucket ' +
+      'are encrypted',
   },
   'backup-hook': {
     type: 'text',

@@ -1,7 +1,7 @@
 // What the main thread and a worker tell each other about replicas. All of it is plain data.
 
 import type { ReplicaId, Snapshot } from '../../../raft/internal.js';
-import type { BackupFacts } from '../../backups/index.js';
+import type { ArchiveFacts, BackupFacts } from '../../backups/index.js';
 import type { ClusterMap, ClusterProblems, GroupLeadership } from '../../cluster/index.js';
 import type { Identity } from '../../datadir/index.js';
 import type { ExportRequest, ExportSummary } from '../../export/index.js';
@@ -66,6 +66,7 @@ export const statusMs = 250;
 /** For INFO at the ports of a worker. */
 export interface ServerStatus {
   readonly backups: BackupFacts | undefined;
+  readonly archive: ArchiveFacts | undefined;
   readonly readiness: ReturnType<Health['readiness']>;
   readonly stalls: Stalls;
   readonly threads: readonly ThreadLoad[];

@@ -228,6 +228,7 @@ export class ServerThreads {
     const { process, cluster } = this.#options;
     return {
       backups: process.backups!(),
+      archive: process.archive?.(),
       readiness: process.health!.readiness(),
       stalls: process.health!.stalls(),
       threads: process.threads!(),

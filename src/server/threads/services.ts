@@ -95,9 +95,10 @@ export function useServices(calls: Calls) {
       return () => main.notify('unwatch', id);
     },
   };
-  const facts: Pick<ProcessFacts, 'backups' | 'health' | 'applyVersion' | 'threads'> = {
+  const facts: Pick<ProcessFacts, 'archive' | 'backups' | 'health' | 'applyVersion' | 'threads'> = {
     applyVersion: () => status.applyVersion,
     backups: () => status.backups,
+    archive: () => status.archive,
     health: { readiness: () => status.readiness, stalls: () => status.stalls },
     threads: () => status.threads,
   };
