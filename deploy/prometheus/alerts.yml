@@ -172,3 +172,23 @@ groups:
         annotations:
           summary: "The backup hook of {{ $labels.instance }} fails."
           description: "Check the server's log, and run the hook manually on the newest backup."
+      - alert: HoltArchiveBehind
+        expr: max without (instance, pod) (holt_archive_lag_seconds) > 60
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The archive lacks more than a minute of writes."
+          description: "Run `holt cluster status`, and check the uploader's connection to the storage."
+      - alert: HoltArchiveFails
+        expr: min without (instance, pod) (holt_archive_last_status) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Uploads to the archive fail, or its last check has failed."
+          description: "Run `holt cluster status` for the error, and check the credentials and the storage."
+      - alert: HoltArchiveGap
+        expr: max without (instance, pod) (holt_archive_gaps) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Some times within `archive-keep` cannot be restored."
+          description: "Raise `archive-max-backlog`, or find what deletes or changes archived objects."

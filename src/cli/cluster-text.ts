@@ -37,8 +37,14 @@ export function statusText(status: ClusterStatus | Diagnosis): string {
   }
   if (status.historyFrom !== undefined)
     lines.push(`History reaches back to ${status.historyFrom}.`);
+  if ('archive' in status) lines.push(archiveLine(status.archive));
   const problems = problemsText(status);
   return `${lines.join('\n')}\n${problems === '' ? '' : `\n${problems}`}`;
+}
+
+function archiveLine({ from, until, lagSeconds, gaps }: Required<Diagnosis>['archive']): string {
+  if (from === undefined) return 'The archive has nothing to restore yet.';
+  return `The archive reaches from ${from} to ${until} (lag ${lagSeconds} s, gaps: ${gaps}).`;
 }
 
 /** Each problem with its remedy, as on the dashboard. Empty when there is none. */

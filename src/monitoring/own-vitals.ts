@@ -19,6 +19,7 @@ export function ownVitals(
   const certificateSecondsLeft = totals.numberOf('holt_tls_certificate_left_seconds');
   const authoritySecondsLeft = totals.numberOf('holt_tls_authority_left_seconds');
   const threads = process.threads?.() ?? [];
+  const archive = process.archive?.();
   return {
     server: topology.self.serverNumber,
     version: process.version,
@@ -61,6 +62,7 @@ export function ownVitals(
         hasHookFailed: of('holt_backup_hook_last_status') === 0,
       },
     }),
+    ...(archive && { archive }),
     replicas: ports.flatMap(({ group, details: { replica } = {} }): ReplicaVitals[] => {
       if (replica === undefined) return [];
       const { standing, ...rest } = replica;

@@ -1,6 +1,7 @@
 // How a server is, as plain data: what the dashboard shows of it. Servers ask each other for it, so
 // a later release may add fields, and changes none.
 
+import type { ArchiveFacts } from '../backups/index.js';
 import type { ThreadLoad } from '../frontend/index.js';
 import type { HotKey } from '../statistics/index.js';
 import type { ReplicaDetails, SlowCommand } from './metrics/index.js';
@@ -60,6 +61,8 @@ export interface Vitals {
     readonly hasFailed: boolean;
     readonly hasHookFailed: boolean;
   };
+  /** Left out without the option `archive`. */
+  readonly archive?: ArchiveFacts;
   /** Its `founding-permit-file` exists. */
   readonly mayFound?: true;
   /** Options that take a path, but were given an address. Left out when there are none. */

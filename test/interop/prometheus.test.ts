@@ -66,6 +66,9 @@ const problems: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   HoltBackupTooOld: { holt_backup_age_seconds: '7300', holt_backup_every_seconds: '3600' },
   HoltBackupsFail: { holt_backup_last_status: '0' },
   HoltBackupHookFails: { holt_backup_hook_last_status: '0' },
+  HoltArchiveBehind: { holt_archive_lag_seconds: '61' },
+  HoltArchiveFails: { holt_archive_last_status: '0' },
+  HoltArchiveGap: { holt_archive_gaps: '1' },
 };
 
 function slow(name: string): Record<string, string> {

@@ -1,6 +1,7 @@
 // INFO persistence: snapshots and the Raft log, under the names of RDB and AOF.
 
 import { lastSaveSeconds } from '../../frontend/index.js';
+import { archiveMetrics } from './archive.js';
 import { backupMetrics } from './backups.js';
 import { idleMetrics } from './idle.js';
 import type { MetricSection } from './metric.js';
@@ -152,5 +153,6 @@ export const persistenceSection: MetricSection = {
       },
     },
     ...backupMetrics,
+    ...archiveMetrics,
   ],
 };

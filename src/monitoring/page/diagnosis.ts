@@ -1,18 +1,22 @@
 // The status of the cluster with the dashboard's problems, for `holt cluster status`.
 
 import type { ClusterStatus, GroupStatus, ServerStatus } from '../../metadata/index.js';
+import { type ArchiveSummary, archiveOf } from './archive.js';
 import type { Problem } from './browser/overview.js';
 import { type Facts, factsOf, type GroupFacts } from './facts.js';
 import { problemsOf } from './problems/index.js';
 
 /** The reply to HOLT CLUSTER DIAGNOSE, which `holt cluster status --json` prints. */
 export interface Diagnosis extends ClusterStatus {
+  /** Left out without an archive. */
+  readonly archive?: ArchiveSummary;
   /** The worst first. */
   readonly problems: readonly Problem[];
 }
 
 export function diagnosisOf(facts: Facts, mayReadKeys: boolean): Diagnosis {
-  const { status } = facts;
+  const archive = archiveOf(facts);
+  const status = { ...facts.status, ...(archive && { archive }) };
   const problems = problemsOf(facts, mayReadKeys);
   if (status.isCurrent) return { ...status, problems };
   // Such a status has the last known leaders, which may be dead. The servers' answers replace them.

@@ -1,9 +1,10 @@
 // The map: each server with its replicas, and with what may run out there.
 
 import type { Vitals } from '../vitals.js';
+import { type ArchiveSummary, archiveOf } from './archive.js';
 import type { Gauge, Problem, ReplicaMark, ServerCard } from './browser/overview.js';
 import type { Facts, GroupFacts, ServerFacts } from './facts.js';
-import { levelOf, type Resource } from './problems/index.js';
+import { gapProblem, levelOf, type Resource, uploadProblem } from './problems/index.js';
 import { bytesText, counted, durationText, percentText } from './wording.js';
 
 /** More servers than this are not seen at a glance, so those with a problem come first. */
@@ -12,12 +13,14 @@ const inOrderMax = 6;
 /** `problems`: the worst first. */
 export function serverCards(facts: Facts, problems: readonly Problem[]): ServerCard[] {
   const replicas = replicasByServer(facts);
+  const archive = archiveOf(facts);
   const cards = facts.servers.map((server): ServerCard => {
     const { address, zone, vitals } = server;
     const problem = problems.find(({ servers }) => servers?.includes(server.server));
     const isReady = vitals === undefined || vitals.readiness === 'ready';
     const level = problem?.level ?? (isReady ? undefined : 'warning');
     const state = stateOf(server);
+    const ofUploader = archive?.uploader === server.server ? archiveGauges(archive) : [];
     return {
       server: server.server,
       host: address.slice(0, address.lastIndexOf(':')),
@@ -26,7 +29,7 @@ export function serverCards(facts: Facts, problems: readonly Problem[]): ServerC
       state: state === 'up' && problem !== undefined ? 'up, unhealthy' : state,
       ...(level && { level }),
       replicas: replicas.get(server.server)!,
-      gauges: vitals === undefined ? [] : gaugesOf(server, vitals),
+      gauges: vitals === undefined ? [] : [...gaugesOf(server, vitals), ...ofUploader],
       note: noteOf(server),
     };
   });
@@ -79,6 +82,24 @@ function noteOf({ isLost, isEarlier, vitals, activity, failure }: ServerFacts): 
   return isEarlier
     ? 'No statistics: servers report them from release 0.4.0 on.'
     : 'No statistics: it has not answered.';
+}
+
+/** Only the uploader's card has these. */
+function archiveGauges(archive: ArchiveSummary): Gauge[] {
+  const { from, until, lagSeconds, gaps, error } = archive;
+  const gauge = (name: string, text: string, problem: Problem | undefined): Gauge => ({
+    name,
+    text,
+    ...(problem && { level: problem.level }),
+  });
+  const lag = error === undefined ? `${durationText(lagSeconds)} behind` : 'failed';
+  const period =
+    from && until ? durationText((Date.parse(until) - Date.parse(from)) / 1000) : 'nothing yet';
+  const restorable = gaps > 0 ? `${period}, ${counted(gaps, 'gap')}` : period;
+  return [
+    gauge('Archive', lag, uploadProblem(archive)),
+    gauge('Restorable', restorable, gapProblem(archive)),
+  ];
 }
 
 function gaugesOf(server: ServerFacts, vitals: Vitals): Gauge[] {

@@ -159,6 +159,11 @@ function context(statistics = new Statistics(0)): ServerContext {
       system: 'linux x64',
       systemMemoryBytes: 4096,
       data: () => ({ bytes: 300, excessMs: { present: 20.5, total: 1000.7 } }),
+      archive: () => ({
+        status: { uploader: 2, range: { fromMs: 1000, untilMs: 9000 }, gaps: 1, needsBase: true },
+        lagMs: 7900,
+        problem: 'the bucket\r\nis full',
+      }),
       backups: () => ({
         everySeconds: 60,
         last: undefined,
@@ -719,6 +724,24 @@ describe('Server commands', () => {
     assert.match(all, /^used_cpu_user:2\.500000\r$/m);
   });
 
+  it('INFO persistence has the state of the archive, if there is one', () => {
+    const lines = (of: ServerContext) => infoText(of, ['persistence']).match(/^archive_.*/gm);
+    assert.deepEqual(lines(proxyContext()), [
+      'archive_enabled:1',
+      'archive_from_ms:1000',
+      'archive_until_ms:9000',
+      'archive_lag_seconds:7',
+      'archive_gaps:1',
+      'archive_needs_base:1',
+      'archive_uploader:2',
+      'archive_last_check_ms:0',
+      'archive_last_status:err',
+      'archive_last_error:the bucket is full',
+    ]);
+    const process = { ...context().process, archive: () => undefined };
+    assert.deepEqual(lines({ ...context(), process }), ['archive_enabled:0']);
+  });
+
   it('INFO rounds has commands at a proxy, and batches and locks at a replica', () => {
     const lines = (of: ServerContext) => infoText(of, ['rounds']).trim().split('\r\n').slice(1);
     assert.deepEqual(lines(proxyContext()), [
@@ -744,6 +767,8 @@ describe('Server commands', () => {
     };
     assert.deepEqual(read('holt_raft_term'), [3, undefined]);
     assert.deepEqual(read('redis_cpu_user_seconds_total'), [undefined, 2.5]);
+    assert.deepEqual(read('holt_archive_until_timestamp_seconds'), [undefined, 9]);
+    assert.deepEqual(read('holt_archive_last_status'), [undefined, 0]);
     assert.deepEqual(read('holt_backup_last_status'), [undefined, 0]);
     assert.deepEqual(read('redis_blocked_clients'), [2, 2]);
     assert.deepEqual(read('holt_crossing_commands_total'), [undefined, 30]);

@@ -257,6 +257,20 @@ const backups: readonly Family[] = [
   ofBackups('backup_hook_last_status'),
 ];
 
+const archive: readonly Family[] = [
+  ofField('archive_enabled', 'holt_archive_enabled', 'server'),
+  ...['from', 'until', 'last_check'].map((time) =>
+    ofField(`archive_${time}_ms`, `holt_archive_${time}_timestamp_seconds`, 'server', {
+      scale: 0.001,
+    }),
+  ),
+  ofField('archive_lag_seconds', 'holt_archive_lag_seconds', 'server'),
+  ofField('archive_gaps', 'holt_archive_gaps', 'server'),
+  ofField('archive_needs_base', 'holt_archive_needs_base', 'server'),
+  ofField('archive_uploader', 'holt_archive_uploader', 'server'),
+  ofField('archive_last_status', 'holt_archive_last_status', 'server'),
+];
+
 export const holtFamilies: readonly Family[] = [
   server,
   space,
@@ -266,4 +280,5 @@ export const holtFamilies: readonly Family[] = [
   twoPhase,
   search,
   backups,
+  archive,
 ].flat();

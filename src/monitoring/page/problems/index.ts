@@ -3,9 +3,11 @@
 
 import type { Problem } from '../browser/overview.js';
 import type { Facts } from '../facts.js';
+import { archiveProblems } from './of-archive.js';
 import { clusterProblems } from './of-cluster.js';
 import { serverProblems } from './of-servers.js';
 
+export { gapProblem, uploadProblem } from './of-archive.js';
 export { isHot, keyText } from './of-cluster.js';
 export { levelOf, type Resource } from './of-servers.js';
 
@@ -17,6 +19,10 @@ export function problemsOf(facts: Facts, mayReadKeys: boolean): Problem[] {
     const title = `Server ${removedServer} is removed from the cluster`;
     return [{ id: 'removed', level: 'warning', title, advice: 'Stop it, and ask another server.' }];
   }
-  const all = [...clusterProblems(facts, mayReadKeys), ...serverProblems(facts)];
+  const all = [
+    ...clusterProblems(facts, mayReadKeys),
+    ...serverProblems(facts),
+    ...archiveProblems(facts),
+  ];
   return all.toSorted((a, b) => Number(a.level !== 'failure') - Number(b.level !== 'failure'));
 }

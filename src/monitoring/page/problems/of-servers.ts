@@ -116,7 +116,8 @@ const rules: readonly Rule[] = [
     detail: ({ addressOptions }) =>
       `Nothing is stored at or read from the address in ${addressOptions!.join(' and ')}.`,
     advice:
-      'Restart the server with a path on its machine. Only backup-dir also takes s3://bucket/path.',
+      'Restart the server with a path on its machine. archive and backup-dir also take ' +
+      's3://bucket/path.',
   },
   {
     id: 'clients',
