@@ -11,6 +11,12 @@ export {
   UncheckedError,
   verifyBackup,
 } from './backup-check.js';
+export {
+  type FoundingContents,
+  FoundingData,
+  type FoundingJob,
+  type FoundingJobMessage,
+} from './founding-data.js';
 export { endsAfter, type GroupHistory, storedHistories, withBackups } from './history.js';
 export {
   checkNoServers,

@@ -1,7 +1,7 @@
 // Reads a server's options from the command line, the environment and a configuration file.
 
 export { addOption, type ConfigLine, configLines, readConfigText } from './config-file.js';
-export { assertFounders, foundersOf, isFoundingPermitted } from './founders.js';
+export { assertFounders, expectedGroups, foundersOf, isFoundingPermitted } from './founders.js';
 export { suggestion } from './nearest-name.js';
 export {
   givenText,

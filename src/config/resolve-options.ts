@@ -80,6 +80,7 @@ export function optionsFrom(sources: readonly Source[]): ServerOptions {
   values.dir = dir;
   values.archive = redactAddress(values.archive as string);
   values.backupDir = redactAddress(values.backupDir as string);
+  values.foundingFrom = redactAddress(values.foundingFrom as string);
   values.requirepass = secretOf(['requirepass', 'requirepass-file'], sources) ?? '';
   values.busSecret = secretOf(['bus-secret', 'bus-secret-file'], sources) ?? ownBusSecret(dir);
   const options = values as unknown as ServerOptions;

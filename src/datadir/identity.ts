@@ -97,18 +97,28 @@ export function newIdentities(
   return identitiesOf(clusterId, servers, firstGroups(servers, { ...more, groups, replicas }));
 }
 
-/** All founders must get the same layout from a plan, so it has nothing random. */
-export function foundingIdentity(plan: FoundingPlan, serverId: string): Identity {
+/** The replicas of each group in a cluster that founders begin. */
+export const foundingReplicas = 3;
+
+/**
+ * All founders must get the same layout from a plan, so it has nothing random. `slots`: those of
+ * restored groups.
+ */
+export function foundingIdentity(
+  plan: FoundingPlan,
+  serverId: string,
+  slots?: LayoutSize['slots'],
+): Identity {
   const { clusterId, servers, groups } = plan;
-  const replicas = 3;
-  const records = firstGroups(servers, { groups, replicas }, (group, serverNumber) =>
+  const size = { groups, replicas: foundingReplicas, ...(slots && { slots }) };
+  const records = firstGroups(servers, size, (group, serverNumber) =>
     createHash('sha256')
       .update(`${clusterId} ${group} ${serverNumber}`)
       .digest()
       .toString('hex', 0, 20),
   );
   const own = identitiesOf(clusterId, servers, records).find((each) => each.serverId === serverId)!;
-  return { ...own, desiredReplicas: replicas, foundingGroups: groups };
+  return { ...own, desiredReplicas: foundingReplicas, foundingGroups: groups };
 }
 
 /** The plan from which the server began, if it did. */

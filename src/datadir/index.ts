@@ -4,6 +4,7 @@ export {
   firstMap,
   foundingIdentity,
   foundingPlanOf,
+  foundingReplicas,
   type HostedReplica,
   hostedReplica,
   type Identity,

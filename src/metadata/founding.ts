@@ -6,6 +6,9 @@
 //
 // A disk agrees once, and to the id of the first founder's disk. So there is no second cluster as
 // long as any disk is left that agreed to the first.
+//
+// With `founding-from`, each founder restores before it agrees, and the agreement covers the
+// restored data too. So every founder in a plan has the same data on its disk.
 
 import {
   busPortOffset,
@@ -18,9 +21,20 @@ import { addressText } from '../options/index.js';
 
 /** What an empty server stores before it tells others about itself. */
 export interface FounderState extends Pick<ServerRecord, 'serverId' | 'directoryReplicaId'> {
-  /** The `serverId` of the first founder. It never changes once it is set. */
+  /** The first founder's proposal: see `proposalOf`. It never changes once it is set. */
   readonly agreesTo?: string;
+  /** Stored with the agreement. Before that, a restart discards it. */
+  readonly restored?: Restored | undefined;
   readonly hasSeenCluster?: true;
+}
+
+/** The data that a founder has restored. */
+export interface Restored {
+  /** The `source` that the candidate had then. */
+  readonly source: string;
+  /** Founders with the same digest and source have the same data. */
+  readonly digest: string;
+  readonly groups: number;
 }
 
 /** What an empty server tells those that ask. */
@@ -29,6 +43,8 @@ export interface Candidate extends FounderState {
   /** The option `founders`, each as `host:port`. */
   readonly founders: readonly string[];
   readonly isPermitted: boolean;
+  /** What it is to restore, in words. Undefined for an empty cluster, and before 0.16.0. */
+  readonly source?: string | undefined;
 }
 
 /** What a server has answered at `address`. */
@@ -49,7 +65,8 @@ export interface Survey {
 export type FoundingStep =
   /** `reason` is a sentence without a full stop. */
   | { readonly kind: 'wait'; readonly reason: string }
-  | { readonly kind: 'agree'; readonly serverId: string }
+  | { readonly kind: 'restore' }
+  | { readonly kind: 'agree'; readonly proposal: string }
   | { readonly kind: 'found'; readonly servers: readonly ServerRecord[] }
   | { readonly kind: 'begin'; readonly plan: FoundingPlan }
   | { readonly kind: 'join'; readonly members: readonly Introduction[] };
@@ -62,12 +79,57 @@ export function nextFoundingStep(self: Candidate, survey: Survey): FoundingStep 
 
   const founders = survey.founders.flatMap((reply) => candidateOf(reply) ?? []);
   const { serverId } = founders[0]!;
-  const objector = founders.find(({ agreesTo = serverId }) => agreesTo !== serverId);
+  const objector = founders.find(({ agreesTo = serverId }) => !agreesTo.startsWith(serverId));
   if (objector !== undefined) return { kind: 'wait', reason: lostFirstFounder(objector) };
-  if (self.agreesTo === undefined) return { kind: 'agree', serverId };
-  const isAgreed = founders.every(({ agreesTo }) => agreesTo === self.serverId);
+  const preparation = stepToSameData(self, founders);
+  if (preparation !== undefined) return preparation;
+  if (self.agreesTo === undefined) return { kind: 'agree', proposal: proposalOf(founders[0]!) };
+  const isAgreed = founders.every(({ agreesTo }) => agreesTo === proposalOf(self));
   if (isAgreed) return { kind: 'found', servers: founders.map(recordOf) };
   return { kind: 'wait', reason: `all founders are here, and ${self.founders[0]} is to found` };
+}
+
+/** With the digest, an earlier release cannot take an agreement for one to an empty cluster. */
+function proposalOf({ serverId, restored }: Candidate): string {
+  return restored === undefined ? serverId : `${serverId} ${restored.digest}`;
+}
+
+/** Undefined when all founders have the same data, which is none without a source. */
+function stepToSameData(self: Candidate, founders: readonly Candidate[]): FoundingStep | undefined {
+  const waitFor = (obstacleOf: (founder: Candidate) => string | undefined) => {
+    const founder = founders.find(obstacleOf);
+    if (founder === undefined) return undefined;
+    const obstacle = `${baseAddressText(founder.address)} ${obstacleOf(founder)}`;
+    return { kind: 'wait', reason: `cannot found a cluster yet: ${obstacle}` } as const;
+  };
+  const wait = waitFor((founder) => whyOtherSource(founder, self));
+  if (wait !== undefined || self.source === undefined) return wait;
+  if (self.restored === undefined) return { kind: 'restore' };
+  const isFinal = founders.some(({ agreesTo }) => agreesTo !== undefined);
+  return waitFor(({ restored }) => {
+    if (restored === undefined) return 'has not restored the data yet: see its log';
+    if (restored.digest === self.restored!.digest) return undefined;
+    return (
+      'has restored other data than this server. Check that all read the same source, and stop ' +
+      `the cluster that writes to it. Then ${isFinal ? 'empty and ' : ''}restart all founders`
+    );
+  });
+}
+
+function whyOtherSource(founder: Candidate, self: Candidate): string | undefined {
+  const { source, agreesTo, restored } = founder;
+  const start = (from: string | undefined) => (from === undefined ? 'empty' : `from ${from}`);
+  if (agreesTo !== undefined && restored?.source !== source) {
+    return (
+      `has already agreed to start ${start(restored?.source)}. Go back to those settings, or ` +
+      'empty all volumes and start again'
+    );
+  }
+  if (source === self.source) return undefined;
+  return (
+    `would start ${start(source)}, and this server ${start(self.source)}: give all founders the ` +
+    'same founding-from, founding-until and release'
+  );
 }
 
 /** The servers that have a cluster, without those that answered for another founder. */

@@ -2,7 +2,7 @@
 
 export { fitsMessage } from './channel.js';
 export { backupTopic, dialMetadata, messagesTopic } from './dial.js';
-export { Founder, founderStatePath } from './founder.js';
+export { Founder, type FoundingSource, founderStatePath } from './founder.js';
 export { baseAddressText, type Candidate, membersIn, type Reply, type Survey } from './founding.js';
 export {
   type GroupReport,

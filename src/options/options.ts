@@ -119,6 +119,25 @@ export const serverOptionTable = {
     meaning:
       'The number of groups of the cluster that the founders found, with three replicas each',
   },
+  'founding-from': {
+    type: 'text',
+    default: '',
+    meaning:
+      'An archive or backup whose data, groups and users the founders start with. It has no ' +
+      'effect once the cluster exists',
+  },
+  'founding-until': {
+    type: 'text',
+    default: '',
+    meaning:
+      'With `founding-from`: the time to restore, such as `2026-03-01T12:00:00Z`, or ' +
+      '`before:ID` for an event of `holt history`. By default the latest',
+  },
+  'founding-key-file': {
+    type: 'text',
+    default: '',
+    meaning: 'The file with the age private key, if `founding-from` is encrypted',
+  },
   zone: {
     type: 'text',
     default: '',

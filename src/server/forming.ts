@@ -9,7 +9,7 @@ import {
   nodeEffects,
   nodeFiles,
 } from '../../raft/internal.js';
-import { makeServer } from '../admin/index.js';
+import { FoundingData, makeServer } from '../admin/index.js';
 import { busPortOffset, candidateText, type Introduction } from '../cluster/index.js';
 import { foundersOf, isFoundingPermitted } from '../config/index.js';
 import {
@@ -31,6 +31,7 @@ import {
   readMap,
 } from '../metadata/index.js';
 import { networkOn, parseBind, type ServerOptions } from '../options/index.js';
+import { foundingSource } from './founding-source.js';
 import {
   type AskToJoin,
   assertUnused,
@@ -54,6 +55,8 @@ export interface Forming {
   readonly secrets: { readonly values: readonly string[] };
   readonly ask: AskToJoin;
   readonly log: Logger;
+  /** Of this release. */
+  readonly version: string;
 }
 
 /**
@@ -79,6 +82,7 @@ export async function formCluster(forming: Forming): Promise<Identity> {
   // Its ids must not outlive the identity: with them, a founder would begin a second time.
   removeDurably(founderStatePath(dir));
   withdrawPermit(forming);
+  await new FoundingData(dir).remove();
   return readIdentity(dir);
 }
 
@@ -110,6 +114,8 @@ async function isRemoved(identity: Identity, forming: Forming): Promise<boolean>
 async function awaitIdentity(forming: Forming, hasSeenCluster: boolean): Promise<void> {
   const { options, network, log } = forming;
   const { dir: directory } = options;
+  const data = new FoundingData(directory);
+  data.undoInstall();
   assertUnused(directory);
   const address = ownAddress(options);
   const founder = new Founder(
@@ -118,15 +124,16 @@ async function awaitIdentity(forming: Forming, hasSeenCluster: boolean): Promise
       address,
       founders: foundersOf(options),
       groups: options.foundingGroups,
+      source: foundingSource(options, forming.version, data, log),
       effects: nodeEffects,
       isPermitted: () => isFoundingPermitted(options),
       survey: () => askOthers(forming),
-      begin(plan, serverId) {
-        const identity = foundingIdentity(plan, serverId);
+      async begin(plan, { serverId, restored }) {
         // Left by a start that ended before the identity was written. It has not taken part.
         nodeFiles.removeTreeSync(metadataDirectory(directory));
-        makeServer({ directory, identity }, undefined);
-        const { clusterId, serverNumber } = identity;
+        if (restored !== undefined) await data.install(plan, serverId);
+        else makeServer({ directory, identity: foundingIdentity(plan, serverId) }, undefined);
+        const { clusterId, serverNumber } = readIdentity(directory);
         log.info({ clusterId, serverNumber }, 'this server is a founder of a new cluster');
       },
       join: (member) => tryToJoin(member, forming),

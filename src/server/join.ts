@@ -290,7 +290,7 @@ function isNeutral(name: string): boolean {
 
 /** Files of an attempt to join that did not come to its end. */
 const attemptName =
-  /^((founding|joining|map)\.json|directory|(founding|identity|joining|map)\.json(\..*)?\.tmp)$/;
+  /^((founding|joining|map)\.json|directory|founding-data|(founding|identity|joining|map)\.json(\..*)?\.tmp)$/;
 
 /** Throws `DirectoryError` unless a server can join with the directory. */
 export function assertUnused(directory: string): void {

@@ -22,7 +22,7 @@ import {
   type Redundancy,
   type ServerRecord,
 } from '../cluster/index.js';
-import { assertFounders } from '../config/index.js';
+import { assertFounders, expectedGroups } from '../config/index.js';
 import {
   firstMap,
   groupDirectory,
@@ -123,7 +123,7 @@ export class Server {
     // Read before the lock is taken, which is a file in the directory, so that a wrong directory
     // gets its own message.
     const isNew = isJoining && !fs.existsSync(identityPath(directory));
-    const firstCount = options.founders === '' ? 0 : options.foundingGroups;
+    const firstCount = expectedGroups(options);
     const replicaCount = isNew ? firstCount : readIdentity(directory).replicas.length;
     // Each worker thread takes a share of the pool, even before it has a replica.
     sizeThreadPool(Math.max(replicaCount, 2 * (threadCountOf(options, replicaCount) - 1)));
@@ -140,7 +140,7 @@ export class Server {
         ? await aliveWhileWaiting(options, certificates, log, () =>
             options.founders === ''
               ? joinCluster({ ...options, busSecrets: secrets.values, network }, log, ask)
-              : formCluster({ options, network, secrets, ask, log }),
+              : formCluster({ options, network, secrets, ask, log, version: holtVersion() }),
           )
         : readIdentity(directory);
       const map = readMap(nodeFiles, options.dir, identity.clusterId) ?? firstMap(identity);

@@ -3,7 +3,7 @@
 
 import type { RaftEffects } from '../../../raft/index.js';
 import type { FoundingPlan, Introduction, ServerRecord } from '../../../src/cluster/index.js';
-import { Founder } from '../../../src/metadata/founder.js';
+import { Founder, type FoundingSource } from '../../../src/metadata/founder.js';
 import type { Reply, Survey } from '../../../src/metadata/founding.js';
 import { askToJoin, type JoinValue } from '../../../src/metadata/join-request.js';
 import { metadataMember } from '../../../src/metadata/voters.js';
@@ -15,6 +15,8 @@ import { Server, type ServerOptions, secret } from './server.js';
 export interface Site extends Pick<ServerOptions, 'world' | 'hosts' | 'groups' | 'transcript'> {
   readonly onMap: ServerOptions['onMap'];
   readonly isPermitted: () => boolean;
+  /** The digest of what a restore would get now. Throws if the archive cannot be read. */
+  readonly readArchive: () => string;
   readonly survey: (from: FoundingHost) => Promise<Survey>;
   /** A server has got an identity. It has a plan unless it joined. */
   readonly onIdentity: (host: FoundingHost, serverId: string, plan?: FoundingPlan) => void;
@@ -24,6 +26,8 @@ interface Member {
   readonly clusterId: string;
   readonly server: Server;
   readonly plan: FoundingPlan | undefined;
+  /** The digest of the data with which it began as a founder. */
+  readonly data: string | undefined;
 }
 
 /** All that is gone when the volume is lost. */
@@ -31,6 +35,8 @@ interface Volume {
   readonly files: FaultyFiles;
   /** As in `joining.json`. */
   readonly joinIds: Pick<ServerRecord, 'serverId' | 'directoryReplicaId'>;
+  /** The digest of what is in `founding-data`. */
+  data?: string;
   member?: Member;
 }
 
@@ -41,6 +47,8 @@ export class FoundingHost {
   readonly host: string;
   /** Its option `founders`. A change takes effect at the next start. */
   founders: readonly string[];
+  /** Its option `founding-from`, likewise. */
+  source: string | undefined;
   /** The last reason that it has logged. */
   waitsFor = '';
   readonly #site: Site;
@@ -140,17 +148,21 @@ export class FoundingHost {
       clock: new SimClock(world, 1000),
       chance: world.chance(),
     };
+    const pause = () =>
+      new Promise<void>((resolve) => effects.timers.after(600 * world.random(), resolve));
     life.founder = new Founder({
       directory,
       address: { host: this.host, basePort },
       founders: this.founders,
       groups: 1,
+      source: this.#foundingSource(pause),
       effects,
       isPermitted,
       survey: () => new Promise((resolve) => survey(this).then((it) => isAlive() && resolve(it))),
-      begin: (plan, serverId) => {
+      begin: async (plan, { serverId, restored }) => {
+        if (restored !== undefined) await pause();
         const record = plan.servers.find((server) => server.serverId === serverId)!;
-        this.#becomeMember(plan.clusterId, record, plan);
+        this.#becomeMember(plan.clusterId, record, plan, restored && this.#volume.data);
       },
       join: (member) => this.#join(member, effects, isAlive),
       onWaiting: (reason) => {
@@ -161,6 +173,20 @@ export class FoundingHost {
     await life.founder.run();
     // A server takes a moment to open its ports.
     effects.timers.after(200 * world.random(), () => this.member!.server.boot());
+  }
+
+  #foundingSource(pause: () => Promise<void>): FoundingSource | undefined {
+    const { source: name } = this;
+    if (name === undefined) return undefined;
+    const restore = async () => {
+      this.#tell(`restores ${name}`);
+      this.#volume.data = `unfinished at ${this.host}`;
+      const digest = `${name} ${this.#site.readArchive()}`;
+      await pause();
+      this.#volume.data = digest;
+      return { digest, groups: 2 };
+    };
+    return { name, restore };
   }
 
   async #join(
@@ -178,7 +204,12 @@ export class FoundingHost {
     return undefined;
   }
 
-  #becomeMember(clusterId: string, record: ServerRecord, plan?: FoundingPlan): Server {
+  #becomeMember(
+    clusterId: string,
+    record: ServerRecord,
+    plan?: FoundingPlan,
+    data?: string,
+  ): Server {
     this.#tell(`is server ${record.serverNumber} of ${clusterId}`);
     const server = new Server({
       ...this.#site,
@@ -188,7 +219,7 @@ export class FoundingHost {
       numberOf: () => undefined,
       anybody: () => record,
     });
-    this.#volume.member = { clusterId, server, plan };
+    this.#volume.member = { clusterId, server, plan, data };
     this.#site.onIdentity(this, record.serverId, plan);
     return server;
   }

@@ -2,6 +2,7 @@
 // does to them,
 //   - there is one cluster at most
 //   - no server founds after it has lost a volume to which another one had agreed
+//   - all founders begin with the same data, which is from the source of the first one
 //   - no identity is taken twice, and there is one map of every revision
 //   - the map never has two servers that are being replaced
 
@@ -21,6 +22,8 @@ export interface SiteOptions {
   readonly others?: number;
   /** The servers cannot delete the file, as with the Helm chart. */
   readonly isPermitReadOnly: boolean;
+  /** The option `founding-from` of all servers. */
+  readonly source?: string | undefined;
 }
 
 const answerMsMax = 3000;
@@ -31,6 +34,11 @@ export class FoundingSite {
   /** Names that lead to another machine, or to none. */
   readonly wrongNames = new Map<string, FoundingHost | undefined>();
   isPermitted = true;
+  /** The state in the archive. Undefined while it cannot be read. */
+  archive: string | undefined = 'monday';
+  restoreCount = 0;
+  /** What the founders have begun with. */
+  data: string | undefined;
   /** Called after each survey, each answer that tells of progress, and each new identity. */
   onStep: () => void = () => {};
   plan: FoundingPlan | undefined;
@@ -62,6 +70,12 @@ export class FoundingSite {
       transcript: this.#transcript,
       onMap: (map) => this.#onMap(map),
       isPermitted: () => this.isPermitted,
+      readArchive: () => {
+        this.restoreCount += 1;
+        this.#step();
+        if (this.archive === undefined) throw new Error('access denied');
+        return this.archive;
+      },
       survey: (from) => this.#survey(from),
       onIdentity: (host, serverId, plan) => this.#onIdentity(host, serverId, plan),
     };
@@ -69,6 +83,7 @@ export class FoundingSite {
     const names = Array.from({ length }, (_, at) => `10.0.0.${at + 1}`);
     const founders = names.slice(0, options.founders).map((name) => `${name}:7000`);
     this.machines = names.map((name) => new FoundingHost(site, name, founders));
+    for (const machine of this.machines) machine.source = options.source;
   }
 
   /** Throws with the last events in words when something is wrong. */
@@ -145,7 +160,7 @@ export class FoundingSite {
         if (to === undefined || isCut) return void world.after(answerMsMax, () => resolve(silence));
         const reply = to.reply(address);
         const agreesTo = reply.kind === 'empty' ? reply.candidate.agreesTo : undefined;
-        if (agreesTo !== undefined) this.#agreements.set(to, agreesTo);
+        if (agreesTo !== undefined) this.#agreements.set(to, agreesTo.split(' ')[0]!);
         if (reply.kind === 'member' || agreesTo !== undefined) this.#step();
         world.after(delayMs(), () => resolve(reply));
       });
@@ -167,7 +182,11 @@ export class FoundingSite {
       const isItsFirstVolume = [...this.#agreements.values()].every((id) => id === serverId);
       assert(isItsFirstVolume, `${machine.host} has founded after it lost its volume`);
       this.plan = plan;
+      this.data = machine.member!.data;
+      assert.equal(this.data?.split(' ')[0], machine.source, 'it has not restored its source');
     }
+    if (plan !== undefined)
+      assert.equal(machine.member!.data, this.data, `${machine.host} has begun with other data`);
     if (!this.#options.isPermitReadOnly) this.isPermitted = false;
     this.#step();
   }

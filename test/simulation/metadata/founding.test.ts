@@ -32,6 +32,14 @@ function replaceVolumes(site: FoundingSite, machines: readonly FoundingHost[]): 
   for (const machine of machines) machine.boot();
 }
 
+function restartWith(source: string | undefined, machines: readonly FoundingHost[]): void {
+  for (const machine of machines) {
+    machine.end('kill');
+    machine.source = source;
+    machine.boot();
+  }
+}
+
 async function assertWaiting(site: FoundingSite, machines: readonly FoundingHost[], why: RegExp) {
   await site.world.runWithPromises(25_000);
   for (const { member, waitsFor } of machines) {
@@ -121,10 +129,99 @@ describe('Simulated founders', () => {
   });
 });
 
-describe('Simulated founders under faults [slow]', function () {
-  // Ends a test that hangs.
-  this.timeout(600_000);
+describe('Simulated founders with an archive', () => {
+  const restoring = { ...three, source: 'bucket' };
 
+  it('restore once, and neither after a restart nor for a lost volume', async () => {
+    const site = await formed({ ...restoring, others: 1 });
+    assert.deepEqual([site.data, site.plan!.groups, site.restoreCount], ['bucket monday', 2, 3]);
+    restartWith('bucket', site.machines);
+    replaceVolumes(site, site.machines.slice(0, 1));
+    await site.untilWhole();
+    assert.equal(site.restoreCount, 3);
+  });
+
+  it('wait while it cannot be read, and try less and less often', async () => {
+    const site = started(1, restoring);
+    site.archive = undefined;
+    await assertWaiting(site, site.machines, /cannot restore.*access denied/);
+    assert.equal(site.restoreCount, 3 * 4);
+    site.archive = 'monday';
+    await site.untilWhole();
+  });
+
+  it('wait for the same source, which a founder of an earlier release lacks', async () => {
+    const site = started(1, restoring);
+    for (const [at, source] of [undefined, undefined, 'other'].entries()) {
+      restartWith(source, [site.machines[at]!]);
+      await assertWaiting(site, site.machines, /the same founding-from/);
+      restartWith('bucket', site.machines);
+    }
+    assert.equal(site.restoreCount, 0);
+    await site.untilWhole();
+  });
+
+  it('wait if it has changed between their restores, until they are restarted', async () => {
+    const site = started(1, restoring);
+    await site.world.runWithPromises(5000, () => site.restoreCount > 0);
+    site.archive = 'tuesday';
+    await assertWaiting(site, site.machines, /restored other data.*Then restart all founders/);
+    restartWith('bucket', site.machines);
+    await site.untilWhole();
+    assert.equal(site.data, 'bucket tuesday');
+  });
+
+  for (const [before, after] of [
+    ['bucket', undefined],
+    [undefined, 'bucket'],
+    ['bucket', 'other'],
+  ]) {
+    it(`keep an agreement to ${before ?? 'no source'} if given ${after ?? 'none'}`, async () => {
+      const site = started(1, { ...three, source: before });
+      const hasAgreed = (machine: FoundingHost): boolean => {
+        const reply = machine.reply(machine.address);
+        return reply.kind === 'empty' && reply.candidate.agreesTo !== undefined;
+      };
+      await site.world.runWithPromises(10_000, () => site.machines.some(hasAgreed));
+      restartWith(after, site.machines);
+      await assertWaiting(site, site.machines, /has already agreed to start/);
+      restartWith(before, site.machines);
+      await site.untilWhole();
+    });
+  }
+
+  it('never begin with different data while it and their settings change [slow]', async () => {
+    let foundedCount = 0;
+    const seeds = seedsToRun(60);
+    for (const seed of seeds) {
+      const site = started(seed, restoring);
+      const { world, machines } = site;
+      await site.play('changes', async () => {
+        for (let count = 0; count < 8; count += 1) {
+          await world.runWithPromises(2000 * world.random());
+          if (world.random() < 0.5) site.archive = `day-${count}`;
+          const source = ['bucket', 'bucket', 'bucket', 'other'][world.integer(0, 4)];
+          restartWith(
+            source,
+            machines.filter(() => world.random() < 0.6),
+          );
+        }
+      });
+      if (site.data !== undefined) foundedCount += 1;
+    }
+    assert(seeds.length === 1 || foundedCount > 0);
+  }).timeout(600_000);
+});
+
+for (const source of [undefined, 'bucket']) {
+  describe(`Simulated founders ${source ? 'with an archive ' : ''}under faults [slow]`, function () {
+    // Ends a test that hangs.
+    this.timeout(600_000);
+    testFaults(source);
+  });
+}
+
+function testFaults(source: string | undefined): void {
   /** Strikes at each step in turn, until all servers have their identity before it. */
   async function atEveryStep(
     title: string,
@@ -132,7 +229,7 @@ describe('Simulated founders under faults [slow]', function () {
     check: (site: FoundingSite) => Promise<void>,
   ): Promise<void> {
     for (let nth = 1; ; nth += 1) {
-      const site = started(1);
+      const site = started(1, { ...three, source });
       let steps = 0;
       let isLast = false;
       site.onStep = () => {
@@ -172,7 +269,7 @@ describe('Simulated founders under faults [slow]', function () {
   it('form one cluster when the power goes in the middle of any write', async () => {
     for (const at of [0, 1, 2]) {
       for (let nth = 1; nth <= 10; nth += 1) {
-        const site = new FoundingSite(nth, three);
+        const site = new FoundingSite(nth, { ...three, source });
         const victim = site.machines[at]!;
         victim.cutPowerAt(nth);
         for (const machine of site.machines) machine.boot();
@@ -214,6 +311,7 @@ describe('Simulated founders under faults [slow]', function () {
         founders: 3 + (seed % 3),
         others: seed % 2,
         isPermitReadOnly: seed % 4 < 2,
+        source,
       };
       const site = new FoundingSite(seed, options);
       await site.play('random faults', () => strikeAtRandom(site, options));
@@ -221,7 +319,7 @@ describe('Simulated founders under faults [slow]', function () {
     }
     assert(seeds.length === 1 || wholeCount > 0);
   });
-});
+}
 
 async function strikeAtRandom(site: FoundingSite, { founders }: SiteOptions): Promise<void> {
   const { world, machines } = site;

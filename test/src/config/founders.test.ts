@@ -24,6 +24,12 @@ describe('The option founders', () => {
     [{ HOLT_JOIN: '' }, /needs join/],
     [{ HOLT_BUS_SECRET: '' }, /a bus secret/],
     [{ HOLT_FOUNDERS: '', HOLT_FOUNDING_PERMIT_FILE: 'permit' }, /needs the option founders/],
+    [{ HOLT_FOUNDERS: '', HOLT_FOUNDING_FROM: 's3://a' }, /use `holt restore`/],
+    [{ HOLT_FOUNDING_UNTIL: 'before:last' }, /need founding-from/],
+    [{ HOLT_FOUNDING_KEY_FILE: 'key.txt' }, /need founding-from/],
+    [{ HOLT_FOUNDING_FROM: 's3://user:secret@a' }, /without credentials/],
+    [{ HOLT_FOUNDING_FROM: 's3://a', HOLT_FOUNDING_UNTIL: '10m' }, /takes no age/],
+    [{ HOLT_FOUNDING_FROM: 's3://a', HOLT_FOUNDING_KEY_FILE: 'AGE-SECRET-KEY-1' }, /not the key/],
   ];
   for (const [change, message] of refusals) {
     it(`is refused with ${JSON.stringify(change)}`, () => {
