@@ -17,6 +17,8 @@ x-container: &container
 
 x-server: &server
   <<: *container
+  # An image before 0.16.0 refuses this argument. It would ignore a variable, and start empty.
+  command: server ${HOLT_FOUNDING_FROM:+"--founding-from=${HOLT_FOUNDING_FROM:-}"}
   restart: unless-stopped
   stop_grace_period: 60s
   tmpfs: [/tmp]
@@ -33,8 +35,16 @@ x-server: &server
 x-options: &options
   HOLT_JOIN: holt:7000
   HOLT_FOUNDERS: holt-0:7000 holt-1:7000 holt-2:7000
-  # Set it in .env, and keep it: `up` recreates all servers at once when a variable changes.
+  # Set these in .env, and keep them: `up` recreates all servers at once when a variable changes.
   HOLT_FOUNDING_GROUPS: ${HOLT_FOUNDING_GROUPS:-1}
+  HOLT_FOUNDING_UNTIL: ${HOLT_FOUNDING_UNTIL:-}
+  HOLT_FOUNDING_KEY_FILE: ${HOLT_FOUNDING_KEY_FILE:-}
+  HOLT_ARCHIVE: ${HOLT_ARCHIVE:-}
+  HOLT_ARCHIVE_KEEP: ${HOLT_ARCHIVE_KEEP:-7d}
+  HOLT_BACKUP_ENCRYPT_TO: ${HOLT_BACKUP_ENCRYPT_TO:-}
+
+  # The bucket's credentials, region and endpoint. Without keys, the machine's role is used.
+  AWS_CONFIG_FILE: /run/secrets/aws-config
   HOLT_FOUNDING_PERMIT_FILE: /run/secrets/founding-permit
   HOLT_AUTO_REPLACE: "yes"
   HOLT_REQUIREPASS_FILE: /run/secrets/password
@@ -71,6 +81,15 @@ services:
         sync . password grafana-password founding-permit bus-secret.tmp
         mv bus-secret.tmp bus-secret
         sync .
+  # Stores its input as /run/secrets/NAME: docker compose run --rm -T put-secret NAME < FILE
+  put-secret:
+    <<: *container
+    profiles: [put-secret]
+    depends_on:
+      secrets: { condition: service_completed_successfully }
+    volumes: ["secrets:/data"]
+    healthcheck: { disable: true }
+    entrypoint: [sh, -ec, 'umask 077; cat > "/data/$$1"; sync /data "/data/$$1"', put-secret]
 
   holt-0:
     <<: *server

@@ -33,6 +33,28 @@ describe('The Compose file', () => {
     }
   });
 
+  it('gives every server the archive, and the source as an argument', async () => {
+    const serversWith = async (variables: object) => {
+      const { services } = (await renderCompose(['five'], variables)) as {
+        services: Record<string, { command: string[]; environment: object }>;
+      };
+      return [0, 1, 2, 3, 4].map((at) => services[`holt-${at}`]!);
+    };
+    for (const { command } of await serversWith({})) assert.deepEqual(command, ['server']);
+    const variables = {
+      HOLT_ARCHIVE: 's3://bucket/new',
+      HOLT_ARCHIVE_KEEP: '30d',
+      HOLT_BACKUP_ENCRYPT_TO: 'age1a age1b',
+      HOLT_FOUNDING_UNTIL: '2026-03-01T12:00:00Z',
+      HOLT_FOUNDING_KEY_FILE: '/run/secrets/key',
+    };
+    const servers = await serversWith({ ...variables, HOLT_FOUNDING_FROM: 's3://bucket/old one' });
+    for (const { command, environment } of servers) {
+      assert.deepEqual(command, ['server', '--founding-from=s3://bucket/old one']);
+      assert.deepEqual(environment, { ...environment, ...variables });
+    }
+  });
+
   it('has a valid configuration for Prometheus', async () => {
     const path = join(checkout, 'deploy/prometheus/prometheus.yml');
     outputOf(await runProgram('promtool', ['check', 'config', '--syntax-only', path]));
@@ -56,6 +78,8 @@ describe('The Helm chart', () => {
       'tls.secretName=tls,tls.requireClientCertificates=true,backups.claimName=backups',
       'serviceMonitor.enabled=true,spread.nodes=preferred,spread.zones=required',
       'storage.className=fast,image.pullSecrets={registry},options.maxclients=20000',
+      'archive.location=s3://a/b,archive.encryptTo={age1a},archive.credentialsSecret=aws',
+      'founding.from=s3://a/c,founding.until=before:last,founding.keySecret=key',
     ];
     outputOf(await helm(['lint', '--strict', chart, '--set', features.join()]));
   });
@@ -72,6 +96,37 @@ describe('The Helm chart', () => {
       const { data } = manifests.find(({ kind }) => kind === 'ConfigMap')!;
       assert.equal('permit' in data, isPermitted, `${permit}, upgrade: ${isUpgrade}`);
     }
+  });
+
+  it('archives, and starts from an archive with a key that can be deleted', async () => {
+    const archive = {
+      location: 's3://bucket/new',
+      keepSeconds: 2_592_000,
+      encryptTo: ['age1a', 'age1b'],
+      credentialsSecret: 'aws',
+    };
+    const founding = { from: 's3://bucket/old', until: '2026-03-01T12:00:00Z', keySecret: 'age' };
+    const { containers, volumes } = specOf(await renderChart({ archive, founding })).template.spec;
+    const { args, env, envFrom, volumeMounts } = containers[0]!;
+    const { mountPath } = volumeMounts.find(({ name }) => name === 'founding-key')!;
+    const variables = Object.fromEntries(env.map(({ name, value }) => [name, value]));
+    assert.deepEqual(args, ['server', '--founding-from=s3://bucket/old']);
+    assert.deepEqual(envFrom, [{ secretRef: { name: 'aws' } }]);
+    assert.deepEqual(variables, {
+      ...variables,
+      HOLT_ARCHIVE: 's3://bucket/new',
+      HOLT_ARCHIVE_KEEP: '2592000',
+      HOLT_BACKUP_ENCRYPT_TO: 'age1a age1b',
+      HOLT_FOUNDING_UNTIL: founding.until,
+      HOLT_FOUNDING_KEY_FILE: `${mountPath}/key`,
+    });
+    const { secret } = volumes.find(({ name }) => name === 'founding-key')!;
+    assert.deepEqual(secret, { secretName: 'age', optional: true });
+    await assert.rejects(
+      renderChart({ founding: { ...founding, from: '' } }),
+      /need founding.from/,
+    );
+    await assert.rejects(renderChart({ archive: { encryptTo: ['AGE-SECRET-KEY-1'] } }), /schema/);
   });
 
   it('never permits it with more servers than founders', async () => {

@@ -37,6 +37,13 @@ founding:
   # Whether empty founders may found a cluster. `install`: until the first `helm upgrade`. Tools
   # that use `helm template` always install, so set `never` there once the cluster exists.
   permit: install
+  # An archive or backup, such as s3://bucket/path, whose data, groups and users the new cluster
+  # starts with. It is read with the credentials of `archive`. Empty: the cluster starts empty.
+  from: ""
+  # The time to restore, such as "2026-03-01T12:00:00Z". Empty: the latest.
+  until: ""
+  # A secret with the age private key under `key`. Delete the secret when the servers are ready.
+  keySecret: ""
 
 # Whether a server with an empty volume replaces its predecessor, while all others are healthy.
 autoReplace: true
@@ -99,6 +106,16 @@ backups:
   claimName: ""
   everySeconds: 86400
   keep: 7
+
+archive:
+  # s3://bucket/path, or a directory that all pods share through `extraVolumes`. Empty: no archive.
+  location: ""
+  keepSeconds: 604800
+  # The age public keys. Empty: the archive is not encrypted.
+  encryptTo: []
+  # A secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, if needed, AWS_REGION and
+  # AWS_ENDPOINT_URL. Empty: the role of `serviceAccountName`, or of the node.
+  credentialsSecret: ""
 
 # For the Prometheus Operator.
 serviceMonitor:

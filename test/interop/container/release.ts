@@ -12,6 +12,7 @@ import { outputOf, renderChart } from './tools.js';
 interface Pod {
   readonly containers: readonly {
     readonly args?: readonly string[];
+    readonly envFrom?: readonly object[];
     readonly env: readonly {
       readonly name: string;
       readonly value?: string;

@@ -1,4 +1,9 @@
 {{- $minReadySeconds := int (dig "minReadySeconds" 35 .Values.AsMap) -}}
+{{- $archive := .Values.archive | default dict -}}
+{{- $founding := .Values.founding -}}
+{{- if and (or $founding.until $founding.keySecret) (not $founding.from) -}}
+{{- fail "founding.until and founding.keySecret need founding.from" -}}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -42,6 +47,13 @@ spec:
       containers:
         - name: holt
           {{- include "holt.container" . | nindent 10 }}
+          {{- with $founding.from }}
+          # An image before 0.16.0 refuses this argument. It would ignore a variable, and start empty.
+          args: [server, {{ printf "--founding-from=%s" . | quote }}]
+          {{- end }}
+          {{- with $archive.credentialsSecret }}
+          envFrom: [{ secretRef: { name: {{ . | quote }} } }]
+          {{- end }}
           env:
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             # Empty where Kubernetes does not copy this label from the node.
@@ -52,6 +64,12 @@ spec:
             - { name: HOLT_FOUNDERS, value: "{{ include "holt.addresses" (list . .Values.founding.founders) }}" }
             - { name: HOLT_FOUNDING_GROUPS, value: "{{ int .Values.founding.groups }}" }
             - { name: HOLT_FOUNDING_PERMIT_FILE, value: /etc/holt/founding/permit }
+            {{- with $founding.until }}
+            - { name: HOLT_FOUNDING_UNTIL, value: {{ . | quote }} }
+            {{- end }}
+            {{- if $founding.keySecret }}
+            - { name: HOLT_FOUNDING_KEY_FILE, value: /etc/holt/founding-key/key }
+            {{- end }}
             - { name: HOLT_AUTO_REPLACE, value: "{{ ternary "yes" "no" .Values.autoReplace }}" }
             - { name: HOLT_BUS_SECRET_FILE, value: /etc/holt/secrets/bus-secret }
             # Probes connect to the pod's address, which may be an IPv6 address.
@@ -64,6 +82,13 @@ spec:
             - { name: HOLT_BACKUP_DIR, value: /backups }
             - { name: HOLT_BACKUP_EVERY, value: "{{ int .Values.backups.everySeconds }}" }
             - { name: HOLT_BACKUP_KEEP, value: "{{ int .Values.backups.keep }}" }
+            {{- end }}
+            {{- if $archive.location }}
+            - { name: HOLT_ARCHIVE, value: {{ $archive.location | quote }} }
+            - { name: HOLT_ARCHIVE_KEEP, value: "{{ int ($archive.keepSeconds | default 604800) }}" }
+            {{- with $archive.encryptTo }}
+            - { name: HOLT_BACKUP_ENCRYPT_TO, value: {{ join " " . | quote }} }
+            {{- end }}
             {{- end }}
             {{- range $name, $value := .Values.options }}
             - name: HOLT_{{ $name | upper | replace "-" "_" }}
@@ -91,6 +116,9 @@ spec:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
             - { name: founding, mountPath: /etc/holt/founding, readOnly: true }
+            {{- if $founding.keySecret }}
+            - { name: founding-key, mountPath: /etc/holt/founding-key, readOnly: true }
+            {{- end }}
             {{- include "holt.accessMounts" . | nindent 12 }}
             {{- if .Values.backups.claimName }}
             - { name: backups, mountPath: /backups }
@@ -101,6 +129,10 @@ spec:
       volumes:
         - { name: tmp, emptyDir: {} }
         - { name: founding, configMap: { name: {{ include "holt.name" . }}-founding } }
+        {{- with $founding.keySecret }}
+        # Optional, so that pods still start when the private key has been deleted.
+        - { name: founding-key, secret: { secretName: {{ . | quote }}, optional: true } }
+        {{- end }}
         {{- include "holt.accessVolumes" . | nindent 8 }}
         {{- with .Values.backups.claimName }}
         - { name: backups, persistentVolumeClaim: { claimName: {{ . | quote }} } }
