@@ -1,6 +1,8 @@
 // What the rest of Holt imports. The package does not export this file, so new names go here.
 // Those of index.ts are public as `holt/raft`, and must keep working.
 
+export { crc32 } from './crc32.js';
+export { type Entry, entryRowBytes, readEntryRow, writeEntryRow } from './entry.js';
 export { rejoinAdvice } from './errors.js';
 export {
   type AcquiredHistory,

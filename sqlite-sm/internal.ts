@@ -8,6 +8,7 @@ export * from './index.js';
 export type { AppliedBulkChange, BulkChange } from './keyspace/bulk-change.js';
 export { usablePrefixes } from './keyspace/command-api/permissions.js';
 export { parseSignedCursor } from './keyspace/command-api/scan-options.js';
+export type { QuickSample } from './machine/audit/state-samples.js';
 export { convertToSnapshot } from './machine/inspect.js';
 export {
   type SnapshotKey,

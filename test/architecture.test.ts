@@ -29,7 +29,7 @@ const serverLevels = [
   ['search'],
   ['config', 'frontend', 'group'],
   ['admin', 'monitoring'],
-  ['server'],
+  ['archive', 'server'],
   ['cli', 'testing'],
 ];
 /** The same for `sqlite-sm/`. The last level is its public API, whose parts import each other. */

@@ -24,11 +24,14 @@ export interface CompactionOptions
     Journal,
     'baseIndex' | 'bytesBehind' | 'compactTo' | 'keepSpares' | 'lastIndex'
   >;
+  readonly compactable?: ((index: LogIndex) => LogIndex) | undefined;
 }
 
 export class Compaction {
   readonly #options: CompactionOptions;
   readonly #snapshotter: Snapshotter;
+  /** By `compactable`. It may have been so before the start. */
+  #isHeldBack = true;
 
   constructor(options: CompactionOptions) {
     this.#options = options;
@@ -57,6 +60,11 @@ export class Compaction {
     this.#snapshotter.take(done);
   }
 
+  /** See `RaftNode.compactLog`. */
+  retry(): void {
+    if (this.#isHeldBack) this.#cutLog();
+  }
+
   stop(): void {
     this.#snapshotter.stop();
   }
@@ -69,7 +77,9 @@ export class Compaction {
     if (oldest === undefined) return;
     const savedIndex = machine.savedIndex ?? machine.flushedIndex;
     const index = Math.min(oldest.manifest.index, savedIndex, this.#catchingUpIndex());
-    core.compactedTo(journal.compactTo(index));
+    const allowed = this.#options.compactable?.(index) ?? index;
+    this.#isHeldBack = allowed < index;
+    core.compactedTo(journal.compactTo(allowed));
   }
 
   /**

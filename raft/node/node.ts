@@ -117,6 +117,11 @@ export interface RaftNodeConfig {
   readonly whyNoRoom?: () => string | undefined;
   /** Without it a snapshot is taken as soon as it is due. */
   readonly postponesSnapshot?: PostponesSnapshot;
+  /**
+   * How far the log may be compacted, if Raft needs nothing up to `index`. See `compactLog`.
+   * @internal
+   */
+  readonly compactable?: (index: LogIndex) => LogIndex;
   /** A new group elects its first leader at once. Without it, that takes an election timeout. */
   readonly electsAtOnce?: boolean;
 }
@@ -481,6 +486,14 @@ export class RaftNode {
 
   get snapshotStatus(): SnapshotStatus {
     return this.#compaction.status;
+  }
+
+  /**
+   * Compacts what `compactable` has held back, if it allows that now.
+   * @internal
+   */
+  compactLog(): void {
+    if (this.#whyNoSnapshot() === undefined) this.#compaction.retry();
   }
 
   /** Frees space on the disk that is only kept for reuse. */

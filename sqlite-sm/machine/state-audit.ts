@@ -2,7 +2,7 @@
 
 import type { NamedKey } from '../base/named-key.js';
 import { stateDigest } from './audit/state-digest.js';
-import type { SampleOptions } from './audit/state-samples.js';
+import { type QuickSample, quickSample, type SampleOptions } from './audit/state-samples.js';
 import type { LiveState } from './live-state.js';
 
 export class StateAudit {
@@ -22,6 +22,13 @@ export class StateAudit {
   /** A sample without an entry. Those of replicas are equal at the same index and `period`. */
   takeIdleSample(period: number): void {
     this.#state.takeIdleSample(period);
+  }
+
+  /** @internal Equal on replicas at the same index. Undefined in the middle of an entry. */
+  quickSample(): QuickSample | undefined {
+    const state = this.#state;
+    state.assertOpen();
+    return state.isMidEntry ? undefined : quickSample(state.keyspace, state.appliedIndex);
   }
 
   /** @internal The keys of the commands that threw since the last call; undefined if none did. */

@@ -43,6 +43,7 @@ export { type PastMoment, replayHistories } from './past-moment.js';
 export { missingSlots } from './past-moves.js';
 export { type Bound, isWithin, parseBound } from './past-state.js';
 export { keepUsers, localUsersIn, usersIn } from './past-users.js';
+export { ReplayAudit } from './replay-audit.js';
 export { isComplete, salvage } from './salvage.js';
 export {
   checkOneCluster,

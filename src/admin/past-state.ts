@@ -197,7 +197,7 @@ export async function changePastState(
 }
 
 /** `from`: the files of a snapshot. */
-function openState(
+export function openState(
   directory: string,
   from: string | undefined,
   steps: StepListener,
@@ -285,7 +285,7 @@ function* entriesWithin(
   }
 }
 
-async function applyAll(
+export async function applyAll(
   machine: SqliteStateMachine,
   entries: Iterable<MachineEntry>,
   memory: ReplayMemory,

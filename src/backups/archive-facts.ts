@@ -27,3 +27,9 @@ export interface ArchiveFacts {
   /** That of `status`, or why no uploader runs. */
   readonly problem: string | undefined;
 }
+
+export interface ArchiveReport {
+  readonly status: ArchiveStatus;
+  /** Undefined without a restorable time. */
+  readonly lagMs: number | undefined;
+}

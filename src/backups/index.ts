@@ -6,9 +6,17 @@
 //                                      ▼
 //                                 snapshot-port.ts of any server
 
-export type { ArchiveFacts, ArchiveStatus } from './archive-facts.js';
+export type { ArchiveFacts, ArchiveReport, ArchiveStatus } from './archive-facts.js';
+export { ArchiveRole } from './archive-role.js';
 export type { BackupFacts } from './backup-facts.js';
-export type { BackupJob, BackupLayout, JobMessage, ParentMessage, Report } from './job.js';
+export type {
+  ArchiveJob,
+  BackupJob,
+  BackupLayout,
+  JobMessage,
+  ParentMessage,
+  Report,
+} from './job.js';
 export {
   type BackupPlace,
   type BackupRecord,
@@ -28,7 +36,8 @@ export {
   writeRecord,
 } from './kept-backups.js';
 export { Launcher } from './launcher.js';
-export { isHookOwed, isWanted, outdated, reserveBytes } from './rules.js';
+export { isHookOwed, isWanted, outdated, reserveBytes, retryMs } from './rules.js';
 export { BackupSchedule } from './schedule.js';
+export type { ArchiveRequest } from './snapshot-frames.js';
 export { SnapshotLink } from './snapshot-link.js';
 export { type SnapshotOffer, SnapshotPort } from './snapshot-port.js';

@@ -1,7 +1,7 @@
 // What a server, its launcher and the process of a job tell each other.
 
 import type { PeerAddress } from '../../raft/internal.js';
-import type { SlotRange } from '../../sqlite-sm/internal.js';
+import type { RecordPlace, SlotRange } from '../../sqlite-sm/internal.js';
 import type { BackupPlace, BackupRecord, HookOutcome } from './kept-backups.js';
 
 /** Its `directory` may be `s3://bucket/path`. */
@@ -23,11 +23,22 @@ export interface BackupJob extends BackupPlace {
   readonly isDue: boolean;
 }
 
+/** It runs until the server ends it. */
+export interface ArchiveJob extends Pick<BackupJob, 'clusterId' | 'encryptTo'> {
+  /** A directory, or `s3://bucket/path`. */
+  readonly location: string;
+  readonly keepMs: number;
+  readonly serverNumber: number;
+}
+
+export type Job = BackupJob | ArchiveJob;
+
 /** The cluster as the server knows it at present, and how to connect to the other servers. */
 export interface BackupLayout {
   readonly groups: readonly {
     readonly group: number;
     readonly slots: readonly SlotRange[];
+    readonly leftOut: readonly RecordPlace[];
     /** In the order in which they are asked. */
     readonly replicas: readonly {
       readonly replicaId: string;
@@ -36,6 +47,9 @@ export interface BackupLayout {
       readonly server: PeerAddress;
     }[];
   }[];
+  readonly removedGroups: readonly number[];
+  /** The port of the metadata group at each server. */
+  readonly servers: readonly PeerAddress[];
   /** As HOLT BACKUP USERS returns them. */
   readonly users: string | undefined;
   /** The server's replica of the metadata group, in whose name connections are made. */
@@ -58,7 +72,14 @@ export type Report =
   | { readonly kind: 'removed'; readonly name: string }
   | { readonly kind: 'failed'; readonly reason: string }
   | { readonly kind: 'hookBegun'; readonly name: string }
-  | { readonly kind: 'hookEnded'; readonly outcome: HookOutcome; readonly output: string };
+  | { readonly kind: 'hookEnded'; readonly outcome: HookOutcome; readonly output: string }
+  /** Only from the uploader of the archive. */
+  | {
+      readonly kind: 'log';
+      readonly level: 'info' | 'error';
+      readonly text: string;
+      readonly fields: object;
+    };
 
 export type JobMessage =
   | Report
@@ -75,5 +96,9 @@ export type LauncherMessage =
 
 /** From the server, through the launcher. */
 export type ParentMessage =
-  | { readonly kind: 'job'; readonly job: BackupJob }
+  | { readonly kind: 'job'; readonly job: Job }
+  /** Kills the job. */
+  | { readonly kind: 'cancel' }
+  /** The uploader of the archive ends after one more upload. */
+  | { readonly kind: 'finish' }
   | { readonly kind: 'layout'; readonly layout: BackupLayout };

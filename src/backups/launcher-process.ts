@@ -3,7 +3,7 @@
 // It never blocks, so it kills a job at once, with its hook, when the server stops or is killed.
 // It imports little, because it stays in memory.
 
-import type { BackupJob, JobMessage, LauncherMessage, ParentMessage } from './job.js';
+import type { Job, JobMessage, LauncherMessage, ParentMessage } from './job.js';
 import { ProcessGroup } from './process-group.js';
 
 const program = new URL('../cli/backup-process.js', import.meta.url);
@@ -41,7 +41,7 @@ function onMessage(message: JobMessage): void {
   else tell(message);
 }
 
-function begin(job: BackupJob): void {
+function begin(job: Job): void {
   running = new ProcessGroup(program, process.env, { onMessage, onEnd: end });
   running.send({ kind: 'job', job });
   expectProgress(0);
@@ -49,7 +49,8 @@ function begin(job: BackupJob): void {
 
 process.on('message', (message: ParentMessage) => {
   if (message.kind === 'job') begin(message.job);
-  else running?.send(message);
+  else if (message.kind !== 'cancel') running?.send(message);
+  else if (running !== undefined) end(undefined);
 });
 process.on('exit', () => running?.kill());
 for (const event of ['disconnect', 'SIGTERM']) process.on(event, () => process.exit());

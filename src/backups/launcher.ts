@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import { optionRows, variableOf } from '../options/index.js';
-import type { BackupJob, BackupLayout, LauncherMessage, ParentMessage } from './job.js';
+import type { BackupLayout, Job, LauncherMessage, ParentMessage } from './job.js';
 import { ProcessGroup } from './process-group.js';
 import type { JobEvents } from './schedule.js';
 
@@ -24,11 +24,15 @@ export class Launcher {
   }
 
   /** One at a time. `events` are called in later turns. */
-  run(job: BackupJob, events: JobEvents): void {
+  run(job: Job, events: JobEvents): void {
     assert(this.#events === undefined, 'Backup jobs run one at a time');
     this.#events = events;
     this.#process ??= this.#start();
     this.#process.send({ kind: 'job', job });
+  }
+
+  tell(kind: 'cancel' | 'finish'): void {
+    this.#process?.send({ kind });
   }
 
   /** The job ends at once, and reports nothing more. */

@@ -5,6 +5,7 @@
 //   begin     body: the id of a replica of that server
 //   cut       instead of `begin`; body: that id, a blank, and the name of a cut
 //   read      number: offset; body: the name of a file
+//   archive   from the uploader of the archive, at any time; body: an `ArchiveRequest` as JSON
 //
 //   server ─▶ backup, one for each, in their order
 //   answer    body: the manifest as JSON; a piece of the file, which is short at its end
@@ -13,11 +14,18 @@
 //   waiting   in between, to show that the server is still there
 
 import { frameHeadBytes, writeFrameHead } from '../link/index.js';
+import type { ArchiveReport } from './archive-facts.js';
+
+/** A report for the server, or a call of a replica's `ArchiveSource`. */
+export type ArchiveRequest =
+  | { readonly report: ArchiveReport }
+  | { readonly replicaId: string; readonly method: string; readonly args: readonly unknown[] };
 
 export const snapshotKind = Object.freeze({
   begin: 1,
   read: 2,
   cut: 3,
+  archive: 4,
   answer: 17,
   refusal: 18,
   waiting: 19,

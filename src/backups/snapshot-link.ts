@@ -2,7 +2,7 @@
 
 import type { Connection, SnapshotManifest, Timers } from '../../raft/internal.js';
 import { type Frame, FrameError, FrameReader, numberedFrames } from '../link/index.js';
-import { snapshotFrame, snapshotKind, waitingMs } from './snapshot-frames.js';
+import { type ArchiveRequest, snapshotFrame, snapshotKind, waitingMs } from './snapshot-frames.js';
 
 /** A server that says nothing for this long is gone. */
 const silenceMsMax = 12 * waitingMs;
@@ -26,11 +26,12 @@ export class SnapshotLink {
   #silentMs = 0;
   #unansweredMs = 0;
 
-  constructor(connection: Connection, timers: Pick<Timers, 'every'>) {
+  constructor(connection: Connection, timers: Pick<Timers, 'every'>, onClosed?: () => void) {
     this.#connection = connection;
     const cancelTicks = timers.every(waitingMs, () => this.#tick());
     connection.onClose((reason) => {
       cancelTicks();
+      onClosed?.();
       const hint = this.#hasHeard ? '' : '. A server before release 0.4.0 always hangs up here';
       this.#closeReason ??= `the connection was lost: ${reason}${hint}`;
       for (const { reject } of this.#asked.splice(0)) reject(new Error(this.#closeReason));
@@ -49,6 +50,10 @@ export class SnapshotLink {
 
   read(name: string, offset: number): Promise<Buffer> {
     return this.#ask(snapshotFrame(snapshotKind.read, name, offset));
+  }
+
+  askForArchive(request: ArchiveRequest): Promise<Buffer> {
+    return this.#ask(snapshotFrame(snapshotKind.archive, JSON.stringify(request)));
   }
 
   close(reason = 'the connection is closed'): void {

@@ -5,7 +5,13 @@ import { join } from 'node:path';
 import type { Connection, Snapshot, Timers } from '../../raft/internal.js';
 import { sizeOfCut } from '../cluster/index.js';
 import { type Frame, FrameError, FrameReader, numberedFrames } from '../link/index.js';
-import { pieceBytes, snapshotFrame, snapshotKind, waitingMs } from './snapshot-frames.js';
+import {
+  type ArchiveRequest,
+  pieceBytes,
+  snapshotFrame,
+  snapshotKind,
+  waitingMs,
+} from './snapshot-frames.js';
 
 /** What a replica offers to backups and exports. */
 export interface SnapshotOffer {
@@ -18,6 +24,7 @@ export interface SnapshotOffer {
 
 export interface SnapshotPortOptions {
   readonly find: (replicaId: string) => SnapshotOffer | undefined;
+  readonly onArchive: (request: ArchiveRequest) => Promise<Buffer | string>;
   readonly timers: Pick<Timers, 'after' | 'every'>;
   readonly onClosed: () => void;
 }
@@ -29,7 +36,7 @@ const confirmationPauseMs = 250;
 const idleMsMax = 10 * 60_000;
 /** Each may have a piece in memory. */
 const requestsMax = 16;
-const requestBytesMax = 1024;
+const requestBytesMax = 4096;
 const manifestName = 'manifest.json';
 
 export class SnapshotPort {
@@ -40,6 +47,7 @@ export class SnapshotPort {
   readonly #answers: Promise<Buffer[]>[] = [];
   #leased: { readonly offer: SnapshotOffer; readonly snapshot: Snapshot } | undefined;
   #isTaking = false;
+  #archiveRequests = 0;
   #isClosed = false;
   #idleMs = 0;
 
@@ -57,7 +65,7 @@ export class SnapshotPort {
   }
 
   #tick(): void {
-    if (this.#isTaking)
+    if (this.#isTaking || this.#archiveRequests > 0)
       return this.#connection.write(snapshotFrame(snapshotKind.waiting), () => {});
     this.#idleMs += waitingMs;
     if (this.#idleMs > idleMsMax) return this.#connection.destroy();
@@ -101,6 +109,7 @@ export class SnapshotPort {
 
   async #answer(kind: number, number: number, text: string): Promise<Buffer | string> {
     if (kind === snapshotKind.read) return this.#read(text, number);
+    if (kind === snapshotKind.archive) return this.#answerArchive(text);
     const [replicaId = '', cut] = kind === snapshotKind.cut ? text.split(' ') : [text];
     const isBegin = kind === snapshotKind.begin || sizeOfCut(cut ?? '') !== undefined;
     if (!isBegin || this.#isTaking || this.#leased !== undefined) {
@@ -117,6 +126,15 @@ export class SnapshotPort {
       return JSON.stringify(snapshot.manifest);
     } finally {
       this.#isTaking = false;
+    }
+  }
+
+  async #answerArchive(text: string): Promise<Buffer | string> {
+    this.#archiveRequests += 1;
+    try {
+      return await this.#options.onArchive(JSON.parse(text));
+    } finally {
+      this.#archiveRequests -= 1;
     }
   }
 

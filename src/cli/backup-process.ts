@@ -1,12 +1,20 @@
-// The process of one job of a server's schedule (`src/backups/launcher-process.ts`).
+// The process of one job of a server: a scheduled backup, or the uploader of the archive
+// (`src/backups/launcher-process.ts`).
 
 import { nodeClock } from '../../raft/internal.js';
-import type { BackupJob, BackupLayout, JobMessage, ParentMessage } from '../backups/index.js';
+import type {
+  ArchiveJob,
+  BackupJob,
+  BackupLayout,
+  JobMessage,
+  ParentMessage,
+} from '../backups/index.js';
 import { busSource } from './bus-source.js';
 import { runBackupJob } from './scheduled-backup.js';
 
 const aliveMs = 5000;
-let onLayout: ((layout: BackupLayout) => void) | undefined;
+const layoutWaiters: ((layout: BackupLayout) => void)[] = [];
+let onFinish: (() => void) | undefined;
 
 /** The launcher is gone, so nobody else would end the hook. */
 function endGroup(): void {
@@ -21,12 +29,12 @@ function send(message: JobMessage): Promise<void> {
 
 function askLayout(): Promise<BackupLayout> {
   return new Promise((resolve) => {
-    onLayout = resolve;
+    layoutWaiters.push(resolve);
     void send({ kind: 'askLayout' });
   });
 }
 
-async function run(job: BackupJob): Promise<void> {
+async function backUp(job: BackupJob): Promise<void> {
   let bytes = 0;
   setInterval(() => void send({ kind: 'alive', bytes }), aliveMs);
   await runBackupJob(job, {
@@ -40,6 +48,22 @@ async function run(job: BackupJob): Promise<void> {
       return send({ kind: 'alive', bytes });
     },
   });
+}
+
+async function archive(job: ArchiveJob): Promise<void> {
+  const finished = new Promise<void>((resolve) => {
+    onFinish = resolve;
+  });
+  const fields = { childPid: process.pid };
+  void send({ kind: 'log', level: 'info', text: 'this server uploads to the archive', fields });
+  const { runArchiveJob } = await import('./archive/job.js');
+  await runArchiveJob(job, { askLayout, send, finished }).catch(({ message }: Error) =>
+    send({ kind: 'failed', reason: message }),
+  );
+}
+
+async function run(job: ArchiveJob | BackupJob): Promise<void> {
+  await ('location' in job ? archive(job) : backUp(job));
   // The launcher kills the process group.
   await send({ kind: 'done' });
 }
@@ -50,5 +74,6 @@ process.on('disconnect', endGroup);
 if (!process.connected) endGroup();
 process.on('message', (message: ParentMessage) => {
   if (message.kind === 'job') void run(message.job);
-  else onLayout?.(message.layout);
+  else if (message.kind === 'layout') layoutWaiters.shift()?.(message.layout);
+  else onFinish?.();
 });

@@ -29,7 +29,7 @@ export const encryptionOptions = {
 export const decryptionOptions = {
   'decryption-key-file': {
     type: 'string',
-    describe: 'The file with the age private key, for an encrypted backup at s3://',
+    describe: 'The file with the age private key, for an encrypted backup or archive',
   },
 } as const;
 
@@ -160,7 +160,7 @@ export async function checkObjects(url: string): Promise<void> {
   await remote.checkObjects(backup, (bytes) => progress.add(bytes)).finally(() => progress.end());
 }
 
-function readKeyFile(path: string): string {
+export function readKeyFile(path: string): string {
   try {
     return fs.readFileSync(path, 'utf8');
   } catch (error) {

@@ -46,7 +46,7 @@ export function busSource(clusterId: string, askLayout: () => Promise<BackupLayo
   };
 }
 
-function dial(
+export function dial(
   clusterId: string,
   { replicaId, secret, isEncrypted }: BackupLayout,
   server: PeerAddress,

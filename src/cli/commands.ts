@@ -159,13 +159,13 @@ export function holtCommands(program: Argv): Argv {
     )
     .command(
       'verify [dir]',
-      'Check a backup, or the directory of a stopped server. Exit codes: 0 intact, 1 damaged, ' +
-        '2 not checked',
+      'Check a backup, an archive or the directory of a stopped server. Exit codes: 0 intact, ' +
+        '1 damaged, 2 not checked',
       (command) =>
         command
           .option('dir', {
             type: 'string',
-            describe: "The backup, also at s3://bucket/path, or the server's directory",
+            describe: "The backup or archive, also at s3://bucket/path, or the server's directory",
           })
           .options(decryptionOptions),
       (args) => runVerify({ ...args, dir: findDirectory(args.dir, { effect: 'reads' }) }),
@@ -211,8 +211,9 @@ export function holtCommands(program: Argv): Argv {
       (command) =>
         command
           .options(connectOptions)
-          .option('json', { type: 'boolean', default: false, describe: 'Print JSON' }),
-      (args) => runHistory(findServer(args, { effect: 'reads' })),
+          .option('json', { type: 'boolean', default: false, describe: 'Print JSON' })
+          .option('from', { type: 'string', describe: 'Read this archive instead of a cluster' }),
+      (args) => runHistory(args),
     )
     .command(
       'undo',
@@ -222,15 +223,21 @@ export function holtCommands(program: Argv): Argv {
     )
     .command(
       'restore',
-      'Create the directories of a new cluster from a backup, or from the history of a running one',
+      'Create the directories of a new cluster from a backup, an archive or a running cluster',
       (command) =>
         command
           .option('from', {
             type: 'string',
             array: true,
-            describe: 'A backup, or the directory of a stopped server. Several, if each has a part',
+            describe:
+              'An archive, a backup, or the directory of a stopped server. ' +
+              'Several, if each has a part',
           })
           .option('until', untilOption)
+          .option('salvage', {
+            type: 'boolean',
+            describe: 'If the archive has a gap, take each group as far as it goes',
+          })
           .option('connect', {
             type: 'string',
             describe:

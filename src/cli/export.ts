@@ -37,6 +37,7 @@ import {
   writeRdbFile,
 } from '../export/index.js';
 import type { AccessArguments } from './access.js';
+import { findArchive } from './archive/index.js';
 import {
   type DecryptionArguments,
   decryptionOptions,
@@ -118,6 +119,9 @@ export async function runExport(args: ExportArguments): Promise<void> {
     let summary: ExportSummary;
     try {
       if (connect === undefined) {
+        if (await findArchive(args.from ?? [], args)) {
+          throw new ExportRefusal('that is an archive. Restore it, and export the new directories');
+        }
         const paths = await localSources(args, () => scratch.path);
         summary = await exportSources(paths, args, scratch.path, write, progress);
       } else {

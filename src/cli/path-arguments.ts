@@ -38,6 +38,6 @@ function takesPath(command: string, name: string): boolean {
   // A server must keep starting, and reports such options as a problem.
   if (command === 'start' || command === 'server') return false;
   if (name === 'to' || name === 'from')
-    return ['backup', 'restore', 'export', 'undo'].includes(command);
+    return ['backup', 'restore', 'export', 'undo', 'history'].includes(command);
   return /(^|-)(dir|file|spool|cacert|cert|key)$/.test(name);
 }

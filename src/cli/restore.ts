@@ -1,5 +1,5 @@
-// `holt restore`: makes a new cluster that starts with the data of a backup, of a stopped server,
-// or of a running cluster at an earlier time.
+// `holt restore`: makes a new cluster that starts with the data of a backup, of an archive, of a
+// stopped server, or of a running cluster at an earlier time.
 //
 // Existing files are not changed: the new cluster gets its own directories and ids, and the groups
 // and slots that the old one had.
@@ -41,6 +41,7 @@ export interface RestoreArguments
   readonly from?: readonly string[] | undefined;
   /** `host:port` of a running server. */
   readonly connect?: string | undefined;
+  readonly salvage?: boolean | undefined;
   /** See `untilOption`. */
   readonly until?: string | undefined;
 }
@@ -61,11 +62,12 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
   };
   try {
     const { until } = args;
-    const { groups, reachedMs, warnings, paths } = await buildPastCluster({
+    const { groups, reachedMs, warnings, paths, manifest } = await buildPastCluster({
       cluster,
       from,
       decryptionKeyFile: args.decryptionKeyFile,
       until,
+      salvage: args.salvage,
       scratch: scratchPath,
       progress,
     });
@@ -84,7 +86,8 @@ export async function runRestore(args: RestoreArguments): Promise<void> {
           `${new Date(at.stamp).toISOString()}${omitted}\n`,
       );
     }
-    if (cluster !== undefined)
+    // Salvaged groups are of different times.
+    if ((cluster ?? manifest) !== undefined && !args.salvage)
       process.stdout.write(`restored to ${new Date(reachedMs).toISOString()}\n`);
     for (const text of warnings) process.stderr.write(`warning: ${text}\n`);
     if (users === undefined && localUsers === undefined) {

@@ -1,5 +1,5 @@
-// `holt verify`: reports what is intact in a backup or in the directory of a stopped server, and
-// changes nothing.
+// `holt verify`: reports what is intact in a backup, an archive or the directory of a stopped
+// server, and changes nothing.
 //
 //   group 1, replica 8f…
 //     whole    vote file: term 3, voted for 8f…; both copies are sound
@@ -24,6 +24,7 @@ import { DirectoryError, lockForReading, makeScratch } from '../disk/index.js';
 import { adviceWithoutPeers } from '../group/index.js';
 import { readMap } from '../metadata/index.js';
 import type { ObjectStoreError } from '../object-store/index.js';
+import { type ArchiveReader, findArchive } from './archive/index.js';
 import {
   checkObjects,
   type DecryptionArguments,
@@ -46,14 +47,26 @@ export async function runVerify(args: VerifyArguments): Promise<void> {
 async function verify(args: VerifyArguments): Promise<keyof typeof exitCodes> {
   const { dir } = args;
   if (existsSync(identityPath(dir))) return verifyServer(dir);
-  if (!isBucket(dir)) return verifyDirectory(dir, dir);
   try {
-    return await verifyBucket(args);
+    const archive = await findArchive([dir], args);
+    if (archive !== undefined) return await verifyArchive(archive);
+    if (isBucket(dir)) return await verifyBucket(args);
   } catch (error) {
     const { code, message } = error as ObjectStoreError;
     if (code !== 'damaged') return refuse(message);
     return sayBackup(dir, [{ verdict: 'damaged', about: 'objects', text: message }]);
   }
+  return verifyDirectory(dir, dir);
+}
+
+async function verifyArchive(archive: ArchiveReader): Promise<keyof typeof exitCodes> {
+  const scratch = makeScratch({ parent: tmpdir(), purpose: 'verify', heedsSignals: true });
+  const progress = new Progress();
+  const findings = await archive.verify({ scratch: () => scratch.path, progress }).finally(() => {
+    progress.end();
+    scratch.remove();
+  });
+  return sayBackup(archive.summary.location, findings, 'docs/archive.md says what to do');
 }
 
 async function verifyBucket(args: VerifyArguments): Promise<keyof typeof exitCodes> {
@@ -86,11 +99,15 @@ async function verifyDirectory(directory: string, title: string): Promise<keyof 
   return sayBackup(title, findings);
 }
 
-function sayBackup(title: string, findings: readonly Finding[]): keyof typeof exitCodes {
+function sayBackup(
+  title: string,
+  findings: readonly Finding[],
+  advice = 'use another backup',
+): keyof typeof exitCodes {
   say(title);
   for (const finding of findings) sayFinding(finding);
   const isWhole = findings.every(({ verdict }) => verdict !== 'damaged');
-  say(isWhole ? 'whole' : 'damaged: use another backup');
+  say(isWhole ? 'whole' : `damaged: ${advice}`);
   return isWhole ? 'whole' : 'damaged';
 }
 

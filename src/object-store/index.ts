@@ -2,6 +2,7 @@
 //
 // This folder imports nothing else of Holt, and is never loaded in a server's process.
 
+export { DirectoryStore } from './directory-store.js';
 export { type Cipher, compress, decompress, decryptor, encryptor } from './encoding.js';
 export { Lease } from './lease.js';
 export { ageExports, s3Exports } from './libraries.js';
@@ -13,4 +14,5 @@ export {
   readJson,
   type StoredObject,
 } from './object-store.js';
+export { mapConcurrently, partsOf } from './parts.js';
 export { openS3Store } from './s3-store.js';

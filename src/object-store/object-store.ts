@@ -24,6 +24,8 @@ export interface ObjectStore {
   put(key: string, chunks: Chunks, options?: PutOptions): Promise<void>;
   get(key: string): AsyncIterable<Uint8Array>;
   list(prefix: string): AsyncIterable<StoredObject>;
+  /** The names of the folders directly below `prefix`, which is empty or ends with a slash. */
+  folders(prefix: string): Promise<string[]>;
   /** Succeeds also if the object does not exist. */
   remove(key: string): Promise<void>;
   /** Frees the parts that interrupted calls of `put` have left. */

@@ -87,9 +87,29 @@ class S3Store implements ObjectStore {
   }
 
   async *list(prefix: string): AsyncIterable<StoredObject> {
+    for await (const { Contents = [] } of this.#pages(prefix)) {
+      for (const { Key, Size = 0, LastModified } of Contents) {
+        // Consoles create such objects to represent folders.
+        if (Key!.endsWith('/')) continue;
+        yield { key: Key!, byteLength: Size, modifiedMs: Number(LastModified) };
+      }
+    }
+  }
+
+  async folders(prefix: string): Promise<string[]> {
+    const names: string[] = [];
+    for await (const { CommonPrefixes = [] } of this.#pages(prefix, '/')) {
+      for (const { Prefix } of CommonPrefixes) {
+        names.push(Prefix!.slice(prefix.length).replace(/\/$/, ''));
+      }
+    }
+    return names;
+  }
+
+  async *#pages(prefix: string, Delimiter?: string) {
     const what = this.#what('list', prefix);
     for (let token: string | undefined; ; ) {
-      const input = { Bucket: this.#bucket, Prefix: prefix, ContinuationToken: token };
+      const input = { Bucket: this.#bucket, Prefix: prefix, Delimiter, ContinuationToken: token };
       const page = await this.#connection.send(what, (client, options) =>
         client.send(new this.#sdk.ListObjectsV2Command(input), options),
       );
@@ -98,11 +118,7 @@ class S3Store implements ObjectStore {
         const text = `Cannot ${what}: the response is not from an S3 service. Check the endpoint`;
         throw new ObjectStoreError('failed', text);
       }
-      for (const { Key, Size = 0, LastModified } of page.Contents ?? []) {
-        // Consoles create such objects to represent folders.
-        if (Key!.endsWith('/')) continue;
-        yield { key: Key!, byteLength: Size, modifiedMs: Number(LastModified) };
-      }
+      yield page;
       if (page.IsTruncated !== true) return;
       if (!page.NextContinuationToken || page.NextContinuationToken === token) {
         throw new ObjectStoreError('failed', `Cannot ${what}: the listing is incomplete`);

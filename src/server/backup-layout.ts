@@ -10,7 +10,7 @@ import { metadataMember } from '../metadata/index.js';
  */
 export function groupsToCopy(view: ClusterView, ownNumber: number): BackupLayout['groups'] {
   const servers = new Map(view.map.servers.map((server) => [server.serverNumber, server]));
-  return view.map.groups.map(({ group, replicas }) => {
+  return view.map.groups.map(({ group, replicas, leftOut = [] }) => {
     const rankOf = (replica: PlacedReplica): number => {
       if (view.healthOf(replica.replicaId) !== 'online') return 3;
       if (replica.serverNumber === ownNumber) return 0;
@@ -21,6 +21,7 @@ export function groupsToCopy(view: ClusterView, ownNumber: number): BackupLayout
       .toSorted((one, other) => rankOf(one) - rankOf(other));
     return {
       group,
+      leftOut,
       slots: view.slotsOf(group),
       replicas: ranked.flatMap(({ replicaId, serverNumber }) => {
         const server = servers.get(serverNumber);

@@ -1,8 +1,11 @@
-// A server's part in scheduled backups: its own schedule, if it has one, and the snapshots that it
-// offers to the backups of all servers.
+// A server's part in scheduled backups and the archive: its own jobs, if it has any, and what it
+// offers to the jobs of all servers.
 
 import { type Connection, nodeClock, nodeTimers } from '../../raft/internal.js';
 import {
+  type ArchiveFacts,
+  type ArchiveRequest,
+  ArchiveRole,
   type BackupFacts,
   type BackupJob,
   type BackupLayout,
@@ -17,6 +20,7 @@ import {
 import type { ClusterView, ServerRecord } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import type { Logger } from '../group/index.js';
+import { metadataMember } from '../metadata/index.js';
 import {
   bucketAddressOf,
   isBackupLocation,
@@ -32,6 +36,8 @@ import type { Replica } from './replica/replica.js';
 type BackupOptions = Pick<
   ServerOptions,
   | 'dir'
+  | 'archive'
+  | 'archiveKeep'
   | 'backupDir'
   | 'backupEvery'
   | 'backupKeep'
@@ -45,7 +51,10 @@ export interface BackupHost {
   readonly self: ServerRecord;
   readonly view: ClusterView;
   readonly secrets: { readonly values: readonly string[] };
-  readonly replicas: { find(replicaId: string): Pick<Replica, 'snapshotOffer'> | undefined };
+  readonly replicas: {
+    find(replicaId: string): Pick<Replica, 'askForArchive' | 'snapshotOffer'> | undefined;
+  };
+  readonly leadsMetadata: () => boolean;
   /** Read for each use, because CONFIG SET changes it. */
   readonly minFreeDisk: () => number;
   /** From `aclfile` or `requirepass`. They apply while the cluster has no users. */
@@ -59,7 +68,8 @@ export class ServerBackups {
   readonly #options: BackupOptions;
   readonly #place: BackupPlace;
   readonly #schedule: BackupSchedule | undefined;
-  readonly #launcher: Launcher | undefined;
+  readonly #archive: ArchiveRole | undefined;
+  readonly #launchers: Launcher[] = [];
   readonly #connections = new Set<Connection>();
   #host: BackupHost | undefined;
   #isStopped = false;
@@ -76,6 +86,9 @@ export class ServerBackups {
     const { backupDir, backupEvery, backupHook } = options;
     if (backupEvery > 0 && backupDir === '') {
       throw new DirectoryError('Option backup-every needs a directory: give one by --backup-dir');
+    }
+    if (!isBackupLocation(options.archive)) {
+      throw new DirectoryError(notABackupLocationText('Option archive'));
     }
     checkEncryption(options);
     if (backupEvery === 0 && (backupDir !== '' || backupHook !== '')) {
@@ -94,9 +107,9 @@ export class ServerBackups {
   ) {
     this.#options = options;
     this.#place = { directory: resolveUnlessAddress('.', options.backupDir), clusterId };
+    if (options.archive !== '') this.#archive = this.#archiveRole(log);
     if (options.backupEvery === 0) return;
-    const launcher = new Launcher(() => this.#layout());
-    this.#launcher = launcher;
+    const launcher = this.#newLauncher();
     this.#schedule = new BackupSchedule({
       everyMs: options.backupEvery * 1000,
       hasHook: options.backupHook !== '',
@@ -121,10 +134,16 @@ export class ServerBackups {
     return this.#schedule?.facts;
   }
 
+  /** Undefined without an archive. */
+  get archiveFacts(): ArchiveFacts | undefined {
+    return this.#archive?.facts;
+  }
+
   start(host: BackupHost): void {
     if (this.#isStopped) return;
     this.#host = host;
     this.#schedule?.start();
+    this.#archive?.start();
   }
 
   /** The backup of a server, which may be this one, has connected. */
@@ -133,17 +152,58 @@ export class ServerBackups {
     this.#connections.add(connection);
     new SnapshotPort(connection, {
       find: (replicaId) => this.#host?.replicas.find(replicaId)?.snapshotOffer,
+      onArchive: (request) => this.#onArchive(request),
       timers: nodeTimers,
       onClosed: () => this.#connections.delete(connection),
     });
+  }
+
+  /** Tries to archive the last writes, which needs running replicas, and then stops. */
+  async finish(): Promise<void> {
+    if (!this.#isStopped) await this.#archive?.finish();
+    this.stop();
   }
 
   /** Does not wait for anything. The next job removes what this one leaves. */
   stop(): void {
     this.#isStopped = true;
     this.#schedule?.stop();
-    this.#launcher?.stop();
+    this.#archive?.stop();
+    for (const launcher of this.#launchers) launcher.stop();
     for (const connection of this.#connections) connection.destroy();
+  }
+
+  #newLauncher(): Launcher {
+    this.#launchers.push(new Launcher(() => this.#layout()));
+    return this.#launchers.at(-1)!;
+  }
+
+  #archiveRole(log: Pick<Logger, 'info' | 'error'>): ArchiveRole {
+    const { archive, archiveKeep, backupEncryptTo } = this.#options;
+    return new ArchiveRole({
+      launcher: this.#newLauncher(),
+      job: () => ({
+        location: resolveUnlessAddress('.', archive),
+        clusterId: this.#place.clusterId,
+        serverNumber: this.#host!.self.serverNumber,
+        keepMs: archiveKeep * 1000,
+        encryptTo: backupEncryptTo.match(/\S+/g) ?? [],
+      }),
+      isLeader: () => this.#host!.leadsMetadata(),
+      clock: nodeClock,
+      timers: nodeTimers,
+      onEvent: (level, text, fields) => log[level](fields, text),
+    });
+  }
+
+  async #onArchive(request: ArchiveRequest): Promise<Buffer | string> {
+    if ('report' in request) {
+      this.#archive?.onReport(request.report);
+      return '';
+    }
+    const replica = this.#host?.replicas.find(request.replicaId);
+    if (replica === undefined) throw new Error('the replica does not run');
+    return replica.askForArchive(request.method, request.args);
   }
 
   /** Returns what went wrong. Then the first job looks again. */
@@ -187,9 +247,11 @@ export class ServerBackups {
 
   #layout(): BackupLayout {
     const { self, view, secrets, localUsers } = this.#host!;
-    const { users, isEncrypted } = view.map;
+    const { users, isEncrypted, servers, removedGroups = [] } = view.map;
     return {
       groups: groupsToCopy(view, self.serverNumber),
+      removedGroups,
+      servers: servers.map((server) => metadataMember(server)),
       users: usersForBackup(users ?? localUsers(), users === undefined),
       replicaId: self.directoryReplicaId,
       secret: secrets.values[0]!,
@@ -199,7 +261,7 @@ export class ServerBackups {
 }
 
 /** The value is not quoted, because it may be a private key. */
-function checkEncryption({ backupEncryptTo: keys, backupDir }: BackupOptions): void {
+function checkEncryption({ backupEncryptTo: keys, backupDir, archive }: BackupOptions): void {
   if (keys === '') return;
   if (
     !keys
@@ -209,7 +271,10 @@ function checkEncryption({ backupEncryptTo: keys, backupDir }: BackupOptions): v
   ) {
     throw new DirectoryError('Option backup-encrypt-to takes age public keys (age1...)');
   }
-  if (bucketAddressOf(backupDir) === undefined) {
-    throw new DirectoryError('Option backup-encrypt-to needs s3://bucket/path in backup-dir');
+  // Backups in a directory would stay unencrypted.
+  if (backupDir === '' ? archive === '' : bucketAddressOf(backupDir) === undefined) {
+    throw new DirectoryError(
+      'Option backup-encrypt-to needs s3://bucket/path in backup-dir, or only an archive',
+    );
   }
 }

@@ -193,6 +193,7 @@ export class Server {
       threads: () => this.#threadLoads(),
       applyVersion: () => this.#replicas.applyVersion,
       backups: () => opened.backups.facts,
+      archive: () => opened.backups.archiveFacts,
       firstUsers: opened.firstUsers?.users,
     };
     limitMemory(this.#settings, map.groups.length);
@@ -243,6 +244,7 @@ export class Server {
       view,
       secrets,
       replicas,
+      leadsMetadata: () => cluster.leaderId === this.#self.directoryReplicaId,
       minFreeDisk: () => this.#settings.minFreeDisk,
       localUsers: () => firstUsers?.users ?? [defaultUser(this.#settings.requirepass)],
     });
@@ -494,9 +496,9 @@ export class Server {
     const { log, options, unlock, secrets, backups } = this.#opened;
     this.#monitor.detach();
     this.#threads?.onStopping();
-    backups.stop();
     // The proxy stops first, while the replicas can still answer.
     await this.#proxy!.stop();
+    await backups.finish();
     // Both stop at the same time, because a new replica may be waiting for an answer of the
     // metadata group.
     await Promise.all([this.#replicas.stop(), this.#cluster!.stop()]);

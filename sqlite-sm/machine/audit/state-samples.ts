@@ -69,6 +69,18 @@ const bytesOfSlice = 256 * 1024;
 /** Its multiples are spread evenly, however many there are. */
 const goldenSection = (Math.sqrt(5) - 1) / 2;
 
+export type QuickSample = Pick<StateSample, 'hash' | 'values'>;
+
+/**
+ * A sample with only the beginning of each large collection. Archives store these, so the hash of a
+ * state must not change without a new apply version.
+ */
+export function quickSample(keyspace: Keyspace, number: number): QuickSample {
+  const sample = new Sample(keyspace, undefined);
+  sample.addRange(keyspace, number);
+  return sample.hashes;
+}
+
 export class StateSampler {
   readonly #timers: MachineTimers;
   readonly #disk: Pick<Disk, 'sumKeys'>;
@@ -150,13 +162,14 @@ class Sample {
   readonly #heads = new Hasher();
   readonly #values = new Hasher();
   #areValuesHere = true;
-  readonly #stored: StoredValues;
+  /** Undefined in a quick sample. */
+  readonly #stored: StoredValues | undefined;
   readonly #isBounded: boolean;
   readonly #kept: Collection[] = [];
   #nextElement = Number.NEGATIVE_INFINITY;
   #steps = 0;
 
-  constructor(keyspace: Keyspace, stored: StoredValues) {
+  constructor(keyspace: Keyspace, stored: StoredValues | undefined) {
     this.#stored = stored;
     this.#isBounded = keyspace.features.boundedSamples;
     this.#addRest(keyspace);
@@ -170,7 +183,7 @@ class Sample {
       this.#heads.addNumbers(entry < 0 ? 0 : keys.entries.version(entry));
       if (entry < 0 || this.#steps >= stepsMax) continue;
       this.#addKey(keyspace, keys, entry);
-      this.#stored.add(keyspace, keys, entry);
+      this.#stored?.add(keyspace, keys, entry);
     }
   }
 
@@ -222,7 +235,7 @@ class Sample {
     const firstId = keys.entries.id(keys.orders.at(rank));
     keys.orders.walkById(firstId - 1, (entry) => {
       this.#addKey(keyspace, keys, entry);
-      this.#stored.add(keyspace, keys, entry);
+      this.#stored?.add(keyspace, keys, entry);
       return this.#steps < stepsMax;
     });
   }
@@ -260,7 +273,7 @@ class Sample {
       return !isLarge();
     });
     this.#steps += count + bytes / 1024;
-    if (isLarge()) this.#kept.push(collections.keep(keys, entry));
+    if (isLarge() && this.#stored) this.#kept.push(collections.keep(keys, entry));
   }
 
   /** Returns the number of bytes that it has hashed. */

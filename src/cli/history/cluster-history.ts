@@ -86,6 +86,7 @@ export interface ClusterHistory {
   readonly clusterId: string;
   /** The median of the servers' clocks. That of this machine may differ. */
   readonly nowMs: number;
+  readonly archive: string | undefined;
   /** Ascending. */
   readonly groups: readonly LeasedGroup[];
   end(): Promise<unknown>;
@@ -112,6 +113,7 @@ export async function leaseHistory(address: ReplicaAddress): Promise<ClusterHist
   return {
     clusterId: leases[0]!.offer.identity.clusterId,
     nowMs: clocks[Math.floor((clocks.length - 1) / 2)]!,
+    archive: leases.find(({ offer }) => offer.archive !== undefined)?.offer.archive,
     groups: byShard.map((each) => new LeasedGroup(each)).sort((a, b) => a.group - b.group),
     end,
   };

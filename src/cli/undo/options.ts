@@ -10,7 +10,7 @@ export const undoOptions = {
   from: {
     type: 'string',
     array: true,
-    describe: 'Take the past from a backup, or from the directories of stopped servers',
+    describe: 'Take the past from an archive, a backup, or the directories of stopped servers',
   },
   match: {
     type: 'string',

@@ -20,7 +20,7 @@ import type {
   RecordPlace,
   SqliteStateMachine,
 } from '../../../sqlite-sm/internal.js';
-import type { ServerOptions } from '../../options/index.js';
+import { resolveUnlessAddress, type ServerOptions } from '../../options/index.js';
 import { readLeftOut } from '../recovery/left-out.js';
 
 import { historyDirectory } from './disk-space.js';
@@ -48,6 +48,8 @@ export interface HistoryOffer {
   }[];
   readonly leftOut: readonly RecordPlace[];
   readonly events: readonly HistoryEvent[];
+  /** Where the cluster keeps older history, if it does. */
+  readonly archive?: string | undefined;
 }
 
 export interface ReplicaHistoryOptions {
@@ -58,7 +60,9 @@ export interface ReplicaHistoryOptions {
   readonly store: SnapshotStore;
   readonly machine: Pick<SqliteStateMachine, 'appliedIndex' | 'applyVersion' | 'lastStamp'>;
   /** Read for each use, because CONFIG SET changes them. */
-  readonly settings: Readonly<Pick<ServerOptions, 'historyWindow' | 'snapshotMinLogSize'>>;
+  readonly settings: Readonly<
+    Pick<ServerOptions, 'archive' | 'historyWindow' | 'snapshotMinLogSize'>
+  >;
   readonly timers: Pick<Timers, 'after' | 'every'>;
   readonly log: Record<'info' | 'warn', (fields: object, text: string) => void>;
 }
@@ -119,6 +123,14 @@ export class ReplicaHistory {
     return this.#history.byteLength;
   }
 
+  get events(): readonly HistoryEvent[] {
+    return this.#events.all;
+  }
+
+  get isDiskShort(): boolean {
+    return this.#isDiskShort;
+  }
+
   onDiskChecked(isShort: boolean): void {
     const { log, settings } = this.#options;
     if (isShort && !this.#isDiskShort && settings.historyWindow > 0) {
@@ -142,7 +154,7 @@ export class ReplicaHistory {
   /** Begins a lease of everything that the offer lists. */
   offer(isCurrent: boolean): HistoryOffer {
     if (this.#leases.size >= leasesMax) throw new Error('too many clients are reading the history');
-    const { directory, identity, machine } = this.#options;
+    const { directory, identity, machine, settings } = this.#options;
     const leaseId = nodeChance.bytes(16).toString('hex');
     const files = this.#history.acquire();
     this.#leases.set(leaseId, { files });
@@ -164,6 +176,7 @@ export class ReplicaHistory {
       }),
       leftOut: readLeftOut(nodeFiles, directory),
       events: this.#events.all,
+      archive: settings.archive ? resolveUnlessAddress('.', settings.archive) : undefined,
     };
   }
 

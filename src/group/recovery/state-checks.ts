@@ -10,7 +10,7 @@ export interface StateChecksOptions {
   readonly replicaId: ReplicaId;
   readonly machine: {
     readonly appliedIndex: number;
-    readonly audit: Omit<SqliteStateMachine['audit'], 'digest' | 'takeSkippedKeys'>;
+    readonly audit: Omit<SqliteStateMachine['audit'], 'digest' | 'quickSample' | 'takeSkippedKeys'>;
   };
   readonly clock: Pick<Clock, 'wallMs'>;
   /** Called once. */

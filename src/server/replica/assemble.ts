@@ -19,6 +19,7 @@ import { ClusterView, StandingWatch } from '../../cluster/index.js';
 import { Frontend, ReplicaPort, SnapshotLeases } from '../../frontend/index.js';
 import {
   ApplyingNote,
+  ArchiveBacklog,
   bufferPool,
   CapacityWatch,
   GroupVersion,
@@ -109,6 +110,11 @@ function withState(parts: Opened) {
     timers: nodeTimers,
   });
   const ownCapacity = new OwnCapacity({ ...common, history });
+  const backlog = new ArchiveBacklog({
+    journal: storage.journal,
+    settings: settings.values,
+    isDiskShort: () => history.isDiskShort,
+  });
   return {
     ...parts,
     ...parts.state,
@@ -119,6 +125,7 @@ function withState(parts: Opened) {
     isRecovering,
     history,
     ownCapacity,
+    backlog,
   };
 }
 
@@ -243,6 +250,7 @@ function withRaft(parts: ReturnType<typeof withPort>) {
     events: observer,
     memoryUse: () => ownCapacity.memoryUse,
     whyNoRoom: () => ownCapacity.whyNoSnapshot,
+    compactable: (index) => parts.backlog.compactable(index),
     postponesSnapshot: (logBytes, snapshotBytes) =>
       postponesSnapshot({
         logBytes,

@@ -1,7 +1,13 @@
 // A running replica: what its server asks of it, and what it does when something has changed.
 // `start-replica.ts` puts it together.
 
-import { type Connection, nodeClock, nodeTimers, type ReplicaId } from '../../../raft/internal.js';
+import {
+  type Connection,
+  nodeClock,
+  nodeFiles,
+  nodeTimers,
+  type ReplicaId,
+} from '../../../raft/internal.js';
 import type { SnapshotOffer } from '../../backups/index.js';
 import type {
   ClusterMap,
@@ -12,7 +18,10 @@ import type {
 import { servePart } from '../../export/index.js';
 import type { ServerContext } from '../../frontend/index.js';
 import {
+  archiveSource,
+  callSource,
   guardedTimers,
+  LogSource,
   reportLoading,
   StateChecks,
   stateCheckMs,
@@ -45,6 +54,7 @@ const handOverPollMs = 5;
 const slotCheckMs = 1000;
 const versionCheckMs = 1000;
 const failureCheckMs = 1000;
+const backlogCheckMs = 1000;
 
 const differenceSentence =
   'THE REPLICAS OF THIS GROUP DO NOT HAVE THE SAME DATA: docs/operations.md says what to do. ' +
@@ -103,6 +113,7 @@ export class Replica {
       () => this.#parts.keyComparison.stop(),
       nodeTimers.every(slotCheckMs, () => this.#checkSlots()),
       nodeTimers.every(versionCheckMs, () => this.#checkVersion()),
+      ...(config.options.archive ? [guarded.every(backlogCheckMs, () => node.compactLog())] : []),
     ];
     const { clientPort, busPort, replicaId } = config.self;
     const { lastIndex, term } = node.status();
@@ -337,6 +348,20 @@ export class Replica {
   }
 
   /** For the scheduled backups of all servers. */
+  askForArchive(method: string, args: readonly unknown[]): Promise<Buffer | string> {
+    const { storage, machine, backlog, history } = this.#parts;
+    const offer = this.snapshotOffer;
+    const log = new LogSource({
+      journal: storage.journal,
+      files: nodeFiles,
+      machine,
+      backlog,
+      confirmState: offer.confirmState,
+      events: () => history.events,
+    });
+    return callSource(archiveSource(log, offer, history), method, args);
+  }
+
   get snapshotOffer(): SnapshotOffer {
     return snapshotOffer(this.#parts.node, this.#parts.leases, this.#parts.twoPhase);
   }

@@ -99,6 +99,7 @@ export interface ReplicaCalls {
   stopListening(port: number): void;
   acceptLink(group: number, stream: number, from: ReplicaId): void;
   acceptExport(group: number, stream: number): void;
+  askForArchive(group: number, method: string, args: readonly unknown[]): Promise<Buffer | string>;
   confirmState(group: number): Promise<boolean>;
   leaseSnapshot(group: number, cut: string | undefined): Promise<Snapshot>;
   lease(group: number, action: 'use' | 'end', snapshotId: string): void;

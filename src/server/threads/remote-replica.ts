@@ -148,6 +148,10 @@ export class RemoteReplica implements RunningReplica {
     return connection;
   }
 
+  askForArchive(method: string, args: readonly unknown[]): Promise<Buffer | string> {
+    return this.#worker.call('askForArchive', this.#group, method, args);
+  }
+
   /** Each offer is for one snapshot. */
   get snapshotOffer(): SnapshotOffer {
     const [worker, group] = [this.#worker, this.#group];

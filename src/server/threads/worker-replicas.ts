@@ -90,6 +90,7 @@ export class WorkerReplicas {
         this.#accept(group, stream, (replica, connection) => replica.acceptProxy(from, connection)),
       acceptExport: (group, stream) =>
         this.#accept(group, stream, (replica, connection) => replica.acceptExport(connection)),
+      askForArchive: (group, method, args) => running(group).askForArchive(method, args),
       confirmState: (group) => running(group).snapshotOffer.confirmState(),
       leaseSnapshot: (group, cut) => running(group).snapshotOffer.leaseSnapshot(cut),
       lease: (group, action, id) => replicas.get(group)?.snapshotOffer.leases[action](id),

@@ -49,7 +49,12 @@ describe('Snapshots for scheduled backups', () => {
     };
     const [near, far] = connectInProcess(setImmediate);
     const find = (id: string) => (id === 'here' ? offer : undefined);
-    new SnapshotPort(far, { find, timers, onClosed: () => {} });
+    new SnapshotPort(far, {
+      find,
+      timers,
+      onArchive: async (request) => JSON.stringify(request),
+      onClosed: () => {},
+    });
     const link = new SnapshotLink(near, timers);
     return { link, near, tickPort: ticks[0]!, tickLink: ticks[1]! };
   }

@@ -50,6 +50,15 @@ export class MemoryStore implements ObjectStore {
     }
   }
 
+  async folders(prefix: string): Promise<string[]> {
+    const names = new Set<string>();
+    for await (const { key } of this.list(prefix)) {
+      const [name, below] = key.slice(prefix.length).split('/');
+      if (below !== undefined) names.add(name!);
+    }
+    return [...names];
+  }
+
   async remove(key: string): Promise<void> {
     await this.before('remove', key);
     this.objects.delete(key);

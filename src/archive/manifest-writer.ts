@@ -1,0 +1,96 @@
+// The manifests of one uploader, among those that others have written.
+//
+// Each manifest is complete by itself. So when two uploaders of a cluster overlap, the manifests of
+// both are valid, and those of the one that continues replace the others.
+
+import { areForked } from './forks.js';
+import {
+  chainOf,
+  type Manifest,
+  manifestFolder,
+  newManifest,
+  readManifests,
+  type StoredManifest,
+} from './manifest.js';
+import { type Objects, padded } from './objects.js';
+
+/** A reader may just have listed the previous one, and it stands in for a damaged one. */
+const keptCount = 2;
+
+export class ManifestWriter {
+  /** What the next manifest will have. */
+  readonly draft: Manifest;
+  /** The last one that is known to be stored. */
+  saved: Manifest;
+  /** As of the last listing, and newest first. */
+  others: readonly StoredManifest[] = [];
+  /** When the newest manifest was written, by the clock of the store. */
+  storeMs = 0;
+  readonly #objects: Objects;
+  /** Oldest first. */
+  readonly #own: string[] = [];
+  #damaged: readonly string[] = [];
+
+  /** Continues the newest intact manifest. */
+  static async open(objects: Objects, clusterId: string): Promise<ManifestWriter> {
+    const listed = await objects.list(manifestFolder);
+    const { intact, damaged } = await readManifests(objects, listed.keys());
+    if (intact.length === 0 && damaged.length > 0) {
+      throw objects.damage(manifestFolder, 'has no intact manifest. Use another path');
+    }
+    const writer = new ManifestWriter(objects, intact[0]?.manifest ?? newManifest(clusterId));
+    writer.others = intact;
+    return writer;
+  }
+
+  private constructor(objects: Objects, manifest: Manifest) {
+    this.#objects = objects;
+    this.saved = manifest;
+    this.draft = structuredClone(manifest);
+  }
+
+  get hasSaved(): boolean {
+    return this.#own.length > 0;
+  }
+
+  /** Updates `others`. Returns false if the last manifest of this uploader is gone. */
+  async list(): Promise<boolean> {
+    const listed = await this.#objects.list(manifestFolder);
+    const names = [...listed.keys()].filter((name) => !this.#own.includes(name));
+    ({ intact: this.others, damaged: this.#damaged } = await readManifests(this.#objects, names));
+    this.storeMs = Math.max(0, ...[...listed.values()].map(({ modifiedMs }) => modifiedMs));
+    return !this.hasSaved || listed.has(this.#own.at(-1)!);
+  }
+
+  async save(nowMs: number): Promise<void> {
+    const { draft } = this;
+    const highest = Math.max(draft.sequence, this.others[0]?.manifest.sequence ?? 0);
+    draft.sequence = Math.max(highest + 1, nowMs);
+    const manifest = structuredClone(draft);
+    const stem = `${manifestFolder}/${padded(manifest.sequence)}`;
+    this.#own.push((await this.#objects.putJson(stem, manifest)).name);
+    this.saved = manifest;
+  }
+
+  /** Deletes the manifests that add nothing to the saved one. */
+  async removeReplaced(): Promise<void> {
+    if (this.#own.length < keptCount) return;
+    const replaced = this.others.filter(({ manifest }) => isReplaced(manifest, this.saved));
+    const names = [
+      ...this.#own.splice(0, this.#own.length - keptCount),
+      ...this.#damaged,
+      ...replaced.map(({ name }) => name),
+    ];
+    this.others = this.others.filter((other) => !replaced.includes(other));
+    this.#damaged = [];
+    for (const name of names) await this.#objects.remove(name);
+  }
+}
+
+function isReplaced(manifest: Manifest, by: Manifest): boolean {
+  const isCovered = manifest.groups.every(
+    ({ group, last }) =>
+      by.removedGroups.includes(group) || last.index <= (chainOf(by, group)?.last.index ?? 0),
+  );
+  return manifest.sequence < by.sequence && isCovered && !areForked(manifest, by);
+}

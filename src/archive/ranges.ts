@@ -1,0 +1,84 @@
+// The times to which an archive can be restored. A gap in one group is a gap for all.
+//
+//   group 1   base ─────────────────────────────────────┤
+//   group 2   base ──────────┤   gap   base ────────────┤ checkpoint
+//   ranges    ├──────────────┤         ├────────────────┤
+
+import { type Checkpoint, chainOf, type Gap, type Manifest } from './manifest.js';
+
+/** Both ends are included. */
+export interface Range {
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+/** A removed group takes its last entries along, which normally costs a few seconds. */
+const removalMsMax = 60_000;
+
+/** The first restorable time after the gap; infinite while there is none. */
+export function endOfGap(manifest: Manifest, { group, index }: Gap): number {
+  const { bases, removedMs = Infinity } = chainOf(manifest, group)!;
+  const base = bases.find((each) => each.index >= index && each.isDamaged !== true);
+  return Math.min(base?.stamp ?? Infinity, removedMs);
+}
+
+/** Ascending. */
+export function rangesOf(manifest: Manifest): Range[] {
+  const endMs = manifest.checkpoint?.ms ?? -Infinity;
+  const ranges: Range[] = [];
+  let fromMs = Math.min(manifest.fromMs, Math.max(endMs, 0));
+  for (const gap of manifest.gaps.toSorted((one, other) => one.fromMs - other.fromMs)) {
+    ranges.push({ fromMs, untilMs: Math.min(gap.fromMs, endMs) });
+    fromMs = Math.max(fromMs, gap.fromMs + 1, endOfGap(manifest, gap));
+  }
+  return [...ranges, { fromMs, untilMs: endMs }].filter((it) => it.fromMs <= it.untilMs);
+}
+
+/** Whether an operator should know of it. */
+export function isLoss(manifest: Manifest, gap: Gap): boolean {
+  if (gap.reason === 'removed') return endOfGap(manifest, gap) - gap.fromMs > removalMsMax;
+  return gap.reason !== 'start';
+}
+
+/** Gaps of several groups that overlap count as one. */
+export function countLosses(manifest: Manifest): number {
+  let [count, endMs] = [0, -Infinity];
+  for (const gap of manifest.gaps.toSorted((one, other) => one.fromMs - other.fromMs)) {
+    if (!isLoss(manifest, gap)) continue;
+    if (gap.fromMs >= endMs) count += 1;
+    endMs = Math.max(endMs, endOfGap(manifest, gap));
+  }
+  return count;
+}
+
+/** Without damage: a restore finds out by itself whether an object is still unreadable. */
+export function gapsAt(manifest: Manifest, ms: number): Gap[] {
+  return manifest.gaps.filter(
+    (gap) => gap.reason !== 'damaged' && gap.fromMs < ms && ms < endOfGap(manifest, gap),
+  );
+}
+
+/** The checkpoint that limits a restore to a time outside all gaps. */
+export function checkpointFor({ gaps, checkpoint }: Manifest, ms: number): Checkpoint | undefined {
+  return gaps.find((gap) => gap.checkpoint && gap.fromMs >= ms)?.checkpoint ?? checkpoint;
+}
+
+export function timeText(ms: number): string {
+  return new Date(ms).toISOString();
+}
+
+/** The end of a sentence. */
+export function reasonOfGap({ group, reason }: Gap): string {
+  return {
+    start: `group ${group} had no base backup yet`,
+    compacted: `group ${group} compacted its log before it was archived`,
+    removed: `group ${group} was removed before its last entries were archived`,
+    damaged: `objects of group ${group} are missing or damaged`,
+  }[reason];
+}
+
+/** A sentence without a full stop. */
+export function rangesText(manifest: Manifest): string {
+  const texts = rangesOf(manifest).map((it) => `${timeText(it.fromMs)} to ${timeText(it.untilMs)}`);
+  return texts.length === 0 ? 'No time is restorable' : `Restorable: ${texts.join(', ')}`;
+}

@@ -1,0 +1,96 @@
+// The cluster as the uploader reaches it: over the bus, like a scheduled backup (decision 36).
+
+import { nodeTimers, type PeerAddress } from '../../../raft/internal.js';
+import type { SourceCluster } from '../../archive/index.js';
+import {
+  type ArchiveReport,
+  type ArchiveRequest,
+  type BackupLayout,
+  SnapshotLink,
+} from '../../backups/index.js';
+import type { ArchiveSource } from '../../group/index.js';
+import { dial } from '../bus-source.js';
+
+/** After this long, another replica is asked. */
+const answerMs = 3000;
+const readMs = 20_000;
+
+export class BusCluster {
+  readonly #clusterId: string;
+  readonly #askLayout: () => Promise<BackupLayout>;
+  /** A link answers in order, so each purpose has its own. */
+  readonly #links = new Map<string, Promise<SnapshotLink>>();
+  #layout: BackupLayout | undefined;
+
+  constructor(clusterId: string, askLayout: () => Promise<BackupLayout>) {
+    this.#clusterId = clusterId;
+    this.#askLayout = askLayout;
+  }
+
+  async look(): Promise<SourceCluster> {
+    const layout = await this.#askLayout();
+    this.#layout = layout;
+    const groups = layout.groups.map((group) => ({
+      ...group,
+      replicas: group.replicas.map(({ replicaId, serverNumber, server }) => {
+        return { serverNumber, source: this.#sourceOf(replicaId, server) };
+      }),
+    }));
+    return { groups, removedGroups: layout.removedGroups, users: layout.users };
+  }
+
+  /** A server that misses a report gets the next one. */
+  async tellAll(report: ArchiveReport): Promise<void> {
+    this.#layout = await this.#askLayout();
+    const tell = (server: PeerAddress) => this.#ask(server, 'report', { report }, answerMs);
+    await Promise.allSettled(this.#layout.servers.map(tell));
+  }
+
+  #sourceOf(replicaId: string, server: PeerAddress): ArchiveSource {
+    const bytes =
+      (method: keyof ArchiveSource, timeoutMs?: number) =>
+      (...args: unknown[]) => {
+        const purpose = `${replicaId} ${method.endsWith('Base') ? 'base' : 'log'}`;
+        return this.#ask(server, purpose, { replicaId, method, args }, timeoutMs);
+      };
+    const json =
+      (method: keyof ArchiveSource, timeoutMs?: number) =>
+      async (...args: unknown[]) =>
+        JSON.parse(String(await bytes(method, timeoutMs)(...args)));
+    return {
+      position: json('position', answerMs),
+      locate: json('locate', answerMs),
+      readLog: bytes('readLog', readMs),
+      release: json('release', answerMs),
+      beginBase: json('beginBase'),
+      readBase: bytes('readBase'),
+      renewBase: json('renewBase'),
+      endBase: json('endBase', answerMs),
+    };
+  }
+
+  /** Without `timeoutMs`, it waits while the server shows that it is alive. */
+  async #ask(server: PeerAddress, purpose: string, request: ArchiveRequest, timeoutMs?: number) {
+    const key = `${JSON.stringify(server)} ${purpose}`;
+    const link = this.#links.get(key) ?? this.#connect(key, server);
+    let cancel: (() => void) | undefined;
+    const timeout = new Promise<never>((_, reject) => {
+      if (timeoutMs === undefined) return;
+      cancel = nodeTimers.after(timeoutMs, () => {
+        reject(new Error('it does not answer'));
+        link.then((it) => it.close()).catch(() => {});
+      });
+    });
+    return Promise.race([link.then((it) => it.askForArchive(request)), timeout]).finally(cancel);
+  }
+
+  #connect(key: string, server: PeerAddress): Promise<SnapshotLink> {
+    const forget = () => this.#links.delete(key);
+    const link = dial(this.#clusterId, this.#layout!, server).then(
+      (connection) => new SnapshotLink(connection, nodeTimers, forget),
+    );
+    link.catch(forget);
+    this.#links.set(key, link);
+    return link;
+  }
+}

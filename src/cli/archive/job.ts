@@ -1,0 +1,43 @@
+// The job that uploads to the archive, in a process that may be killed at any moment.
+
+import { nodeClock, nodeTimers } from '../../../raft/internal.js';
+import { folderOf, Objects, openLocation, UploadLoop } from '../../archive/index.js';
+import type { ArchiveJob, BackupLayout, JobMessage } from '../../backups/index.js';
+import { encryptor } from '../../object-store/index.js';
+import { BusCluster } from './bus-cluster.js';
+
+export interface ArchiveJobEffects {
+  readonly askLayout: () => Promise<BackupLayout>;
+  readonly send: (message: JobMessage) => void;
+  /** Resolves when the server stops. */
+  readonly finished: Promise<void>;
+}
+
+/** A report must fit into a request. The log has the whole text. */
+const problemLengthMax = 600;
+
+/** Throws only if the settings are unusable. */
+export async function runArchiveJob(
+  { location, clusterId, serverNumber, keepMs, encryptTo }: ArchiveJob,
+  { askLayout, send, finished }: ArchiveJobEffects,
+): Promise<void> {
+  const { store, prefix } = await openLocation(location);
+  const cluster = new BusCluster(clusterId, askLayout);
+  const loop = new UploadLoop({
+    objects: new Objects(store, `${prefix}${folderOf(clusterId)}/`, encryptor(encryptTo)),
+    clusterId,
+    keepMs,
+    cluster: () => cluster.look(),
+    clock: nodeClock,
+    timers: nodeTimers,
+    random: Math.random,
+    log: (level, text, fields) => send({ kind: 'log', level, text, fields }),
+    onProgress: () => send({ kind: 'alive', bytes: 0 }),
+    report({ lagMs, ...status }) {
+      const problem = status.problem?.slice(0, problemLengthMax);
+      void cluster.tellAll({ status: { ...status, problem, uploader: serverNumber }, lagMs });
+    },
+  });
+  void finished.then(() => loop.finish());
+  await loop.run();
+}

@@ -1,0 +1,97 @@
+// How commands read an archive. `index.ts` loads this on demand.
+
+import fs from 'node:fs';
+import { join } from 'node:path';
+import { type Bound, type Finding, keepUsers } from '../../admin/index.js';
+import {
+  type Archive,
+  isDamage,
+  MissingKeyError,
+  openArchive,
+  rangesOf,
+  replayArchive,
+  verifyObjects,
+  verifyReplay,
+} from '../../archive/index.js';
+import { DirectoryError } from '../../disk/index.js';
+import { decryptor } from '../../object-store/index.js';
+import { type DecryptionArguments, readKeyFile } from '../buckets.js';
+import { checkFreeSpace } from '../disk-error.js';
+import type { Progress } from '../progress.js';
+
+export interface ArchiveArguments extends DecryptionArguments {
+  /** Chosen if several clusters have archived to one path. */
+  readonly clusterId?: string | undefined;
+}
+
+interface Work {
+  /** Returns an existing directory, which the caller removes. */
+  readonly scratch: () => string;
+  readonly progress: Progress;
+  readonly salvage?: boolean | undefined;
+}
+
+export class ArchiveReader {
+  readonly #archive: Archive;
+
+  static async open(path: string, { decryptionKeyFile: file, clusterId }: ArchiveArguments) {
+    const decrypt = file === undefined ? undefined : decryptor(readKeyFile(file));
+    const archive = await openArchive(path, { decrypt, clusterId });
+    return archive && new ArchiveReader(archive);
+  }
+
+  private constructor(archive: Archive) {
+    this.#archive = archive;
+  }
+
+  get summary() {
+    const { objects, manifest } = this.#archive;
+    const { clusterId, groups } = manifest;
+    return { location: objects.urlOf(''), clusterId, ranges: rangesOf(manifest), groups };
+  }
+
+  /** `paths` has a directory with the latest users, so that no revoked password comes back. */
+  async replay(bound: Bound, work: Work) {
+    const { objects, manifest, name } = this.#archive;
+    const directory = fs.mkdtempSync(join(work.scratch(), 'users-'));
+    const warnings: string[] = [];
+    try {
+      if (manifest.users) keepUsers(directory, String(await objects.getData(manifest.users.name)));
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      const text = `the users are lost: ${error.message}`;
+      if (!work.salvage)
+        throw new DirectoryError(`Cannot restore without --salvage, because ${text}`);
+      warnings.push(text);
+    }
+    const moment = await replayArchive(this.#archive, bound, optionsOf(work));
+    return {
+      ...moment,
+      warnings: [...warnings, ...moment.warnings],
+      clusterId: manifest.clusterId,
+      paths: [directory],
+      manifest: objects.urlOf(name),
+    };
+  }
+
+  /** Throws if it cannot be checked. */
+  async verify(work: Work): Promise<Finding[]> {
+    work.progress.begin('reading all objects');
+    const findings = await verifyObjects(this.#archive);
+    if (findings.some(({ verdict }) => verdict === 'damaged')) return findings;
+    const ofReplay = await verifyReplay(this.#archive, optionsOf(work)).catch((error) => {
+      if (!(error instanceof MissingKeyError)) throw error;
+      throw new DirectoryError(`${error.message} to replay it. All objects match their checksums`);
+    });
+    return [...findings, ...ofReplay];
+  }
+}
+
+function optionsOf({ scratch, progress, salvage }: Work) {
+  return {
+    scratch,
+    progress,
+    salvages: salvage === true,
+    checkFreeSpace: (byteLength: number) => checkFreeSpace(scratch(), byteLength),
+  };
+}
