@@ -3,7 +3,7 @@
 export { folderOf, openLocation } from './location.js';
 export { isDamage, MissingKeyError, Objects } from './objects.js';
 export { type Archive, openArchive } from './opening.js';
-export { rangesOf } from './ranges.js';
+export { isFromStart, rangesOf } from './ranges.js';
 export { replayArchive } from './replay.js';
 export type { SourceCluster } from './replicas.js';
 export { UploadLoop } from './upload-loop.js';

@@ -1,7 +1,12 @@
 // Where an archive is. Each cluster has a folder of its own, so clusters can share a path.
 
 import { resolve } from 'node:path';
-import { DirectoryStore, type ObjectStore, openS3Store } from '../object-store/index.js';
+import {
+  DirectoryStore,
+  type ObjectStore,
+  openS3Store,
+  type ReserveBytes,
+} from '../object-store/index.js';
 import { bucketAddressOf } from '../options/index.js';
 
 export interface Location {
@@ -10,10 +15,11 @@ export interface Location {
   readonly prefix: string;
 }
 
-/** `text`: a directory, or `s3://bucket/path`. */
-export async function openLocation(text: string): Promise<Location> {
+/** `text`: a directory, or `s3://bucket/path`. `reserveBytes` as in `DirectoryStore`. */
+export async function openLocation(text: string, reserveBytes?: ReserveBytes): Promise<Location> {
   const address = bucketAddressOf(text);
-  if (address === undefined) return { store: new DirectoryStore(resolve(text)), prefix: '' };
+  if (address === undefined)
+    return { store: new DirectoryStore(resolve(text), reserveBytes), prefix: '' };
   return { store: await openS3Store(address.bucket), prefix: address.prefix };
 }
 

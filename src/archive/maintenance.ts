@@ -11,7 +11,7 @@ import type { Objects } from './objects.js';
 import type { SourceCluster, SourceGroup } from './replicas.js';
 import { basePeriodMs, dropExpired, isBaseDue, isCheckDue } from './retention.js';
 
-export interface UploaderOptions {
+export interface UploaderOptions extends Pick<Manifest, 'encryptTo' | 'host'> {
   readonly objects: Objects;
   readonly clusterId: string;
   readonly keepMs: number;
@@ -74,7 +74,7 @@ export class Maintenance {
     if (!isBaseDue(draft, chain, takenMs, keepMs)) return;
     const before = { takenMs, logBytes: chain.logBytes, leftOutCount: chain.leftOut.length };
     const base = await uploadBase(objects, source, timers);
-    this.#uploaded.set(group, { ...base, ...before });
+    this.#uploaded.set(group, { ...base, ...before, encryptTo: draft.encryptTo });
     log('info', 'base backup archived', { group, index: base.index, bytes: base.byteLength });
   }
 
@@ -100,8 +100,11 @@ export class Maintenance {
     draft.check = { ms: Math.floor(clock.wallMs()), requests, changed };
     // The manifests of others may need more.
     if (writer.others.length > 0) return;
+    const longestMs = Math.max(keepMs, (await this.#options.cluster()).keepMs ?? 0);
     // One wrong clock must not expire everything.
-    dropExpired(draft, Math.min(clock.wallMs(), storeMs), keepMs);
+    dropExpired(draft, Math.min(clock.wallMs(), storeMs), longestMs);
+    // The objects may belong to manifests that were deleted by mistake, and will be put back.
+    if (Math.abs(storeMs - saved.createdMs) < longestMs) return;
     for await (const _ of mapConcurrently(unused, removalsAtOnce, (it) => objects.remove(it)));
     await objects.abortUploads((name) => !mayBeUploading(saved, name));
   }

@@ -16,6 +16,7 @@ import { type Objects, padded } from './objects.js';
 
 /** A reader may just have listed the previous one, and it stands in for a damaged one. */
 const keptCount = 2;
+const removalsMax = 32;
 
 export class ManifestWriter {
   /** What the next manifest will have. */
@@ -29,16 +30,23 @@ export class ManifestWriter {
   readonly #objects: Objects;
   /** Oldest first. */
   readonly #own: string[] = [];
-  #damaged: readonly string[] = [];
+  /** Damaged ones, and those that are too many to read. */
+  #useless: string[] = [];
 
-  /** Continues the newest intact manifest. */
-  static async open(objects: Objects, clusterId: string): Promise<ManifestWriter> {
+  /**
+   * Continues the newest intact manifest of the oldest archive. There is a younger one if an
+   * uploader has found the path empty, as before a mount.
+   */
+  static async open(objects: Objects, clusterId: string, nowMs: number): Promise<ManifestWriter> {
     const listed = await objects.list(manifestFolder);
     const { intact, damaged } = await readManifests(objects, listed.keys());
     if (intact.length === 0 && damaged.length > 0) {
       throw objects.damage(manifestFolder, 'has no intact manifest. Use another path');
     }
-    const writer = new ManifestWriter(objects, intact[0]?.manifest ?? newManifest(clusterId));
+    const [best] = intact.toSorted(
+      (one, other) => one.manifest.createdMs - other.manifest.createdMs,
+    );
+    const writer = new ManifestWriter(objects, best?.manifest ?? newManifest(clusterId, nowMs));
     writer.others = intact;
     return writer;
   }
@@ -57,7 +65,9 @@ export class ManifestWriter {
   async list(): Promise<boolean> {
     const listed = await this.#objects.list(manifestFolder);
     const names = [...listed.keys()].filter((name) => !this.#own.includes(name));
-    ({ intact: this.others, damaged: this.#damaged } = await readManifests(this.#objects, names));
+    const { intact, damaged, unread } = await readManifests(this.#objects, names);
+    this.others = intact;
+    this.#useless = [...damaged, ...unread];
     this.storeMs = Math.max(0, ...[...listed.values()].map(({ modifiedMs }) => modifiedMs));
     return !this.hasSaved || listed.has(this.#own.at(-1)!);
   }
@@ -78,11 +88,10 @@ export class ManifestWriter {
     const replaced = this.others.filter(({ manifest }) => isReplaced(manifest, this.saved));
     const names = [
       ...this.#own.splice(0, this.#own.length - keptCount),
-      ...this.#damaged,
+      ...this.#useless.splice(0, removalsMax),
       ...replaced.map(({ name }) => name),
     ];
     this.others = this.others.filter((other) => !replaced.includes(other));
-    this.#damaged = [];
     for (const name of names) await this.#objects.remove(name);
   }
 }
@@ -92,5 +101,6 @@ function isReplaced(manifest: Manifest, by: Manifest): boolean {
     ({ group, last }) =>
       by.removedGroups.includes(group) || last.index <= (chainOf(by, group)?.last.index ?? 0),
   );
-  return manifest.sequence < by.sequence && isCovered && !areForked(manifest, by);
+  const isEarlier = manifest.sequence < by.sequence && manifest.createdMs >= by.createdMs;
+  return isEarlier && isCovered && !areForked(manifest, by);
 }

@@ -10,6 +10,12 @@ import { isDamage, type ObjectRef, type Objects } from './objects.js';
 export interface Manifest {
   readonly format: 1;
   readonly clusterId: string;
+  /** When the first of its predecessors was made. */
+  readonly createdMs: number;
+  /** The uploader's machine and directory, by which a person tells two histories apart. */
+  host?: string | undefined;
+  /** The public keys for which new objects are encrypted, separated by blanks. */
+  encryptTo?: string | undefined;
   /** Rises with each manifest, and is at least the time of writing. The highest one counts. */
   sequence: number;
   /** A reader needs it to replay the log. */
@@ -76,6 +82,8 @@ export interface Base {
   /** `logBytes` of the chain, and the length of its `leftOut`, when the base was taken. */
   readonly logBytes: number;
   readonly leftOutCount: number;
+  /** As in the manifest at that time. */
+  readonly encryptTo?: string | undefined;
   /** Has a `BaseContents`. The empty state, with which a group begins, needs none. */
   readonly contents?: ObjectRef;
   isDamaged?: boolean;
@@ -104,17 +112,20 @@ export interface StoredManifest {
 }
 
 export const manifestFolder = 'manifests';
+/** There are more only if deleting fails. */
+const readManifestsMax = 32;
 
-export function newManifest(clusterId: string): Manifest {
+export function newManifest(clusterId: string, createdMs: number): Manifest {
   const lists = { groups: [], removedGroups: [], gaps: [] };
-  const numbers = { sequence: 0, applyVersion: 1, fromMs: 0 };
+  const numbers = { createdMs, sequence: 0, applyVersion: 1, fromMs: 0 };
   return { format: 1, clusterId, ...numbers, ...lists, isForked: false };
 }
 
-export function newChain(group: number, takenMs: number): Chain {
+export function newChain(group: number, takenMs: number, encryptTo?: string): Chain {
+  const empty = { index: 0, stamp: 0, byteLength: 0, logBytes: 0, leftOutCount: 0 };
   return {
     group,
-    bases: [{ index: 0, stamp: 0, takenMs, byteLength: 0, logBytes: 0, leftOutCount: 0 }],
+    bases: [{ ...empty, takenMs, encryptTo }],
     logs: [],
     last: { index: 0, term: 0, stamp: 0 },
     termChanges: [],
@@ -135,13 +146,14 @@ export async function readManifest(objects: Objects, name: string): Promise<Stor
   throw new ObjectStoreError('failed', text);
 }
 
-/** Both lists are sorted newest first. `names`: what was listed. */
+/** All lists are sorted newest first. `names`: what was listed. */
 export async function readManifests(
   objects: Objects,
   names: Iterable<string>,
-): Promise<{ intact: StoredManifest[]; damaged: string[] }> {
+): Promise<{ intact: StoredManifest[]; damaged: string[]; unread: string[] }> {
   const [intact, damaged]: [StoredManifest[], string[]] = [[], []];
-  for (const name of [...names].sort().reverse()) {
+  const unread = [...names].sort().reverse();
+  for (const name of unread.splice(0, readManifestsMax)) {
     try {
       intact.push(await readManifest(objects, name));
     } catch (error) {
@@ -149,7 +161,7 @@ export async function readManifests(
       damaged.push(name);
     }
   }
-  return { intact, damaged };
+  return { intact, damaged, unread };
 }
 
 export interface ListedLog {

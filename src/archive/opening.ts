@@ -65,7 +65,7 @@ export async function openNewest(objects: Objects): Promise<Archive> {
 
 function endsText({ manifest }: StoredManifest): string {
   const ends = manifest.groups.map(({ group, last }) => `group ${group} at index ${last.index}`);
-  return `${rangesText(manifest)}; ${ends.join(', ')}`;
+  return `From ${manifest.host}. ${rangesText(manifest)}; ${ends.join(', ')}`;
 }
 
 function checked(archive: Archive): Archive {

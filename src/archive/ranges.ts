@@ -34,6 +34,13 @@ export function rangesOf(manifest: Manifest): Range[] {
   return [...ranges, { fromMs, untilMs: endMs }].filter((it) => it.fromMs <= it.untilMs);
 }
 
+/** Whether it has all logs from their first entry, and so also times before its first range. */
+export function isFromStart({ groups, gaps }: Manifest): boolean {
+  return (
+    groups.every((it) => it.bases[0]!.index === 0) && gaps.every((it) => it.reason !== 'start')
+  );
+}
+
 /** Whether an operator should know of it. */
 export function isLoss(manifest: Manifest, gap: Gap): boolean {
   if (gap.reason === 'removed') return endOfGap(manifest, gap) - gap.fromMs > removalMsMax;

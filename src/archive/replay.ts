@@ -5,7 +5,17 @@ import { DirectoryError } from '../disk/index.js';
 import { ArchivedGroup, type ReadOptions } from './archived-group.js';
 import type { Manifest } from './manifest.js';
 import type { Archive } from './opening.js';
-import { gapsAt, isLoss, rangesOf, rangesText, reasonOfGap, timeText } from './ranges.js';
+import {
+  gapsAt,
+  isFromStart,
+  isLoss,
+  rangesOf,
+  rangesText,
+  reasonOfGap,
+  timeText,
+} from './ranges.js';
+
+const salvaged = 'each group was taken as far as it goes, so they MAY BE OF DIFFERENT TIMES';
 
 /** Without a bound, to the latest restorable time. */
 export async function replayArchive(
@@ -14,7 +24,9 @@ export async function replayArchive(
   options: ReadOptions,
 ): Promise<PastMoment> {
   const { manifest } = archive;
-  const { bound, warning } = options.salvages ? { bound: asked } : restorable(manifest, asked);
+  const { bound, warning } = options.salvages
+    ? { bound: asked, warning: salvaged }
+    : restorable(manifest, asked);
   const histories = manifest.groups
     .toSorted((one, other) => one.group - other.group)
     .map((chain) => new ArchivedGroup(archive, chain, options));
@@ -46,9 +58,7 @@ function restorable(manifest: Manifest, asked: Bound): { bound: Bound; warning?:
   const inTheWay = gapsAt(manifest, ms);
   const range = ranges.findLast(({ fromMs }) => fromMs <= ms);
   if (range === undefined) {
-    // The log of a new cluster begins some seconds before its first checkpoint.
-    const isFromStart = manifest.groups.every(({ bases }) => bases[0]!.index === 0);
-    if (isFromStart && inTheWay.length === 0) return { bound: asked };
+    if (isFromStart(manifest)) return { bound: asked };
     throw new DirectoryError(`Cannot go back that far. ${rangesText(manifest)}`);
   }
   // Opening the groups fails with the reason.

@@ -19,6 +19,8 @@ export interface SourceGroup {
 export interface SourceCluster {
   readonly groups: readonly SourceGroup[];
   readonly removedGroups: readonly number[];
+  /** The longest `archive-keep` of any server. One that lacks it must not delete the history. */
+  readonly keepMs?: number;
   /** As HOLT BACKUP USERS returns them. */
   readonly users: string | undefined;
 }

@@ -26,6 +26,8 @@ export function hasOpenGap(manifest: Manifest, { group }: Chain): boolean {
 export function isBaseDue(manifest: Manifest, chain: Chain, nowMs: number, keepMs: number) {
   const newest = chain.bases.at(-1)!;
   if (hasOpenGap(manifest, chain) || newest.isDamaged) return true;
+  // The previous private key may be lost.
+  if (newest.encryptTo !== manifest.encryptTo) return true;
   // The replica that gave the base may have executed a record that is now left out.
   if (newest.index > 0 && newest.leftOutCount !== chain.leftOut.length) return true;
   if (chain.last.index <= newest.index) return false;

@@ -9,7 +9,7 @@ import { slotCount } from '../../sqlite-sm/internal.js';
 import type { ArchiveStatus } from '../backups/index.js';
 import { mapConcurrently } from '../object-store/index.js';
 import { checkpointOf, type SurveyedGroup, surveyGroups } from './checkpoints.js';
-import { areForked, contradicts, ForkError } from './forks.js';
+import { checkForks } from './forks.js';
 import { LostLogError, uploadLog } from './log-upload.js';
 import { Maintenance, type UploaderOptions } from './maintenance.js';
 import { type Chain, type Checkpoint, chainOf, type Manifest, newChain } from './manifest.js';
@@ -43,7 +43,15 @@ export class Uploader {
   #uploadedUsers: string | undefined;
 
   static async open(options: UploaderOptions): Promise<Uploader> {
-    return new Uploader(options, await ManifestWriter.open(options.objects, options.clusterId));
+    const { objects, clusterId, clock, encryptTo, host } = options;
+    const writer = await ManifestWriter.open(objects, clusterId, Math.floor(clock.wallMs()));
+    if (writer.draft.encryptTo !== undefined && encryptTo === undefined) {
+      throw new Error(
+        `"${objects.urlOf('')}" is encrypted, but this server lacks backup-encrypt-to`,
+      );
+    }
+    Object.assign(writer.draft, { encryptTo, host });
+    return new Uploader(options, writer);
   }
 
   private constructor(options: UploaderOptions, writer: ManifestWriter) {
@@ -78,7 +86,8 @@ export class Uploader {
     const archivedIndexOf = (group: number) => chainOf(draft, group)?.last.index ?? 0;
     const { surveyed, errors } = await surveyGroups(groups, archivedIndexOf);
     if (surveyed.length === 0) throw errors[0] ?? new Error('The cluster has no group yet');
-    errors.unshift(...this.#checkForks(surveyed));
+    const fork = await checkForks(objects, writer, surveyed);
+    draft.isForked = fork !== undefined;
     // Asked again, because a group that is newer than the survey may have received slots.
     const cluster = await this.#options.cluster();
     if (isComplete(surveyed, cluster, draft)) {
@@ -106,7 +115,7 @@ export class Uploader {
       for (const { source } of replicas) source.release(index).catch(() => {});
     }
     await writer.removeReplaced();
-    if (errors.length > 0) throw errors[0];
+    if (fork ?? errors[0]) throw fork ?? errors[0];
   }
 
   #nowMs(): number {
@@ -128,28 +137,10 @@ export class Uploader {
     this.#listedMs = this.#options.clock.monotonicMs();
   }
 
-  /**
-   * Throws if the draft is not this cluster's history, and returns an error if another one is not.
-   */
-  #checkForks(surveyed: readonly SurveyedGroup[]): Error[] {
-    const { draft, others } = this.#writer;
-    const isForeign = (manifest: Manifest): boolean =>
-      surveyed.some(({ group, first: { last, probed = last } }) => {
-        const chain = chainOf(manifest, group);
-        return chain && (chain.last.index > last.index || contradicts(chain, [probed, last]));
-      });
-    const text = (name: string): string =>
-      `"${this.#options.objects.urlOf(name)}" has another history of this cluster, as from a ` +
-      'copy of its volumes. Give each cluster its own path';
-    if (isForeign(draft)) throw new ForkError(text(''));
-    const fork = others.find(({ manifest }) => isForeign(manifest) || areForked(manifest, draft));
-    draft.isForked = fork !== undefined;
-    return fork === undefined ? [] : [new Error(text(fork.name))];
-  }
-
   #chainFor(group: number): Chain {
     const { draft } = this.#writer;
-    if (chainOf(draft, group) === undefined) draft.groups.push(newChain(group, this.#nowMs()));
+    if (chainOf(draft, group) === undefined)
+      draft.groups.push(newChain(group, this.#nowMs(), draft.encryptTo));
     return chainOf(draft, group)!;
   }
 

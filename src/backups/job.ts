@@ -24,7 +24,7 @@ export interface BackupJob extends BackupPlace {
 }
 
 /** It runs until the server ends it. */
-export interface ArchiveJob extends Pick<BackupJob, 'clusterId' | 'encryptTo'> {
+export interface ArchiveJob extends Pick<BackupJob, 'clusterId' | 'dataDirectory' | 'encryptTo'> {
   /** A directory, or `s3://bucket/path`. */
   readonly location: string;
   readonly keepMs: number;
@@ -50,6 +50,8 @@ export interface BackupLayout {
   readonly removedGroups: readonly number[];
   /** The port of the metadata group at each server. */
   readonly servers: readonly PeerAddress[];
+  /** The free space that an archive leaves on the disk of the data, and on any other. */
+  readonly reserveBytes: { readonly own: number; readonly other: number };
   /** As HOLT BACKUP USERS returns them. */
   readonly users: string | undefined;
   /** The server's replica of the metadata group, in whose name connections are made. */

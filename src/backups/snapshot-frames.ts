@@ -16,7 +16,9 @@
 import { frameHeadBytes, writeFrameHead } from '../link/index.js';
 import type { ArchiveReport } from './archive-facts.js';
 
-/** A report for the server, or a call of a replica's `ArchiveSource`. */
+/**
+ * A report, which the server answers with `{ keepMs }`, or a call of a replica's `ArchiveSource`.
+ */
 export type ArchiveRequest =
   | { readonly report: ArchiveReport }
   | { readonly replicaId: string; readonly method: string; readonly args: readonly unknown[] };

@@ -12,7 +12,11 @@ export { confirmState, settleConfirmations } from './confirmation.js';
 export { Housekeeping } from './expiry/housekeeping.js';
 export { GroupVersion } from './group-version.js';
 export { guardedTimers } from './guarded-timers.js';
-export { dropHistoryIfDiskIsLow, historyDirectory } from './history/disk-space.js';
+export {
+  dropHistoryIfDiskIsLow,
+  freeBytesForHistory,
+  historyDirectory,
+} from './history/disk-space.js';
 export { type HistoryEvent, readEvents } from './history/event-log.js';
 export { type HistoryOffer, ReplicaHistory } from './history/replica-history.js';
 export { KeyChanges } from './key-changes.js';

@@ -12,11 +12,16 @@ import {
 
 const unfinished = /\.tmp-[0-9a-f]{16}$/;
 
+/** An object is refused if its file system, with this device number, has less free space. */
+export type ReserveBytes = (key: string, device: number) => number;
+
 /** It has no exclusive writes. A prefix is empty or ends with a slash. */
 export class DirectoryStore implements ObjectStore {
   readonly #root: string;
+  readonly #reserveBytes: ReserveBytes;
 
-  constructor(root: string) {
+  constructor(root: string, reserveBytes: ReserveBytes = () => 0) {
+    this.#reserveBytes = reserveBytes;
     this.#root = root;
   }
 
@@ -29,6 +34,7 @@ export class DirectoryStore implements ObjectStore {
     const temporary = `${path}.tmp-${randomBytes(8).toString('hex')}`;
     try {
       await makeDirectory(dirname(path));
+      await this.#checkSpace(key, dirname(path));
       await fs.promises.writeFile(temporary, chunks, { mode: 0o600, flush: true });
       await fs.promises.rename(temporary, path);
       await syncDirectory(dirname(path));
@@ -62,6 +68,14 @@ export class DirectoryStore implements ObjectStore {
     for await (const { key } of this.#files(prefix)) {
       if (unfinished.test(key) && matches(key.replace(unfinished, ''))) await this.remove(key);
     }
+  }
+
+  async #checkSpace(key: string, directory: string): Promise<void> {
+    const reserved = this.#reserveBytes(key, (await fs.promises.stat(directory)).dev);
+    const { bavail, bsize, blocks } = await fs.promises.statfs(directory);
+    // Some network file systems report no size.
+    if (blocks === 0 || bavail * bsize >= reserved) return;
+    throw new Error(`its disk must keep ${Math.ceil(reserved / 2 ** 20)} MiB free (min-free-disk)`);
   }
 
   async *#files(prefix: string): AsyncIterable<StoredObject> {

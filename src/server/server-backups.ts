@@ -15,11 +15,12 @@ import {
   listBackups,
   newestWhole,
   readHookOutcome,
+  reserveBytes,
   SnapshotPort,
 } from '../backups/index.js';
 import type { ClusterView, ServerRecord } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
-import type { Logger } from '../group/index.js';
+import { freeBytesForHistory, type Logger, memoryBudget } from '../group/index.js';
 import { metadataMember } from '../metadata/index.js';
 import {
   bucketAddressOf,
@@ -186,6 +187,7 @@ export class ServerBackups {
         location: resolveUnlessAddress('.', archive),
         clusterId: this.#place.clusterId,
         serverNumber: this.#host!.self.serverNumber,
+        dataDirectory: this.#options.dir,
         keepMs: archiveKeep * 1000,
         encryptTo: backupEncryptTo.match(/\S+/g) ?? [],
       }),
@@ -199,7 +201,7 @@ export class ServerBackups {
   async #onArchive(request: ArchiveRequest): Promise<Buffer | string> {
     if ('report' in request) {
       this.#archive?.onReport(request.report);
-      return '';
+      return JSON.stringify({ keepMs: this.#archive ? this.#options.archiveKeep * 1000 : 0 });
     }
     const replica = this.#host?.replicas.find(request.replicaId);
     if (replica === undefined) throw new Error('the replica does not run');
@@ -247,10 +249,15 @@ export class ServerBackups {
 
   #layout(): BackupLayout {
     const { self, view, secrets, localUsers } = this.#host!;
+    const minFreeBytes = this.#host!.minFreeDisk();
     const { users, isEncrypted, servers, removedGroups = [] } = view.map;
     return {
       groups: groupsToCopy(view, self.serverNumber),
       removedGroups,
+      reserveBytes: {
+        own: freeBytesForHistory(minFreeBytes, memoryBudget.dataBytes),
+        other: reserveBytes({ minFreeBytes, hasData: false, largestGroupBytes: 0 }),
+      },
       servers: servers.map((server) => metadataMember(server)),
       users: usersForBackup(users ?? localUsers(), users === undefined),
       replicaId: self.directoryReplicaId,

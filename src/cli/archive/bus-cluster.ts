@@ -20,6 +20,8 @@ export class BusCluster {
   readonly #askLayout: () => Promise<BackupLayout>;
   /** A link answers in order, so each purpose has its own. */
   readonly #links = new Map<string, Promise<SnapshotLink>>();
+  /** By server, as it has answered the last report. */
+  readonly #keepMs = new Map<string, number>();
   #layout: BackupLayout | undefined;
 
   constructor(clusterId: string, askLayout: () => Promise<BackupLayout>) {
@@ -36,13 +38,23 @@ export class BusCluster {
         return { serverNumber, source: this.#sourceOf(replicaId, server) };
       }),
     }));
-    return { groups, removedGroups: layout.removedGroups, users: layout.users };
+    const known = layout.servers.flatMap((it) => this.#keepMs.get(JSON.stringify(it)) ?? []);
+    const keepMs = known.length > layout.servers.length / 2 ? Math.max(...known) : Infinity;
+    return { groups, keepMs, removedGroups: layout.removedGroups, users: layout.users };
+  }
+
+  /** As of the last `look`. */
+  get reserveBytes(): BackupLayout['reserveBytes'] {
+    return this.#layout!.reserveBytes;
   }
 
   /** A server that misses a report gets the next one. */
   async tellAll(report: ArchiveReport): Promise<void> {
     this.#layout = await this.#askLayout();
-    const tell = (server: PeerAddress) => this.#ask(server, 'report', { report }, answerMs);
+    const tell = async (server: PeerAddress) => {
+      const answer = await this.#ask(server, 'report', { report }, answerMs);
+      this.#keepMs.set(JSON.stringify(server), JSON.parse(String(answer)).keepMs);
+    };
     await Promise.allSettled(this.#layout.servers.map(tell));
   }
 

@@ -1,5 +1,7 @@
 // The job that uploads to the archive, in a process that may be killed at any moment.
 
+import fs from 'node:fs';
+import { hostname } from 'node:os';
 import { nodeClock, nodeTimers } from '../../../raft/internal.js';
 import { folderOf, Objects, openLocation, UploadLoop } from '../../archive/index.js';
 import type { ArchiveJob, BackupLayout, JobMessage } from '../../backups/index.js';
@@ -18,15 +20,21 @@ const problemLengthMax = 600;
 
 /** Throws only if the settings are unusable. */
 export async function runArchiveJob(
-  { location, clusterId, serverNumber, keepMs, encryptTo }: ArchiveJob,
+  { location, clusterId, serverNumber, keepMs, encryptTo, dataDirectory }: ArchiveJob,
   { askLayout, send, finished }: ArchiveJobEffects,
 ): Promise<void> {
-  const { store, prefix } = await openLocation(location);
   const cluster = new BusCluster(clusterId, askLayout);
+  const { dev } = fs.statSync(dataDirectory);
+  // Retention needs manifests to free space, and they replace each other.
+  const { store, prefix } = await openLocation(location, (key, device) =>
+    key.endsWith('.json') ? 0 : cluster.reserveBytes[device === dev ? 'own' : 'other'],
+  );
   const loop = new UploadLoop({
     objects: new Objects(store, `${prefix}${folderOf(clusterId)}/`, encryptor(encryptTo)),
     clusterId,
     keepMs,
+    encryptTo: encryptTo.toSorted().join(' ') || undefined,
+    host: `${hostname()}:${fs.realpathSync(dataDirectory)}`,
     cluster: () => cluster.look(),
     clock: nodeClock,
     timers: nodeTimers,

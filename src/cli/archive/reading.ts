@@ -6,6 +6,7 @@ import { type Bound, type Finding, keepUsers } from '../../admin/index.js';
 import {
   type Archive,
   isDamage,
+  isFromStart,
   MissingKeyError,
   openArchive,
   rangesOf,
@@ -47,7 +48,9 @@ export class ArchiveReader {
   get summary() {
     const { objects, manifest } = this.#archive;
     const { clusterId, groups } = manifest;
-    return { location: objects.urlOf(''), clusterId, ranges: rangesOf(manifest), groups };
+    const ranges = rangesOf(manifest);
+    const earliestMs = isFromStart(manifest) ? 0 : ranges[0]?.fromMs;
+    return { location: objects.urlOf(''), clusterId, ranges, earliestMs, groups };
   }
 
   /** `paths` has a directory with the latest users, so that no revoked password comes back. */

@@ -56,7 +56,7 @@ function reportOf(
   range: Range,
   archive: Summary | undefined,
 ) {
-  const fromMs = Math.min(range.fromMs, archive?.ranges[0]?.fromMs ?? Infinity);
+  const fromMs = Math.min(range.fromMs, archive?.earliestMs ?? Infinity);
   return {
     clusterId,
     ...periodOf(range),

@@ -34,6 +34,8 @@ export interface PastRequest extends DecryptionArguments {
   readonly from?: readonly string[] | undefined;
   /** Take each group of an archive as far as it goes. */
   readonly salvage?: boolean | undefined;
+  /** Fail if an archive ends more than this before `until`. */
+  readonly stepBackMsMax?: number;
   /** The text of `untilOption`. */
   readonly until: string | undefined;
   /** Returns an existing directory, which the caller removes. */
@@ -89,7 +91,7 @@ export async function archiveOf(
   throw new DirectoryError(`"${location}" has no archive of this cluster, as seen from here`);
 }
 
-function fromArchive(
+async function fromArchive(
   archive: ArchiveReader,
   request: PastRequest,
   cluster: ClusterHistory | undefined,
@@ -102,7 +104,11 @@ function fromArchive(
   const nowMs = Math.max(Date.now(), summary.ranges.at(-1)?.untilMs ?? 0);
   if (cluster !== undefined) checkIsPast(bound, cluster);
   else if (bound.kind === 'time') checkIsPast(bound, { nowMs, groups: [] }, 'here');
-  return archive.replay(bound, request);
+  const past = await archive.replay(bound, request);
+  if (bound.kind !== 'time' || bound.ms - past.reachedMs <= (request.stepBackMsMax ?? Infinity))
+    return past;
+  const [asked, end] = [bound.ms, past.reachedMs].map((ms) => new Date(ms).toISOString());
+  throw new DirectoryError(`Cannot go to ${asked}: the nearest earlier time is ${end}`);
 }
 
 async function fromServers(

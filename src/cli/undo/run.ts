@@ -28,6 +28,8 @@ export interface UndoArguments extends ServerArguments, ScopeArguments, Decrypti
 }
 
 const answerMs = 300_000;
+/** Even an idle archive is newer. One that has stopped must not revert days of writes. */
+const stepBackMsMax = 300_000;
 
 /** Throws `DirectoryError` or `RaftError`. If anything is left out, the exit code is 1. */
 export async function runUndo(given: UndoArguments): Promise<void> {
@@ -83,6 +85,7 @@ async function pastOf(
     ...args,
     cluster,
     until,
+    stepBackMsMax,
     scratch: () => scratch,
     progress,
   });
