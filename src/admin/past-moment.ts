@@ -37,6 +37,8 @@ export interface ReplayOptions {
    * times, and are combined as well as possible.
    */
   readonly isComplete: boolean;
+  /** It is expected that the histories end before the bound. */
+  readonly salvages?: boolean;
   /** Returns a directory that the caller removes. */
   readonly scratch: () => string;
   readonly progress: StepListener;
@@ -84,7 +86,7 @@ export async function replayHistories(
 async function replay(
   histories: readonly GroupHistory[],
   bound: Bound,
-  { isComplete, scratch, progress }: ReplayOptions,
+  { isComplete, salvages, scratch, progress }: ReplayOptions,
 ): Promise<PastMoment | undefined> {
   const sources: OpenSource[] = [];
   try {
@@ -95,7 +97,7 @@ async function replay(
     if (sources.length === 0) {
       throw new DirectoryError('Cannot go back that far: that is before the first entry');
     }
-    if (!isComplete) checkTime(sources, bound);
+    if (!isComplete && !salvages) checkTime(sources, bound);
     const directory = fs.mkdtempSync(join(scratch(), 'past-'));
     const written: PastGroup[] = [];
     for (const each of sources) written.push(await writeGroup(each, bound, directory, progress));
