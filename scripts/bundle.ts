@@ -9,6 +9,7 @@ import fs from 'node:fs';
 import { join, relative } from 'node:path';
 import { build, type Plugin } from 'rolldown';
 import { bundleLibraries } from './bundle-libraries.js';
+import { precompile } from './precompile.js';
 
 const dist = join(import.meta.dirname, '..');
 const bundles = join(dist, 'bundles');
@@ -67,6 +68,7 @@ for (const [name, programs] of Object.entries({
     output: { dir: bundles, chunkFileNames: `${name}.js`, comments: false, minify: false },
   });
 }
+precompile(join(bundles, 'shared.js'));
 
 await build({
   cwd: dist,

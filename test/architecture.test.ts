@@ -164,7 +164,7 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
     folder: 'cluster-scripts',
     may: [/^resp\/internal\.ts$/, /^(yargs.*|redis-parser)$/, /^node:/],
   },
-  { folder: 'scripts', may: [/^rolldown$/, /^src\/object-store\//, /^node:/] },
+  { folder: 'scripts', may: [/^rolldown$/, /^src\/(object-store\/|code-cache\.ts$)/, /^node:/] },
   { folder: 'examples', may: [/^(io)?redis$/, /^holt\/raft$/, /^node:/] },
   {
     folder: 'bench',

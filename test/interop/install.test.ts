@@ -161,6 +161,7 @@ function checkFiles(project: string): void {
   for (const bundle of [
     'main',
     'quick-start',
+    'shared-script',
     'check-worker',
     'disk-worker',
     'link-worker',
@@ -174,6 +175,7 @@ function checkFiles(project: string): void {
   for (const library of ['raft', 'resp', 'sqlite-sm', 'testing'])
     visit(`dist/bundles/${library}.cjs`);
   visit('dist/bundles/testing.d.cts');
+  reached.add('dist/bundles/shared-script.js.cache');
   const told = /^((docs|deploy)\/.*|[^/]+\/(README|DESIGN)\.md|[A-Z]+(\.md)?|package\.json)$/;
   const others = fs
     .readdirSync(holt, { recursive: true, encoding: 'utf8' })
