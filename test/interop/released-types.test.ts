@@ -84,7 +84,11 @@ describe('Programs in TypeScript', () => {
     present = readExports(join(root, 'dist'));
   });
 
-  it('find every export of 0.14.3, with its type', () => {
+  it('find every export of 0.15.0, with its type', () => {
+    assert.deepEqual(breaksBetween(readExports(releasedTypes('0.15.0')), present), []);
+  });
+
+  it('find every export of 0.14.3, with its type [slow]', () => {
     assert.deepEqual(breaksBetween(readExports(releasedTypes('0.14.3')), present), []);
   });
 

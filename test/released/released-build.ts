@@ -31,12 +31,14 @@ const commits = {
   '0.13.0': 'e5958c73597a1cbe0404979fde04fed183061182',
   /** Apply version 15. */
   '0.14.3': '6087768e4682f07aaac1694654f53679f529f6ce',
+  /** Apply version 16. */
+  '0.15.0': '68d3e96d8914f4b6d98b631e76a4a4499465fd1e',
 };
 
 type Release = keyof typeof commits;
 
 /** Since 0.12, bundling needs the declarations. */
-const bundledWithTypes: readonly Release[] = ['0.12.2', '0.13.0', '0.14.3'];
+const bundledWithTypes: readonly Release[] = ['0.12.2', '0.13.0', '0.14.3', '0.15.0'];
 const folders = ['lua', 'resp', 'raft', 'sqlite-sm', 'src', 'scripts'];
 const root = resolve(import.meta.dirname, '../../..');
 
