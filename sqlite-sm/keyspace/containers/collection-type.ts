@@ -47,6 +47,8 @@ export interface Collection {
   readonly keepsVersion?: boolean;
   /** For MEMORY USAGE, if the elements do not show it. It is the same on every replica. */
   readonly memoryBytes?: number;
+  /** @internal How much more a byte of `walk` costs than usual, because it has to be computed. */
+  readonly walkWeight?: number;
   /** Undefined when no element has ever had a time. */
   readonly expiring?: Expiring | undefined;
   /**

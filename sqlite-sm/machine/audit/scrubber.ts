@@ -76,11 +76,13 @@ class Step {
     let next: number | undefined;
     const hasElements = keys.type(entry) !== stringType && !(entries.info(entry) & valueInFileFlag);
     if (hasElements) {
-      collections.at(keys, entry).walk(from, ({ number, name, value, detail }) => {
+      const collection = collections.at(keys, entry);
+      const { walkWeight = 1 } = collection;
+      collection.walk(from, ({ number, name, value, detail }) => {
         if (this.isFull) next = number;
         else {
           this.sum.addElement(name, value, detail);
-          this.#cost += 1 + (name.length + (value?.length ?? 0)) / 1024;
+          this.#cost += 1 + (walkWeight * (name.length + (value?.length ?? 0))) / 1024;
           count += 1;
         }
         return next === undefined;

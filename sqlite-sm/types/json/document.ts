@@ -208,6 +208,11 @@ export class JsonDocument implements Collection {
 
   // ---------------------------------------------------------------------------- as a Collection
 
+  /** Floats have to be formatted. */
+  get walkWeight(): number {
+    return this.text.sequence.pieces.some((piece) => piece.hasFloats) ? 4 : 1;
+  }
+
   walk(from: number, onElement: (element: Element) => boolean): void {
     const { sequence, budget } = this.text;
     for (let at = sequence.indexFrom(from); at < sequence.pieces.length; at++) {

@@ -111,6 +111,16 @@ describe('The comparison of live.db with memory', () => {
     });
   }
 
+  it('takes smaller steps over the floats of a JSON document', () => {
+    const floats = Array.from({ length: 30_000 }, (_, at) => Math.PI + at);
+    run('JSON.SET', 'key', '$', JSON.stringify([floats, 'the last']));
+    damage(Buffer.from('the last'));
+    scrub();
+    assert.equal(differences, 0);
+    scrub();
+    assert.equal(differences, 1);
+  });
+
   it('finds damage in a collection that changes all the time', async () => {
     run('HSET', 'key', ...many(3000, (at) => [`f${at}`, at === 2500 ? 'the value' : 'other']));
     damage(Buffer.from('the value'));
