@@ -31,6 +31,9 @@ import {
 } from './hits.js';
 import type { SearchArguments } from './search-arguments.js';
 
+/** Loading a longer hit and packing it each take a step of their own. */
+const longHitBytes = 256 * 1024;
+
 type RankerOf = (matches: Matches) => (at: number) => Rank;
 
 /** The rank of a match comes from the index, or else from its document. */
@@ -95,6 +98,7 @@ export class SearchPlan implements Plan {
     const skippedCount = this.#isAlone ? offset : 0;
     for (const hit of (yield* best.sorted()).slice(skippedCount)) {
       const loaded = load && (yield* loadWithPauses(load, hit.key));
+      if (loaded !== undefined && loaded.byteLength > longHitBytes) yield;
       packHit(packer, hit, loaded && this.#contents!.replyOf(loaded, hit.distances));
       yield;
     }

@@ -38,6 +38,11 @@ const stepsPerMs = 100_000;
 const visitSteps = 20;
 const copySteps = 200;
 const nameBytesPerStep = 8;
+/**
+ * A JSON document that is kept whole is not read, so it pays for its size. The budget covers all
+ * that one reader may keep, but many readers of the same documents cannot multiply that work.
+ */
+const keptBytesPerStep = 80;
 
 export class TooManyChanges extends SearchError {
   constructor() {
@@ -52,14 +57,21 @@ export class ValueKeeper implements KeyObserver {
   steps = entryStepsMax;
   /** Rises whenever a key changes that some reader may not have copied. */
   missCount = 0;
-  readonly monotonicMs: () => number;
+  readonly #monotonicMs: () => number;
   readonly #host: SearchHost;
   readonly #readers = new Set<KeyObserver>();
   #appliedIndex = -1;
+  // The time and the budget at the last reading of the clock.
+  #clockMs = 0;
+  #stepsAtClock = 0;
+  // The last result of `keyOf` during the present change.
+  #keySource: DocumentSource | undefined;
+  #key: Bytes | undefined;
+  #nameSteps = 0;
 
   constructor(host: SearchHost, monotonicMs: () => number) {
     this.#host = host;
-    this.monotonicMs = monotonicMs;
+    this.#monotonicMs = monotonicMs;
   }
 
   add(reader: KeyObserver): void {
@@ -69,6 +81,8 @@ export class ValueKeeper implements KeyObserver {
 
   remove(reader: KeyObserver): void {
     this.#readers.delete(reader);
+    // Its index may have been dropped.
+    this.#keySource = undefined;
     if (this.#readers.size === 0) this.#host.keyspace.changes.observers.delete(this);
   }
 
@@ -81,12 +95,44 @@ export class ValueKeeper implements KeyObserver {
     const { appliedIndex } = this.#host;
     if (appliedIndex !== this.#appliedIndex) this.steps = entryStepsMax;
     this.#appliedIndex = appliedIndex;
+    if (this.steps >= 0) this.#tellReaders(keys, entry);
+    if (this.steps < 0) this.missCount++;
+  }
+
+  #tellReaders(keys: Keys, entry: number): void {
+    this.#clockMs = this.#monotonicMs();
+    this.#stepsAtClock = this.steps;
+    this.#keySource = undefined;
     for (const reader of this.#readers) {
       this.steps -= visitSteps;
       if (this.steps < 0) break;
       reader.onChange(keys, entry);
     }
-    if (this.steps < 0) this.missCount++;
+  }
+
+  /** As `source.keyOf`, for the key that is changing. Readers of one index share the result. */
+  keyOf(source: DocumentSource, entry: number): Bytes | undefined {
+    if (source !== this.#keySource) {
+      this.#nameSteps = source.keys.blocks.view(entry).nameLength / nameBytesPerStep;
+      this.steps -= source.prefixes.length;
+      this.#key = source.keyOf(entry);
+      this.#keySource = source;
+    }
+    // Each reader looks the name up.
+    this.steps -= this.#nameSteps;
+    return this.#key;
+  }
+
+  /** Charges for its reads, its size or its time, whichever costs most. */
+  chargeCopy(byteLength: number): void {
+    const nowMs = this.#monotonicMs();
+    // The clock covers what has no price, such as the disk or code that is not optimized yet. One
+    // pause of the process or its garbage collector must not spend the whole budget.
+    const timedSteps = Math.min((nowMs - this.#clockMs) * stepsPerMs, entryStepsMax / 2);
+    const stepsMin = Math.max(timedSteps, byteLength / keptBytesPerStep);
+    this.steps = Math.min(this.steps - copySteps, this.#stepsAtClock - stepsMin);
+    this.#clockMs = nowMs;
+    this.#stepsAtClock = this.steps;
   }
 }
 
@@ -145,22 +191,16 @@ export class KeptValues<Value extends Sized> implements KeyObserver {
   onChange(keys: Keys, entry: number): void {
     if (keys !== this.#source.keys || !this.#isOfMoment(entry)) return;
     const keeper = this.#keeper;
-    const nameSteps = keys.blocks.view(entry).nameLength / nameBytesPerStep;
-    keeper.steps -= nameSteps + this.#source.prefixes.length;
-    const key = this.#source.keyOf(entry);
+    const key = keeper.keyOf(this.#source, entry);
     if (key === undefined || this.#kept.has(key) || this.#isWanted?.(key) === false) return;
     if (keeper.byteLength > totalBytesMax) return this.#overflow();
-    const [stepsBefore, startMs] = [keeper.steps, keeper.monotonicMs()];
     const value = this.#source.within(keeper, () => this.#copy(key, entry));
     // The budget has ended the reading, so the result is not that of the document.
     if (keeper.steps < 0) return;
     const byteLength = value instanceof Error ? 0 : (value?.byteLength ?? 0);
-    // The clock covers what has no price, such as the disk. One pause of the process or its garbage
-    // collector must not spend the whole budget.
-    const timedSteps = Math.min((keeper.monotonicMs() - startMs) * stepsPerMs, entryStepsMax / 2);
-    keeper.steps = Math.min(keeper.steps - copySteps, stepsBefore - timedSteps);
     this.#kept.set(key, value);
     this.#count(byteLength + keyBytes + key.length);
+    keeper.chargeCopy(byteLength);
     if (this.#keptBytes > keptBytesMax) this.#overflow();
   }
 

@@ -76,6 +76,38 @@ describe('What an entry does for searches', () => {
     );
   });
 
+  it('keeps whole documents for one query, but not for each of many', () => {
+    const harness = open({ yieldsMax: 1 });
+    harness.create('index', 'ON JSON PREFIX 1 doc: SCHEMA $.n AS n NUMERIC');
+    const keys = keysUpTo(60).sort();
+    harness.run('JSON.SET', 'source', '$', JSON.stringify(new Array(1000).fill('x'.repeat(1000))));
+    const deleteDuring = (queryCount: number) => {
+      for (const key of keys) harness.run('COPY', 'source', key);
+      harness.settle();
+      const search = 'FT.SEARCH index * RETURN 1 $..n LIMIT 59 1';
+      const asked = begin(harness, ...new Array<string>(queryCount).fill(search));
+      const readCount = countReads(() => harness.run('DEL', ...keys));
+      harness.settle();
+      return { readCount, reply: String(asked[0]!.reply) };
+    };
+    assert.match(deleteDuring(1).reply, /^60,doc:/);
+    const { readCount, reply } = deleteDuring(4);
+    assert(readCount <= 80, `${readCount} reads`);
+    assert.match(reply, changed);
+  });
+
+  it('decodes the name of a key once for all queries of an index', () => {
+    const countNames = (queryCount: number): number => {
+      const harness = open({ yieldsMax: 1 });
+      harness.create('index', 'SCHEMA n NUMERIC');
+      fill(harness, 100);
+      harness.settle();
+      begin(harness, ...new Array<string>(queryCount).fill('FT.AGGREGATE index * LOAD 1 n'));
+      return countCalls(DocumentSource.prototype, 'keyOf', () => harness.run('DEL', 'doc:99'));
+    };
+    assert.equal(countNames(4), countNames(1));
+  });
+
   it('has a new budget in each entry', () => {
     const harness = withDocuments();
     const [asked] = begin(harness, aggregate);

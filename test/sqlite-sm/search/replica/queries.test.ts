@@ -213,6 +213,18 @@ describe('A query in a group', () => {
       assert.deepEqual(harness.query(...search, 'RETURN', '1', 'n'), [1, 'doc:0', ['n', '0']]);
     });
 
+    it('pauses between loading one and packing it', () => {
+      const countTurns = (byteLength: number): number => {
+        const harness = withLarge(1, byteLength);
+        harness.settle();
+        const asked = harness.ask(search);
+        let count = 0;
+        turnUntil(harness, () => ++count > 0 && asked.reply !== undefined);
+        return count;
+      };
+      assert.equal(countTurns(mebibyte), countTurns(mebibyte / 8) + 1);
+    });
+
     it('returns at most 64 MiB, and keeps as much of what is overwritten', () => {
       const harness = withLarge(5, 14 * mebibyte);
       assert.match(
