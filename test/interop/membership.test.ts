@@ -110,7 +110,7 @@ describe('Membership', function () {
     await cluster.converged(deadlineMs, servers);
   }
 
-  it('1 → 3 → 5 → 3 under load, and the leader among those that go', async () => {
+  it('1 → 3 → 5 → 3 under load, and the leader among those that go [slow]', async () => {
     await start({ serverCount: 1 });
     const writes = startLoad();
     await writes.progresses();
