@@ -20,7 +20,7 @@ export interface Manifest {
   sequence: number;
   /** A reader needs it to replay the log. */
   applyVersion: number;
-  /** The first checkpoint, or how far retention has deleted. */
+  /** The latest stamp when archiving began, or how far retention has deleted. */
   fromMs: number;
   checkpoint?: Checkpoint | undefined;
   groups: Chain[];

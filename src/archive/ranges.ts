@@ -26,7 +26,7 @@ export function endOfGap(manifest: Manifest, { group, index }: Gap): number {
 export function rangesOf(manifest: Manifest): Range[] {
   const endMs = manifest.checkpoint?.ms ?? -Infinity;
   const ranges: Range[] = [];
-  let fromMs = Math.min(manifest.fromMs, Math.max(endMs, 0));
+  let { fromMs } = manifest;
   for (const gap of manifest.gaps.toSorted((one, other) => one.fromMs - other.fromMs)) {
     ranges.push({ fromMs, untilMs: Math.min(gap.fromMs, endMs) });
     fromMs = Math.max(fromMs, gap.fromMs + 1, endOfGap(manifest, gap));

@@ -91,6 +91,8 @@ export class Uploader {
     // Asked again, because a group that is newer than the survey may have received slots.
     const cluster = await this.#options.cluster();
     if (isComplete(surveyed, cluster, draft)) {
+      // Before this time, a group may not have had its slots yet.
+      draft.fromMs ||= Math.max(...surveyed.map(({ first }) => first.last.stamp));
       this.#noteRemovals(cluster, surveyed);
       this.#waiting.splice(waitingCheckpointsMax - 1, 1, checkpointOf(surveyed, begunMs));
     }
@@ -197,9 +199,8 @@ export class Uploader {
       draft.groups.every(({ group, last }) => last.index >= (indexes[group] ?? 0)),
     );
     const checkpoint = this.#waiting.splice(0, reached + 1).at(-1);
-    if (checkpoint === undefined) return;
-    if (draft.checkpoint === undefined) draft.fromMs = checkpoint.ms;
-    draft.checkpoint = checkpoint;
+    // A group with a slow clock can lower the time to one that the other groups cannot restore.
+    if (checkpoint !== undefined && checkpoint.ms >= draft.fromMs) draft.checkpoint = checkpoint;
   }
 
   async #save(): Promise<void> {

@@ -70,6 +70,20 @@ describe('The archive', () => {
     assert.equal(await site.valuesAt(), 'cause,effect');
   });
 
+  it('stays restorable when a busy group has a clock from before the oldest base', async () => {
+    const slowMs = site.write('1');
+    site.group(1).append(slowMs + hourMs, ['SET', 'b', '2']);
+    for (let day = 0; day < 10; day += 1) await site.settle(dayMs);
+    const { source } = site.group(2);
+    const { position } = source;
+    source.position = (...args) => {
+      site.group(2).append(slowMs + 1, ['SET', 'other', '']);
+      return position(...args);
+    };
+    await site.upload();
+    assert.equal(await site.valuesAt(), '2,1');
+  });
+
   it('takes entries and bases that are larger than an object [slow]', async () => {
     const value = randomBytes(3 * 1024 * 1024).toString('hex');
     site.write(value);
