@@ -40,8 +40,7 @@ async function restore(job: FoundingJob): Promise<FoundingContents> {
       scratch: () => scratch,
       progress: new Progress({ isTTY: true, columns: 200, write: showProgress }),
     });
-    const { clusterId, reachedMs, groups, paths, warnings } = past;
-    const { manifest } = past as { manifest?: string };
+    const { clusterId, manifest, reachedMs, groups, paths, warnings } = past;
     checkLayout(job, past);
     for (const text of warnings) process.stderr.write(`${text}\n`);
     for (const [at, { files }] of groups.entries()) {

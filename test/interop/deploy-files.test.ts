@@ -55,6 +55,22 @@ describe('The Compose file', () => {
     }
   });
 
+  it('stores a secret that only the servers can read', async () => {
+    const { services } = (await renderCompose(['put-secret'])) as {
+      services: Record<string, { entrypoint: string[] }>;
+    };
+    const volume = fs.mkdtempSync(join(os.tmpdir(), 'holt-secrets-'));
+    try {
+      const { entrypoint } = services['put-secret']!;
+      const [program, ...args] = entrypoint.map((word) => word.replaceAll('/data', volume));
+      outputOf(await runProgram(program!, [...args, 'key'], { input: 'private' }));
+      assert.equal(fs.readFileSync(join(volume, 'key'), 'utf8'), 'private');
+      assert.equal(fs.statSync(join(volume, 'key')).mode & 0o777, 0o600);
+    } finally {
+      fs.rmSync(volume, { recursive: true });
+    }
+  });
+
   it('has a valid configuration for Prometheus', async () => {
     const path = join(checkout, 'deploy/prometheus/prometheus.yml');
     outputOf(await runProgram('promtool', ['check', 'config', '--syntax-only', path]));
@@ -78,7 +94,7 @@ describe('The Helm chart', () => {
       'tls.secretName=tls,tls.requireClientCertificates=true,backups.claimName=backups',
       'serviceMonitor.enabled=true,spread.nodes=preferred,spread.zones=required',
       'storage.className=fast,image.pullSecrets={registry},options.maxclients=20000',
-      'archive.location=s3://a/b,archive.encryptTo={age1a},archive.credentialsSecret=aws',
+      'archive.location=s3://a/b,archive.credentialsSecret=aws',
       'founding.from=s3://a/c,founding.until=before:last,founding.keySecret=key',
     ];
     outputOf(await helm(['lint', '--strict', chart, '--set', features.join()]));
@@ -126,6 +142,7 @@ describe('The Helm chart', () => {
       renderChart({ founding: { ...founding, from: '' } }),
       /need founding.from/,
     );
+    await assert.rejects(renderChart({ archive, backups: { claimName: 'a' } }), /not encrypted/);
     await assert.rejects(renderChart({ archive: { encryptTo: ['AGE-SECRET-KEY-1'] } }), /schema/);
   });
 

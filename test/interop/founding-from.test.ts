@@ -12,7 +12,15 @@ import { mainPath } from './cluster-under-test.js';
 import { eventually } from './eventually.js';
 import { freeBasePorts } from './free-ports.js';
 import { httpGet } from './http-client.js';
-import { awsEnvironment, FaultProxy, type S3Server, startS3Server, tool } from './object-stores.js';
+import {
+  accessKey,
+  awsEnvironment,
+  FaultProxy,
+  type S3Server,
+  secretKey,
+  startS3Server,
+  tool,
+} from './object-stores.js';
 import { runProgram } from './run-program.js';
 import { StartedProgram } from './started-program.js';
 
@@ -166,5 +174,57 @@ describe('Founders with founding-from', () => {
     await assertValues('later');
     assert.equal(readIdentity(volumeOf(0)).serverNumber, 4);
     for (const { output } of servers) assert.doesNotMatch(output, /restoring the data/);
+  });
+
+  describe('and an archive', () => {
+    const location = 's3://bucket/archive';
+    let between: string;
+
+    /** Returns a time before which all writes so far were made, and later ones will not be. */
+    async function untilArchived(): Promise<string> {
+      const now = new Date().toISOString();
+      await eventually(
+        'the archive has the writes',
+        async () => ((await status()).archive?.until ?? '') > now,
+      );
+      return now;
+    }
+
+    before(async () => {
+      // As Compose passes the credentials.
+      const lines = [`aws_access_key_id = ${accessKey}`, `aws_secret_access_key = ${secretKey}`];
+      fs.writeFileSync(pathOf('aws-config'), ['[default]', ...lines].join('\n'));
+      await restart({
+        ...variables,
+        AWS_ACCESS_KEY_ID: undefined,
+        AWS_SECRET_ACCESS_KEY: undefined,
+        AWS_CONFIG_FILE: pathOf('aws-config'),
+        HOLT_ARCHIVE: location,
+        HOLT_BACKUP_ENCRYPT_TO: publicKey,
+      });
+      await untilReady();
+      await call(0, 'ACL', 'SETUSER', 'reader', 'on', '>secret', '~*', '+get');
+      await untilArchived();
+      await setAll('right');
+      between = await untilArchived();
+      await setAll('latest');
+      await untilArchived();
+      old = await status();
+    });
+
+    it('have its latest state and its users, and archive to the same path', async () => {
+      await restart({ ...variables, HOLT_FOUNDING_FROM: location }, 'lost');
+      await assertValues('latest');
+      assert.deepEqual(await call(2, 'ACL', 'USERS'), ['default', 'reader']);
+      await untilArchived();
+    });
+
+    it('wait until they are told which cluster, and have its state at a time', async () => {
+      await restart(variables, 'lost');
+      await allPrint(new RegExp(`waiting: cannot restore.*cluster-${old.clusterId}`));
+      const from = `${location}/cluster-${old.clusterId}`;
+      await restart({ ...variables, HOLT_FOUNDING_FROM: from, HOLT_FOUNDING_UNTIL: between });
+      await assertValues('right');
+    });
   });
 });

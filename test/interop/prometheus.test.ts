@@ -131,9 +131,14 @@ describe('Prometheus', () => {
   before(async () => {
     cluster = await ClusterUnderTest.create({ hasElections: true });
     const backups = ['--backup-dir', join(cluster.directory, 'backups'), '--backup-every', '3600'];
+    const archive = ['--archive', join(cluster.directory, 'archive')];
     await Promise.all(
       cluster.servers.map((server) =>
-        server.start([...httpArguments(server), ...(server.number === 1 ? backups : [])]),
+        server.start([
+          ...httpArguments(server),
+          ...archive,
+          ...(server.number === 1 ? backups : []),
+        ]),
       ),
     );
     await cluster.leader();

@@ -111,7 +111,7 @@ archive:
   # s3://bucket/path, or a directory that all pods share through `extraVolumes`. Empty: no archive.
   location: ""
   keepSeconds: 604800
-  # The age public keys. Empty: the archive is not encrypted.
+  # The age public keys, which exclude `backups.claimName`. Empty: the archive is not encrypted.
   encryptTo: []
   # A secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and, if needed, AWS_REGION and
   # AWS_ENDPOINT_URL. Empty: the role of `serviceAccountName`, or of the node.

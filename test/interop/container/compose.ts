@@ -20,11 +20,22 @@ interface Service {
   readonly restart?: string;
 }
 
+/** In place of a bucket: this is the only volume that the servers share. */
+const archive = '/run/secrets/archive';
+
 export class ComposeProject extends Deployment {
   #services: Readonly<Record<string, Service>> = {};
+  readonly #variables = { HOLT_FOUNDING_GROUPS: '2', HOLT_ARCHIVE: archive };
 
   install(): Promise<void> {
     return this.#up([]);
+  }
+
+  async installFromArchive(): Promise<void> {
+    await this.destroyServers();
+    fs.rmSync(join(this.volume('secrets'), 'bus-secret'));
+    Object.assign(this.#variables, { HOLT_FOUNDING_GROUPS: '', HOLT_FOUNDING_FROM: archive });
+    await this.install();
   }
 
   /** Nothing is needed, and a second `up` must not bring the permission back. */
@@ -57,7 +68,7 @@ export class ComposeProject extends Deployment {
   }
 
   async #render(profiles: readonly string[]): Promise<void> {
-    const project = await renderCompose(profiles, { HOLT_FOUNDING_GROUPS: '2' });
+    const project = await renderCompose(profiles, this.#variables);
     this.#services = (project as { services: Record<string, Service> }).services;
   }
 

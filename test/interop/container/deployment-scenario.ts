@@ -161,14 +161,29 @@ describe(isChart ? 'The Helm chart' : 'The Compose file', () => {
     });
   }
 
-  it('founds no empty cluster when all volumes are lost', async () => {
+  it('has archived all writes', async () => {
     isLoading = false;
     await load;
+    const now = new Date().toISOString();
+    await eventually(
+      'they are restorable',
+      async () => ((await status()).archive?.until ?? '') > now,
+    );
+  });
+
+  it('founds no empty cluster when all volumes are lost', async () => {
     await deployment.loseVolumes(...deployment.servers.keys());
     for (const server of deployment.servers) {
       await eventually('it says why', () => /waiting: .*no permission to found/.test(server.log));
       assert.equal(await deployment.isReady(server), false);
     }
+  });
+
+  it('starts a new cluster from the archive, with every acknowledged write', async () => {
+    await deployment.installFromArchive();
+    isLoading = true;
+    load = write(3);
+    await assertWhole([1, 2, 3]);
   });
 
   it('has not failed meanwhile', () => {

@@ -25,6 +25,8 @@ export abstract class Deployment {
 
   /** Returns when the last server has been started. */
   abstract install(): Promise<void>;
+  /** Replaces the installation with one that has new secrets, and starts from its archive. */
+  abstract installFromArchive(): Promise<void>;
   /** What the manual has an operator do once the servers are ready. */
   abstract completeInstallation(): Promise<void>;
   abstract scale(count: 3 | 5): Promise<void>;
@@ -45,13 +47,22 @@ export abstract class Deployment {
 
   /** The servers fail, and come back with empty volumes. */
   async loseVolumes(...positions: readonly number[]): Promise<void> {
+    await this.#destroy(positions);
+    for (const at of positions) await this.start(at);
+  }
+
+  protected async destroyServers(): Promise<void> {
+    await this.#destroy([...this.servers.keys()]);
+    this.servers.length = 0;
+  }
+
+  async #destroy(positions: readonly number[]): Promise<void> {
     for (const at of positions) {
       await this.servers[at]!.vanish();
       const { volume } = this.servers[at]!.options;
       for (const name of fs.readdirSync(volume))
         fs.rmSync(`${volume}/${name}`, { recursive: true });
     }
-    for (const at of positions) await this.start(at);
   }
 
   protected async startUpTo(count: number): Promise<void> {

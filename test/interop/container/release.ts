@@ -57,6 +57,9 @@ const values = {
   founding: { groups: 2 },
   tls: { secretName: 'certificates' },
   backups: { claimName: 'backups' },
+  archive: { location: '/archive' },
+  extraVolumes: [{ name: 'archive', persistentVolumeClaim: { claimName: 'archive' } }],
+  extraVolumeMounts: [{ name: 'archive', mountPath: '/archive' }],
 };
 
 export class HelmRelease extends Deployment {
@@ -70,8 +73,17 @@ export class HelmRelease extends Deployment {
     const files = Object.entries({ 'ca.crt': by.cert, 'tls.crt': cert, 'tls.key': key });
     for (const [name, path] of files)
       fs.writeFileSync(join(directory, name), fs.readFileSync(path));
+    await this.#install(values);
+  }
 
-    const manifests = (await renderChart(values)) as Manifest[];
+  async installFromArchive(): Promise<void> {
+    await this.destroyServers();
+    this.#set = undefined;
+    await this.#install({ ...values, founding: { from: values.archive.location } });
+  }
+
+  async #install(given: object): Promise<void> {
+    const manifests = (await renderChart(given)) as Manifest[];
     // An upgrade keeps it by `lookup`, which needs an API server.
     const { metadata, data } = manifests.find(({ kind }) => kind === 'Secret')!;
     for (const [name, text] of Object.entries(data)) {

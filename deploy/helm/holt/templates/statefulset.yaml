@@ -4,6 +4,9 @@
 {{- if and (or $founding.until $founding.keySecret) (not $founding.from) -}}
 {{- fail "founding.until and founding.keySecret need founding.from" -}}
 {{- end -}}
+{{- if and $archive.location $archive.encryptTo .Values.backups.claimName -}}
+{{- fail "archive.encryptTo excludes backups.claimName, because backups on a volume are not encrypted" -}}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
