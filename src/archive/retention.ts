@@ -2,7 +2,7 @@
 // for its default of seven days.
 
 import type { Chain, Manifest } from './manifest.js';
-import { endOfGap, rangesOf } from './ranges.js';
+import { checkpointFor, endOfGap, rangesOf } from './ranges.js';
 
 /** A day. */
 export function basePeriodMs(keepMs: number): number {
@@ -56,7 +56,11 @@ export function dropExpired(manifest: Manifest, nowMs: number, keepMs: number): 
   manifest.gaps = manifest.gaps.filter((gap) => !ended.includes(gap));
   manifest.groups = manifest.groups.filter(({ removedMs = Infinity }) => removedMs > oldestMs);
   for (const chain of manifest.groups) {
-    const first = chain.bases.findLastIndex((base) => base.stamp <= oldestMs && !base.isDamaged);
+    // By a slow clock, a base may have an early stamp and still be beyond the checkpoint of a gap.
+    const indexMax = checkpointFor(manifest, oldestMs)?.indexes[chain.group] ?? Infinity;
+    const first = chain.bases.findLastIndex(
+      (base) => base.stamp <= oldestMs && base.index <= indexMax && !base.isDamaged,
+    );
     chain.bases = chain.bases.slice(Math.max(first, 0));
     const { index, stamp } = chain.bases[0]!;
     chain.logs = chain.logs.filter(({ lastIndex }) => lastIndex > index);

@@ -7,6 +7,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { slotCount } from '../../sqlite-sm/internal.js';
 import type { ArchiveStatus } from '../backups/index.js';
+import type { EntryId } from '../group/index.js';
 import { mapConcurrently } from '../object-store/index.js';
 import { checkpointOf, type SurveyedGroup, surveyGroups } from './checkpoints.js';
 import { checkForks } from './forks.js';
@@ -152,19 +153,27 @@ export class Uploader {
     for (const group of removedGroups.filter((each) => !draft.removedGroups.includes(each))) {
       const chain = this.#chainFor(group);
       chain.removedMs = Math.max(...surveyed.map(({ second }) => second.last.stamp));
-      this.#addGap(group, 'removed', Number.MAX_SAFE_INTEGER);
+      this.#addGap(group, 'removed', { index: Number.MAX_SAFE_INTEGER, stamp: chain.removedMs });
       draft.removedGroups = [...draft.removedGroups, group];
       this.#waiting = [];
     }
   }
 
-  #addGap(group: number, cause: 'compacted' | 'removed', index: number): void {
+  #addGap(
+    group: number,
+    cause: 'compacted' | 'removed',
+    { index, stamp }: Omit<EntryId, 'term'>,
+  ): void {
     const { draft } = this.#writer;
     const { checkpoint, gaps } = draft;
     const reason = checkpoint === undefined ? 'start' : cause;
+    const ms = checkpoint?.ms ?? 0;
+    // An uploader's fast clock would make the gap begin after its end, and hide all later writes.
+    const archivedMs = Math.max(...draft.groups.map(({ last }) => last.stamp));
+    const fromMs = ms < stamp ? ms : Math.min(ms, archivedMs);
     const last = gaps.findLast((gap) => gap.group === group && gap.reason !== 'damaged');
     if (last !== undefined && endOfGap(draft, last) === Infinity) last.index = index;
-    else gaps.push({ group, reason, fromMs: checkpoint?.ms ?? 0, index, checkpoint });
+    else gaps.push({ group, reason, fromMs, index, checkpoint });
     if (reason === 'compacted') this.#options.log('error', 'the archive has a gap', { group });
   }
 
@@ -186,7 +195,7 @@ export class Uploader {
       const isAwaited = !error.isCertain && clock.monotonicMs() - sinceMs < lostLogMs;
       if (isAwaited && draft.checkpoint !== undefined) throw error;
       // The log continues from here, so that it joins the base that is now due.
-      this.#addGap(group, 'compacted', second.last.index);
+      this.#addGap(group, 'compacted', second.last);
       chain.last = second.last;
       this.#waiting = this.#waiting.filter(({ indexes }) => indexes[group] === chain.last.index);
     }

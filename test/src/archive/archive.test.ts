@@ -202,6 +202,18 @@ describe('The archive', () => {
       assert.match(salvaged.warnings.join(), /GROUP 2 MAY LACK WRITES/);
     });
 
+    it('continues after it, although the clock of an uploader was ahead', async () => {
+      site.wallOffsetMs = hourMs;
+      await archived('1');
+      site.wallOffsetMs = 0;
+      const inside = site.write('2');
+      site.write('3');
+      site.group(2).baseIndex = 3;
+      await site.settle();
+      assert.equal(await site.valuesAt(), '3,3');
+      await assert.rejects(site.restore(inside), /has a gap there/);
+    });
+
     it('does not advance while a group has no leader', async () => {
       await archived('1');
       site.group(2).isLed = false;
@@ -341,6 +353,20 @@ describe('The archive', () => {
         await assert.rejects(site.settle(5 * dayMs), /no space/);
       }
       assert.equal(await site.valuesAt(), '1,1');
+    });
+
+    it('keeps the base that the time before a gap needs, if a group has a slow clock', async () => {
+      const slowMs = site.write('1');
+      await site.upload(dayMs);
+      const beforeMs = site.store.nowMs;
+      site.group(2).append(slowMs + 1, ['SET', 'a', 'in the next base']);
+      await site.uploader!.maintenance.run();
+      site.write('2');
+      site.group(2).baseIndex = 4;
+      await site.settle();
+      await site.settle(6.5 * dayMs);
+      await site.settle(2 * hourMs);
+      assert.equal(await site.valuesAt(beforeMs), '1,1');
     });
 
     it('follows the server with the longest period', async () => {
