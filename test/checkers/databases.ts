@@ -1,6 +1,8 @@
 // Keys of several databases in one history. One of database 0 has its name, `k`; that of database 1
 // is `1:k`.
 
+import { slotOf } from '../../sqlite-sm/index.js';
+
 export function keyIn(database: string, name: string): string {
   return database === '0' ? name : `${database}:${name}`;
 }
@@ -11,6 +13,10 @@ export function databaseOf(key: string): string {
 
 export function nameOf(key: string): string {
   return key.replace(/^\d+:/, '');
+}
+
+export function slotOfKey(key: string): number {
+  return slotOf(Number(databaseOf(key)), Buffer.from(nameOf(key)));
 }
 
 /** FLUSHALL, or FLUSHDB with the number of its database behind it. */

@@ -8,6 +8,7 @@ import type { GroupMember } from '../../src/cluster/cluster-map.js';
 import { memberOf } from '../../src/cluster/members.js';
 import type { SimNetwork } from '../faults/sim-network.js';
 import { type SimWorld, worldBeginMs } from '../faults/sim-world.js';
+import { backlogLimitAt } from './archive/plan.js';
 import type { Evictions } from './evictions.js';
 import type { Flushes } from './flushes.js';
 import type { ClockBounds } from './history.js';
@@ -193,6 +194,7 @@ export class Cluster {
       ...(plan.hasThreads && { hasThreads: true }),
       ...(plan.hasVariedClients && { hasVariedClients: true }),
       ...(plan.searches && { searches: plan.searches }),
+      ...(plan.archive && { archiveMaxBacklog: () => backlogLimitAt(plan, world.nowMs) }),
       ...(plan.hasNotifications && { hasNotifications: true }),
       ...(plan.hasFatalCommands && { leftOut: () => this.leftOut }),
       diskMsMax: plan.diskMsMax,

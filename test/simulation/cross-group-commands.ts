@@ -32,7 +32,7 @@ export interface Pipeline {
 const tags = ['{1}', '{2}', '{3}', '{4}'];
 
 export const accounts = tags.map((tag) => `${tag}account`);
-const lastingLedgers = tags.map((tag) => `${tag}ledger`);
+export const lastingLedgers = tags.map((tag) => `${tag}ledger`);
 const expiringLedgers = tags.map((tag) => `${tag}expiring-ledger`);
 export const ledgers = [...lastingLedgers, ...expiringLedgers];
 /** Lists, by their names (`collections.ts`). They begin in different groups. */

@@ -75,6 +75,11 @@ const given = await yargs(hideBin(process.argv))
     type: 'boolean',
     describe: 'Short runs in which clients write documents, change indexes and search',
   })
+  .option('archive', {
+    type: 'boolean',
+    conflicts: ['fatal-commands', 'searches'],
+    describe: 'Short runs with a continuous archive, which is restored in the end',
+  })
   .strict()
   .parse();
 
@@ -92,6 +97,7 @@ const changes: PlanChanges = {
   ...(given.threads === true && { threads: true }),
   ...(given.variedClients === true && { variedClients: true }),
   ...(given.searches === true && { searches: true }),
+  ...(given.archive === true && { archive: true }),
 };
 const firstSeed = given.seed ?? randomInt(1, 2 ** 31);
 const runsMax = given.runs ?? (given.minutes === undefined ? 1 : Number.POSITIVE_INFINITY);

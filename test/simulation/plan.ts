@@ -7,6 +7,7 @@
 import type { RaftOptions } from '../../raft/index.js';
 import type { EvictionPolicy, WriteBackLimits } from '../../sqlite-sm/index.js';
 import { randomInteger } from '../faults/seeded-random.js';
+import type { ArchivePlan } from './archive/plan.js';
 import { collectionLetters } from './collections.js';
 import type { CommandMix } from './commands.js';
 import type { SearchPlan } from './searches/plan.js';
@@ -102,6 +103,8 @@ export interface Plan {
   readonly hasThreads?: true;
   /** Clients write documents, change indexes and search. */
   readonly searches?: SearchPlan;
+  /** Uploaders copy the logs to a bucket. */
+  readonly archive?: ArchivePlan;
   /** How often each comes, in a second. */
   readonly rates: Readonly<Record<FaultName, number>>;
 }
@@ -124,6 +127,8 @@ export interface PlanChanges {
   readonly threads?: true;
   readonly variedClients?: true;
   readonly searches?: true;
+  /** Only for `simulateArchive`. */
+  readonly archive?: true;
   /** Half of the writers' requests are random commands of all data types. */
   readonly allTypes?: true;
 }
@@ -372,6 +377,7 @@ export function changeWords(changes: PlanChanges): string[] {
   if (changes.threads) words.push('--threads');
   if (changes.variedClients) words.push('--varied-clients');
   if (changes.searches) words.push('--searches');
+  if (changes.archive) words.push('--archive');
   if (slotMoves !== undefined) words.push(slotMoves ? '--slot-moves' : '--no-slot-moves');
   if (rounds !== undefined) words.push(rounds ? '--rounds' : '--no-rounds');
   return words;
@@ -385,7 +391,7 @@ export function describeRates(rates: Plan['rates']): string {
 
 /** As lines that fit a screen. */
 export function describePlan(plan: Plan): string[] {
-  const { rates, raft, mix, writeBack, searches, ...rest } = plan;
+  const { rates, raft, mix, writeBack, searches, archive, ...rest } = plan;
   const words = (fields: object): string =>
     Object.entries(fields)
       .map(([name, value]) => `${name} ${typeof value === 'number' ? rounded(value) : value}`)
@@ -394,6 +400,7 @@ export function describePlan(plan: Plan): string[] {
     words(rest),
     `commands: ${words(mix)}`,
     ...(searches === undefined ? [] : [`searches: ${words(searches)}`]),
+    ...(archive === undefined ? [] : [`archive: ${words(archive)}`]),
     `raft: ${words(raft)}`,
     `write-backs: ${words(writeBack)}`,
     `faults in a second: ${describeRates(rates)}`,

@@ -2,7 +2,7 @@
 // well.
 
 import { faultNames, type Plan, type PlanChanges } from './plan.js';
-import { type Outcome, SimulationFailure, simulate } from './simulation.js';
+import { type Outcome, SimulationFailure, simulate, simulateArchive } from './simulation.js';
 
 export type Passed = Omit<Outcome, 'history' | 'storeTimes'> & {
   readonly kind: 'passed';
@@ -21,9 +21,14 @@ export interface Failed {
 }
 
 /** What is not a failure of the run, like a full file system, is thrown. */
-export function run(seed: number, directory: string, changes: PlanChanges): Passed | Failed {
+export async function run(
+  seed: number,
+  directory: string,
+  changes: PlanChanges,
+): Promise<Passed | Failed> {
   try {
-    const { history: _, storeTimes: __, ...outcome } = simulate(seed, directory, changes);
+    const start = changes.archive ? simulateArchive : simulate;
+    const { history: _, storeTimes: __, ...outcome } = await start(seed, directory, changes);
     return { kind: 'passed', seed, ...outcome };
   } catch (error) {
     if (!(error instanceof SimulationFailure)) throw error;
@@ -40,29 +45,29 @@ const safetyMsMin = 250;
  * A run of the same seed with fewer faults, fewer clients and a shorter time that fails, too;
  * perhaps with another failure. Each change is kept that leaves one.
  */
-export function shrink(failed: Failed, directory: string): Failed {
+export async function shrink(failed: Failed, directory: string): Promise<Failed> {
   let smallest = failed;
-  const attempt = (changes: PlanChanges): boolean => {
-    const result = run(failed.seed, directory, { ...smallest.changes, ...changes });
+  const attempt = async (changes: PlanChanges): Promise<boolean> => {
+    const result = await run(failed.seed, directory, { ...smallest.changes, ...changes });
     if (result.kind === 'failed') smallest = result;
     return result.kind === 'failed';
   };
-  const halve = (): void => {
+  const halve = async (): Promise<void> => {
     for (;;) {
       const safetyMs = Math.ceil(smallest.plan.safetyMs / 2);
-      if (safetyMs < safetyMsMin || !attempt({ safetyMs })) return;
+      if (safetyMs < safetyMsMin || !(await attempt({ safetyMs }))) return;
     }
   };
   // A shorter run makes all further attempts cheaper; with less in it, it may become shorter still.
-  halve();
+  await halve();
   for (const name of faultNames) {
     const { without = [] } = smallest.changes;
-    if (smallest.plan.rates[name] > 0) attempt({ without: [...without, name] });
+    if (smallest.plan.rates[name] > 0) await attempt({ without: [...without, name] });
   }
-  if (smallest.plan.slotPlansPerSecond > 0) attempt({ slotMoves: false });
-  if (smallest.plan.crossGroupClients > 0) attempt({ rounds: false });
-  if (smallest.plan.mix.collections > 0) attempt({ onlyStrings: true });
-  if (smallest.plan.writers + smallest.plan.readers > 1) attempt({ clientsMax: 1 });
-  halve();
+  if (smallest.plan.slotPlansPerSecond > 0) await attempt({ slotMoves: false });
+  if (smallest.plan.crossGroupClients > 0) await attempt({ rounds: false });
+  if (smallest.plan.mix.collections > 0) await attempt({ onlyStrings: true });
+  if (smallest.plan.writers + smallest.plan.readers > 1) await attempt({ clientsMax: 1 });
+  await halve();
   return smallest;
 }

@@ -36,6 +36,7 @@ import { groupLimitOf } from '../../src/group/expiry/group-limit.js';
 import { Housekeeping } from '../../src/group/expiry/housekeeping.js';
 import { type CommandVersions, GroupVersion } from '../../src/group/group-version.js';
 import { guardedTimers } from '../../src/group/guarded-timers.js';
+import { type ArchiveSource, settleConfirmations } from '../../src/group/index.js';
 import { InternalCommand } from '../../src/group/proposals.js';
 import { ApplyingNote, type FatalRecord } from '../../src/group/recovery/applying-note.js';
 import { LeftOut } from '../../src/group/recovery/left-out.js';
@@ -56,6 +57,7 @@ import { connectOver, simChannel } from '../faults/sim-channel.js';
 import type { SimTransport } from '../faults/sim-network.js';
 import { MemorySegments } from '../sqlite-sm/search/memory-segments.js';
 import { defaultOptions } from '../src/options/default-options.js';
+import { backlogOf, startArchiveSource } from './archive/replica-source.js';
 import { AwakeTimers } from './awake-timers.js';
 import { AwakeConnection, AwakeTransport } from './awake-transport.js';
 import { fatalCommand } from './fatal-commands.js';
@@ -77,7 +79,11 @@ function seededChance(seed: number): Chance {
 
 /** A read that only the simulator waits for. */
 const probe = Symbol('probe');
-const isNoProbe = (context: unknown): boolean => context !== probe;
+
+/** Returns the reads of clients. */
+function failOwnReads(contexts: readonly unknown[]): readonly unknown[] {
+  return settleConfirmations(contexts, false).filter((context) => context !== probe);
+}
 
 const poolBytesMax = 4 * 1024 * 1024;
 /** How long answers of the thread with live.db take on their way back. */
@@ -116,6 +122,8 @@ export class SimProcess {
   /** Both undefined in runs where no command crashes every replica. */
   #guard: RecordGuard | undefined;
   #leftOut: LeftOut | undefined;
+  /** Undefined in runs without an archive. */
+  archiveSource: ArchiveSource | undefined;
 
   constructor(server: SimServer) {
     this.#server = server;
@@ -217,6 +225,7 @@ export class SimProcess {
     });
     this.#proxy = proxy;
     const replicated = this.#replicate(machine, measurements);
+    const backlog = backlogOf(server);
     const node: RaftNode = new RaftNode({
       ...storage,
       identity,
@@ -230,6 +239,7 @@ export class SimProcess {
       clock,
       timers,
       chance,
+      ...(backlog && { compactable: (index: number) => backlog.compactable(index) }),
       events: {
         onLeadershipChange: () => {
           this.#isProbed = false;
@@ -256,10 +266,10 @@ export class SimProcess {
           if (contexts.includes(probe)) {
             server.onViolation('confirms a read, and another one was elected before it came');
           }
-          gate.onReadable(contexts, clockMs);
+          gate.onReadable(settleConfirmations(contexts, true), clockMs);
         },
-        onReadsDropped: (contexts) => gate.replies.onReadsDropped(contexts.filter(isNoProbe)),
-        onReadsRedirected: (contexts) => gate.replies.onReadsRedirected(contexts.filter(isNoProbe)),
+        onReadsDropped: (contexts) => gate.replies.onReadsDropped(failOwnReads(contexts)),
+        onReadsRedirected: (contexts) => gate.replies.onReadsRedirected(failOwnReads(contexts)),
         onSnapshot: (event) => server.onSnapshot(event),
         onApplied: () => {
           this.#eviction?.look(gate);
@@ -306,6 +316,7 @@ export class SimProcess {
     }
     if (server.leftOut !== undefined) this.onLeftOut();
     node.start();
+    this.archiveSource = backlog && startArchiveSource(server, backlog);
     this.#slots?.start();
     this.#twoPhase?.start();
     this.#housekeeping = new Housekeeping({
@@ -350,9 +361,9 @@ export class SimProcess {
 
   /** A quarter of the runs begin with all commands, the others get them on the way. */
   #raiseVersion(machine: SqliteStateMachine): void {
-    const { world, hasVariedClients, search } = this.#server;
+    const { world, hasVariedClients, search, archiveMaxBacklog } = this.#server;
     // These simulations are short, and early apply versions lack what they are about.
-    const isUrgent = hasVariedClients || search !== undefined;
+    const isUrgent = hasVariedClients || search !== undefined || archiveMaxBacklog !== undefined;
     const fromMs = isUrgent ? 0 : (world.seed % 4) * 5_000;
     this.timers.every(isUrgent ? versionLookMs / 10 : versionLookMs, () => {
       if (world.nowMs < fromMs || !this.node.isServing) return;

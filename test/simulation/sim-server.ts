@@ -95,6 +95,8 @@ export interface SimServerOptions {
   readonly hasThreads?: true;
   readonly hasVariedClients?: true;
   readonly searches?: SearchPlan;
+  /** Only in runs with an archive. */
+  readonly archiveMaxBacklog?: () => number;
   /** Keyspace notifications are on. */
   readonly hasNotifications?: true;
   /** Only where commands may crash every replica: those that no replica executes. */
@@ -260,6 +262,10 @@ export class SimServer {
 
   get hasNotifications(): boolean {
     return this.#options.hasNotifications === true;
+  }
+
+  get archiveMaxBacklog(): (() => number) | undefined {
+    return this.#options.archiveMaxBacklog;
   }
 
   get leftOut(): (() => readonly RecordPlace[]) | undefined {

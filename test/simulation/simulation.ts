@@ -12,8 +12,8 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { isErrorReply } from '../../resp/index.js';
-import { needsNewerStamp, SlicedRead, slotOf } from '../../sqlite-sm/index.js';
-import { databaseOf, nameOf } from '../checkers/databases.js';
+import { needsNewerStamp, SlicedRead } from '../../sqlite-sm/index.js';
+import { databaseOf, slotOfKey } from '../checkers/databases.js';
 import type { StoreTimes } from '../checkers/expiry.js';
 import { LockChecker, type LockCoverage } from '../checkers/locks.js';
 import { SlotOwnership } from '../checkers/slot-ownership.js';
@@ -21,6 +21,8 @@ import { randomInteger, seededRandom, shuffled } from '../faults/seeded-random.j
 import { SimNetwork } from '../faults/sim-network.js';
 import { SimWorld } from '../faults/sim-world.js';
 import { show } from '../sqlite-sm/machine-fixture.js';
+import { type ArchiveCoverage, Archiving } from './archive/archiving.js';
+import { withArchive } from './archive/plan.js';
 import { Cluster, clockBoundsOf, messageAgeMsMax } from './cluster.js';
 import { isCollection, readOf } from './collections.js';
 import { CommandSource } from './commands.js';
@@ -72,6 +74,7 @@ export interface Outcome {
   readonly amongGroups: AmongGroups;
   /** Undefined in runs without searches. */
   readonly searches: SearchCoverage | undefined;
+  readonly archive?: ArchiveCoverage;
   /** Commands that crashed every replica, and that an operator had left out. */
   readonly leftOut: number;
   /** An order was found that explains the history; otherwise the search was given up. */
@@ -134,10 +137,7 @@ const realMsMax = 600_000;
 /** `directory` is on a file system in memory, and takes what the state machines write. */
 export function simulate(seed: number, directory: string, changes: PlanChanges = {}): Outcome {
   const world = new SimWorld(seed, realMsMax);
-  const drawn = withSingleShardDatabase(drawPlan(world.random, changes), seed);
-  const moving = withSlotMoves(withOtherTypes(drawn, seed, changes), seed, changes);
-  const piping = withPipelineClients(withTwoPhaseCommits(moving, seed, changes), seed, changes);
-  const plan = withSearches(withVariedClients(piping, seed, changes), seed, changes);
+  const plan = planOf(world, changes);
   const transcript = new Transcript(world);
   const scratch = fs.mkdtempSync(join(directory, 'run-'));
   try {
@@ -147,6 +147,32 @@ export function simulate(seed: number, directory: string, changes: PlanChanges =
   } finally {
     fs.rmSync(scratch, { recursive: true, force: true });
   }
+}
+
+/** The same with a continuous archive, whose code needs promises. */
+export async function simulateArchive(
+  seed: number,
+  directory: string,
+  changes: PlanChanges = {},
+): Promise<Outcome> {
+  const world = new SimWorld(seed, realMsMax);
+  const plan = withArchive(planOf(world, { rounds: true, ...changes }), seed);
+  const transcript = new Transcript(world);
+  const scratch = fs.mkdtempSync(join(directory, 'run-'));
+  try {
+    return await new Simulation(world, plan, transcript, scratch).runWithArchive(scratch);
+  } catch (error) {
+    throw new SimulationFailure(error as Error, plan, transcript.lastLines);
+  } finally {
+    fs.rmSync(scratch, { recursive: true, force: true });
+  }
+}
+
+function planOf({ seed, random }: SimWorld, changes: PlanChanges): Plan {
+  const drawn = withSingleShardDatabase(drawPlan(random, changes), seed);
+  const moving = withSlotMoves(withOtherTypes(drawn, seed, changes), seed, changes);
+  const piping = withPipelineClients(withTwoPhaseCommits(moving, seed, changes), seed, changes);
+  return withSearches(withVariedClients(piping, seed, changes), seed, changes);
 }
 
 class Simulation {
@@ -313,35 +339,64 @@ class Simulation {
 
   run(): Outcome {
     try {
-      for (const { cluster } of this.#groups) cluster.boot();
-      for (const client of this.#clients) client.start();
-      this.#searches?.awaitIndex(progressMsMax);
-      const faults = this.#suffer();
-      this.#recover();
-      this.#goOnWithout();
-      const verdict = this.#comeToRest();
-      return {
-        hash: this.#transcript.digest,
-        plan: this.#plan,
-        completed: this.#clients.reduce((sum, { completed }) => sum + completed, 0),
-        simulatedMs: this.#world.nowMs,
-        faults: sumOf(faults.map(({ counts }) => counts)),
-        coverage: this.#coverage,
-        amongGroups: {
-          slotMoves: this.#slotOwnership.moveCount,
-          removedGroups: this.#groups.length - this.#present.length,
-          flushes: this.#flushes.count,
-          ...this.#locks.coverage,
-        },
-        searches: this.#searches?.coverage,
-        leftOut: this.#fatalCommands.reduce((sum, { leftOutCount }) => sum + leftOutCount, 0),
-        isLinearizable: verdict === 'linearizable',
-        history: this.#history.operations,
-        storeTimes: this.#history.storeTimes,
-      };
+      this.#start();
+      const endFaults = this.#beginFaults();
+      this.#world.run(this.#plan.safetyMs);
+      return this.#finish(endFaults());
     } finally {
       for (const { cluster } of this.#groups) cluster.end();
     }
+  }
+
+  async runWithArchive(scratch: string): Promise<Outcome> {
+    const [world, plan, transcript] = [this.#world, this.#plan, this.#transcript];
+    const archiving = new Archiving({ world, plan, transcript, groups: this.#groups });
+    try {
+      this.#start();
+      const endFaults = this.#beginFaults();
+      await world.runWithPromises(plan.safetyMs);
+      const faults = endFaults();
+      // First the uploader that has seen the faults, under load. Then a new one, at rest.
+      await archiving.catchUp(progressMsMax);
+      const outcome = this.#finish(faults);
+      await archiving.catchUp(progressMsMax);
+      const expected = { keys: this.#keys, operations: outcome.history };
+      const archive = await archiving.check(expected, scratch);
+      return { ...outcome, hash: transcript.digest, archive };
+    } finally {
+      for (const { cluster } of this.#groups) cluster.end();
+    }
+  }
+
+  #start(): void {
+    for (const { cluster } of this.#groups) cluster.boot();
+    for (const client of this.#clients) client.start();
+    this.#searches?.awaitIndex(progressMsMax);
+  }
+
+  #finish(faults: readonly Faults[]): Outcome {
+    this.#recover();
+    if (this.#plan.archive === undefined) this.#goOnWithout();
+    const verdict = this.#comeToRest();
+    return {
+      hash: this.#transcript.digest,
+      plan: this.#plan,
+      completed: this.#clients.reduce((sum, { completed }) => sum + completed, 0),
+      simulatedMs: this.#world.nowMs,
+      faults: sumOf(faults.map(({ counts }) => counts)),
+      coverage: this.#coverage,
+      amongGroups: {
+        slotMoves: this.#slotOwnership.moveCount,
+        removedGroups: this.#groups.length - this.#present.length,
+        flushes: this.#flushes.count,
+        ...this.#locks.coverage,
+      },
+      searches: this.#searches?.coverage,
+      leftOut: this.#fatalCommands.reduce((sum, { leftOutCount }) => sum + leftOutCount, 0),
+      isLinearizable: verdict === 'linearizable',
+      history: this.#history.operations,
+      storeTimes: this.#history.storeTimes,
+    };
   }
 
   get #servers(): readonly SimServer[] {
@@ -367,8 +422,11 @@ class Simulation {
     return { ...(Object.fromEntries(sums) as unknown as Coverage), evictedKeys };
   }
 
-  /** The same strikes each group: what hits a machine hits its replicas, as long as all is alike. */
-  #suffer(): readonly Faults[] {
+  /**
+   * The same strikes each group: what hits a machine hits its replicas, as long as all is alike.
+   * Returns the function that ends the faults.
+   */
+  #beginFaults(): () => readonly Faults[] {
     const faults = this.#groups.map(
       ({ cluster, watchers }) =>
         new Faults({
@@ -381,17 +439,19 @@ class Simulation {
         }),
     );
     // Not drawn: the other runs stay what they were.
-    const hasLong = this.#world.seed % 5 === 2 && this.#plan.hasNotifications !== true;
+    const hasLong =
+      this.#world.seed % 5 === 2 && !this.#plan.hasNotifications && !this.#plan.archive;
     const long = hasLong ? this.#groups.map((g) => new LongCommands(this.#world, g.cluster)) : [];
     if (this.#plan.mix.flushes > 0) {
       this.#flushes.onArrival = (group) => this.#flushPerhaps(group);
     }
-    this.#world.run(this.#plan.safetyMs);
-    this.#flushes.onArrival = () => {};
-    for (const each of [...faults, ...long]) each.end();
-    this.#slotMoves?.end();
-    for (const each of this.#fatalCommands) each.end();
-    return faults;
+    return () => {
+      this.#flushes.onArrival = () => {};
+      for (const each of [...faults, ...long]) each.end();
+      this.#slotMoves?.end();
+      for (const each of this.#fatalCommands) each.end();
+      return faults;
+    };
   }
 
   /** Between the arrival of keys and that of their slots there are some milliseconds. */
@@ -454,8 +514,10 @@ class Simulation {
       'Some clients never heard what became of it',
     );
     if (this.#slotMoves !== undefined) this.#settleSlots(this.#slotMoves);
-    if (this.#plan.mix.collections > 0) this.#serveInTurn();
-    this.#letKeysExpire();
+    if (this.#plan.archive === undefined) {
+      if (this.#plan.mix.collections > 0) this.#serveInTurn();
+      this.#letKeysExpire();
+    }
     this.#searches?.askEveryReplica(this.#members, progressMsMax);
     const isAtRest = (): boolean =>
       this.#present.every(({ cluster }) => isGroupAtRest(cluster)) &&
@@ -566,10 +628,6 @@ class Simulation {
 interface Group {
   readonly cluster: Cluster;
   readonly watchers: Watchers;
-}
-
-function slotOfKey(key: string): number {
-  return slotOf(Number(databaseOf(key)), Buffer.from(nameOf(key)));
 }
 
 function membersOf(cluster: Cluster): readonly SimServer[] {

@@ -16,7 +16,8 @@ export class Totals {
     if (!isLinearizable) this.#undecided += 1;
     this.#simulatedMs += simulatedMs;
     this.#completed += completed;
-    const counts = Object.entries({ ...coverage, ...amongGroups, ...passed.searches });
+    const { searches, archive } = passed;
+    const counts = Object.entries({ ...coverage, ...amongGroups, ...searches, ...archive });
     for (const [name, count] of counts) addTo(this.#sums, name, count);
     for (const [name, count] of faults) addTo(this.#faults, name, count);
   }

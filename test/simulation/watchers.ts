@@ -64,6 +64,8 @@ export class Watchers implements Watcher {
   #turns = 0;
   /** Told of what is sent and what is written, for faults that wait for the right moment. */
   onMoment: (server: SimServer, moment: Moment) => void = () => {};
+  /** Told whenever a replica has applied an entry. */
+  onEntry: (entry: CommittedEntry) => void = () => {};
 
   /** `slotOwnership` and `locks`: of all groups. */
   constructor(seed = 1, slotOwnership = new SlotOwnership(), locks = new LockChecker()) {
@@ -115,6 +117,7 @@ export class Watchers implements Watcher {
     this.committedEntries.onEntry(server.name, index, contents);
     this.#slotOwnership.onEntry(server.identity.group, index, slotUsesIn(entry), machine);
     this.#locks.onEntry(server.identity.group, entry, twoPhaseStepsIn(entry), machine);
+    this.onEntry(entry);
     if (isOwn) this.acknowledged.onAnswered(index, term);
     else this.acknowledged.onApplied(server.name, index, term);
     if (index % digestEvery === 0) {

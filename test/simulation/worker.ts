@@ -19,11 +19,11 @@ export interface WorkerAnswer {
 
 const { directory, changes, isShrunk } = workerData as WorkerData;
 
-parentPort!.on('message', (seed: number) => {
-  const result = run(seed, directory, changes);
+parentPort!.on('message', async (seed: number) => {
+  const result = await run(seed, directory, changes);
   const isShrinkable = isShrunk && result.kind === 'failed';
   const answer: WorkerAnswer = isShrinkable
-    ? { result, smaller: shrink(result, directory) }
+    ? { result, smaller: await shrink(result, directory) }
     : { result };
   parentPort!.postMessage(answer);
 });
