@@ -40,8 +40,16 @@ export async function checkForks(
     (it) => isForeign(it.manifest, surveyed) || areForked(it.manifest, draft),
   );
   if (fork !== undefined) return new Error(text(fork.name));
+  // After a long pause of this process, the draft may refer to objects that are deleted.
+  if (others.some(({ manifest }) => hasExpiredMore(manifest, draft))) {
+    throw new ForkError('Another uploader has taken over');
+  }
   if (others.every(({ manifest }) => manifest.createdMs >= draft.createdMs)) return undefined;
   throw new ForkError(`An earlier archive has appeared in "${objects.urlOf('')}"`);
+}
+
+function hasExpiredMore({ createdMs, sequence, fromMs }: Manifest, draft: Manifest): boolean {
+  return createdMs === draft.createdMs && sequence > draft.sequence && fromMs > draft.fromMs;
 }
 
 function isForeign(manifest: Manifest, surveyed: readonly SurveyedGroup[]): boolean {

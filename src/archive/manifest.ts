@@ -16,7 +16,7 @@ export interface Manifest {
   host?: string | undefined;
   /** The public keys for which new objects are encrypted, separated by blanks. */
   encryptTo?: string | undefined;
-  /** Rises with each manifest, and is at least the time of writing. The highest one counts. */
+  /** Rises with each manifest, and is at least the time of its upload. The highest counts. */
   sequence: number;
   /** A reader needs it to replay the log. */
   applyVersion: number;

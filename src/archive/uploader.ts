@@ -80,9 +80,9 @@ export class Uploader {
   async upload(): Promise<void> {
     const [writer, { clock, objects }] = [this.#writer, this.#options];
     const { draft } = writer;
+    const begunMs = this.#nowMs();
     // Before the survey, so that no manifest of this cluster can be ahead of it.
     await this.#listIfDue();
-    const begunMs = this.#nowMs();
     const { groups } = await this.#options.cluster();
     const archivedIndexOf = (group: number) => chainOf(draft, group)?.last.index ?? 0;
     const { surveyed, errors } = await surveyGroups(groups, archivedIndexOf);
@@ -111,7 +111,7 @@ export class Uploader {
     this.#uploadedUsers = users;
     this.#advanceCheckpoint();
     this.maintenance.addBases();
-    await this.#save();
+    await this.#save(begunMs);
     for (const { group, replicas } of cluster.groups) {
       const index = chainOf(writer.saved, group)?.last.index ?? 0;
       // A replica that misses this is told the next time.
@@ -131,7 +131,7 @@ export class Uploader {
   }
 
   async #listIfDue(): Promise<void> {
-    if (!this.#writer.hasSaved || !this.#isLongAgo(this.#listedMs)) return;
+    if (!this.#isLongAgo(this.#listedMs)) return;
     // Somebody may have emptied the archive, so it is checked at once.
     if (!(await this.#writer.list())) {
       delete this.#writer.draft.check;
@@ -212,11 +212,12 @@ export class Uploader {
     if (checkpoint !== undefined && checkpoint.ms >= draft.fromMs) draft.checkpoint = checkpoint;
   }
 
-  async #save(): Promise<void> {
+  /** Numbered by `begunMs`, so that an upload that has hung does not pass for the newest one. */
+  async #save(begunMs: number): Promise<void> {
     const writer = this.#writer;
     const isSame = isDeepStrictEqual(withoutIdleTime(writer.draft), withoutIdleTime(writer.saved));
     if (!isSame || this.#isLongAgo(this.#savedMs)) {
-      await writer.save(this.#nowMs());
+      await writer.save(begunMs);
       this.#savedMs = this.#options.clock.monotonicMs();
     }
     this.#current = { ...writer.saved, checkpoint: writer.draft.checkpoint };

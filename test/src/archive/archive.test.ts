@@ -396,9 +396,29 @@ describe('The archive', () => {
       site.store.before = (operation) => (reads += Number(operation === 'get'));
       site.uploader = undefined;
       await site.upload();
-      assert.equal(reads, 32);
+      assert.equal(reads, 2 * 32);
       await archived('12');
       assert.equal(site.store.keys(/manifests/).length, 2);
+    });
+
+    it('is not undone by an uploader that wakes up after days', async () => {
+      await archived('1');
+      const sleeper = site.uploader!;
+      site.write('2');
+      const wake = await new Promise<() => void>((paused) => {
+        site.store.before = () => {
+          site.store.before = () => {};
+          return new Promise<void>(paused);
+        };
+        void sleeper.upload();
+      });
+      site.uploader = undefined;
+      await archived('3456', 8 * dayMs);
+      site.store.nowMs += 1000;
+      wake();
+      await new Promise(setImmediate);
+      assert.equal(await site.valuesAt(), '6,6');
+      await assert.rejects(sleeper.upload(), /Another uploader has taken over/);
     });
 
     it('is not misled by a clock that is a year ahead', async () => {
