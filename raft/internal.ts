@@ -13,6 +13,7 @@ export {
 } from './history/index.js';
 export * from './index.js';
 export { inspectVoteAndLog } from './inspection.js';
+export { segmentPath } from './log/index.js';
 export { uncheckedSlice } from './node/index.js';
 export {
   checkStateJoinsLog,

@@ -10,6 +10,7 @@ export { LogView } from './log-view.js';
 export type { JournalOptions } from './opening.js';
 export { LogReader } from './reader.js';
 export { findSeal, isSameFile, Seal, type SealOptions } from './seal.js';
+export { segmentPath } from './segment.js';
 export { readFirstStamp, readSegmentFile, type SegmentFile } from './segment-file.js';
 export {
   breakSeal,

@@ -22,9 +22,10 @@ export class MissingKeyError extends Error {}
 /** Log and bases are divided into objects of about this size, which bounds the memory. */
 export const objectBytes = 4 * 1024 * 1024;
 
-const namePattern = /^[\w-]+\/[\w-]+-([0-9a-f]{64})\.(json|br|br\.age)$/;
-/** Several times as fast as gzip, above all on data that does not compress. */
+const namePattern = /^[\w-]+\/[\w-]+-([0-9a-f]{64})\.(json|(br|raw)(\.age)?)$/;
+/** Several times as fast as gzip. */
 const fastest = { params: { [constants.BROTLI_PARAM_QUALITY]: 0 } };
+const trialBytes = 64 * 1024;
 
 export function isDamage(error: unknown): error is ObjectStoreError {
   return error instanceof ObjectStoreError && error.code === 'damaged';
@@ -58,9 +59,9 @@ export class Objects {
   }
 
   async putData(stem: string, bytes: Buffer): Promise<ObjectRef> {
-    const compressed = brotliCompressSync(bytes, { ...fastest, chunkSize: bytes.length + 4096 });
-    if (this.#cipher === undefined) return this.#put(stem, 'br', compressed);
-    return this.#put(stem, 'br.age', await joined(this.#cipher([compressed])));
+    const [format, packed] = isWorthCompressing(bytes) ? ['br', compress(bytes)] : ['raw', bytes];
+    if (this.#cipher === undefined) return this.#put(stem, format, packed);
+    return this.#put(stem, `${format}.age`, await joined(this.#cipher([packed])));
   }
 
   /** The stored bytes, compared with their checksum. */
@@ -80,8 +81,8 @@ export class Objects {
 
   async getData(name: string): Promise<Buffer> {
     const stored = await this.get(name);
-    const compressed = name.endsWith('.age') ? await this.#decrypt(name, stored) : stored;
-    return brotliDecompressSync(compressed, { chunkSize: 256 * 1024 });
+    const packed = name.endsWith('.age') ? await this.#decrypt(name, stored) : stored;
+    return name.includes('.raw') ? packed : brotliDecompressSync(packed, { chunkSize: 256 * 1024 });
   }
 
   /** By name. Files that Holt has not written are left out, and so are never deleted. */
@@ -114,8 +115,9 @@ export class Objects {
   }
 
   async #put(stem: string, extension: string, bytes: Buffer): Promise<ObjectRef> {
-    const name = `${stem}-${sha256(bytes)}.${extension}`;
-    await this.#store.put(this.#prefix + name, [bytes]);
+    const hash = sha256(bytes);
+    const name = `${stem}-${hash}.${extension}`;
+    await this.#store.put(this.#prefix + name, [bytes], { sha256: hash });
     return { name, storedBytes: bytes.length };
   }
 
@@ -128,6 +130,17 @@ export class Objects {
       throw new ObjectStoreError('failed', text);
     });
   }
+}
+
+function compress(bytes: Buffer): Buffer {
+  return brotliCompressSync(bytes, { ...fastest, chunkSize: bytes.length + 4096 });
+}
+
+/** Tries a piece from the middle. Values are often compressed or encrypted already. */
+function isWorthCompressing(bytes: Buffer): boolean {
+  if (bytes.length < 4 * trialBytes) return true;
+  const middle = Math.floor(bytes.length / 2);
+  return compress(bytes.subarray(middle, middle + trialBytes)).length < 0.9 * trialBytes;
 }
 
 function sha256(bytes: Buffer): string {

@@ -2,7 +2,13 @@
 
 export { type ArchiveSource, archiveSource, callSource } from './archive/archive-source.js';
 export { ArchiveBacklog } from './archive/backlog.js';
-export { type EntryId, type LogPosition, LogSource, logPieceBytes } from './archive/log-source.js';
+export {
+  type EntryId,
+  type LogPosition,
+  LogSource,
+  logPieceBytes,
+  readLogPiece,
+} from './archive/log-source.js';
 export { CapacityWatch } from './capacity/capacity-watch.js';
 export { OwnCapacity } from './capacity/own-capacity.js';
 export { SharedBudget } from './capacity/shared-budget.js';

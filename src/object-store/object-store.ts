@@ -12,6 +12,8 @@ export interface StoredObject {
 export interface PutOptions {
   /** About how large the object can be. It determines the size of the parts. */
   readonly expectedBytes?: number;
+  /** Of the whole object, in hexadecimal. It saves computing it for the request's signature. */
+  readonly sha256?: string;
   /** Fail with `exists` instead of replacing an object. Atomic only with conditional writes. */
   readonly isExclusive?: boolean;
 }

@@ -16,7 +16,7 @@ export async function* partsOf(chunks: Chunks, partBytes: number): AsyncGenerato
     held.push(chunk);
     heldBytes += chunk.length;
   }
-  yield Buffer.concat(held);
+  yield held.length === 1 && Buffer.isBuffer(held[0]) ? held[0] : Buffer.concat(held);
 }
 
 /** Yields the results in order. When it ends, also with an error, no call is running. */

@@ -1,6 +1,7 @@
 // A bucket of an S3-compatible service.
 
 import { createHash, randomUUID } from 'node:crypto';
+import type { PutObjectCommand } from '@aws-sdk/client-s3';
 import { loadS3 } from './libraries.js';
 import {
   type Chunks,
@@ -58,7 +59,7 @@ class S3Store implements ObjectStore {
   }
 
   async put(key: string, chunks: Chunks, options: PutOptions = {}): Promise<void> {
-    const { expectedBytes = 0, isExclusive = false } = options;
+    const { expectedBytes = 0, isExclusive = false, sha256 } = options;
     const write = { key, writer: randomUUID(), isExclusive };
     const partBytes = Math.max(partBytesMin, Math.ceil(expectedBytes / partsPlanned));
     const parts = partsOf(chunks, partBytes);
@@ -66,9 +67,11 @@ class S3Store implements ObjectStore {
       const first = (await parts.next()).value!;
       if (first.length === partBytes) return await this.#putParts(write, first, parts);
       const input = { ...this.#newObject(write), ...bodyOf(first) };
-      await this.#publish(write, first.length, (client, options, condition) =>
-        client.send(new this.#sdk.PutObjectCommand({ ...input, ...condition }), options),
-      );
+      await this.#publish(write, first.length, (client, options, condition) => {
+        const command = new this.#sdk.PutObjectCommand({ ...input, ...condition });
+        if (sha256 !== undefined) addHeader(command, 'x-amz-content-sha256', sha256);
+        return client.send(command, options);
+      });
     } finally {
       await parts.return();
     }
@@ -258,6 +261,16 @@ class S3Store implements ObjectStore {
   #what(verb: string, key: string): string {
     return `${verb} "${this.urlOf(key)}"`;
   }
+}
+
+function addHeader(command: PutObjectCommand, name: string, value: string): void {
+  command.middlewareStack.add(
+    (next) => (args) => {
+      (args.request as { headers: Record<string, string> }).headers[name] = value;
+      return next(args);
+    },
+    { step: 'build' },
+  );
 }
 
 function bodyOf(Body: Buffer) {

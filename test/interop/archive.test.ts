@@ -1,11 +1,14 @@
 // A server that archives to a directory, and is lost. The tests are one story.
 
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
 import { archiveReaches, archiveShows, holtExits } from './archived.js';
 import { ClusterUnderTest } from './cluster-under-test.js';
+import { eventually } from './eventually.js';
+import { freeBasePorts } from './free-ports.js';
 import { RespConnection } from './resp-connection.js';
 
 describe('An archive in a directory', () => {
@@ -90,5 +93,24 @@ describe('An archive in a directory', () => {
     await client.call('SET', 'a', 3);
     await archiveShows(server, 'archive_last_error', (text) => /must keep \d+ MiB free/.test(text));
     assert.equal(await client.call('INCR', 'a'), 4);
+  });
+
+  it('reads the groups of other servers, also from their worker threads [slow]', async () => {
+    cluster.dispose();
+    const [dir, path] = [join(directory, 'spread'), join(directory, 'spread-archive')];
+    const ports = await freeBasePorts(2, 4);
+    const servers = ports.flatMap((port) => ['--server', `127.0.0.1:${port}`]);
+    await holtExits(0, ['init', '--dir', dir, ...servers, '--groups', '4', '--replicas', '1']);
+    const serverArguments = ['--archive', path, '--archive-keep', '60', '--threads', '3'];
+    cluster = ClusterUnderTest.existing(dir, ports, { serverArguments });
+    await Promise.all(cluster.servers.map((server) => server.start()));
+    await archiveReaches(cluster.server(1));
+    client = await RespConnection.open(ports[0]!);
+    for (const key of 'abcd') assert.equal(await client.call('SET', key, randomBytes(3e6)), 'OK');
+    await eventually('all groups have a base with these values', () => {
+      return cluster.logText().match(/"bytes":\d{7},"msg":"base backup archived/g)!.length >= 4;
+    });
+    assert.equal((await archiveReaches(cluster.server(2))).get('archive_gaps'), '0');
+    assert.match(await holtExits(0, ['verify', path]), /(.*matching base backups: [1-9]\n){4}/);
   });
 });

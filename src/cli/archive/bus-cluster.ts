@@ -1,14 +1,17 @@
 // The cluster as the uploader reaches it: over the bus, like a scheduled backup (decision 36).
 
-import { nodeTimers, type PeerAddress } from '../../../raft/internal.js';
+import { join } from 'node:path';
+import { nodeFiles, nodeTimers, type PeerAddress, segmentPath } from '../../../raft/internal.js';
 import type { SourceCluster } from '../../archive/index.js';
 import {
+  type ArchiveJob,
   type ArchiveReport,
   type ArchiveRequest,
   type BackupLayout,
   SnapshotLink,
 } from '../../backups/index.js';
-import type { ArchiveSource } from '../../group/index.js';
+import { groupDirectory } from '../../datadir/index.js';
+import { type ArchiveSource, readLogPiece } from '../../group/index.js';
 import { dial } from '../bus-source.js';
 
 /** After this long, another replica is asked. */
@@ -16,7 +19,7 @@ const answerMs = 3000;
 const readMs = 20_000;
 
 export class BusCluster {
-  readonly #clusterId: string;
+  readonly #job: ArchiveJob;
   readonly #askLayout: () => Promise<BackupLayout>;
   /** A link answers in order, so each purpose has its own. */
   readonly #links = new Map<string, Promise<SnapshotLink>>();
@@ -24,8 +27,8 @@ export class BusCluster {
   readonly #keepMs = new Map<string, number>();
   #layout: BackupLayout | undefined;
 
-  constructor(clusterId: string, askLayout: () => Promise<BackupLayout>) {
-    this.#clusterId = clusterId;
+  constructor(job: ArchiveJob, askLayout: () => Promise<BackupLayout>) {
+    this.#job = job;
     this.#askLayout = askLayout;
   }
 
@@ -35,7 +38,8 @@ export class BusCluster {
     const groups = layout.groups.map((group) => ({
       ...group,
       replicas: group.replicas.map(({ replicaId, serverNumber, server }) => {
-        return { serverNumber, source: this.#sourceOf(replicaId, server) };
+        const own = serverNumber === this.#job.serverNumber && this.#ownLog(group.group);
+        return { serverNumber, source: { ...this.#sourceOf(replicaId, server), ...own } };
       }),
     }));
     const known = layout.servers.flatMap((it) => this.#keepMs.get(JSON.stringify(it)) ?? []);
@@ -56,6 +60,15 @@ export class BusCluster {
       this.#keepMs.set(JSON.stringify(server), JSON.parse(String(answer)).keepMs);
     };
     await Promise.allSettled(this.#layout.servers.map(tell));
+  }
+
+  /** Reading the files of this server directly saves encrypting and copying every write. */
+  #ownLog(group: number): Pick<ArchiveSource, 'readLog'> {
+    const directory = join(groupDirectory(this.#job.dataDirectory, group), 'log');
+    return {
+      readLog: (segmentNumber, offset, byteLength) =>
+        readLogPiece(nodeFiles, segmentPath(directory, segmentNumber), offset, byteLength),
+    };
   }
 
   #sourceOf(replicaId: string, server: PeerAddress): ArchiveSource {
@@ -98,7 +111,7 @@ export class BusCluster {
 
   #connect(key: string, server: PeerAddress): Promise<SnapshotLink> {
     const forget = () => this.#links.delete(key);
-    const link = dial(this.#clusterId, this.#layout!, server).then(
+    const link = dial(this.#job.clusterId, this.#layout!, server).then(
       (connection) => new SnapshotLink(connection, nodeTimers, forget),
     );
     link.catch(forget);

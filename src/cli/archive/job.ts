@@ -2,6 +2,7 @@
 
 import fs from 'node:fs';
 import { hostname } from 'node:os';
+import v8 from 'node:v8';
 import { nodeClock, nodeTimers } from '../../../raft/internal.js';
 import { folderOf, Objects, openLocation, UploadLoop } from '../../archive/index.js';
 import type { ArchiveJob, BackupLayout, JobMessage } from '../../backups/index.js';
@@ -20,10 +21,13 @@ const problemLengthMax = 600;
 
 /** Throws only if the settings are unusable. */
 export async function runArchiveJob(
-  { location, clusterId, serverNumber, keepMs, encryptTo, dataDirectory }: ArchiveJob,
+  job: ArchiveJob,
   { askLayout, send, finished }: ArchiveJobEffects,
 ): Promise<void> {
-  const cluster = new BusCluster(clusterId, askLayout);
+  const { location, clusterId, serverNumber, keepMs, encryptTo, dataDirectory } = job;
+  // Otherwise the buffers of every few objects would make V8 scan its whole heap.
+  v8.setFlagsFromString('--heap-growing-percent=400');
+  const cluster = new BusCluster(job, askLayout);
   const { dev } = fs.statSync(dataDirectory);
   // Retention needs manifests to free space, and they replace each other.
   const { store, prefix } = await openLocation(location, (key, device) =>

@@ -42,6 +42,19 @@ export interface LogSourceOptions {
 
 export const logPieceBytes = 1024 * 1024;
 
+export async function readLogPiece(
+  files: Pick<Files, 'open'>,
+  path: string,
+  offset: number,
+  byteLength: number,
+): Promise<Buffer> {
+  const piece = Buffer.allocUnsafeSlow(Math.min(byteLength, logPieceBytes));
+  const file = files.open(path, 'read');
+  return new Promise<Buffer>((resolve, reject) =>
+    file.read(piece, offset, (error) => (error ? reject(error) : resolve(piece))),
+  ).finally(() => file.closeSync());
+}
+
 export class LogSource {
   readonly #options: LogSourceOptions;
 
@@ -89,11 +102,7 @@ export class LogSource {
     const { journal, files } = this.#options;
     const segment = journal.segmentFiles.find((each) => each.segmentNumber === segmentNumber);
     if (segment === undefined) throw new Error('its log was compacted meanwhile');
-    const piece = Buffer.allocUnsafeSlow(Math.min(byteLength, logPieceBytes));
-    const file = files.open(segment.path, 'read');
-    return new Promise<Buffer>((resolve, reject) =>
-      file.read(piece, offset, (error) => (error ? reject(error) : resolve(piece))),
-    ).finally(() => file.closeSync());
+    return readLogPiece(files, segment.path, offset, byteLength);
   }
 
   /** The archive has everything up to `index`. */
