@@ -170,13 +170,14 @@ describe('A backup in a bucket', () => {
 
   it('has no code in the bundles of a server', () => {
     const bundles = join(import.meta.dirname, '../../../bundles');
-    const names = fs
-      .readdirSync(bundles)
-      .filter((name) =>
-        /S3Client|age-encryption\.org|ObjectStoreError/.test(
-          fs.readFileSync(join(bundles, name), 'latin1'),
-        ),
-      );
-    assert.deepEqual(names.sort(), ['age.cjs', 's3.cjs']);
+    const all = fs.readdirSync(bundles);
+    const textOf = (name: string) => fs.readFileSync(join(bundles, name), 'latin1');
+    // Commands load this chunk to read an archive, and nothing else may refer to it.
+    const chunk = /import\("\.\/([\w.]+)"\)\)\.ArchiveReader/.exec(textOf('main.js'))![1]!;
+    assert.equal(all.map(textOf).join().split(chunk).length - 1, 1);
+    const names = all.filter((name) =>
+      /S3Client|age-encryption\.org|ObjectStoreError/.test(textOf(name)),
+    );
+    assert.deepEqual(names.sort(), ['age.cjs', 's3.cjs', chunk].sort());
   });
 });
