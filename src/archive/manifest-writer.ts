@@ -68,7 +68,7 @@ export class ManifestWriter {
     const { intact, damaged, unread } = await readManifests(this.#objects, names);
     this.others = intact;
     this.#useless = [...damaged, ...unread];
-    this.storeMs = Math.max(0, ...[...listed.values()].map(({ modifiedMs }) => modifiedMs));
+    this.storeMs = [...listed.values()].reduce((ms, it) => Math.max(ms, it.modifiedMs), 0);
     return !this.hasSaved || listed.has(this.#own.at(-1)!);
   }
 

@@ -132,7 +132,7 @@ export class Uploader {
 
   async #listIfDue(): Promise<void> {
     if (!this.#isLongAgo(this.#listedMs)) return;
-    // Somebody may have emptied the archive, so it is checked at once.
+    // If the last manifest is missing, other objects may be too, so a check is due at once.
     if (!(await this.#writer.list())) {
       delete this.#writer.draft.check;
       this.#savedMs = -Infinity;

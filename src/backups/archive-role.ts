@@ -18,7 +18,7 @@ export interface ArchiveRoleOptions {
 const tickMs = 250;
 const restartMsMax = 30_000;
 const silenceMsMax = 30_000;
-/** A dead bucket delays a stop no longer than this. */
+/** How long a stopping server waits for the last upload. */
 const finishMsMax = 2000;
 const noUploader =
   'no uploader reports: the metadata group has no leader, its leader lacks the option archive, ' +

@@ -298,7 +298,7 @@ describe('The archive', () => {
       assert.match(warnings.join(), /earlier manifest is used,a base backup is unusable/);
     });
 
-    it('fills an archive again that somebody has emptied', async () => {
+    it('uploads new bases after all objects are deleted', async () => {
       site.users = '{}';
       await archived('1');
       site.store.objects.clear();
@@ -419,6 +419,16 @@ describe('The archive', () => {
       await new Promise(setImmediate);
       assert.equal(await site.valuesAt(), '6,6');
       await assert.rejects(sleeper.upload(), /Another uploader has taken over/);
+    });
+
+    it('continues with 200,000 manifests that could not be deleted [slow]', async () => {
+      const object = { bytes: Buffer.alloc(0), modifiedMs: 0 };
+      for (let at = 0; at < 200_000; at += 1) {
+        site.store.objects.set(`manifests/0000000${at}-${'0'.repeat(64)}.json`, object);
+      }
+      site.write('1');
+      await site.upload(hourMs);
+      assert.equal(site.group(1).backlog.archivedIndex, 2);
     });
 
     it('is not misled by a clock that is a year ahead', async () => {

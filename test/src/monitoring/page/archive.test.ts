@@ -33,8 +33,13 @@ describe('The archive on the dashboard and in the status', () => {
     report({ status: { ...status, checkedMs: range.untilMs } });
     assert.deepEqual(cluster.titles, []);
     assert.deepEqual(cluster.diagnosis().archive, {
-      ...{ uploader: 1, from, until, lastCheck: until },
-      ...{ lagSeconds: 4, gaps: 0, needsBase: false },
+      uploader: 1,
+      from,
+      until,
+      lastCheck: until,
+      lagSeconds: 4,
+      gaps: 0,
+      needsBase: false,
     });
     const line = `The archive reaches from ${from} to ${until} (lag 4 s, gaps: 0).`;
     assert(statusText(cluster.diagnosis()).includes(line));
