@@ -8,7 +8,7 @@
 // A new command needs no feature: its row has an `applyVersion`. A released number never changes.
 
 /** The newest version that this program can apply. A newer program wrote any higher one. */
-export const applyVersionMax = 16;
+export const applyVersionMax = 17;
 
 /** The first apply version of each feature. */
 export const featureVersions = {
@@ -167,6 +167,9 @@ export const featureVersions = {
   exactJsonNumbers: 16,
   /** JSON.GET with FORMAT STRING. */
   jsonGetFormat: 16,
+
+  /** The database has checksums and summaries of the data that can leave memory. */
+  coldStorage: 17,
 } satisfies Record<string, number>;
 
 /**
