@@ -12,13 +12,14 @@ import type { Buffer } from 'node:buffer';
 import { databaseCount } from '../base/command-codec.js';
 import type { DrawnNumbers } from '../base/drawn-numbers.js';
 import { firstSingleShardDatabase, singleShardSlot, slotCount } from '../base/slot.js';
-import { codeOf, stringType } from '../base/type-codes.js';
+import { stringType } from '../base/type-codes.js';
 import type { AccessClock } from '../memory/access-clock.js';
 import type { KeyListeners } from '../memory/keys.js';
 import { type ChangeLog, Keys, type KeysOptions } from '../memory/keys.js';
 import type { NameHash } from '../memory/name-hash.js';
 import type { Undo } from '../memory/undo.js';
 import type { ChangeCounter } from '../storage/change-counter.js';
+import { unpackElements } from '../storage/disk/element-pack.js';
 import { isOfElements } from '../storage/disk/row-codec.js';
 import { unpackRows } from '../storage/disk/row-unpacker.js';
 import { firstSpaceOf } from '../storage/schema.js';
@@ -239,12 +240,11 @@ export class Databases {
 
   #makeKeys(db: number, space: number): Keys {
     const { hash, undo, changes, listeners, accesses, collections } = this.#options;
-    const { readElements } = changes;
-    const readCollection: KeysOptions['readCollection'] =
-      readElements &&
-      ((type, number, byteLength) =>
-        collections.pack(type, number, readElements(codeOf(type), number), byteLength));
+    const packCollection: KeysOptions['packCollection'] = changes.cold.readsElements
+      ? (type, number, rows, byteLength) =>
+          collections.pack(type, number, unpackElements(rows), byteLength)
+      : undefined;
     const slot = singleShardSlot(db);
-    return new Keys({ space, slot, hash, undo, changes, listeners, accesses, readCollection });
+    return new Keys({ space, slot, hash, undo, changes, listeners, accesses, packCollection });
   }
 }

@@ -110,6 +110,7 @@ export class KeyFinder {
     this.collections = new Collections(
       {
         elements: changes.elements,
+        cold: changes.cold,
         hash,
         undo,
         budget,

@@ -17,6 +17,7 @@ import { KeyChanges } from '../keyspace/key-changes.js';
 import { Keyspace } from '../keyspace/keyspace.js';
 import { AccessClock } from '../memory/access-clock.js';
 import type { Library } from '../script-compiler/library.js';
+import { DiskColdReader } from '../storage/cold-reader.js';
 import type { Disk, StoredState } from '../storage/disk/disk.js';
 import { damaged } from '../storage/disk/page-file.js';
 import { checkSnapshot, snapshotPath, type WrittenSnapshot } from '../storage/disk/snapshot.js';
@@ -72,6 +73,8 @@ export class LiveState {
   #writeBack: WriteBack;
   readonly #pace: WriteBackPace;
   readonly valueMemory: ValueMemory;
+  /** @internal */
+  readonly cold: DiskColdReader;
   readonly changes = new KeyChanges();
   readonly #valueFetch: ValueFetch;
   readonly sampler: StateSampler;
@@ -104,6 +107,7 @@ export class LiveState {
     this.#options = options;
     this.#disk = disk;
     this.#events = events;
+    this.cold = new DiskColdReader(disk, () => this.valueMemory.look());
     const { clock, timers, writeBackLimits: limits } = options;
     this.#pace = new WriteBackPace({ clock, timers, random: options.random, limits }, () =>
       this.save(),
@@ -462,7 +466,7 @@ export class LiveState {
     return new WriteBack({
       disk: this.#disk,
       databases: () => this.#keyspace.databases.all,
-      onFileRead: () => this.valueMemory.look(),
+      cold: this.cold,
       sliceBytes: this.#options.writeBackSliceBytes,
       partBytes: this.#options.writeBackPartBytes,
       dataBytes: () => this.dataBytes,

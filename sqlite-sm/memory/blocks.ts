@@ -12,9 +12,10 @@
 
 import { Buffer } from 'node:buffer';
 import { isSameName, putBytes } from '../base/bytes.js';
+import type { ColdData, ColdReader, ColdRows } from '../base/cold-data.js';
 import { numberBytes } from '../base/element.js';
 import { assertFitsRow } from '../base/row-limit.js';
-import { stringType } from '../base/type-codes.js';
+import { codeOf, stringType } from '../base/type-codes.js';
 import { copyBytes, copyOf } from './copies.js';
 import {
   type Entries,
@@ -35,16 +36,18 @@ export interface BlocksOptions {
   readonly entries: Entries;
   readonly slabs: Slabs;
   readonly undo: Undo;
-  readonly changes: {
-    /** Reads the value of a row, for a key whose value is not in memory. */
-    readValue(id: number): Buffer;
-  };
+  readonly cold: ColdReader;
   /** Undefined: collections stay in memory. */
-  readonly readCollection: ReadCollection | undefined;
+  readonly packCollection: PackCollection | undefined;
 }
 
-/** Packs the elements that live.db has of a collection into the value that they were. */
-export type ReadCollection = (type: number, number: number, byteLength: number) => Buffer;
+/** Packs the rows that live.db has of a collection into the value that they were. */
+export type PackCollection = (
+  type: number,
+  number: number,
+  rows: Buffer,
+  byteLength: number,
+) => Buffer;
 
 /** The length of the name. */
 export const nameLengthBytes = 4;
@@ -64,6 +67,8 @@ export class Blocks {
   #leavableBytes = 0;
   /** The bytes of all values that are long enough for it, in memory or not. */
   #longBytes = 0;
+  /** How often each entry is pinned (base/cold-data.ts). */
+  readonly #pins = new Map<number, number>();
 
   constructor(options: BlocksOptions) {
     this.#options = options;
@@ -217,7 +222,7 @@ export class Blocks {
     const isAsInFile = (info & inFileFlag) !== 0 && !(info & (valueChangedFlag | anyListedFlag));
     if (!isAsInFile) return false;
     const leavableBytes = this.#leavable(info, entries.valueLength(entry));
-    if (leavableBytes === 0) return false;
+    if (leavableBytes === 0 || this.#pins.has(entry)) return false;
     if (info & usedFlag) {
       entries.setInfo(entry, info & ~usedFlag);
       return true;
@@ -246,14 +251,50 @@ export class Blocks {
     entries.setInfo(entry, entries.info(entry) | usedFlag);
   }
 
-  #readFromFile(entry: number): Buffer {
-    const { changes, readCollection } = this.#options;
+  /** @internal Undefined if the block has the value. */
+  coldData(entry: number): ColdData | undefined {
     const entries = this.#entries;
-    const info = entries.info(entry);
-    if (isString(info)) return changes.readValue(entries.id(entry));
+    if (!(entries.info(entry) & valueInFileFlag)) return undefined;
+    const id = entries.id(entry);
+    const pins = this.#pins;
+    return {
+      rows: this.#rowsOf(entry),
+      byteLength: entries.valueLength(entry),
+      pin: () => void pins.set(entry, (pins.get(entry) ?? 0) + 1),
+      unpin: () => {
+        const count = pins.get(entry)! - 1;
+        if (count === 0) pins.delete(entry);
+        else pins.set(entry, count);
+      },
+      keep: (bytes) => {
+        if (entries.id(entry) !== id || !(entries.info(entry) & valueInFileFlag)) return;
+        this.#keepValue(entry, this.#valueOf(entry, bytes));
+      },
+    };
+  }
+
+  #rowsOf(entry: number): ColdRows {
+    const info = this.#entries.info(entry);
+    if (isString(info)) return this.#entries.id(entry);
+    const typeCode = codeOf((info >>> typeShift) & typeMask);
+    return { typeCode, collection: this.#collection(entry), from: -Infinity, to: Infinity };
+  }
+
+  #collection(entry: number): number {
     const { memory, start, nameLength } = this.view(entry);
-    const number = memory.bytes.readDoubleLE(start + nameLength);
-    return readCollection!((info >>> typeShift) & typeMask, number, entries.valueLength(entry));
+    return memory.bytes.readDoubleLE(start + nameLength);
+  }
+
+  #readFromFile(entry: number): Buffer {
+    return this.#valueOf(entry, this.#options.cold.read(this.coldData(entry)!));
+  }
+
+  #valueOf(entry: number, rows: Buffer): Buffer {
+    const info = this.#entries.info(entry);
+    if (isString(info)) return rows;
+    const type = (info >>> typeShift) & typeMask;
+    const byteLength = this.#entries.valueLength(entry);
+    return this.#options.packCollection!(type, this.#collection(entry), rows, byteLength);
   }
 
   /**
@@ -299,6 +340,11 @@ export class Blocks {
     return this.#longBytes;
   }
 
+  /** @internal The part of `longBytes` that is only in live.db. */
+  get coldBytes(): number {
+    return this.#longBytes - this.#leavableBytes;
+  }
+
   /** The entry has a value. */
   count(entry: number): void {
     const info = this.#entries.info(entry);
@@ -325,7 +371,7 @@ export class Blocks {
   #long(info: number, valueLength: number): number {
     if (valueLength < valueInFileBytesMin) return 0;
     if (isString(info)) return valueLength;
-    return this.#options.readCollection === undefined ? 0 : valueLength - numberBytes;
+    return this.#options.packCollection === undefined ? 0 : valueLength - numberBytes;
   }
 
   #locate(entry: number): Memory {

@@ -9,12 +9,13 @@
 
 import { Buffer } from 'node:buffer';
 import { putBytes } from '../base/bytes.js';
-import type { Element, ElementChanges } from '../base/element.js';
+import type { ColdReader } from '../base/cold-data.js';
+import type { ElementChanges } from '../base/element.js';
 import { assertFitsRow } from '../base/row-limit.js';
 import { keySlot, slotCount } from '../base/slot.js';
 import { codeOf, stringType } from '../base/type-codes.js';
 import type { AccessClock } from './access-clock.js';
-import { Blocks, nameLengthBytes, type ReadCollection } from './blocks.js';
+import { Blocks, nameLengthBytes, type PackCollection } from './blocks.js';
 import { copyBytes } from './copies.js';
 import {
   Entries,
@@ -55,10 +56,7 @@ export interface ChangeLog {
   onRemoved(id: number): void;
   /** The removal was undone. No other key was removed since. */
   onRemovalUndone(id: number): void;
-  /** Reads the value of a row, for a key whose value is not in memory. */
-  readValue(id: number): Buffer;
-  /** As `readValue`, for a collection. Without it, collections stay in memory. */
-  readonly readElements?: ((typeCode: number, collection: number) => Element[]) | undefined;
+  readonly cold: ColdReader;
   readonly elements: ElementChanges;
 }
 
@@ -92,7 +90,7 @@ export interface KeysOptions {
   readonly changes: ChangeLog;
   readonly listeners: KeyListeners;
   readonly accesses: AccessClock;
-  readonly readCollection?: ReadCollection | undefined;
+  readonly packCollection?: PackCollection | undefined;
 }
 
 /** A block that is replaced and need not be kept. */
@@ -123,8 +121,14 @@ export class Keys {
     this.#options = options;
     const { undo, changes } = options;
     const { entries } = this;
-    const { readCollection } = options;
-    this.blocks = new Blocks({ entries, slabs: this.#slabs, undo, changes, readCollection });
+    const { packCollection } = options;
+    this.blocks = new Blocks({
+      entries,
+      slabs: this.#slabs,
+      undo,
+      cold: changes.cold,
+      packCollection,
+    });
     this.prefetch = new Prefetch({
       table: this.#table,
       entries: this.entries,
@@ -166,6 +170,11 @@ export class Keys {
   /** The memory of the keys if all values were in memory. */
   get dataBytes(): number {
     return this.neededBytes + this.blocks.longBytes;
+  }
+
+  /** @internal The part of `dataBytes` that is only in live.db. */
+  get coldBytes(): number {
+    return this.blocks.coldBytes;
   }
 
   /** The part of `dataBytes` that the key takes, roughly. */

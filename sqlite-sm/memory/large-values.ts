@@ -1,5 +1,7 @@
 // Values that do not lie in the block of their key, by the number of their collection.
 
+import type { Buffer } from 'node:buffer';
+import type { ColdData } from '../base/cold-data.js';
 import type { Undo } from './undo.js';
 
 /** Elements that are not packed. It tells changes to the `undo` that it was made with. */
@@ -10,6 +12,11 @@ export interface Large {
   readonly isWatched?: boolean;
   /** In no time, however large it is. */
   copy(): Large;
+  /**
+   * @internal The cold data that a command is likely to read of this value, whose key is one of its
+   * arguments. They are not validated yet. Without them: all of the value, unless it is a stream.
+   */
+  coldData?(args?: readonly Buffer[], key?: Buffer): Iterable<ColdData>;
 }
 
 interface Counted {

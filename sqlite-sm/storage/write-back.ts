@@ -18,6 +18,7 @@
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
+import type { ColdReader } from '../base/cold-data.js';
 import { stringType } from '../base/type-codes.js';
 import {
   exactExpiryFlag,
@@ -34,7 +35,6 @@ import { IdList } from '../memory/id-list.js';
 import type { ChangeLog, Keys } from '../memory/keys.js';
 import { ChangeCounter } from './change-counter.js';
 import type { Disk, LibraryRow, ScriptRow, SessionRow, StateHead } from './disk/disk.js';
-import { damaged } from './disk/page-file.js';
 import {
   insertKind,
   numberBytes,
@@ -74,8 +74,7 @@ export interface WriteBackOptions {
   readonly head: () => StateHead & ChangedRows;
   /** All databases, as of now. */
   readonly databases: () => Iterable<Keys>;
-  /** A value that is only in the file was read. */
-  readonly onFileRead: () => void;
+  readonly cold: ColdReader;
   /** Size of a slice; a single row may be longer. */
   readonly sliceBytes?: number | undefined;
   /** As in `WriteBackSize`. */
@@ -93,7 +92,7 @@ interface KeyRange {
 export class WriteBack implements ChangeLog {
   readonly elements = new ElementLog();
   readonly counter = new ChangeCounter();
-  readonly readElements: ChangeLog['readElements'];
+  readonly cold: ColdReader;
   readonly #options: WriteBackOptions;
   /** The flag of the list that gets new changes. */
   #flag: number = listedFlags[0];
@@ -125,13 +124,7 @@ export class WriteBack implements ChangeLog {
   constructor(options: WriteBackOptions) {
     this.#options = options;
     this.#rows = this.#newSlice();
-    const { disk, onFileRead } = options;
-    this.readElements =
-      disk.readElements &&
-      ((typeCode, collection) => {
-        onFileRead();
-        return disk.readElements!(typeCode, collection);
-      });
+    this.cold = options.cold;
   }
 
   /** Between `begin` and the commit. */
@@ -180,14 +173,6 @@ export class WriteBack implements ChangeLog {
 
   onRemovalUndone(id: number): void {
     assert.equal(this.#deleted.pop(), id, 'Removals are undone in their order');
-  }
-
-  readValue(id: number): Buffer {
-    const { disk, onFileRead } = this.#options;
-    onFileRead();
-    const value = disk.readValue(id);
-    if (!(value instanceof Uint8Array)) throw damaged(`row ${id} has no value`);
-    return value;
   }
 
   /**

@@ -1,5 +1,6 @@
 // A keyspace that exists only in memory.
 
+import { noColdData } from '../base/cold-data.js';
 import { KeyChanges } from '../keyspace/key-changes.js';
 import { Keyspace, type KeyspaceChanges, type KeyspaceOptions } from '../keyspace/keyspace.js';
 import { AccessClock } from '../memory/access-clock.js';
@@ -31,9 +32,7 @@ function unsaved(): KeyspaceChanges {
     onRemoved: ignore,
     onRemovalUndone: ignore,
     onFlushAll: () => ignore,
-    readValue: (): never => {
-      throw new Error('All values of a scratch keyspace are in memory');
-    },
+    cold: noColdData,
     elements: {
       put: ignore,
       remove: ignore,

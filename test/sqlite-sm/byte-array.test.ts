@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { Budget } from '../../sqlite-sm/base/budget.js';
+import { noColdData } from '../../sqlite-sm/base/cold-data.js';
 import { ByteArray } from '../../sqlite-sm/keyspace/containers/byte-array.js';
 import { CollectionData } from '../../sqlite-sm/keyspace/containers/collection-data.js';
 import type { Large } from '../../sqlite-sm/memory/large-values.js';
@@ -25,7 +26,12 @@ class Key {
 
   open(): { data: CollectionData; array: ByteArray } {
     const { undo, elements } = this;
-    const facts = { applyVersion: () => 14, drawNumber: () => 1, isDue: () => false };
+    const facts = {
+      applyVersion: () => 14,
+      drawNumber: () => 1,
+      cold: noColdData,
+      isDue: () => false,
+    };
     const owner = {
       hash: makeNameHash(Math.random),
       undo,

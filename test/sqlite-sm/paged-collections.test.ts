@@ -2,7 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import type { ElementRange } from '../../sqlite-sm/base/cold-data.js';
 import { type MemoryBudget, SqliteDisk } from '../../sqlite-sm/index.js';
+import { packElements, unpackElements } from '../../sqlite-sm/storage/disk/element-pack.js';
 import { MachineHarness, removeDirectories } from './machine-fixture.js';
 import { pageOut, withMemory } from './restless-machine.js';
 
@@ -44,7 +46,7 @@ describe('Small collections beyond the memory for values', () => {
     open(1);
     harness.run('HSET', 'h', 'a', longValue(1));
     await pageOut(harness.machine);
-    const reads = mock.method(SqliteDisk.prototype, 'readElements');
+    const reads = mock.method(SqliteDisk.prototype, 'readRange');
     const sums = mock.method(SqliteDisk.prototype, 'sumRows');
     harness.machine.scrub(() => assert.fail('a difference'));
     assert.deepEqual([reads.mock.callCount(), sums.mock.callCount()], [0, 1]);
@@ -54,7 +56,7 @@ describe('Small collections beyond the memory for values', () => {
     open(1);
     harness.run('HSET', 'h', 'a', longValue(1));
     await pageOut(harness.machine);
-    const reads = mock.method(SqliteDisk.prototype, 'readElements');
+    const reads = mock.method(SqliteDisk.prototype, 'readRange');
     const script = `redis.call('SET', 's', '1') redis.call('PEXPIRE', 'h', 100000)
       for i = 1, 100 do redis.call('HLEN', 'h') end return redis.call('HGET', 'h', 'a')`;
     assert.equal(harness.run('EVAL', script, '0'), longValue(1));
@@ -66,7 +68,7 @@ describe('Small collections beyond the memory for values', () => {
     harness.run('HSET', 'h', 'a', '', 'b', '', 'c', '3');
     harness.run('HSET', 'h', 'a', 'x'.repeat(100_000));
     await pageOut(harness.machine);
-    const reads = mock.method(SqliteDisk.prototype, 'readElements');
+    const reads = mock.method(SqliteDisk.prototype, 'readRange');
     assert.deepEqual(harness.run('HMGET', 'h', 'b', 'c'), ['', '3']);
     assert.equal(harness.run('HSTRLEN', 'h', 'a'), 100_000);
     assert.equal(reads.mock.callCount(), 1);
@@ -76,12 +78,12 @@ describe('Small collections beyond the memory for values', () => {
     open(1);
     harness.run('SADD', 's', longValue(1), longValue(2));
     await pageOut(harness.machine);
-    const { readElements } = SqliteDisk.prototype;
+    const { readRange } = SqliteDisk.prototype;
     mock.method(
       SqliteDisk.prototype,
-      'readElements',
-      function (this: SqliteDisk, code: number, number: number) {
-        return readElements.call(this, code, number).slice(1);
+      'readRange',
+      function (this: SqliteDisk, range: ElementRange) {
+        return packElements(unpackElements(readRange.call(this, range)).slice(1));
       },
     );
     assert.throws(() => harness.run('SCARD', 's'), /has other elements/);

@@ -8,6 +8,7 @@
 
 import { Buffer } from 'node:buffer';
 import type { Budget } from '../../base/budget.js';
+import type { ColdReader } from '../../base/cold-data.js';
 import type { DeferredElements, Element } from '../../base/element.js';
 import { type ElementChanges, numberBytes } from '../../base/element.js';
 import type { Large } from '../../memory/large-values.js';
@@ -30,6 +31,8 @@ export interface CollectionOwner {
   readonly undo: Undo;
   readonly budget: Budget;
   readonly elements: ElementChanges;
+  /** @internal */
+  readonly cold: ColdReader;
   /** The group's agreement on what commands mean. */
   applyVersion(): number;
   /** Returns a new number each time. */

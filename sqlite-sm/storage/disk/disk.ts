@@ -19,6 +19,7 @@
 // `done` if that takes an error. Every later call throws, too.
 
 import type { Buffer } from 'node:buffer';
+import type { ElementRange } from '../../base/cold-data.js';
 import type { RecordPlace } from '../../base/command-codec.js';
 import type { Element } from '../../base/element.js';
 import type { SlotRange } from '../../base/slot-ranges.js';
@@ -147,6 +148,9 @@ export interface Disk {
    * in memory.
    */
   readElements?(typeCode: number, collection: number): Element[];
+
+  /** @internal As `readElements`, for some of them, as `packElements` returns them. */
+  readRange?(range: ElementRange): Buffer;
 
   /**
    * Reads values that no command waits for, and returns them as packed rows without names, in the

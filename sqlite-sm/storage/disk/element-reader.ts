@@ -1,9 +1,11 @@
 // Reads the elements of one collection from live.db, for a command that waits for them.
 
 import { Buffer } from 'node:buffer';
+import type { ElementRange } from '../../base/cold-data.js';
 import { type Element, makeElement } from '../../base/element.js';
 import type { Database, RowStatement } from '../database.js';
 import { elementTableOf } from '../element-schema.js';
+import { packElements } from './element-pack.js';
 import { damaged } from './page-file.js';
 
 type Row = readonly [number: number, name: unknown, value: unknown, detail: number | null];
@@ -18,13 +20,22 @@ export class ElementReader {
   }
 
   read(typeCode: number, collection: number): Element[] {
-    return this.#statementOf(typeCode).all(collection).map(decoderOf(typeCode, collection));
+    return this.#statementOf(typeCode)
+      .all(collection, -Infinity, Infinity)
+      .map(decoderOf(typeCode, collection));
+  }
+
+  /** @internal For `unpackElements`. */
+  readRange({ typeCode, collection, from, to }: ElementRange): Buffer {
+    const rows = this.#statementOf(typeCode).all(collection, from, to);
+    return packElements(rows.map(decoderOf(typeCode, collection)));
   }
 
   /** @internal As `read`, without having all rows in memory. */
   *iterate(typeCode: number, collection: number): Generator<Element, void, void> {
     const decode = decoderOf(typeCode, collection);
-    for (const row of this.#statementOf(typeCode).iterate(collection)) yield decode(row);
+    for (const row of this.#statementOf(typeCode).iterate(collection, -Infinity, Infinity))
+      yield decode(row);
   }
 
   #statementOf(typeCode: number): RowStatement<Row> {
@@ -33,7 +44,8 @@ export class ElementReader {
       this.#statements[elements.code] ??
       this.#database.prepareRow<Row>(
         `SELECT number, ${elements.name}, ${elements.value ?? 'NULL'}, ${elements.detail ?? 'NULL'}
-       FROM ${elements.table} WHERE ${elements.collection} = ? ORDER BY number`,
+       FROM ${elements.table}
+       WHERE ${elements.collection} = ? AND number >= ? AND number < ? ORDER BY number`,
       );
     this.#statements[elements.code] = statement;
     return statement;

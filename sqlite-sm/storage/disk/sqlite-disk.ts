@@ -6,6 +6,7 @@
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
+import type { ElementRange } from '../../base/cold-data.js';
 import type {
   CopyProgress,
   MachineClock,
@@ -210,6 +211,11 @@ export class SqliteDisk implements Disk {
 
   readElements(typeCode: number, collection: number): Element[] {
     return this.#attempt(() => this.#store.elementReader.read(typeCode, collection));
+  }
+
+  /** @internal */
+  readRange(range: ElementRange): Buffer {
+    return this.#attempt(() => this.#store.elementReader.readRange(range));
   }
 
   readValues(ids: Float64Array, done: (rows: Buffer) => void): void {

@@ -4,7 +4,7 @@ import type { Buffer } from 'node:buffer';
 import type { MachineFiles } from '../../base/effects.js';
 import { stringType } from '../../base/type-codes.js';
 import { featuresAt } from '../../base/versions.js';
-import type { DatabaseOptions, RowStatement, WriteStatement } from '../database.js';
+import type { DatabaseOptions, WriteStatement } from '../database.js';
 import { setIncomplete } from '../schema.js';
 import { DeadRows } from './dead-rows.js';
 import type { StateHead, StoredState, WriteBackHead } from './disk.js';
@@ -19,6 +19,7 @@ import { RowPacker } from './row-packer.js';
 import { RowReader } from './row-reader.js';
 import { RowWriter } from './row-writer.js';
 import { readState, StateTables } from './stored-state.js';
+import { ValueReader } from './value-reader.js';
 
 /**
  * A write-back changes pages all over the index of names of an old file. Pages that do not fit into
@@ -52,7 +53,7 @@ export class Store {
   readonly #tables: StateTables;
   readonly #begin: WriteStatement;
   readonly #commit: WriteStatement;
-  readonly #value: RowStatement<Buffer | null>;
+  readonly #values: ValueReader;
   #isIncomplete = false;
 
   /** The file must exist. Throws the errors of files, SQLite and `readMeta`. */
@@ -82,7 +83,7 @@ export class Store {
     this.#begin = database.prepareWrite('BEGIN IMMEDIATE');
     this.#commit = database.prepareWrite('COMMIT');
     this.elementReader = new ElementReader(live.database);
-    this.#value = database.prepareColumn('SELECT value FROM keys WHERE id = ?');
+    this.#values = new ValueReader(database);
   }
 
   begin(): void {
@@ -151,14 +152,14 @@ export class Store {
   }
 
   readValue(id: number): Buffer | null | undefined {
-    return this.#value.get(id);
+    return this.#values.read(id);
   }
 
   /** As packed rows, without those that the file does not have any more. */
   readValues(ids: Float64Array): Buffer {
     const found: [id: number, value: Buffer][] = [];
     for (const id of ids) {
-      const value = this.#value.get(id);
+      const value = this.#values.read(id);
       if (value instanceof Uint8Array) found.push([id, value]);
     }
     const rows = new RowPacker(

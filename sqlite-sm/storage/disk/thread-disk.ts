@@ -5,16 +5,16 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
+import type { ElementRange } from '../../base/cold-data.js';
 import type { Element } from '../../base/element.js';
 import { FatalMachineError } from '../../base/errors.js';
-import { Database, type RowStatement } from '../database.js';
 import { isDamage } from '../error-kinds.js';
 import type { Disk, DiskDone, SessionRow, StoredState, WriteBackHead } from './disk.js';
-import { ElementReader } from './element-reader.js';
 import { packError, unpackError } from './error-codec.js';
 import { removeMarker } from './marker.js';
 import type { Answer, DiskPort, Question } from './messages.js';
 import { damaged } from './page-file.js';
+import { ReadConnection } from './read-connection.js';
 import type { RowRange } from './row-sums.js';
 import { checkSnapshot, snapshotPath, type WrittenSnapshot } from './snapshot.js';
 import type { DiskOptions, OpenedDisk } from './sqlite-disk.js';
@@ -42,7 +42,7 @@ export class ThreadDisk implements Disk {
   readonly #appliedBytes = new Float64Array(new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT));
   #status: 'opening' | 'open' | 'replacing' | 'failed' | 'closed' = 'opening';
   #isThreadGone = false;
-  #reader: ValueReader | undefined;
+  #reader: ReadConnection | undefined;
   #onOpened: OpenDone | undefined;
   /** Callbacks of writes and commits, in order; undefined when they are no longer needed. */
   #waiting: ((() => void) | undefined)[] = [];
@@ -115,7 +115,11 @@ export class ThreadDisk implements Disk {
   }
 
   readValue(id: number): Buffer | null {
-    return this.#read('row', id, (reader) => reader.read(id));
+    return this.#read('row', id, ({ values }) => {
+      const value = values.read(id);
+      if (value === undefined) throw damaged(`Row ${id} is not in live.db`);
+      return value;
+    });
   }
 
   readElements(typeCode: number, collection: number): Element[] {
@@ -124,10 +128,15 @@ export class ThreadDisk implements Disk {
     );
   }
 
-  #read<Value>(what: string, number: number, read: (reader: ValueReader) => Value): Value {
+  /** @internal */
+  readRange(range: ElementRange): Buffer {
+    return this.#read('collection', range.collection, ({ elements }) => elements.readRange(range));
+  }
+
+  #read<Value>(what: string, number: number, read: (reader: ReadConnection) => Value): Value {
     this.#assertOpen();
     try {
-      this.#reader ??= new ValueReader(this.#path);
+      this.#reader ??= new ReadConnection(this.#path);
       return read(this.#reader);
     } catch (error) {
       this.#status = 'failed';
@@ -326,28 +335,6 @@ export class ThreadDisk implements Disk {
     }
     assert(this.#status !== 'replacing', 'live.db is being replaced by a snapshot');
     assert(this.#status === 'open', 'live.db is closed');
-  }
-}
-
-class ValueReader {
-  readonly elements: ElementReader;
-  readonly #database: Database;
-  readonly #value: RowStatement<Buffer | null>;
-
-  constructor(path: string) {
-    this.#database = Database.openReader(path);
-    this.elements = new ElementReader(this.#database);
-    this.#value = this.#database.prepareColumn('SELECT value FROM keys WHERE id = ?');
-  }
-
-  read(id: number): Buffer | null {
-    const value = this.#value.get(id);
-    if (value === undefined) throw damaged(`Row ${id} is not in live.db`);
-    return value;
-  }
-
-  close(): void {
-    this.#database.close();
   }
 }
 

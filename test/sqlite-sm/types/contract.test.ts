@@ -98,7 +98,7 @@ function testReplicas({ type }: TypeDefinition, samples: TypeSamples): void {
   it('gives the same replies for the same budget when it has left memory [slow]', async () => {
     const reads = mock.method(
       SqliteDisk.prototype,
-      type.name === 'string' ? 'readValue' : 'readElements',
+      type.name === 'string' ? 'readValue' : 'readRange',
     );
     try {
       const random = new SeededRandom(Number(process.env.HOLT_SEED ?? 5));

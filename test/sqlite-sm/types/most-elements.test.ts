@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { Budget } from '../../../sqlite-sm/base/budget.js';
+import { noColdData } from '../../../sqlite-sm/base/cold-data.js';
 import { type DataCommand, findCommand } from '../../../sqlite-sm/index.js';
 import { CollectionData } from '../../../sqlite-sm/keyspace/containers/collection-data.js';
 import { halfSipHash } from '../../../sqlite-sm/memory/name-hash.js';
@@ -139,6 +140,7 @@ describe('Many elements of a large collection', () => {
         },
         applyVersion: () => 1,
         drawNumber: () => 1,
+        cold: noColdData,
         isDue: () => false,
       },
       streamType.code,

@@ -1,0 +1,63 @@
+// Cold data is the part of the state that is in live.db and not in memory.
+//
+// Code that needs it calls `ColdReader.read`. If the running command can wait, that throws
+// `ColdMiss`, and the command runs again after other threads have fetched the data:
+//
+//   pin ─▶ fetch ─▶ keep ─▶ the command runs again ─▶ unpin
+//
+// Data changes only in memory, and pinned data is not evicted. So data that is still cold in `keep`
+// has not changed since the fetch began.
+
+import type { Buffer } from 'node:buffer';
+
+/** The elements with the numbers from `from` up to `to`, which is excluded. */
+export interface ElementRange {
+  readonly typeCode: number;
+  readonly collection: number;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** A number is the id of a string's row. */
+export type ColdRows = number | ElementRange;
+
+export interface ColdData {
+  readonly rows: ColdRows;
+  /** Roughly the memory that it takes once it is kept. */
+  readonly byteLength: number;
+  /** Calls nest. */
+  pin(): void;
+  unpin(): void;
+  /**
+   * Brings the data into memory. Called between two entries, with bytes as from `ColdReader.read`.
+   * Does nothing if the data is no longer cold, or was deleted.
+   */
+  keep(bytes: Buffer): void;
+}
+
+export interface ColdReader {
+  /** False if the disk reads only strings. Collections then stay in memory. */
+  readonly readsElements: boolean;
+  /**
+   * Returns the value of a string, or elements for `unpackElements`. May throw `ColdMiss`, so call
+   * it before changing anything. `following`: other data that the command is going to read.
+   */
+  read(data: ColdData, following?: () => Iterable<ColdData>): Buffer;
+}
+
+/** Not an `Error`, whose stack trace would cost more than the command. */
+export class ColdMiss {
+  readonly needed: readonly ColdData[];
+
+  constructor(needed: readonly ColdData[]) {
+    this.needed = needed;
+  }
+}
+
+/** For a keyspace without a file. */
+export const noColdData: ColdReader = {
+  readsElements: false,
+  read: () => {
+    throw new Error('All values of this keyspace are in memory');
+  },
+};
