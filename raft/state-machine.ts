@@ -51,6 +51,12 @@ export interface StateMachine {
    */
   mayTakeLong?(entry: CommittedEntry): boolean;
   /**
+   * @internal Called before the next entry is applied, possibly several times. False: the machine
+   * is not ready for it until `RaftNode.resumeApplying`, but can be read. `entryAt` returns the
+   * committed entries that are in memory.
+   */
+  prepare?(entryAt: (index: LogIndex) => CommittedEntry | undefined): boolean;
+  /**
    * Reads the state into memory, interleaved with other work, once at the start. Nothing is applied
    * or read until `done`, but the replica already takes part in its group; the indexes are known
    * before. Omit it when the state is there from the start.

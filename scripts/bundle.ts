@@ -22,8 +22,7 @@ const relocate: Plugin = {
     handler(code, path) {
       if (/import\.meta(?!\.url)/.test(code)) this.error('A bundle supports only import.meta.url');
       // These are bundled too.
-      if (/new URL\('\.\/(check-worker|disk-worker|link-worker|worker-main)\.js'/.test(code))
-        return code;
+      if (/new URL\('\.\/((check|disk|fetch|link)-worker|worker-main)\.js'/.test(code)) return code;
       const place = JSON.stringify(relative(bundles, path));
       return code.replaceAll('import.meta.url', `new URL(${place}, import.meta.url).href`);
     },
@@ -55,6 +54,7 @@ for (const [name, programs] of Object.entries({
   worker: ['server/threads/worker-main.js'],
   disk: ['disk/disk-worker.js'],
   check: ['disk/check-worker.js'],
+  fetch: ['disk/fetch-worker.js'],
   link: ['group/search/link-worker.js'],
 })) {
   await build({

@@ -2,6 +2,7 @@
 // Those of index.ts are public as `holt/sqlite-sm`, and must keep working.
 
 export { compareKeysArgs } from './apply/internal-commands/compare-keys.js';
+export { type ColdData, ColdMiss, coldByteLength } from './base/cold-data.js';
 export { NameMap, NameSet } from './base/name-collections.js';
 export { stagedKeyPrefix } from './base/staged-keys.js';
 export * from './index.js';
@@ -22,7 +23,9 @@ export type { WriteLimit } from './search/replica/write-pace.js';
 export { argumentsOfDefinition } from './search/schema/from-definition.js';
 // Takes the place of the class in index.ts, which adds deprecated members.
 export { SqliteStateMachine } from './state-machine.js';
+export { ColdCounts, coldReadBoundsMs } from './storage/cold-counts.js';
 export { Database, type WriteStatement } from './storage/database.js';
+export type { RowFetch, RowFetcher } from './storage/disk/row-fetcher.js';
 export { snapshotPath } from './storage/disk/snapshot.js';
 export { isRepairable } from './storage/error-kinds.js';
 export { definitionOfModuleValue } from './types/registry.js';

@@ -43,6 +43,7 @@ import type { IncomingMove, OutgoingMove } from './keyspace/group-state/slot-mov
 import type { ChangeSubscriber } from './keyspace/key-changes.js';
 import type { Keyspace } from './keyspace/keyspace.js';
 import { KeyspaceCounts } from './keyspace/keyspace-counts.js';
+import { ColdForecast } from './machine/cold-forecast.js';
 import { KeyIndex } from './machine/key-index.js';
 import { KeyUsage } from './machine/key-usage.js';
 import { type MachineListener, silentListener } from './machine/listener.js';
@@ -59,6 +60,7 @@ import { ScriptRunner } from './scripts/script-runner.js';
 import { SearchEngine, type SearchEngineOptions } from './search/replica/search-engine.js';
 import { packScripts } from './sharding/moves/moved-scripts.js';
 import { SlotCopy } from './sharding/moves/slot-copy.js';
+import type { DiskColdReader } from './storage/cold-reader.js';
 import type { Disk } from './storage/disk/disk.js';
 import { snapshotPath, type WrittenSnapshot } from './storage/disk/snapshot.js';
 import { type OpenedDisk, SqliteDisk } from './storage/disk/sqlite-disk.js';
@@ -101,6 +103,10 @@ export class SqliteStateMachine {
   readonly audit: StateAudit;
   /** For commands over several groups. */
   readonly twoPhase: TwoPhaseWork;
+  /** @internal For data that is only in live.db. */
+  readonly cold: DiskColdReader;
+  /** @internal */
+  readonly coldForecast: ColdForecast;
 
   readonly #options: MachineOptions;
   /** Shared by entries, reads and dry runs. */
@@ -190,6 +196,8 @@ export class SqliteStateMachine {
     this.usage = new KeyUsage(this.#state, options.random);
     this.audit = new StateAudit(this.#state, finishEntry);
     const { commands, counts, onCommandFailure } = this.#execution;
+    this.cold = this.#state.cold;
+    this.coldForecast = new ColdForecast(commands, () => this.#state.keyspace);
     this.twoPhase = new TwoPhaseWork({
       state: this.#state,
       commands,
@@ -430,6 +438,7 @@ export class SqliteStateMachine {
     const { entry } = this.#runner;
     if (entry === undefined || !state.isMidEntry) return true;
     state.assertOpen();
+    assert(!state.cold.mayWait, 'An entry cannot be interrupted by a fetch');
     let isDone: boolean;
     this.#isApplying = true;
     try {

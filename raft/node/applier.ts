@@ -19,7 +19,7 @@ export interface ApplierOptions {
   readonly machine: Pick<
     StateMachine,
     'appliedIndex' | 'flushedIndex' | 'isBusy' | 'heldIndex' | 'awaitsSnapshot' | 'apply'
-  >;
+  > & { prepare?(entryAt: (index: LogIndex) => Entry | undefined): boolean };
   readonly cache: Pick<EntryCache, 'firstIndex' | 'get'>;
   readonly reader: Pick<LogReader, 'load'>;
   readonly commands: Pick<PendingCommands, 'resolve'>;
@@ -80,8 +80,15 @@ export class Applier {
   }
 
   #isDue(): boolean {
-    return this.#isWanted() && !this.#loaded.isLoading(this.#options.machine.appliedIndex + 1);
+    const { machine } = this.#options;
+    if (!this.#isWanted() || this.#loaded.isLoading(machine.appliedIndex + 1)) return false;
+    return machine.prepare?.(this.#applicableEntry) !== false;
   }
+
+  readonly #applicableEntry = (index: LogIndex): Entry | undefined => {
+    const { cache, applicableIndex } = this.#options;
+    return index > applicableIndex() ? undefined : (this.#loaded.get(index) ?? cache.get(index));
+  };
 
   /** Whether there is a next entry, and the machine would take it. */
   #isWanted(): boolean {

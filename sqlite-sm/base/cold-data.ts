@@ -23,7 +23,7 @@ export type ColdRows = number | ElementRange;
 
 export interface ColdData {
   readonly rows: ColdRows;
-  /** Roughly the memory that it takes once it is kept. */
+  /** The length of a string. For elements, roughly the memory that they take. */
   readonly byteLength: number;
   /** Calls nest. */
   pin(): void;
@@ -61,3 +61,35 @@ export const noColdData: ColdReader = {
     throw new Error('All values of this keyspace are in memory');
   },
 };
+
+/** One fetch ends with the piece that reaches either limit. */
+const fetchBytesMax = 32 * 1024 * 1024;
+const fetchPiecesMax = 8192;
+
+/** Collects the data for one fetch, without duplicates. */
+export class ColdSet {
+  readonly all: ColdData[] = [];
+  #names: Set<number | string> | undefined;
+  #byteLength = 0;
+
+  get isFull(): boolean {
+    return this.#byteLength >= fetchBytesMax || this.all.length >= fetchPiecesMax;
+  }
+
+  addAll(pieces: Iterable<ColdData>): void {
+    for (const data of pieces) {
+      if (this.isFull) return;
+      const { rows } = data;
+      const name = typeof rows === 'number' ? rows : `${rows.collection} ${rows.from}`;
+      this.#names ??= new Set();
+      if (this.#names.has(name)) continue;
+      this.#names.add(name);
+      this.all.push(data);
+      this.#byteLength += data.byteLength;
+    }
+  }
+}
+
+export function coldByteLength(pieces: readonly ColdData[]): number {
+  return pieces.reduce((sum, { byteLength }) => sum + byteLength, 0);
+}

@@ -107,8 +107,21 @@ export class LiveState {
     this.#options = options;
     this.#disk = disk;
     this.#events = events;
-    this.cold = new DiskColdReader(disk, () => this.valueMemory.look());
     const { clock, timers, writeBackLimits: limits } = options;
+    const budget = options.memory ?? new MemoryBudget(memoryBytesDefault);
+    this.cold = new DiskColdReader({
+      disk,
+      clock,
+      timers,
+      counts: budget.cold,
+      databases: () => this.#keyspace.databases.all,
+      hasColdData: () => this.valueMemory.coldBytes > 0 && this.#status === 'open',
+      isMidEntry: () => this.isMidEntry && this.#status === 'open',
+      onMemoryChange: () => {
+        if (this.#status === 'open') this.valueMemory.look();
+      },
+      fail: (error) => this.fail(error, 'read live.db'),
+    });
     this.#pace = new WriteBackPace({ clock, timers, random: options.random, limits }, () =>
       this.save(),
     );
@@ -118,7 +131,7 @@ export class LiveState {
     this.#scrubber = new Scrubber(disk);
     this.#keyspace = this.#makeKeyspace();
     this.valueMemory = new ValueMemory({
-      budget: options.memory ?? new MemoryBudget(memoryBytesDefault),
+      budget,
       clock,
       timers,
       databases: () => this.#keyspace.databases.all,
@@ -429,6 +442,7 @@ export class LiveState {
   #stopWork(): void {
     this.#pace.stop();
     this.#valueFetch.stop();
+    this.cold.fetches.stop();
     this.valueMemory.stop();
     this.sampler.stop();
   }

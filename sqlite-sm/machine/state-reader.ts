@@ -18,6 +18,7 @@ import {
   replyTooLong,
 } from '../apply/replies.js';
 import { BeyondBudgetError, beyondBudget } from '../base/budget.js';
+import { ColdMiss } from '../base/cold-data.js';
 import { type DecodedTransaction, decodeRecord, transactionKind } from '../base/command-codec.js';
 import { applyVersionMax } from '../base/versions.js';
 import {
@@ -152,6 +153,11 @@ export class StateReader {
       if (!isSlice && read.isScript !== true) budget.beginLone();
     }
     budget.beginCommand();
+    const { cold } = this.#state;
+    const { mayWait } = cold;
+    // A script may have published a message, so it cannot be repeated.
+    if (mayWait)
+      cold.mayWait = !this.#isInTransaction && (isSlice ? read.mayMiss : !read.runsScripts);
     try {
       const reply = isSlice
         ? read.step(this.#state.keyspace)
@@ -162,6 +168,7 @@ export class StateReader {
       this.#options.counts.add(this.#state.keyspace.counts);
       return this.#options.givesBulks ? reply : withoutBulks(reply);
     } catch (error) {
+      if (error instanceof ColdMiss) throw error;
       if (isFatal(error)) throw this.#state.fail(error);
       if (error instanceof BeyondBudgetError) return beyondBudget;
       if (error instanceof LockedSlotError) return lockedSlot;
@@ -169,6 +176,7 @@ export class StateReader {
       this.#options.onCommandFailure(error, name);
       return isLocalFailure(error) ? localFailure(name) : internalError(name);
     } finally {
+      cold.mayWait = mayWait;
       if (!this.#isInTransaction) budget.end();
     }
   }
@@ -189,7 +197,7 @@ export class StateReader {
       const versions = names.map((name) => this.#state.keyspace.readVersion(name));
       return this.#state.keyspace.needsNewerStamp ? needsNewerStamp : versions;
     } catch (error) {
-      throw this.#state.fail(error);
+      throw error instanceof ColdMiss ? error : this.#state.fail(error);
     }
   }
 

@@ -268,7 +268,9 @@ export class Blocks {
       },
       keep: (bytes) => {
         if (entries.id(entry) !== id || !(entries.info(entry) & valueInFileFlag)) return;
-        this.#keepValue(entry, this.#valueOf(entry, bytes));
+        // The second read reports the damage.
+        const isLost = this.bytesInFile(entry) > 0 && bytes.length !== this.bytesInFile(entry);
+        this.#keepValue(entry, isLost ? this.#readFromFile(entry) : this.#valueOf(entry, bytes));
       },
     };
   }

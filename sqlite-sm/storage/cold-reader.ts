@@ -1,35 +1,84 @@
 // Reads cold data for the running command, or interrupts a command that can wait for a fetch.
 
 import type { Buffer } from 'node:buffer';
-import { type ColdData, ColdMiss, type ColdReader, type ColdRows } from '../base/cold-data.js';
+import { type ColdData, ColdMiss, type ColdReader, ColdSet } from '../base/cold-data.js';
+import { ColdFetches, type ColdFetchesOptions } from './cold-fetches.js';
 import type { Disk } from './disk/disk.js';
 import { packElements } from './disk/element-pack.js';
 import { damaged } from './disk/page-file.js';
 
+export interface DiskColdReaderOptions extends ColdFetchesOptions {
+  /** False also while the state cannot be read. */
+  readonly hasColdData: () => boolean;
+}
+
 export class DiskColdReader implements ColdReader {
   readonly readsElements: boolean;
+  /** Without threads for it, all cold data is read at once. */
+  readonly canFetch: boolean;
+  readonly fetches: ColdFetches;
   /** The caller of the running command catches `ColdMiss`. */
   mayWait = false;
-  readonly #disk: Disk;
-  readonly #onBlockingRead: () => void;
+  readonly #options: DiskColdReaderOptions;
 
-  constructor(disk: Disk, onBlockingRead: () => void) {
-    this.#disk = disk;
-    this.#onBlockingRead = onBlockingRead;
-    this.readsElements = disk.readElements !== undefined;
+  constructor(options: DiskColdReaderOptions) {
+    this.#options = options;
+    this.readsElements = options.disk.readElements !== undefined;
+    this.canFetch = options.disk.fetchRows !== undefined;
+    this.fetches = new ColdFetches(options);
+  }
+
+  get isFetchUseful(): boolean {
+    return this.canFetch && this.#options.hasColdData();
+  }
+
+  get isStalled(): boolean {
+    return this.fetches.isStalled;
   }
 
   read(data: ColdData, following?: () => Iterable<ColdData>): Buffer {
-    if (this.mayWait) throw new ColdMiss([data, ...(following?.() ?? [])]);
-    this.#onBlockingRead();
-    return readRows(this.#disk, data.rows);
+    if (this.mayWait) {
+      const needed = new ColdSet();
+      needed.addAll([data]);
+      needed.addAll(following?.() ?? []);
+      throw new ColdMiss(needed.all);
+    }
+    const { disk, clock, counts, onMemoryChange } = this.#options;
+    onMemoryChange();
+    const startMs = clock.monotonicMs();
+    const bytes = readRows(disk, data);
+    const ms = clock.monotonicMs() - startMs;
+    counts.onRead(bytes.length, ms);
+    counts.add('blockingReads', 1);
+    counts.add('blockingMs', ms);
+    return bytes;
+  }
+
+  /** Runs `work` until it needs cold data. It must not apply entries. */
+  attempt<Result>(work: () => Result): Result | ColdMiss {
+    const { mayWait } = this;
+    this.mayWait = this.canFetch;
+    try {
+      return work();
+    } catch (thrown) {
+      if (thrown instanceof ColdMiss) return thrown;
+      throw thrown;
+    } finally {
+      this.mayWait = mayWait;
+    }
+  }
+
+  /** As `ColdFetches.start`. */
+  fetch(wanted: readonly ColdData[], done: () => void, isUrgent = false): () => void {
+    return this.fetches.start(wanted, done, isUrgent);
   }
 }
 
-function readRows(disk: Disk, rows: ColdRows): Buffer {
+function readRows(disk: Disk, { rows, byteLength }: ColdData): Buffer {
   if (typeof rows === 'number') {
     const value = disk.readValue(rows);
     if (!(value instanceof Uint8Array)) throw damaged(`row ${rows} has no value`);
+    if (value.length !== byteLength) throw damaged(`row ${rows} has another length`);
     return value;
   }
   if (disk.readRange !== undefined) return disk.readRange(rows);

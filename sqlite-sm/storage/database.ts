@@ -36,6 +36,8 @@ const droppedWalPagesMin = 2 * checkpointPages;
  */
 const mappedBytesMax = 2 ** 31;
 
+/** For the upper levels of the b-trees. There are many readers, and the kernel caches the rest. */
+const readerCacheBytes = 256 * 1024;
 const cacheBytesDefault = 8 * 1024 * 1024;
 
 export type SqlValue = number | bigint | Uint8Array | null | string;
@@ -87,9 +89,11 @@ export interface DatabaseOptions {
  * the first time.
  */
 const sharedTimeoutMs = 10_000;
+const checkpointTimeoutMs = 3;
 
 export class Database {
   readonly #connection: Connection;
+  #hasAutomaticCheckpoints = true;
 
   private constructor(connection: Connection) {
     this.#connection = connection;
@@ -148,7 +152,8 @@ export class Database {
     const options = { readonly: true, fileMustExist: true, timeout: sharedTimeoutMs };
     const connection = connect(path, options);
     try {
-      connection.pragma(`mmap_size = ${mappedBytesMax}`);
+      // It is not mapped, or the kernel would read far more than the value.
+      connection.pragma(`cache_size = -${readerCacheBytes / 1024}`);
       return new Database(connection);
     } catch (error) {
       connection.close();
@@ -203,6 +208,7 @@ export class Database {
 
   /** Whether commits are followed by checkpoints, as they are after `open`. */
   setAutomaticCheckpoints(areOn: boolean): void {
+    this.#hasAutomaticCheckpoints = areOn;
     this.#connection.pragma(`wal_autocheckpoint = ${areOn ? checkpointPages : 0}`);
   }
 
@@ -221,6 +227,40 @@ export class Database {
    * transaction begins the WAL anew. `TRUNCATE` also empties its file. `NOOP` only counts.
    */
   checkpoint(mode: 'NOOP' | 'PASSIVE' | 'TRUNCATE'): CheckpointResult {
+    return mode === 'TRUNCATE' ? this.#checkpointAfterReaders(mode) : this.#checkpoint(mode);
+  }
+
+  /**
+   * @internal As `PASSIVE`, but waits for the reads that are under way. While reads overlap, a
+   * passive checkpoint never finishes, and the WAL would grow without bound.
+   */
+  restartWal(): void {
+    this.#checkpointAfterReaders('RESTART');
+  }
+
+  /** @internal After a commit: finishes the automatic checkpoint, if there was one. */
+  finishCheckpoint(): void {
+    if (!this.#hasAutomaticCheckpoints) return;
+    if (this.#checkpoint('NOOP').frames >= checkpointPages) this.restartWal();
+  }
+
+  /**
+   * In short attempts, because SQLite keeps waiting for a lock that newer readers have taken over.
+   */
+  #checkpointAfterReaders(mode: 'RESTART' | 'TRUNCATE'): CheckpointResult {
+    const timeoutMs = this.#connection.pragma('busy_timeout', { simple: true }) as number;
+    this.#connection.pragma(`busy_timeout = ${checkpointTimeoutMs}`);
+    try {
+      for (let waitedMs = 0; ; waitedMs += checkpointTimeoutMs) {
+        const result = this.#checkpoint(mode);
+        if (!result.isBusy || waitedMs >= timeoutMs) return result;
+      }
+    } finally {
+      this.#connection.pragma(`busy_timeout = ${timeoutMs}`);
+    }
+  }
+
+  #checkpoint(mode: string): CheckpointResult {
     const rows = this.#connection.pragma(`wal_checkpoint(${mode})`) as readonly {
       readonly busy: number;
       readonly log: number;

@@ -10,6 +10,7 @@
 
 import type { MachineClock, MachineTimers } from '../base/effects.js';
 import type { Keys } from '../memory/keys.js';
+import { ColdCounts } from './cold-counts.js';
 
 /** The memory that all machines of a process use together, and its limit. */
 export class MemoryBudget {
@@ -26,6 +27,8 @@ export class MemoryBudget {
   dataLimitBytes = Number.POSITIVE_INFINITY;
   /** Keys that have an expiry. */
   volatileCount = 0;
+  /** @internal */
+  readonly cold = new ColdCounts();
   /** One for each machine that may have values to drop. Called when the budget is exceeded. */
   readonly reclaimers = new Set<() => void>();
   /** Since when there is more data than there may be, on the monotonic clock. */
@@ -105,6 +108,7 @@ export class ValueMemory {
   /** Since the last look. */
   #appliedBytes = 0;
   #indexBytes = 0;
+  #coldBytes = 0;
   /** The present position in the circle. */
   #db = 0;
   #entry = 0;
@@ -124,6 +128,11 @@ export class ValueMemory {
   /** The bytes of this machine's keys and values. */
   get dataBytes(): number {
     return this.#use.dataBytes;
+  }
+
+  /** The part of `dataBytes` that is only in live.db. */
+  get coldBytes(): number {
+    return this.#coldBytes;
   }
 
   /** Size of the values that a start may read. */
@@ -167,7 +176,7 @@ export class ValueMemory {
     this.#cancel?.();
     this.#cancel = undefined;
     this.#options.budget.reclaimers.delete(this.#reclaim);
-    this.#tell(noUse);
+    this.#tell(noUse, 0);
   }
 
   get budget(): MemoryBudget {
@@ -187,19 +196,23 @@ export class ValueMemory {
 
   #count(): void {
     const use = { ...noUse, usedBytes: this.#indexBytes, neededBytes: this.#indexBytes };
+    let coldBytes = 0;
     for (const keys of this.#options.databases()) {
+      coldBytes += keys.coldBytes;
       use.usedBytes += keys.usedBytes;
       use.neededBytes += keys.neededBytes;
       use.dataBytes += keys.dataBytes;
       use.volatileCount += keys.orders.volatileCount;
     }
-    this.#tell(use);
+    this.#tell(use, coldBytes);
   }
 
-  #tell(use: MemoryUse): void {
+  #tell(use: MemoryUse, coldBytes: number): void {
     const { budget } = this.#options;
     for (const each of uses) budget.add(each, use[each] - this.#use[each]);
     this.#use = use;
+    budget.cold.add('coldBytes', coldBytes - this.#coldBytes);
+    this.#coldBytes = coldBytes;
     budget.timeExcess(this.#options.clock);
   }
 

@@ -7,6 +7,7 @@ export { lockDirectory, lockForReading } from './directory-lock.js';
 export { diskSpace } from './disk-space.js';
 export { connectToDiskThread, startDiskThread } from './disk-thread.js';
 export { DiskWatch, type FreeBytes } from './disk-watch.js';
+export { FetchThreads } from './fetch-threads.js';
 export {
   copyFile,
   decodeText,

@@ -2,6 +2,7 @@
 // They are answered at once, with these exceptions:
 //
 //   the client has not taken its earlier replies    parked at the connection, run when it has
+//   it needs cold data, or follows such a read      run when that is fetched (cold/cold-reads.ts)
 //   a long read is not done                         its next slice follows in another turn
 //   a key has expired by the leader's clock, but    an entry with a newer stamp is applied,
 //   not yet by the stamp that is applied            and then the read runs again
@@ -13,8 +14,9 @@
 //
 // A read may run later than necessary. It then sees newer state, which is allowed.
 
-import { okReply, type Reply } from '../../resp/internal.js';
+import { errorReply, okReply, type Reply } from '../../resp/internal.js';
 import {
+  ColdMiss,
   isDamage,
   needsNewerStamp,
   prefetchedMax,
@@ -24,13 +26,21 @@ import {
 } from '../../sqlite-sm/internal.js';
 import { type PendingRead, ReadBatch, TransactionRead, WatchRead } from '../link/index.js';
 import type { ExecutionTimes, Statistics } from '../statistics/index.js';
+import { ColdReads } from './cold/cold-reads.js';
 import { reportSlow, reportTime } from './command-times.js';
 import { ReadBatchRunner } from './read-batch-runner.js';
 
 export interface ConfirmedReadsOptions {
   readonly machine: Pick<
     SqliteStateMachine,
-    'isMidEntry' | 'reader' | 'ownsSlot' | 'hasMovedSlots' | 'ownedSlots' | 'twoPhase'
+    | 'isMidEntry'
+    | 'reader'
+    | 'ownsSlot'
+    | 'hasMovedSlots'
+    | 'ownedSlots'
+    | 'twoPhase'
+    | 'cold'
+    | 'coldForecast'
   >;
   readonly statistics: Statistics;
   readonly times: ExecutionTimes;
@@ -59,6 +69,11 @@ export interface ConfirmedReadsOptions {
 
 const sliceMicroseconds = 3000;
 
+const diskHangs = errorReply('TRYAGAIN The value is on a disk that does not answer');
+
+/** Undefined: the read continues in another turn. */
+type Outcome = Reply | typeof needsNewerStamp | ColdMiss | undefined;
+
 export class ConfirmedReads {
   readonly #options: ConfirmedReadsOptions;
   /** Long reads between two slices. */
@@ -73,9 +88,15 @@ export class ConfirmedReads {
     this.#options.nowMicroseconds() - this.#startedAt >= sliceMicroseconds;
   /** Reads that wait for the end of an entry. */
   #held: PendingRead[] = [];
+  readonly #cold: ColdReads;
 
   constructor(options: ConfirmedReadsOptions) {
     this.#options = options;
+    const run = (pending: PendingRead): void => {
+      this.#isSliceUsed = false;
+      this.#run(pending);
+    };
+    this.#cold = new ColdReads({ machine: options.machine, run, flush: options.flush });
   }
 
   /** Each read has its `clockMs`. */
@@ -107,6 +128,7 @@ export class ConfirmedReads {
 
   /** Entries were applied. */
   onApplied(): void {
+    this.#options.machine.cold.fetches.goOn();
     if (this.#held.length === 0 || this.#options.machine.isMidEntry) return;
     this.run(this.#held.splice(0));
   }
@@ -116,6 +138,7 @@ export class ConfirmedReads {
     const { nowMicroseconds, settle, requestNewerStamp, statistics } = this.#options;
     // Others still get the messages of a transaction whose client has left.
     if (connection.isClosed && pending.transaction === undefined) return settle(pending, null);
+    if (this.#cold.holdsBack(pending)) return;
     const { flow } = connection;
     if (!connection.isClosed && flow?.hasSpace === false) return flow.park(pending);
     // The read was parked, or is between two slices.
@@ -132,13 +155,17 @@ export class ConfirmedReads {
       if (!isOwned) return this.#options.redirect(pending);
     }
     this.#startedAt = nowMicroseconds();
-    let reply: Reply | typeof needsNewerStamp | undefined;
+    let reply: Outcome;
     try {
-      reply = this.#read(pending);
+      reply = this.#cold.mayWait(pending) ? this.#readIfHot(pending) : this.#read(pending);
     } catch (error) {
       if (this.#options.onDamage === undefined || !isDamage(error)) throw error;
       this.#options.onDamage(error as Error);
       return this.#options.redirect(pending);
+    }
+    if (reply instanceof ColdMiss) {
+      if (this.#options.machine.cold.isStalled) return settle(pending, diskHangs);
+      return this.#cold.setAside(pending, reply.needed);
     }
     const microseconds = pending.microseconds + nowMicroseconds() - this.#startedAt;
     if (reply === undefined || reply === needsNewerStamp) pending.microseconds = microseconds;
@@ -183,8 +210,13 @@ export class ConfirmedReads {
     reportSlow(this.#options.times, pending, microseconds, args);
   }
 
-  /** Undefined when the read continues in another turn. */
-  #read(pending: PendingRead): Reply | typeof needsNewerStamp | undefined {
+  #readIfHot(pending: PendingRead): Outcome {
+    const needed = this.#sliced.has(pending) ? [] : this.#cold.forecast(pending);
+    if (needed.length > 0) return new ColdMiss(needed);
+    return this.#options.machine.cold.attempt(() => this.#read(pending));
+  }
+
+  #read(pending: PendingRead): Outcome {
     const { machine } = this.#options;
     const { database, args, clockMs, isNoTouch, permissions } = pending;
     if (pending instanceof WatchRead) return this.#readVersions(pending);
@@ -196,10 +228,11 @@ export class ConfirmedReads {
     if (!(reply instanceof SlicedRead)) return reply;
     if (this.#isSliceUsed) return undefined;
     const read = this.#sliced.get(pending) ?? reply;
+    this.#sliced.set(pending, read);
     read.isSliceOver = this.#isSliceOver;
     const slice = machine.reader.readSlice(database, read, clockMs);
     this.#isSliceUsed = slice === undefined;
-    if (slice === undefined || slice === needsNewerStamp) this.#sliced.set(pending, read);
+    if (slice !== undefined && slice !== needsNewerStamp) this.#sliced.delete(pending);
     return slice;
   }
 

@@ -1,8 +1,9 @@
 // Answers a confirmed `ReadBatch`. A client's reads stop at the first one that would have to wait:
-// for another group, a lock, a newer stamp, or its next slice.
+// for another group, a lock, a newer stamp, cold data, or its next slice.
 
 import { isErrorReply } from '../../resp/internal.js';
 import {
+  ColdMiss,
   needsNewerStamp,
   prefetchedMax,
   releaseReply,
@@ -15,7 +16,10 @@ import type { ClientReads, ReadBatch } from '../link/index.js';
 import type { Measurements } from '../statistics/index.js';
 
 interface RunnerOptions extends Pick<Measurements, 'statistics' | 'times' | 'nowMicroseconds'> {
-  readonly machine: Pick<SqliteStateMachine, 'reader' | 'ownsSlot' | 'ownedSlots' | 'twoPhase'>;
+  readonly machine: Pick<
+    SqliteStateMachine,
+    'reader' | 'ownsSlot' | 'ownedSlots' | 'twoPhase' | 'cold'
+  >;
 }
 
 /** The others wait while the reads of one client run. */
@@ -58,14 +62,17 @@ export class ReadBatchRunner {
     const range = ownedSlots[0];
     const servesAll = range?.[0] === 0 && range[1] === slotCount - 1 && twoPhase.loans.length === 0;
     reader.prefetch(database, keys);
+    const mayBeCold = machine.cold.isFetchUseful;
     let startedAt = nowMicroseconds();
     for (let at = 0; at < keys.length; at++) {
       const client = clients[at]!;
       const args = reads[at]!;
       if (!servesAll && !this.#serves(slotOf(database, keys[at]!))) client.isStopped = true;
       if (client.isStopped) continue;
-      const reply = reader.read(database, args, clockMs, client.isNoTouch);
-      if (reply === needsNewerStamp || reply instanceof SlicedRead) {
+      const reply = mayBeCold
+        ? this.#readIfHot(args, client)
+        : reader.read(database, args, clockMs, client.isNoTouch);
+      if (reply === needsNewerStamp || reply instanceof SlicedRead || reply instanceof ColdMiss) {
         client.isStopped = true;
         continue;
       }
@@ -79,6 +86,12 @@ export class ReadBatchRunner {
       this.#count(client, now - startedAt, args);
       startedAt = now;
     }
+  }
+
+  #readIfHot(args: readonly Buffer[], { isNoTouch }: ClientReads) {
+    const { cold, reader } = this.#options.machine;
+    const { database, clockMs } = this.#batch;
+    return cold.attempt(() => reader.read(database, args, clockMs, isNoTouch));
   }
 
   #serves(slot: number): boolean {

@@ -128,7 +128,7 @@ export class ReplicaGate {
       statistics,
       times,
       nowMicroseconds,
-      isReadable: () => !node.isInstalling && !machine.hasFailed,
+      isReadable: () => !node.isInstalling && !machine.hasFailed && !machine.isClosed,
       // The node is in the middle of its turn.
       onDamage: (error) => timers.after(0, () => node.fail(error)),
       redirect: (pending) => this.replies.onReadsRedirected([pending]),

@@ -28,6 +28,7 @@ import {
 } from '../../sqlite-sm/internal.js';
 import type { PendingCommand } from '../link/index.js';
 import type { ExecutionTimes } from '../statistics/index.js';
+import { EntryPrefetch } from './cold/entry-prefetch.js';
 import { reportSlow, reportTime } from './command-times.js';
 import { InternalCommand } from './proposals.js';
 import type { RecordGuard } from './recovery/record-guard.js';
@@ -65,6 +66,7 @@ export class ReplicatedMachine implements StateMachine {
   readonly #onInstalled: (() => void) | undefined;
   readonly #awaitedIndex: number;
   readonly #timers: Pick<Timers, 'atTurnEnd'>;
+  readonly #prefetch: EntryPrefetch;
   #log: AppliedLog | undefined;
   #replies: ReplyReceiver | undefined;
   readonly #sink: ReplySink;
@@ -125,6 +127,7 @@ export class ReplicatedMachine implements StateMachine {
     this.#timers = options.timers;
     this.#times = options.times;
     this.#nowMicroseconds = options.nowMicroseconds;
+    this.#prefetch = new EntryPrefetch(options.machine, () => this.#log!.resumeApplying());
     this.#sink = {
       reply: (position, reply) => this.#onReply(position, reply),
       isNoTouch: (position) => {
@@ -179,6 +182,10 @@ export class ReplicatedMachine implements StateMachine {
     return this.#guard?.held?.index === this.#index;
   }
 
+  prepare(entryAt: (index: number) => CommittedEntry | undefined): boolean {
+    return this.#prefetch.prepare(entryAt);
+  }
+
   apply(entry: CommittedEntry, contexts: readonly unknown[] | undefined): void {
     const { index, term, stamp, kind, payload } = entry;
     this.#contexts = (contexts ?? []) as readonly CommandContext[];
@@ -218,6 +225,7 @@ export class ReplicatedMachine implements StateMachine {
     if (!isDone) return;
     this.#contexts = [];
     this.#payload = noBytes;
+    this.#prefetch.releaseApplied();
     this.#guard?.onApplied(this.#index);
   }
 

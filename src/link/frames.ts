@@ -49,9 +49,10 @@ export function writeFrameHead(
   number: number,
   bodyBytes: number,
   detail = 0,
+  rest = 0,
 ): number {
   putUint32(target, offset, frameHeadBytes + bodyBytes);
-  putUint32(target, offset + 4, kind + 256 * detail);
+  putUint32(target, offset + 4, kind + 256 * detail + 2 ** 16 * rest);
   return writeNumber(target, offset + 8, number);
 }
 

@@ -11,7 +11,10 @@
 //   events         1 if the number is that of this server's request to the coordinator
 //   statistics     2 if the leader is to take a snapshot; older groups ignore it
 //
-// `rest` is 0, except in `opened`: there it is the end of the leader's term, which
+// In requests that are not logged, `rest` is the end of the client's id, by which the leader keeps
+// each client's reads in order. Older proxies send 0.
+//
+// Otherwise `rest` is 0, except in `opened`: there it is the end of the leader's term, which
 // earlier releases neither send nor read.
 //
 //   proxy ─▶ group

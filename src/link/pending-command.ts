@@ -42,6 +42,8 @@ export interface ScriptListener {
 
 /** All that links and groups know about the sender of a request. */
 export interface Caller {
+  /** CLIENT ID. */
+  readonly id?: number;
   /** For the slow log. */
   readonly address: string;
   readonly name: string;
@@ -186,6 +188,8 @@ export class PendingRead extends PendingCommand {
   declare microseconds: number;
   /** What its script may do (`encodePermissions`). Undefined: everything, or it runs none. */
   declare permissions: Buffer | undefined;
+  /** Tells the clients of one link apart. Several may have the same number. */
+  declare client: number;
 
   constructor(connection: ReplyTarget, database: number, slot: number, args: readonly Buffer[]) {
     super(connection, database, slot);
@@ -194,6 +198,7 @@ export class PendingRead extends PendingCommand {
     this.clockMs = 0;
     this.microseconds = 0;
     this.permissions = undefined;
+    this.client = 0;
   }
 
   /** The group has to own these when it answers. */

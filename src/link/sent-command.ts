@@ -58,7 +58,7 @@ export class SentCommand implements Frame {
   }
 
   get rest(): number {
-    return 0;
+    return this.isNumbered ? 0 : (this.pending.connection.session.id ?? 0) % 2 ** 16;
   }
 
   get body(): Buffer {
@@ -69,8 +69,8 @@ export class SentCommand implements Frame {
 
   /** Completes its frame. Doing so again writes the same bytes. */
   encode(): void {
-    const { piece, start, end, kind, number, detail } = this;
-    writeFrameHead(piece.buffer, start, kind, number, end - start - frameHeadBytes, detail);
+    const { piece, start, end, kind, number, detail, rest } = this;
+    writeFrameHead(piece.buffer, start, kind, number, end - start - frameHeadBytes, detail, rest);
     this.#encodeRead();
   }
 

@@ -15,6 +15,12 @@ export interface MemoryShares {
   inputBytes: number;
   /** SQLite's page cache for the write-backs of one group. */
   pageCacheBytes: number;
+  /** Cold data that one group is fetching for reads, and the same again for writes. */
+  fetchBytes: number;
+  /** Cold data that is kept for one read. The rest is read when the read needs it. */
+  pinnedBytes: number;
+  /** The most threads that fetch cold data for one thread of groups. */
+  fetchThreads: number;
   /** When the process has this much, garbage is collected at once. */
   collectAtBytes: number;
 }
@@ -31,6 +37,9 @@ export function memorySharesOf(limitBytes: number, groupCount: number): MemorySh
     commandBytes: clamp(ofGroup, MiB / 2, limits.pendingBytesMax),
     inputBytes: limitBytes / 32,
     pageCacheBytes: clamp(ofGroup, MiB, 32 * MiB),
+    fetchBytes: clamp(ofGroup, MiB, 8 * MiB),
+    pinnedBytes: clamp(limitBytes / 16, MiB, 128 * MiB),
+    fetchThreads: clamp(limitBytes / (128 * MiB), 1, 8),
     collectAtBytes: 0.65 * limitBytes,
   };
 }

@@ -163,6 +163,7 @@ function checkFiles(project: string): void {
     'quick-start',
     'shared-script',
     'check-worker',
+    'fetch-worker',
     'disk-worker',
     'link-worker',
     'worker-main',

@@ -1,9 +1,9 @@
 // A keyspace without a machine around it.
 
+import { noColdData } from '../../sqlite-sm/base/cold-data.js';
 import { KeyChanges } from '../../sqlite-sm/keyspace/key-changes.js';
 import { Keyspace } from '../../sqlite-sm/keyspace/keyspace.js';
 import { AccessClock } from '../../sqlite-sm/memory/access-clock.js';
-import { DiskColdReader } from '../../sqlite-sm/storage/cold-reader.js';
 import type { Disk, WriteBackHead } from '../../sqlite-sm/storage/disk/disk.js';
 import { WriteBack } from '../../sqlite-sm/storage/write-back.js';
 import { collectionTypes } from '../../sqlite-sm/types/registry.js';
@@ -25,7 +25,7 @@ export function makeWrittenKeyspace(
     disk,
     head,
     databases: () => keyspace.databases.all,
-    cold: new DiskColdReader(disk, () => {}),
+    cold: noColdData,
   });
   const keyspace = new Keyspace({
     types: collectionTypes,

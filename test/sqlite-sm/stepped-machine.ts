@@ -9,6 +9,7 @@ import {
   serveDisk,
   ThreadDisk,
 } from '../../sqlite-sm/index.js';
+import type { RowFetcher } from '../../sqlite-sm/internal.js';
 import { ManualTimers } from './disk/disk-fixture.js';
 import { PortPair } from './disk/port-pair.js';
 import { GatedFiles } from './gated-files.js';
@@ -23,7 +24,7 @@ export class SteppedMachine {
   readonly #disk: ThreadDisk;
 
   /** Opened, and its keys are yet to be loaded. */
-  constructor(directory: string, options: Partial<MachineOptions>) {
+  constructor(directory: string, options: Partial<MachineOptions>, fetcher?: RowFetcher) {
     this.#directory = directory;
     const effects = { files: this.files.files, timers: this.#timers, clock: this.#timers };
     serveDisk(this.#ports.thread, effects);
@@ -32,7 +33,7 @@ export class SteppedMachine {
     const onFatal = (error: Error): never => {
       throw error;
     };
-    ThreadDisk.open({ ...common, port: this.#ports.owner, onFatal }, (error, disk) => {
+    ThreadDisk.open({ ...common, port: this.#ports.owner, fetcher, onFatal }, (error, disk) => {
       assert.equal(error, undefined);
       opened = disk;
     });
@@ -53,6 +54,19 @@ export class SteppedMachine {
   /** Delivers all messages. Files and timers wait. */
   deliverAll(): void {
     this.#ports.deliverAll();
+  }
+
+  /** Delivers messages, and fires the timers that are due within this time. */
+  pass(ms: number): void {
+    let isOver = false;
+    this.#timers.after(ms, () => {
+      isOver = true;
+    });
+    while (!isOver) {
+      this.deliverAll();
+      if (this.files.pending > 0) this.files.step();
+      else this.#timers.fire();
+    }
   }
 
   until(random: SeededRandom, isDone: () => boolean): void {

@@ -245,6 +245,8 @@ export abstract class SlicedRead {
   isNoTouch = false;
   /** Whether the running slice has used up its time. It may then end before its usual work. */
   isSliceOver?: () => boolean;
+  /** @internal A slice can be repeated after a `ColdMiss`. Otherwise it reads cold data at once. */
+  mayMiss = false;
 
   /**
    * Does some milliseconds of work, and returns the reply at the end. If the keyspace

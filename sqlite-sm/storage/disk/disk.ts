@@ -23,6 +23,7 @@ import type { ElementRange } from '../../base/cold-data.js';
 import type { RecordPlace } from '../../base/command-codec.js';
 import type { Element } from '../../base/element.js';
 import type { SlotRange } from '../../base/slot-ranges.js';
+import type { RowFetch } from './row-fetcher.js';
 import type { RowRange } from './row-sums.js';
 import type { WrittenSnapshot } from './snapshot.js';
 
@@ -151,6 +152,9 @@ export interface Disk {
 
   /** @internal As `readElements`, for some of them, as `packElements` returns them. */
   readRange?(range: ElementRange): Buffer;
+
+  /** @internal Reads in other threads. Returns a function that cancels the rest. */
+  readonly fetchRows?: ((fetch: RowFetch) => () => void) | undefined;
 
   /**
    * Reads values that no command waits for, and returns them as packed rows without names, in the

@@ -1,5 +1,7 @@
 // A connection that reads cold data while another thread writes live.db.
 
+import { Buffer } from 'node:buffer';
+import type { ColdRows } from '../../base/cold-data.js';
 import { Database } from '../database.js';
 import { ElementReader } from './element-reader.js';
 import { ValueReader } from './value-reader.js';
@@ -11,8 +13,20 @@ export class ReadConnection {
 
   constructor(path: string) {
     this.#database = Database.openReader(path);
-    this.values = new ValueReader(this.#database);
-    this.elements = new ElementReader(this.#database);
+    try {
+      this.values = new ValueReader(this.#database);
+      this.elements = new ElementReader(this.#database);
+    } catch (error) {
+      this.#database.close();
+      throw error;
+    }
+  }
+
+  /** For `ColdData.keep`. A string that was deleted since the fetch began has no bytes. */
+  read(rows: ColdRows): Buffer {
+    if (typeof rows !== 'number') return this.elements.readRange(rows);
+    const value = this.values.read(rows);
+    return value instanceof Uint8Array ? value : Buffer.alloc(0);
   }
 
   close(): void {

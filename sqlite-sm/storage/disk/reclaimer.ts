@@ -105,6 +105,7 @@ export class Reclaimer {
     do dead.reclaim();
     while (!dead.isEmpty && clock.monotonicMs() < endMs);
     database.execute('COMMIT');
+    database.finishCheckpoint();
   }
 
   #shrink(): void {

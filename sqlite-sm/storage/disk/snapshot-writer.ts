@@ -190,7 +190,7 @@ export class SnapshotWriter {
     if (frames - checkpointedFrames < checkpointPages) return;
     this.#assertUnmoved();
     this.#unsyncedBytes += pages.keep(readChangedPages(wal, frames));
-    database.checkpoint('PASSIVE');
+    database.restartWal();
     this.#modifiedNs = this.#modified();
   }
 

@@ -116,6 +116,7 @@ export class Store {
     if (isIncomplete !== this.#isIncomplete) setIncomplete(this.live.database, isIncomplete);
     this.#isIncomplete = isIncomplete;
     this.#commit.run();
+    this.live.database.finishCheckpoint();
   }
 
   /** Writes everything but new and changed rows. */

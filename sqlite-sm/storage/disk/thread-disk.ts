@@ -1,7 +1,7 @@
 // live.db in another thread: the caller's side, which sends requests and does not wait.
 //
-// Only single values are read here, because a command waits for them: through a second connection
-// that never writes. Each read is one complete statement, so it blocks no other connection.
+// Only cold data that a command cannot wait for is read here, through a second connection that
+// never writes. Each read is one complete statement, so it blocks no other connection.
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
@@ -15,6 +15,7 @@ import { removeMarker } from './marker.js';
 import type { Answer, DiskPort, Question } from './messages.js';
 import { damaged } from './page-file.js';
 import { ReadConnection } from './read-connection.js';
+import type { RowFetch, RowFetcher } from './row-fetcher.js';
 import type { RowRange } from './row-sums.js';
 import { checkSnapshot, snapshotPath, type WrittenSnapshot } from './snapshot.js';
 import type { DiskOptions, OpenedDisk } from './sqlite-disk.js';
@@ -26,6 +27,8 @@ export interface ThreadDiskOptions
   > {
   /** Leads to a thread that runs `serveDisk`. */
   readonly port: DiskPort<Question, Answer>;
+  /** @internal */
+  readonly fetcher?: RowFetcher | undefined;
   /** Called once, when live.db or its thread has failed. */
   readonly onFatal: (error: FatalMachineError) => void;
 }
@@ -35,6 +38,8 @@ type SnapshotDone = (error: Error | undefined, written: WrittenSnapshot | undefi
 type ReplaceDone = (error: Error | undefined, state: StoredState | undefined) => void;
 
 export class ThreadDisk implements Disk {
+  /** @internal */
+  readonly fetchRows: Disk['fetchRows'];
   readonly #options: ThreadDiskOptions;
   readonly #path: string;
   readonly #port: DiskPort<Question, Answer>;
@@ -66,6 +71,7 @@ export class ThreadDisk implements Disk {
     this.#path = `${directory}/live.db`;
     this.#port = port;
     this.#onOpened = done;
+    this.fetchRows = options.fetcher && ((fetch) => this.#fetch(fetch));
     port.listen(
       (answer) => this.#onAnswer(answer),
       (reason) => this.#onThreadGone(reason),
@@ -131,6 +137,44 @@ export class ThreadDisk implements Disk {
   /** @internal */
   readRange(range: ElementRange): Buffer {
     return this.#read('collection', range.collection, ({ elements }) => elements.readRange(range));
+  }
+
+  #fetch(fetch: RowFetch): () => void {
+    // The owner is about to hear of the failure.
+    if (this.#status !== 'open') return () => {};
+    const onRows = (at: number, fetched: Buffer | undefined): void => {
+      if (this.#status !== 'open') return;
+      const { rows } = fetch.wanted[at]!;
+      let bytes = fetched;
+      try {
+        // The other thread may only have lacked memory or a file descriptor.
+        bytes ??=
+          typeof rows === 'number'
+            ? this.#read('row', rows, (reader) => reader.read(rows))
+            : this.readRange(rows);
+      } catch (error) {
+        return this.#options.onFatal(error as FatalMachineError);
+      }
+      fetch.onRows(at, bytes);
+    };
+    return this.#options.fetcher!.fetch(this.#path, { ...fetch, onRows });
+  }
+
+  /** Only the last connection that closes removes the WAL, and that has to be the writer. */
+  #postAfterReaders(question: Question): void {
+    const { fetcher } = this.#options;
+    const status = this.#status;
+    const post = (): void => {
+      if (this.#status === status) this.#port.post(question);
+      else
+        this.#replaced({
+          kind: 'replaced',
+          error: packError(new Error('live.db was closed')),
+          state: undefined,
+        });
+    };
+    if (fetcher === undefined) post();
+    else fetcher.close(this.#path, post);
   }
 
   #read<Value>(what: string, number: number, read: (reader: ReadConnection) => Value): Value {
@@ -202,7 +246,7 @@ export class ThreadDisk implements Disk {
     this.#status = 'replacing';
     this.#forgetWork();
     this.#onReplaced = done;
-    this.#port.post({ kind: 'replace', directory });
+    this.#postAfterReaders({ kind: 'replace', directory });
   }
 
   close(done: () => void = () => {}): void {
@@ -211,7 +255,7 @@ export class ThreadDisk implements Disk {
     this.#forgetWork();
     if (!isFirst || this.#isThreadGone) return queueMicrotask(done);
     this.#onClosed = done;
-    this.#port.post({ kind: 'close' });
+    this.#postAfterReaders({ kind: 'close' });
   }
 
   /** Drops all callbacks. The connection for reading is closed before the other one. */

@@ -1,9 +1,10 @@
 // A memory budget whose counts cover the replicas of all threads.
 
 import { nodeClock, nodeTimers } from '../../../raft/internal.js';
-import { MemoryBudget } from '../../../sqlite-sm/internal.js';
+import { ColdCounts, MemoryBudget } from '../../../sqlite-sm/internal.js';
 
 const counts = ['usedBytes', 'neededBytes', 'dataBytes', 'volatileCount'] as const;
+const rowLength = counts.length + ColdCounts.rowLength;
 const checkMs = 100;
 
 export class SharedBudget extends MemoryBudget {
@@ -11,11 +12,13 @@ export class SharedBudget extends MemoryBudget {
   #own: Float64Array | undefined;
 
   static table(threadCount: number): Float64Array {
-    return new Float64Array(new SharedArrayBuffer(8 * counts.length * threadCount));
+    return new Float64Array(new SharedArrayBuffer(8 * rowLength * threadCount));
   }
 
   /** To be called before the first replica starts. Each count becomes the sum of its column. */
-  share(table: Float64Array, thread: number): void {
+  share(tables: Float64Array, thread: number): void {
+    const table = tables.subarray(0, (tables.length / rowLength) * counts.length);
+    this.cold.share(tables.subarray(table.length), thread);
     this.#own = table.subarray(thread * counts.length);
     for (const [column, name] of counts.entries()) {
       Object.defineProperty(this, name, { get: () => sumOf(table, column) });

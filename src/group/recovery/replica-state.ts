@@ -26,7 +26,12 @@ import {
   SqliteStateMachine,
   ThreadDisk,
 } from '../../../sqlite-sm/internal.js';
-import { connectToDiskThread, machineFiles, startDiskThread } from '../../disk/index.js';
+import {
+  connectToDiskThread,
+  FetchThreads,
+  machineFiles,
+  startDiskThread,
+} from '../../disk/index.js';
 import { memoryShares } from '../../options/index.js';
 import { memoryBudget } from '../capacity/thread-memory.js';
 import { guardedTimers } from '../guarded-timers.js';
@@ -44,6 +49,8 @@ import { StartProgress } from './start-progress.js';
 import { UsableSnapshots } from './usable-snapshots.js';
 
 export type { Logger } from 'pino';
+
+const fetcher = new FetchThreads(() => memoryShares.fetchThreads);
 
 export interface ReplicaState extends StoredParts {
   /** The keys are not loaded yet. */
@@ -175,8 +182,9 @@ async function openMachine(
     onRestoreProgress: restoreProgress((fields) => log.info(fields, 'restoring a snapshot')),
   };
   const opened = await new Promise<OpenedDisk<Disk>>((resolve, reject) => {
-    ThreadDisk.open({ ...diskOptions, port: connectToDiskThread(), onFatal }, (error, disk) =>
-      disk === undefined ? reject(error) : resolve(disk),
+    ThreadDisk.open(
+      { ...diskOptions, port: connectToDiskThread(), fetcher, onFatal },
+      (error, disk) => (disk === undefined ? reject(error) : resolve(disk)),
     );
   });
   const machine = new SqliteStateMachine(

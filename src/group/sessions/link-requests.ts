@@ -85,9 +85,10 @@ export type Numbered = LinkCommand | NumberedRead;
 /** The read came in this frame. */
 export function numbered<Kind extends NumberedRead>(
   pending: Kind,
-  { number, detail }: Frame,
+  { number, detail, rest }: Frame,
 ): Kind {
   pending.number = number;
+  pending.client = rest;
   pending.isNoTouch = (detail & noTouchDetail) !== 0;
   return pending;
 }

@@ -1,0 +1,85 @@
+// Predicts from their keys which cold data commands are going to read. A wrong prediction costs
+// time, but changes no result.
+
+import type { Buffer } from 'node:buffer';
+import { type ColdData, ColdSet } from '../base/cold-data.js';
+import { decodeRecord, numberedKind, transactionKind } from '../base/command-codec.js';
+import { plainArguments } from '../base/lazy-arguments.js';
+import { coldDataOf } from '../keyspace/cold-keys.js';
+import { arityFits, type CommandTable, commandKeys } from '../keyspace/command-api/table.js';
+import { readHold, readRelease } from '../keyspace/group-state/two-phase-records.js';
+import type { Keyspace } from '../keyspace/keyspace.js';
+
+/** These replace the values of their keys, or use only what is always in memory. */
+const ignoringValues = new Set(
+  `del unlink exists touch type strlen mset msetnx msetex setex psetex setnx restore persist
+   expire pexpire expireat pexpireat ttl pttl expiretime pexpiretime`.split(/\s+/),
+);
+
+export class ColdForecast {
+  readonly #commands: CommandTable;
+  readonly #keyspace: () => Keyspace;
+
+  constructor(commands: CommandTable, keyspace: () => Keyspace) {
+    this.#commands = commands;
+    this.#keyspace = keyspace;
+  }
+
+  ofCommand(db: number, args: readonly Buffer[]): readonly ColdData[] {
+    return collect((found) => this.#addCommand(found, db, args));
+  }
+
+  /** For the payload of an entry, or the record of a transaction. */
+  ofRecords(records: Buffer): readonly ColdData[] {
+    return collect((found) => this.#addRecords(found, records));
+  }
+
+  #addRecords(found: ColdSet, records: Buffer): void {
+    for (let offset = 0; offset < records.length && !found.isFull; ) {
+      const decoded = decodeRecord(records, offset);
+      offset = decoded.end;
+      const record = decoded.kind === numberedKind ? decoded.record : decoded;
+      for (const { db, args } of record.kind === transactionKind ? record.commands : [record]) {
+        this.#addCommand(found, db, args);
+      }
+    }
+  }
+
+  #addCommand(found: ColdSet, db: number, given: readonly Buffer[]): void {
+    const command = this.#commands.find(given[0]!);
+    if (command === undefined || !arityFits(command, given.length)) return;
+    if (ignoringValues.has(command.name)) return;
+    const args = plainArguments(given);
+    if (command.name === 'set' && !args.slice(3).some(comparesOrReturns)) return;
+    for (const part of this.#twoPhaseParts(command.name, args)) this.#addRecords(found, part);
+    const keys = this.#keyspace().databases.all[db]!;
+    if (keys.coldBytes === 0) return;
+    for (const name of commandKeys(command, args)) {
+      if (found.isFull) return;
+      const entry = keys.find(name);
+      if (entry >= 0) found.addAll(coldDataOf(keys, entry, args, name));
+    }
+  }
+
+  /** The dry run follows the prepare entry, and the commit entry executes the same commands. */
+  #twoPhaseParts(name: string, args: readonly Buffer[]): readonly Buffer[] {
+    if (name === 'holt|hold') return readHold(args[1]!).parts;
+    if (name !== 'holt|release') return [];
+    return this.#keyspace().rounds.find(readRelease(args[1]!).loan)?.parts ?? [];
+  }
+}
+
+function collect(add: (found: ColdSet) => void): readonly ColdData[] {
+  const found = new ColdSet();
+  try {
+    add(found);
+  } catch {
+    // Whatever is wrong with the command is reported when it runs.
+  }
+  return found.all;
+}
+
+/** GET, IFEQ, IFDNE and so on. */
+function comparesOrReturns(option: Buffer): boolean {
+  return /^(ge|if)/i.test(option.toString('latin1', 0, 2));
+}

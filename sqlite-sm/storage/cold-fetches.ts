@@ -1,0 +1,163 @@
+// Has other threads read cold data, and brings it into memory between two entries.
+//
+// Callers limit how much they fetch at a time. After `done` they look at the state again, because
+// their data may have changed, or may still be cold.
+
+import type { Buffer } from 'node:buffer';
+import type { ColdData } from '../base/cold-data.js';
+import type { MachineClock, MachineTimers } from '../base/effects.js';
+import type { ColdCounts } from './cold-counts.js';
+import type { Disk } from './disk/disk.js';
+
+export interface ColdFetchesOptions {
+  readonly disk: Disk;
+  readonly clock: MachineClock;
+  readonly timers: MachineTimers;
+  readonly counts: ColdCounts;
+  /** Another object after each flush, which deletes rows without touching their keys. */
+  readonly databases: () => object;
+  readonly isMidEntry: () => boolean;
+  /** Memory has grown, or pinned data can be evicted again. */
+  readonly onMemoryChange: () => void;
+  /** Stops the machine, and returns the error for its owner. */
+  readonly fail: (error: unknown) => Error;
+}
+
+interface Fetch {
+  readonly databases: object;
+  readonly done: () => void;
+  readonly cancel: () => void;
+  /** How many pieces are not in memory yet. */
+  left: number;
+}
+
+const sliceMs = 2;
+/** The disk hangs if it has answered nothing for so many checks. A busy event loop skips checks. */
+const silentChecksMax = 10;
+const checkMs = 1000;
+
+export class ColdFetches {
+  readonly #options: ColdFetchesOptions;
+  readonly #running = new Set<Fetch>();
+  /** Work that waits for the end of an entry, or for the next slice. */
+  #steps: (() => void)[] = [];
+  #isScheduled = false;
+  #isRunningSteps = false;
+  #silentChecks = 0;
+  #cancelCheck: (() => void) | undefined;
+
+  constructor(options: ColdFetchesOptions) {
+    this.#options = options;
+  }
+
+  /** From when fetches were given up for lack of an answer, until the next answer. */
+  get isStalled(): boolean {
+    return this.#silentChecks >= silentChecksMax;
+  }
+
+  /**
+   * Calls `done` later, between two entries: when the data is in memory, the disk hangs, or the
+   * state is replaced or closed. The data is pinned until the returned function is called, which
+   * also cancels the fetch.
+   */
+  start(wanted: readonly ColdData[], done: () => void, isUrgent: boolean): () => void {
+    const { disk, clock, counts, databases, onMemoryChange } = this.#options;
+    for (const data of wanted) data.pin();
+    const startMs = clock.monotonicMs();
+    const onRows = (at: number, bytes: Buffer): void => {
+      this.#silentChecks = 0;
+      counts.onRead(bytes.length, clock.monotonicMs() - startMs);
+      this.#steps.push(() => this.#keep(fetch, wanted[at]!, bytes));
+      if (this.#steps.length === 1) this.goOn();
+    };
+    const cancel = disk.fetchRows!({ wanted, isUrgent, onRows });
+    let isReleased = false;
+    const fetch: Fetch = {
+      databases: databases(),
+      done: () => isReleased || done(),
+      cancel,
+      left: wanted.length,
+    };
+    this.#running.add(fetch);
+    if (wanted.length === 0) this.#giveUp(fetch);
+    this.#checkLater();
+    return () => {
+      if (isReleased) return;
+      isReleased = true;
+      if (this.#running.delete(fetch)) cancel();
+      for (const data of wanted) data.unpin();
+      onMemoryChange();
+    };
+  }
+
+  /** The owner calls this after an entry, because a timer may never fire between two long ones. */
+  goOn(): void {
+    if (this.#steps.length === 0 || this.#isRunningSteps) return;
+    const { clock, isMidEntry } = this.#options;
+    const endMs = clock.monotonicMs() + sliceMs;
+    this.#isRunningSteps = true;
+    try {
+      while (this.#steps.length > 0 && !isMidEntry()) {
+        this.#steps.shift()!();
+        if (clock.monotonicMs() >= endMs) break;
+      }
+    } finally {
+      this.#isRunningSteps = false;
+      this.#schedule();
+    }
+  }
+
+  /** The state is being replaced or closed, or has failed. */
+  stop(): void {
+    this.#cancelCheck?.();
+    this.#cancelCheck = undefined;
+    this.#silentChecks = 0;
+    for (const fetch of this.#running) this.#giveUp(fetch);
+  }
+
+  #keep(fetch: Fetch, data: ColdData, bytes: Buffer): void {
+    // Without its pin, the data may have changed and been evicted again.
+    if (!this.#running.has(fetch)) return;
+    const { databases, fail, timers } = this.#options;
+    try {
+      if (fetch.databases === databases()) data.keep(bytes);
+    } catch (error) {
+      const failure = fail(error);
+      // The owner's timers report it.
+      timers.after(0, () => {
+        throw failure;
+      });
+      return;
+    }
+    if (--fetch.left > 0) return;
+    this.#running.delete(fetch);
+    fetch.done();
+  }
+
+  #giveUp(fetch: Fetch): void {
+    this.#running.delete(fetch);
+    fetch.cancel();
+    this.#steps.push(fetch.done);
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled || this.#steps.length === 0) return;
+    this.#isScheduled = true;
+    this.#options.timers.after(1, () => {
+      this.#isScheduled = false;
+      this.goOn();
+    });
+  }
+
+  #checkLater(): void {
+    this.#cancelCheck ??= this.#options.timers.after(checkMs, () => {
+      this.#cancelCheck = undefined;
+      if (this.#running.size === 0) return;
+      // Otherwise answers have come, and wait for a long entry.
+      if (this.#steps.length === 0) this.#silentChecks += 1;
+      if (!this.isStalled) return this.#checkLater();
+      for (const fetch of this.#running) this.#giveUp(fetch);
+    });
+  }
+}
