@@ -1,0 +1,97 @@
+// The data of the benchmark, as requests with the replies that they must get.
+//
+// Values are slices of 64 MiB of random bytes, each at an offset of its own. So they cost the
+// client nothing to make, and no store can compress them.
+
+import { createCipheriv } from 'node:crypto';
+import type { Exchange } from './client.js';
+
+export const valueBytes = 4096;
+export const documentBytes = 100_000;
+export const entryBytes = 1000;
+
+const offsets = 2 ** 26;
+const zeros = Buffer.alloc(16);
+const pool = createCipheriv('aes-128-ctr', zeros, zeros).update(
+  Buffer.alloc(offsets + documentBytes),
+);
+const ok = ['+OK\r\n'];
+const keyBytes = 16;
+
+function randomBytes(number: number, length: number): Buffer {
+  // An odd step visits every offset before it repeats one.
+  const offset = (number * (length | 1)) % offsets;
+  return pool.subarray(offset, offset + length);
+}
+
+function keyOf(number: number): string {
+  return `key:${String(number).padStart(keyBytes - 4, '0')}`;
+}
+
+function bulk(text: string): string {
+  return `$${text.length}\r\n${text}\r\n`;
+}
+
+/** The start of a command that has `more` arguments after these words. */
+function words(list: readonly string[], more = 0): string {
+  return `*${list.length + more}\r\n${list.map(bulk).join('')}`;
+}
+
+export function command(list: readonly string[], reply: string): Exchange {
+  return { request: [words(list)], reply: [reply] };
+}
+
+/** A value begins with its key, and `version` chooses the rest. */
+export function set(number: number, version = number, length = valueBytes): Exchange {
+  const key = keyOf(number);
+  const head = `*3\r\n$3\r\nSET\r\n${bulk(key)}$${length}\r\n${key}`;
+  return { request: [head, randomBytes(version, length - keyBytes), '\r\n'], reply: ok };
+}
+
+export function get(number: number): Exchange {
+  const { request, reply } = getAnyVersion(number);
+  return { request, reply: [reply[0]!, randomBytes(number, valueBytes - keyBytes), '\r\n'] };
+}
+
+/** For a key that other clients overwrite: checks the length, and the key in the value. */
+export function getAnyVersion(number: number, length = valueBytes): Exchange {
+  const key = keyOf(number);
+  return {
+    request: [`*2\r\n$3\r\nGET\r\n${bulk(key)}`],
+    reply: [`$${length}\r\n${key}`, length - keyBytes + 2],
+  };
+}
+
+/** An array of 400 objects. */
+function documentOf(number: number): string {
+  const text = randomBytes(number, documentBytes * 0.75).toString('base64url');
+  const items = Array.from(
+    { length: documentBytes / 250 },
+    (_, at) => `{"id":${100 + at},"text":"${text.slice(at * 250, at * 250 + 229)}"}`,
+  );
+  return `[${items.join()}]`;
+}
+
+export function setDocument(number: number): Exchange {
+  return { request: [words(['JSON.SET', keyOf(number), '$', documentOf(number)])], reply: ok };
+}
+
+export function getDocument(number: number): Exchange {
+  return command(['JSON.GET', keyOf(number)], bulk(documentOf(number)));
+}
+
+export function addEntry(number: number, length = entryBytes): Exchange {
+  const id = `${number}-1`;
+  const head = `${words(['XADD', 'stream', id, 'data'], 1)}$${length}\r\n`;
+  return { request: [head, randomBytes(number, length), '\r\n'], reply: [bulk(id)] };
+}
+
+export function readEntries(first: number, count: number): Exchange {
+  const reply: (string | Buffer)[] = [`*${count}`];
+  for (let number = first; number < first + count; number += 1) {
+    const head = `\r\n*2\r\n${bulk(`${number}-1`)}*2\r\n$4\r\ndata\r\n$${entryBytes}\r\n`;
+    reply.push(head, randomBytes(number, entryBytes));
+  }
+  reply.push('\r\n');
+  return { request: [words(['XRANGE', 'stream', `${first}-1`, '+', 'COUNT', `${count}`])], reply };
+}
