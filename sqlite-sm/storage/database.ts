@@ -11,9 +11,8 @@
 //   system call, and a second process that opens the same directory by mistake is refused. A
 //   snapshot copies the main file without opening it as a database, which locks do not prevent.
 //   When another thread writes (`isShared`), a second connection reads, and locking is normal.
-// - Memory-mapped reads: a read needs no system call, and the mapped pages are the system's cache.
-//   If the disk cannot read one, the process is killed by a signal
-//   (docs/decisions/0023-databases-are-mapped.md).
+// - No memory mapping: the kernel reads far ahead for a mapped page, and counts it as resident
+//   memory (decision 23).
 
 import assert from 'node:assert/strict';
 import { type Connection, connect, Sqlite } from './driver.js';
@@ -31,13 +30,7 @@ export const checkpointPages = 1000;
 const walBytesKept = 64 * 1024 * 1024;
 /** A shorter WAL is that of small commits, which soon write over it. */
 const droppedWalPagesMin = 2 * checkpointPages;
-/**
- * How much of the file is read through a mapping, from its beginning. 2 GiB is SQLite's maximum.
- */
-const mappedBytesMax = 2 ** 31;
 
-/** For the upper levels of the b-trees. There are many readers, and the kernel caches the rest. */
-const readerCacheBytes = 256 * 1024;
 const cacheBytesDefault = 8 * 1024 * 1024;
 
 export type SqlValue = number | bigint | Uint8Array | null | string;
@@ -80,8 +73,6 @@ export interface DatabaseOptions {
   readonly cacheBytes?: number;
   /** `openReader` may open the database at the same time. */
   readonly isShared?: boolean;
-  /** @internal False: pages that were read do not count as memory of the process. */
-  readonly isMapped?: boolean;
 }
 
 /**
@@ -101,7 +92,7 @@ export class Database {
 
   /** Opens or creates the file. Throws SQLite's errors, and an error when SQLite is too old. */
   static open(path: string, options: DatabaseOptions = {}): Database {
-    const { cacheBytes = cacheBytesDefault, isShared = false, isMapped = true } = options;
+    const { cacheBytes = cacheBytesDefault, isShared = false } = options;
     const connection = connect(path, { timeout: isShared ? sharedTimeoutMs : 0 });
     try {
       // This must come before any other statement, since even one without a table opens the file:
@@ -118,7 +109,6 @@ export class Database {
       connection.pragma(`wal_autocheckpoint = ${checkpointPages}`);
       connection.pragma(`journal_size_limit = ${walBytesKept}`);
       connection.pragma(`cache_size = -${Math.floor(cacheBytes / 1024)}`);
-      if (isMapped) connection.pragma(`mmap_size = ${mappedBytesMax}`);
       connection.pragma('temp_store = MEMORY');
       connection.pragma('foreign_keys = OFF');
       return new Database(connection);
@@ -210,11 +200,6 @@ export class Database {
   setAutomaticCheckpoints(areOn: boolean): void {
     this.#hasAutomaticCheckpoints = areOn;
     this.#connection.pragma(`wal_autocheckpoint = ${areOn ? checkpointPages : 0}`);
-  }
-
-  /** Reads through a memory mapping from now on, as the connections to live.db do. */
-  mapFile(): void {
-    this.#connection.pragma(`mmap_size = ${mappedBytesMax}`);
   }
 
   /** Gives back the memory of cached pages. */

@@ -3,7 +3,7 @@
 //
 //   meta         one row: the last entry, and the counters that later entries continue
 //   keys         one row per key; `value` has the bytes of a string, and for other types the number
-//                that the rows of its elements have
+//                that the rows of its elements have; later a view (string-schema.ts)
 //   databases    the space of each database that was flushed; for others it is their number
 //   owned_slots  the hash slots that the group serves
 //   slot_moves   what is remembered of slots that move to or from another group

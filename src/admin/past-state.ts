@@ -209,7 +209,6 @@ export function openState(
     bootId: nodeChance.bytes(16).toString('hex'),
     files: { ...machineFiles, makeDurable() {} },
     memory: memory.budget,
-    isMapped: false,
     timers: nodeTimers,
     clock: nodeClock,
     random: () => nodeChance.random(),

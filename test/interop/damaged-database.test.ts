@@ -134,7 +134,7 @@ describe('A damaged live.db', () => {
   it('is found at a start, in rows that SQLite can read', async () => {
     await server.kill9();
     const database = Database.open(livePath());
-    database.execute('UPDATE keys SET space = 12345');
+    database.execute('UPDATE key_rows SET space = 12345');
     database.close();
     server.launch();
     await assertRepaired();

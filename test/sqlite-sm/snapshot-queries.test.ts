@@ -126,13 +126,14 @@ describe('docs/snapshots.md', () => {
 
   it('names every table and every column that it speaks of', () => {
     const tables = snapshot
-      .prepare<[], string>(`SELECT name FROM sqlite_schema WHERE type = 'table' ORDER BY name`)
+      .prepare<[], string>(`SELECT name FROM sqlite_schema WHERE type != 'index' ORDER BY name`)
       .pluck()
       .all();
     const expected = ['databases', 'dead_collections', 'dead_spaces', 'doors', 'elements'];
     assert.deepEqual(tables, [
       ...expected,
       'hash_fields',
+      'key_rows',
       'keys',
       'list_items',
       'meta',
@@ -140,6 +141,7 @@ describe('docs/snapshots.md', () => {
       'set_members',
       'sorted_set_members',
       'stream_entries',
+      'string_tails',
     ]);
     for (const table of tables)
       assert(new RegExp(`^\\| .*\`${table}\`.* \\|`, 'm').test(page), table);

@@ -11,13 +11,16 @@ import assert from 'node:assert/strict';
 import { stringType } from '../../base/type-codes.js';
 import type { Database } from '../database.js';
 import { createKeysTable } from '../schema.js';
+import { hasStringTails, keyTableOf } from '../string-schema.js';
 import type { ElementTables } from './element-tables.js';
+import { openKeyTable } from './key-table.js';
 
 /**
  * A slice ends when it has deleted values of this size, because their pages are freed one by one.
  */
 const sliceBytesMax = 1024 * 1024;
 const sliceRowsMax = 500;
+const tailsSuffix = '_tails';
 
 /** A row of `keys`, or of a table that was put aside. */
 type DeadRow = readonly [
@@ -26,6 +29,12 @@ type DeadRow = readonly [
   length: number | null,
   collection: number | null,
 ];
+
+function deadColumns(table: string): string {
+  if (table.endsWith(tailsSuffix)) return `id, ${stringType}, length(tail), NULL`;
+  const length = table === 'key_rows' ? 'coalesce(tail_bytes, length(value))' : 'length(value)';
+  return `id, type, ${length}, iif(type = ${stringType}, NULL, value)`;
+}
 
 export class DeadRows {
   readonly #database: Database;
@@ -61,7 +70,13 @@ export class DeadRows {
   /** Puts all of `keys` aside, including dead spaces, and creates an empty table in its place. */
   putTableAside(generation: number): void {
     const table = `dead_${generation}`;
-    this.#database.execute(`ALTER TABLE keys RENAME TO ${table}; DELETE FROM dead_spaces`);
+    const keys = keyTableOf(this.#database);
+    if (hasStringTails(this.#database)) {
+      this.#database.execute(`DROP VIEW keys; DROP TABLE IF EXISTS migration;
+        ALTER TABLE string_tails RENAME TO ${table}${tailsSuffix}`);
+      this.#tables.push(table + tailsSuffix);
+    }
+    this.#database.execute(`ALTER TABLE ${keys} RENAME TO ${table}; DELETE FROM dead_spaces`);
     createKeysTable(this.#database, generation);
     this.#tables.push(table);
     this.#spaces = [];
@@ -102,9 +117,9 @@ export class DeadRows {
   }
 
   #deleteFromSpace(space: number): boolean {
-    const rows = this.#nextRows('keys', `space = ${space}`);
-    const remove = this.#database.prepareWrite('DELETE FROM keys WHERE id = ?');
-    for (const id of this.#withoutElements(rows)) remove.run(id);
+    const rows = this.#nextRows(keyTableOf(this.#database), `space = ${space}`);
+    const keys = openKeyTable(this.#database);
+    for (const id of this.#withoutElements(rows)) keys.remove(id);
     return rows.length === 0;
   }
 
@@ -113,8 +128,7 @@ export class DeadRows {
     // The length is in the head of a row, so the pages of a long value are not read for it.
     const rows = this.#database
       .prepareRow<DeadRow>(
-        `SELECT id, type, length(value), iif(type = ${stringType}, NULL, value) FROM ${table}
-         WHERE ${condition} LIMIT ${sliceRowsMax}`,
+        `SELECT ${deadColumns(table)} FROM ${table} WHERE ${condition} LIMIT ${sliceRowsMax}`,
       )
       .all();
     let bytes = 0;

@@ -1,8 +1,7 @@
 // Checks a snapshot as a database. Its checksum cannot replace this: it is computed from the copy,
 // so it matches a database that was already damaged.
 //
-// SQLite has no checksums, so damage inside a value passes. machine/audit/stored-values.ts finds
-// that.
+// Only values that can leave memory have checksums. machine/audit/ finds damage in the others.
 
 import { storedTypeMax, stringType } from '../../base/type-codes.js';
 import { Database } from '../database.js';
@@ -10,6 +9,7 @@ import { elementTablesAt } from '../element-schema.js';
 import { isDamage, isOfOtherTables } from '../error-kinds.js';
 import { readMeta } from '../schema.js';
 import { snapshotPath } from './snapshot.js';
+import { verifyStrings } from './value-reader.js';
 
 /**
  * Reads the whole database in the directory of a snapshot, and returns the first problem, if there
@@ -18,8 +18,6 @@ import { snapshotPath } from './snapshot.js';
 export function findSnapshotDamage(directory: string): string | undefined {
   const database = Database.openReadOnly(snapshotPath(directory));
   try {
-    // The check visits every page. Mapped, that takes a fraction of the processor time of reads.
-    database.mapFile();
     // quick_check would miss an index that disagrees with its table, which fails a later write.
     const verdict = database.prepareColumn<string>('PRAGMA integrity_check(1)').get() ?? '';
     if (verdict !== 'ok') return verdict.replace(/^\*\*\*.*\n/, '');
@@ -29,7 +27,9 @@ export function findSnapshotDamage(directory: string): string | undefined {
       .prepareColumn<number>(`SELECT id FROM keys WHERE type & 7 NOT IN (${codes})
          OR type > ${storedTypeMax}`)
       .get();
-    return id === undefined ? undefined : `key ${id} has an unknown type`;
+    if (id !== undefined) return `key ${id} has an unknown type`;
+    verifyStrings(database);
+    return undefined;
   } catch (error) {
     if (!isDamage(error) && !isOfOtherTables(error)) throw error;
     return (error as Error).message;

@@ -9,6 +9,7 @@
 // entries come in the order of the rows.
 
 import type { Database } from '../database.js';
+import { keyTableOf } from '../string-schema.js';
 
 /** A table with more rows keeps its indexes, because making another index would take too long. */
 const rowsMax = 1000;
@@ -18,7 +19,7 @@ export function replaceOldIndexes(database: Database): void {
   const old = database
     .prepareColumn<string>(
       `SELECT name FROM sqlite_schema
-       WHERE type = 'index' AND tbl_name = 'keys' AND name GLOB 'keys_by_name_*'`,
+       WHERE type = 'index' AND tbl_name IN ('keys', 'key_rows') AND name GLOB 'keys_by_name_*'`,
     )
     .get();
   if (old === undefined) return;
@@ -28,6 +29,6 @@ export function replaceOldIndexes(database: Database): void {
   database.execute(`
     DROP INDEX keys_by_name_${generation};
     DROP INDEX keys_by_expiry_${generation};
-    CREATE INDEX keys_by_space_${generation} ON keys (space);
+    CREATE INDEX keys_by_space_${generation} ON ${keyTableOf(database)} (space);
   `);
 }

@@ -33,9 +33,9 @@ export class PageFile {
 
   /**
    * The position of a page in `bytes`, valid until the next call. Pages are counted from 1, as in
-   * the file.
+   * the file. `countWanted`: how many pages to read, if the caller knows which ones it needs next.
    */
-  find(page: number): number {
+  find(page: number, countWanted?: () => number): number {
     const at = page - this.#first;
     const step = page - this.#last;
     this.#last = page;
@@ -43,7 +43,7 @@ export class PageFile {
     if (!(page >= 1 && page <= this.#pageCount)) throw damaged(`there is no page ${page}`);
     const isNear = step > 0 && step <= this.#nearPagesMax;
     this.#first = page;
-    const wanted = isNear ? Math.max(windowPagesMin, 2 * this.#count) : 1;
+    const wanted = countWanted?.() ?? (isNear ? Math.max(windowPagesMin, 2 * this.#count) : 1);
     this.#count = Math.min(wanted, windowPagesMax, this.#pageCount - page + 1);
     const target = this.bytes.subarray(0, this.#count * pageBytes);
     if (this.#file.readSync(target, (page - 1) * pageBytes) !== target.length) {

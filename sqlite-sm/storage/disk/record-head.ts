@@ -18,13 +18,16 @@ const byteLengths = [0, 1, 2, 3, 4, 6, 8, 8, 0, 0];
 
 export class RecordHead {
   readonly #columnCount: number;
+  readonly #requiredCount: number;
   readonly #types: Float64Array;
   /** The position of each column in the record, and of its end. */
   readonly #starts: Float64Array;
   /** The position after the last varint. */
   #end = 0;
 
-  constructor(columnCount: number) {
+  /** Columns from `requiredCount` on were added to the table, and are NULL in older rows. */
+  constructor(columnCount: number, requiredCount = columnCount) {
+    this.#requiredCount = requiredCount;
     this.#columnCount = columnCount;
     this.#types = new Float64Array(columnCount);
     this.#starts = new Float64Array(columnCount + 1);
@@ -36,7 +39,8 @@ export class RecordHead {
     let offset = this.readVarint(bytes, start);
     const headEnd = start + offset;
     for (let column = 0; column < columnCount; column++) {
-      const type = this.readVarint(bytes, this.#end);
+      const isAbsent = this.#end === headEnd && column >= this.#requiredCount;
+      const type = isAbsent ? nullType : this.readVarint(bytes, this.#end);
       const isLong = type >= blobType;
       const byteLength = isLong ? Math.floor((type - blobType) / 2) : byteLengths[type];
       if (byteLength === undefined) throw damaged(`type ${type}`);

@@ -5,8 +5,9 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import type { Database, WriteStatement } from '../database.js';
-import { damaged } from './page-file.js';
+import type { Database } from '../database.js';
+import { inlineLength } from '../string-schema.js';
+import { type KeyTable, openKeyTable } from './key-table.js';
 import {
   expiresFlag,
   insertKind,
@@ -26,35 +27,34 @@ import { readExpiry } from './row-unpacker.js';
 const runBytesMax = 8 * 1024 * 1024;
 /** So steep that a large write-back copies few rows twice. */
 const runGrowth = 8;
-/** Long rows share few pages with their neighbours, so gathering them is not worth the copy. */
+/** Long rows share few pages with their neighbours, so gathering updates is not worth the copy. */
 const longRowBytesMin = 2048;
 const noBytes = Buffer.alloc(0);
 
 export class RowWriter {
-  readonly #statements: Statements;
+  readonly #table: KeyTable;
   /** The rows that are gathered, up to #end. */
   #run = noBytes;
   #end = 0;
 
   constructor(database: Database) {
-    this.#statements = prepareStatements(database);
+    this.#table = openKeyTable(database);
   }
 
   /** The rows must exist. */
   remove(chunks: readonly Float64Array[]): void {
-    const { remove } = this.#statements;
     const ids = new Float64Array(chunks.reduce((sum, { length }) => sum + length, 0));
     let end = 0;
     for (const chunk of chunks) {
       ids.set(chunk, end);
       end += chunk.length;
     }
-    for (const id of ids.sort()) assertChanged(remove.run(id).changes, id);
+    for (const id of ids.sort()) this.#table.remove(id);
   }
 
   /** They may be copied and written later, but before `flush` returns. */
   write(rows: Buffer): void {
-    if (areLong(rows)) return this.#writeRows(rows);
+    if (rows[0] !== insertKind && areLong(rows)) return this.#writeRows(rows);
     if (this.#end + rows.length > runBytesMax) this.#writeRun();
     if (rows.length > runBytesMax) return this.#writeRows(rows);
     if (this.#end + rows.length > this.#run.length) this.#grow(this.#end + rows.length);
@@ -63,6 +63,7 @@ export class RowWriter {
   }
 
   writeLong(row: Buffer, value: Uint8Array): void {
+    if (row[0] !== updateHeadKind) this.#table.putTail?.(row.readDoubleLE(16), value);
     this.#writeRow(row, 0, value);
   }
 
@@ -92,7 +93,17 @@ export class RowWriter {
     }
     const order = Uint32Array.from(ids.keys());
     order.sort((a, b) => (ids[a] as number) - (ids[b] as number));
+    // The tails come first, so that a start finds the new pages of the keys next to each other.
+    for (const at of order) this.#writeTail(rows, offsets[at] as number);
     for (const at of order) this.#writeRow(rows, offsets[at] as number, undefined);
+  }
+
+  #writeTail(rows: Buffer, offset: number): void {
+    const length = rows.readUInt32LE(offset + 8);
+    if (inlineLength(length) === length || rows[offset] === updateHeadKind) return;
+    if ((rows.readUInt32LE(offset + 12) & noValueFlag) !== 0) return;
+    const start = offset + rowHeadBytes + rows.readUInt32LE(offset + 4);
+    this.#table.putTail?.(rows.readDoubleLE(offset + 16), rows.subarray(start, start + length));
   }
 
   /** `longValue` is not packed with the row. */
@@ -107,30 +118,17 @@ export class RowWriter {
     const id = rows.readDoubleLE(offset + 16);
     const version = rows.readDoubleLE(offset + 24);
     const expiresMs = (flags & expiresFlag) === 0 ? null : readExpiry(rows, offset + 32);
+    const row = { id, type, expiresMs, version, value };
     if (kind === insertKind) {
       const slot = rows.readUInt16LE(offset + 2);
       const space = rows.readDoubleLE(offset + 40);
-      const name = rows.subarray(offset + rowHeadBytes, nameEnd);
-      this.#statements.insert.run(id, space, slot, name, type, expiresMs, version, value);
+      this.#table.insert(row, space, slot, rows.subarray(offset + rowHeadBytes, nameEnd));
     } else if (kind === updateKind) {
-      this.#update(id, type, expiresMs, version, value);
+      this.#table.update(row);
     } else {
       assert(kind === updateHeadKind, 'A row is of no known kind');
-      assertChanged(this.#statements.updateHead.run(type, expiresMs, version, id).changes, id);
+      this.#table.updateHead(row);
     }
-  }
-
-  #update(
-    id: number,
-    type: number,
-    expiresMs: number | bigint | null,
-    version: number,
-    value: Uint8Array | bigint | null,
-  ): void {
-    const { updatePlain, update } = this.#statements;
-    // An UPDATE that names an indexed column changes the index even when the value is the same.
-    if (expiresMs === null && updatePlain.run(type, version, value, id).changes === 1) return;
-    assertChanged(update.run(type, expiresMs, version, value, id).changes, id);
   }
 }
 
@@ -159,35 +157,4 @@ function rowEnd(rows: Buffer, offset: number): number {
   const isWhole = (rows.readUInt32LE(offset + 12) & noValueFlag) === 0;
   const valueLength = isWhole ? rows.readUInt32LE(offset + 8) : 0;
   return offset + rowByteLength(rows.readUInt32LE(offset + 4), valueLength);
-}
-
-function assertChanged(changes: number, id: number): void {
-  if (changes !== 1) throw damaged(`Row ${id} is not in live.db`);
-}
-
-interface Statements {
-  readonly insert: WriteStatement;
-  readonly updatePlain: WriteStatement;
-  readonly update: WriteStatement;
-  readonly updateHead: WriteStatement;
-  readonly remove: WriteStatement;
-}
-
-function prepareStatements(database: Database): Statements {
-  return {
-    insert: database.prepareWrite(
-      `INSERT INTO keys (id, space, slot, name, type, expires_ms, version, value)
-       VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,
-    ),
-    updatePlain: database.prepareWrite(
-      'UPDATE keys SET type = ?, version = ?, value = ? WHERE id = ? AND expires_ms IS NULL',
-    ),
-    update: database.prepareWrite(
-      'UPDATE keys SET type = ?, expires_ms = ?, version = ?, value = ? WHERE id = ?',
-    ),
-    updateHead: database.prepareWrite(
-      'UPDATE keys SET type = ?, expires_ms = ?, version = ? WHERE id = ?',
-    ),
-    remove: database.prepareWrite('DELETE FROM keys WHERE id = ?'),
-  };
 }

@@ -33,6 +33,7 @@ import {
 } from './snapshot.js';
 import { SnapshotWriter } from './snapshot-writer.js';
 import { Store, type StoredRows } from './store.js';
+import { StringMigration } from './string-migration.js';
 
 export interface DiskOptions extends DatabaseOptions {
   /** Exists, and is used by this disk only. */
@@ -72,8 +73,9 @@ export class SqliteDisk implements Disk {
   #status: 'open' | 'replacing' | 'failed' | 'closed' = 'open';
   /** Between `begin` and `commit`. */
   #isWriting = false;
-  /** What waits for the sync of a part; undefined while there is none. */
-  #whenSynced: (() => void)[] | undefined;
+  /** Of a part of a write-back, and of the migration. */
+  #syncsUnderWay = 0;
+  readonly #whenSynced: (() => void)[] = [];
   /** Set until its last row is read. Nothing may be written meanwhile. */
   #reader: StoredRows | undefined;
   /** The last entry that is in the file, and the one that the write-back under way leads to. */
@@ -84,6 +86,7 @@ export class SqliteDisk implements Disk {
   /** The snapshot that is being written. */
   #snapshot: SnapshotWriter | undefined;
   #reclaimer: Reclaimer;
+  #migration: StringMigration;
 
   /**
    * Opens the file of an earlier run if it can be trusted. Otherwise it continues from
@@ -135,6 +138,7 @@ export class SqliteDisk implements Disk {
     this.#at = endOf(at);
     this.#nextAt = this.#at;
     this.#reclaimer = this.#makeReclaimer();
+    this.#migration = this.#makeMigration();
   }
 
   begin(head: WriteBackHead): void {
@@ -172,18 +176,21 @@ export class SqliteDisk implements Disk {
   commitAndSync(done: DiskDone): void {
     this.#attempt(() => {
       assert(this.#isWriting, 'What is committed has begun');
-      assert(this.#whenSynced === undefined, 'One part at a time');
       this.#store.commitPart();
     });
     this.#snapshot?.onCommit();
     this.#attempt(() => this.#store.begin());
-    const waiting: (() => void)[] = [];
-    this.#whenSynced = waiting;
+    this.#sync(done);
+  }
+
+  /** `done` is not called after `replace` or `close`. */
+  #sync(done: DiskDone): void {
+    this.#syncsUnderWay += 1;
     this.#store.live.file.sync((error) => {
-      this.#whenSynced = undefined;
+      this.#syncsUnderWay -= 1;
       const isWanted = this.#status === 'open';
       const failure = error && this.#onSyncFailure(error);
-      for (const callback of waiting) callback();
+      if (this.#syncsUnderWay === 0) for (const callback of this.#whenSynced.splice(0)) callback();
       if (isWanted) done(failure);
     });
   }
@@ -198,7 +205,7 @@ export class SqliteDisk implements Disk {
     this.#later(done);
     this.#snapshot?.onCommit();
     this.#attempt(() => this.#store.live.database.dropCopiedWal());
-    this.#reclaimer.start();
+    this.#onIdle();
   }
 
   readValue(id: number): Buffer | null {
@@ -259,7 +266,7 @@ export class SqliteDisk implements Disk {
       onSyncFailure: (error) => this.#onSyncFailure(error),
       done: (error, at, sum) => {
         this.#snapshot = undefined;
-        if (this.#status === 'open') this.#reclaimer.start();
+        if (this.#status === 'open') this.#onIdle();
         if (at === undefined || sum === undefined) return done(error, undefined);
         done(undefined, { ...at, sums: new Map([[snapshotFileName, sum]]) });
       },
@@ -312,7 +319,7 @@ export class SqliteDisk implements Disk {
         const rows = reader.next();
         if (rows === undefined) {
           this.#reader = undefined;
-          this.#reclaimer.start();
+          this.#onIdle();
         }
         return rows;
       });
@@ -339,7 +346,7 @@ export class SqliteDisk implements Disk {
   /** Calls back when no operation on the descriptor of the main file is under way. */
   #releaseFile(reason: string, callback: () => void): void {
     const afterSync = (): void => {
-      if (this.#whenSynced === undefined) callback();
+      if (this.#syncsUnderWay === 0) callback();
       else this.#whenSynced.push(callback);
     };
     if (this.#snapshot === undefined) afterSync();
@@ -371,6 +378,7 @@ export class SqliteDisk implements Disk {
         this.#at = endOf(state);
         this.#status = 'open';
         this.#reclaimer = this.#makeReclaimer();
+        this.#migration = this.#makeMigration();
       });
       done(result, result === undefined ? state : undefined);
     });
@@ -409,7 +417,31 @@ export class SqliteDisk implements Disk {
   #stopWork(): void {
     this.#reader = undefined;
     this.#reclaimer.stop();
+    this.#migration.stop();
     this.#isWriting = false;
+  }
+
+  #onIdle(): void {
+    this.#reclaimer.start();
+    this.#migration.start();
+  }
+
+  #makeMigration(): StringMigration {
+    const { timers } = this.#options;
+    return new StringMigration({
+      timers,
+      database: this.#store.live.database,
+      isIdle: () => !this.#isWriting && !this.#reader && !this.#snapshot && !this.#syncsUnderWay,
+      attempt: (work) => this.#attempt(work),
+      sync: () =>
+        this.#sync((failure) => {
+          // The owner catches what timers throw.
+          timers.after(0, () => {
+            if (failure !== undefined) throw failure;
+            if (this.#status === 'open') this.#migration.start();
+          });
+        }),
+    });
   }
 
   #makeReclaimer(): Reclaimer {
@@ -464,6 +496,7 @@ export class SqliteDisk implements Disk {
   #fail(error: unknown, action: string): FatalMachineError {
     this.#status = 'failed';
     this.#reclaimer.stop();
+    this.#migration.stop();
     // A damaged file is still damaged after a restart; without a marker it is not opened again.
     if (isDamage(error)) removeMarker(this.#options.files, this.#path);
     const failure =

@@ -6,6 +6,7 @@ import { stringType } from '../../base/type-codes.js';
 import { featuresAt } from '../../base/versions.js';
 import type { DatabaseOptions, WriteStatement } from '../database.js';
 import { setIncomplete } from '../schema.js';
+import { addStringTails, hasStringTails } from '../string-schema.js';
 import { DeadRows } from './dead-rows.js';
 import type { StateHead, StoredState, WriteBackHead } from './disk.js';
 import { ElementReader } from './element-reader.js';
@@ -46,7 +47,7 @@ export interface StoredRows {
 
 export class Store {
   readonly live: LiveDatabase;
-  readonly #rows: RowWriter;
+  #rows: RowWriter;
   readonly #elements: ElementTables;
   readonly dead: DeadRows;
   readonly elementReader: ElementReader;
@@ -122,7 +123,12 @@ export class Store {
   /** Writes everything but new and changed rows. */
   writeHead(head: WriteBackHead): void {
     this.#writeHead(head);
-    if (featuresAt(head.applyVersion).collections) replaceOldIndexes(this.live.database);
+    const { database } = this.live;
+    const features = featuresAt(head.applyVersion);
+    if (features.collections) replaceOldIndexes(database);
+    if (!features.coldStorage || hasStringTails(database)) return;
+    addStringTails(database);
+    this.#rows = new RowWriter(database);
   }
 
   #writeHead(head: WriteBackHead): void {

@@ -17,10 +17,13 @@ interface InteriorPage {
 
 export class TableLeaves {
   readonly #pages: PageFile;
+  readonly #gapMax: number;
   /** From the root down. */
   readonly #path: InteriorPage[];
 
-  constructor(pages: PageFile, rootPage: number) {
+  /** Leaves that are at most `gapMax` pages apart are read together. */
+  constructor(pages: PageFile, rootPage: number, gapMax: number) {
+    this.#gapMax = gapMax;
     this.#pages = pages;
     this.#path = [{ children: [rootPage], next: 0 }];
   }
@@ -36,7 +39,7 @@ export class TableLeaves {
         continue;
       }
       parent.next += 1;
-      const start = this.#pages.find(page);
+      const start = this.#pages.find(page, () => this.#runEnd(page, parent) - page + 1);
       this.#pages.bytes.copy(target, 0, start, start + pageBytes);
       const type = target.readUInt8(0);
       if (type === leafType) return true;
@@ -45,6 +48,17 @@ export class TableLeaves {
       }
       this.#path.push({ children: childrenOf(target), next: 0 });
     }
+  }
+
+  /** The last of the children that follow `page` closely in the file. */
+  #runEnd(page: number, { children, next }: InteriorPage): number {
+    let last = page;
+    for (let at = next; at < children.length; at++) {
+      const child = children[at]!;
+      if (child <= last || child > last + this.#gapMax) break;
+      last = child;
+    }
+    return last;
   }
 }
 

@@ -1,17 +1,54 @@
-// Reads the value of one string from live.db. Every thread does so through this class.
+// Reads the value of one string and verifies its checksum. Every thread does so through this class.
 
 import type { Buffer } from 'node:buffer';
 import type { Database, RowStatement } from '../database.js';
+import { hasStringTails, wholeValue } from '../string-schema.js';
+import { damaged } from './page-file.js';
+import { verifyValue } from './value-checksum.js';
 
 export class ValueReader {
-  readonly #value: RowStatement<Buffer | null>;
+  readonly #database: Database;
+  readonly #unchecked: RowStatement<[value: Buffer | null, hasChecksums: number]>;
+  #checked: RowStatement<[value: Buffer | null, checksum: number | null]> | undefined;
 
   constructor(database: Database) {
-    this.#value = database.prepareColumn('SELECT value FROM keys WHERE id = ?');
+    this.#database = database;
+    // Another connection can add the checksums at any time.
+    this.#unchecked = database.prepareRow(
+      `SELECT value, EXISTS (SELECT 1 FROM sqlite_schema WHERE name = 'key_rows')
+       FROM keys WHERE id = ?`,
+    );
   }
 
-  /** Undefined if there is no such row. The row may have become that of a collection. */
+  /**
+   * Undefined if there is no such row. The row may have become that of a collection. Throws an
+   * error like SQLite's when the value is damaged.
+   */
   read(id: number): Buffer | null | undefined {
-    return this.#value.get(id);
+    if (this.#checked === undefined) {
+      const row = this.#unchecked.get(id);
+      if (row?.[1] !== 1) return row?.[0];
+      this.#checked = this.#database.prepareRow(
+        `SELECT ${wholeValue}, checksum FROM key_rows WHERE id = ?`,
+      );
+    }
+    const row = this.#checked.get(id);
+    if (row === undefined) return undefined;
+    const [value, checksum] = row;
+    if (checksum !== null) verifyValue(id, value, checksum);
+    return value;
+  }
+}
+
+/** Reads all strings that have a checksum, and throws at the first damaged one. */
+export function verifyStrings(database: Database): void {
+  if (!hasStringTails(database)) return;
+  const rows = database.prepareRow<[id: number, value: Buffer, checksum: number, length: number]>(
+    `SELECT id, ${wholeValue}, checksum, length(value) + coalesce(tail_bytes, 0) FROM key_rows
+     WHERE checksum IS NOT NULL OR tail_bytes IS NOT NULL`,
+  );
+  for (const [id, value, checksum, length] of rows.iterate()) {
+    verifyValue(id, value, checksum);
+    if (value.length !== length) throw damaged(`the value of key ${id} has another length`);
   }
 }

@@ -29,7 +29,7 @@ export class KeyPlan {
   readonly #addName: WriteStatement;
 
   constructor(path: string) {
-    this.#database = Database.open(path, { isMapped: false });
+    this.#database = Database.open(path);
     // Nothing reads the file later, so it needs no commit.
     this.#database.execute(`
       PRAGMA journal_mode = MEMORY;

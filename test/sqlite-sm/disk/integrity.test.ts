@@ -36,7 +36,7 @@ describe('Damage that SQLite does not report by itself', () => {
       const { directory } = await takeSnapshot(harness().machine);
       const database = Database.open(`${directory}/data.db`);
       database.execute(
-        `UPDATE keys SET type = ${type} WHERE type = 1; PRAGMA journal_mode = DELETE`,
+        `UPDATE key_rows SET type = ${type} WHERE type = 1; PRAGMA journal_mode = DELETE`,
       );
       database.close();
       assert.match(findSnapshotDamage(directory)!, /unknown type/);
@@ -51,7 +51,7 @@ describe('Damage that SQLite does not report by itself', () => {
     machine.close();
     executeSql(
       directory,
-      'CREATE TRIGGER lose BEFORE UPDATE ON keys BEGIN SELECT RAISE(IGNORE); END',
+      'CREATE TRIGGER lose BEFORE UPDATE ON key_rows BEGIN SELECT RAISE(IGNORE); END',
     );
     harness().machine = openMachine(directory);
     harness().runIn(5, 'SET', 'the key', 'other');

@@ -17,7 +17,7 @@ import { makeDirectory, removeDirectories } from '../../sqlite-sm/machine-fixtur
 import { damagedCopy, databaseOf, manifestOf } from './backup-fixture.js';
 import { ScriptedServer } from './scripted-server.js';
 
-const newerCommands = `UPDATE meta SET apply_version = ${applyVersionMax + 1}; UPDATE keys SET type = 7`;
+const newerCommands = `UPDATE meta SET apply_version = ${applyVersionMax + 1}; UPDATE key_rows SET type = 7`;
 const newerSchema = `UPDATE meta SET schema_version = ${schemaVersion + 1}; DROP TABLE owned_slots`;
 
 interface Future {
