@@ -39,6 +39,8 @@ export class Strings {
     await server.run(this.#setup, async () => {
       const load = { clients: 8, pipeline: 50, requests: this.#keys, exchange: set };
       const { perSecond } = await runLoad(server.port, load);
+      // Holt takes the snapshot of a bulk load ten seconds after its end.
+      await sleep(10_000);
       await server.untilIdle();
       const { writtenBytes, cpuSeconds } = server.usage();
       this.#run.results.add(this.#store, 'fill', {
@@ -122,7 +124,12 @@ export class Strings {
     fs.writeFileSync(clockFile, Int32Array.of(0));
     await server.run({ ...this.#setup, clockFile }, async () => {
       await server.untilIdle();
+      await server.dropPageCache();
       const before = server.usage();
+      const files = fs
+        .readdirSync(this.#directory, { recursive: true, encoding: 'utf8' })
+        .filter((path) => /group-1\/live\.db(-wal)?$/.test(path))
+        .map((path) => fs.openSync(join(this.#directory, path), 'r'));
       const random = new Random(1);
       for (let minute = 0; minute < 24 * 60; minute += 1) {
         const exchange = () => set(random.below(this.#keys), this.#keys + minute);
@@ -133,8 +140,9 @@ export class Strings {
           while (await server.isTakingSnapshot()) await sleep(100);
         }
         // Within a real minute, the kernel would write the changed pages.
-        await server.dropPageCache();
+        for (const file of files) fs.fdatasyncSync(file);
       }
+      for (const file of files) fs.closeSync(file);
       await server.untilIdle();
       this.#run.results.add(this.#store, 'day', {
         'bytes written ÷ data': server.usage(before).writtenBytes / this.#dataBytes,

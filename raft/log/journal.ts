@@ -312,6 +312,7 @@ export class Journal {
       this.#onWritten(pending.entries, frame);
       if (this.#nextOffset === segmentHeaderBytes + frame.byteLength)
         this.#options.onFirstFrame?.();
+      this.#spares.onFrame(frame.byteLength);
       this.#spares.onUsed(this.#nextOffset, this.#currentByteLength);
       pending.done(undefined);
     });

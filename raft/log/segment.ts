@@ -1,8 +1,8 @@
 // The files of the log.
 //
 // A segment is filled with zeros before it is used, so that the durable write of a frame changes
-// only data and no metadata of the file system (which allows twice as many writes a second). It
-// begins with a header block:
+// only data and no metadata of the file system (which allows twice as many writes a second). Only a
+// segment for large frames may be sparse (`spares.ts`). A segment begins with a header block:
 //
 //     0  magic "HOLTLOG1"     8  format version u32    12  group u32
 //    16  cluster id (16)     32  replica id (20)       52  zero u32
@@ -141,15 +141,23 @@ export function decodeSegmentHeader(
 
 const zeroChunk = Buffer.alloc(1024 * 1024);
 
+export interface NewSpare {
+  readonly path: string;
+  readonly byteLength: number;
+  /** Only the last block is written. The rest is a hole, which also reads as zeros. */
+  readonly isSparse: boolean;
+}
+
 /** Writes a new file full of zeros, one MiB at a time so that log writes are not held up. */
-export function createSpare(files: Files, path: string, byteLength: number, done: Done): void {
+export function createSpare(files: Files, spare: NewSpare, done: Done): void {
+  const { path, byteLength, isSparse } = spare;
   let file: FileHandle;
   try {
     file = files.open(path, 'create');
   } catch (error) {
     return done(error as Error);
   }
-  let position = 0;
+  let position = isSparse ? byteLength - frameAlignment : 0;
   function finish(error: Error | undefined): void {
     file.closeSync();
     done(error);

@@ -8,6 +8,9 @@
 // Filling a file with zeros writes as many bytes as the log writes over them later. Where snapshots
 // free segments as fast as the log fills them, this is never needed: freed segments are kept, and a
 // new file is made only when a part of the current segment is used and none was freed by then.
+//
+// A log that grows in large frames gets sparse files instead. Each durable write then also commits
+// the allocation of its blocks, which costs less than the zeros would (decision 113).
 
 import type { Chance, Files } from '../effects/effects.js';
 import { attempt } from '../errors.js';
@@ -41,11 +44,21 @@ export interface SparesOptions {
 const keptDefault = 8;
 /** Zeros are written as fast as frames, so the rest of the segment leaves enough time for them. */
 const dueShare = 1 / 4;
+/** A start writes no zeros while the segment has this much space, because clients wait for it. */
+const ampleBytes = 4 * 1024 * 1024;
+/** More than a start writes by itself. */
+const startFrames = 16;
+/** A cloud volume takes as long for this many zeros as for one more request. */
+const sparseFrameBytesMin = 128 * 1024;
+/** The weight of each frame in the moving average of their sizes. */
+const frameWeight = 1 / 16;
 
 export class Spares {
   readonly #options: SparesOptions;
   readonly #spares: Spare[] = [];
   #keptBytesMax = 0;
+  #frameCount = 0;
+  #averageFrameBytes = 0;
   #isMaking = false;
   /**
    * A spare could not be made, and none was needed yet. The next attempt is made when one is
@@ -75,9 +88,15 @@ export class Spares {
     return this.#spares.reduce((sum, spare) => sum + spare.byteLength, 0);
   }
 
+  onFrame(byteLength: number): void {
+    this.#frameCount += 1;
+    this.#averageFrameBytes += frameWeight * (byteLength - this.#averageFrameBytes);
+  }
+
   /** `usedBytes` of the current segment's `byteLength` bytes are written. */
   onUsed(usedBytes: number, byteLength: number): void {
     if (this.#spares.length > 0 || this.#hasFailed) return;
+    if (this.#frameCount < startFrames && byteLength - usedBytes >= ampleBytes) return;
     if (usedBytes >= byteLength * dueShare) this.#make(byteLength);
   }
 
@@ -140,7 +159,9 @@ export class Spares {
     );
     const path = sparePath(directory, chance.bytes(8));
     this.#isMaking = true;
-    createSpare(files, path, byteLength, (error) => {
+    const isSparse =
+      currentByteLength >= maxSegmentFileSize && this.#averageFrameBytes >= sparseFrameBytesMin;
+    createSpare(files, { path, byteLength, isSparse }, (error) => {
       this.#isMaking = false;
       if (this.#isClosed) return;
       this.#hasFailed = error !== undefined;

@@ -38,9 +38,8 @@ export class Compaction {
     this.#snapshotter = new Snapshotter({
       ...options,
       commitIndex: () => options.core.commitIndex,
-      onTaken: (postponedBytes) => {
-        // The log will probably grow to that size again.
-        options.journal.keepSpares(postponedBytes);
+      onTaken: (expectedBytes) => {
+        options.journal.keepSpares(expectedBytes);
         this.#cutLog();
       },
     });

@@ -117,6 +117,8 @@ export interface RaftNodeConfig {
   readonly whyNoRoom?: () => string | undefined;
   /** Without it a snapshot is taken as soon as it is due. */
   readonly postponesSnapshot?: PostponesSnapshot;
+  /** @internal The same for a snapshot that is due by the age of the newest one. */
+  readonly postponesPeriodicSnapshot?: (logBytes: number, ageMs: number) => boolean;
   /**
    * How far the log may be compacted, if Raft needs nothing up to `index`. See `compactLog`.
    * @internal

@@ -5,8 +5,8 @@
 //
 // A snapshot writes the whole state. With half of its size as a limit, snapshots of a state that
 // does not grow write at most twice as much as the log, and log and snapshots stay in proportion.
-// The owner may postpone a snapshot that is due by the size of the log, if it knows better what a
-// restart costs and how much disk space is free.
+// The owner may postpone a snapshot that is due, if it knows better what a snapshot and a restart
+// cost, and how much disk space is free.
 
 import type { LogIndex } from '../core/index.js';
 import type { Clock } from '../effects/effects.js';
@@ -29,10 +29,23 @@ export interface SnapshotState {
 /** Whether a snapshot that is due by the size of the log should wait. Called repeatedly. */
 export type PostponesSnapshot = (logBytes: number, newestSnapshotBytes: number) => boolean;
 
+/** The same for a snapshot that is due because the newest one has reached `ageMs`. */
+export type PostponesPeriodicSnapshot = (logBytes: number, ageMs: number) => boolean;
+
+/**
+ * The size that the log will probably reach again, after it has reached `logBytes` between two
+ * snapshots of these sizes. A bulk load is unlikely to repeat, so growth counts only up to the
+ * usual limit.
+ */
+export function expectedLogBytes(logBytes: number, olderBytes: number, newerBytes: number): number {
+  return Math.min(logBytes, Math.max(logBytes - (newerBytes - olderBytes), newerBytes / 2));
+}
+
 export class SnapshotSchedule {
   readonly #options: Pick<RaftOptions, 'snapshotMinLogSize' | 'snapshotPeriodSeconds'>;
   readonly #clock: Clock;
   readonly #postpones: PostponesSnapshot | undefined;
+  readonly #postponesPeriodic: PostponesPeriodicSnapshot | undefined;
   #newest: SnapshotManifest | undefined;
   /**
    * When the newest snapshot was taken, or else when this replica started. Monotonic clock,
@@ -40,22 +53,18 @@ export class SnapshotSchedule {
    */
   #newestAtMs: number;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
-  #postponedBytes = 0;
 
   constructor(
     options: Pick<RaftOptions, 'snapshotMinLogSize' | 'snapshotPeriodSeconds'>,
     clock: Clock,
     postpones?: PostponesSnapshot,
+    postponesPeriodic?: PostponesPeriodicSnapshot,
   ) {
     this.#options = options;
     this.#clock = clock;
     this.#postpones = postpones;
+    this.#postponesPeriodic = postponesPeriodic;
     this.#newestAtMs = clock.monotonicMs();
-  }
-
-  /** The size of the log up to which the next snapshot has been postponed; 0 if it has not. */
-  get postponedBytes(): number {
-    return this.#postponedBytes;
   }
 
   onTaken(): void {
@@ -74,18 +83,16 @@ export class SnapshotSchedule {
     if (newest !== this.#newest) this.#onNewest(newest, nowMs);
     if (appliedIndex <= (newest?.index ?? 0) || nowMs < this.#notBeforeMs) return undefined;
     const newestBytes = newest === undefined ? 0 : snapshotBytes(newest);
-    if (logBytes > Math.max(snapshotMinLogSize, newestBytes / 2)) {
-      if (this.#postpones?.(logBytes, newestBytes) !== true) return 'the log has grown';
-      this.#postponedBytes = logBytes;
-    }
-    if (nowMs - this.#newestAtMs >= snapshotPeriodSeconds * 1000) return 'the last one is old';
-    return undefined;
+    const hasGrown = logBytes > Math.max(snapshotMinLogSize, newestBytes / 2);
+    if (hasGrown && !this.#postpones?.(logBytes, newestBytes)) return 'the log has grown';
+    const ageMs = nowMs - this.#newestAtMs;
+    const isOld = ageMs >= snapshotPeriodSeconds * 1000;
+    return isOld && !this.#postponesPeriodic?.(logBytes, ageMs) ? 'the last one is old' : undefined;
   }
 
   /** The newest snapshot was taken here, found at the start, or received from another replica. */
   #onNewest(newest: SnapshotManifest | undefined, nowMs: number): void {
     this.#newest = newest;
-    this.#postponedBytes = 0;
     // A wall clock that was set back must not delay the next snapshot.
     const ageMs = newest === undefined ? 0 : this.#clock.wallMs() - newest.createdMs;
     this.#newestAtMs = nowMs - Math.max(0, ageMs);

@@ -14,7 +14,13 @@ import type { Membership } from '../membership.js';
 import type { RaftOptions } from '../options.js';
 import type { StateMachine } from '../state-machine.js';
 import { type Snapshot, snapshotBytes } from './manifest.js';
-import { type PostponesSnapshot, retryMs, SnapshotSchedule } from './schedule.js';
+import {
+  expectedLogBytes,
+  type PostponesPeriodicSnapshot,
+  type PostponesSnapshot,
+  retryMs,
+  SnapshotSchedule,
+} from './schedule.js';
 import type { SnapshotStore } from './store.js';
 
 export type SnapshotTaken = (error: Error | undefined, snapshot: Snapshot | undefined) => void;
@@ -57,8 +63,9 @@ export interface SnapshotterConfig {
   /** Why the disk has no room for a snapshot, as the end of a sentence; undefined when it has. */
   readonly whyNoRoom: () => string | undefined;
   readonly postponesSnapshot?: PostponesSnapshot | undefined;
-  /** The snapshot is durable. `postponedBytes`: see `SnapshotSchedule`. */
-  readonly onTaken: (postponedBytes: number) => void;
+  readonly postponesPeriodicSnapshot?: PostponesPeriodicSnapshot | undefined;
+  /** The snapshot is durable. The log will probably grow by `expectedBytes` until the next one. */
+  readonly onTaken: (expectedBytes: number) => void;
   readonly onEvent: (event: SnapshotEvent) => void;
 }
 
@@ -77,7 +84,12 @@ export class Snapshotter {
 
   constructor(config: SnapshotterConfig) {
     this.#config = config;
-    this.#schedule = new SnapshotSchedule(config.options, config.clock, config.postponesSnapshot);
+    this.#schedule = new SnapshotSchedule(
+      config.options,
+      config.clock,
+      config.postponesSnapshot,
+      config.postponesPeriodicSnapshot,
+    );
   }
 
   get status(): SnapshotStatus {
@@ -179,6 +191,8 @@ export class Snapshotter {
   #write(reason: string): void {
     const { machine, store, onEvent } = this.#config;
     onEvent({ kind: 'begun', reason, appliedIndex: machine.appliedIndex });
+    const logBytes = this.#logBytes();
+    const olderBytes = store.newest === undefined ? 0 : snapshotBytes(store.newest.manifest);
     let directory: string;
     try {
       directory = store.begin();
@@ -196,12 +210,12 @@ export class Snapshotter {
       store.publish(directory, { ...written, membership }, (publishError, snapshot) => {
         if (this.#isStopped) return;
         if (publishError !== undefined) return this.#fail(publishError);
-        this.#succeed(snapshot!);
+        this.#succeed(snapshot!, logBytes, olderBytes);
       });
     });
   }
 
-  #succeed(snapshot: Snapshot): void {
+  #succeed(snapshot: Snapshot, logBytes: number, olderBytes: number): void {
     const { store, options, onEvent, onTaken } = this.#config;
     this.#schedule.onTaken();
     this.#lastError = undefined;
@@ -210,7 +224,7 @@ export class Snapshotter {
     onEvent({ kind: 'taken', snapshot, byteLength, milliseconds: this.#lastMs! });
     for (const done of waiting) done(undefined, snapshot);
     store.prune(options.snapshotsKept);
-    onTaken(this.#schedule.postponedBytes);
+    onTaken(expectedLogBytes(logBytes, olderBytes, byteLength));
   }
 
   #fail(error: Error): void {

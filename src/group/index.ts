@@ -12,7 +12,7 @@ export {
 export { CapacityWatch } from './capacity/capacity-watch.js';
 export { OwnCapacity } from './capacity/own-capacity.js';
 export { SharedBudget } from './capacity/shared-budget.js';
-export { postponesSnapshot } from './capacity/snapshot-postponement.js';
+export { SnapshotPostponement } from './capacity/snapshot-postponement.js';
 export { bufferPool, memoryBudget } from './capacity/thread-memory.js';
 export { confirmState, settleConfirmations } from './confirmation.js';
 export { Housekeeping } from './expiry/housekeeping.js';

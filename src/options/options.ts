@@ -516,12 +516,15 @@ export const serverOptionTable = {
   },
   'snapshot-period-seconds': {
     type: 'integer',
-    default: 3600,
+    default: 0,
     unit: 's',
-    min: 1,
+    min: 0,
     max: 31_536_000,
-    meaning: 'A snapshot is also taken when the last one is this old and there were writes since',
-    whyDefault: 'otherwise the log would reach back for weeks where there are few writes',
+    meaning:
+      'A snapshot is also taken when the last one is this old and there were writes since; 0: ' +
+      'after an hour, or up to a day if the data is large and little of it has changed',
+    whyDefault:
+      'a few writes should neither copy all data every hour, nor stay in the log for weeks',
   },
   'snapshots-kept': {
     type: 'integer',

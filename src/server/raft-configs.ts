@@ -1,7 +1,7 @@
 // What the replicas of a server, and its replica of the metadata group, take from its options.
 
 import { getHeapStatistics } from 'node:v8';
-import { type RaftOptions, resolveRaftOptions } from '../../raft/internal.js';
+import { defaultRaftOptions, type RaftOptions, resolveRaftOptions } from '../../raft/internal.js';
 import type { ClusterMap } from '../cluster/index.js';
 import {
   groupDirectory,
@@ -57,7 +57,8 @@ export function replicaConfig(
       followerReadTimeoutMilliseconds: options.followerReadTimeoutMs,
       readMode: options.readMode === 'lease' ? 'lease' : 'readIndex',
       snapshotMinLogSize: options.snapshotMinLogSize,
-      snapshotPeriodSeconds: options.snapshotPeriodSeconds,
+      snapshotPeriodSeconds:
+        options.snapshotPeriodSeconds || defaultRaftOptions.snapshotPeriodSeconds,
       snapshotsKept: options.snapshotsKept,
     }),
     bootId: bootId(),

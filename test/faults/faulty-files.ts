@@ -505,7 +505,7 @@ export class FaultyFiles implements Files {
 
   begin(inode: Inode, source: Buffer, position: number): WriteUnderWay {
     const before = Buffer.alloc(source.length);
-    inode.cached.copy(before, 0, position, Math.min(inode.cached.length, position + before.length));
+    inode.cached.subarray(position).copy(before);
     const write = { inode, position, before };
     this.#underWay.add(write);
     return write;

@@ -138,6 +138,8 @@ export class ReplicaHistory {
     }
     this.#isDiskShort = isShort;
     if (!isShort || this.#cancelTrims === undefined) return;
+    // Segments beyond the usual number of spares must not take the space of the next snapshot.
+    this.#options.journal.keepSpares(0);
     const bytes = this.byteLength;
     // A lease of files that Raft still needs takes no space.
     if (bytes === 0) return;

@@ -33,7 +33,6 @@ import {
   MovingSlots,
   OwnCapacity,
   passesDryRun,
-  postponesSnapshot,
   RecordGuard,
   ReplicaGate,
   ReplicaHistory,
@@ -43,6 +42,7 @@ import {
   SegmentDirectory,
   ServedSlots,
   SlowEntries,
+  SnapshotPostponement,
   type StateRepair,
   TwoPhaseCommit,
 } from '../../group/index.js';
@@ -232,6 +232,13 @@ function withRaft(parts: ReturnType<typeof withPort>) {
     nowMicroseconds: measurements.nowMicroseconds,
   });
   const observer = new RaftObserver({ ...parts, replicated, watch });
+  const postponement = new SnapshotPostponement({
+    settings: config.options,
+    machine,
+    capacity: ownCapacity,
+    clock: nodeClock,
+    isRecovering,
+  });
   const node = new RaftNode({
     identity: identityOf(config),
     membership: config.membership,
@@ -251,16 +258,8 @@ function withRaft(parts: ReturnType<typeof withPort>) {
     memoryUse: () => ownCapacity.memoryUse,
     whyNoRoom: () => ownCapacity.whyNoSnapshot,
     compactable: (index) => parts.backlog.compactable(index),
-    postponesSnapshot: (logBytes, snapshotBytes) =>
-      postponesSnapshot({
-        logBytes,
-        databaseBytes: Math.max(snapshotBytes, ownCapacity.liveBytes),
-        snapshotMinLogSize: config.raft.snapshotMinLogSize,
-        writeBacks: machine.writeBacks,
-        spareDiskBytes: ownCapacity.spareDiskBytes,
-        dataBytes: ownCapacity.serverDataBytes,
-        isRecovering: isRecovering(),
-      }),
+    postponesSnapshot: (logBytes, newestBytes) => postponement.whenDueBySize(logBytes, newestBytes),
+    postponesPeriodicSnapshot: (logBytes, ageMs) => postponement.whenDueByAge(logBytes, ageMs),
   });
   repair.attach({ node, machine, usable });
   // The node has read their manifests. They must not be sent to followers.

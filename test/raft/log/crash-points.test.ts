@@ -93,6 +93,22 @@ describe('Journal with the power cut at every file operation', () => {
     assert(operations >= 20, `${operations} operations`);
   });
 
+  it('rotates into sparse segments [slow]', () => {
+    const payloadBytes = 700 * KiB;
+    const entries = entriesOf(1, 6, 1, payloadBytes);
+    const story: Story = {
+      before: () => {},
+      during: (disk, acknowledged) => {
+        const journal = open(disk);
+        for (const each of entries) {
+          if (!disk.files.isDead) tryAppend(disk, journal, [each], acknowledged);
+        }
+      },
+    };
+    const operations = enumerate(story, 2);
+    assert(operations >= 40, `${operations} operations`);
+  });
+
   it('compacts, and goes on in a recycled segment [slow]', () => {
     const before = (disk: Disk): void => {
       const journal = open(disk);

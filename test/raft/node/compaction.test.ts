@@ -121,6 +121,12 @@ describe('Compaction', () => {
     assert.deepEqual([world.snapshots, world.spareBytes], [[100], 100]);
   });
 
+  it('keeps spares for the log between two snapshots, also without a postponement', () => {
+    world.snapshots = [60];
+    world.maybeTakeSnapshot();
+    assert.equal(world.spareBytes, 40);
+  });
+
   it('keeps what the oldest snapshot lacks', () => {
     world.snapshots = [60];
     assert.equal(world.compact(), 60);

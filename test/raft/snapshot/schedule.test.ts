@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { SnapshotManifest } from '../../../raft/snapshot/index.js';
-import { retryMs, SnapshotSchedule } from '../../../raft/snapshot/schedule.js';
+import { expectedLogBytes, retryMs, SnapshotSchedule } from '../../../raft/snapshot/schedule.js';
 
 const MiB = 1024 * 1024;
 const hourMs = 3_600_000;
@@ -59,11 +59,15 @@ describe('SnapshotSchedule', () => {
     schedule = new SnapshotSchedule(options, clock, () => true);
     const grown = { ...state, logBytes: 999 * MiB };
     assert.equal(schedule.whyDue(grown), undefined);
-    assert.equal(schedule.postponedBytes, 999 * MiB);
     clock.ms = hourMs;
     assert.equal(schedule.whyDue(grown), 'the last one is old');
-    schedule.whyDue({ ...state, newest: manifest(9, 1000, clock.wallMs()) });
-    assert.equal(schedule.postponedBytes, 0);
+  });
+
+  it('expects as much log as before, except for that of a bulk load', () => {
+    assert.equal(expectedLogBytes(2500, 400, 400), 2500);
+    assert.equal(expectedLogBytes(4000, 8000, 12_000), 4000);
+    assert.equal(expectedLogBytes(10, 8000, 100), 10);
+    assert.equal(expectedLogBytes(8000, 0, 8000), 4000);
   });
 
   it('wants none before anything was applied, however long the log is', () => {

@@ -26,7 +26,6 @@ describe('Option table', () => {
       'election-hold-ms',
       'follower-read-timeout-ms',
       'snapshot-min-log-size',
-      'snapshot-period-seconds',
       'snapshots-kept',
     ].map((name) => row(name).default);
     assert.deepEqual(handedOn, [
@@ -36,7 +35,6 @@ describe('Option table', () => {
       defaultRaftOptions.uncertainAfterMilliseconds,
       defaultRaftOptions.followerReadTimeoutMilliseconds,
       defaultRaftOptions.snapshotMinLogSize,
-      defaultRaftOptions.snapshotPeriodSeconds,
       defaultRaftOptions.snapshotsKept,
     ]);
   });
