@@ -31,6 +31,8 @@ const walBytesKept = 64 * 1024 * 1024;
 /** A shorter WAL is that of small commits, which soon write over it. */
 const droppedWalPagesMin = 2 * checkpointPages;
 
+/** For the upper levels of the b-trees. There are many readers, and the kernel caches the rest. */
+const readerCacheBytes = 256 * 1024;
 const cacheBytesDefault = 8 * 1024 * 1024;
 
 export type SqlValue = number | bigint | Uint8Array | null | string;
