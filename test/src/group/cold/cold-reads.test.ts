@@ -244,7 +244,7 @@ describe('A read of cold data', () => {
 
   it('stops the replica when live.db has lost the row', () => {
     const database = Database.open(`${cold.directory}/live.db`, { isShared: true });
-    database.execute("DELETE FROM keys WHERE name = CAST('a' AS BLOB)");
+    database.execute("DELETE FROM key_rows WHERE name = CAST('a' AS BLOB)");
     database.close();
     send(1, 'GET', 'a');
     cold.deliver();
