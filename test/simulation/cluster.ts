@@ -9,6 +9,7 @@ import { memberOf } from '../../src/cluster/members.js';
 import type { SimNetwork } from '../faults/sim-network.js';
 import { type SimWorld, worldBeginMs } from '../faults/sim-world.js';
 import { backlogLimitAt } from './archive/plan.js';
+import { memoryOf } from './cold-plan.js';
 import type { Evictions } from './evictions.js';
 import type { Flushes } from './flushes.js';
 import type { ClockBounds } from './history.js';
@@ -186,7 +187,7 @@ export class Cluster {
         // With the smallest slices, most write-backs have several parts.
         writeBackPartBytes: plan.writeBackSliceBytes === 1 ? 1 : undefined,
       },
-      memory: plan,
+      memory: memoryOf(plan, world.seed, member.serverNumber),
       evictions,
       flushes,
       hasOtherGroups: plan.groups > 1,

@@ -73,6 +73,8 @@ export interface CommandMix {
   readonly allTypes?: true;
   /** Bytes that some values are longer by. */
   readonly valueBytesMax: number;
+  /** Shorter values are padded to this length, so that they can leave memory. */
+  readonly paddedLength?: number;
   /** Where some keys are. The others are in database 0. */
   readonly otherDatabase: string;
   /** The share of commands at proxies whose keys have two hash tags. Left out: none. */
@@ -324,7 +326,7 @@ export class CommandSource {
     this.#values += 1;
     const isLong = bytesMax > 0 && this.#random() < 0.2;
     const filler = isLong ? '.'.repeat(randomInteger(this.#random, 0, bytesMax)) : '';
-    return `${client}-${this.#values}${filler}`;
+    return `${client}-${this.#values}${filler}`.padEnd(this.#mix.paddedLength ?? 0, '.');
   }
 }
 

@@ -71,6 +71,10 @@ const given = await yargs(hideBin(process.argv))
     type: 'boolean',
     describe: 'Clients also send the random commands that each data type supplies',
   })
+  .option('cold', {
+    type: 'boolean',
+    describe: 'Short runs in which replicas have different amounts of memory, and slow reads',
+  })
   .option('searches', {
     type: 'boolean',
     describe: 'Short runs in which clients write documents, change indexes and search',
@@ -94,6 +98,7 @@ const changes: PlanChanges = {
   ...(given.rounds !== undefined && { rounds: given.rounds }),
   ...(given.fatalCommands === true && { fatalCommands: true }),
   ...(given.allTypes === true && { allTypes: true }),
+  ...(given.cold === true && { cold: true }),
   ...(given.threads === true && { threads: true }),
   ...(given.variedClients === true && { variedClients: true }),
   ...(given.searches === true && { searches: true }),

@@ -42,7 +42,10 @@ export const faultNames = [
 export type FaultName = (typeof faultNames)[number];
 
 /** The memory of a process. */
-export type MemoryPlan = Pick<Plan, 'memoryBytes' | 'dataBytesMax' | 'evictionPolicy'>;
+export type MemoryPlan = Pick<
+  Plan,
+  'memoryBytes' | 'dataBytesMax' | 'evictionPolicy' | 'fetchMsMax'
+>;
 
 export interface Plan {
   /** What it is about. */
@@ -73,6 +76,8 @@ export interface Plan {
   readonly writeBackSliceBytes: number;
   /** For keys and values; what does not fit is left to live.db. */
   readonly memoryBytes: number;
+  /** The longest step of a fetch. Left out: cold data is read at once. */
+  readonly fetchMsMax?: number;
   /** Bytes of keys and values. Beyond it keys are evicted, by this policy. */
   readonly dataBytesMax: number;
   readonly evictionPolicy: EvictionPolicy;
@@ -131,6 +136,7 @@ export interface PlanChanges {
   readonly archive?: true;
   /** Half of the writers' requests are random commands of all data types. */
   readonly allTypes?: true;
+  readonly cold?: true;
 }
 
 /** Per second, when it is among the faults of a run. */
@@ -374,6 +380,7 @@ export function changeWords(changes: PlanChanges): string[] {
   if (onlyStrings) words.push('--only-strings');
   if (fatalCommands) words.push('--fatal-commands');
   if (changes.allTypes) words.push('--all-types');
+  if (changes.cold) words.push('--cold');
   if (changes.threads) words.push('--threads');
   if (changes.variedClients) words.push('--varied-clients');
   if (changes.searches) words.push('--searches');

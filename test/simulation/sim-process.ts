@@ -55,6 +55,7 @@ import { GarblingPool } from '../faults/garbling-pool.js';
 import { randomBytes, seededRandom } from '../faults/seeded-random.js';
 import { connectOver, simChannel } from '../faults/sim-channel.js';
 import type { SimTransport } from '../faults/sim-network.js';
+import { SteppedFetcher } from '../sqlite-sm/cold/stepped-fetcher.js';
 import { MemorySegments } from '../sqlite-sm/search/memory-segments.js';
 import { defaultOptions } from '../src/options/default-options.js';
 import { backlogOf, startArchiveSource } from './archive/replica-source.js';
@@ -512,7 +513,15 @@ export class SimProcess {
       },
     };
     const onFatal = (error: Error): void => server.onFatal(error);
-    const opened = this.#diskThread.open({ ...diskOptions, onFatal });
+    const { fetchMsMax } = server.memory;
+    const fetcher =
+      fetchMsMax === undefined
+        ? undefined
+        : new SteppedFetcher((step) => {
+            server.fetchSteps += 1;
+            timers.after(fetchMsMax * world.random() ** 3, step);
+          });
+    const opened = this.#diskThread.open({ ...diskOptions, fetcher, onFatal });
     const machineOptions = {
       ...diskOptions,
       timers: guardedTimers(timers, onFatal),
@@ -618,6 +627,7 @@ export class SimProcess {
         replicated.apply(entry, contexts);
         endEntry();
       },
+      prepare: (entryAt) => replicated.prepare(entryAt),
       mayTakeLong: (entry) => replicated.mayTakeLong(entry),
       writeSnapshot: (
         directory: string,

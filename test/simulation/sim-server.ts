@@ -113,6 +113,7 @@ export interface SimServerOptions {
 }
 
 export class SimServer {
+  fetchSteps = 0;
   readonly identity: ReplicaIdentity;
   readonly disk: FaultyFiles;
   readonly machineDisk: MachineDisk;

@@ -24,6 +24,7 @@ import { show } from '../sqlite-sm/machine-fixture.js';
 import { type ArchiveCoverage, Archiving } from './archive/archiving.js';
 import { withArchive } from './archive/plan.js';
 import { Cluster, clockBoundsOf, messageAgeMsMax } from './cluster.js';
+import { withColdData } from './cold-plan.js';
 import { isCollection, readOf } from './collections.js';
 import { CommandSource } from './commands.js';
 import { CrossGroupClient } from './cross-group-client.js';
@@ -97,6 +98,8 @@ export interface Coverage {
   readonly restored: number;
   readonly membershipChanges: number;
   readonly evictedKeys: number;
+  /** A fetch of cold data has two. */
+  readonly fetchSteps: number;
 }
 
 /** What came about where there are several groups. */
@@ -172,7 +175,8 @@ function planOf({ seed, random }: SimWorld, changes: PlanChanges): Plan {
   const drawn = withSingleShardDatabase(drawPlan(random, changes), seed);
   const moving = withSlotMoves(withOtherTypes(drawn, seed, changes), seed, changes);
   const piping = withPipelineClients(withTwoPhaseCommits(moving, seed, changes), seed, changes);
-  return withSearches(withVariedClients(piping, seed, changes), seed, changes);
+  const searching = withSearches(withVariedClients(piping, seed, changes), seed, changes);
+  return withColdData(searching, seed, changes);
 }
 
 class Simulation {
@@ -419,7 +423,8 @@ class Simulation {
     }));
     const sums = sumOf(all.map((each) => new Map(Object.entries(each))));
     const evictedKeys = this.#evictions.count;
-    return { ...(Object.fromEntries(sums) as unknown as Coverage), evictedKeys };
+    const fetchSteps = this.#servers.reduce((sum, server) => sum + server.fetchSteps, 0);
+    return { ...(Object.fromEntries(sums) as unknown as Coverage), evictedKeys, fetchSteps };
   }
 
   /**

@@ -1,0 +1,24 @@
+// Runs in which most values are only in live.db, and threads with slow disks fetch them.
+
+import type { MemoryPlan, Plan, PlanChanges } from './plan.js';
+
+export function withColdData(plan: Plan, seed: number, { cold }: PlanChanges): Plan {
+  if (cold !== true) return plan;
+  return {
+    ...plan,
+    // A fetch may outlast a write, its write-back and the eviction of the new value.
+    fetchMsMax: [2, 30, 200][seed % 3]!,
+    writeBack: { ...plan.writeBack, waitMsMax: 50, lookMs: 5 },
+    safetyMs: Math.min(plan.safetyMs, 3_000),
+    clientPauseMsMax: Math.min(plan.clientPauseMsMax, 100),
+    mix: { ...plan.mix, paddedLength: 200, valueBytesMax: Math.min(plan.mix.valueBytesMax, 2_000) },
+    dataBytesMax: Number.POSITIVE_INFINITY,
+    evictionPolicy: 'noeviction',
+  };
+}
+
+/** The replicas of such a run have different amounts of memory. */
+export function memoryOf(plan: Plan, seed: number, server: number): MemoryPlan {
+  if (plan.fetchMsMax === undefined) return plan;
+  return { ...plan, memoryBytes: [0, 1024 ** 3, 0, 70 * 1024][(seed + server) % 4]! };
+}
