@@ -9,7 +9,7 @@ import type {
   SnapshotTaken,
 } from '../../raft/internal.js';
 import type { ErrorReply } from '../../resp/internal.js';
-import type { ScriptCounts, SearchStatistics } from '../../sqlite-sm/internal.js';
+import type { ColdCounts, ScriptCounts, SearchStatistics } from '../../sqlite-sm/internal.js';
 import type { ArchiveFacts, BackupFacts } from '../backups/index.js';
 import type { ClusterProblems, Shard, Standing, Topology } from '../cluster/index.js';
 import type { DiskWatch } from '../disk/index.js';
@@ -251,6 +251,7 @@ export interface ProcessFacts {
   };
   /** What has to be in memory, and the limit for it. */
   readonly valueMemory?: () => { readonly neededBytes: number; readonly limitBytes: number };
+  readonly cold?: ColdCounts;
   readonly health?: {
     readonly readiness: () => { readonly word: string; readonly isReady: boolean };
     /** Moments in which the event loop was blocked. */

@@ -52,6 +52,13 @@ export function ownVitals(
       maxBytes: of('redis_memory_max_bytes'),
       policy: settings.values.maxmemoryPolicy,
     },
+    ...(of('holt_cold_data_bytes') > 0 && {
+      cold: {
+        bytes: of('holt_cold_data_bytes'),
+        reads: of('holt_cold_reads_total'),
+        readMs: 1000 * totals.bucketsOf('holt_cold_read_duration_seconds')!.at(-1)!,
+      },
+    }),
     ...(certificateSecondsLeft !== undefined && { certificateSecondsLeft }),
     ...(authoritySecondsLeft !== undefined && { authoritySecondsLeft }),
     ...(of('holt_backup_every_seconds') > 0 && {

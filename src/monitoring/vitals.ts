@@ -51,6 +51,8 @@ export interface Vitals {
     readonly maxBytes: number;
     readonly policy: string;
   };
+  /** Data that is only on disk, and the reads of it. Left out while there is none. */
+  readonly cold?: { readonly bytes: number; readonly reads: number; readonly readMs: number };
   /** Left out where there is no such certificate. */
   readonly certificateSecondsLeft?: number;
   readonly authoritySecondsLeft?: number;

@@ -81,6 +81,7 @@ export function serverProcess(
     system: `${process.platform} ${process.arch}`,
     systemMemoryBytes: os.totalmem(),
     data: () => ({ bytes: budget.dataBytes, excessMs: budget.excessMs(nodeClock) }),
+    cold: budget.cold,
     valueMemory: () => ({ neededBytes: budget.neededBytes, limitBytes: budget.limitBytes }),
     usage: () => {
       const { userCPUTime, systemCPUTime } = process.resourceUsage();

@@ -1,6 +1,7 @@
 // INFO memory: what the process uses, and the limits for its data.
 
 import { clientBytes, overheadBytes } from '../../frontend/index.js';
+import { coldDataMetrics } from './cold-data.js';
 import { idleMetrics } from './idle.js';
 import type { MetricSection } from './metric.js';
 
@@ -140,6 +141,7 @@ export const memorySection: MetricSection = {
       meaning: 'The effective `value-memory`. Writes are refused when needed memory exceeds it',
       read: ({ process }) => process.valueMemory?.().limitBytes,
     },
+    ...coldDataMetrics,
     {
       name: 'mem_fragmentation_ratio',
       kind: 'gauge',

@@ -17,6 +17,8 @@ export interface Rates {
 export interface Activity extends Rates {
   /** Left out if the server has never had a search. */
   readonly searchesPerSecond?: number;
+  /** Left out if there were none in the last seconds. */
+  readonly coldReads?: { readonly perSecond: number; readonly meanMs: number };
   /** Of the last seconds, from 0 to 1. It is 0 while too few of them were seen. */
   readonly stalledShare: number;
   /** How busy each thread was in those seconds. Left out with one thread. */
@@ -103,10 +105,23 @@ function activityOf(earlier: readonly Vitals[], now: Vitals): Activity {
   return {
     ...ratesBetween(earlier.at(-1)!, now),
     ...(searchCount > 0 && { searchesPerSecond }),
+    ...coldReadsBetween(oldest, now, seenMs),
     stalledShare:
       seenMs < windowMs / 2 ? 0 : Math.min(1, (now.stalledMs - oldest.stalledMs) / seenMs),
     ...(threadShares && seenMs >= windowMs / 2 && { threadShares }),
     transfers: now.replicas.flatMap((replica) => transferRates(replica, earlier, now.monotonicMs)),
+  };
+}
+
+function coldReadsBetween(
+  { cold: then }: Vitals,
+  { cold: now }: Vitals,
+  ms: number,
+): Pick<Activity, 'coldReads'> {
+  if (then === undefined || now === undefined || now.reads === then.reads) return {};
+  const reads = now.reads - then.reads;
+  return {
+    coldReads: { perSecond: (1000 * reads) / ms, meanMs: (now.readMs - then.readMs) / reads },
   };
 }
 

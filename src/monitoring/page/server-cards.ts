@@ -5,7 +5,7 @@ import { type ArchiveSummary, archiveOf } from './archive.js';
 import type { Gauge, Problem, ReplicaMark, ServerCard } from './browser/overview.js';
 import type { Facts, GroupFacts, ServerFacts } from './facts.js';
 import { gapProblem, levelOf, type Resource, uploadProblem } from './problems/index.js';
-import { bytesText, counted, durationText, percentText } from './wording.js';
+import { bytesText, counted, countText, durationText, percentText } from './wording.js';
 
 /** More servers than this are not seen at a glance, so those with a problem come first. */
 const inOrderMax = 6;
@@ -102,6 +102,17 @@ function archiveGauges(archive: ArchiveSummary): Gauge[] {
   ];
 }
 
+function coldGauges({ activity }: ServerFacts, { cold, memory }: Vitals): Gauge[] {
+  if (cold === undefined) return [];
+  const share = percentText(Math.max(0, 1 - cold.bytes / memory.dataBytes));
+  const reads = activity?.coldReads;
+  const rate = reads && `${countText(Math.ceil(reads.perSecond))}/s, ${reads.meanMs.toFixed(1)} ms`;
+  return [
+    { name: 'In memory', text: `${share} of ${bytesText(memory.dataBytes)}` },
+    { name: 'Cold reads', text: rate ?? 'none' },
+  ];
+}
+
 function gaugesOf(server: ServerFacts, vitals: Vitals): Gauge[] {
   const { disk, memory, certificateSecondsLeft, backup } = vitals;
   const gauges: Gauge[] = [];
@@ -122,6 +133,7 @@ function gaugesOf(server: ServerFacts, vitals: Vitals): Gauge[] {
   gauges.push({ name: 'Memory', text: bytesText(memory.processBytes) });
   addLimit('memory', 'Keys', memory.neededBytes, memory.limitBytes);
   addLimit('data', 'Data', memory.dataBytes, memory.maxBytes);
+  gauges.push(...coldGauges(server, vitals));
   if (certificateSecondsLeft !== undefined) {
     const left = `${durationText(certificateSecondsLeft)} left`;
     add('certificate', 'Certificate', certificateSecondsLeft > 0 ? left : 'expired');

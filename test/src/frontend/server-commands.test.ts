@@ -16,6 +16,7 @@ import {
   noScripts,
   noSearchStatistics,
 } from '../../../sqlite-sm/index.js';
+import { ColdCounts } from '../../../sqlite-sm/internal.js';
 import { ClusterView } from '../../../src/cluster/cluster-view.js';
 import { noProblems } from '../../../src/cluster/health.js';
 import { memberOf } from '../../../src/cluster/members.js';
@@ -173,6 +174,7 @@ function context(statistics = new Statistics(0)): ServerContext {
         failures: 1,
         hookTrouble: undefined,
       }),
+      cold: new ColdCounts(),
       valueMemory: () => ({ neededBytes: 200, limitBytes: 1000 }),
       health: {
         readiness: () => ({ word: 'ready', isReady: true }),

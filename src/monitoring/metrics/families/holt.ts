@@ -1,6 +1,7 @@
 // The families for what Redis does not have: Raft, snapshots, capacity, slot moves, proxies, the
 // loop.
 
+import { coldReadBoundsMs } from '../../../../sqlite-sm/internal.js';
 import type { ServerContext } from '../../../frontend/index.js';
 import { membersOf } from '../raft.js';
 import { type Family, label, ofDurations, ofField } from './family.js';
@@ -77,6 +78,20 @@ const space: readonly Family[] = [
   ofField('disk_low', 'holt_disk_low', 'replicas', { merge: 'max' }),
   ofField('value_memory_needed', 'holt_value_memory_needed_bytes', 'server'),
   ofField('value_memory_limit', 'holt_value_memory_limit_bytes', 'server'),
+  ofField('cold_data_bytes', 'holt_cold_data_bytes', 'server'),
+  ofField('data_in_memory_ratio', 'holt_data_in_memory_ratio', 'server'),
+  ofField('cold_reads', 'holt_cold_reads_total', 'server'),
+  ofField('cold_read_bytes', 'holt_cold_read_bytes_total', 'server'),
+  ofField('cold_blocking_reads', 'holt_cold_blocking_reads_total', 'server'),
+  ofField('cold_blocking_usec', 'holt_cold_blocking_seconds_total', 'server', { scale: 1e-6 }),
+  {
+    name: 'holt_cold_read_duration_seconds',
+    type: 'histogram',
+    from: 'server',
+    meaning: 'Time to read a value from disk, including the wait for a thread',
+    bounds: coldReadBoundsMs.map((milliseconds) => milliseconds / 1000),
+    read: ({ process: { cold } }) => cold && [['', [...cold.buckets, cold.total('readMs') / 1000]]],
+  },
   ofCertificate(
     'tls_server_cert_expires_in_seconds',
     'holt_tls_certificate_left_seconds',

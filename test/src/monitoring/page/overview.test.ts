@@ -67,6 +67,23 @@ describe('The overview of the dashboard', () => {
     assert.equal(cluster.overview().search?.documents, '–');
   });
 
+  it('has the share of data in memory and the cold reads of a server that has cold data', () => {
+    const recent = new RecentVitals();
+    const cluster = new MadeUpCluster();
+    for (const at of [1, 2]) {
+      const cold = { bytes: 3 * 2 ** 30, reads: 500 * at, readMs: 750 * at };
+      const vitals = { ...cluster.vitals(1), monotonicMs: 2000 * at, cold };
+      vitals.memory.dataBytes = 4 * 2 ** 30;
+      Object.assign(cluster.heard.get(1)!, recent.add([{ server: 1, ageMs: 0, vitals }])[0]);
+    }
+    const texts = cluster
+      .overview()
+      .servers.map(({ gauges }) =>
+        gauges.filter(({ name }) => /In memory|Cold/.test(name)).map(({ text }) => text),
+      );
+    assert.deepEqual(texts, [['25 % of 4.0 GiB', '250/s, 1.5 ms'], [], []]);
+  });
+
   it('has the rate of searches of a server that reports them', () => {
     const recent = new RecentVitals();
     const [, later] = [10, 30].map((searchCount, at) => {
