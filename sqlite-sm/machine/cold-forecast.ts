@@ -73,10 +73,11 @@ function collect(add: (found: ColdSet) => void): readonly ColdData[] {
   const found = new ColdSet();
   try {
     add(found);
+    return found.all;
   } catch {
     // Whatever is wrong with the command is reported when it runs.
+    return found.all;
   }
-  return found.all;
 }
 
 /** GET, IFEQ, IFDNE and so on. */

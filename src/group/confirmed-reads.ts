@@ -96,7 +96,7 @@ export class ConfirmedReads {
       this.#isSliceUsed = false;
       this.#run(pending);
     };
-    this.#cold = new ColdReads({ machine: options.machine, run, flush: options.flush });
+    this.#cold = new ColdReads({ ...options, run });
   }
 
   /** Each read has its `clockMs`. */

@@ -103,4 +103,5 @@ export {
 } from './records.js';
 export { SentCommand } from './sent-command.js';
 export { isSimple, type SimpleCommand, simpleCommandOf } from './simple-commands.js';
+export { largeReplyBytes, unsentReplies } from './unsent-replies.js';
 export { WriteLimits } from './write-limits.js';

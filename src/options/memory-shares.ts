@@ -15,9 +15,9 @@ export interface MemoryShares {
   inputBytes: number;
   /** SQLite's page cache for the write-backs of one group. */
   pageCacheBytes: number;
-  /** Cold data that one group is fetching for reads, and the same again for writes. */
+  /** Cold data that one group is fetching: each for small reads, large reads and writes. */
   fetchBytes: number;
-  /** Cold data that is kept for one read. The rest is read when the read needs it. */
+  /** Cold data that is kept for one read. Large cold reads also wait for as many unsent bytes. */
   pinnedBytes: number;
   /** The most threads that fetch cold data for one thread of groups. */
   fetchThreads: number;

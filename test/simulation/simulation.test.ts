@@ -60,6 +60,11 @@ describe('Simulation [slow]', function () {
     assert(hashes.some((hash, at) => hash !== simulate(at + 1, directory).hash));
   });
 
+  it('keeps replicas equal that have different amounts of memory and slow reads', () => {
+    const runs = [1, 2].map((seed) => simulate(seed, directory, { cold: true }));
+    assert(runs.every(({ isLinearizable, coverage }) => isLinearizable && coverage.fetchSteps > 0));
+  });
+
   it('keeps replicas equal under the random commands of all data types', () => {
     // These seeds begin with the newest apply version.
     simulate(4, directory, { allTypes: true });

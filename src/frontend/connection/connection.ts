@@ -27,6 +27,7 @@ import {
   PendingRead,
   type ReplyTarget,
   type TrackedKeys,
+  unsentReplies,
   WatchRead,
 } from '../../link/index.js';
 import { limits, memoryShares } from '../../options/index.js';
@@ -561,6 +562,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
       this.#socket.uncork();
     }
     this.#onOutput(byteLength);
+    if (!this.#isClosed) unsentReplies.onWritten(this);
     if (this.#socket.writableLength <= limits.outputPauseBytes) return;
     this.#isOutputFull = true;
   }
@@ -841,6 +843,7 @@ export class Connection implements ReplyTarget, InPlaceReader {
     this.#leaveBatch();
     this.#held = undefined;
     this.flow.drop();
+    unsentReplies.forget(this);
     if (this.#hasMuchInput) inputBudget.release(this);
     this.#owner.onClosed(this);
     // Transactions that were committed, and not answered because the client had not read enough.

@@ -12,18 +12,21 @@ import {
   type SqliteStateMachine,
 } from '../../../sqlite-sm/internal.js';
 import {
+  largeReplyBytes,
   type PendingRead,
   ReadBatch,
   type ReplyTarget,
   TransactionRead,
+  unsentReplies,
   WatchRead,
 } from '../../link/index.js';
 import { memoryShares } from '../../options/index.js';
 
 export interface ColdReadsOptions {
-  readonly machine: Pick<SqliteStateMachine, 'cold' | 'coldForecast'>;
+  readonly machine: Pick<SqliteStateMachine, 'cold' | 'coldForecast' | 'isMidEntry'>;
   /** Runs the read again, which may call `setAside`. */
   readonly run: (pending: PendingRead) => void;
+  readonly later: (callback: () => void) => void;
   readonly flush: () => void;
 }
 
@@ -44,6 +47,22 @@ interface Queue {
   byteLength: number;
 }
 
+/** Limits the memory of fetched data whose reads have not run yet. */
+class Lane {
+  /** The queues whose first read may not fetch yet, oldest first. */
+  readonly postponed = new Set<Queue>();
+  byteLength = 0;
+  readonly #isPaused: () => boolean;
+
+  constructor(isPaused: () => boolean) {
+    this.#isPaused = isPaused;
+  }
+
+  get hasSpace(): boolean {
+    return this.byteLength < memoryShares.fetchBytes && !this.#isPaused();
+  }
+}
+
 /** Each fetch counts as this much more, which limits the number of small ones. */
 const fetchOverheadBytes = 32 * 1024;
 const readsAheadMax = 32;
@@ -53,9 +72,12 @@ const fetchesPerReadMax = 16;
 export class ColdReads {
   readonly #options: ColdReadsOptions;
   readonly #queues = new Map<ReplyTarget, Map<number, Queue>>();
-  /** Queues that may not fetch yet, because the others have too much memory. Oldest first. */
-  readonly #postponed = new Set<Queue>();
-  #byteLength = 0;
+  /** Small reads do not wait behind large ones, which also wait for slow clients. */
+  readonly #small = new Lane(() => false);
+  readonly #large = new Lane(() => unsentReplies.byteLength >= memoryShares.pinnedBytes);
+  #isCheckDue = false;
+  /** The postponed queue whose turn it is. */
+  #admitted: Queue | undefined;
   #resumed: Waiting | undefined;
 
   constructor(options: ColdReadsOptions) {
@@ -67,8 +89,8 @@ export class ColdReads {
     if (this.#queues.size === 0 || pending === this.#resumed?.pending) return false;
     const queue = this.#queues.get(pending.connection)?.get(pending.client);
     if (queue === undefined) return false;
-    queue.reads.push(waitingOf(pending));
-    this.#fetchAhead(queue);
+    // If earlier reads are not examined yet, they have found no space.
+    if (queue.reads.push(waitingOf(pending)) === queue.examined + 1) this.#fetchAhead(queue);
     return true;
   }
 
@@ -91,17 +113,20 @@ export class ColdReads {
 
   setAside(pending: PendingRead, needed: readonly ColdData[]): void {
     const queue = this.#queues.get(pending.connection)?.get(pending.client) ?? this.#open(pending);
+    const lane = this.#laneOf(needed);
+    const isNext = lane.postponed.size === 0 || queue === this.#admitted;
     // A queue that has memory must be able to go on, because only that frees it.
-    const isNext = this.#postponed.size === 0 || this.#postponed.values().next().value === queue;
-    if (queue.byteLength > 0 || (isNext && this.#hasSpace)) {
-      this.#postponed.delete(queue);
+    if (queue.byteLength > 0 || (isNext && lane.hasSpace))
       this.#fetch(queue, queue.reads[0]!, needed);
-    } else this.#postponed.add(queue);
+    else {
+      lane.postponed.add(queue);
+      this.#checkLater();
+    }
     if (this.#resumed?.pending === pending) this.#resumed = undefined;
   }
 
-  get #hasSpace(): boolean {
-    return this.#byteLength < memoryShares.fetchBytes;
+  #laneOf(needed: readonly ColdData[]): Lane {
+    return coldByteLength(needed) < largeReplyBytes ? this.#small : this.#large;
   }
 
   #open(pending: PendingRead): Queue {
@@ -113,33 +138,56 @@ export class ColdReads {
   }
 
   #fetch(queue: Queue, read: Waiting, needed: readonly ColdData[]): void {
-    this.#count(queue, read, fetchOverheadBytes + coldByteLength(needed));
+    const bytes = fetchOverheadBytes + coldByteLength(needed);
+    const counts = [read, queue, this.#laneOf(needed)];
+    for (const count of counts) count.byteLength += bytes;
     read.isFetching = true;
     const release = this.#options.machine.cold.fetch(needed, () => {
       read.isFetching = false;
       if (queue.reads[0] !== read) return;
       this.#resume(queue);
-      for (const postponed of this.#postponed) {
-        if (!this.#hasSpace) break;
-        this.#resume(postponed);
-      }
-      this.#options.flush();
+      this.#admitPostponed();
     });
-    read.releases.push(release);
+    read.releases.push(() => {
+      for (const count of counts) count.byteLength -= bytes;
+      release();
+    });
   }
 
-  #count(queue: Queue, read: Waiting, change: number): void {
-    read.byteLength += change;
-    queue.byteLength += change;
-    this.#byteLength += change;
+  #admitPostponed(): void {
+    for (const lane of [this.#small, this.#large]) {
+      for (const queue of lane.postponed) {
+        if (!lane.hasSpace) break;
+        lane.postponed.delete(queue);
+        this.#admitted = queue;
+        this.#resume(queue);
+      }
+    }
+    this.#admitted = undefined;
+    this.#checkLater();
+    this.#options.flush();
+  }
+
+  /** Nothing reports that the clients have taken their replies. */
+  #checkLater(): void {
+    if (this.#isCheckDue || this.#large.postponed.size === 0 || this.#large.byteLength > 0) return;
+    this.#isCheckDue = true;
+    this.#options.later(() => {
+      this.#isCheckDue = false;
+      if (this.#options.machine.isMidEntry) this.#checkLater();
+      else this.#admitPostponed();
+    });
   }
 
   #fetchAhead(queue: Queue): void {
-    if (this.#postponed.size > 0 || !this.#options.machine.cold.isFetchUseful) return;
-    while (queue.examined < Math.min(queue.reads.length, readsAheadMax) && this.#hasSpace) {
-      const read = queue.reads[queue.examined++]!;
+    if (!queue.reads[0]!.isFetching || !this.#options.machine.cold.isFetchUseful) return;
+    for (; queue.examined < Math.min(queue.reads.length, readsAheadMax); queue.examined++) {
+      const read = queue.reads[queue.examined]!;
       const needed = this.forecast(read.pending);
-      if (needed.length > 0) this.#fetch(queue, read, needed);
+      if (needed.length === 0) continue;
+      const lane = this.#laneOf(needed);
+      if (lane.postponed.size > 0 || !lane.hasSpace) return;
+      this.#fetch(queue, read, needed);
     }
   }
 
@@ -148,11 +196,9 @@ export class ColdReads {
     while (reads.length > 0 && this.#run(reads[0]!)) {
       const read = reads.shift()!;
       queue.examined = Math.max(1, queue.examined - 1);
-      this.#count(queue, read, -read.byteLength);
       for (const release of read.releases) release();
     }
     if (reads.length > 0) return this.#fetchAhead(queue);
-    this.#postponed.delete(queue);
     const ofConnection = this.#queues.get(connection)!;
     ofConnection.delete(client);
     if (ofConnection.size === 0) this.#queues.delete(connection);

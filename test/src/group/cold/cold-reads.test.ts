@@ -6,6 +6,7 @@ import {
   PendingRead,
   type ReplyTarget,
   TransactionRead,
+  unsentReplies,
 } from '../../../../src/link/index.js';
 import { memoryShares } from '../../../../src/options/index.js';
 import { type ExecutionTimes, Statistics } from '../../../../src/statistics/index.js';
@@ -25,6 +26,7 @@ const [a, b] = [long('a'), long('b')];
 describe('A read of cold data', () => {
   let cold: ColdMachine;
   let reads: ConfirmedReads;
+  const turns: (() => void)[] = [];
   let answers: ShownReply[];
   let link: { -readonly [Name in keyof ReplyTarget]: ReplyTarget[Name] };
 
@@ -45,7 +47,7 @@ describe('A read of cold data', () => {
       redirect: () => answers.push('redirected'),
       settle: (_, reply) => answers.push(show(reply)),
       requestNewerStamp: () => assert.fail(),
-      later: () => assert.fail(),
+      later: (callback) => turns.push(callback),
       flush: () => {},
     });
   });
@@ -216,6 +218,20 @@ describe('A read of cold data', () => {
       cold.step();
     }
     assertAnswers(...Array.from({ length: 80 }, (_, i) => `${10 + i}`));
+  });
+
+  it('waits for slow clients only if its value is large', () => {
+    cold.run('SETRANGE', 'large', '100000', 'x');
+    cold.evict();
+    const slowClient = { outputBytes: memoryShares.pinnedBytes };
+    unsentReplies.onWritten(slowClient);
+    send(1, 'GETRANGE', 'large', '-1', '-1');
+    send(2, 'GET', 'a');
+    turns.pop()!();
+    assertAnswers(a);
+    slowClient.outputBytes = 0;
+    turns.pop()!();
+    assertAnswers(a, 'x');
   });
 
   it('gets an error while the disk hangs, and works again afterwards', () => {
