@@ -269,6 +269,11 @@ export class SqliteStateMachine {
     return this.#state.dataBytes;
   }
 
+  /** @internal Writes should wait, because changed collections are far beyond the memory limit. */
+  get awaitsWriteBack(): boolean {
+    return this.#state.valueMemory.awaitsWriteBack && this.savedIndex < this.appliedIndex;
+  }
+
   /**
    * The state is being read, or replaced by a snapshot: nothing may be applied or read until then.
    */

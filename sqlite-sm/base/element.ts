@@ -75,6 +75,19 @@ export interface DeferredElements {
   reportChanged(put: (element: Element) => void, remove: (number: number) => void): () => void;
 }
 
+/**
+ * Elements that have left memory: all those of a collection with the numbers from `from` up to
+ * `to`, which is excluded. A start loads this instead of their rows.
+ */
+export interface ColdRange {
+  readonly from: number;
+  readonly to: number;
+  /** See cold-range.ts. */
+  readonly checksum: number;
+  /** What the collection has to know of the elements without reading them. */
+  readonly summary: Uint8Array;
+}
+
 /** Brings changes of elements to live.db. */
 export interface ElementChanges {
   /** The element is new, or has changed. */
@@ -90,4 +103,12 @@ export interface ElementChanges {
   drop(typeCode: number, collection: number): void;
   /** `collection` is new, and has all elements of `source`. */
   copy(typeCode: number, collection: number, source: number): void;
+  /** @internal The number of the write-back that takes a change made now; 0 during a start. */
+  readonly nextWriteBack: number;
+  /** @internal The number of the last write-back that is committed. */
+  readonly savedWriteBack: number;
+  /** @internal Stores a range as it is after the changes so far. Needs `coldStorage`. */
+  summarize(typeCode: number, collection: number, range: ColdRange): void;
+  /** @internal The changes so far are final. */
+  settle(): void;
 }

@@ -32,8 +32,8 @@ export function digestedKey(keyspace: Keyspace, keys: Keys, entry: number): Dige
   };
   if (type !== stringType) {
     const { collections } = keyspace;
-    const isLarge = keys.large.get(keys.collection(entry)) !== undefined;
-    const value = isLarge ? collections.keep(keys, entry) : collections.at(keys, entry);
+    const present = collections.at(keys, entry);
+    const value = present.data.large === undefined ? present : collections.keep(keys, entry);
     return { ...common, value };
   }
   const large = keys.blocks.largeMemory(entry);

@@ -19,7 +19,6 @@ import { type ChangeLog, Keys, type KeysOptions } from '../memory/keys.js';
 import type { NameHash } from '../memory/name-hash.js';
 import type { Undo } from '../memory/undo.js';
 import type { ChangeCounter } from '../storage/change-counter.js';
-import { unpackElements } from '../storage/disk/element-pack.js';
 import { isOfElements } from '../storage/disk/row-codec.js';
 import { unpackRows } from '../storage/disk/row-unpacker.js';
 import { firstSpaceOf } from '../storage/schema.js';
@@ -240,11 +239,11 @@ export class Databases {
 
   #makeKeys(db: number, space: number): Keys {
     const { hash, undo, changes, listeners, accesses, collections } = this.#options;
-    const packCollection: KeysOptions['packCollection'] = changes.cold.readsElements
-      ? (type, number, rows, byteLength) =>
-          collections.pack(type, number, unpackElements(rows), byteLength)
-      : undefined;
+    const keepCollection: KeysOptions['keepCollection'] = (keys, entry, rows) => {
+      // The rows of a flushed database may be gone.
+      if (this.all.includes(keys)) collections.cold.keepRows(keys, entry, rows);
+    };
     const slot = singleShardSlot(db);
-    return new Keys({ space, slot, hash, undo, changes, listeners, accesses, packCollection });
+    return new Keys({ space, slot, hash, undo, changes, listeners, accesses, keepCollection });
   }
 }

@@ -1,6 +1,9 @@
 // Deletes keys and elements that are due, though no command has asked for them.
 
+import { numberBytes } from '../base/element.js';
+import { stringType } from '../base/type-codes.js';
 import type { Keys } from '../memory/keys.js';
+import { isColdAndLarge } from './containers/cold-collections.js';
 import type { Keyspace } from './keyspace.js';
 
 /** When one `removeDue` has deleted values of this size, it leaves the rest to the next. */
@@ -70,13 +73,18 @@ function removeDueKeys(keyspace: Keyspace, limit: number): number {
       if (bytes >= dueBytesMax) return count;
       // Groups with replicas of older releases go on as these do.
       const isOld = !keyspace.features.expiryCountsOnlyStrings;
-      bytes += isOld ? keys.entries.valueLength(entry) : keys.stringLength(entry);
+      bytes += isOld ? lengthInMemory(keys, entry) : keys.stringLength(entry);
       keyspace.expireEntry(keys, entry);
       count++;
     }
     if (count === limit) break;
   }
   return count;
+}
+
+function lengthInMemory(keys: Keys, entry: number): number {
+  const isLarge = keys.type(entry) !== stringType && isColdAndLarge(keys, entry);
+  return isLarge ? numberBytes : keys.entries.valueLength(entry);
 }
 
 /**
@@ -89,6 +97,7 @@ function removeDueElements(keyspace: Keyspace, keys: Keys, entry: number, limit:
     keyspace.expireEntry(keys, entry);
     return 1;
   }
+  keyspace.collections.use(keys, entry);
   keyspace.tellEdit(keys, entry);
   const collection = keyspace.collections.at(keys, entry);
   const names = collection.expiring?.removeDue(limit) ?? [];

@@ -111,6 +111,9 @@ export class KeyFinder {
       {
         elements: changes.elements,
         cold: changes.cold,
+        recount: (collection) => {
+          for (const { large } of this.databases.all) large.count(collection);
+        },
         hash,
         undo,
         budget,
@@ -231,7 +234,7 @@ export class KeyFinder {
     // The last element is not due before the first one.
     if (!this.areElementsDue(keys, entry, this.nowMs)) return expiresMs;
     this.budget.spend(this.budget.prices.expiringKey);
-    keys.blocks.useCollection(entry);
+    this.collections.use(keys, entry, true);
     const lastDueMs = this.collections.at(keys, entry).expiring?.lastDueMs;
     if (lastDueMs === undefined) return expiresMs;
     return expiresMs === null ? lastDueMs : Math.min(expiresMs, lastDueMs);

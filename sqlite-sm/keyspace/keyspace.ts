@@ -265,7 +265,7 @@ export class Keyspace extends KeyFinder {
   ): Value | null | undefined {
     const entry = this.findUsed(name);
     if (entry < 0) return undefined;
-    return this.collections.open(this.keys, entry, type, name);
+    return this.collections.read(this.keys, entry, type, name);
   }
 
   /** As `read`, where several types will do. */
@@ -276,7 +276,7 @@ export class Keyspace extends KeyFinder {
     const entry = this.findUsed(name);
     if (entry < 0) return undefined;
     for (const type of types) {
-      const value = this.collections.open(this.keys, entry, type, name);
+      const value = this.collections.read(this.keys, entry, type, name);
       if (value !== null) return value;
     }
     return null;
@@ -292,7 +292,7 @@ export class Keyspace extends KeyFinder {
   peekCollection(name: Buffer): Collection | undefined {
     const entry = this.findLive(name);
     if (entry < 0 || this.keys.type(entry) === stringType) return undefined;
-    this.keys.blocks.useCollection(entry);
+    this.collections.use(this.keys, entry, true);
     return this.collections.at(this.keys, entry);
   }
 
@@ -445,7 +445,10 @@ export class Keyspace extends KeyFinder {
   move(head: KeyHead, db: number, name: Buffer): void {
     const { keys } = this;
     const entry = head[entryColumn];
-    if (keys.type(entry) !== stringType) this.collections.chargeMove(keys, entry);
+    if (keys.type(entry) !== stringType) {
+      this.collections.use(keys, entry);
+      this.collections.chargeMove(keys, entry);
+    }
     const value = keys.blocks.peekValue(entry);
     if (keys.type(entry) === stringType) this.budget.write(value.length);
     const target = this.#keysIn(db);

@@ -81,6 +81,8 @@ export class LiveState {
   readonly #scrubber: Scrubber;
   /** A step of the scrubber waits for the next write-back. */
   #onScrubDifference: (() => void) | undefined;
+  /** The scrubber has found a difference between live.db and memory. */
+  #isFileDifferent = false;
   /** Measures the uses of keys, whatever keyspace they are in. */
   readonly accesses: AccessClock;
   /** Some commands of the entry behind the last one were applied. */
@@ -135,6 +137,11 @@ export class LiveState {
       clock,
       timers,
       databases: () => this.#keyspace.databases.all,
+      collections: () => this.#keyspace.collections.cold,
+      elements: () => this.#writeBack.elements,
+      saveRanges: () => {
+        if (this.#status === 'open' && this.#savedIndex === this.#appliedIndex) this.save();
+      },
       isSaving: () => this.#writeBack.isUnderWay,
       save: () => {
         if (this.#status === 'open' && this.#savedIndex < this.#appliedIndex) this.save();
@@ -276,6 +283,7 @@ export class LiveState {
 
   #onLoaded(): void {
     this.#keyspace.databases.endLoad();
+    this.#writeBack.elements.onLoaded();
     this.#status = 'open';
     this.changes.onLoaded();
     this.valueMemory.look();
@@ -339,11 +347,19 @@ export class LiveState {
         const reason = 'the state machine was closed, or its state is being replaced';
         return done(new Error(`Cannot write the snapshot: ${reason}`), undefined);
       }
+      if (this.#isFileDifferent) {
+        const error = new Error(
+          'Cannot write the snapshot: live.db differs from the data in memory',
+        );
+        return queueMicrotask(() => done(error, undefined));
+      }
       // A write-back that was already under way does not include everything.
       if (this.#savedIndex < index) this.save(write);
       else this.#disk.writeSnapshot(directory, onWritten);
     };
-    write();
+    // The check of the snapshot needs the checksums of the cold ranges.
+    if (this.#status === 'open' && this.#writeBack.elements.rangeCount > 0) this.save(write);
+    else write();
   }
 
   /** The state is saved, or the machine has failed, which its status says. */
@@ -364,7 +380,20 @@ export class LiveState {
   #beginScrub(): (() => void) | undefined {
     const onDifference = this.#onScrubDifference;
     this.#onScrubDifference = undefined;
-    return onDifference && this.#scrubber.begin(this.#keyspace, onDifference);
+    if (onDifference === undefined) return undefined;
+    const keyspace = this.#keyspace;
+    return this.#scrubber.begin(keyspace, () => {
+      if (this.#status === 'open' && keyspace === this.#keyspace) this.#distrustFile();
+      onDifference();
+    });
+  }
+
+  /** Memory and the last snapshot may have the only intact copies, so neither is given up. */
+  #distrustFile(): void {
+    if (this.#isFileDifferent) return;
+    this.#isFileDifferent = true;
+    this.valueMemory.distrustFile(this.#keyspace.numbers.last);
+    this.#disk.stopSnapshot(new Error('live.db differs from the data in memory'));
   }
 
   /** As `SqliteStateMachine.takeIdleSample`. */
@@ -410,9 +439,13 @@ export class LiveState {
     const isWhole = this.#status === 'open' && !this.isMidEntry;
     this.isMidEntry = false;
     this.#status = 'closed';
+    // Each further eviction would need another write-back.
+    this.valueMemory.stop();
     const close = (): void => {
       const isBehind = this.#savedIndex < this.#appliedIndex;
-      if (isWhole && isBehind && !this.hasFailed) return this.save(close);
+      const isDue =
+        isBehind || this.#writeBack.isUnderWay || this.#writeBack.elements.rangeCount > 0;
+      if (isWhole && isDue && !this.hasFailed) return this.save(close);
       this.#stopWork();
       this.#tellWaiting();
       this.#disk.close(done);
@@ -452,6 +485,7 @@ export class LiveState {
   /** Starts with everything but the keys. */
   #begin(stored: StoredState): void {
     this.isMidEntry = false;
+    this.#isFileDifferent = false;
     this.#snapshotChanges = 0;
     this.#appliedIndex = stored.index;
     this.#savedIndex = stored.index;

@@ -8,8 +8,9 @@
 // So is a block that a lone SET or INCR replaces, which needs no undo (`Keys.overwriteValue`).
 //
 // A long value may leave memory when live.db has it. It is back when it is read. The same holds for
-// the packed elements of a small collection, whose number stays in the block.
+// a collection, which leaves a stub in the block (keyspace/containers/cold-collections.ts).
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { isSameName, putBytes } from '../base/bytes.js';
 import type { ColdData, ColdReader, ColdRows } from '../base/cold-data.js';
@@ -29,6 +30,7 @@ import {
   valueInFileBytesMin,
   valueInFileFlag,
 } from './entries.js';
+import type { EntrySet } from './entry-set.js';
 import { type LargeMemory, type Memory, type Slabs, slabBlockBytesMax } from './slabs.js';
 import type { Undo } from './undo.js';
 
@@ -37,17 +39,9 @@ export interface BlocksOptions {
   readonly slabs: Slabs;
   readonly undo: Undo;
   readonly cold: ColdReader;
-  /** Undefined: collections stay in memory. */
-  readonly packCollection: PackCollection | undefined;
+  /** As `ColdData.keep`, for a cold collection. */
+  readonly keepCollection: (entry: number, rows: Buffer) => void;
 }
-
-/** Packs the rows that live.db has of a collection into the value that they were. */
-export type PackCollection = (
-  type: number,
-  number: number,
-  rows: Buffer,
-  byteLength: number,
-) => Buffer;
 
 /** The length of the name. */
 export const nameLengthBytes = 4;
@@ -60,6 +54,8 @@ const spareShare = 1 / 16;
 const spareFromStartMin = 1024 * 1024;
 
 export class Blocks {
+  /** @internal The keys of the write-back under way, whose rows are not committed yet. */
+  beingSaved: EntrySet | undefined;
   readonly #options: BlocksOptions;
   readonly #entries: Entries;
   readonly #slabs: Slabs;
@@ -212,43 +208,51 @@ export class Blocks {
   // ---------------------------------------------------------------------------- values in live.db
 
   /**
-   * Drops a value that live.db has unchanged, unless it was used since the last call. Only while no
-   * write-back is under way, because its rows are not committed yet. Returns false when the value
-   * cannot be dropped in its present state.
+   * Drops a string that live.db has unchanged, unless it was used since the last call. Returns
+   * false when the value cannot be dropped in its present state.
    */
   leaveToFile(entry: number): boolean {
-    const entries = this.#entries;
-    const info = entries.info(entry);
-    const isAsInFile = (info & inFileFlag) !== 0 && !(info & (valueChangedFlag | anyListedFlag));
-    if (!isAsInFile) return false;
-    const leavableBytes = this.#leavable(info, entries.valueLength(entry));
-    if (leavableBytes === 0 || this.#pins.has(entry)) return false;
-    if (info & usedFlag) {
-      entries.setInfo(entry, info & ~usedFlag);
-      return true;
-    }
-    this.#leavableBytes -= leavableBytes;
-    const kept = isString(info) ? noBytes : this.peekValue(entry).subarray(0, numberBytes);
-    this.replaceValue(entry, kept);
-    entries.setInfo(entry, entries.info(entry) | valueInFileFlag);
+    const info = this.#entries.info(entry);
+    const length = this.#entries.valueLength(entry);
+    if (!isString(info) || this.#leavable(info, length) === 0) return false;
+    if (!this.isEvictable(entry)) return false;
+    if (!this.takeUse(entry)) this.makeCold(entry, noBytes, length);
     return true;
+  }
+
+  /** @internal Whether live.db has the key as it is, and no command is waiting to use it. */
+  isEvictable(entry: number): boolean {
+    const flags = this.#entries.info(entry) & (inFileFlag | valueChangedFlag | anyListedFlag);
+    if (flags !== inFileFlag || this.#pins.has(entry)) return false;
+    return this.beingSaved?.has(entry) !== true;
+  }
+
+  /** @internal Whether the value was used since the last call. */
+  takeUse(entry: number): boolean {
+    const info = this.#entries.info(entry);
+    this.#entries.setInfo(entry, info & ~usedFlag);
+    return (info & usedFlag) !== 0;
+  }
+
+  /** @internal The block keeps `stub` in the place of a value of `length` bytes. */
+  makeCold(entry: number, stub: Uint8Array, length: number): void {
+    const entries = this.#entries;
+    this.discount(entries.info(entry), entries.valueLength(entry));
+    this.replaceValue(entry, stub);
+    entries.setInfo(entry, entries.info(entry) | valueInFileFlag);
+    entries.setValueLength(entry, length);
+    this.count(entry);
+  }
+
+  /** @internal */
+  isCold(entry: number): boolean {
+    return (this.#entries.info(entry) & valueInFileFlag) !== 0;
   }
 
   /** The length of a string that only live.db has; 0 for all other values. */
   bytesInFile(entry: number): number {
     const info = this.#entries.info(entry);
     return info & valueInFileFlag && isString(info) ? this.#entries.valueLength(entry) : 0;
-  }
-
-  /**
-   * Brings a collection into memory and marks it as used. Unlike a string, it may get its new block
-   * in the middle of a command: this is also called before each change of its key, so no step of
-   * the undo knows the block without the elements.
-   */
-  useCollection(entry: number): void {
-    const entries = this.#entries;
-    if (entries.info(entry) & valueInFileFlag) this.#keepValue(entry, this.#readFromFile(entry));
-    entries.setInfo(entry, entries.info(entry) | usedFlag);
   }
 
   /** @internal Undefined if the block has the value. */
@@ -268,9 +272,10 @@ export class Blocks {
       },
       keep: (bytes) => {
         if (entries.id(entry) !== id || !(entries.info(entry) & valueInFileFlag)) return;
+        if (!isString(entries.info(entry))) return this.#options.keepCollection(entry, bytes);
         // The second read reports the damage.
-        const isLost = this.bytesInFile(entry) > 0 && bytes.length !== this.bytesInFile(entry);
-        this.#keepValue(entry, isLost ? this.#readFromFile(entry) : this.#valueOf(entry, bytes));
+        const isLost = bytes.length !== this.bytesInFile(entry);
+        this.#keepValue(entry, isLost ? this.#readFromFile(entry) : bytes);
       },
     };
   }
@@ -288,15 +293,8 @@ export class Blocks {
   }
 
   #readFromFile(entry: number): Buffer {
-    return this.#valueOf(entry, this.#options.cold.read(this.coldData(entry)!));
-  }
-
-  #valueOf(entry: number, rows: Buffer): Buffer {
-    const info = this.#entries.info(entry);
-    if (isString(info)) return rows;
-    const type = (info >>> typeShift) & typeMask;
-    const byteLength = this.#entries.valueLength(entry);
-    return this.#options.packCollection!(type, this.#collection(entry), rows, byteLength);
+    assert(isString(this.#entries.info(entry)), 'A collection is brought back first');
+    return this.#options.cold.read(this.coldData(entry)!);
   }
 
   /**
@@ -373,7 +371,7 @@ export class Blocks {
   #long(info: number, valueLength: number): number {
     if (valueLength < valueInFileBytesMin) return 0;
     if (isString(info)) return valueLength;
-    return this.#options.packCollection === undefined ? 0 : valueLength - numberBytes;
+    return this.#options.cold.readsElements ? valueLength - numberBytes : 0;
   }
 
   #locate(entry: number): Memory {

@@ -26,7 +26,7 @@ export const typeMask = storedTypeMax;
 export const largeFlag = 1 << 20;
 /** The expiry has the bits of an i64. */
 export const exactExpiryFlag = 1 << 21;
-/** The value is only in live.db; the block has the name, and the number of a collection. */
+/** The value is only in live.db; the block has the name, and the stub of a collection. */
 export const valueInFileFlag = 1 << 22;
 /** The value was read since the last search for values that can be dropped. */
 export const usedFlag = 1 << 23;
@@ -45,6 +45,8 @@ export const writtenIntoFlag = 1 << 28;
 export const ownBlockFlag = 1 << 29;
 /** The string is a text even if it looks like an integer. Only this replica's memory has it. */
 export const textFlag = 1 << 30;
+/** For a collection the same bit says that its cold range is stored, and has not changed since. */
+export const summarizedFlag = textFlag;
 export const writeBackFlags =
   inFileFlag | valueChangedFlag | listedFlags[0] | listedFlags[1] | usedFlag;
 

@@ -23,6 +23,12 @@ export class EntrySet {
     words[word] = (words[word] as number) | (1 << (entry & 31));
   }
 
+  /** @internal */
+  has(entry: number): boolean {
+    const word = this.#pieces[Math.floor(entry / pieceLength)]?.[(entry % pieceLength) >>> 5] ?? 0;
+    return (word & (1 << (entry & 31))) !== 0;
+  }
+
   /** The entries by rising number, some thousand at a time. None is added meanwhile. */
   *inPieces(): Generator<Uint32Array, undefined> {
     for (const [at, words] of this.#pieces.entries()) {

@@ -15,7 +15,7 @@ import { assertFitsRow } from '../base/row-limit.js';
 import { keySlot, slotCount } from '../base/slot.js';
 import { codeOf, stringType } from '../base/type-codes.js';
 import type { AccessClock } from './access-clock.js';
-import { Blocks, nameLengthBytes, type PackCollection } from './blocks.js';
+import { Blocks, nameLengthBytes } from './blocks.js';
 import { copyBytes } from './copies.js';
 import {
   Entries,
@@ -28,6 +28,7 @@ import {
   listedFlags,
   ownBlockFlag,
   slotMask,
+  summarizedFlag,
   textFlag,
   typeMask,
   typeShift,
@@ -90,7 +91,8 @@ export interface KeysOptions {
   readonly changes: ChangeLog;
   readonly listeners: KeyListeners;
   readonly accesses: AccessClock;
-  readonly packCollection?: PackCollection | undefined;
+  /** As `ColdData.keep`, for a cold collection. */
+  readonly keepCollection: (keys: Keys, entry: number, rows: Buffer) => void;
 }
 
 /** A block that is replaced and need not be kept. */
@@ -121,13 +123,12 @@ export class Keys {
     this.#options = options;
     const { undo, changes } = options;
     const { entries } = this;
-    const { packCollection } = options;
     this.blocks = new Blocks({
       entries,
       slabs: this.#slabs,
       undo,
       cold: changes.cold,
-      packCollection,
+      keepCollection: (entry, rows) => options.keepCollection(this, entry, rows),
     });
     this.prefetch = new Prefetch({
       table: this.#table,
@@ -150,6 +151,7 @@ export class Keys {
   takeChanged(): EntrySet {
     const changed = this.#changed;
     this.#changed = new EntrySet();
+    this.blocks.beingSaved = changed;
     return changed;
   }
 
@@ -164,17 +166,24 @@ export class Keys {
   get neededBytes(): number {
     const { count, volatileCount } = this.orders;
     const headsBytes = count * headBytes + volatileCount * expiryBytes;
-    return this.blocks.neededBytes + headsBytes + this.large.usedBytes;
+    return this.blocks.neededBytes + headsBytes + this.large.usedBytes - this.leavableLargeBytes;
+  }
+
+  /** @internal The memory of large collections that may be left to live.db. */
+  get leavableLargeBytes(): number {
+    return this.#options.changes.cold.readsElements ? this.large.leavableBytes : 0;
   }
 
   /** The memory of the keys if all values were in memory. */
   get dataBytes(): number {
-    return this.neededBytes + this.blocks.longBytes;
+    return (
+      this.neededBytes + this.blocks.longBytes + this.leavableLargeBytes + this.large.coldBytes
+    );
   }
 
   /** @internal The part of `dataBytes` that is only in live.db. */
   get coldBytes(): number {
-    return this.blocks.coldBytes;
+    return this.blocks.coldBytes + this.large.coldBytes;
   }
 
   /** The part of `dataBytes` that the key takes, roughly. */
@@ -182,7 +191,8 @@ export class Keys {
     const { nameLength } = this.blocks.view(entry);
     const blockBytes = nameLengthBytes + nameLength + this.entries.valueLength(entry);
     if (this.type(entry) === stringType) return headBytes + blockBytes;
-    return headBytes + blockBytes + (this.large.get(this.collection(entry))?.usedBytes ?? 0);
+    const large = this.large.get(this.collection(entry));
+    return headBytes + blockBytes + (large?.usedBytes ?? 0) + (large?.coldBytes ?? 0);
   }
 
   /** The key is being used. */
@@ -275,7 +285,7 @@ export class Keys {
     return entry;
   }
 
-  /** Adds elements that the file has of the value, at a start, without reporting a change. */
+  /** Adds elements that the file has of the value, without reporting a change. */
   loadValue(entry: number, value: Uint8Array): void {
     this.blocks.discount(this.entries.info(entry), this.entries.valueLength(entry));
     this.blocks.replaceValue(entry, value);
@@ -344,12 +354,14 @@ export class Keys {
   setVersion(entry: number, version: number): void {
     this.#beforeChange(entry);
     this.entries.setVersion(entry, version);
+    this.entries.setInfo(entry, this.entries.info(entry) & ~summarizedFlag);
   }
 
   /** As `setVersion`, with the restrictions of `overwriteValue`. */
   overwriteVersion(entry: number, version: number): void {
     this.#beforeOverwrite(entry);
     this.entries.setVersion(entry, version);
+    this.entries.setInfo(entry, this.entries.info(entry) & ~summarizedFlag);
   }
 
   /**
@@ -482,11 +494,16 @@ export class Keys {
     if (this.expiry(entry) !== before.expiry) this.orders.setExpiry(entry, before.expiry);
     this.orders.setElementsDueMs(entry, before.elementsDueMs);
     entries.setVersion(entry, before.version);
-    entries.setBlock(entry, before.block);
-    entries.setValueLength(entry, before.valueLength);
     // The flags of the write-back are still correct: at worst it writes a row once more.
-    const kept = entries.info(entry) & writeBackFlags;
-    entries.setInfo(entry, (before.info & ~writeBackFlags) | kept);
+    let keptFlags = writeBackFlags;
+    if (before.isBlockReplaced || this.type(entry) === stringType) {
+      entries.setBlock(entry, before.block);
+      entries.setValueLength(entry, before.valueLength);
+    } else {
+      // A collection that was cold may have been loaded since, and stays in memory.
+      keptFlags |= largeFlag | valueInFileFlag;
+    }
+    entries.setInfo(entry, (before.info & ~keptFlags) | (entries.info(entry) & keptFlags));
     this.blocks.count(entry);
   }
 
@@ -601,7 +618,6 @@ export class Keys {
 
   #beforeChange(entry: number): HeadBefore {
     const { undo } = this.#options;
-    if (this.type(entry) !== stringType) this.blocks.useCollection(entry);
     this.#onChange(entry);
     if (this.ownsBlock(entry)) this.disownBlock(entry);
     const before = new HeadBefore(this, entry);

@@ -2,12 +2,42 @@
 
 import type { Buffer } from 'node:buffer';
 import type { ColdData } from '../base/cold-data.js';
+import type { ColdRange } from '../base/element.js';
 import type { Undo } from './undo.js';
+
+/** A larger collection stays in memory, because other clients wait while one is loaded. */
+const wholeBytesMax = 8 * 1024 * 1024;
+const wholeCountMax = 32 * 1024;
+
+/** Whether a collection of so many bytes and elements may leave memory as a whole. */
+export function fitsOneLoad(byteLength: number, count: number): boolean {
+  return byteLength <= wholeBytesMax && count <= wholeCountMax;
+}
+
+export interface Eviction {
+  /** As in `ElementChanges`. */
+  readonly savedWriteBack: number;
+  /** False in older apply versions, where `summarize` does nothing. */
+  readonly storesSummaries: boolean;
+  /** Stores the range with the next write-back. It stays until one of its elements changes. */
+  summarize(range: ColdRange): void;
+}
 
 /** Elements that are not packed. It tells changes to the `undo` that it was made with. */
 export interface Large {
   /** Memory that it takes. */
   readonly usedBytes: number;
+  /** @internal The part of `usedBytes` that may leave memory, now or after a write-back. */
+  readonly leavableBytes?: number;
+  /** @internal The memory that its parts would take which are only in live.db. */
+  readonly coldBytes?: number;
+  /**
+   * @internal Evicts some parts, between two commands. Returns false if another call cannot free
+   * memory before a write-back.
+   */
+  evict?(eviction: Eviction): boolean;
+  /** @internal It may leave memory as a whole. Default: it has `leavableBytes` and no `evict`. */
+  readonly leavesWhole?: boolean;
   /** It is worth a graph, which finds it in `LargeValues.watched`. */
   readonly isWatched?: boolean;
   /** In no time, however large it is. */
@@ -19,9 +49,16 @@ export interface Large {
   coldData?(args?: readonly Buffer[], key?: Buffer): Iterable<ColdData>;
 }
 
-interface Counted {
-  readonly large: Large;
+interface Sizes {
   usedBytes: number;
+  leavableBytes: number;
+  coldBytes: number;
+}
+
+const noSizes: Sizes = { usedBytes: 0, leavableBytes: 0, coldBytes: 0 };
+
+interface Counted extends Sizes {
+  readonly large: Large;
   /** The running command has taken it out of this database, and may yet put it back. */
   isRemoved: boolean;
 }
@@ -31,6 +68,10 @@ export class LargeValues {
   readonly watched = new Set<number>();
   readonly #values = new Map<number, Counted>();
   #usedBytes = 0;
+  /** @internal Like `usedBytes`. */
+  leavableBytes = 0;
+  /** @internal */
+  coldBytes = 0;
 
   /** Memory of all of them, each as of its last `count`. */
   get usedBytes(): number {
@@ -56,21 +97,19 @@ export class LargeValues {
           settle: () => {},
         });
       }
-      const { usedBytes } = before;
-      this.count(number);
-      if (before.usedBytes === usedBytes) return;
-      const uncount = (): void => {
-        this.#usedBytes += usedBytes - before.usedBytes;
-        before.usedBytes = usedBytes;
-      };
+      const { usedBytes, leavableBytes, coldBytes } = before;
+      this.#count(number, before);
+      const isSame = before.leavableBytes === leavableBytes && before.coldBytes === coldBytes;
+      if (isSame && before.usedBytes === usedBytes) return;
+      const uncount = (): void => this.#resize(before, usedBytes, leavableBytes, coldBytes);
       return undo?.push({ undo: uncount, settle: () => {} });
     }
-    this.#delete(number);
-    this.#values.set(number, { large, usedBytes: 0, isRemoved: false });
+    this.delete(number);
+    this.#values.set(number, { large, ...noSizes, isRemoved: false });
     this.count(number);
     undo?.push({
       undo: () => {
-        this.#delete(number);
+        this.delete(number);
         if (before !== undefined) this.#restore(number, before);
       },
       settle: () => {},
@@ -79,18 +118,34 @@ export class LargeValues {
 
   #restore(number: number, counted: Counted): void {
     this.#values.set(number, counted);
-    this.#usedBytes += counted.usedBytes;
+    this.#add(counted, 1);
     if (counted.large.isWatched === true) this.watched.add(number);
   }
 
   /** Called when the memory of the collection may have grown or shrunk. */
   count(number: number): void {
     const counted = this.#values.get(number);
-    if (counted === undefined) return;
-    const { usedBytes, isWatched } = counted.large;
+    if (counted !== undefined) this.#count(number, counted);
+  }
+
+  #count(number: number, counted: Counted): void {
+    const { usedBytes, leavableBytes = 0, coldBytes = 0, isWatched } = counted.large;
     if (isWatched === true) this.watched.add(number);
-    this.#usedBytes += usedBytes - counted.usedBytes;
-    counted.usedBytes = usedBytes;
+    this.#resize(counted, usedBytes, leavableBytes, coldBytes);
+  }
+
+  #resize(sizes: Sizes, usedBytes: number, leavableBytes: number, coldBytes: number): void {
+    this.#add(sizes, -1);
+    sizes.usedBytes = usedBytes;
+    sizes.leavableBytes = leavableBytes;
+    sizes.coldBytes = coldBytes;
+    this.#add(sizes, 1);
+  }
+
+  #add(sizes: Sizes, sign: 1 | -1): void {
+    this.#usedBytes += sign * sizes.usedBytes;
+    this.leavableBytes += sign * sizes.leavableBytes;
+    this.coldBytes += sign * sizes.coldBytes;
   }
 
   /** It goes when the running command is done. */
@@ -103,13 +158,14 @@ export class LargeValues {
         counted.isRemoved = false;
       },
       settle: () => {
-        if (counted.isRemoved && this.#values.get(number) === counted) this.#delete(number);
+        if (counted.isRemoved && this.#values.get(number) === counted) this.delete(number);
       },
     });
   }
 
-  #delete(number: number): void {
-    this.#usedBytes -= this.#values.get(number)?.usedBytes ?? 0;
+  /** @internal This cannot be undone. */
+  delete(number: number): void {
+    this.#add(this.#values.get(number) ?? noSizes, -1);
     this.#values.delete(number);
     this.watched.delete(number);
   }

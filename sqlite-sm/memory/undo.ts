@@ -38,6 +38,7 @@ export class Undo {
   #count = 0;
   /** Rises whenever the steps are settled or undone. */
   commandNumber = 0;
+  #asideCount = 0;
 
   /** The running command has changed nothing yet. */
   get isEmpty(): boolean {
@@ -60,6 +61,29 @@ export class Undo {
       if (touch !== undefined) touches.push(touch);
     }
     return touches;
+  }
+
+  /** @internal Whether `aside` is running. */
+  get isAside(): boolean {
+    return this.commandNumber < 0;
+  }
+
+  /** @internal Runs `work` like a command of its own, whose changes are final at once. */
+  aside(work: () => void): void {
+    const { commandNumber } = this;
+    const [steps, count] = [this.#steps, this.#count];
+    this.#steps = [];
+    this.#count = 0;
+    // Containers remember these numbers, and use -1 for none.
+    this.commandNumber = -2 - this.#asideCount++;
+    try {
+      work();
+      this.settle();
+    } finally {
+      this.#steps = steps;
+      this.#count = count;
+      this.commandNumber = commandNumber;
+    }
   }
 
   settle(): void {

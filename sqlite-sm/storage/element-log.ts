@@ -7,8 +7,9 @@
 // taken.
 
 import type { Buffer } from 'node:buffer';
-import type { DeferredElements, Element, ElementChanges } from '../base/element.js';
+import type { ColdRange, DeferredElements, Element, ElementChanges } from '../base/element.js';
 import { assertFitsRow } from '../base/row-limit.js';
+import { packRange, rangeByteLength } from './disk/cold-range-rows.js';
 import {
   copyElementsKind,
   dropElementsKind,
@@ -34,6 +35,12 @@ interface Deferred {
 }
 
 export class ElementLog implements ElementChanges {
+  nextWriteBack = 0;
+  savedWriteBack = 0;
+  /** The cold ranges since the last `take`. */
+  rangeCount = 0;
+  /** The rows that the write-back under way has taken. */
+  takenBytes = 0;
   #slices: RowPacker[] = [];
   #sliceBytes = sliceBytesMin;
   #byteLength = 0;
@@ -49,6 +56,10 @@ export class ElementLog implements ElementChanges {
 
   get isFull(): boolean {
     return this.#byteLength > rowBytesMax || this.#deferredBytes > deferredBytesMax;
+  }
+
+  get byteLength(): number {
+    return this.#byteLength;
   }
 
   put(typeCode: number, collection: number, element: Element): void {
@@ -96,6 +107,22 @@ export class ElementLog implements ElementChanges {
     this.#addWithoutData(copyElementsKind, typeCode, collection, source);
   }
 
+  summarize(typeCode: number, collection: number, range: ColdRange): void {
+    packRange(this.#sliceFor(rangeByteLength(range)), { ...range, typeCode, collection });
+    this.rangeCount++;
+  }
+
+  /** A start has loaded all elements. */
+  onLoaded(): void {
+    this.nextWriteBack = 1;
+  }
+
+  /** The rows of the last `take` are committed. */
+  onSaved(): void {
+    this.savedWriteBack = this.nextWriteBack - 1;
+    this.takenBytes = 0;
+  }
+
   /** The running command has succeeded. */
   settle(): void {
     if (this.#undoSteps.length > 0) this.#undoSteps = [];
@@ -119,6 +146,9 @@ export class ElementLog implements ElementChanges {
     this.#deferred.clear();
     this.#deferredBytes = 0;
     const slices = this.#slices.map((slice) => slice.take());
+    this.nextWriteBack++;
+    this.rangeCount = 0;
+    this.takenBytes = this.#byteLength;
     this.#slices = [];
     this.#sliceBytes = sliceBytesMin;
     this.#byteLength = 0;

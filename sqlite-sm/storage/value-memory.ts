@@ -1,16 +1,19 @@
 // Which values stay in memory when not all of them fit.
 //
-// All names and large collections are in memory, and strings and small collections while they fit.
+// All names and the largest collections are in memory, and other values while they fit.
 // Beyond that, those that were not used lately are left to live.db. The keys are visited in a
 // circle, and a value that was read since the last visit stays for another pass
 // (https://en.wikipedia.org/wiki/Page_replacement_algorithm#Clock).
 //
-// Only values that live.db has unchanged may be dropped. So nothing is dropped while a write-back
-// is under way, and when no value can be dropped, the next write-back begins.
+// Only values that live.db has unchanged may be dropped. When there are none, the next write-back
+// begins.
 
 import type { MachineClock, MachineTimers } from '../base/effects.js';
+import { stringType } from '../base/type-codes.js';
+import { EntrySet } from '../memory/entry-set.js';
 import type { Keys } from '../memory/keys.js';
 import { ColdCounts } from './cold-counts.js';
+import type { ElementLog } from './element-log.js';
 
 /** The memory that all machines of a process use together, and its limit. */
 export class MemoryBudget {
@@ -86,10 +89,18 @@ export interface ValueMemoryOptions {
   readonly clock: MachineClock;
   readonly timers: MachineTimers;
   readonly databases: () => readonly Keys[];
+  /** See keyspace/containers/cold-collections.ts. */
+  readonly collections: () => {
+    evict(keys: Keys, entry: number): boolean;
+    readonly recent: { readonly isEmpty: boolean; clear(): void };
+  };
+  readonly elements: () => ElementLog;
   /** A write-back is under way. */
   readonly isSaving: () => boolean;
-  /** Begins a write-back. False when live.db has everything already. */
+  /** Begins a write-back, unless live.db has all entries. */
   readonly save: () => void;
+  /** Begins a write-back of cold ranges, if no entry is going to cause one. */
+  readonly saveRanges: () => void;
 }
 
 /**
@@ -100,6 +111,20 @@ const sliceEntries = 500;
 /** Applied between two looks at the memory. Each entry counts for some bytes more than it has. */
 const lookBytes = 64 * 1024;
 const entryBytes = 1024;
+/** The checksum of so many bytes of a collection takes as long as the visit of an entry. */
+const bytesPerVisit = 128;
+/** While a write-back is under way, memory has to grow by this before a failed pass is repeated. */
+const regrowthBytes = 16 * 1024 * 1024;
+/**
+ * Changed elements are in memory twice, the second time as rows. When memory is full, they are
+ * written back in batches of this share of the limit.
+ */
+const batchShare = 1 / 16;
+const batchBytesMin = 8 * 1024 * 1024;
+/** Writes wait when so many batches are beyond the limit. */
+const batchesMax = 4;
+/** A start after a crash reads the collections whose ranges were not stored yet. */
+const unsavedRangesMax = 256;
 
 export class ValueMemory {
   readonly #options: ValueMemoryOptions;
@@ -115,6 +140,11 @@ export class ValueMemory {
   /** In this pass a value was dropped, or was found that can be dropped in the next. */
   #needsAnotherPass = false;
   #cancel: (() => void) | undefined;
+  /** The memory in use when a pass last found nothing to drop. */
+  #stuckBytes = Number.NEGATIVE_INFINITY;
+  #leavableLargeBytes = 0;
+  /** Set by `distrustFile`. */
+  #mayLeave: ((keys: Keys, entry: number) => boolean) | undefined;
 
   constructor(options: ValueMemoryOptions) {
     this.#options = options;
@@ -141,6 +171,38 @@ export class ValueMemory {
     return Math.max(0, limitBytes - usedBytes);
   }
 
+  /** Changed collections take so much memory beyond the limit that further writes should wait. */
+  get awaitsWriteBack(): boolean {
+    const { usedBytes, limitBytes, neededBytes } = this.#options.budget;
+    const { byteLength, takenBytes } = this.#options.elements();
+    const excess = Math.min(
+      usedBytes - Math.max(limitBytes, neededBytes),
+      this.#leavableLargeBytes,
+    );
+    return excess + byteLength + takenBytes > batchesMax * this.#batchBytes;
+  }
+
+  get #batchBytes(): number {
+    return Math.max(batchBytesMin, batchShare * this.#options.budget.limitBytes);
+  }
+
+  /**
+   * Memory may have the only intact copy of a value. Until `stop`, only those values leave it that
+   * are cold now, and have not changed since this version.
+   */
+  distrustFile(lastVersion: number): void {
+    const cold = new WeakMap<Keys, EntrySet>();
+    for (const keys of this.#options.databases()) {
+      const set = new EntrySet();
+      for (let entry = 0; entry < keys.entries.end; entry++) {
+        if (keys.blocks.isCold(entry)) set.add(entry);
+      }
+      cold.set(keys, set);
+    }
+    this.#mayLeave = (keys, entry) =>
+      cold.get(keys)?.has(entry) === true && keys.entries.version(entry) <= lastVersion;
+  }
+
   /** Counts anew. Unlike `look` it drops nothing, so it may be called while keys are loaded. */
   isFull(): boolean {
     this.#count();
@@ -165,6 +227,12 @@ export class ValueMemory {
     budget.reclaimers.add(this.#reclaim);
     // The memory may be that of a machine which is idle, and does not look by itself.
     if (budget.isFull) for (const reclaim of budget.reclaimers) reclaim();
+    else if (this.#isBatchDue || !this.#options.collections().recent.isEmpty) this.#reclaim();
+  }
+
+  get #isBatchDue(): boolean {
+    const { byteLength } = this.#options.elements();
+    return byteLength > this.#batchBytes && byteLength > this.freeBytes - this.#batchBytes;
   }
 
   readonly #reclaim = (): void => {
@@ -177,6 +245,7 @@ export class ValueMemory {
     this.#cancel = undefined;
     this.#options.budget.reclaimers.delete(this.#reclaim);
     this.#tell(noUse, 0);
+    this.#mayLeave = undefined;
   }
 
   get budget(): MemoryBudget {
@@ -197,8 +266,10 @@ export class ValueMemory {
   #count(): void {
     const use = { ...noUse, usedBytes: this.#indexBytes, neededBytes: this.#indexBytes };
     let coldBytes = 0;
+    this.#leavableLargeBytes = 0;
     for (const keys of this.#options.databases()) {
       coldBytes += keys.coldBytes;
+      this.#leavableLargeBytes += keys.leavableLargeBytes;
       use.usedBytes += keys.usedBytes;
       use.neededBytes += keys.neededBytes;
       use.dataBytes += keys.dataBytes;
@@ -219,8 +290,13 @@ export class ValueMemory {
   #later(): void {
     this.#cancel = this.#options.timers.after(0, () => {
       this.#cancel = undefined;
-      if (this.#options.isSaving()) return;
-      this.#makeSpace();
+      const { budget, collections, elements, isSaving, save, saveRanges } = this.#options;
+      collections().recent.clear();
+      this.#count();
+      if (!isSaving()) this.#stuckBytes = Number.NEGATIVE_INFINITY;
+      if (budget.isFull && budget.usedBytes > this.#stuckBytes + regrowthBytes) this.#makeSpace();
+      if (this.#isBatchDue) save();
+      if (elements().rangeCount >= unsavedRangesMax) saveRanges();
     });
   }
 
@@ -235,6 +311,7 @@ export class ValueMemory {
       // All remaining values have changed since the last write-back, or are needed.
       if (!this.#needsAnotherPass) {
         budget.reclaimers.delete(this.#reclaim);
+        this.#stuckBytes = budget.usedBytes;
         return save();
       }
       this.#needsAnotherPass = false;
@@ -246,9 +323,21 @@ export class ValueMemory {
   #goOn(): boolean {
     const databases = this.#options.databases();
     const keys = databases[this.#db] as Keys;
-    const end = Math.min(this.#entry + sliceEntries, keys.entries.end);
-    for (; this.#entry < end; this.#entry++) {
-      if (keys.blocks.leaveToFile(this.#entry)) this.#needsAnotherPass = true;
+    const { end } = keys.entries;
+    for (let left = sliceEntries; left > 0 && this.#entry < end; left--, this.#entry++) {
+      const entry = this.#entry;
+      if (this.#mayLeave?.(keys, entry) === false) continue;
+      // A free entry has the type 0.
+      if (keys.type(entry) <= stringType) {
+        if (keys.blocks.leaveToFile(entry)) this.#needsAnotherPass = true;
+        continue;
+      }
+      const largeBytes = keys.large.usedBytes;
+      if (!this.#options.collections().evict(keys, entry)) continue;
+      this.#needsAnotherPass = true;
+      if (keys.blocks.isCold(entry)) left -= keys.entries.valueLength(entry) / bytesPerVisit;
+      // It leaves in parts, and may have more of them.
+      else if (keys.large.usedBytes < largeBytes) return false;
     }
     if (this.#entry < keys.entries.end) return false;
     this.#entry = 0;

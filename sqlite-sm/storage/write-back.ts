@@ -296,6 +296,8 @@ export class WriteBack implements ChangeLog {
     // This write-back was completed or given up before.
     if (this.#onCommitted !== onCommitted) return;
     this.#onCommitted = undefined;
+    this.elements.onSaved();
+    for (const { blocks } of this.#options.databases()) blocks.beingSaved = undefined;
     onCommitted?.();
   }
 

@@ -1,4 +1,4 @@
-// Bounds the memory of a replay. Names and large collections have to be in memory, but other
+// Bounds the memory of a replay. Names and the largest collections have to be in memory, but other
 // values are left to the scratch database. A server does that between two entries; a replay never
 // pauses by itself, so it has to wait for it.
 

@@ -687,7 +687,7 @@ export const serverOptionTable = {
     max: 1024 * 1024 * MiB,
     isMutable: true,
     meaning:
-      'Memory for keys and values of all replicas of a server. Strings and small collections ' +
+      'Memory for keys and values of all replicas of a server. Strings and collections ' +
       'beyond it are read from the disk when they are used; 0: 40 % of the memory that the ' +
       'process may use, and less if that is under 347 MiB',
     whyDefault: 'the rest is for connections, the log and the file cache of the system',

@@ -30,6 +30,7 @@ class Key {
       applyVersion: () => 14,
       drawNumber: () => 1,
       cold: noColdData,
+      recount() {},
       isDue: () => false,
     };
     const owner = {

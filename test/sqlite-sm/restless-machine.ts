@@ -12,6 +12,7 @@ import {
   MemoryBudget,
   type SqliteStateMachine,
 } from '../../sqlite-sm/index.js';
+import { findSnapshotDamage } from '../../sqlite-sm/storage/disk/integrity.js';
 import {
   copyTrustedAsAfterKill,
   makeDirectory,
@@ -43,15 +44,18 @@ export async function compareWithPagedOut(
   entries: readonly MachineEntry[],
   random: SeededRandom,
   options: Partial<MachineOptions> = {},
+  entriesPerFault = 100,
 ): Promise<void> {
   const steady = openMachine(makeDirectory(), options);
   const paged = new RestlessMachine(entries, { ...options, ...withMemory(1) });
   for (const entry of entries) {
     assert.deepEqual(paged.apply(entry), repliesOf(steady, entry));
     assert.deepEqual(dueSoon(paged.machine, entry), dueSoon(steady, entry));
-    if (random.below(100) === 0) await paged.suffer(random);
+    if (random.below(entriesPerFault) === 0) await paged.suffer(random);
     if (random.below(3) === 0) await pageOut(paged.machine);
-    if (random.below(30) === 0) assert.equal(paged.machine.digest(), steady.digest());
+    if (random.below(30) !== 0) continue;
+    assert.equal(paged.machine.digest(), steady.digest());
+    assert.equal(paged.machine.audit.quickSample()!.hash, steady.audit.quickSample()!.hash);
   }
   assert.equal(paged.machine.digest(), steady.digest());
   for (const machine of [paged.machine, steady]) machine.close();
@@ -129,6 +133,7 @@ class RestlessMachine {
       }
       default: {
         const { directory } = await takeSnapshot(this.machine);
+        assert.equal(findSnapshotDamage(directory), undefined);
         await readSnapshot(this.machine, directory);
       }
     }

@@ -131,6 +131,7 @@ describe('docs/snapshots.md', () => {
       .all();
     const expected = ['databases', 'dead_collections', 'dead_spaces', 'doors', 'elements'];
     assert.deepEqual(tables, [
+      'cold_ranges',
       ...expected,
       'hash_fields',
       'key_rows',

@@ -6,7 +6,7 @@
 
 import { Buffer } from 'node:buffer';
 import { type DeferredElements, type Element, makeElement } from '../../base/element.js';
-import type { Large } from '../../memory/large-values.js';
+import { fitsOneLoad, type Large } from '../../memory/large-values.js';
 
 /** The bytes of an element. A change of one byte writes them all to live.db. */
 export const pageBytes = 256;
@@ -27,6 +27,11 @@ export class ByteChunks implements Large, DeferredElements {
   /** With the chunks that are not written yet, which any command may fill. */
   get usedBytes(): number {
     return this.#chunks.length * chunkBytes;
+  }
+
+  get leavableBytes(): number {
+    const { usedBytes } = this;
+    return fitsOneLoad(this.length, this.length / pageBytes) ? usedBytes : 0;
   }
 
   copy(): ByteChunks {

@@ -33,6 +33,8 @@ export interface CollectionOwner {
   readonly elements: ElementChanges;
   /** @internal */
   readonly cold: ColdReader;
+  /** @internal Parts of this large collection have come into memory. */
+  recount(collection: number): void;
   /** The group's agreement on what commands mean. */
   applyVersion(): number;
   /** Returns a new number each time. */

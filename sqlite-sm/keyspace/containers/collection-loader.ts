@@ -5,6 +5,8 @@
 import type { Buffer } from 'node:buffer';
 import { stringType } from '../../base/type-codes.js';
 import type { Keys } from '../../memory/keys.js';
+import { unpackRange } from '../../storage/disk/cold-range-rows.js';
+import { coldRangeKind } from '../../storage/disk/row-codec.js';
 import { type LoadedElement, unpackElements } from '../../storage/disk/row-unpacker.js';
 import type { Collections } from './collections.js';
 
@@ -35,7 +37,7 @@ export class CollectionLoader {
 
   /**
    * Packed, by collection and number. Those of dead collections are passed over. When memory
-   * `isFull`, small collections are left to live.db as soon as they are complete.
+   * `isFull`, collections are left to live.db as soon as they are complete.
    */
   loadElements(rows: Buffer, isFull: boolean): void {
     let elements: LoadedElement[] = [];
@@ -54,14 +56,24 @@ export class CollectionLoader {
   #load(number: number, elements: readonly LoadedElement[], isFull: boolean): void {
     const place = this.#renamed.get(number) ?? this.#findById(number);
     if (place === undefined) return;
+    const { keys, entry } = place;
+    const { cold } = this.#collections;
     const last = this.#last;
     if (isFull && last !== undefined && last.number !== number) {
-      last.keys.blocks.leaveToFile(last.entry);
+      cold.evict(last.keys, last.entry);
     }
     this.#last = { ...place, number };
-    this.#collections.load(place.keys, place.entry, (collection) => {
-      for (const element of elements) collection.load(element);
+    const first = elements[0]!;
+    if (first.kind === coldRangeKind && first.number === -Infinity && first.detail === Infinity) {
+      return cold.loadSummary(keys, entry, unpackRange(first));
+    }
+    this.#collections.load(keys, entry, (collection) => {
+      for (const element of elements) {
+        if (element.kind === coldRangeKind) collection.loadCold!(unpackRange(element));
+        else collection.load(element);
+      }
     });
+    if (isFull) while (cold.evictParts(keys, entry));
   }
 
   #findById(number: number): Place | undefined {

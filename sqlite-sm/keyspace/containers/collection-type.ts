@@ -1,7 +1,7 @@
 // The interface of a type whose values have elements, as far as the keyspace needs it. The rest is
 // in types/definition.ts.
 
-import type { Element } from '../../base/element.js';
+import type { ColdRange, Element } from '../../base/element.js';
 import type { CollectionData } from './collection-data.js';
 
 /**
@@ -61,6 +61,8 @@ export interface Collection {
   measure(): Size;
   /** Adds the element at the end: its number is above all others. The change is not reported. */
   load(element: Element): void;
+  /** @internal As `load`, at a start, for a range that `Large.evict` has summarized. */
+  loadCold?(range: ColdRange): void;
 }
 
 export interface CollectionType<Value extends Collection = Collection> {

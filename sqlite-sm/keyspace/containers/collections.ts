@@ -2,17 +2,15 @@
 //
 // A small collection is in the value of its key. For a large one the value has only the number, and
 // `Keys.large` has the elements. A change of a key changes both, and the rows of the elements in
-// live.db. A small collection that has left memory is packed again from these rows.
+// live.db. A collection that has left memory is loaded from these rows (cold-collections.ts).
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import type { Element } from '../../base/element.js';
-import { numberBytes } from '../../base/element.js';
 import { codeOf, formOf, storedTypeOf } from '../../base/type-codes.js';
 import { featuresAt } from '../../base/versions.js';
-import { valueInFileFlag } from '../../memory/entries.js';
+import { usedFlag, valueInFileFlag } from '../../memory/entries.js';
 import type { Keys } from '../../memory/keys.js';
-import { damaged } from '../../storage/disk/page-file.js';
+import { ColdCollections } from './cold-collections.js';
 import {
   CollectionData,
   type CollectionOwner,
@@ -20,6 +18,7 @@ import {
   type StoredValue,
 } from './collection-data.js';
 import type { Collection, CollectionType, Size } from './collection-type.js';
+import type { LoadedCollection } from './recent-loads.js';
 
 const noName = Buffer.alloc(0);
 /** What the row of a copied element is charged, besides its name and value. */
@@ -30,11 +29,16 @@ const measureSteps = 4;
 const indexSteps = 100;
 
 export class Collections {
+  /** @internal */
+  readonly cold: ColdCollections;
   readonly #owner: CollectionOwner;
   readonly #typesByCode: (CollectionType | undefined)[] = [];
 
   constructor(owner: CollectionOwner, types: readonly CollectionType[]) {
     this.#owner = owner;
+    this.cold = new ColdCollections(owner, (keys, entry, instead) =>
+      this.#open(keys, entry, this.typeOf(keys.type(entry)), noName, instead),
+    );
     for (const type of types) this.#typesByCode[type.code] = type;
   }
 
@@ -53,8 +57,27 @@ export class Collections {
     name: Uint8Array,
   ): Value | null {
     if (codeOf(keys.type(entry)) !== type.code) return null;
-    keys.blocks.useCollection(entry);
+    this.use(keys, entry);
     return this.#open(keys, entry, type, name);
+  }
+
+  /** @internal As `open`, for a caller that does not change it. */
+  read<Value extends Collection>(
+    keys: Keys,
+    entry: number,
+    type: CollectionType<Value>,
+    name: Uint8Array,
+  ): Value | null {
+    if (codeOf(keys.type(entry)) !== type.code) return null;
+    this.use(keys, entry, true);
+    return this.#open(keys, entry, type, name);
+  }
+
+  /** @internal Marks it as used, and brings it into memory: see `ColdCollections.bringBack`. */
+  use(keys: Keys, entry: number, isOnlyRead = false): void {
+    const { entries } = keys;
+    if (entries.info(entry) & valueInFileFlag) this.cold.bringBack(keys, entry, isOnlyRead);
+    entries.setInfo(entry, entries.info(entry) | usedFlag);
   }
 
   /** The value of a key that is no string. One that has left memory is read, but not kept. */
@@ -67,6 +90,7 @@ export class Collections {
     entry: number,
     type: CollectionType<Value>,
     name: Uint8Array,
+    loaded = keys.blocks.isCold(entry) ? this.cold.peek(keys, entry) : undefined,
   ): Value {
     const form = formOf(keys.type(entry));
     const data = new CollectionData(
@@ -75,33 +99,16 @@ export class Collections {
       name,
       entry,
       form,
-      storedValue(keys, entry),
+      storedValue(keys, entry, loaded),
     );
-    if (data.start === data.end) data.large = keys.large.get(data.number);
+    if (loaded !== undefined) data.large = loaded.large;
+    else if (data.start === data.end) data.large = keys.large.get(data.number);
     return type.open(data);
-  }
-
-  /** The value that a small collection had when it left memory, from its rows in live.db. */
-  pack(
-    storedType: number,
-    number: number,
-    elements: readonly Element[],
-    byteLength: number,
-  ): Buffer {
-    const type = this.typeOf(storedType);
-    const empty = { bytes: numberValue(number), start: 0, end: numberBytes };
-    const data = new CollectionData(this.#owner, type.code, noName, -1, formOf(storedType), empty);
-    data.staysPacked = true;
-    const collection = type.open(data);
-    for (const element of elements) collection.load(element);
-    const { value } = data;
-    if (value.length !== byteLength) throw damaged(`collection ${number} has other elements`);
-    return value;
   }
 
   /** The value of a key that is no string, as it is now, whatever changes later. */
   keep(keys: Keys, entry: number): Collection {
-    const large = keys.large.get(keys.collection(entry));
+    const { large } = this.at(keys, entry).data;
     assert(large !== undefined, 'A small value is read at once');
     const storedType = keys.type(entry);
     const type = this.typeOf(storedType);
@@ -128,6 +135,8 @@ export class Collections {
     if (!data.isChanged) return;
     const { name, number, large } = data;
     let { entry } = data;
+    // A command of the library's user may have changed a value that it got from `read`.
+    if (entry >= 0 && keys.blocks.isCold(entry)) this.use(keys, entry);
     const storedType = storedTypeOf(data.typeCode, data.form);
     if (entry < 0) {
       // All of them are due, or were removed again.
@@ -169,6 +178,7 @@ export class Collections {
   /** Undefined when no replica has the elements packed, or the apply version has no such price. */
   #measurePacked(keys: Keys, entry: number): Size | undefined {
     if (!featuresAt(this.#owner.applyVersion()).chargedCopies) return undefined;
+    this.use(keys, entry, true);
     const collection = this.at(keys, entry);
     if (collection.count > packedListCountMax) return undefined;
     const size = collection.measure();
@@ -193,8 +203,8 @@ export class Collections {
     const storedType = keys.type(entry);
     const expiry = keys.expiry(entry);
     const source = keys.collection(entry);
+    this.use(keys, entry);
     const large = keys.large.get(source);
-    keys.blocks.useCollection(entry);
     if (featuresAt(this.#owner.applyVersion()).chargedCopies) {
       // Large collections share their memory, but not their rows, nor the memory after a restart.
       const { count, byteLength } = this.at(keys, entry).measure();
@@ -234,11 +244,12 @@ export class Collections {
   }
 }
 
-function storedValue({ blocks, entries }: Keys, entry: number): StoredValue {
-  if (entries.info(entry) & valueInFileFlag) {
-    const bytes = blocks.peekValue(entry);
-    return { bytes, start: 0, end: bytes.length };
-  }
+function storedValue(
+  { blocks, entries }: Keys,
+  entry: number,
+  loaded: LoadedCollection | undefined,
+): StoredValue {
+  if (loaded !== undefined) return { bytes: loaded.value, start: 0, end: loaded.value.length };
   const { memory, start, nameLength } = blocks.view(entry);
   const valueStart = start + nameLength;
   return { bytes: memory.bytes, start: valueStart, end: valueStart + entries.valueLength(entry) };

@@ -14,7 +14,7 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import type { Element, OnStored } from '../../base/element.js';
-import type { Large } from '../../memory/large-values.js';
+import { fitsOneLoad, type Large } from '../../memory/large-values.js';
 import type { NameHash } from '../../memory/name-hash.js';
 import { NameTable } from '../../memory/name-table.js';
 import { Prefetch } from '../../memory/prefetch.js';
@@ -101,6 +101,12 @@ export class IndexedElements implements Large {
   get usedBytes(): number {
     const ranked = this.#ranks?.length ?? 0;
     return this.#store.usedBytes + detailBytes * ranked;
+  }
+
+  /** @internal */
+  get leavableBytes(): number {
+    const { usedBytes } = this;
+    return fitsOneLoad(usedBytes, this.count) ? usedBytes : 0;
   }
 
   // --------------------------------------------------------------------- as NamedElements has them

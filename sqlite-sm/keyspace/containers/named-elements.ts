@@ -166,6 +166,8 @@ export class NamedElements {
 
   /** As in `Collection`. */
   load(element: Element): void {
+    const { indexed } = this;
+    if (indexed !== undefined && this.#data.owner.undo.isAside) return indexed.load(element);
     this.#elements.seekEnd(element.name);
     this.#put(element);
   }

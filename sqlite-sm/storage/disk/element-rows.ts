@@ -1,7 +1,6 @@
 // All elements of collections by table, collection and number, for a start. Those of dead
 // collections are among them.
 
-import type { Buffer } from 'node:buffer';
 import type { MachineFile } from '../../base/effects.js';
 import type { Database } from '../database.js';
 import type { ElementTable } from '../element-schema.js';
@@ -32,9 +31,6 @@ export class ElementRows implements PageRows {
   /** The tables that are not read to their end yet. */
   readonly #tables: Table[];
   readonly #payload: Payload;
-  /** The record of the present row in one piece, and where it begins. */
-  #bytes: Buffer | undefined;
-  #start = 0;
   #collection = 0;
   #number = Number.NEGATIVE_INFINITY;
 
@@ -68,6 +64,26 @@ export class ElementRows implements PageRows {
     }
   }
 
+  /** Stops at each row of a range. Only for a single table, and with rising ranges. */
+  *between(collection: number, from: number, to: number): Generator<this, undefined> {
+    const [table] = this.#tables;
+    if (table === undefined) return;
+    const isBefore = (other: number, number: number) =>
+      other < collection || (other === collection && number < from);
+    if (isBefore(this.#collection, this.#number)) {
+      const { cells, record } = table;
+      cells.seek((page, cell) => {
+        record.readVarint(page, cell);
+        const start = record.end;
+        record.locate(page, start);
+        const number = record.readInteger(page, start, numberColumn);
+        return isBefore(record.readInteger(page, start, collectionColumn), number);
+      });
+      this.next();
+    }
+    for (; this.#collection === collection && this.#number < to; this.next()) yield this;
+  }
+
   #locate({ cells, record }: Table): void {
     const { page } = cells;
     const payload = this.#payload;
@@ -75,11 +91,9 @@ export class ElementRows implements PageRows {
     payload.locate(page, record.end, byteLength);
     record.locate(page, record.end);
     if (record.byteLength !== byteLength) throw damaged('an element has another length');
-    const isInPage = payload.localLength === byteLength;
-    this.#bytes = isInPage ? page : payload.read(byteLength);
-    this.#start = isInPage ? payload.start : 0;
-    const collection = record.readInteger(this.#bytes, this.#start, collectionColumn);
-    const number = record.readInteger(this.#bytes, this.#start, numberColumn);
+    // The primary key is always within the page.
+    const collection = record.readInteger(page, payload.start, collectionColumn);
+    const number = record.readInteger(page, payload.start, numberColumn);
     const isNext =
       collection > this.#collection || (collection === this.#collection && number > this.#number);
     if (!isNext) throw damaged(`element ${number} of ${collection} is not in its place`);
@@ -88,13 +102,15 @@ export class ElementRows implements PageRows {
   }
 
   pack(slice: RowPacker): number {
-    const { code, record, valueColumn, detailColumn } = this.#tables[0] as Table;
-    const bytes = this.#bytes as Buffer;
-    const start = this.#start;
+    const { code, cells, record, valueColumn, detailColumn } = this.#tables[0] as Table;
     const nameLength = record.lengthOf(nameColumn);
     const valueLength = valueColumn === 0 ? 0 : record.lengthOf(valueColumn);
     const byteLength = rowByteLength(nameLength, valueLength);
     if (!slice.hasRoom(byteLength)) return byteLength;
+    const payload = this.#payload;
+    const isInPage = payload.localLength === record.byteLength;
+    const bytes = isInPage ? cells.page : payload.read(record.byteLength);
+    const start = isInPage ? payload.start : 0;
     const hasDetail = detailColumn !== 0 && !record.isNull(detailColumn);
     slice.addElement({
       kind: putElementKind,

@@ -13,6 +13,7 @@
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import { viewOf } from '../../../resp/internal.js';
+import { featuresAt } from '../../base/versions.js';
 import type { Database, RowStatement, SqlValue, WriteStatement } from '../database.js';
 import {
   type ElementTable,
@@ -20,7 +21,10 @@ import {
   elementTableOf,
   elementTablesAt,
 } from '../element-schema.js';
+import { unpackRange } from './cold-range-rows.js';
+import { ColdRangeTable } from './cold-range-table.js';
 import {
+  coldRangeKind,
   copyElementsKind,
   dropElementsKind,
   putElementKind,
@@ -28,6 +32,7 @@ import {
   rowByteLength,
   rowHeadBytes,
 } from './row-codec.js';
+import { unpackElements } from './row-unpacker.js';
 
 /** Bytes that are gathered before they are written. */
 const runBytesMax = 32 * 1024 * 1024;
@@ -54,6 +59,7 @@ export class ElementTables {
   #byteLength = 0;
   /** The rows of `dead_collections`. */
   #dead: DeadCollection[] = [];
+  #coldRanges: ColdRangeTable | undefined;
 
   constructor(database: Database, applyVersion: number) {
     this.#database = database;
@@ -64,8 +70,14 @@ export class ElementTables {
     return this.#dead.length > 0;
   }
 
+  get mayHaveColdRanges(): boolean {
+    return this.#coldRanges?.mayHaveRows === true;
+  }
+
   /** Creates the tables that a file of this version has. */
   useVersion(applyVersion: number): void {
+    if (featuresAt(applyVersion).coldStorage)
+      this.#coldRanges ??= new ColdRangeTable(this.#database);
     const tables = elementTablesAt(applyVersion);
     if (tables.length <= this.tables.length) return;
     const database = this.#database;
@@ -91,7 +103,7 @@ export class ElementTables {
   }
 
   flush(): void {
-    const changes = withoutDropped(changesOf(this.#slices));
+    const changes = this.#updateColdRanges(withoutDropped(changesOf(this.#slices)));
     this.#slices = [];
     this.#byteLength = 0;
     let start = 0;
@@ -105,6 +117,26 @@ export class ElementTables {
       start = at + 1;
     }
     this.#writeAll(changes.slice(start));
+  }
+
+  /** Adds ranges and deletes outdated ones, in the order of the changes. Returns the rest. */
+  #updateColdRanges(changes: Change[]): Change[] {
+    const ranges = this.#coldRanges;
+    if (ranges === undefined) return changes;
+    let hasAdded = false;
+    for (const { kind, slice, offset, collection, number } of changes) {
+      const { fields } = slice;
+      if (kind === coldRangeKind) {
+        const row = viewOf(slice.memory, slice.byteOffset + offset, byteLengthAt(fields, offset));
+        unpackElements(row, (range) => ranges.add(unpackRange(range)));
+        hasAdded = true;
+      } else if (kind === copyElementsKind) ranges.copy(collection, number);
+      else {
+        const end = kind === removeRangeKind ? fields.getFloat64(offset + 40, true) : number + 1;
+        ranges.removeOverlapping(collection, number, end);
+      }
+    }
+    return hasAdded ? changes.filter(({ kind }) => kind !== coldRangeKind) : changes;
   }
 
   #copy({ typeCode, collection, number }: Change): void {
@@ -160,6 +192,7 @@ export class ElementTables {
    */
   removeSome(type: number, collection: number): boolean {
     const { numberAt, removeUpTo, removeAll } = this.#of(type);
+    this.#coldRanges?.removeOverlapping(collection, -Infinity, Infinity);
     const last = numberAt.get(collection, removedAtOnceMax - 1);
     if (last === undefined) {
       removeAll.run(collection);
@@ -232,11 +265,14 @@ function changesOf(slices: readonly Buffer[]): Change[] {
       // An element that changes again and again is not kept and sorted each time.
       if (isPutAgain(changes.at(-1), change)) changes.pop();
       changes.push(change);
-      const nameLength = fields.getUint32(offset + 4, true);
-      offset += rowByteLength(nameLength, fields.getUint32(offset + 8, true));
+      offset += byteLengthAt(fields, offset);
     }
   }
   return changes;
+}
+
+function byteLengthAt(fields: DataView, offset: number): number {
+  return rowByteLength(fields.getUint32(offset + 4, true), fields.getUint32(offset + 8, true));
 }
 
 function isPutAgain(before: Change | undefined, { kind, collection, number }: Change): boolean {

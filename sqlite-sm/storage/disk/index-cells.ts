@@ -16,6 +16,7 @@ const depthMax = 20;
 interface Level {
   /** A copy. */
   readonly page: Buffer;
+  pageNumber: number;
   isLeaf: boolean;
   cellCount: number;
   /** In an interior page, children and rows take turns. */
@@ -56,6 +57,24 @@ export class IndexCells {
     }
   }
 
+  /** `next` continues with the first row for which `isBefore` is false. */
+  seek(isBefore: (page: Buffer, start: number) => boolean): void {
+    for (this.#depth = 1; ; ) {
+      const level = this.#levels[this.#depth - 1]!;
+      const { page, isLeaf, cellCount } = level;
+      const startOf = (cell: number) => page.readUInt16BE((isLeaf ? 8 : 12) + 2 * cell);
+      let cell = 0;
+      for (let high = cellCount; cell < high; ) {
+        const middle = (cell + high) >>> 1;
+        if (isBefore(page, startOf(middle) + (isLeaf ? 0 : 4))) cell = middle + 1;
+        else high = middle;
+      }
+      level.step = isLeaf ? cell : 2 * cell + 1;
+      if (isLeaf) return;
+      this.#descend(page.readUInt32BE(cell < cellCount ? startOf(cell) : 8));
+    }
+  }
+
   #stopAt(page: Buffer, start: number): true {
     this.page = page;
     this.start = start;
@@ -66,13 +85,17 @@ export class IndexCells {
     if (this.#depth === depthMax) throw damaged(`page ${pageNumber} is not of the table`);
     this.#levels[this.#depth] ??= {
       page: Buffer.allocUnsafeSlow(pageBytes),
+      pageNumber: -1,
       isLeaf: false,
       cellCount: 0,
       step: 0,
     };
     const level = this.#levels[this.#depth] as Level;
-    const start = this.#pages.find(pageNumber);
-    this.#pages.bytes.copy(level.page, 0, start, start + pageBytes);
+    if (level.pageNumber !== pageNumber) {
+      const start = this.#pages.find(pageNumber);
+      this.#pages.bytes.copy(level.page, 0, start, start + level.page.length);
+      level.pageNumber = pageNumber;
+    }
     const type = level.page.readUInt8(0);
     if (type !== leafType && type !== interiorType) {
       throw damaged(`page ${pageNumber} is not of the table`);

@@ -8,6 +8,7 @@ import { Database } from '../database.js';
 import { elementTablesAt } from '../element-schema.js';
 import { isDamage, isOfOtherTables } from '../error-kinds.js';
 import { readMeta } from '../schema.js';
+import { verifyColdRanges } from './cold-range-table.js';
 import { snapshotPath } from './snapshot.js';
 import { verifyStrings } from './value-reader.js';
 
@@ -22,6 +23,7 @@ export function findSnapshotDamage(directory: string): string | undefined {
     const verdict = database.prepareColumn<string>('PRAGMA integrity_check(1)').get() ?? '';
     if (verdict !== 'ok') return verdict.replace(/^\*\*\*.*\n/, '');
     const tables = elementTablesAt(readMeta(database, 'the snapshot').applyVersion);
+    verifyColdRanges(database);
     const codes = [stringType, ...tables.map(({ code }) => code)];
     const id = database
       .prepareColumn<number>(`SELECT id FROM keys WHERE type & 7 NOT IN (${codes})

@@ -35,6 +35,8 @@ export const dropElementsKind = 6;
 export const copyElementsKind = 7;
 /** Elements by number, up to the one before `detail`. */
 export const removeRangeKind = 8;
+/** The summary of elements that have left memory: see cold-range-rows.ts. */
+export const coldRangeKind = 9;
 
 export const expiresFlag = 1;
 /**

@@ -18,7 +18,11 @@ export interface LoadedRow {
 }
 
 export interface LoadedElement extends Element {
+  /** As in row-codec.ts. */
+  readonly kind: number;
+  readonly typeCode: number;
   readonly collection: number;
+  readonly value: Buffer;
 }
 
 /** Like `unpackRows`, for rows for which `isOfElements` is true. */
@@ -34,6 +38,8 @@ export function unpackElements(rows: Buffer, onElement: (element: LoadedElement)
     const detail = numbers[number + 5] as number;
     const nameEnd = offset + rowHeadBytes + nameLength;
     onElement({
+      kind: rows[offset] as number,
+      typeCode: rows[offset + 1] as number,
       collection: numbers[number + 3] as number,
       number: numbers[number + 2] as number,
       name: rows.subarray(offset + rowHeadBytes, nameEnd),

@@ -20,6 +20,7 @@ import { RowPacker } from './row-packer.js';
 import { RowReader } from './row-reader.js';
 import { RowWriter } from './row-writer.js';
 import { readState, StateTables } from './stored-state.js';
+import { SummarizedRows } from './summarized-rows.js';
 import { ValueReader } from './value-reader.js';
 
 /**
@@ -154,8 +155,16 @@ export class Store {
     const { database, file } = this.live;
     database.emptyWal();
     const keys = new RowReader(new KeyRows(database, file, valueBytesMax));
-    const elements = new RowReader(new ElementRows(database, file, this.#elements.tables));
-    return { next: () => keys.next() ?? elements.next() };
+    const { tables, mayHaveColdRanges } = this.#elements;
+    const summarized = mayHaveColdRanges ? new SummarizedRows(database, file, tables) : undefined;
+    const elements = new RowReader(summarized ?? new ElementRows(database, file, tables));
+    return {
+      next: () => {
+        const rows = keys.next();
+        if (rows !== undefined) summarized?.addKeys(rows);
+        return rows ?? elements.next();
+      },
+    };
   }
 
   readValue(id: number): Buffer | null | undefined {

@@ -23,7 +23,7 @@ import { headBytes, type Piece, packPiece, pieceOf, unpackPiece } from './pieces
 import { LargeDocument, Sequence } from './pieces/sequence.js';
 import { Output } from './text/output.js';
 
-/** Each change copies a packed document. Only a packed one can leave memory. */
+/** Each change copies a packed document. */
 const packedBytesMax = 32 * 1024;
 /** The rows of more pieces are made at once, so that no write-back has to format many floats. */
 const deferredPiecesMax = 4;

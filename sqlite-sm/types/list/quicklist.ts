@@ -29,7 +29,7 @@ import {
   walkFrom,
   withoutEqual,
 } from '../../memory/element-block.js';
-import type { Large } from '../../memory/large-values.js';
+import { fitsOneLoad, type Large } from '../../memory/large-values.js';
 import { ListNodes, type SavedBytes } from '../../memory/list-nodes.js';
 import {
   elementByteLength,
@@ -77,6 +77,11 @@ export class Quicklist implements Large {
 
   get usedBytes(): number {
     return this.#nodes.usedBytes;
+  }
+
+  get leavableBytes(): number {
+    const { usedBytes } = this;
+    return fitsOneLoad(usedBytes, this.length) ? usedBytes : 0;
   }
 
   get length(): number {

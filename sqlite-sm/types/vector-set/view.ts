@@ -29,6 +29,11 @@ export class IndexedVectors extends IndexedElements {
     this.#copy = () => new IndexedVectors(hash, undo, layout, this);
   }
 
+  /** Graphs and running searches refer to the places of its elements. */
+  override get leavableBytes(): number {
+    return 0;
+  }
+
   get isWatched(): boolean {
     return this.count >= watchedCountMin;
   }

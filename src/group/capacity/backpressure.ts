@@ -14,7 +14,7 @@ import type { MemoryShares } from '../../options/index.js';
 
 export interface BackpressureOptions {
   readonly log: Pick<RaftNode, 'lagEntries' | 'pendingBytes'>;
-  readonly machine: Pick<SqliteStateMachine, 'appliedIndex' | 'savedIndex'>;
+  readonly machine: Pick<SqliteStateMachine, 'appliedIndex' | 'savedIndex' | 'awaitsWriteBack'>;
   readonly budget: Pick<MemoryBudget, 'limitBytes' | 'neededBytes' | 'usedBytes'>;
   readonly shares: Readonly<Pick<MemoryShares, 'commandBytes' | 'unsavedBytes' | 'valueBytes'>>;
   /** How many bytes of commands may be pending as far as `maxmemory` is concerned. */
@@ -58,6 +58,7 @@ export class Backpressure {
 
   #awaitsWriteBack(): boolean {
     const { budget, shares, machine } = this.#options;
+    if (machine.awaitsWriteBack) return true;
     // A low `value-memory` on a large machine is no reason to slow down.
     const keptBytes = Math.max(budget.limitBytes, shares.valueBytes, budget.neededBytes);
     if (budget.usedBytes <= keptBytes + shares.unsavedBytes) return false;

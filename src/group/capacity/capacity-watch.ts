@@ -30,7 +30,10 @@ export interface CapacityWatchOptions {
     'isLeader' | 'lagEntries' | 'removeSpares' | 'snapshotStatus' | 'status' | 'takeSnapshot'
   > &
     EvictionOptions['log'];
-  readonly machine: Pick<SqliteStateMachine, 'appliedIndex' | 'savedIndex' | 'keys'> &
+  readonly machine: Pick<
+    SqliteStateMachine,
+    'appliedIndex' | 'savedIndex' | 'awaitsWriteBack' | 'keys'
+  > &
     EvictionOptions['machine'];
   readonly snapshots: Pick<SnapshotStore, 'newest'>;
   readonly topology: Pick<Topology, 'voters'>;

@@ -92,9 +92,9 @@ describe('The checksum of what live.db stores', () => {
   });
 
   it('differs between idle replicas, which choose the keys by the period', () => {
-    run(['SET', 'key', 'the value']);
+    run(['SET', 'key', 'a payload']);
     other.reopen();
-    damage('the value');
+    damage('a payload');
     const taken: StateSample[] = [];
     for (const { machine } of [one, other]) {
       machine.takeSamples({ isWanted: () => false, onSample: (sample) => taken.push(sample) });
@@ -106,14 +106,14 @@ describe('The checksum of what live.db stores', () => {
   });
 
   for (const command of [
-    ['SET', 'key', 'the value'],
-    ['HSET', 'key', 'field', 'the value'],
-    ['XADD', 'key', '1-1', 'field', 'the value'],
+    ['SET', 'key', 'a payload'],
+    ['HSET', 'key', 'field', 'a payload'],
+    ['XADD', 'key', '1-1', 'field', 'a payload'],
   ]) {
     it(`differs for damage in the file while memory is intact, after ${command[0]}`, () => {
       run(command);
       other.reopen();
-      damage('the value');
+      damage('a payload');
       const [first, second] = samples(['SET', 'any', 'write']);
       assert.equal(second!.hash, first!.hash);
       assert.notEqual(second!.stored, first!.stored);

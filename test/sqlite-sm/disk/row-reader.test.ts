@@ -7,6 +7,7 @@ import { Database, pageBytes, sqliteErrorCode } from '../../../sqlite-sm/storage
 import { ElementRows } from '../../../sqlite-sm/storage/disk/element-rows.js';
 import { ElementTables } from '../../../sqlite-sm/storage/disk/element-tables.js';
 import { KeyRows } from '../../../sqlite-sm/storage/disk/key-rows.js';
+import { putElementKind } from '../../../sqlite-sm/storage/disk/row-codec.js';
 import { type PageRows, RowReader } from '../../../sqlite-sm/storage/disk/row-reader.js';
 import {
   type LoadedElement,
@@ -218,6 +219,8 @@ describe('The rows of elements', () => {
       );
       const inserted = Array.from({ length: count }, (_, i): LoadedElement => {
         return {
+          kind: putElementKind,
+          typeCode: elements.code,
           collection: 1 + 2 ** 40 * (i % 3) + (i % 7),
           number: (i - 100) * 2 ** random.below(30),
           name: randomBytes(byteLength()),

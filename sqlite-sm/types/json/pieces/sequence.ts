@@ -2,7 +2,7 @@
 // copy or an undo only has to keep the old one.
 
 import { type DeferredElements, type Element, makeElement } from '../../../base/element.js';
-import type { Large } from '../../../memory/large-values.js';
+import { fitsOneLoad, type Large } from '../../../memory/large-values.js';
 import { headBytes, type Piece } from './piece.js';
 
 export class Sequence {
@@ -77,6 +77,11 @@ export class LargeDocument implements Large, DeferredElements {
 
   get usedBytes(): number {
     return this.sequence.byteLength + pieceObjectBytes * this.sequence.pieces.length;
+  }
+
+  get leavableBytes(): number {
+    const { usedBytes } = this;
+    return fitsOneLoad(this.sequence.textLength, this.sequence.pieces.length) ? usedBytes : 0;
   }
 
   copy(): LargeDocument {

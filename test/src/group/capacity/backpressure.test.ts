@@ -7,7 +7,7 @@ const MiB = 1024 * 1024;
 function leader() {
   const parts = {
     log: { pendingBytes: 0, lagEntries: 0 },
-    machine: { appliedIndex: 9, savedIndex: 5 },
+    machine: { appliedIndex: 9, savedIndex: 5, awaitsWriteBack: false },
     budget: { limitBytes: 100, neededBytes: 10, usedBytes: 50 },
     shares: { commandBytes: 8 * MiB, unsavedBytes: 20, valueBytes: 100 },
     timers: new ManualTimers(),
@@ -33,6 +33,13 @@ describe('Writes wait', () => {
     assert(backpressure.holdsWrites());
     log.pendingBytes = 0;
     assert(!backpressure.holdsWrites());
+  });
+
+  it('while changed collections are far beyond value-memory, however large the machine is', () => {
+    const { backpressure, machine } = leader();
+    assert(!backpressure.holdsWrites());
+    machine.awaitsWriteBack = true;
+    assert(backpressure.holdsWrites());
   });
 
   it('while much is committed and not applied', () => {

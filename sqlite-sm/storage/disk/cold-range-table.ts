@@ -1,0 +1,127 @@
+// The table of cold ranges (base/cold-range.ts). It is not state: each replica has its own rows.
+//
+// A row is deleted by the transaction that changes any element of its range, so it never describes
+// an earlier state. The ranges of a collection do not overlap.
+
+import { Buffer } from 'node:buffer';
+import { checksumOfAll, checksumOfElement } from '../../base/cold-range.js';
+import { makeElement } from '../../base/element.js';
+import type { Database, RowStatement, WriteStatement } from '../database.js';
+import type { StoredRange } from './cold-range-rows.js';
+import { unpackElements } from './element-pack.js';
+import { ElementReader } from './element-reader.js';
+import { damaged } from './page-file.js';
+
+const definition = `CREATE TABLE IF NOT EXISTS cold_ranges ( -- elements that a start does not read
+  collection INTEGER NOT NULL,
+  from_number INTEGER NOT NULL,
+  to_number INTEGER NOT NULL, -- excluded
+  type INTEGER NOT NULL,
+  checksum INTEGER NOT NULL, -- of the elements
+  summary BLOB NOT NULL,
+  row_checksum INTEGER NOT NULL, -- of the five columns before it
+  PRIMARY KEY (collection, from_number)
+) WITHOUT ROWID`;
+
+type Row = readonly [number, number, number, number, number, summary: unknown, number];
+
+const rowsAtOnce = 1000;
+const cachedEndsMax = 10_000;
+
+export class ColdRangeTable {
+  readonly #insert: WriteStatement;
+  readonly #copy: WriteStatement;
+  readonly #remove: WriteStatement;
+  readonly #end: RowStatement<number>;
+  /** False saves all statements for data that has always fitted into memory. */
+  mayHaveRows: boolean;
+  /** A cache, by collection: no range goes beyond this number. */
+  readonly #ends = new Map<number, number>();
+
+  /** Creates the table if the file lacks it. */
+  constructor(database: Database) {
+    database.execute(definition);
+    this.mayHaveRows = database.prepareColumn('SELECT 1 FROM cold_ranges LIMIT 1').get() === 1;
+    this.#insert = database.prepareWrite('INSERT INTO cold_ranges VALUES (?, ?, ?, ?, ?, ?, ?)');
+    this.#copy = database.prepareWrite(
+      `INSERT INTO cold_ranges SELECT ?, from_number, to_number, type, checksum, summary,
+       row_checksum FROM cold_ranges WHERE collection = ?`,
+    );
+    this.#end = database.prepareColumn(
+      'SELECT to_number FROM cold_ranges WHERE collection = ? ORDER BY from_number DESC LIMIT 1',
+    );
+    // Without the subquery, each change in a long stream would visit all of its ranges.
+    this.#remove = database.prepareWrite(
+      `DELETE FROM cold_ranges WHERE collection = ? AND to_number > ? AND from_number < ?
+       AND from_number >= coalesce(
+         (SELECT max(from_number) FROM cold_ranges WHERE collection = ? AND from_number <= ?), ?)`,
+    );
+  }
+
+  add(range: StoredRange): void {
+    const { collection, from, to, typeCode, checksum, summary } = range;
+    this.removeOverlapping(collection, from, to);
+    this.#insert.run(collection, from, to, typeCode, checksum, summary, rowChecksumOf(range));
+    this.mayHaveRows = true;
+    this.#ends.delete(collection);
+  }
+
+  copy(collection: number, source: number): void {
+    if (this.mayHaveRows) this.#copy.run(collection, source);
+    this.#ends.delete(collection);
+  }
+
+  removeOverlapping(collection: number, from: number, to: number): void {
+    if (!this.mayHaveRows || from >= this.#endOf(collection)) return;
+    const { changes } = this.#remove.run(collection, from, to, collection, from, from);
+    if (changes > 0) this.#ends.delete(collection);
+  }
+
+  #endOf(collection: number): number {
+    let end = this.#ends.get(collection);
+    if (end !== undefined) return end;
+    if (this.#ends.size === cachedEndsMax) this.#ends.clear();
+    end = this.#end.get(collection) ?? -Infinity;
+    this.#ends.set(collection, end);
+    return end;
+  }
+}
+
+/** By collection and number. No statement stays open between two of them. */
+export function* readColdRanges(database: Database): Generator<StoredRange, undefined> {
+  const following = database.prepareRow<Row>(
+    `SELECT * FROM cold_ranges WHERE (collection, from_number) > (?, ?)
+     ORDER BY collection, from_number LIMIT ${rowsAtOnce}`,
+  );
+  let last = { collection: 0, from: 0 };
+  for (;;) {
+    const rows = following.all(last.collection, last.from);
+    if (rows.length === 0) return;
+    for (const [collection, from, to, typeCode, checksum, summary, rowChecksum] of rows) {
+      const range = { collection, from, to, typeCode, checksum, summary: summary as Buffer };
+      const isNext =
+        collection > last.collection || (collection === last.collection && from > last.from);
+      if (!isNext || !Buffer.isBuffer(summary) || rowChecksumOf(range) !== rowChecksum) {
+        throw damaged(`a summary of collection ${collection} does not match its checksum`);
+      }
+      last = range;
+      yield range;
+    }
+  }
+}
+
+/** Reads all cold elements, and throws if they are damaged. */
+export function verifyColdRanges(database: Database): void {
+  const table = database.prepareColumn(`SELECT 1 FROM sqlite_schema WHERE name = 'cold_ranges'`);
+  if (table.get() === undefined) return;
+  const reader = new ElementReader(database);
+  for (const range of readColdRanges(database)) {
+    if (checksumOfAll(unpackElements(reader.readRange(range))) === range.checksum) continue;
+    throw damaged(`the elements of collection ${range.collection} do not match their checksum`);
+  }
+}
+
+/** Without the collection, so that SQLite can copy the row. */
+function rowChecksumOf({ from, to, typeCode, checksum, summary }: StoredRange): number {
+  return (checksumOfElement(makeElement(from, summary, undefined, to)) ^ checksum) + typeCode;
+}
