@@ -64,6 +64,12 @@ export interface MachineFiles {
    * Not durable; half a copy may be left after an error.
    */
   copy(source: string, target: string, done: FileDone): void;
+  /**
+   * Makes the empty file `target` share the blocks of `source`, if it can, without dropping this
+   * process's locks on `source`. Calls back in a later turn.
+   * @internal
+   */
+  clone?(source: string, target: string, done: (isCloned: boolean) => void): void;
   /** As `copy`, for a start. Reports its progress. */
   copySync(source: string, target: string, onProgress: CopyProgress): void;
 }

@@ -25,6 +25,11 @@ export class DiskThread {
     return this.#hasEnded;
   }
 
+  /** Snapshots will share their blocks with live.db. Call it before the data is loaded. */
+  useReflinks(): void {
+    this.#worker.postMessage('useReflinks');
+  }
+
   /** Opens a port for one replica. */
   connect(): DiskPort<Question, Answer> {
     const { port1, port2 } = new MessageChannel();

@@ -12,6 +12,7 @@ import {
 import { diskPort } from './disk-port.js';
 import { machineFiles } from './files.js';
 import { collectGarbage } from './garbage.js';
+import { Reflinks } from './reflinks.js';
 
 const timers: MachineTimers = {
   after(milliseconds, callback) {
@@ -22,10 +23,17 @@ const timers: MachineTimers = {
   },
 };
 
-parentPort?.on('message', (port: MessagePort) => {
+const files = { ...machineFiles };
+
+parentPort?.on('message', (message: MessagePort | 'useReflinks') => {
+  if (message === 'useReflinks') files.clone ??= new Reflinks().clone;
+  else serve(message);
+});
+
+function serve(port: MessagePort): void {
   const watchEnd = (onEnd: (reason: Error) => void): void => {
     port.on('close', () => onEnd(new Error('its owner is gone')));
   };
-  const effects = { files: machineFiles, timers, clock: nodeClock, collectGarbage };
+  const effects = { files, timers, clock: nodeClock, collectGarbage };
   serveDisk(diskPort<Answer, Question>(port, watchEnd), effects);
-});
+}

@@ -526,6 +526,15 @@ export const serverOptionTable = {
     whyDefault:
       'a few writes should neither copy all data every hour, nor stay in the log for weeks',
   },
+  'snapshot-reflinks': {
+    type: 'choice',
+    default: 'no',
+    choices: ['no', 'yes'],
+    meaning:
+      'Whether a snapshot shares the blocks of `live.db` instead of copying them, on file ' +
+      'systems with reflinks, such as XFS and Btrfs',
+    whyDefault: 'one bad block then damages both files, so the replica cannot repair itself',
+  },
   'snapshots-kept': {
     type: 'integer',
     default: 1,

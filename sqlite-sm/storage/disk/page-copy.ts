@@ -35,6 +35,7 @@ export class PageCopy {
   readonly #isKept: Uint8Array;
   /** Pages before this one are copied. */
   #nextPage = 0;
+  #isCloned = false;
   /** The checksum of these pages. */
   #crc32 = 0;
   readonly #slice = Buffer.allocUnsafeSlow(slicePages * pageBytes);
@@ -56,16 +57,23 @@ export class PageCopy {
     return this.#crc32;
   }
 
+  /** The target is already a copy of the whole source. Slices only amend and sum it. */
+  onCloned(): void {
+    this.#isCloned = true;
+    this.#isKept.fill(1);
+  }
+
   /** One at a time. `done` may be called before this returns. */
   copySlice(done: FileDone): void {
     const { source, target, amend } = this.#options;
     const first = this.#nextPage;
     const slice = this.#slice.subarray(0, this.nextSliceBytes);
-    readWhole(source, slice, first * pageBytes);
-    this.#fetchKept(slice, first);
+    readWhole(this.#isCloned ? target : source, slice, first * pageBytes);
+    if (!this.#isCloned) this.#fetchKept(slice, first);
     if (first === 0) amend(slice);
     this.#crc32 = crc32(slice, this.#crc32);
     this.#nextPage += slice.length / pageBytes;
+    if (this.#isCloned && first > 0) return done(undefined);
     // `write` bypasses the page cache, where finding fresh pages is most of the cost of a copy. But
     // kept pages are in the cache, and the kernel would first write each of them by itself.
     const hasKept = this.#isKept.subarray(first, this.#nextPage).includes(1);

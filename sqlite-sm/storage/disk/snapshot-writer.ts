@@ -8,7 +8,7 @@
 // 3. The main file is copied in slices (page-copy.ts) at a limited pace (copy-pace.ts), and summed
 //    on the way. The copy is not in WAL mode. It is synced every 16 MiB: with a single sync at the
 //    end, the kernel would gather gigabytes in its cache, and all other writes, including those of
-//    the log, would wait for them.
+//    the log, would wait for them. If the files can be cloned, the slices are only summed.
 // 4. SQLite makes checkpoints by itself again.
 //
 // Meanwhile checkpoints go on at the usual intervals, started from here. Pages that a checkpoint
@@ -76,6 +76,8 @@ export class SnapshotWriter {
   #unsyncedBytes = 0;
   /** A sync or the write of a slice is under way; the copy continues when it ends. */
   #isWaitingForFile = false;
+  /** The main file must not change meanwhile, so there are no checkpoints. */
+  #isCloning = false;
   #cancelWait: (() => void) | undefined;
   #failure: Error | undefined;
   readonly #endCallbacks: (() => void)[] = [];
@@ -96,7 +98,7 @@ export class SnapshotWriter {
       return;
     try {
       if (this.#copying === undefined) this.#begin();
-      else this.#checkpoint(this.#copying);
+      else if (!this.#isCloning) this.#checkpoint(this.#copying);
     } catch (error) {
       // Failures of SQLite's own checkpoints are ignored, too: the next one tries again.
       this.stop(error as Error);
@@ -157,7 +159,21 @@ export class SnapshotWriter {
       wal: this.#open(`${databasePath}-wal`, 'read'),
       byteLength,
     };
+    this.#tryClone(this.#copying);
     this.#goOnAfter(0);
+  }
+
+  #tryClone({ pages }: Copying): void {
+    const { files, databasePath, targetPath } = this.#options;
+    if (files.clone === undefined) return;
+    files.clone(databasePath, targetPath, (isCloned) => {
+      if (isCloned) pages.onCloned();
+      this.#isCloning = false;
+      this.#isWaitingForFile = false;
+      this.#goOn();
+    });
+    this.#isCloning = true;
+    this.#isWaitingForFile = true;
   }
 
   /** Copies one slice, or does what must happen before it. */

@@ -10,6 +10,7 @@ import {
   type ReplicaId,
 } from '../../../raft/internal.js';
 import { applyVersionMax } from '../../../sqlite-sm/internal.js';
+import { startDiskThread } from '../../disk/index.js';
 import { exportTopic } from '../../export/index.js';
 import { checkPort } from '../../frontend/index.js';
 import {
@@ -65,6 +66,7 @@ export async function startReplica(
     await dropHistoryIfDiskIsLow(config.directory, config.options.minFreeDisk).catch((err) =>
       log.warn({ err }, 'cannot delete the history'),
     );
+    if (config.options.snapshotReflinks === 'yes') startDiskThread().useReflinks();
     const state = await openReplicaState({
       directory: config.directory,
       identity: identityOf(config),

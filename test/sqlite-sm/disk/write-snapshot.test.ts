@@ -268,6 +268,44 @@ describe('SqliteDisk.writeSnapshot', () => {
     test.assertHolds(second);
   });
 
+  /** Starts a snapshot, and returns when it waits for a clone. `endClone` makes that. */
+  function startCloning(test: SnapshotHarness) {
+    let endClone: ((isCloned: boolean) => void) | undefined;
+    test.gate.files.clone = (source, target, done) => {
+      endClone = (isCloned) => {
+        fs.writeFileSync(target, isCloned ? fs.readFileSync(source) : 'half a clone');
+        done(isCloned);
+      };
+    };
+    const snapshot = test.start();
+    while (endClone === undefined) test.step();
+    return { snapshot, endClone };
+  }
+
+  for (const isCloned of [true, false]) {
+    it(`holds one state although a clone ${isCloned ? 'succeeds' : 'fails'} late`, () => {
+      const test = open();
+      const { snapshot, endClone } = startCloning(test);
+      for (let i = 0; i < 8; i++) test.writeBack();
+      assert(test.walBytes > walBytesMax / 2, 'No checkpoint was due');
+      endClone(isCloned);
+      test.finishBeside(snapshot, 2);
+      test.assertHolds(snapshot);
+      const { counts } = test.gate;
+      const writes = (counts.get('writeSync data.db') ?? 0) + (counts.get('write data.db') ?? 0);
+      assert.equal(writes === 1, isCloned, `${writes} writes`);
+    });
+  }
+
+  it('waits for the clone before it gives up', () => {
+    const test = open();
+    const { snapshot, endClone } = startCloning(test);
+    test.disk.close();
+    assert(!snapshot.isDone);
+    endClone(true);
+    assert.match(String(snapshot.error), /live.db was closed/);
+  });
+
   it('leaves the lock on live.db with the process', () => {
     const test = open();
     const snapshot = test.start();
