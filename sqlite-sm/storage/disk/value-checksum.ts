@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { crc32 } from 'node:zlib';
 import { damaged } from './page-file.js';
 
-type Crc32 = (bytes: Uint8Array) => number;
+type Crc32 = (bytes: Uint8Array, before?: number) => number;
 
 /** From this size on, the optional package is several times as fast as zlib. */
 const nativeBytesMin = 1024;
@@ -18,11 +18,16 @@ function loadNative(): Crc32 {
   }
 }
 
+/** As zlib's `crc32`. */
+export function fastCrc32(bytes: Uint8Array, before = 0): number {
+  if (bytes.length < nativeBytesMin) return crc32(bytes, before);
+  native ??= loadNative();
+  return native(bytes, before);
+}
+
 /** Signed, so that SQLite stores it in four bytes and an update does not lengthen the row. */
 export function valueChecksum(value: Uint8Array): number {
-  if (value.length < nativeBytesMin) return crc32(value) | 0;
-  native ??= loadNative();
-  return native(value) | 0;
+  return fastCrc32(value) | 0;
 }
 
 /** Throws when the row is damaged. Such a row may have anything in a column. */

@@ -9,6 +9,7 @@ import { SeededRandom } from '../machine-fixture.js';
 /** In memory. */
 class MemoryFile implements MachineFile {
   bytes: Buffer;
+  writeCount = 0;
   /** Carries out the write that is under way. */
   endWrite: (() => void) | undefined;
 
@@ -21,6 +22,7 @@ class MemoryFile implements MachineFile {
   }
 
   writeSync(source: Buffer, position: number): void {
+    this.writeCount++;
     const missing = position + source.length - this.bytes.length;
     if (missing > 0) this.bytes = Buffer.concat([this.bytes, Buffer.alloc(missing)]);
     source.copy(this.bytes, position);
@@ -158,12 +160,22 @@ describe('PageCopy', () => {
     test.assertWhole();
   });
 
-  it('writes a slice with kept pages through the page cache, and others past it', () => {
+  it('keeps scattered pages with one write for each slice', () => {
+    const test = new CopyUnderTest(600);
+    test.overwrite(new Set([599, 3, 300, 9, 10, 200, 280]), 7);
+    assert.equal(test.target.writeCount, 3);
+    test.overwrite(new Set([1, 9, 100]), 8);
+    assert.equal(test.target.writeCount, 4);
+    while (!test.isWhole) test.copySlice();
+    test.assertWhole();
+  });
+
+  it('writes all slices past the page cache, also those with kept pages', () => {
     const test = new CopyUnderTest(600);
     test.overwrite(new Set([511]), 7);
     const arePast: boolean[] = [];
     while (!test.isWhole) test.copySlice(() => arePast.push(test.target.endWrite !== undefined));
-    assert.deepEqual(arePast, [true, false, true]);
+    assert.deepEqual(arePast, [true, true, true]);
     test.assertWhole();
   });
 
