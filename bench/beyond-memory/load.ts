@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Histogram } from '../load/histogram.js';
 import { Client, type Exchange } from './client.js';
+import { command } from './requests.js';
 
 export interface Load {
   readonly clients: number;
@@ -24,7 +25,7 @@ export interface LoadFigures {
 
 export async function runLoad(port: number, load: Load): Promise<LoadFigures> {
   const { pipeline = 1, requests = Infinity, seconds = Infinity, perSecond = Infinity } = load;
-  const clients = Array.from({ length: load.clients }, () => new Client(port));
+  const clients = await connect(port, load.clients);
   const latencies = new Histogram();
   const beganMs = performance.now();
   let next = 0;
@@ -49,6 +50,13 @@ export async function runLoad(port: number, load: Load): Promise<LoadFigures> {
   }
   const rate = (next / (performance.now() - beganMs)) * 1000;
   return { requests: next, perSecond: rate, p99Ms: latencies.quantileMs(0.99) };
+}
+
+/** Waits for a reply on each connection, because a server under load accepts them slowly. */
+async function connect(port: number, count: number): Promise<Client[]> {
+  const clients = Array.from({ length: count }, () => new Client(port));
+  await Promise.all(clients.map((client) => client.send(command(['GET', 'missing'], '$-1\r\n'))));
+  return clients;
 }
 
 function pipelined({ exchange }: Load, from: number, to: number): Exchange {

@@ -89,7 +89,9 @@ export class PageCopy {
   keep(pages: ReadonlySet<number>): number {
     if (this.#isCloned) return 0;
     const wanted = Uint32Array.from(pages).filter((page) => {
-      return page >= this.#nextPage && page < this.#options.pageCount && this.#keptPositions[page] === 0;
+      return (
+        page >= this.#nextPage && page < this.#options.pageCount && this.#keptPositions[page] === 0
+      );
     });
     wanted.sort();
     for (let from = 0, to = 0; from < wanted.length; from = to) {
