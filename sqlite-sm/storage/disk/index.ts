@@ -9,3 +9,4 @@ export { serveDisk } from './disk-thread.js';
 export { findSnapshotDamage } from './integrity.js';
 export type { Answer, Question } from './messages.js';
 export { ReadConnection } from './read-connection.js';
+export { snapshotPath } from './snapshot.js';
