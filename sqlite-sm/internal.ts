@@ -28,5 +28,6 @@ export { Database, type WriteStatement } from './storage/database.js';
 export type { RowFetch, RowFetcher } from './storage/disk/row-fetcher.js';
 export { snapshotPath } from './storage/disk/snapshot.js';
 export { isRepairable } from './storage/error-kinds.js';
+export { ReadAhead } from './storage/read-ahead.js';
 export { definitionOfModuleValue } from './types/registry.js';
 export type { Rebuild } from './types/shared/rebuild.js';

@@ -335,7 +335,12 @@ export class SqliteStateMachine {
   /** Its owner tells it of applied entries, and stops it before `close`. */
   openSearch(options: SearchEngineOptions): SearchEngine {
     const isInTransaction = (): boolean => this.transactionProgress !== undefined;
-    const host = new MachineSearchHost(this.#state, this.reader, isInTransaction);
+    const host = new MachineSearchHost(
+      this.#state,
+      this.reader,
+      this.coldForecast,
+      isInTransaction,
+    );
     return new SearchEngine(host, options);
   }
 

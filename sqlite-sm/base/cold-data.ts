@@ -33,6 +33,8 @@ export interface ColdData {
    * Does nothing if the data is no longer cold, or was deleted.
    */
   keep(bytes: Buffer): void;
+  /** Drops the data from memory again, unless it is pinned or a command has used it. */
+  evict?(): void;
 }
 
 export interface ColdReader {
@@ -43,6 +45,18 @@ export interface ColdReader {
    * it before changing anything. `following`: other data that the command is going to read.
    */
   read(data: ColdData, following?: () => Iterable<ColdData>): Buffer;
+  /** Runs `work` until it needs cold data. It must not apply entries. */
+  attempt<Result>(work: () => Result): Result | ColdMiss;
+  /** False without threads for it: all cold data is read at once, and the rest here is not used. */
+  readonly canFetch: boolean;
+  /** As `ColdFetches.start`. */
+  fetch(wanted: readonly ColdData[], done: () => void): () => void;
+  /** Reads the rows as they are now, even if their key changes. The data stays cold. */
+  readInOrder(data: ColdData, done: (bytes: Buffer) => void): void;
+  /** Fetched data would soon displace other values. */
+  readonly isMemoryShort: boolean;
+  /** The size of all windows (storage/read-ahead.ts). */
+  readAheadBytes: number;
 }
 
 /** Not an `Error`, whose stack trace would cost more than the command. */
@@ -57,10 +71,18 @@ export class ColdMiss {
 /** For a keyspace without a file. */
 export const noColdData: ColdReader = {
   readsElements: false,
-  read: () => {
-    throw new Error('All values of this keyspace are in memory');
-  },
+  read: refuse,
+  attempt: (work) => work(),
+  canFetch: false,
+  fetch: refuse,
+  readInOrder: refuse,
+  isMemoryShort: false,
+  readAheadBytes: 0,
 };
+
+function refuse(): never {
+  throw new Error('All values of this keyspace are in memory');
+}
 
 /** One fetch ends with the piece that reaches either limit. */
 const fetchBytesMax = 32 * 1024 * 1024;

@@ -5,9 +5,11 @@
 //   change, before they do ─┘
 //
 // A large value is not read at once but kept, which is cheap: it shares its memory with the key
-// until one of them changes (`Large.copy`).
+// until one of them changes (`Large.copy`). A cold value is fetched, or frozen if its key changes.
 
+import type { ColdData } from '../base/cold-data.js';
 import { stringType } from '../base/type-codes.js';
+import { FrozenValue } from '../keyspace/frozen-value.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { KeyObserver, Keys } from '../memory/keys.js';
 import { DatabaseSums, type DigestedKey, KeyDigest } from './redis-digest.js';
@@ -20,11 +22,13 @@ const promptBytesMax = 64 * 1024;
 const changesMax = 1_000_000;
 /** Of reading the keys that change between two slices. Beyond it the digest begins anew. */
 const changeStepsMax = 10 * stepsOfSlice;
+/** The same for the cold values of such keys that are not digested yet. */
+const frozenBytesMax = 128 * 1024 * 1024;
 
 /**
  * With `value` as it is now, whatever changes later; a small one is valid until the next change.
  */
-export function digestedKey(keyspace: Keyspace, keys: Keys, entry: number): DigestedKey {
+function digestedKey(keyspace: Keyspace, keys: Keys, entry: number): DigestedKey {
   const type = keys.type(entry);
   const common = {
     hasExpiry: keys.expiresMs(entry) !== null,
@@ -42,7 +46,7 @@ export function digestedKey(keyspace: Keyspace, keys: Keys, entry: number): Dige
 }
 
 /** Whether the value changes with its key, and has to be read at once. */
-export function isPrompt({ value }: DigestedKey): boolean {
+function isPrompt({ value }: DigestedKey): boolean {
   if (Buffer.isBuffer(value)) return value.length <= promptBytesMax;
   return value.data.large === undefined;
 }
@@ -59,6 +63,9 @@ export class DatasetDigest implements KeyObserver {
   readonly #sums = new DatabaseSums();
   /** Large values that are still to be read. */
   readonly #kept: { readonly db: number; readonly digest: KeyDigest }[] = [];
+  /** In the order in which they become ready. */
+  readonly #frozen: { db: number; key: Omit<DigestedKey, 'value'>; value: FrozenValue }[] = [];
+  #frozenBytes = 0;
   #db = 0;
   #afterId = 0;
   #changes = 0;
@@ -81,7 +88,7 @@ export class DatasetDigest implements KeyObserver {
     return isReplaced || !this.#keyspace.changes.observers.has(this);
   }
 
-  /** Undefined: there is more to do. */
+  /** Undefined: there is more to do. It can be called again after a `ColdMiss`. */
   step(): DatabaseSums | undefined {
     this.#changes = 0;
     this.#changeSteps = 0;
@@ -94,14 +101,37 @@ export class DatasetDigest implements KeyObserver {
         this.#add(kept.db, kept.digest);
         continue;
       }
+      if (this.#frozen[0]?.value.isReady === true) {
+        const { db, key, value } = this.#frozen.shift()!;
+        this.#frozenBytes -= value.byteLength;
+        this.#kept.push({ db, digest: new KeyDigest({ ...key, value: value.open() }) });
+        continue;
+      }
       const keys = this.#databases[this.#db];
       if (keys === undefined) {
+        if (this.#frozen.length > 0) return undefined;
         this.end();
         return this.#sums;
       }
       steps += this.#visit(this.#db, keys, stepsOfSlice - steps);
     }
     return undefined;
+  }
+
+  /** After a `ColdMiss`: the cold values of the keys after the one that it was for. */
+  following(): ColdData[] {
+    const keys = this.#databases[this.#db];
+    const found: ColdData[] = [];
+    if (keys === undefined || this.#kept.length > 0) return found;
+    let steps = 0;
+    keys.orders.walkById(this.#afterId, (entry) => {
+      const data =
+        steps > 0 && this.#isWanted(this.#db, keys, entry) && keys.blocks.coldData(entry);
+      if (data) found.push(data);
+      steps += 2 + keys.entries.valueLength(entry) / 1024;
+      return steps < stepsOfSlice;
+    });
+    return found;
   }
 
   end(): void {
@@ -112,7 +142,7 @@ export class DatasetDigest implements KeyObserver {
     const db = this.#databases.indexOf(keys);
     // Only this replica makes the digest, so the command that changes the key must not pay for it.
     this.#keyspace.budget.free(() => {
-      if (db >= 0) this.#changeSteps += this.#readOnce(db, keys, entry);
+      if (db >= 0) this.#changeSteps += this.#readOnce(db, keys, entry, true);
     });
     this.#changes += 1;
     if (this.#changes > changesMax || this.#changeSteps > changeStepsMax) this.end();
@@ -131,8 +161,8 @@ export class DatasetDigest implements KeyObserver {
     keys.orders.walkById(this.#afterId, (entry) => {
       const id = keys.entries.id(entry);
       if (id > this.#lastId) return false;
+      steps += 1 + this.#readOnce(db, keys, entry, false);
       this.#afterId = id;
-      steps += 1 + this.#readOnce(db, keys, entry);
       isDone = steps < stepsMax && this.#kept.length === 0;
       return isDone;
     });
@@ -143,17 +173,36 @@ export class DatasetDigest implements KeyObserver {
     return steps;
   }
 
-  /** Returns the steps that it took. */
-  #readOnce(db: number, keys: Keys, entry: number): number {
-    if (keys.entries.id(entry) > this.#lastId) return 0;
-    const read = this.#read[db] as Uint8Array;
-    const bit = 1 << (entry & 7);
-    const byte = read[entry >>> 3] as number;
-    if (byte & bit) return 0;
-    read[entry >>> 3] = byte | bit;
+  #isWanted(db: number, keys: Keys, entry: number): boolean {
+    if (keys.entries.id(entry) > this.#lastId) return false;
+    if (this.#read[db]![entry >>> 3]! & (1 << (entry & 7))) return false;
     const expiresMs = keys.expiresMs(entry);
-    if (expiresMs !== null && expiresMs <= this.#stampMs) return 0;
-    if (this.#isHidden(keys.slot(entry))) return 0;
+    return (expiresMs === null || expiresMs > this.#stampMs) && !this.#isHidden(keys.slot(entry));
+  }
+
+  /** These return the steps that they took. */
+  #readOnce(db: number, keys: Keys, entry: number, isChanging: boolean): number {
+    if (keys.entries.id(entry) > this.#lastId) return 0;
+    let steps = 0;
+    if (this.#isWanted(db, keys, entry)) {
+      const mustFreeze = isChanging && keys.blocks.isCold(entry) && this.#keyspace.cold.canFetch;
+      steps = mustFreeze ? this.#freeze(db, keys, entry) : this.#readKey(db, keys, entry);
+    }
+    this.#read[db]![entry >>> 3]! |= 1 << (entry & 7);
+    return steps;
+  }
+
+  #freeze(db: number, keys: Keys, entry: number): number {
+    if (this.#frozenBytes > frozenBytesMax) return Number.POSITIVE_INFINITY;
+    const hasExpiry = keys.expiresMs(entry) !== null;
+    const key = { name: keys.blocks.name(entry), hasExpiry, stampMs: this.#stampMs };
+    const value = new FrozenValue(this.#keyspace, keys, entry);
+    this.#frozen.push({ db, key, value });
+    this.#frozenBytes += value.byteLength;
+    return 2;
+  }
+
+  #readKey(db: number, keys: Keys, entry: number): number {
     const name = keys.blocks.name(entry);
     const key = { ...digestedKey(this.#keyspace, keys, entry), name, stampMs: this.#stampMs };
     const digest = new KeyDigest(key);

@@ -6,11 +6,15 @@
 
 import type { Buffer } from 'node:buffer';
 import { errorReply, type Reply, simpleString } from '../../resp/internal.js';
+import { type ColdData, ColdMiss } from '../base/cold-data.js';
 import * as arg from '../keyspace/command-api/argument-docs.js';
 import { commandRows } from '../keyspace/command-api/rows.js';
 import { SlicedRead } from '../keyspace/command-api/table.js';
+import { copyOfValue } from '../keyspace/frozen-value.js';
+import { KeyQueue, QueuedKey } from '../keyspace/key-queue.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
-import { DatasetDigest, digestedKey, isPrompt } from './dataset-digest.js';
+import { ReadAhead } from '../storage/read-ahead.js';
+import { DatasetDigest } from './dataset-digest.js';
 import { KeyDigest } from './redis-digest.js';
 
 const inEntry = errorReply('ERR DEBUG DIGEST is not possible here');
@@ -18,8 +22,41 @@ const noDigest = '0'.repeat(40);
 /** Steps of a slice of DEBUG DIGEST-VALUE. */
 const stepsOfSlice = 2000;
 
+/** Each slice waits for at most one window of cold values, which is pinned until it ends. */
+abstract class FetchingRead extends SlicedRead {
+  override readonly mayMiss = true;
+  #readAhead: ReadAhead | undefined;
+  #hasFetched = false;
+  #keyspace: Keyspace | undefined;
+
+  /** As `step`. After a `ColdMiss` it continues where it was, unless the state `isReplaced`. */
+  protected abstract goOn(keyspace: Keyspace, isReplaced: boolean): Reply | undefined;
+  /** What it needs after the data of the last `ColdMiss`. */
+  protected abstract following(): Iterable<ColdData>;
+
+  override step(keyspace: Keyspace): Reply | undefined {
+    const hasFetched = this.#hasFetched;
+    const isReplaced = keyspace !== this.#keyspace;
+    this.#hasFetched = false;
+    this.#keyspace = keyspace;
+    try {
+      return this.goOn(keyspace, isReplaced);
+    } catch (thrown) {
+      if (!(thrown instanceof ColdMiss)) throw thrown;
+      if (hasFetched) return undefined;
+      this.#hasFetched = true;
+      this.#readAhead ??= new ReadAhead(keyspace.cold);
+      throw new ColdMiss(this.#readAhead.nextWindow(thrown.needed, this.following()));
+    }
+  }
+
+  override finish(): Reply {
+    return inEntry;
+  }
+}
+
 /** As of the entry that was applied last when it began. */
-class DigestRead extends SlicedRead {
+class DigestRead extends FetchingRead {
   override readonly commandName = 'debug|digest';
   /** A proxy asks: it gets the sums of the databases, and adds those of other groups. */
   readonly #isPart: boolean;
@@ -30,8 +67,8 @@ class DigestRead extends SlicedRead {
     this.#isPart = isPart;
   }
 
-  override step(keyspace: Keyspace): Reply | undefined {
-    if (this.#digest === undefined || this.#digest.isLost) {
+  protected override goOn(keyspace: Keyspace, isReplaced: boolean): Reply | undefined {
+    if (this.#digest === undefined || this.#digest.isLost || isReplaced) {
       this.#digest?.end();
       this.#digest = new DatasetDigest(keyspace);
     }
@@ -40,47 +77,76 @@ class DigestRead extends SlicedRead {
     return this.#isPart ? sums.packed : simpleString(sums.text);
   }
 
-  override finish(): Reply {
-    return inEntry;
+  protected override following(): Iterable<ColdData> {
+    return this.#digest!.following();
   }
 }
 
-class ValueDigestRead extends SlicedRead {
+/** As of its first slice. A key that is due has a digest too, as in Redis. */
+class ValueDigestRead extends FetchingRead {
   override readonly commandName = 'debug|digest-value';
   readonly #names: readonly Buffer[];
-  #digests: (KeyDigest | undefined)[] | undefined;
+  #keys: (QueuedKey | undefined)[] = [];
+  #queue: KeyQueue | undefined;
+  #stampMs = 0;
+  #digest: KeyDigest | undefined;
+  #replies: Reply[] = [];
 
   constructor(names: readonly Buffer[]) {
     super();
     this.#names = names;
   }
 
-  override step(keyspace: Keyspace): Reply | undefined {
-    this.#digests ??= this.#names.map((name) => begin(keyspace, name));
-    for (const digest of this.#digests) {
-      if (digest === undefined || digest.isDone) continue;
-      digest.add(stepsOfSlice);
-      return undefined;
+  protected override goOn(keyspace: Keyspace, isReplaced: boolean): Reply | undefined {
+    if (this.#queue === undefined || this.#queue.isLost || isReplaced)
+      this.#queue = this.#begin(keyspace);
+    try {
+      return this.#addKeys(keyspace, this.#queue);
+    } finally {
+      this.#queue.watch();
     }
-    return this.#digests.map((digest) => {
-      return simpleString(digest?.bytes?.toString('hex') ?? noDigest);
+  }
+
+  protected override following(): Iterable<ColdData> {
+    return this.#digest === undefined ? this.#queue!.following(true) : [];
+  }
+
+  #begin(keyspace: Keyspace): KeyQueue {
+    const { keys } = keyspace;
+    this.#queue?.clear();
+    this.#keys = this.#names.map((name) => {
+      const entry = keys.find(name);
+      return entry < 0 ? undefined : new QueuedKey(keys, entry);
     });
+    this.#stampMs = keyspace.stampMs;
+    this.#digest = undefined;
+    this.#replies = [];
+    return new KeyQueue(
+      keyspace,
+      this.#keys.filter((key) => key !== undefined),
+    );
   }
 
-  override finish(): Reply {
-    return inEntry;
+  #addKeys(keyspace: Keyspace, queue: KeyQueue): Reply | undefined {
+    for (let steps = 0; this.#replies.length < this.#keys.length; ) {
+      const key = this.#keys[this.#replies.length];
+      if (steps >= stepsOfSlice || key?.frozen?.isReady === false) return undefined;
+      if (key !== undefined && this.#digest === undefined) {
+        this.#digest = this.#digestOf(keyspace, key);
+        queue.shift();
+      }
+      steps += this.#digest?.add(stepsOfSlice) ?? 1;
+      if (this.#digest?.isDone === false) continue;
+      this.#replies.push(simpleString(this.#digest?.bytes?.toString('hex') ?? noDigest));
+      this.#digest = undefined;
+    }
+    return this.#replies;
   }
-}
 
-/** Also of a key that is due, as in Redis. */
-function begin(keyspace: Keyspace, name: Buffer): KeyDigest | undefined {
-  const { keys } = keyspace;
-  const entry = keys.find(name);
-  if (entry < 0) return undefined;
-  const key = digestedKey(keyspace, keys, entry);
-  const digest = new KeyDigest(key);
-  if (isPrompt(key)) digest.add(Number.POSITIVE_INFINITY);
-  return digest;
+  #digestOf(keyspace: Keyspace, { frozen, keys, entry, expiryMs }: QueuedKey): KeyDigest {
+    const value = frozen?.open() ?? copyOfValue(keyspace, keys, entry);
+    return new KeyDigest({ value, hasExpiry: expiryMs !== 0, stampMs: this.#stampMs });
+  }
 }
 
 function refuse(): Reply {

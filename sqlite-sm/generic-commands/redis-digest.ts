@@ -59,7 +59,10 @@ export class KeyDigest {
     return this.#isEmpty ? undefined : this.#digest.bytes;
   }
 
-  /** Goes on for about so many steps, of a microsecond or some. Returns how many there were. */
+  /**
+   * Goes on for about so many steps, of a microsecond or some. Returns how many there were.
+   * It can be called again after a `ColdMiss`.
+   */
   add(stepsMax: number): number {
     const { value, hasExpiry } = this.#key;
     const steps = Buffer.isBuffer(value)
@@ -84,17 +87,19 @@ export class KeyDigest {
     const { stampMs } = this.#key;
     const definition = collectionDefinitionOf(value.data.typeCode);
     let steps = 1;
-    this.#isDone = true;
+    let isDone = true;
     value.walk(this.#nextNumber, (element) => {
       if (steps > stepsMax) {
         this.#nextNumber = element.number;
-        this.#isDone = false;
+        isDone = false;
         return false;
       }
       steps += 1 + (element.name.length + (element.value?.length ?? 0)) / bytesPerStep;
       if (definition.addToDigest(this.#digest, element, stampMs)) this.#isEmpty = false;
+      this.#nextNumber = element.number + 1;
       return true;
     });
+    this.#isDone = isDone;
     return steps;
   }
 }

@@ -243,7 +243,20 @@ export class Databases {
       // The rows of a flushed database may be gone.
       if (this.all.includes(keys)) collections.cold.keepRows(keys, entry, rows);
     };
+    const evictCollection: KeysOptions['evictCollection'] = (keys, entry) => {
+      if (this.all.includes(keys)) collections.cold.evict(keys, entry);
+    };
     const slot = singleShardSlot(db);
-    return new Keys({ space, slot, hash, undo, changes, listeners, accesses, keepCollection });
+    return new Keys({
+      space,
+      slot,
+      hash,
+      undo,
+      changes,
+      listeners,
+      accesses,
+      keepCollection,
+      evictCollection,
+    });
   }
 }

@@ -13,6 +13,7 @@
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../resp/internal.js';
+import type { ColdReader } from '../base/cold-data.js';
 import {
   type DecodedCommand,
   databaseCount,
@@ -155,6 +156,11 @@ export class Keyspace extends KeyFinder {
     this.libraries = options.libraries ?? new LibraryStore(this.undo);
     this.rounds = new TwoPhaseState(this.undo);
     this.random = options.random;
+  }
+
+  /** @internal */
+  get cold(): ColdReader {
+    return this.#options.changes.cold;
   }
 
   get features(): Features {

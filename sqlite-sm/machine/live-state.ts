@@ -118,6 +118,8 @@ export class LiveState {
       counts: budget.cold,
       databases: () => this.#keyspace.databases.all,
       hasColdData: () => this.valueMemory.coldBytes > 0 && this.#status === 'open',
+      isMemoryShort: () =>
+        this.valueMemory.freeBytes < budget.limitBytes / 8 && this.#status === 'open',
       isMidEntry: () => this.isMidEntry && this.#status === 'open',
       onMemoryChange: () => {
         if (this.#status === 'open') this.valueMemory.look();
@@ -129,7 +131,12 @@ export class LiveState {
     );
     this.#writeBack = this.#makeWriteBack();
     this.accesses = new AccessClock(options.random);
-    this.sampler = new StateSampler(timers, disk, () => this.#writeBack.isUnderWay);
+    this.sampler = new StateSampler(
+      timers,
+      disk,
+      () => this.#writeBack.isUnderWay,
+      (error) => this.fail(error, 'read live.db'),
+    );
     this.#scrubber = new Scrubber(disk);
     this.#keyspace = this.#makeKeyspace();
     this.valueMemory = new ValueMemory({

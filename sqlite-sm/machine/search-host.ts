@@ -3,17 +3,25 @@
 import type { Buffer } from 'node:buffer';
 import type { Reply } from '../../resp/internal.js';
 import type { SearchHost } from '../search/replica/host.js';
+import type { ColdForecast } from './cold-forecast.js';
 import type { LiveState } from './live-state.js';
 import { needsNewerStamp, type StateReader } from './state-reader.js';
 
 export class MachineSearchHost implements SearchHost {
   readonly #state: LiveState;
   readonly #reader: StateReader;
+  readonly #forecast: ColdForecast;
   readonly #isInTransaction: () => boolean;
 
-  constructor(state: LiveState, reader: StateReader, isInTransaction: () => boolean) {
+  constructor(
+    state: LiveState,
+    reader: StateReader,
+    forecast: ColdForecast,
+    isInTransaction: () => boolean,
+  ) {
     this.#state = state;
     this.#reader = reader;
+    this.#forecast = forecast;
     this.#isInTransaction = isInTransaction;
   }
 
@@ -67,6 +75,10 @@ export class MachineSearchHost implements SearchHost {
   readTransaction(record: Buffer, nowMs: number): Reply | undefined {
     const reply = this.#reader.readTransaction(record, nowMs);
     return reply === needsNewerStamp ? undefined : reply;
+  }
+
+  coldDataOf(record: Buffer) {
+    return this.#state.cold.isFetchUseful ? this.#forecast.ofRecords(record) : [];
   }
 
   fail(error: unknown): Error {

@@ -31,6 +31,14 @@ export class StateAudit {
     return state.isMidEntry ? undefined : quickSample(state.keyspace, state.appliedIndex);
   }
 
+  /** @internal As `quickSample`, without waiting for the disk. Undefined also if it takes long. */
+  takeQuickSample(done: (sample?: QuickSample) => void): void {
+    const state = this.#state;
+    state.assertOpen();
+    if (state.isMidEntry) done();
+    else state.sampler.takeQuick(state.keyspace, state.appliedIndex, done);
+  }
+
   /** @internal The keys of the commands that threw since the last call; undefined if none did. */
   takeSkippedKeys(): readonly NamedKey[] | undefined {
     return this.#state.keyspace.skippedKeys.take();

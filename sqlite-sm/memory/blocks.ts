@@ -41,6 +41,7 @@ export interface BlocksOptions {
   readonly cold: ColdReader;
   /** As `ColdData.keep`, for a cold collection. */
   readonly keepCollection: (entry: number, rows: Buffer) => void;
+  readonly evictCollection: (entry: number) => void;
 }
 
 /** The length of the name. */
@@ -269,6 +270,12 @@ export class Blocks {
         const count = pins.get(entry)! - 1;
         if (count === 0) pins.delete(entry);
         else pins.set(entry, count);
+      },
+      evict: () => {
+        const isUnused = (entries.info(entry) & (inFileFlag | usedFlag)) === inFileFlag;
+        if (entries.id(entry) !== id || !isUnused) return;
+        if (isString(entries.info(entry))) this.leaveToFile(entry);
+        else this.#options.evictCollection(entry);
       },
       keep: (bytes) => {
         if (entries.id(entry) !== id || !(entries.info(entry) & valueInFileFlag)) return;

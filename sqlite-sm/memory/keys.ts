@@ -93,6 +93,7 @@ export interface KeysOptions {
   readonly accesses: AccessClock;
   /** As `ColdData.keep`, for a cold collection. */
   readonly keepCollection: (keys: Keys, entry: number, rows: Buffer) => void;
+  readonly evictCollection: (keys: Keys, entry: number) => void;
 }
 
 /** A block that is replaced and need not be kept. */
@@ -129,6 +130,7 @@ export class Keys {
       undo,
       cold: changes.cold,
       keepCollection: (entry, rows) => options.keepCollection(this, entry, rows),
+      evictCollection: (entry) => options.evictCollection(this, entry),
     });
     this.prefetch = new Prefetch({
       table: this.#table,

@@ -10,15 +10,16 @@ import { damaged } from './disk/page-file.js';
 export interface DiskColdReaderOptions extends ColdFetchesOptions {
   /** False also while the state cannot be read. */
   readonly hasColdData: () => boolean;
+  readonly isMemoryShort: () => boolean;
 }
 
 export class DiskColdReader implements ColdReader {
   readonly readsElements: boolean;
-  /** Without threads for it, all cold data is read at once. */
   readonly canFetch: boolean;
   readonly fetches: ColdFetches;
   /** The caller of the running command catches `ColdMiss`. */
   mayWait = false;
+  readAheadBytes = 0;
   readonly #options: DiskColdReaderOptions;
 
   constructor(options: DiskColdReaderOptions) {
@@ -30,6 +31,10 @@ export class DiskColdReader implements ColdReader {
 
   get isFetchUseful(): boolean {
     return this.canFetch && this.#options.hasColdData();
+  }
+
+  get isMemoryShort(): boolean {
+    return this.#options.isMemoryShort();
   }
 
   get isStalled(): boolean {
@@ -54,7 +59,6 @@ export class DiskColdReader implements ColdReader {
     return bytes;
   }
 
-  /** Runs `work` until it needs cold data. It must not apply entries. */
   attempt<Result>(work: () => Result): Result | ColdMiss {
     const { mayWait } = this;
     this.mayWait = this.canFetch;
@@ -68,7 +72,15 @@ export class DiskColdReader implements ColdReader {
     }
   }
 
-  /** As `ColdFetches.start`. */
+  readInOrder({ rows }: ColdData, done: (bytes: Buffer) => void): void {
+    const { disk, clock, counts } = this.#options;
+    const startMs = clock.monotonicMs();
+    disk.readInOrder!(rows, (bytes) => {
+      counts.onRead(bytes.length, clock.monotonicMs() - startMs);
+      done(bytes);
+    });
+  }
+
   fetch(wanted: readonly ColdData[], done: () => void, isUrgent = false): () => void {
     return this.fetches.start(wanted, done, isUrgent);
   }

@@ -139,15 +139,29 @@ export class ColdCollections {
   }
 
   #load(keys: Keys, entry: number, rows: Buffer): LoadedCollection {
+    const empty = { value: numberValue(keys.collection(entry)), large: undefined };
+    return this.#fill(this.#open(keys, entry, empty), stubOf(keys, entry), rows);
+  }
+
+  /** The result loads a cold collection from its rows, once, even if the key is gone by then. */
+  loaderOf(keys: Keys, entry: number): (rows: Buffer) => Collection {
+    const empty = { value: numberValue(keys.collection(entry)), large: undefined };
+    const collection = this.#open(keys, entry, empty);
+    const stub = Buffer.from(stubOf(keys, entry));
+    return (rows) => {
+      this.#fill(collection, stub, rows);
+      return collection;
+    };
+  }
+
+  #fill(collection: Collection, stub: Buffer, rows: Buffer): LoadedCollection {
     const { budget, undo } = this.#owner;
-    const number = keys.collection(entry);
-    const elements = unpackElements(rows);
-    if (checksumOfAll(elements) !== stubOf(keys, entry).readUInt32LE(ofStub.checksum)) {
-      throw damaged(`collection ${number} has other elements than it had in memory`);
-    }
-    const collection = this.#open(keys, entry, { value: numberValue(number), large: undefined });
     const { data } = collection;
-    data.staysPacked = !isColdAndLarge(keys, entry);
+    const elements = unpackElements(rows);
+    if (checksumOfAll(elements) !== stub.readUInt32LE(ofStub.checksum)) {
+      throw damaged(`collection ${data.number} has other elements than it had in memory`);
+    }
+    data.staysPacked = stub[ofStub.wasPacked] === 1;
     budget.free(() =>
       undo.aside(() => {
         for (const element of elements) collection.load(element);

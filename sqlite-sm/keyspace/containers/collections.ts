@@ -6,6 +6,7 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
+import { numberBytes } from '../../base/element.js';
 import { codeOf, formOf, storedTypeOf } from '../../base/type-codes.js';
 import { featuresAt } from '../../base/versions.js';
 import { usedFlag, valueInFileFlag } from '../../memory/entries.js';
@@ -108,20 +109,16 @@ export class Collections {
 
   /** The value of a key that is no string, as it is now, whatever changes later. */
   keep(keys: Keys, entry: number): Collection {
-    const { large } = this.at(keys, entry).data;
-    assert(large !== undefined, 'A small value is read at once');
-    const storedType = keys.type(entry);
-    const type = this.typeOf(storedType);
-    const data = new CollectionData(
-      this.#owner,
-      type.code,
-      noName,
-      -1,
-      formOf(storedType),
-      undefined,
-    );
-    data.large = large.copy();
-    return type.open(data);
+    return this.freeze(this.at(keys, entry));
+  }
+
+  /** @internal As `keep`, for an opened collection. A large one shares its memory with the copy. */
+  freeze({ data: { typeCode, form, large, bytes, start, end } }: Collection): Collection {
+    const packed = large ? undefined : Buffer.from(bytes.subarray(start - numberBytes, end));
+    const value = packed && { bytes: packed, start: 0, end: packed.length };
+    const data = new CollectionData(this.#owner, typeCode, noName, -1, form, value);
+    data.large = large?.copy();
+    return this.#typesByCode[typeCode]!.open(data);
   }
 
   /** Without elements. There is no key before `save`. */

@@ -5,10 +5,12 @@
 // memory. The disk thread does the reading, in order with the write-backs, so it sees the rows as
 // they are at the sample's entry.
 
-import { stringType } from '../../base/type-codes.js';
-import type { Keyspace } from '../../keyspace/keyspace.js';
+import { Buffer } from 'node:buffer';
+import { ColdMiss } from '../../base/cold-data.js';
+import type { Collection } from '../../keyspace/containers/collection-type.js';
+import type { QueuedKey } from '../../keyspace/key-queue.js';
 import { inFileFlag, listedFlags, valueChangedFlag } from '../../memory/entries.js';
-import type { Keys } from '../../memory/keys.js';
+import type { Disk } from '../../storage/disk/disk.js';
 import { addToSum, summedElementsMax } from '../../storage/disk/key-sums.js';
 
 /** A string of n times this length is in one of n samples that come by it. */
@@ -20,51 +22,88 @@ const elementBytesMax = 2 * 1024 * 1024;
 const changedFlags = valueChangedFlag | listedFlags[0] | listedFlags[1];
 
 export class StoredValues {
-  /** The keys that are to be summed in live.db. */
-  readonly ids: number[] = [];
-  /** The total of the others; undefined when they are too long. */
-  sumInMemory: number | undefined = 0;
+  /** Complete once `isSummed`. Undefined if too much would have to be summed in memory. */
+  sum: number | undefined;
   readonly #sampleNumber: number;
+  readonly #disk: Pick<Disk, 'sumKeys'>;
   /** During a write-back the flags of a key do not say whether its row has arrived. */
-  readonly #isSaving: boolean;
+  readonly #isSaving: () => boolean;
+  /** The keys that are to be summed in live.db. */
+  readonly #ids: number[] = [];
+  #awaitedCount = 0;
+  #onSummed: (() => void) | undefined;
   #memoryBytes = 0;
   #elementBytes = 0;
 
-  constructor(sampleNumber: number, isSaving: boolean) {
+  constructor(sampleNumber: number, disk: Pick<Disk, 'sumKeys'>, isSaving: () => boolean) {
+    this.sum = disk.sumKeys === undefined ? undefined : 0;
     this.#sampleNumber = sampleNumber;
+    this.#disk = disk;
     this.#isSaving = isSaving;
   }
 
-  add({ collections }: Keyspace, keys: Keys, entry: number): void {
-    if (this.sumInMemory === undefined) return;
-    const { entries, blocks } = keys;
-    const id = entries.id(entry);
-    const isString = keys.type(entry) === stringType;
-    const length = isString ? entries.valueLength(entry) : 0;
-    const period = Math.ceil(length / stringBytesPerSample);
-    if (period > 1 && (this.#sampleNumber + id) % period !== 0) return;
-    const isUnchanged = (entries.info(entry) & (inFileFlag | changedFlags)) === inFileFlag;
-    if ((isUnchanged && !this.#isSaving) || (isString && blocks.bytesInFile(entry) > 0)) {
-      this.ids.push(id);
+  get isSummed(): boolean {
+    return this.#awaitedCount === 0;
+  }
+
+  whenSummed(callback: () => void): void {
+    this.#onSummed = callback;
+  }
+
+  /** Runs work that calls `add`, and then asks the disk thread, before those keys can change. */
+  collect<Result>(work: () => Result): Result {
+    try {
+      return work();
+    } finally {
+      if (this.#ids.length > 0 && this.sum !== undefined) this.#askDisk();
+    }
+  }
+
+  /** `value`: undefined for a string that is not in memory. */
+  add(key: QueuedKey, value: Buffer | Collection | undefined): void {
+    if (this.sum === undefined) return;
+    const period = Math.ceil(key.stringLength / stringBytesPerSample);
+    if (period > 1 && (this.#sampleNumber + key.id) % period !== 0) return;
+    if (value === undefined || this.#isInFile(key)) {
+      this.#ids.push(key.id);
       return;
     }
-    this.#memoryBytes += length;
-    if (this.#memoryBytes > memoryBytesMax) {
-      this.sumInMemory = undefined;
-      return;
+    const sum = this.#sumOf(addToSum(0, key.name), value);
+    this.sum = sum === undefined ? undefined : this.sum + sum;
+  }
+
+  #isInFile({ keys, entry, frozen }: QueuedKey): boolean {
+    if (frozen !== undefined || this.#isSaving()) return false;
+    return (keys.entries.info(entry) & (inFileFlag | changedFlags)) === inFileFlag;
+  }
+
+  #sumOf(ofName: number, contents: Buffer | Collection): number | undefined {
+    if (Buffer.isBuffer(contents)) {
+      this.#memoryBytes += contents.length;
+      return this.#memoryBytes > memoryBytesMax ? undefined : addToSum(ofName, contents);
     }
-    let sum = addToSum(0, blocks.name(entry));
-    if (isString) sum = addToSum(sum, blocks.peekValue(entry));
-    else {
-      let count = 0;
-      collections.at(keys, entry).walk(Number.NEGATIVE_INFINITY, ({ name, value }) => {
+    let [sum, count] = [ofName, 0];
+    try {
+      contents.walk(Number.NEGATIVE_INFINITY, ({ name, value }) => {
         this.#elementBytes += name.length + (value?.length ?? 0);
         if (this.#elementBytes > elementBytesMax) return false;
         sum = addToSum(addToSum(sum, name), value);
         count += 1;
         return count < summedElementsMax;
       });
+    } catch (thrown) {
+      // Neither the file nor memory has all of a changed stream with cold segments.
+      if (thrown instanceof ColdMiss) return undefined;
+      throw thrown;
     }
-    this.sumInMemory = this.#elementBytes > elementBytesMax ? undefined : this.sumInMemory + sum;
+    return this.#elementBytes > elementBytesMax ? undefined : sum;
+  }
+
+  #askDisk(): void {
+    this.#awaitedCount += 1;
+    this.#disk.sumKeys!(Float64Array.from(this.#ids.splice(0)), (sum) => {
+      if (this.sum !== undefined) this.sum += sum;
+      if (--this.#awaitedCount === 0) this.#onSummed?.();
+    });
   }
 }

@@ -7,6 +7,7 @@ import { mergeParts, nearestRows } from '../aggregate/merge.js';
 import { aggregateReply } from '../aggregate/reply.js';
 import { type AggregateRequest, parseAggregate } from '../aggregate/request.js';
 import type { Bytes } from '../base/bytes.js';
+import { matchedKeysAfter } from '../matching/matches.js';
 import { Selection } from '../matching/selection.js';
 import { parseQuery, prepareQueries } from '../query/parser.js';
 import { loadWithPauses } from '../replica/long-read.js';
@@ -60,10 +61,13 @@ function planOf(
       selection.begin(keep);
       const load = part.needsDocuments ? keep((document) => part.load(document)) : undefined;
       return function* (view, counts) {
-        yield* selection.run(view, counts, function* ({ segment, documents, scores, distancesAt }) {
-          for (let at = 0; at < documents.length; at++) {
+        yield* selection.run(view, counts, function* (matches) {
+          const { segment, documents, scores, distancesAt } = matches;
+          let at = 0;
+          const following = () => matchedKeysAfter(matches, at);
+          for (; at < documents.length; at++) {
             const key = segment.documents.keys.at(documents[at]!);
-            const loaded = load && (yield* loadWithPauses(load, key));
+            const loaded = load && (yield* loadWithPauses(load, key, following));
             if (!part.add(key, scores?.[at] ?? 0, distancesAt(at), loaded)) return false;
             yield;
           }

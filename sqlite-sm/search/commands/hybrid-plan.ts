@@ -17,7 +17,7 @@ import { defaultQueryOptions } from '../query/options.js';
 import { parseQuery } from '../query/parser.js';
 import type { Nearest, Query } from '../query/syntax.js';
 import type { Keep } from '../replica/kept-values.js';
-import { loadWithPauses } from '../replica/long-read.js';
+import { keysAfter, loadWithPauses } from '../replica/long-read.js';
 import type { IndexDefinition, VectorField } from '../schema/definition.js';
 import type { Plan } from './call.js';
 import { type Hit, hitOrder, hitsPerYield, offerHits, packHit } from './hits.js';
@@ -77,10 +77,11 @@ export class HybridPlan implements Plan {
     const packed: Buffer[][] = [];
     for (const hits of lists) {
       const packer = new Packer();
-      for (const hit of hits) {
+      for (const [at, hit] of hits.entries()) {
+        const following = () => keysAfter(hits, at);
         packHit(packer, hit, undefined);
         if (!keys.has(hit.key))
-          this.#rows.add(hit.key, 0, [], load && (yield* loadWithPauses(load, hit.key)));
+          this.#rows.add(hit.key, 0, [], load && (yield* loadWithPauses(load, hit.key, following)));
         keys.add(hit.key);
         yield;
       }

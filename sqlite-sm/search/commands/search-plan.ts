@@ -9,14 +9,14 @@ import { SearchError } from '../base/errors.js';
 import { parseNumber } from '../base/numbers.js';
 import { Best } from '../base/sorting.js';
 import { sortKeyOf } from '../contents/segment-writer.js';
-import { heldHitsMax, type Matches, tooManyHits } from '../matching/matches.js';
+import { heldHitsMax, type Matches, matchedKeysAfter, tooManyHits } from '../matching/matches.js';
 import type { TermCounts } from '../matching/scoring.js';
 import { Selection } from '../matching/selection.js';
 import type { IndexView } from '../matching/visibility.js';
 import { parseQuery } from '../query/parser.js';
 import type { ParsedQuery, Query } from '../query/syntax.js';
 import type { Keep } from '../replica/kept-values.js';
-import { loadWithPauses } from '../replica/long-read.js';
+import { keysAfter, loadWithPauses } from '../replica/long-read.js';
 import type { Field, IndexDefinition } from '../schema/definition.js';
 import type { Plan } from './call.js';
 import { HitContents, type Loaded } from './hit-contents.js';
@@ -96,8 +96,12 @@ export class SearchPlan implements Plan {
     });
     const packer = new Packer();
     const skippedCount = this.#isAlone ? offset : 0;
-    for (const hit of (yield* best.sorted()).slice(skippedCount)) {
-      const loaded = load && (yield* loadWithPauses(load, hit.key));
+    const hits = yield* best.sorted();
+    let at = skippedCount;
+    const following = () => keysAfter(hits, at);
+    for (; at < hits.length; at++) {
+      const hit = hits[at]!;
+      const loaded = load && (yield* loadWithPauses(load, hit.key, following));
       if (loaded !== undefined && loaded.byteLength > longHitBytes) yield;
       packHit(packer, hit, loaded && this.#contents!.replyOf(loaded, hit.distances));
       yield;
@@ -110,9 +114,11 @@ export class SearchPlan implements Plan {
     if (best === undefined) return true;
     const { segment, documents } = matches;
     if ('load' in ranking) {
-      for (let at = 0; at < documents.length; at++) {
+      let at = 0;
+      const following = () => matchedKeysAfter(matches, at);
+      for (; at < documents.length; at++) {
         const key = segment.documents.keys.at(documents[at]!);
-        const { rank } = yield* loadWithPauses(ranking.load, key);
+        const { rank } = yield* loadWithPauses(ranking.load, key, following);
         offerHits(best, matches, at, 1, () => rank, this.#isDescending);
         yield;
       }

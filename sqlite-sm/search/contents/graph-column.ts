@@ -9,6 +9,7 @@ import type { GraphQuery } from '../graph/estimator.js';
 import { bytesPerYield } from '../graph/graph.js';
 import { fingerprintOf, type GraphIndex, nodeOf } from '../graph/graph-index.js';
 import { batchMax, fingerprintBytes } from '../graph/pages.js';
+import { awaitDocument } from '../replica/long-read.js';
 import type { VectorField } from '../schema/definition.js';
 import { VectorColumn } from '../vectors/column.js';
 import { borrowedVector, type VectorQuery } from '../vectors/distances.js';
@@ -149,11 +150,22 @@ export class GraphColumn {
         yield;
       }
       // The nearest ones lower the limit most.
-      for (const { document, bound } of bounds.sort((a, b) => (a.bound < b.bound ? -1 : 1))) {
+      bounds.sort((a, b) => (a.bound < b.bound ? -1 : 1));
+      for (let at = 0; at < bounds.length; at++) {
+        const { document, bound } = bounds[at]!;
         if (bound > query.limit) break;
         if (done.has(document)) continue;
         done.add(document);
-        const distance = this.distanceOf(query, document);
+        let distance: number | undefined;
+        while (distance === undefined) {
+          try {
+            distance = this.distanceOf(query, document);
+          } catch (thrown) {
+            const near = bounds.slice(at).filter((each) => each.bound <= query.limit);
+            const keys = near.map((each) => this.#table.keys.at(each.document));
+            yield* awaitDocument(thrown, keys);
+          }
+        }
         if (distance <= query.limit && Number.isFinite(distance)) onMatch(document, distance);
         yield;
       }

@@ -18,6 +18,8 @@ export interface Collector {
   readonly limit: number;
   /** `isRepeated`: it has the same vector as the label before. Returns whether a pause is due. */
   offer(label: number, isRepeated: boolean): boolean;
+  /** `offer` has thrown this. Waits until it can be repeated, or throws it again. */
+  awaitOffer?(thrown: unknown, following: Uint32Array): Work;
   clear(): void;
   /** These are about to be offered. */
   prefetch?(labels: Uint32Array): void;
@@ -40,6 +42,7 @@ const widthMax = 8192;
 /** A unit of width takes as long as scanning so many vectors. */
 const scannedPerWidth = 12;
 const prefetchedMax = 32;
+const followingMax = 512;
 /** The owners of a node are listed without a pause. */
 const equalVectorsMax = 16_384;
 
@@ -99,7 +102,8 @@ function* offerInOrder(
   collector: Collector,
 ): Work<number> {
   let usedCount = 0;
-  for (const { graph, node, estimate } of found) {
+  for (let rank = 0; rank < found.length; rank++) {
+    const { graph, node, estimate } = found[rank]!;
     if (!collector.isFull) usedCount++;
     if (collector.limit < Number.POSITIVE_INFINITY) {
       const error = graph.pages.errorOf(node);
@@ -108,8 +112,14 @@ function* offerInOrder(
     }
     const labels = index.labelsOf(idOf(graph, node), equalVectorsMax);
     if (labels === undefined) break;
-    for (let at = 0; at < labels.length; at++) {
-      if (collector.offer(labels[at]!, at > 0)) yield;
+    for (let at = 0; at < labels.length; ) {
+      try {
+        if (collector.offer(labels[at]!, at > 0)) yield;
+        at++;
+      } catch (thrown) {
+        if (collector.awaitOffer === undefined) throw thrown;
+        yield* collector.awaitOffer(thrown, index.firstLabelsOf(found.slice(rank), followingMax));
+      }
     }
   }
   return Number.POSITIVE_INFINITY;

@@ -1,3 +1,4 @@
+import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
 import type { Segment } from '../contents/segment.js';
 import type { Documents } from './document-sets.js';
@@ -10,6 +11,14 @@ export interface Matches {
   readonly scores: ArrayLike<number> | undefined;
   /** For each of `Selection.aliases`. */
   distancesAt(at: number): readonly (number | undefined)[];
+  /** The keys of the matches that are reported after these, if they are known. */
+  readonly following?: () => Iterable<Bytes>;
+}
+
+export function* matchedKeysAfter(matches: Matches, at: number): Iterable<Bytes> {
+  const { segment, documents, following } = matches;
+  for (const document of documents.subarray(at + 1)) yield segment.documents.keys.at(document);
+  if (following !== undefined) yield* following();
 }
 
 /** A query holds an object for each of so many hits at most. */

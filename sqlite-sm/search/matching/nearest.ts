@@ -15,6 +15,7 @@ import {
   type Wanted,
 } from '../graph/search.js';
 import type { Nearest } from '../query/syntax.js';
+import { awaitDocument, keysAfter } from '../replica/long-read.js';
 import type { VectorField } from '../schema/definition.js';
 import type { VectorQuery } from '../vectors/distances.js';
 import { seek } from './document-sets.js';
@@ -28,6 +29,8 @@ interface Neighbour {
   readonly score: number | undefined;
   readonly distances: readonly [number, ...(number | undefined)[]];
 }
+
+const removalsPerFetch = 128;
 
 export class NearestMatches implements Collector {
   readonly #nearest: Nearest;
@@ -88,10 +91,15 @@ export class NearestMatches implements Collector {
           this.#keep(matches, seek(documents, 0, documents.length, document), distance),
       );
     }
-    for (const { segment, document, score, distances } of yield* this.#best.sorted()) {
+    const sorted = yield* this.#best.sorted();
+    let at = 0;
+    const following = () => keysAfter(sorted, at);
+    for (; at < sorted.length; at++) {
+      const { segment, document, score, distances } = sorted[at]!;
+      const distancesAt = () => distances;
       const documents = Uint16Array.of(document);
       const scores = score === undefined ? undefined : [score];
-      if (!(yield* onMatches({ segment, documents, scores, distancesAt: () => distances }))) return;
+      if (!(yield* onMatches({ segment, documents, scores, distancesAt, following }))) return;
       if (++this.#offerCount % 64 === 0) yield;
     }
   }
@@ -109,8 +117,20 @@ export class NearestMatches implements Collector {
     const [segment, document] = [this.#view.contents.places[location >>> 16], location & 0xffff];
     // Otherwise the label is of a later segment in the same place, or follows among the removals.
     if (segment?.documents.isCurrent(document)) this.#offerDocument(segment, document);
-    // A JSON document may have thousands of vectors, and a hash may have to be read from the disk.
+    // A JSON document may have thousands of vectors.
     return this.#nodeDistance === undefined || ++this.#offerCount % 4 === 0;
+  }
+
+  awaitOffer(thrown: unknown, following: Uint32Array): Work {
+    const { places } = this.#view.contents;
+    const keys: Bytes[] = [];
+    for (const location of following) {
+      const [segment, document] = [places[location >>> 16], location & 0xffff];
+      const matches = segment && this.#inGraph.get(segment);
+      if (matches && positionOf(matches, document) >= 0)
+        keys.push(segment.documents.keys.at(document));
+    }
+    return awaitDocument(thrown, keys);
   }
 
   clear(): void {
@@ -144,10 +164,16 @@ export class NearestMatches implements Collector {
     const removals = [];
     for (let each = this.#view.contents.lastRemoval.next; each; each = each.next)
       removals.push(each);
-    for (const { segment, document } of removals) {
+    for (let at = 0; at < removals.length; yield) {
       this.#nodeDistance = undefined;
-      this.#offerDocument(segment, document);
-      yield;
+      try {
+        this.#offerDocument(removals[at]!.segment, removals[at]!.document);
+        at++;
+      } catch (thrown) {
+        const next = removals.slice(at, at + removalsPerFetch);
+        const keys = next.map(({ segment, document }) => segment.documents.keys.at(document));
+        yield* awaitDocument(thrown, keys);
+      }
     }
     return true;
   }
@@ -155,15 +181,13 @@ export class NearestMatches implements Collector {
   #offerDocument(segment: Segment, document: number): void {
     const matches = this.#inGraph.get(segment);
     if (matches === undefined) return;
-    const { documents } = matches;
-    const isDense = documents[document] === document;
-    const at = isDense ? document : seek(documents, 0, documents.length, document);
-    if (documents[at] !== document || !isVisible(this.#view, segment, document)) return;
+    const at = positionOf(matches, document);
+    if (at < 0 || !isVisible(this.#view, segment, document)) return;
     const key = segment.documents.keys.at(document);
     if (this.#offered.has(key)) return;
-    this.#offered.add(key);
     const column = segment.vectors.get(this.#nearest.field) as GraphColumn;
     const distance = this.#nodeDistance ?? column.distanceOf(this.#vector, document);
+    this.#offered.add(key);
     if (column.hasOneVectorEach) this.#nodeDistance = distance;
     if (distance <= this.limit && Number.isFinite(distance)) this.#keep(matches, at, distance, key);
   }
@@ -179,6 +203,13 @@ export class NearestMatches implements Collector {
     if (this.#best.items.length > heldHitsMax) throw tooManyHits();
     this.#vector.limit = this.#best.worst?.distances[0] ?? Number.POSITIVE_INFINITY;
   }
+}
+
+/** -1 if the document is not among them. */
+function positionOf({ documents }: Matches, document: number): number {
+  if (documents[document] === document) return document;
+  const at = seek(documents, 0, documents.length, document);
+  return documents[at] === document ? at : -1;
 }
 
 function countOf(all: readonly Matches[]): number {

@@ -5,11 +5,13 @@
 import type { Buffer } from 'node:buffer';
 import type { Work } from '../../base/work.js';
 import type { Deletion } from '../../keyspace/group-state/index-catalog.js';
+import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
 import { awaited, type Scheduler, type Task } from '../base/scheduler.js';
 import { compileKeyFilter } from '../expressions/key-filter.js';
 import { deleteDocumentsArgs } from '../log-commands.js';
 import { definitionAt } from '../schema/definition.js';
+import { DocumentFetcher } from './document-fetcher.js';
 import { DocumentSource } from './document-source.js';
 import type { SearchHost } from './host.js';
 import { LongRead } from './long-read.js';
@@ -32,6 +34,7 @@ export function* deleteDocuments(
   const definition = definitionAt(deletion, host.keyspace.features);
   const source = new DocumentSource(host.keyspace, deletion.db, definition);
   const filter = compileKeyFilter(definition);
+  const fetcher = new DocumentFetcher(host.keyspace.cold);
   const { orders, entries } = source.keys;
   const send = (keys: readonly KeyVersion[]): Task =>
     awaited<void>((done) => propose(deletion.db, deleteDocumentsArgs(deletion.id, keys), done));
@@ -52,7 +55,18 @@ export function* deleteDocuments(
   }
 
   let afterId = 0;
-  function* find(): Work<KeyVersion[]> {
+  function nextKeys(): Bytes[] {
+    const keys: Bytes[] = [];
+    let count = 0;
+    orders.walkById(afterId, (entry) => {
+      const key = source.keyOf(entry);
+      if (key !== undefined) keys.push(key);
+      return ++count < keysPerEntry;
+    });
+    return keys;
+  }
+
+  function* find(): Task<KeyVersion[]> {
     const found: KeyVersion[] = [];
     while (found.length < keysPerEntry && afterId < deletion.lastVersion) {
       let next = -1;
@@ -60,6 +74,11 @@ export function* deleteDocuments(
         next = entry;
         return false;
       });
+      const coldKey = filter && next >= 0 && source.isCold(next) ? source.keyOf(next) : undefined;
+      if (coldKey !== undefined) {
+        yield fetcher.fetch(source, coldKey, nextKeys());
+        continue;
+      }
       afterId = next < 0 ? deletion.lastVersion : entries.id(next);
       if (next < 0) break;
       // The key may change while it is read.
@@ -75,15 +94,19 @@ export function* deleteDocuments(
     return entry >= 0 && entries.version(entry) === version;
   };
 
-  for (let keys = yield* find(); keys.length > 0; keys = yield* find()) {
-    for (;;) {
-      while (host.keyspace.importMode.isOn) yield scheduler.sleep(retryMs);
-      yield* send(keys);
-      // Their slots were locked, or an import has begun.
-      keys = keys.filter(isLeft);
-      if (keys.length === 0) break;
-      yield scheduler.sleep(retryMs);
+  try {
+    for (let keys = yield* find(); keys.length > 0; keys = yield* find()) {
+      for (;;) {
+        while (host.keyspace.importMode.isOn) yield scheduler.sleep(retryMs);
+        yield* send(keys);
+        // Their slots were locked, or an import has begun.
+        keys = keys.filter(isLeft);
+        if (keys.length === 0) break;
+        yield scheduler.sleep(retryMs);
+      }
     }
+  } finally {
+    fetcher.release();
   }
   yield* send([]);
 }

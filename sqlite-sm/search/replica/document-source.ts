@@ -2,15 +2,17 @@
 //
 // This may happen in the middle of a command that is being applied, and only on some replicas. So
 // it leaves no trace: it charges no budget of a record, counts as no use of a key, and keeps no
-// value in memory.
+// value in memory. A document that `isCold` has to be fetched or frozen before it is read.
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import { BeyondBudgetError } from '../../base/budget.js';
+import type { ColdData } from '../../base/cold-data.js';
 import { stagedKeyPrefix } from '../../base/staged-keys.js';
 import { codeOf } from '../../base/type-codes.js';
 import { finish, type Work } from '../../base/work.js';
 import type { Collection } from '../../keyspace/containers/collection-type.js';
+import { FrozenValue } from '../../keyspace/frozen-value.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Keys } from '../../memory/keys.js';
 import { type Hash, hashType } from '../../types/hash/hash.js';
@@ -36,6 +38,26 @@ type Use<Result> = (document: StoredDocument) => Result;
 const shortReadSteps = 100_000;
 /** For finding a field of a hash. */
 const lookupSteps = 100;
+
+/** Returned instead of what is read from a document, if that has to be fetched first. */
+export const notInMemory = Symbol('notInMemory');
+
+/** A document that was not in memory when its key was deleted or replaced. */
+export class FrozenDocument {
+  readonly facts: KeyFacts;
+  readonly value: FrozenValue;
+
+  constructor(source: DocumentSource, key: Bytes, entry: number) {
+    this.facts = source.factsOf(key, entry);
+    this.value = new FrozenValue(source.keyspace, source.keys, entry);
+  }
+
+  get byteLength(): number {
+    return this.value.byteLength;
+  }
+}
+
+export type DocumentEntry = number | FrozenDocument;
 
 /** The keys of one database that an index covers. */
 export class DocumentSource {
@@ -93,7 +115,17 @@ export class DocumentSource {
     return entry < 0 ? undefined : this.factsOf(key, entry);
   }
 
-  factsOf(key: Bytes, entry: number): KeyFacts {
+  isCold(entry: number): boolean {
+    return this.keys.blocks.isCold(entry) && this.keyspace.cold.canFetch;
+  }
+
+  coldDataOf(key: Bytes): ColdData | undefined {
+    const entry = this.find(key);
+    return entry < 0 ? undefined : this.keys.blocks.coldData(entry);
+  }
+
+  factsOf(key: Bytes, entry: DocumentEntry): KeyFacts {
+    if (typeof entry !== 'number') return entry.facts;
     const { keys } = this;
     const slot = keys.slot(entry);
     // A key that arrives in several parts has the same version after each.
@@ -121,7 +153,7 @@ export class DocumentSource {
    */
   read<Result>(
     key: Bytes,
-    entry: number,
+    entry: DocumentEntry,
     timeMs: number,
     use: Use<Result>,
   ): Result | LongRead<Result> | undefined {
@@ -135,7 +167,10 @@ export class DocumentSource {
     this.#context.begin(isJson ? shortReadSteps : (allowance?.steps ?? readLimits.steps));
     try {
       keyspace.budget.free(() => {
-        const value: Collection = keyspace.collections.at(this.keys, entry);
+        const value =
+          typeof entry === 'number'
+            ? keyspace.collections.at(this.keys, entry)
+            : (entry.value.open() as Collection);
         if (value.count === 0) return;
         result = isJson
           ? this.#readJson(key, entry, value as JsonDocument, use)
@@ -157,12 +192,15 @@ export class DocumentSource {
 
   #readJson<Result>(
     key: Bytes,
-    entry: number,
+    entry: DocumentEntry,
     { data, text: { sequence } }: JsonDocument,
     use: Use<Result>,
   ): Result | LongRead<Result> | undefined {
     const context = this.#context;
-    const isArriving = this.keyspace.slotMoves.isHidden(this.keys.slot(entry));
+    const isArriving =
+      typeof entry === 'number'
+        ? this.keyspace.slotMoves.isHidden(this.keys.slot(entry))
+        : Number.isNaN(entry.facts.version);
     if (isArriving && !isComplete(sequence)) return undefined;
     try {
       if (!this.#slowUses.has(use))

@@ -10,7 +10,7 @@ import type { Extract } from '../contents/field-values.js';
 import { compileKeyFilter } from '../expressions/key-filter.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { isLanguage } from '../text/stems.js';
-import type { DocumentSource } from './document-source.js';
+import type { DocumentEntry, DocumentSource } from './document-source.js';
 import { LongRead } from './long-read.js';
 import type { StoredDocument } from './stored-document.js';
 
@@ -36,7 +36,7 @@ export class Extractor {
   }
 
   /** Undefined as for `DocumentSource.read`. */
-  extract(key: Bytes, entry: number, timeMs: number): Extracted | undefined {
+  extract(key: Bytes, entry: DocumentEntry, timeMs: number): Extracted | undefined {
     let values: Values | LongRead<Values> | undefined;
     try {
       values = this.#source.read(key, entry, timeMs, this.#use);

@@ -26,6 +26,8 @@ import {
   type QueryAnswer,
   type QueryRequest,
 } from '../protocol.js';
+import { DocumentFetcher } from './document-fetcher.js';
+import { notInMemory } from './document-source.js';
 import { Abort, type SearchHost } from './host.js';
 import type { Indexer } from './indexer.js';
 import { type Keep, KeptValues, type ValueKeeper } from './kept-values.js';
@@ -58,6 +60,8 @@ const runningMax = 16;
 const dueHashesMax = 10_000;
 /** Once the parts of a transaction have so much, its other searches are refused. */
 const partBytesMax = 64 * 1024 * 1024;
+/** The first documents that a query fetches stay in memory like those of any read. */
+const cachedDocumentCount = 256;
 
 export class GroupQuery {
   /** The index for whose backfill it waits. */
@@ -68,6 +72,7 @@ export class GroupQuery {
   readonly #clockMs: number;
   #indexers: readonly Indexer[] = [];
   #lacksView = false;
+  readonly #fetcher: DocumentFetcher;
   readonly #kept: { close(): void }[] = [];
 
   /** `clockMs`: the leader's clock that came with the read index. */
@@ -81,6 +86,7 @@ export class GroupQuery {
     this.#request = request;
     this.#args = args;
     this.#clockMs = clockMs;
+    this.#fetcher = new DocumentFetcher(environment.host.keyspace.cold, cachedDocumentCount);
   }
 
   /** It has to be asked again, for example because an index was dropped. */
@@ -90,11 +96,12 @@ export class GroupQuery {
 
   *run(): Task<QueryAnswer> {
     const { host, running, progress } = this.#environment;
-    const planned = yield* this.#prepare();
-    assert(!host.isMidTransaction, 'A query would see a part of a transaction');
-    const { stampMs, ownedSlots, isHidden } = host;
-    const nowMs = Math.max(this.#clockMs, stampMs);
     try {
+      let planned = yield* this.#prepare();
+      if (this.#request.readSlots && (yield* this.#fetchReads())) planned = yield* this.#prepare();
+      assert(!host.isMidTransaction, 'A query would see a part of a transaction');
+      const { stampMs, ownedSlots, isHidden } = host;
+      const nowMs = Math.max(this.#clockMs, stampMs);
       const reads = this.#runReads();
       const runs = planned.map(({ reading }) => {
         return reading?.plan.begin(this.#keep(reading.indexer, stampMs));
@@ -125,13 +132,20 @@ export class GroupQuery {
           results.push({ ...result, counts: sent });
           continue;
         }
-        const part = partBytes > partBytesMax ? tooMuch : yield* orError(runs[at]!(view, counts));
+        let part: Reply = tooMuch;
+        try {
+          if (partBytes <= partBytesMax) part = yield* this.#fetcher.run(runs[at]!(view, counts));
+        } catch (error) {
+          if (!(error instanceof SearchError)) throw error;
+          part = errorReply(error.message);
+        }
         results.push({ ...result, part });
         if (at < planned.length - 1) partBytes += packedReplyLength(part);
       }
       return { slots: ownedSlots, results, reads };
     } finally {
       for (const each of this.#kept) each.close();
+      this.#fetcher.release();
       if (running.delete(this)) progress.wakeAll();
     }
   }
@@ -162,7 +176,8 @@ export class GroupQuery {
       this.awaited = this.#indexers.find(({ isComplete }) => !isComplete);
       if (this.awaited !== undefined) yield this.awaited.settled.wait;
       else if (this.#indexers.length === 0) return planned;
-      else if (running.size < runningMax && this.#noteDueFields()) return planned;
+      else if ((running.size < runningMax || running.has(this)) && this.#noteDueFields())
+        return planned;
       else yield progress.wait;
     }
   }
@@ -234,6 +249,17 @@ export class GroupQuery {
     return count <= dueHashesMax && this.#indexers.every(({ isComplete }) => isComplete);
   }
 
+  /** Fetches the keys of the transaction's other reads. Returns whether it had to wait. */
+  *#fetchReads(): Task<boolean> {
+    const { host, running } = this.#environment;
+    const needed = host.coldDataOf?.(this.#args.at(-1)!) ?? [];
+    if (needed.length === 0) return false;
+    // This limits how many queries hold such data.
+    running.add(this);
+    yield (resume) => this.#kept.push({ close: host.keyspace.cold.fetch(needed, resume) });
+    return true;
+  }
+
   #runReads(): Reply {
     const { host } = this.#environment;
     const { readSlots } = this.#request;
@@ -253,6 +279,7 @@ export class GroupQuery {
       return (key) => {
         const value = values.get(key);
         assert(value !== undefined, 'An index has a document that its database does not have');
+        if (value === notInMemory) throw this.#fetcher.coldRead(values, key);
         if (value instanceof LongRead) throw value;
         return value;
       };
@@ -296,13 +323,4 @@ function labelOf({ id }: CatalogEntry, indexer: Indexer): string {
     labels.set(indexer, JSON.stringify(label));
   }
   return labels.get(indexer)!;
-}
-
-function* orError(run: Work<Reply>): Work<Reply> {
-  try {
-    return yield* run;
-  } catch (error) {
-    if (!(error instanceof SearchError)) throw error;
-    return errorReply(error.message);
-  }
 }

@@ -1,5 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import type { ErrorReply, Reply } from '../../../resp/internal.js';
+import type { ColdData } from '../../base/cold-data.js';
 import type { SlotRange } from '../../base/slot-ranges.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 
@@ -27,6 +28,8 @@ export interface SearchHost {
   setIndexBytes(bytes: number): void;
   /** As `StateReader.readTransaction`. Undefined: it needs a newer stamp. */
   readTransaction(record: Buffer, nowMs: number): Reply | undefined;
+  /** @internal What `readTransaction` would read from the disk. */
+  coldDataOf?(record: Buffer): readonly ColdData[];
   /** Reading a value has failed, so the machine must stop. Returns the error for its owner. */
   fail(error: unknown): Error;
 }

@@ -11,7 +11,7 @@
 import assert from 'node:assert/strict';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import type { Bytes } from '../base/bytes.js';
-import { type Scheduler, Signal, type Task } from '../base/scheduler.js';
+import { type Scheduler, Signal, type Task, type Wait } from '../base/scheduler.js';
 import type { SegmentFiles } from '../base/segment-files.js';
 import { Contents, type ContentsView } from '../contents/contents.js';
 import { FieldGraphs } from '../contents/field-graphs.js';
@@ -19,7 +19,8 @@ import type { Extract } from '../contents/field-values.js';
 import type { Segment } from '../contents/segment.js';
 import type { ReplicaGraphs } from '../graph/replica-graphs.js';
 import type { IndexDefinition } from '../schema/definition.js';
-import type { DocumentSource } from './document-source.js';
+import { DocumentFetcher } from './document-fetcher.js';
+import { type DocumentSource, notInMemory } from './document-source.js';
 import { type Extracted, Extractor } from './extraction.js';
 import type { IndexMemory } from './index-memory.js';
 import { KeptValues, TooManyChanges, type ValueKeeper } from './kept-values.js';
@@ -84,6 +85,7 @@ export class Indexer {
   failure: string | undefined;
   readonly #options: IndexerOptions;
   readonly #extractor: Extractor;
+  readonly #fetcher: DocumentFetcher;
   #backlog = new Set<Bytes>();
   #longKeyCount = 0;
   readonly #batches: Batch[] = [];
@@ -110,6 +112,7 @@ export class Indexer {
     this.source = source;
     this.#options = options;
     this.#extractor = new Extractor(source, definition);
+    this.#fetcher = new DocumentFetcher(source.keyspace.cold);
     this.contents = new Contents({
       definition,
       graphs: new FieldGraphs(id, definition, options.graphs),
@@ -192,6 +195,7 @@ export class Indexer {
     const guard = () => (this.isStopped || !isReadable() ? new Stopped() : undefined);
     scheduler.startLater(this.#work(), guard, (error) => {
       this.#isWorking = false;
+      this.#fetcher.release();
       if (error === undefined) return;
       this.#loading?.return();
       this.stop();
@@ -220,7 +224,10 @@ export class Indexer {
     try {
       for (const key of keys) {
         if (this.#needsSpace) yield* this.#makeSpace();
-        yield* this.#put(key, values.get(key));
+        let extracted = values.get(key);
+        for (; extracted === notInMemory; extracted = values.get(key))
+          yield* this.#sleep(this.#fetcher.fetch(values, key, keys));
+        yield* this.#put(key, extracted);
         keys.delete(key);
         if (this.#lacksKeys) return 1;
       }
@@ -243,8 +250,15 @@ export class Indexer {
     for (const key of backlog) {
       if (this.#needsSpace) yield* this.#makeSpace();
       if (backlog !== this.#backlog) break;
+      let extracted = this.#extract(key, this.#options.timeMs());
+      while (extracted === notInMemory) {
+        // The key stays in the backlog, so that a query that begins meanwhile waits for it.
+        yield* this.#sleep(this.#fetcher.fetch(this.source, key, backlog));
+        if (backlog !== this.#backlog) return 1 + count;
+        extracted = this.#extract(key, this.#options.timeMs());
+      }
       backlog.delete(key);
-      yield* this.#put(key, this.#extract(key, this.#options.timeMs()));
+      yield* this.#put(key, extracted);
       if (++count === keysPerTurn) break;
     }
     if (this.#backlog.size === 0) this.#longKeyCount = 0;
@@ -271,20 +285,33 @@ export class Indexer {
       const key = documents.keys.at(cleaned.next);
       count++;
       // Otherwise its value is the same now as at the moments of all batches.
-      if (this.#backlog.has(key) || this.#batches.some(({ keys }) => keys.has(key))) yield;
-      else
-        yield* this.#put(
-          key,
-          this.#extract(key, this.#batches[0]?.timeMs ?? this.#options.timeMs()),
-        );
+      if (this.#backlog.has(key) || this.#batches.some(({ keys }) => keys.has(key))) {
+        yield;
+        continue;
+      }
+      const extracted = this.#extract(key, this.#batches[0]?.timeMs ?? this.#options.timeMs());
+      if (extracted !== notInMemory) yield* this.#put(key, extracted);
+      else {
+        yield this.#fetcher.fetch(this.source, key, currentKeys(cleaned.segment, cleaned.next));
+        // The document may have changed meanwhile, so it is checked again.
+        cleaned.next--;
+        count--;
+      }
     }
     return 1;
   }
 
+  /** Other indexes may fill the memory meanwhile. */
+  *#sleep(wait: Wait): Task {
+    yield wait;
+    if (this.#needsSpace) yield* this.#makeSpace();
+  }
+
   /** Undefined also while keys are left out. */
-  #extract(key: Bytes, timeMs: number): Extracted | undefined {
+  #extract(key: Bytes, timeMs: number): Extracted | typeof notInMemory | undefined {
     const entry = this.#lacksKeys ? -1 : this.source.find(key);
-    return entry < 0 ? undefined : this.#extractor.extract(key, entry, timeMs);
+    if (entry < 0) return undefined;
+    return this.source.isCold(entry) ? notInMemory : this.#extractor.extract(key, entry, timeMs);
   }
 
   *#put(key: Bytes, extracted: Extracted | undefined): Task {
@@ -365,6 +392,7 @@ export class Indexer {
       this.#scan ??= this.#newScan(true);
     } else {
       this.settled.wakeAll();
+      this.#fetcher.release();
       yield scheduler.sleep(fullMemoryWaitMs);
     }
     return 1;
@@ -404,4 +432,9 @@ export class Indexer {
     yield step.done === true ? undefined : step.value;
     return 1;
   }
+}
+
+function* currentKeys({ documents }: Segment, from: number): Iterable<Bytes> {
+  for (let document = from; document < documents.count; document++)
+    if (documents.isCurrent(document)) yield documents.keys.at(document);
 }

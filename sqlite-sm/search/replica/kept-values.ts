@@ -1,16 +1,23 @@
 // Reads keys as they were at one moment, while writes go on: just before a key changes, what its
-// reader needs of it is copied.
+// reader needs of it is copied. A document that is not in memory is frozen whole instead.
 //
 // That happens while an entry is applied, so all readers share a small budget for each entry. Once
 // it is spent, keys change without being copied, and a reader fails if it asks for one of them.
 
 import assert from 'node:assert/strict';
+import type { ColdData } from '../../base/cold-data.js';
 import { stringType } from '../../base/type-codes.js';
+import type { FrozenValue } from '../../keyspace/frozen-value.js';
 import type { KeyObserver, Keys } from '../../memory/keys.js';
 import { isFatal } from '../../storage/error-kinds.js';
 import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
-import type { DocumentSource } from './document-source.js';
+import {
+  type DocumentEntry,
+  type DocumentSource,
+  FrozenDocument,
+  notInMemory,
+} from './document-source.js';
 import type { SearchHost } from './host.js';
 import type { StoredDocument } from './stored-document.js';
 
@@ -19,8 +26,8 @@ export interface Sized {
 }
 
 /**
- * Returns a function that gives what `load` makes of a key of the view, as of the moment. For JSON
- * documents, call that function through `loadWithPauses`.
+ * Returns a function that gives what `load` makes of a key of the view, as of the moment. Call
+ * that function through `loadWithPauses`.
  */
 export type Keep = <Value extends Sized>(
   load: (document: StoredDocument) => Value,
@@ -68,6 +75,7 @@ export class ValueKeeper implements KeyObserver {
   #keySource: DocumentSource | undefined;
   #key: Bytes | undefined;
   #nameSteps = 0;
+  #frozen: FrozenDocument | undefined;
 
   constructor(host: SearchHost, monotonicMs: () => number) {
     this.#host = host;
@@ -108,6 +116,13 @@ export class ValueKeeper implements KeyObserver {
       if (this.steps < 0) break;
       reader.onChange(keys, entry);
     }
+    this.#frozen = undefined;
+  }
+
+  /** For the key that is changing. All readers share one read of its rows. */
+  freeze(source: DocumentSource, key: Bytes, entry: number): FrozenDocument {
+    this.#frozen ??= new FrozenDocument(source, key, entry);
+    return this.#frozen;
   }
 
   /** As `source.keyOf`, for the key that is changing. Readers of one index share the result. */
@@ -139,12 +154,12 @@ export class ValueKeeper implements KeyObserver {
 export class KeptValues<Value extends Sized> implements KeyObserver {
   readonly #source: DocumentSource;
   readonly #keeper: ValueKeeper;
-  readonly #load: (key: Bytes, entry: number) => Value | undefined;
+  readonly #load: (key: Bytes, entry: DocumentEntry) => Value | undefined;
   readonly #isWanted: ((key: Bytes) => boolean) | undefined;
   /** Higher ids and versions were drawn after the moment. */
   readonly #lastNumber: number;
   readonly #missCount: number;
-  readonly #kept = new Map<Bytes, Value | Error | undefined>();
+  readonly #kept = new Map<Bytes, Value | FrozenDocument | Error | undefined>();
   #keptBytes = 0;
   #hasOverflowed = false;
   #isClosed = false;
@@ -153,7 +168,7 @@ export class KeptValues<Value extends Sized> implements KeyObserver {
   constructor(
     source: DocumentSource,
     keeper: ValueKeeper,
-    load: (key: Bytes, entry: number) => Value | undefined,
+    load: (key: Bytes, entry: DocumentEntry) => Value | undefined,
     isWanted?: (key: Bytes) => boolean,
   ) {
     assert(source.keyspace.undo.isEmpty, 'A search begins in the middle of a command');
@@ -167,18 +182,26 @@ export class KeptValues<Value extends Sized> implements KeyObserver {
   }
 
   /** Undefined if the key did not exist. Throws what `load` throws, and `TooManyChanges`. */
-  get(key: Bytes): Value | undefined {
+  get(key: Bytes): Value | typeof notInMemory | undefined {
     if (this.#hasOverflowed) throw new TooManyChanges();
     assert(!this.#isClosed, 'A kept value is read after its reader has ended');
     if (this.#kept.size > 0 && this.#kept.has(key)) {
       const kept = this.#kept.get(key);
       if (kept instanceof Error) throw kept;
-      return kept;
+      if (!(kept instanceof FrozenDocument)) return kept;
+      return kept.value.isReady ? this.#load(key, kept) : notInMemory;
     }
     const entry = this.#source.find(key);
-    if (entry >= 0 && this.#isOfMoment(entry)) return this.#load(key, entry);
+    if (entry >= 0 && this.#isOfMoment(entry))
+      return this.#source.isCold(entry) ? notInMemory : this.#load(key, entry);
     if (this.#hasMissed) throw new TooManyChanges();
     return undefined;
+  }
+
+  coldDataOf(key: Bytes): ColdData | FrozenValue | undefined {
+    const kept = this.#kept.get(key);
+    if (kept instanceof FrozenDocument) return kept.value;
+    return this.#kept.has(key) ? undefined : this.#source.coldDataOf(key);
   }
 
   close(): void {
@@ -204,8 +227,9 @@ export class KeptValues<Value extends Sized> implements KeyObserver {
     if (this.#keptBytes > keptBytesMax) this.#overflow();
   }
 
-  #copy(key: Bytes, entry: number): Value | Error | undefined {
+  #copy(key: Bytes, entry: number): Value | FrozenDocument | Error | undefined {
     try {
+      if (this.#source.isCold(entry)) return this.#keeper.freeze(this.#source, key, entry);
       return this.#load(key, entry);
     } catch (error) {
       // Any other error would fail the command that is being applied, on this replica alone.

@@ -1,4 +1,4 @@
-// Reading a JSON document with pauses.
+// Reading a document with pauses: one that is not in memory, or a large JSON document.
 //
 // What indexes and queries make of a document is a plain function without side effects, because
 // nearly all reads are short. To pause it, the path that it has asked for throws, and is finished
@@ -19,14 +19,40 @@ export class LongRead<Result> {
   }
 }
 
-/** Calls a function that `Keep` has returned, and finishes the `LongRead` that it may throw. */
-export function* loadWithPauses<Value>(load: (key: Bytes) => Value, key: Bytes): Work<Value> {
-  try {
-    return load(key);
-  } catch (thrown) {
-    if (thrown instanceof LongRead) return yield* (thrown as LongRead<Value>).run();
-    throw thrown;
+/** Thrown for a document that is not in memory. Pass it to `awaitDocument`, and read again. */
+export class ColdRead {
+  readonly fetch: (following: Iterable<Bytes>) => void;
+
+  constructor(fetch: ColdRead['fetch']) {
+    this.fetch = fetch;
   }
+}
+
+/** Rethrows anything but a `ColdRead`. `following`: the keys that are likely to be read next. */
+export function* awaitDocument(thrown: unknown, following: Iterable<Bytes>): Work {
+  if (!(thrown instanceof ColdRead)) throw thrown;
+  thrown.fetch(following);
+  yield;
+}
+
+/** Calls a function that `Keep` has returned, and handles its `LongRead` or `ColdRead`. */
+export function* loadWithPauses<Value>(
+  load: (key: Bytes) => Value,
+  key: Bytes,
+  following: () => Iterable<Bytes>,
+): Work<Value> {
+  for (;;) {
+    try {
+      return load(key);
+    } catch (thrown) {
+      if (thrown instanceof LongRead) return yield* (thrown as LongRead<Value>).run();
+      yield* awaitDocument(thrown, following());
+    }
+  }
+}
+
+export function* keysAfter(hits: readonly { readonly key: Bytes }[], at: number): Iterable<Bytes> {
+  for (let next = at + 1; next < hits.length; next++) yield hits[next]!.key;
 }
 
 /** Returns the result of the work, as `finish` does. */

@@ -65,7 +65,7 @@ export function* decodedRows(field: VectorField, rows: Rows): Iterable<Decoded> 
 export interface GraphDocuments {
   /** As in `ContentsView`. */
   readonly removalCount: number;
-  /** `VectorQuery.compare` with the vector that a hash has in the view. */
+  /** `VectorQuery.compare` with the vector that a hash has in the view. May throw `ColdRead`. */
   compare(key: Bytes): number;
 }
 

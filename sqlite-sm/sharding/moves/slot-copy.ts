@@ -9,6 +9,7 @@
 // and the next leader begins a new one.
 
 import type { Buffer } from 'node:buffer';
+import { type ColdData, ColdMiss } from '../../base/cold-data.js';
 import { databaseCount } from '../../base/command-codec.js';
 import { copyElement, type Element } from '../../base/element.js';
 import { mapKeyOf } from '../../base/map-key.js';
@@ -134,14 +135,14 @@ export class SlotCopy {
 
   /**
    * The next keys, packed: about this size, or less when they are short. Undefined when the target
-   * has everything as of now.
+   * has everything as of now. After a `ColdMiss` it can be called again.
    */
   next(bytesMax: number): Buffer | undefined {
     const pieces: KeyPiece[] = [];
     let bytes = 0;
     this.#itemsLeft = itemsMax;
     while (bytes < bytesMax && this.#itemsLeft > 0) {
-      const piece = this.#nextPiece(bytesMax - bytes);
+      const piece = this.#nextPieceInMemory(bytesMax - bytes, pieces.length === 0);
       if (piece === undefined) break;
       pieces.push(piece);
       bytes += byteLengthOf(piece);
@@ -150,6 +151,19 @@ export class SlotCopy {
     this.#hasParts = pieces.some(({ kind }) => kind === 'moreBytes');
     this.#applyVersion = applyVersionOfPieces(pieces);
     return pieces.length === 0 ? undefined : packPieces(pieces);
+  }
+
+  /** @internal After a `ColdMiss`: the other cold values of a batch of this size. */
+  *following(bytesMax: number): Iterable<ColdData> {
+    if (this.#long !== undefined) return;
+    let [count, bytes] = [0, 0];
+    for (const [keys, entry] of this.#nextEntries()) {
+      if (bytes >= bytesMax || ++count > itemsMax) return;
+      if (entry < 0 || keys.type(entry) === 0) continue;
+      bytes += headBytes + sizeOf(keys, entry);
+      const data = keys.blocks.coldData(entry);
+      if (data !== undefined && count > 1) yield data;
+    }
   }
 
   /** The last batch that `next` returned is for `slotMoveArgs.takeParts`. */
@@ -174,6 +188,36 @@ export class SlotCopy {
 
   // ---------------------------------------------------------------------------- inside
 
+  /** In the order of `#nextPiece`. */
+  *#nextEntries(): Iterable<readonly [Keys, number]> {
+    for (const { db, entries, next } of this.#entries.toReversed()) {
+      for (let at = next; at < entries.length; at++) yield [this.#databases[db]!, entries[at]!];
+    }
+    const used = this.#databases.filter(({ orders }) => orders.count > 0).reverse();
+    for (const slot of this.#slots.toReversed()) {
+      for (const keys of used) {
+        const entries: number[] = [];
+        keys.walkSlot(slot, (entry) => entries.push(entry) < itemsMax);
+        for (const entry of entries) yield [keys, entry];
+      }
+    }
+    for (const { db, name } of this.#changed.values()) {
+      yield [this.#databases[db]!, this.#databases[db]!.find(name)];
+    }
+  }
+
+  /** A batch ends before cold data, unless it would be empty. */
+  #nextPieceInMemory(bytesMax: number, isFirst: boolean): KeyPiece | undefined {
+    const long = this.#long;
+    try {
+      return this.#nextPiece(bytesMax);
+    } catch (thrown) {
+      this.#long = long;
+      if (isFirst || !(thrown instanceof ColdMiss)) throw thrown;
+      return undefined;
+    }
+  }
+
   #nextPiece(bytesMax: number): KeyPiece | undefined {
     const rest = this.#restOfLong(bytesMax);
     if (rest !== undefined) return rest;
@@ -184,15 +228,16 @@ export class SlotCopy {
         return this.#nextChanged(bytesMax);
       }
       const entry = list.entries[list.next];
-      list.next += 1;
       if (entry === undefined) {
         this.#entries.pop();
         continue;
       }
       const keys = this.#databases[list.db] as Keys;
       // The entry may be free now, or another key's: then that one has changed.
-      if (keys.type(entry) === 0 || this.#isCopied[keys.slot(entry)] === 0) continue;
-      return this.#pieceOf(list.db, keys, entry, bytesMax);
+      const isCopied = keys.type(entry) !== 0 && this.#isCopied[keys.slot(entry)] === 1;
+      const piece = isCopied ? this.#pieceOf(list.db, keys, entry, bytesMax) : undefined;
+      list.next += 1;
+      if (piece !== undefined) return piece;
     }
   }
 
@@ -222,8 +267,12 @@ export class SlotCopy {
 
   #pieceOf(db: number, keys: Keys, entry: number, bytesMax: number): KeyPiece {
     const name = keys.blocks.name(entry);
+    const piece = this.#firstPieceOf(headOf(db, keys, entry, name), keys, entry, bytesMax);
     this.#changed.delete(`${db} ${mapKeyOf(name)}`);
-    const head = headOf(db, keys, entry, name);
+    return piece;
+  }
+
+  #firstPieceOf(head: MovedHead, keys: Keys, entry: number, bytesMax: number): KeyPiece {
     if (head.type === stringType) {
       return { kind: 'string', head, value: this.#bytesOf(head, keys, entry, 0, bytesMax) };
     }

@@ -84,6 +84,11 @@ class DiskServer {
         port.post({ kind: 'done' });
         return this.#freeMemory();
       case 'readValues':
+        if (question.inOrder !== undefined) {
+          return this.#openDisk.readInOrder(question.inOrder, (rows) => {
+            port.post({ kind: 'values', rows, isInOrder: true });
+          });
+        }
         return this.#openDisk.readValues(question.ids, (rows) => {
           port.post({ kind: 'values', rows }, [rows.buffer as ArrayBuffer]);
         });

@@ -19,7 +19,7 @@
 // `done` if that takes an error. Every later call throws, too.
 
 import type { Buffer } from 'node:buffer';
-import type { ElementRange } from '../../base/cold-data.js';
+import type { ColdRows, ElementRange } from '../../base/cold-data.js';
 import type { RecordPlace } from '../../base/command-codec.js';
 import type { Element } from '../../base/element.js';
 import type { SlotRange } from '../../base/slot-ranges.js';
@@ -169,6 +169,9 @@ export interface Disk {
    * called before this returns. Without it, samples do not cover the file.
    */
   sumKeys?(ids: Float64Array, done: (sum: number) => void): void;
+
+  /** @internal Reads rows as of the calls so far. A disk with `fetchRows` has it. */
+  readInOrder?(rows: ColdRows, done: (bytes: Buffer) => void): void;
 
   /** The checksum of these rows (row-sums.ts), as of the calls so far. */
   sumRows?(ranges: readonly RowRange[], done: (sum: number) => void): void;

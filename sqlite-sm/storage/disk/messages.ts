@@ -9,6 +9,7 @@
 // Every other request has an answer of its own. `failed` may come at any time, and is the last
 // message.
 
+import type { ColdRows } from '../../base/cold-data.js';
 import type { StoredState, WriteBackHead } from './disk.js';
 import type { PackedError } from './error-codec.js';
 import type { RowRange } from './row-sums.js';
@@ -29,7 +30,12 @@ export type Question =
   | { readonly kind: 'writeLong'; readonly row: Uint8Array; readonly value: Uint8Array }
   | { readonly kind: 'commitPart' }
   | { readonly kind: 'commit' }
-  | { readonly kind: 'readValues'; readonly ids: Float64Array }
+  | {
+      readonly kind: 'readValues';
+      readonly ids: Float64Array;
+      /** @internal Instead of `ids`, for `Disk.readInOrder`. The kinds are a public type. */
+      readonly inOrder?: ColdRows;
+    }
   | { readonly kind: 'sumKeys'; readonly ids: Float64Array }
   | { readonly kind: 'sumRows'; readonly ranges: readonly RowRange[] }
   | { readonly kind: 'writeSnapshot'; readonly directory: string }
@@ -51,7 +57,12 @@ export type Answer =
   | { readonly kind: 'notOpened'; readonly error: PackedError }
   | { readonly kind: 'done' }
   | { readonly kind: 'synced' }
-  | { readonly kind: 'values'; readonly rows: Uint8Array }
+  | {
+      readonly kind: 'values';
+      readonly rows: Uint8Array;
+      /** @internal */
+      readonly isInOrder?: true;
+    }
   | { readonly kind: 'sum'; readonly sum: number }
   | {
       readonly kind: 'snapshot';

@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
-import type { ElementRange } from '../../base/cold-data.js';
+import type { ColdRows, ElementRange } from '../../base/cold-data.js';
 import type {
   CopyProgress,
   MachineClock,
@@ -223,6 +223,17 @@ export class SqliteDisk implements Disk {
   /** @internal */
   readRange(range: ElementRange): Buffer {
     return this.#attempt(() => this.#store.elementReader.readRange(range));
+  }
+
+  /** @internal */
+  readInOrder(rows: ColdRows, done: (bytes: Buffer) => void): void {
+    const read = (): Buffer => {
+      if (typeof rows !== 'number') return this.#store.elementReader.readRange(rows);
+      const value = this.#store.readValue(rows);
+      if (!(value instanceof Uint8Array)) throw damaged(`row ${rows} has no value`);
+      return value;
+    };
+    done(this.#attempt(read));
   }
 
   readValues(ids: Float64Array, done: (rows: Buffer) => void): void {

@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import type { ElementRange } from '../../base/cold-data.js';
+import type { ColdRows, ElementRange } from '../../base/cold-data.js';
 import type { Element } from '../../base/element.js';
 import { FatalMachineError } from '../../base/errors.js';
 import { isDamage } from '../error-kinds.js';
@@ -54,6 +54,7 @@ export class ThreadDisk implements Disk {
   #onSynced: (() => void) | undefined;
   #onValues: ((rows: Buffer) => void) | undefined;
   #onSums: ((sum: number) => void)[] = [];
+  #onReads: ((bytes: Buffer) => void)[] = [];
   #onSnapshot: SnapshotDone | undefined;
   #onRows: ((rows: Buffer) => void) | undefined;
   #onLoaded: DiskDone | undefined;
@@ -205,6 +206,13 @@ export class ThreadDisk implements Disk {
     this.#port.post({ kind: 'sumKeys', ids });
   }
 
+  /** @internal */
+  readInOrder(rows: ColdRows, done: (bytes: Buffer) => void): void {
+    this.#assertOpen();
+    this.#onReads.push(done);
+    this.#port.post({ kind: 'readValues', ids: new Float64Array(0), inOrder: rows });
+  }
+
   sumRows(ranges: readonly RowRange[], done: (sum: number) => void): void {
     this.#assertOpen();
     this.#onSums.push(done);
@@ -266,6 +274,7 @@ export class ThreadDisk implements Disk {
     this.#onLoaded = undefined;
     this.#onSynced = undefined;
     this.#onSums = [];
+    this.#onReads = [];
     this.#reader?.close();
     this.#reader = undefined;
   }
@@ -292,6 +301,7 @@ export class ThreadDisk implements Disk {
         return done?.();
       }
       case 'values': {
+        if (answer.isInOrder) return this.#onReads.shift()?.(toBuffer(answer.rows));
         const done = this.#onValues;
         this.#onValues = undefined;
         return done?.(toBuffer(answer.rows));

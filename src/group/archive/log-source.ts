@@ -75,9 +75,14 @@ export class LogSource {
       probed: this.#idOf(probeIndex),
       applyVersion: machine.applyVersion,
       slotCount: machine.ownedSlots.reduce((sum, [first, last]) => sum + last - first + 1, 0),
-      sample: index > knownIndex ? machine.audit.quickSample() : undefined,
       events: events().filter((event) => event.index > knownIndex && event.index <= index),
+      // Last, because later entries may be applied while it is awaited.
+      sample: index > knownIndex ? await this.#sample() : undefined,
     };
+  }
+
+  #sample(): Promise<QuickSample | undefined> {
+    return new Promise((resolve) => this.#options.machine.audit.takeQuickSample(resolve));
   }
 
   /** The places of some entries after `index`, all in one segment. None if they are compacted. */

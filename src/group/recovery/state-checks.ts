@@ -10,7 +10,7 @@ export interface StateChecksOptions {
   readonly replicaId: ReplicaId;
   readonly machine: {
     readonly appliedIndex: number;
-    readonly audit: Omit<SqliteStateMachine['audit'], 'digest' | 'quickSample' | 'takeSkippedKeys'>;
+    readonly audit: Pick<SqliteStateMachine['audit'], 'takeSamples' | 'takeIdleSample' | 'scrub'>;
   };
   readonly clock: Pick<Clock, 'wallMs'>;
   /** Called once. */

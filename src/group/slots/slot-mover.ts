@@ -11,7 +11,9 @@ import assert from 'node:assert/strict';
 import type { Timers } from '../../../raft/internal.js';
 import { isErrorReply, type Reply } from '../../../resp/internal.js';
 import {
+  ColdMiss,
   type OutgoingMove,
+  ReadAhead,
   type SlotCopy,
   type SlotLock,
   type SlotRange,
@@ -39,6 +41,7 @@ export type MovedMachine = Pick<
   | 'ownsSlot'
   | 'outgoingMoves'
   | 'copySlots'
+  | 'cold'
   | 'packIndexes'
   | 'packScripts'
   | 'counter'
@@ -149,6 +152,8 @@ export class SlotMover {
   #target: { readonly group: number; readonly link: TargetGroup } | undefined;
   /** The most that clients wait for. A large value that changes all the time can move as well. */
   #lastBytesMax = longLastBytesMax;
+  /** The copy of an earlier term may end after the next has begun. */
+  readonly #readAheads = new WeakMap<SlotCopy, ReadAhead>();
 
   constructor(options: SlotMoverOptions) {
     this.#options = options;
@@ -295,6 +300,7 @@ export class SlotMover {
       yield* this.#pause(error.pauseMs);
     } finally {
       copy.end();
+      this.#readAheads.get(copy)?.release();
     }
   }
 
@@ -352,7 +358,7 @@ export class SlotMover {
     const { machine, monotonicMs } = this.#options;
     let { counter } = machine;
     while (!copy.isRoundDone) {
-      const keys = this.#nextKeys(term, copy, this.#copyBatchBytes);
+      const keys = yield* this.#nextKeys(term, copy, this.#copyBatchBytes);
       if (keys === undefined) return;
       const sentMs = monotonicMs();
       yield* batches.send(keys, copyBatchesMax);
@@ -376,16 +382,28 @@ export class SlotMover {
   /** At most until there is nothing to send. */
   *#sendWhile(term: number, copy: SlotCopy, batches: Batches, isWanted: () => boolean): Procedure {
     while (isWanted()) {
-      const keys = this.#nextKeys(term, copy);
+      const keys = yield* this.#nextKeys(term, copy);
       if (keys === undefined) return;
       yield* batches.send(keys);
     }
   }
 
-  #nextKeys(term: number, copy: SlotCopy, bytesMax = batchBytes): Buffer | undefined {
-    this.#check(term);
-    if (copy.isLost) throw new MoveFailed('keys were flushed');
-    return copy.next(bytesMax);
+  *#nextKeys(term: number, copy: SlotCopy, bytesMax = batchBytes): Procedure<Buffer | undefined> {
+    const { cold } = this.#options.machine;
+    const readAhead = this.#readAheads.get(copy) ?? new ReadAhead(cold);
+    this.#readAheads.set(copy, readAhead);
+    for (let hasFetched = false; ; hasFetched = true) {
+      this.#check(term);
+      if (copy.isLost) throw new MoveFailed('keys were flushed');
+      const keys = cold.attempt(() => copy.next(bytesMax));
+      if (!(keys instanceof ColdMiss)) return keys;
+      if (hasFetched && cold.isStalled) throw new MoveFailed('the disk does not answer', refusedMs);
+      yield* wait((goOn) => {
+        // One piece of a stream may need several fetches.
+        if (hasFetched) readAhead.fetchMore(keys.needed, goOn);
+        else readAhead.fetch(keys.needed, copy.following(bytesMax), goOn);
+      });
+    }
   }
 
   /** So many bytes were sent just now. */
@@ -416,8 +434,8 @@ export class SlotMover {
         return batches.byteLength < before + changedBytesMax && !copy.isNearlyDone(lastBytesMax);
       });
       yield* batches.done();
+      const keys = yield* this.#nextKeys(term, copy);
       const sentMs = monotonicMs();
-      const keys = this.#nextKeys(term, copy);
       if (keys !== undefined) {
         yield* batches.send(keys);
         yield* batches.done();

@@ -61,6 +61,19 @@ export class ColdMachine {
     return replies[0]!;
   }
 
+  /** Fetches its keys first, as a replica does. Earlier fetches go on waiting. */
+  runFetched(...args: Argument[]): ShownReply {
+    const { cold, coldForecast } = this.machine;
+    const earlier = this.steps.splice(0);
+    const release = cold.fetch(coldForecast.ofRecords(encodeBatch([args])), () => {});
+    this.deliver();
+    cold.fetches.goOn();
+    this.steps.push(...earlier);
+    const reply = this.run(...args);
+    release();
+    return reply;
+  }
+
   /** Writes back, and evicts everything that may leave memory. */
   evict(): void {
     this.machine.save();

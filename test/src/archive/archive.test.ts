@@ -321,7 +321,7 @@ describe('The archive', () => {
 
     it('is found by verify if a replay gives another state than the servers had', async () => {
       for (const { machine } of site.groups.values()) machine.leaveOut([{ index: 2, position: 0 }]);
-      site.group(2).machine.audit.quickSample = () => undefined;
+      site.group(2).machine.audit.takeQuickSample = (done) => done();
       await archived('1', dayMs);
       assert.match(
         await verify(),

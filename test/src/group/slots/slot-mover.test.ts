@@ -14,6 +14,7 @@ import {
 import type { InternalCommand, ProposalLog } from '../../../../src/group/proposals.js';
 import { SlotGate } from '../../../../src/group/slots/slot-gate.js';
 import { SlotMover, type TargetGroup } from '../../../../src/group/slots/slot-mover.js';
+import { ColdMachine } from '../../../sqlite-sm/cold/fetch-fixture.js';
 import {
   encodeBatch,
   encodeTransactionRecord,
@@ -27,14 +28,19 @@ type Done = (reply: Reply) => void;
 
 class Group implements ProposalLog {
   readonly harness = new MachineHarness();
-  readonly gate = new SlotGate(this.harness.machine);
+  readonly gate: SlotGate;
   isServing = true;
   term = 1;
   batchBuffer: Buffer = Buffer.alloc(0);
   #underWay = 0;
   #open: { readonly record: Buffer; readonly done: Done }[] = [];
 
-  constructor() {
+  constructor(cold?: ColdMachine) {
+    if (cold !== undefined) {
+      this.harness.machine.close();
+      this.harness.machine = cold.machine;
+    }
+    this.gate = new SlotGate(this.harness.machine);
     this.harness.raiseVersion();
   }
 
@@ -94,7 +100,7 @@ class Group implements ProposalLog {
 const firstHalf: SlotRange = [0, 8191];
 
 class World {
-  readonly groups: readonly [Group, Group] = [new Group(), new Group()];
+  readonly groups: readonly [Group, Group];
   readonly events: string[] = [];
   readonly pausesMs: number[] = [];
   /** The last value of each key that was acknowledged. */
@@ -108,7 +114,8 @@ class World {
   isLost = (_args: readonly Buffer[]): boolean => false;
   onPause = (): void => {};
 
-  constructor() {
+  constructor(source?: ColdMachine) {
+    this.groups = [new Group(source), new Group()];
     this.groups[0].harness.run(...takeSlotsArgs([[0, 16383]]));
   }
 
@@ -533,5 +540,91 @@ describe('The mover of slots', () => {
     assert.equal(source.gate.owns(0), false);
     assert.equal(source.gate.isHandingOver, true);
     mover.stop();
+  });
+});
+
+describe('The mover of cold slots', () => {
+  const long = (at: number) => String(at).padEnd(1000, '.');
+  let cold: ColdMachine;
+  let world: World;
+  /** It has the same writes, and keeps its slots. */
+  let model: MachineHarness;
+
+  function write(...args: string[]): void {
+    assert.deepEqual(cold.runFetched(...args), model.run(...args));
+  }
+
+  beforeEach(() => {
+    cold = new ColdMachine();
+    world = new World(cold);
+    model = new MachineHarness();
+    model.raiseVersion();
+    for (let at = 0; at < 100; at++) {
+      write('SET', `string${at}`, long(at));
+      write('HSET', `hash${at}`, 'f', long(at));
+      write('XADD', 'stream', `${at + 1}`, 'f', long(at).repeat(15));
+    }
+    // Several batches.
+    write('RPUSH', 'list', ...Array.from({ length: 2000 }, (_, at) => long(at)));
+    cold.evict();
+  });
+
+  afterEach(async () => {
+    await world.close();
+    cold.stepped.pass(10);
+    model.machine.close();
+    removeDirectories();
+  });
+
+  /** Returns the number of fetches. */
+  async function move(duringFetch: (count: number) => void): Promise<number> {
+    const [source, { harness: target }] = world.groups;
+    const mover = world.moverOf(source);
+    mover.setTasks([{ target: 2, slots: [[0, 16383]] }]);
+    let count = 0;
+    for (let turn = 0; !world.events.includes('slots have moved'); turn++) {
+      assert(turn < 5000, String(world.events));
+      await new Promise((resolve) => setImmediate(resolve));
+      if (target.machine.hasKeysToPurge) target.run('holt|purge-slots');
+      if (cold.steps.length === 0) continue;
+      duringFetch(++count);
+      cold.evict();
+      cold.deliver();
+    }
+    mover.stop();
+    assert.equal(target.read('debug|digest', 'digest'), model.read('debug|digest', 'digest'));
+    assert.equal(cold.blockingReads, 0);
+    assert.equal(cold.machine.cold.readAheadBytes, 0);
+    return count;
+  }
+
+  it('fetches many values at a time', async () => {
+    const count = await move(() => {});
+    assert(count > 1 && count < 15, String(count));
+  });
+
+  it('sends keys that change or expire during a fetch', async () => {
+    await move((count) => {
+      for (let at = count; count < 5 && at < 100; at += 5) {
+        write('APPEND', `string${at}`, 'more');
+        write('PEXPIRE', `hash${at}`, at % 2 === 0 ? '0' : '100000');
+      }
+    });
+  });
+
+  it('begins anew after a flush during a fetch', async () => {
+    await move((count) => {
+      if (count !== 2) return;
+      write('FLUSHALL');
+      write('SET', 'string1', long(7));
+    });
+  });
+
+  it('gives up a try while the disk hangs', async () => {
+    await move((count) => {
+      if (count !== 1) return;
+      cold.stepped.pass(11_000);
+    });
+    assert(world.events.includes('slots have not moved, and will be tried again'));
   });
 });

@@ -1,0 +1,145 @@
+// Some keys as of one moment, for a reader that takes them in order and may wait for the disk in
+// between. A key that changes before its turn is frozen first.
+
+import type { Buffer } from 'node:buffer';
+import type { ColdData } from '../base/cold-data.js';
+import { stringType } from '../base/type-codes.js';
+import type { KeyObserver, Keys } from '../memory/keys.js';
+import type { Collection } from './containers/collection-type.js';
+import { FrozenValue } from './frozen-value.js';
+import type { Keyspace } from './keyspace.js';
+
+const frozenBytesMax = 64 * 1024 * 1024;
+/** After so many changes without a call of `watch`, the reader is taken to have left. */
+const changesMax = 1_000_000;
+
+export class QueuedKey {
+  readonly keys: Keys;
+  /** Only valid until it is frozen. */
+  readonly entry: number;
+  readonly id: number;
+  readonly version: number;
+  readonly type: number;
+  readonly expiryMs: number;
+  readonly stringLength: number;
+  frozen: FrozenValue | undefined;
+  #name: Buffer | undefined;
+
+  constructor(keys: Keys, entry: number) {
+    this.keys = keys;
+    this.entry = entry;
+    this.id = keys.entries.id(entry);
+    this.version = keys.entries.version(entry);
+    this.type = keys.type(entry);
+    this.expiryMs = keys.entries.expiryMs(entry);
+    this.stringLength = keys.stringLength(entry);
+  }
+
+  /** Valid until the next change, as is `value`. */
+  get name(): Buffer {
+    if (this.#name !== undefined) return this.#name;
+    const { memory, start, nameLength } = this.keys.blocks.view(this.entry);
+    return memory.bytes.subarray(start, start + nameLength);
+  }
+
+  get isCold(): boolean {
+    return this.frozen === undefined && this.keys.blocks.isCold(this.entry);
+  }
+
+  /** A frozen one must be ready. Otherwise it may throw `ColdMiss`. */
+  value({ collections }: Keyspace): Buffer | Collection {
+    const { keys, entry, frozen } = this;
+    if (frozen !== undefined) return frozen.open();
+    return this.type === stringType ? keys.blocks.peekValue(entry) : collections.at(keys, entry);
+  }
+
+  freeze(keyspace: Keyspace): FrozenValue {
+    this.#name ??= this.keys.blocks.name(this.entry);
+    this.frozen ??= new FrozenValue(keyspace, this.keys, this.entry);
+    return this.frozen;
+  }
+}
+
+export class KeyQueue implements KeyObserver {
+  readonly #keyspace: Keyspace;
+  readonly #databases: readonly Keys[];
+  /** The first is at the end. */
+  readonly #left: QueuedKey[];
+  /** By id, those that are left and not frozen. A key may be in the queue several times. */
+  #watched: Map<number, Set<QueuedKey>> | undefined;
+  #frozenBytes = 0;
+  #changes = 0;
+
+  constructor(keyspace: Keyspace, keys: readonly QueuedKey[]) {
+    this.#keyspace = keyspace;
+    this.#databases = keyspace.databases.all;
+    this.#left = keys.toReversed();
+  }
+
+  get first(): QueuedKey | undefined {
+    return this.#left.at(-1);
+  }
+
+  /** Databases were flushed or swapped, or too much has changed. */
+  get isLost(): boolean {
+    if (this.#watched === undefined || this.#left.length === 0) return false;
+    const { databases, changes } = this.#keyspace;
+    return databases.all !== this.#databases || !changes.observers.has(this);
+  }
+
+  shift(): void {
+    const key = this.#left.pop()!;
+    this.#watched?.get(key.id)?.delete(key);
+    if (this.#left.length === 0) this.#end();
+  }
+
+  clear(): void {
+    this.#left.length = 0;
+    this.#end();
+  }
+
+  /** The cold values of the keys after the first. */
+  *following(hasStrings: boolean): Iterable<ColdData> {
+    for (let at = this.#left.length - 2; at >= 0; at--) {
+      const { isCold, type, keys, entry } = this.#left[at]!;
+      if (isCold && (hasStrings || type !== stringType)) yield keys.blocks.coldData(entry)!;
+    }
+  }
+
+  /** To be called before each pause. */
+  watch(): void {
+    this.#changes = 0;
+    if (this.#watched !== undefined || this.#left.length === 0) return;
+    this.#watched = new Map();
+    for (const key of this.#left)
+      this.#watched.set(key.id, (this.#watched.get(key.id) ?? new Set<QueuedKey>()).add(key));
+    this.#keyspace.changes.observers.add(this);
+  }
+
+  #end(): void {
+    this.#keyspace.changes.observers.delete(this);
+  }
+
+  onChange(keys: Keys, entry: number): void {
+    if (++this.#changes > changesMax || this.isLost || !this.#databases.includes(keys))
+      return this.#end();
+    const id = keys.entries.id(entry);
+    const changing = this.#watched!.get(id);
+    if (changing === undefined) return;
+    this.#watched!.delete(id);
+    let frozen: FrozenValue | undefined;
+    for (const key of changing) {
+      if (this.#frozenBytes > frozenBytesMax) return this.#end();
+      if (frozen === undefined) this.#frozenBytes += keys.entries.valueLength(entry);
+      key.frozen ??= frozen;
+      // Only this replica reads, so the command that changes the key must not pay for it.
+      this.#keyspace.budget.free(() => {
+        frozen = key.freeze(this.#keyspace);
+      });
+    }
+  }
+
+  onEdit(keys: Keys, entry: number): void {
+    this.onChange(keys, entry);
+  }
+}

@@ -1,0 +1,253 @@
+// The hashes of one sample (state-samples.ts). What they cover follows from the state alone, and
+// must not change without a new apply version, because archives store them.
+
+import { Buffer } from 'node:buffer';
+import { createHash } from 'node:crypto';
+import type { Element } from '../../base/element.js';
+import type { NamedKey } from '../../base/named-key.js';
+import { stringType } from '../../base/type-codes.js';
+import type { Collection } from '../../keyspace/containers/collection-type.js';
+import { KeyQueue, QueuedKey } from '../../keyspace/key-queue.js';
+import type { Keyspace } from '../../keyspace/keyspace.js';
+import { valueInFileBytesMin } from '../../memory/entries.js';
+import type { StoredValues } from './stored-values.js';
+
+/** Keys and elements of a sample, and their kibibytes. */
+const stepsMax = 1500;
+/** Only the beginning and the end of a long string or element are hashed. */
+const endsMax = 32 * 1024;
+/**
+ * Elements of a collection that are hashed at once. With more it is in a structure of its own at
+ * all replicas, and can be kept: a list of 8 KiB has up to 4096 and may be packed.
+ */
+const promptElementsMax = 5000;
+/** Elements of a kept collection that are hashed at once. */
+const elementsOfSlice = 500;
+/** Limits both. No packed collection has as many bytes. */
+const bytesOfSlice = 256 * 1024;
+/** Its multiples are spread evenly, however many there are. */
+const goldenSection = (Math.sqrt(5) - 1) / 2;
+
+/** A walk through a collection. That of a stream may be interrupted by a `ColdMiss`. */
+interface Walk {
+  readonly collection: Collection;
+  next: number;
+  count: number;
+  bytes: number;
+}
+
+export class Sample {
+  /** The keys that it may still include. How many it does depends on their values. */
+  readonly queue: KeyQueue;
+  readonly #keyspace: Keyspace;
+  readonly #heads = new Hasher();
+  readonly #values = new Hasher();
+  #areValuesHere = true;
+  /** Undefined in a quick sample. */
+  readonly #stored: StoredValues | undefined;
+  readonly #isBounded: boolean;
+  /** The named keys whose versions are not hashed yet; undefined for one that does not exist. */
+  readonly #named: (QueuedKey | undefined)[];
+  /** Through the beginning of the last key. */
+  #walk: Walk | undefined;
+  readonly #kept: Collection[] = [];
+  #nextElement = Number.NEGATIVE_INFINITY;
+  #steps = 0;
+
+  /** As of now. `choice`: the keys, or a number that selects a range of them. */
+  constructor(keyspace: Keyspace, choice: number | readonly NamedKey[], stored?: StoredValues) {
+    this.#keyspace = keyspace;
+    this.#stored = stored;
+    this.#isBounded = keyspace.features.boundedSamples;
+    this.#named = typeof choice === 'number' ? [] : findNamed(keyspace, choice);
+    const keys = typeof choice === 'number' ? findRange(keyspace, choice) : this.#named;
+    this.queue = new KeyQueue(
+      keyspace,
+      keys.filter((key) => key !== undefined),
+    );
+    this.#addRest(keyspace);
+  }
+
+  /**
+   * Adds the keys, with the beginning of each large collection. Returns false if the next is frozen
+   * and not ready. It can be called again then, and after a `ColdMiss`.
+   */
+  addKeys(): boolean {
+    const { queue } = this;
+    if (this.#walk !== undefined) this.#addBeginning(this.#walk);
+    for (let key = queue.first; key !== undefined && this.#steps < stepsMax; key = queue.first) {
+      if (key.frozen?.isReady === false) return false;
+      const isLeftOut = key.type === stringType && key.isCold;
+      const value = isLeftOut ? undefined : key.value(this.#keyspace);
+      if (this.#named.length > 0) this.#addVersions(this.#named.indexOf(key) + 1);
+      this.#stored?.add(key, value);
+      queue.shift();
+      this.#addKey(key, value);
+    }
+    queue.clear();
+    this.#addVersions(this.#named.length);
+    return true;
+  }
+
+  /** After `addKeys`. Returns whether it is complete. It can be called again after a `ColdMiss`. */
+  goOn(): boolean {
+    const collection = this.#kept[0];
+    if (collection === undefined) return true;
+    let left = elementsOfSlice;
+    let bytes = 0;
+    let next: number | undefined;
+    collection.walk(this.#nextElement, (element) => {
+      if (left === 0 || bytes >= bytesOfSlice) next = element.number;
+      else bytes += this.#addElement(element);
+      this.#nextElement = element.number + 1;
+      left -= 1;
+      return next === undefined;
+    });
+    if (next === undefined) this.#kept.shift();
+    this.#nextElement = next ?? Number.NEGATIVE_INFINITY;
+    return this.#kept.length === 0;
+  }
+
+  get hashes(): { readonly hash: string; readonly values?: string } {
+    const hash = this.#heads.digest();
+    return this.#areValuesHere ? { hash, values: this.#values.digest() } : { hash };
+  }
+
+  /** Adds the state besides the keys on which the next entries depend. */
+  #addRest({ numbers, applyVersion, ownedSlots, slotMoves, sessions, scripts }: Keyspace): void {
+    this.#heads.addNumbers(numbers.last, applyVersion, scripts.count);
+    this.#heads.add(Buffer.from(JSON.stringify([ownedSlots.ranges, slotMoves.text])));
+    for (const { session, lastTaken } of sessions.all) this.#heads.addNumbers(session, lastTaken);
+  }
+
+  #addVersions(count: number): void {
+    for (const key of this.#named.splice(0, count)) this.#heads.addNumbers(key?.version ?? 0);
+  }
+
+  /** `value`: undefined for a string that is not in memory. */
+  #addKey(key: QueuedKey, value: Buffer | Collection | undefined): void {
+    this.#heads.addNumbers(key.id, key.version, key.type, key.expiryMs);
+    this.#heads.add(key.name);
+    this.#steps += 1;
+    if (value !== undefined && !Buffer.isBuffer(value)) {
+      const mayWait = (value.data.large?.coldBytes ?? 0) > 0;
+      const collection = mayWait ? this.#keyspace.collections.freeze(value) : value;
+      this.#walk = { collection, next: Number.NEGATIVE_INFINITY, count: 0, bytes: 0 };
+      return this.#addBeginning(this.#walk);
+    }
+    const length = key.stringLength;
+    this.#heads.addNumbers(length);
+    this.#steps += stepsOfString(length);
+    if (value === undefined) this.#areValuesHere = false;
+    else if (length < valueInFileBytesMin) this.#heads.add(value);
+    else {
+      this.#values.add(value.subarray(0, endsMax));
+      this.#values.add(value.subarray(Math.max(endsMax, length - endsMax)));
+    }
+  }
+
+  #addBeginning(walk: Walk): void {
+    const { collection } = walk;
+    const isLarge = () => walk.count === promptElementsMax || walk.bytes >= bytesOfSlice;
+    collection.walk(walk.next, (element) => {
+      const added = this.#addElement(element);
+      if (this.#isBounded) walk.bytes += added;
+      walk.count += 1;
+      walk.next = element.number + 1;
+      return !isLarge();
+    });
+    this.#walk = undefined;
+    this.#steps += walk.count + walk.bytes / 1024;
+    if (!isLarge() || this.#stored === undefined) return;
+    const isFrozen = collection.data.entry < 0;
+    this.#kept.push(isFrozen ? collection : this.#keyspace.collections.freeze(collection));
+  }
+
+  /** Returns the number of bytes that it has hashed. */
+  #addElement({ name, value, detail }: Element): number {
+    const bytes = this.#addPart(name) + (value === undefined ? 0 : this.#addPart(value));
+    if (detail !== undefined) this.#heads.addNumbers(detail);
+    return bytes;
+  }
+
+  #addPart(bytes: Uint8Array): number {
+    if (!this.#isBounded || bytes.length <= 2 * endsMax) {
+      this.#heads.add(bytes);
+      return bytes.length;
+    }
+    this.#heads.addNumbers(bytes.length);
+    this.#heads.add(bytes.subarray(0, endsMax));
+    this.#heads.add(bytes.subarray(-endsMax));
+    return 2 * endsMax;
+  }
+}
+
+function stepsOfString(length: number): number {
+  return Math.min(length, 2 * endsMax) / 1024;
+}
+
+function findNamed({ databases }: Keyspace, named: readonly NamedKey[]): (QueuedKey | undefined)[] {
+  return named.flatMap(({ db, name }) => {
+    const keys = databases.all[db];
+    if (keys === undefined) return [];
+    const entry = keys.find(name);
+    return [entry < 0 ? undefined : new QueuedKey(keys, entry)];
+  });
+}
+
+/** As many keys as fill a sample even if their collections count for nothing. */
+function findRange({ databases }: Keyspace, number: number): QueuedKey[] {
+  const total = databases.all.reduce((sum, { orders }) => sum + orders.count, 0);
+  // It may begin before the first key, or that would hardly ever be among them.
+  const place = ((number * goldenSection) % 1) * (total + stepsMax) - stepsMax;
+  let rank = Math.max(0, Math.floor(place));
+  let steps = 0;
+  const found: QueuedKey[] = [];
+  for (const keys of databases.all) {
+    const { orders, entries } = keys;
+    if (rank < orders.count && steps < stepsMax) {
+      orders.walkById(entries.id(orders.at(rank)) - 1, (entry) => {
+        found.push(new QueuedKey(keys, entry));
+        steps += 1 + stepsOfString(keys.stringLength(entry));
+        return steps < stepsMax;
+      });
+    }
+    rank = Math.max(0, rank - orders.count);
+  }
+  return found;
+}
+
+const scratchBytes = 64 * 1024;
+
+/** Gathers what is short, because each call of a hash takes as long as some hundred bytes. */
+class Hasher {
+  readonly #hash = createHash('sha256');
+  readonly #scratch = Buffer.allocUnsafe(scratchBytes);
+  #end = 0;
+
+  addNumbers(...numbers: number[]): void {
+    if (this.#end + 8 * numbers.length > scratchBytes) this.#flush();
+    for (const number of numbers) this.#end = this.#scratch.writeDoubleLE(number, this.#end);
+  }
+
+  add(bytes: Uint8Array): void {
+    this.addNumbers(bytes.length);
+    if (this.#end + bytes.length > scratchBytes) this.#flush();
+    if (bytes.length > scratchBytes) {
+      this.#hash.update(bytes);
+      return;
+    }
+    this.#scratch.set(bytes, this.#end);
+    this.#end += bytes.length;
+  }
+
+  digest(): string {
+    this.#flush();
+    return this.#hash.digest('base64');
+  }
+
+  #flush(): void {
+    this.#hash.update(this.#scratch.subarray(0, this.#end));
+    this.#end = 0;
+  }
+}
