@@ -72,7 +72,7 @@ for (const name of args.rows ?? Object.keys(rows)) {
     await rows[name]!(run).catch((error: Error) => reportFailure(name, error));
   }
 }
-console.log(`\n${describeMachine(directory)}\n\n${run.results.table()}`);
+console.log(`\n${describeMachine(directory)}\n\n${run.results.table(run.stores[0]!)}`);
 
 function holtProgram(checkout: string): string {
   return join(resolve(checkout), 'dist/src/holt.cjs');

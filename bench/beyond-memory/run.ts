@@ -34,8 +34,9 @@ export class Results {
   }
 
   /** Medians. In brackets is the first column divided by that one. */
-  table(): string {
-    const titles = [...new Set([...this.#values.values()].flatMap((it) => [...it.keys()]))];
+  table(first: Store): string {
+    const measured = [...this.#values.values()].flatMap((it) => [...it.keys()]);
+    const titles = [...new Set([first.title, ...measured])];
     const lines = [...this.#values].map(([figure, byStore]) => {
       const medians = titles.map((title) => median(byStore.get(title) ?? [Number.NaN]));
       const cells = medians.map((value, at) => {

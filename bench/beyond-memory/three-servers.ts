@@ -19,12 +19,14 @@ interface Target {
   readonly pids: readonly number[];
 }
 
-/** Half SETs and half GETs from 1,000 clients, at each build and at the floor. */
+/** Half SETs and half GETs from 1,000 clients, at each build, and at the floor between them. */
 export async function mixed(run: Run): Promise<void> {
   const keys = Math.ceil(100_000 * run.scale);
   const measure = async (title: string, { port, pids }: Target, isHolt: boolean) => {
     await fill(port, keys);
-    const load = { clients: 1000, seconds: run.seconds ?? 90, exchange: randomRequests(keys, 0.5) };
+    // The floor has no background work that a short load could miss.
+    const seconds = (run.seconds ?? 90) / (isHolt ? 1 : 9);
+    const load = { clients: 1000, seconds, exchange: randomRequests(keys, 0.5) };
     const [before, cpuBefore] = [usageOf(pids), cpuSeconds(pids)];
     const { requests, perSecond, p99Ms } = await runLoad(port, load);
     const written = usageOf(pids, before).writtenBytes / pids.length;
@@ -35,12 +37,16 @@ export async function mixed(run: Run): Promise<void> {
       ...(isHolt && { 'bytes written ÷ values': written / ((requests / 2) * valueBytes) }),
     });
   };
-  for (const store of run.stores) {
+  const measureFloor = async () => {
+    const directory = fs.mkdtempSync(join(run.directory, 'floor-'));
+    const peer = await floor.start(directory, run.stores[0]!.port, {});
+    await measure('floor', peer, false).finally(() => peer.dispose());
+  };
+  await measureFloor();
+  for (const store of run.stores.filter(({ kind }) => kind === 'holt')) {
     await withGroup(run, store, [], (target) => measure(store.title, target, true));
+    await measureFloor();
   }
-  const directory = fs.mkdtempSync(join(run.directory, 'floor-'));
-  const peer = await floor.start(directory, run.stores[0]!.port, {});
-  await measure('floor', peer, false).finally(() => peer.dispose());
 }
 
 /** SETs from 200 clients before, while and after the servers take a snapshot of 2 GiB in turn. */
