@@ -25,6 +25,7 @@ export { argumentsOfDefinition } from './search/schema/from-definition.js';
 export { SqliteStateMachine } from './state-machine.js';
 export { ColdCounts, coldReadBoundsMs } from './storage/cold-counts.js';
 export { Database, type WriteStatement } from './storage/database.js';
+export { checkMarker } from './storage/disk/marker.js';
 export type { RowFetch, RowFetcher } from './storage/disk/row-fetcher.js';
 export { snapshotPath } from './storage/disk/snapshot.js';
 export { isRepairable } from './storage/error-kinds.js';

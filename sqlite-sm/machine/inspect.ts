@@ -6,6 +6,7 @@ import { Database, sqliteErrorCode } from '../storage/database.js';
 import { findSnapshotDamage } from '../storage/disk/integrity.js';
 import { checkMarker, type MarkerVerdict, removeMarker } from '../storage/disk/marker.js';
 import type { SnapshotEnd } from '../storage/disk/snapshot.js';
+import { verifyStrings } from '../storage/disk/value-reader.js';
 import { isDamage, isOfOtherTables } from '../storage/error-kinds.js';
 import { readMeta } from '../storage/schema.js';
 
@@ -41,6 +42,7 @@ export function checkDatabaseCopy(path: string): DatabaseContents {
       const found = database.prepareColumn<string>('PRAGMA quick_check').all();
       const problems = found.filter((line) => line !== 'ok');
       const appliedIndex = problems.length > 0 ? undefined : readMeta(database).appliedIndex;
+      if (problems.length === 0) verifyStrings(database);
       return { problems, appliedIndex };
     } finally {
       database.close();

@@ -22,11 +22,7 @@ import {
   snapshotBytes,
   type VoteFileContents,
 } from '../../raft/internal.js';
-import {
-  checkDatabaseCopy,
-  checkSnapshotDatabase,
-  inspectMarker,
-} from '../../sqlite-sm/internal.js';
+import { checkDatabaseCopy, checkMarker, checkSnapshotDatabase } from '../../sqlite-sm/internal.js';
 import { groupDirectory, type HostedReplica, type Identity } from '../datadir/index.js';
 import { bootId, diskSpace, machineFiles, makeScratch } from '../disk/index.js';
 import { counted } from '../export/index.js';
@@ -67,7 +63,7 @@ export function verifyReplica(
   const { log } = storage;
   steps.begin('checking the snapshots');
   const snapshots = withDatabasesChecked(join(ownDirectory, 'snapshots'), storage.snapshots);
-  const database = verifyDatabase(ownDirectory, steps);
+  const database = verifyDatabase(ownDirectory, replicaId, steps);
   const findings = [...verifyStorage({ ...storage, snapshots }), ...database.findings];
   if (!(log instanceof Error) && database.index !== undefined) {
     findings.push(verifyJoin(log, snapshots, database.index));
@@ -188,13 +184,18 @@ interface DatabaseFindings {
   readonly index: number | undefined;
 }
 
-function verifyDatabase(directory: string, steps: StepListener): DatabaseFindings {
+function verifyDatabase(
+  directory: string,
+  replicaId: string,
+  steps: StepListener,
+): DatabaseFindings {
   const about = 'live.db';
-  const { isTrusted, reason } = inspectMarker({
-    directory,
-    bootId: bootId(),
-    files: machineFiles,
-  });
+  const { isTrusted, reason } = checkMarker(
+    machineFiles,
+    join(directory, about),
+    bootId(),
+    replicaId,
+  );
   const untrusted = (why: string): DatabaseFindings => {
     const text = `not trusted, ${why}: the next start rebuilds it`;
     return { findings: [note(about, text)], index: 0 };

@@ -4,7 +4,6 @@
 // refuses to start from one. Only the operator knows that the directory is the newest and that no
 // other copy of it runs.
 
-import fs from 'node:fs';
 import { join } from 'node:path';
 import {
   adoptDirectory as adoptReplica,
@@ -13,8 +12,9 @@ import {
   nodeFiles,
   voteFileIdentity,
 } from '../../raft/internal.js';
+import { checkMarker, distrustDatabase } from '../../sqlite-sm/internal.js';
 import { groupDirectory, readIdentity, recordInitialized } from '../datadir/index.js';
-import { DirectoryError, lockDirectory } from '../disk/index.js';
+import { DirectoryError, lockDirectory, machineFiles } from '../disk/index.js';
 import { metadataDirectory } from '../metadata/index.js';
 
 export function runAdopt(args: { readonly dir: string }): void {
@@ -32,8 +32,7 @@ export function runAdopt(args: { readonly dir: string }): void {
       if (found === undefined) {
         throw new DirectoryError(`Cannot adopt "${args.dir}": group ${group} has no vote file`);
       }
-      // The copy may have been made during a write: the next start builds the database anew.
-      fs.rmSync(join(directory, 'live.db.marker'), { force: true });
+      adoptDatabase(directory, replicaId);
       identity = recordInitialized(args.dir, identity, group, found);
       process.stdout.write(`adopted the replica of group ${group} in ${args.dir}\n`);
     }
@@ -43,5 +42,19 @@ export function runAdopt(args: { readonly dir: string }): void {
     process.stdout.write(`adopted the replica of the cluster's metadata in ${args.dir}\n`);
   } finally {
     unlock();
+  }
+}
+
+/** Unless live.db was closed cleanly, it may have been copied during a write, and is rebuilt. */
+function adoptDatabase(directory: string, replicaId: string): void {
+  const path = join(directory, 'live.db');
+  let isDurable = false;
+  try {
+    if (!checkMarker(machineFiles, path, 'another boot', replicaId).isTrusted) return;
+    // The marker says that the file is on the disk, which a fresh copy is not.
+    machineFiles.makeDurable?.(path);
+    isDurable = true;
+  } finally {
+    if (!isDurable) distrustDatabase({ directory, files: machineFiles });
   }
 }

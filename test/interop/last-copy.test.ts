@@ -6,6 +6,8 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { decodeManifest, encodeManifest } from '../../raft/snapshot/manifest.js';
+import { writeMarker } from '../../sqlite-sm/storage/disk/marker.js';
+import { machineFiles } from '../../src/disk/index.js';
 import { framesOf, segmentPaths } from '../storage-faults/damage.js';
 import {
   type ClusterOptions,
@@ -70,9 +72,9 @@ function flipBit(path: string, position = fs.statSync(path).size >> 1): void {
   fs.writeFileSync(path, bytes);
 }
 
-function reboot(of = server): void {
-  const path = fileOf('live.db.marker', of);
-  fs.writeFileSync(path, fs.readFileSync(path, 'latin1').replace(/^boot .*/m, 'boot earlier'));
+/** As if the power had failed just before the end of the stop. */
+function losePower(of = server): void {
+  writeMarker(machineFiles, fileOf('live.db', of), 'an earlier boot');
 }
 
 /** Returns the warnings. */
@@ -109,7 +111,7 @@ describe('The last copy of the data', () => {
       await fill();
       await server.stop();
       damage();
-      reboot();
+      losePower();
       const database = fs.readFileSync(fileOf('live.db'));
       const message = await server.refusal();
       // The metadata group starts after the other one has rebuilt its database.
@@ -210,7 +212,7 @@ describe('The last copy of the data', () => {
       flipBit(inSnapshot('data.db', each));
       const database = fs.readFileSync(fileOf('live.db', each));
       for (let starts = 0; starts < 2; starts += 1) {
-        reboot(each);
+        losePower(each);
         await each.start();
         await each.kill9();
         assert(database.equals(fs.readFileSync(fileOf('previous.db', each))));

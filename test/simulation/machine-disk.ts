@@ -7,7 +7,7 @@
 //   the process dies   the kernel has every byte that was written. In this process SQLite can only
 //                      be closed properly, which commits and empties the WAL. So the bytes are kept
 //                      from before and put back into the same files
-//   the power fails    nothing of them was ever synced: any of it may be lost or garbled. The
+//   the power fails    a file that has changed since `makeDurable` may be lost or garbled. The
 //                      marker and the absence of removed files were written durably, and stay
 //
 // A snapshot is made of pages that are read here and written through the simulated disk. SQLite
@@ -42,6 +42,8 @@ export class MachineDisk {
   readonly files: MachineFiles;
   readonly #options: MachineDiskOptions;
   readonly #open = new Set<MachineFile>();
+  /** The contents of files at their last `makeDurable`, by path. */
+  #synced = new Map<string, Buffer>();
   #copies = 0;
 
   constructor(options: MachineDiskOptions) {
@@ -51,7 +53,11 @@ export class MachineDisk {
       writeFileDurably: (path, bytes) => fs.writeFileSync(path, bytes),
       unlinkDurably: (path) => fs.rmSync(path, { force: true }),
       mountId: () => 'simulated',
-      makeDurable() {},
+      makeDurable: (path) => {
+        const error = options.fault('sync');
+        if (error !== undefined) throw error;
+        this.#synced.set(path, fs.readFileSync(path));
+      },
       open: (path, mode) => {
         const { disk, diskRoot } = options;
         return path.startsWith(`${diskRoot}/`) ? disk.open(path, mode) : this.#openReal(path, mode);
@@ -86,13 +92,19 @@ export class MachineDisk {
     const before = new Map(
       this.#names().map((name) => [name, fs.readFileSync(join(directory, name))]),
     );
+    const synced = new Map(this.#synced);
     close();
+    this.#synced = synced;
     for (const file of [...this.#open]) file.closeSync();
     for (const name of this.#names()) {
       if (!before.has(name)) fs.rmSync(join(directory, name));
     }
     // Into the same file where it is still there: the marker knows which one that is.
-    for (const [name, bytes] of before) fs.writeFileSync(join(directory, name), bytes);
+    for (const [name, bytes] of before) {
+      const path = join(directory, name);
+      // The marker of a closed database also has its time.
+      if (!machineFiles.readFile(path)?.equals(bytes)) fs.writeFileSync(path, bytes);
+    }
     this.#removeExports();
   }
 
@@ -101,8 +113,11 @@ export class MachineDisk {
     for (const name of this.#names()) {
       if (name.endsWith(markerSuffix)) continue;
       const path = join(this.#options.directory, name);
+      const synced = this.#synced.get(path);
+      if (synced?.equals(fs.readFileSync(path))) continue;
       const chance = random();
       if (chance < 0.1) fs.rmSync(path);
+      else if (chance < 0.4) revertPages(path, synced, random);
       else if (chance < 0.8) loseParts(path, random);
     }
   }
@@ -171,6 +186,17 @@ export class MachineDisk {
     this.#open.add(opened);
     return opened;
   }
+}
+
+/** Some pages after the first are as they were at the last sync, so the file looks intact. */
+function revertPages(path: string, synced: Buffer | undefined, random: () => number): void {
+  const bytes = fs.readFileSync(path);
+  for (let start = pageBytes; start < bytes.length; start += pageBytes) {
+    if (random() < 0.7) continue;
+    const page = bytes.subarray(start, start + pageBytes).fill(0);
+    synced?.subarray(start).copy(page);
+  }
+  fs.writeFileSync(path, bytes);
 }
 
 /**

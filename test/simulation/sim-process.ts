@@ -505,6 +505,7 @@ export class SimProcess {
     const diskOptions = {
       directory,
       bootId: server.bootId,
+      replicaId: server.id,
       cacheBytes: 256 * 1024,
       files,
       restoreFrom: () => {

@@ -371,6 +371,8 @@ export class SimServer {
     process.stop(() => {
       if (this.#process !== process) return;
       this.tell('has stopped');
+      // A reboot, or a volume that is detached: only what was synced is left.
+      if (this.world.random() < 0.5) return this.losePower();
       this.#die();
       this.disk.kill(this.world.random);
     });

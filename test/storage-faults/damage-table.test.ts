@@ -1,8 +1,8 @@
 // Each file of a replica × each kind of damage × each way to stop × alone and with peers.
 //
 // A start either serves everything, or refuses and leaves every copy of the data as it was. The
-// table says which of the two. Damage to the last frame of the log and inside a value of live.db
-// cannot be detected, so the flipped bits are elsewhere.
+// table says which of the two. Damage to the last frame of the log and inside a short value of
+// live.db cannot be detected, so the flipped bits are elsewhere.
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
@@ -65,10 +65,15 @@ const table: Record<string, Row> = {
 };
 
 const endings = {
-  'a clean stop': { isKilled: false, isRebooted: false },
-  'a kill': { isKilled: true, isRebooted: false },
-  'a clean stop and a reboot': { isKilled: false, isRebooted: true },
-  'a kill and a reboot': { isKilled: true, isRebooted: true },
+  'a clean stop': { isKilled: false, isRebooted: false, isTrusted: true },
+  'a kill': { isKilled: true, isRebooted: false, isTrusted: true },
+  'a clean stop and a reboot': { isKilled: false, isRebooted: true, isTrusted: true },
+  'a stop of an older release and a reboot': {
+    isKilled: false,
+    isRebooted: true,
+    isTrusted: false,
+  },
+  'a kill and a reboot': { isKilled: true, isRebooted: true, isTrusted: false },
 };
 type Ending = (typeof endings)[keyof typeof endings];
 
@@ -99,10 +104,15 @@ for (const [company, replicaCount] of Object.entries({ alone: 1, 'with peers': 3
 
     /** The disk damages a file without changing its times, so the marker still fits. */
     function damaged(
-      { isKilled, isRebooted }: Ending,
+      { isKilled, isRebooted, isTrusted }: Ending,
       damage: (directory: string) => void,
     ): string {
       const directory = isKilled ? killed() : stopped[0]!();
+      if (isRebooted && isTrusted) {
+        // The marker is as the replica left it, and live.db is another file, as after a move.
+        damage(directory);
+        return directory;
+      }
       const database = join(directory, 'live.db');
       const boot = isRebooted ? 'an earlier boot' : bootId;
       const mark = (): void => (isKilled ? writeMarker : markClosed)(realFiles, database, boot);
@@ -160,13 +170,13 @@ for (const [company, replicaCount] of Object.entries({ alone: 1, 'with peers': 3
         if (row.existsOnlyAfterKill && !ending.isKilled) continue;
         for (const [at, outcome] of row.outcomes.entries()) {
           const [state, damage] = Object.entries(damages)[at]!;
-          const lacksDatabase = outcome.startsWith('needs') && ending.isRebooted;
+          const lacksDatabase = outcome.startsWith('needs') && !ending.isTrusted;
           const needsPeer = lacksDatabase && outcome.endsWith('peer') && replicaCount > 1;
           const refuses = outcome === 'refuses' || (lacksDatabase && !needsPeer);
           it(`${refuses ? 'refuses' : 'serves'} after ${after} when ${file} ${state}`, () => {
             const directory = damaged(ending, (each) => damage(row.path(each), row));
             return refuses
-              ? assertRefuses(directory, !ending.isRebooted)
+              ? assertRefuses(directory, ending.isTrusted)
               : assertServes(directory, needsPeer);
           });
         }

@@ -93,7 +93,7 @@ describe('A replica whose files are damaged [slow]', () => {
   function copyOf({ directory }: Original, isTrusted: boolean): StartOptions {
     const copy = fs.mkdtempSync(join(parent, 'copy-'));
     fs.cpSync(directory, copy, { recursive: true });
-    if (isTrusted) writeMarker(machineFiles, join(copy, 'live.db'), bootId);
+    writeMarker(machineFiles, join(copy, 'live.db'), isTrusted ? bootId : 'before a power loss');
     return { directory: copy, recorded: voteFileIdentity(nodeFiles, copy)!, bootId };
   }
 

@@ -125,11 +125,12 @@ class DiskServer {
   }
 
   #open(question: Question & { readonly kind: 'open' }): void {
-    const { directory, bootId, cacheBytes, appliedBytes } = question;
+    const { directory, bootId, replicaId, cacheBytes, appliedBytes } = question;
     const { files, timers, clock } = this.#effects;
     this.#options = {
       directory,
       bootId,
+      replicaId,
       files,
       timers: {
         after: (milliseconds, callback) => {

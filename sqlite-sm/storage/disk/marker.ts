@@ -20,25 +20,40 @@
 // closed, the marker also has the times at which the file, its WAL and its journal last changed.
 // The kernel sets these times, and no copy restores them.
 //
+// The marker of a replica that has stopped cleanly is of another kind: see clean-stop.ts.
+//
 // Not detected: an old copy in the file of a process that was killed, and a block device that was
 // set back under a running system.
 
 import { Buffer } from 'node:buffer';
 import type { FileIdentity, MachineFiles } from '../../base/effects.js';
+import type { DatabaseOptions } from '../database.js';
+import {
+  type CleanStop,
+  cleanStopLines,
+  clearNonce,
+  type DatabaseOwner,
+  findMismatch,
+  parseCleanStop,
+  setNonce,
+} from './clean-stop.js';
 
 const formatVersion = 1;
 
 export interface MarkerVerdict {
-  /** The database is the one that this boot wrote. */
+  /** The database has everything that was written to it. */
   readonly isTrusted: boolean;
   /** A phrase for the log line, as in `the marker is of another boot`. */
   readonly reason: string;
 }
 
+const trusted: MarkerVerdict = { isTrusted: true, reason: 'the marker fits' };
+
 export function checkMarker(
   files: MachineFiles,
   databasePath: string,
   bootId: string,
+  replicaId?: string,
 ): MarkerVerdict {
   const bytes = files.readFile(markerPath(databasePath));
   const identity = files.stat(databasePath);
@@ -46,6 +61,11 @@ export function checkMarker(
     return distrust(identity === undefined ? 'there is no database yet' : 'there is no marker');
   }
   if (identity === undefined) return distrust('there is a marker but no database');
+  const stop = parseCleanStop(bytes);
+  if (stop !== undefined) {
+    const mismatch = findMismatch(databasePath, stop, { files, bootId, replicaId });
+    return mismatch === undefined ? trusted : distrust(mismatch);
+  }
   const lines = bytes.toString('latin1').split('\n');
   const isClosed = lines[0] === closedFormat;
   // Releases before 0.15.0 named no mount.
@@ -66,7 +86,7 @@ export function checkMarker(
   if (changes.some((line, i) => line !== lines[expected.length + i])) {
     return distrust('the database was changed after it was closed');
   }
-  return { isTrusted: true, reason: 'the marker fits' };
+  return trusted;
 }
 
 /** The last step of creating a database. */
@@ -75,19 +95,41 @@ export function writeMarker(files: MachineFiles, databasePath: string, bootId: s
   write(files, databasePath, markerLines(identityOf(files, databasePath), bootId, firstLine));
 }
 
-/** Before a database that is trusted is opened: from here on it changes. */
-export function markOpen(files: MachineFiles, databasePath: string, bootId: string): void {
-  const marker = files.readFile(markerPath(databasePath))?.toString('latin1');
-  if (marker === undefined || marker.startsWith(`${openFormat(files, databasePath)}\n`)) return;
-  const isMarked = attempt(() => writeMarker(files, databasePath, bootId));
+/**
+ * Before a database that is trusted is opened: from here on it changes. Returns a reason if it
+ * cannot be trusted after all. Throws the errors of SQLite and `readMeta`.
+ */
+export function markOpen(path: string, owner: DatabaseOwner & DatabaseOptions): string | undefined {
+  const { files, bootId } = owner;
+  const marker = files.readFile(markerPath(path));
+  if (marker?.toString('latin1').startsWith(`${openFormat(files, path)}\n`) !== false) return;
+  const isMarked = attempt(() => writeMarker(files, path, bootId));
   // As on a full disk. After a kill the database is made anew.
-  if (!isMarked) removeMarker(files, databasePath);
+  if (!isMarked) removeMarker(files, path);
+  const stop = parseCleanStop(marker);
+  if (stop === undefined) return;
+  const isSameEntry = clearNonce(path, stop, owner);
+  if (isSameEntry && attempt(() => files.makeDurable?.(path))) return;
+  removeMarker(files, path);
+  return isSameEntry ? 'the database cannot be synced' : 'the marker is of another entry';
 }
 
 /** After the last connection to a whole database was closed. */
-export function markClosed(files: MachineFiles, databasePath: string, bootId: string): void {
+export function markClosed(
+  files: MachineFiles,
+  databasePath: string,
+  bootId: string,
+  replicaId?: string,
+): void {
   // Without a marker the database is not trusted.
   if (files.stat(markerPath(databasePath)) === undefined) return;
+  let stop: CleanStop | undefined;
+  if (replicaId !== undefined && files.makeDurable !== undefined) {
+    // Where that fails, the database is trusted only in this boot.
+    attempt(() => {
+      stop = setNonce(databasePath, { files, bootId }, replicaId);
+    });
+  }
   const paths = [databasePath, `${databasePath}-wal`].filter((path) => files.stat(path));
   if (!paths.every((path) => attempt(() => files.makeDurable?.(path)))) {
     // The kernel may drop the pages that it could not write.
@@ -96,6 +138,7 @@ export function markClosed(files: MachineFiles, databasePath: string, bootId: st
   }
   // Where that fails, as on a full disk, the database is trusted as after a kill.
   attempt(() => {
+    if (stop !== undefined) return write(files, databasePath, cleanStopLines(stop));
     const fields = markerLines(identityOf(files, databasePath), bootId, closedFormat);
     write(files, databasePath, [...fields, ...changeLines(files, databasePath)]);
   });

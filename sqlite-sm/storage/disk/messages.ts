@@ -20,6 +20,8 @@ export type Question =
       readonly kind: 'open';
       readonly directory: string;
       readonly bootId: string;
+      /** @internal */
+      readonly replicaId?: string | undefined;
       readonly cacheBytes: number | undefined;
       /** Shared memory. */
       readonly appliedBytes: Float64Array;

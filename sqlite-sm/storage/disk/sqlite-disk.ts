@@ -40,6 +40,8 @@ export interface DiskOptions extends DatabaseOptions {
   readonly directory: string;
   /** Names the current boot of the operating system, as in Linux' `random/boot_id`. */
   readonly bootId: string;
+  /** @internal With it, a file that was closed is also trusted after a reboot or a move. */
+  readonly replicaId?: string | undefined;
   readonly files: MachineFiles;
   readonly timers: MachineTimers;
   readonly clock: MachineClock;
@@ -102,11 +104,11 @@ export class SqliteDisk implements Disk {
 
   /** Opens the file of an earlier run, or returns why it cannot be trusted. */
   static openTrusted(options: DiskOptions): OpenedDisk | string {
-    const { isTrusted, reason } = checkMarker(options.files, livePath(options), options.bootId);
+    const { files, bootId, replicaId } = options;
+    const { isTrusted, reason } = checkMarker(files, livePath(options), bootId, replicaId);
     if (!isTrusted) return reason;
-    markOpen(options.files, livePath(options), options.bootId);
     try {
-      return openStore(options, 'live', reason);
+      return markOpen(livePath(options), options) ?? openStore(options, 'live', reason);
     } catch (error) {
       if (isDamage(error) || isOfOtherTables(error)) return 'the database is damaged';
       if (error instanceof IncompleteDatabaseError) return error.reason;
@@ -417,8 +419,11 @@ export class SqliteDisk implements Disk {
     // A snapshot gives the checkpoints back to the connection.
     this.#snapshot?.stop(new Error(reason));
     live.closeDatabase();
-    if (isWhole) markClosed(this.#options.files, this.#path, this.#options.bootId);
+    const { files, bootId, replicaId } = this.#options;
+    if (isWhole && replicaId === undefined) markClosed(files, this.#path, bootId);
     this.#releaseFile(reason, () => {
+      // This marker outlasts the boot, so it waits for syncs under way, which may still fail.
+      if (isWhole && replicaId !== undefined) markClosed(files, this.#path, bootId, replicaId);
       live.closeFile();
       done();
     });

@@ -25,6 +25,8 @@ export interface ThreadDiskOptions
     DiskOptions,
     'directory' | 'bootId' | 'files' | 'cacheBytes' | 'restoreFrom' | 'onRestoreProgress'
   > {
+  /** @internal As in `DiskOptions`. */
+  readonly replicaId?: string | undefined;
   /** Leads to a thread that runs `serveDisk`. */
   readonly port: DiskPort<Question, Answer>;
   /** @internal */
@@ -67,7 +69,7 @@ export class ThreadDisk implements Disk {
   }
 
   private constructor(options: ThreadDiskOptions, done: OpenDone) {
-    const { directory, bootId, cacheBytes, port } = options;
+    const { directory, bootId, replicaId, cacheBytes, port } = options;
     this.#options = options;
     this.#path = `${directory}/live.db`;
     this.#port = port;
@@ -78,7 +80,7 @@ export class ThreadDisk implements Disk {
       (reason) => this.#onThreadGone(reason),
     );
     const appliedBytes = this.#appliedBytes;
-    port.post({ kind: 'open', directory, bootId, cacheBytes, appliedBytes });
+    port.post({ kind: 'open', directory, bootId, replicaId, cacheBytes, appliedBytes });
   }
 
   begin(head: WriteBackHead): void {

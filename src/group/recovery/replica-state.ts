@@ -169,13 +169,14 @@ async function openOrRebuild(
 }
 
 async function openMachine(
-  { directory, bootId, counts, log, onFatal }: ReplicaStateOptions,
+  { directory, identity, bootId, counts, log, onFatal }: ReplicaStateOptions,
   parts: MachineParts,
   restoreFrom: () => string | undefined,
 ): Promise<SqliteStateMachine> {
   const diskOptions = {
     directory,
     bootId,
+    replicaId: identity.replicaId,
     files: machineFiles,
     cacheBytes: memoryShares.pageCacheBytes,
     restoreFrom,
