@@ -106,7 +106,7 @@ describe('The last copy of the data', () => {
       fs.rmSync(join(server.directory, 'directory', 'log'), { recursive: true }),
   };
   for (const [name, damage] of Object.entries(damages)) {
-    it(`is recovered on a single server after a reboot and ${name}`, async () => {
+    it(`is recovered on a single server after a power loss and ${name}`, async () => {
       await start();
       await fill();
       await server.stop();
@@ -241,7 +241,7 @@ describe('A start on a slow disk', () => {
   afterEach(() => cluster.dispose());
 
   for (const [name, prepare] of Object.entries({
-    'a reboot': reboot,
+    'a power loss': losePower,
     'a recovery [slow]': recover,
   })) {
     it(`answers /livez and logs its progress after ${name}`, async () => {
