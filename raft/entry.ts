@@ -52,7 +52,7 @@ const kindsByCode = new Map(
   Object.entries(kindCodes).map(([kind, code]) => [code, kind as EntryKind]),
 );
 
-export function writeEntryRow(target: Buffer, offset: number, entry: Entry): void {
+export function writeEntryRow(target: Buffer, offset: number, entry: EntryRow): void {
   writeUint64(target, offset, entry.index);
   writeUint64(target, offset + 8, entry.term);
   writeUint64(target, offset + 16, entry.stamp);

@@ -49,6 +49,7 @@ import {
   segmentPath,
 } from './segment.js';
 import type { SegmentFile } from './segment-file.js';
+import { indexedSegmentBytesMin, SegmentIndex } from './segment-index.js';
 import { nextPiece, SegmentReads, type WantedEntry } from './segment-reads.js';
 import { countSkimmable } from './skim.js';
 import { type Spare, Spares } from './spares.js';
@@ -80,6 +81,7 @@ export class Journal {
   #nextOffset = segmentHeaderBytes;
   #nextFrameNumber = 1;
   #previousCrc = 0;
+  #index: SegmentIndex | undefined;
   readonly #spares: Spares;
   /** Segments without current entries. */
   readonly #dropped: DroppedSegments;
@@ -268,7 +270,7 @@ export class Journal {
     if (failure !== undefined) return done(diskError('remove a log segment', failure));
     this.#pending = { entries, frame, done };
     if (this.#fits(this.#pending)) this.#write(this.#pending);
-    else this.#rotate(this.#pending);
+    else this.#finishSegment(this.#pending);
   }
 
   /**
@@ -299,8 +301,16 @@ export class Journal {
   }
 
   #fits(pending: PendingAppend): boolean {
+    const end = this.#currentIndex?.positionWith(pending.entries.length);
+    return this.#nextOffset + frameBytes(pending.entries) <= (end ?? this.#currentByteLength);
+  }
+
+  /** Only a log whose starts defer their check has a use for indexes. */
+  get #currentIndex(): SegmentIndex | undefined {
     const current = this.#segments.at(-1)!;
-    return this.#nextOffset + frameBytes(pending.entries) <= current.byteLength;
+    if (!this.#options.defersCheck || current.byteLength < indexedSegmentBytesMin) return undefined;
+    if (this.#index?.segment !== current) this.#index = new SegmentIndex(current);
+    return this.#index;
   }
 
   #write(pending: PendingAppend): void {
@@ -357,6 +367,12 @@ export class Journal {
       });
       offset += entry.payload.length;
     }
+    this.#currentIndex?.add(this.#nextOffset, {
+      frameNumber: this.#nextFrameNumber,
+      previousCrc: this.#previousCrc,
+      crc: frame.crc,
+      rows: entries,
+    });
     this.#nextOffset += frame.byteLength;
     this.#nextFrameNumber += 1;
     this.#previousCrc = frame.crc;
@@ -575,6 +591,16 @@ export class Journal {
   }
 
   /** The pending frame does not fit, so it goes to a new segment. */
+  #finishSegment(pending: PendingAppend): void {
+    const index = this.#currentIndex?.encode();
+    // A segment's first frame, and those of a start or a stop, may have taken the space.
+    if (index === undefined || index.position < this.#nextOffset) return this.#rotate(pending);
+    this.#segments.at(-1)!.file!.write([index.bytes], index.position, (error) => {
+      if (error === undefined) this.#rotate(pending);
+      else this.#failPending('write to the log', error);
+    });
+  }
+
   #rotate(pending: PendingAppend): void {
     const needed = segmentHeaderBytes + frameBytes(pending.entries);
     this.#spares.take(needed, this.#currentByteLength, (spareError, spare) => {
@@ -639,6 +665,7 @@ export class Journal {
 
   #takeScanned(found: ScannedFrame): void {
     const segment = this.#segments.find((s) => s.segmentNumber === found.segment.segmentNumber)!;
+    if (segment === this.#segments.at(-1)) this.#currentIndex?.add(found.offset, found.frame);
     for (const { row, offset } of locateEntries(found)) {
       // As described in `compactTo`, the segment's header may have an older entry at the base.
       if (row.index === this.baseIndex) this.#baseTerm = row.term;

@@ -1,4 +1,5 @@
 // Reads only the frame headers of an old segment, so that a start need not read the whole log.
+// If the segment has an index (`segment-index.ts`), that is read instead.
 //
 // The headers have everything but the payloads, and their own chain of checksums. Payloads are
 // checked whenever they are read (`Journal.read`), and all of them soon after the start
@@ -20,6 +21,7 @@ import {
 } from './frame.js';
 import type { ScannedFrame, ScannedSegment } from './scanned.js';
 import { segmentHeaderBytes } from './segment.js';
+import { type Read, readSegmentIndex } from './segment-index.js';
 
 /** The frames of a regular segment; undefined for any other. */
 export type Skimmed = readonly ScannedFrame[] | undefined;
@@ -34,10 +36,18 @@ const windowBytesMax = 1024 * 1024;
 /**
  * How many of the oldest segments may be skimmed. The others are checked in full: at least
  * `tailBytes`, and back to the segment that has the last frame known to be durable. That frame may
- * have copies in several segments, of which only one needs to be intact.
+ * have copies in several segments, of which only one needs to be intact. After a segment with an
+ * index only the last one is checked, because the index was written when all frames were durable.
  */
 export function countSkimmable(segments: readonly ScannedSegment[], tailBytes: number): number {
-  const { firstFrameNumber } = segments.at(-1)!;
+  const [previous, last] = [segments.at(-2), segments.at(-1)!];
+  let indexed: Skimmed;
+  // The scan reports an error of the file.
+  attempt(() => {
+    indexed = previous && runSync(previous, readSegmentIndex(previous, last));
+  });
+  if (indexed !== undefined) return segments.length - 1;
+  const { firstFrameNumber } = last;
   let byteLength = 0;
   for (let at = segments.length - 1; at > 0; at -= 1) {
     const segment = segments[at]!;
@@ -49,7 +59,10 @@ export function countSkimmable(segments: readonly ScannedSegment[], tailBytes: n
 
 /** Throws the errors of the file, and `RaftError` for frames of an unknown version. */
 export function skimSync(segment: ScannedSegment, next: ScannedSegment): Skimmed {
-  const steps = skimSteps(segment, next);
+  return runSync(segment, skimSteps(segment, next));
+}
+
+function runSync(segment: ScannedSegment, steps: Generator<Read, Skimmed, void>): Skimmed {
   for (let step = steps.next(); ; step = steps.next()) {
     if (step.done) return step.value;
     const { target, position } = step.value;
@@ -78,12 +91,9 @@ export function skim(
   goOn(undefined);
 }
 
-interface Read {
-  readonly target: Buffer;
-  readonly position: number;
-}
-
 function* skimSteps(segment: ScannedSegment, next: ScannedSegment): Generator<Read, Skimmed, void> {
+  const indexed = yield* readSegmentIndex(segment, next);
+  if (indexed !== undefined) return indexed;
   const window = new Window(segment.byteLength);
   const frames: ScannedFrame[] = [];
   let offset = segmentHeaderBytes;

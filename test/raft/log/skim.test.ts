@@ -189,13 +189,80 @@ for (const open of [openSync, openInBackground]) {
   });
 }
 
+for (const open of [openSync, openInBackground]) {
+  describe(`A start with indexes of segments (${open.name})`, () => {
+    const size = 256 * KiB;
+
+    /** 62 frames fit into a segment beside its index. */
+    function write(disk: Disk, first: number, last: number): Journal {
+      const journal = open(disk, size);
+      for (const entry of entriesOf(first, last, 1)) append(disk, journal, [entry]);
+      return journal;
+    }
+
+    it('reads only the index of each full segment, also of one with a restart in it', () => {
+      const disk = new Disk();
+      write(disk, 1, 30);
+      disk.kill();
+      write(disk, 31, 130);
+      disk.powerCut('none');
+      damage(disk, 1, 30, 'payload');
+      let readBytes = 0;
+      for (const segment of [1, 2]) {
+        watchReads(disk, segment, ({ length }) => {
+          readBytes += length;
+        });
+      }
+      const journal = open(disk, size);
+      assert(readBytes <= 20 * KiB, `${readBytes} bytes`);
+      assert.deepEqual(
+        [122, 123].map((index) => journal.uncheckedAfter(index)),
+        [123, undefined],
+      );
+      assert.deepEqual(readAll(disk, journal), entriesOf(1, 130, 1));
+    });
+
+    it('reads the frames instead of a damaged index', () => {
+      const original = new Disk();
+      write(original, 1, 70);
+      original.powerCut('none');
+      for (const fromEnd of [1, 18, 21, 24, 28, 35, 60, 2000]) {
+        const disk = new Disk(1, original.files);
+        const file = disk.files.open(segmentFile(1), 'durable');
+        file.writeSync(Buffer.from('!'), size - fromEnd);
+        file.closeSync();
+        const journal = open(disk, size);
+        assert.equal(journal.uncheckedAfter(0), undefined);
+        assert.deepEqual(readAll(disk, journal), entriesOf(1, 70, 1));
+      }
+    });
+
+    it('ignores an index after which an older release has continued the segment', () => {
+      const disk = new Disk();
+      const first = write(disk, 1, 50);
+      // The index is written, and the header of the next segment is not.
+      disk.files.fail({ operation: 'write', nth: 2, code: 'EIO' });
+      assert.throws(() => append(disk, first, entriesOf(51, 51, 1, 100 * KiB)), /begin a log/);
+      disk.kill();
+      const older = openJournal(disk, { maxSegmentFileSize: size });
+      const later = [...entriesOf(51, 51, 2), ...entriesOf(52, 52, 2, 100 * KiB)];
+      for (const entry of later) append(disk, older, [entry]);
+      disk.powerCut('none');
+      assert.deepEqual(readAll(disk, open(disk, size)), [...entriesOf(1, 50, 1), ...later]);
+    });
+  });
+}
+
 describe('A start that defers the check of the log', () => {
-  it('finds the same log as a full check, after any crashes [slow]', () => {
+  it('finds the same log as a full check, after any crashes [slow]', () => compare(1));
+  it('does so with segments that have an index [slow]', () => compare(8));
+
+  function compare(scale: number): void {
     let skimmed = 0;
     for (const seed of seedsToRun(12)) {
       const disk = new Disk(seed);
       for (let life = 1; life <= 12; life += 1) {
-        crashAtSomePoint(disk, life);
+        crashAtSomePoint(disk, life, scale);
         disk.files.syncDirectorySync(logDirectory);
         const [whole, ...deferred] = [openJournal, openSync, openInBackground].map((open) => {
           const copy = new Disk(seed, disk.files);
@@ -209,22 +276,22 @@ describe('A start that defers the check of the log', () => {
       }
     }
     assert(skimmed > 0);
-  });
+  }
 });
 
 /** Starts, appends, replaces and compacts, until a write fails or the replica crashes. */
-function crashAtSomePoint(disk: Disk, term: number): void {
+function crashAtSomePoint(disk: Disk, term: number, scale: number): void {
   const { random } = disk;
   if (random() < 0.5) {
     disk.files.fail({ operation: 'write', nth: randomInteger(random, 1, 12), code: 'EIO' });
   }
   attempt(() => {
-    const journal = openSync(disk);
+    const journal = openSync(disk, scale * 32 * KiB);
     for (let left = randomInteger(random, 0, 12); left >= 0; left -= 1) {
       if (random() < 0.02) journal.compactTo(randomInteger(random, 0, journal.lastIndex));
       const replaced = random() < 0.2 ? randomInteger(random, 1, 4) : 0;
       const first = Math.max(journal.lastIndex - replaced, journal.baseIndex) + 1;
-      const entries = entriesOf(first, first + 1, term, randomInteger(random, 1, 7000));
+      const entries = entriesOf(first, first + 1, term, randomInteger(random, 1, scale * 7000));
       if (left > 0) append(disk, journal, entries);
       else journal.append(entries, undefined, () => {});
     }
