@@ -6,7 +6,7 @@ import { Database, sqliteErrorCode } from '../storage/database.js';
 import { findSnapshotDamage } from '../storage/disk/integrity.js';
 import { checkMarker, type MarkerVerdict, removeMarker } from '../storage/disk/marker.js';
 import type { SnapshotEnd } from '../storage/disk/snapshot.js';
-import { verifyStrings } from '../storage/disk/value-reader.js';
+import { acceptDamagedStrings, verifyStrings } from '../storage/disk/string-check.js';
 import { isDamage, isOfOtherTables } from '../storage/error-kinds.js';
 import { readMeta } from '../storage/schema.js';
 
@@ -76,12 +76,17 @@ export function checkSnapshotDatabase(directory: string): readonly string[] {
 /**
  * Turns a copy of live.db and its WAL into the database of a snapshot, which has yet to be checked.
  * Returns its last entry, or why it cannot be read. Throws when the cause is not in the file.
+ * With `onDamaged`, keys that do not match their checksums are reported, and kept as they are.
  */
-export function convertToSnapshot(path: string): SnapshotEnd | string {
+export function convertToSnapshot(
+  path: string,
+  onDamaged?: (name: string) => void,
+): SnapshotEnd | string {
   try {
     const database = Database.open(path);
     try {
       const { appliedIndex: index, appliedTerm: term, stamp } = readMeta(database);
+      if (onDamaged) for (const name of acceptDamagedStrings(database)) onDamaged(name);
       database.execute('PRAGMA journal_mode = DELETE');
       return { index, term, stamp };
     } finally {

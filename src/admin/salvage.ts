@@ -46,13 +46,16 @@ export async function salvage(source: OpenSource, scratch: string): Promise<Salv
       close: () => log?.close(),
     };
   };
-  // Of equal ones the first is used, and only snapshots and the log have checksums.
+  // Of equal ones the first is used, and only snapshots and the log are verified in full.
   const verified = continued(snapshots.at(-1), title);
   const candidates = [verified];
+  const damagedKeys = new Map<string, string[]>();
   for (const name of ['live.db', previousDatabaseName]) {
     const path = join(replica.directory, name);
     if (!fs.existsSync(path)) continue;
-    const copy = await copyAsSnapshot(path, source, scratch);
+    const keys: string[] = [];
+    damagedKeys.set(`${name} of ${title}`, keys);
+    const copy = await copyAsSnapshot(path, source, scratch, (key) => keys.push(key));
     if (typeof copy === 'string') process.stderr.write(`left out: "${path}": ${copy}\n`);
     else if (copy.manifest.index > 0) candidates.push(continued(copy, `${name} of ${title}`));
   }
@@ -63,8 +66,11 @@ export async function salvage(source: OpenSource, scratch: string): Promise<Salv
   if (best !== verified) {
     warnings.push(
       `group ${group} is read from ${best.title}. It has passed SQLite's integrity check, but ` +
-        'has no checksums: after a power loss some of its values may be outdated or damaged',
+        'after a power loss some of its values may be outdated or damaged',
     );
+  }
+  for (const key of damagedKeys.get(best.title) ?? []) {
+    warnings.push(`the value of ${JSON.stringify(key)} is DAMAGED: set it again or delete it`);
   }
   const { index } = endOf(best);
   const isLossless = source.log !== undefined && index >= source.log.lastIndex;
@@ -83,6 +89,7 @@ async function copyAsSnapshot(
   database: string,
   { clusterId, group }: OpenSource,
   scratch: string,
+  onDamaged: (key: string) => void,
 ): Promise<Snapshot | string> {
   const path = fs.mkdtempSync(join(scratch, 'database-'));
   const copy = join(path, 'data.db');
@@ -90,7 +97,7 @@ async function copyAsSnapshot(
     if (fs.existsSync(database + suffix))
       await copyFile(database + suffix, copy + suffix, () => {});
   }
-  const end = convertToSnapshot(copy);
+  const end = convertToSnapshot(copy, onDamaged);
   if (typeof end === 'string') return end;
   const [problem] = checkSnapshotDatabase(path);
   if (problem !== undefined) return problem;

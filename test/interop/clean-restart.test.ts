@@ -12,6 +12,7 @@ import { runProgram } from './run-program.js';
 
 const keys = Array.from({ length: 600 }, (_, at) => `key:${at}`);
 const serverArguments = ['--value-memory', '1mb', '--max-segment-file-size', '1mb'];
+const isError = (reply: unknown): boolean => String(reply).startsWith('-');
 
 describe('live.db', function () {
   this.timeout(300_000);
@@ -37,7 +38,10 @@ describe('live.db', function () {
     await cluster.converged();
     for (const server of cluster.servers) {
       const client = await server.connect();
-      const replies = await client.pipeline([['READONLY'], ...keys.map((key) => ['GET', key])]);
+      const replies = await eventually('the keys are loaded', async () => {
+        const all = await client.pipeline([['READONLY'], ...keys.map((key) => ['GET', key])]);
+        return !all.some(isError) && all;
+      });
       client.close();
       assert.deepEqual(replies.slice(1), expected);
     }
@@ -117,7 +121,7 @@ describe('live.db', function () {
     await server.start();
     const first = await eventually('a value', async () => {
       const reply = await server.call('GET', key);
-      return typeof reply === 'string' && reply;
+      return !isError(reply) && reply;
     });
     assert.equal(first, valueAt(key));
     assert.match(server.log, /does not match its checksum.*the replica rebuilds it/);

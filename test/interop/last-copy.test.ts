@@ -126,6 +126,18 @@ describe('The last copy of the data', () => {
     });
   }
 
+  it('is recovered with a damaged string, which is named [slow]', async () => {
+    await start();
+    await fill();
+    await server.stop();
+    fs.rmSync(fileOf('snapshots'), { recursive: true });
+    flipBit(fileOf('live.db'), fs.readFileSync(fileOf('live.db')).indexOf('17......') + 5);
+    assert.deepEqual((await recover()).match(/\S+ is DAMAGED/g), ['"key:17" is DAMAGED']);
+    await server.start();
+    await (await cluster.leader()).call('SET', 'key:17', '17'.padEnd(100_000, '.'));
+    await assertServesAll();
+  });
+
   it('is exported and restored from the live.db and the log of a killed server [slow]', async () => {
     await start();
     await fill();

@@ -10,7 +10,7 @@ import { isDamage, isOfOtherTables } from '../error-kinds.js';
 import { readMeta } from '../schema.js';
 import { verifyColdRanges } from './cold-range-table.js';
 import { snapshotPath } from './snapshot.js';
-import { verifyStrings } from './value-reader.js';
+import { verifyStrings } from './string-check.js';
 
 /**
  * Reads the whole database in the directory of a snapshot, and returns the first problem, if there

@@ -33,5 +33,9 @@ export function valueChecksum(value: Uint8Array): number {
 /** Throws when the row is damaged. Such a row may have anything in a column. */
 export function verifyValue(id: number, value: unknown, checksum: unknown): void {
   if (value instanceof Uint8Array && valueChecksum(value) === checksum) return;
-  throw damaged(`the value of key ${id} does not match its checksum`);
+  throw checksumMismatch(id);
+}
+
+export function checksumMismatch(id: number): Error {
+  return damaged(`the value of key ${id} does not match its checksum`);
 }

@@ -2,8 +2,7 @@
 
 import type { Buffer } from 'node:buffer';
 import type { Database, RowStatement } from '../database.js';
-import { hasStringTails, wholeValue } from '../string-schema.js';
-import { damaged } from './page-file.js';
+import { wholeValue } from '../string-schema.js';
 import { verifyValue } from './value-checksum.js';
 
 export class ValueReader {
@@ -37,18 +36,5 @@ export class ValueReader {
     const [value, checksum] = row;
     if (checksum !== null) verifyValue(id, value, checksum);
     return value;
-  }
-}
-
-/** Reads all strings that have a checksum, and throws at the first damaged one. */
-export function verifyStrings(database: Database): void {
-  if (!hasStringTails(database)) return;
-  const rows = database.prepareRow<[id: number, value: Buffer, checksum: number, length: number]>(
-    `SELECT id, ${wholeValue}, checksum, length(value) + coalesce(tail_bytes, 0) FROM key_rows
-     WHERE checksum IS NOT NULL OR tail_bytes IS NOT NULL`,
-  );
-  for (const [id, value, checksum, length] of rows.iterate()) {
-    verifyValue(id, value, checksum);
-    if (value.length !== length) throw damaged(`the value of key ${id} has another length`);
   }
 }

@@ -151,10 +151,11 @@ describe('Long strings in live.db', () => {
       const value = Buffer.alloc(length, 'v');
       value.write('needle', position);
       model.set('key', value);
+      fill(20, 4096);
       save(17);
       disk.close();
       const bytes = fs.readFileSync(path());
-      bytes[bytes.indexOf('needle')]! ^= 1;
+      bytes[bytes.lastIndexOf('needle')]! ^= 1;
       for (const read of [() => disk.readValue(1), () => disk.loadNow(length, () => {})]) {
         fs.writeFileSync(path(), bytes);
         trustAsAfterKill(directory);
