@@ -125,12 +125,14 @@ export class KeyQueue implements KeyObserver {
       return this.#end();
     const id = keys.entries.id(entry);
     const changing = this.#watched!.get(id);
-    if (changing === undefined) return;
+    if (changing === undefined || changing.size === 0) return;
     this.#watched!.delete(id);
+    if (this.#frozenBytes > frozenBytesMax) return this.#end();
+    // A large value in memory is shared, not copied.
+    const isCopied = keys.blocks.isCold(entry) || keys.blocks.largeMemory(entry) === undefined;
+    if (isCopied) this.#frozenBytes += keys.entries.valueLength(entry);
     let frozen: FrozenValue | undefined;
     for (const key of changing) {
-      if (this.#frozenBytes > frozenBytesMax) return this.#end();
-      if (frozen === undefined) this.#frozenBytes += keys.entries.valueLength(entry);
       key.frozen ??= frozen;
       // Only this replica reads, so the command that changes the key must not pay for it.
       this.#keyspace.budget.free(() => {

@@ -8,6 +8,7 @@ import { SlicedRead } from '../../../sqlite-sm/index.js';
 import { fillWithLarge } from '../large-contents.js';
 import { MachineHarness, SeededRandom, show, toBuffer, useMachine } from '../machine-fixture.js';
 import { randomCommand } from '../random-commands.js';
+import { readSnapshot, takeSnapshot } from '../snapshot-fixture.js';
 import { randomExpiringHashCommand } from '../types/hash-commands.js';
 import { randomListCommand } from '../types/list-commands.js';
 import { randomSetCommand } from '../types/set-commands.js';
@@ -143,6 +144,17 @@ describe('DEBUG DIGEST', () => {
     for (const key of keys) run('SETRANGE', key, '60000', 'end');
     const digest = digestOf(harness().machine, () => void run('DEL', ...keys));
     assert.equal(digest, `+${'0'.repeat(40)}`);
+  });
+
+  it('begins anew when a snapshot has replaced the state', async () => {
+    const { machine } = harness();
+    const { directory } = await takeSnapshot(machine);
+    fill(harness());
+    const read = machine.read(0, digestArgs, machine.lastStamp) as SlicedRead;
+    assert.equal(machine.readSlice(0, read, machine.lastStamp), undefined);
+    await readSnapshot(machine, directory);
+    const reply = machine.readSlice(0, read, machine.lastStamp);
+    assert.equal(reply && show(reply as never), `+${'0'.repeat(40)}`);
   });
 
   it('is no part of an entry', () => {
