@@ -64,6 +64,7 @@ import type { DiskColdReader } from './storage/cold-reader.js';
 import type { Disk } from './storage/disk/disk.js';
 import { snapshotPath, type WrittenSnapshot } from './storage/disk/snapshot.js';
 import { type OpenedDisk, SqliteDisk } from './storage/disk/sqlite-disk.js';
+import { excessBatchesMax } from './storage/value-memory.js';
 import type { WriteBackSchedule } from './storage/write-back-pace.js';
 
 export interface MachineOptions extends StateOptions {
@@ -271,7 +272,15 @@ export class SqliteStateMachine {
 
   /** @internal Writes should wait, because changed collections are far beyond the memory limit. */
   get awaitsWriteBack(): boolean {
-    return this.#state.valueMemory.awaitsWriteBack && this.savedIndex < this.appliedIndex;
+    const isExcessive = this.#state.valueMemory.excessBatches > excessBatchesMax.forWrites;
+    return isExcessive && this.savedIndex < this.appliedIndex;
+  }
+
+  /** @internal Whether the next entry should wait for a write-back, whose end then calls `done`. */
+  waitsForMemory(done: () => void): boolean {
+    const state = this.#state;
+    if (state.valueMemory.excessBatches <= excessBatchesMax.forEntries) return false;
+    return state.saveAndWait(done);
   }
 
   /**

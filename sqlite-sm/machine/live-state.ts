@@ -334,6 +334,15 @@ export class LiveState {
     }
   }
 
+  /** @internal Begins a write-back. True if that takes time; `done` is then called once. */
+  saveAndWait(done: () => void): boolean {
+    if (this.#status !== 'open' || this.#savedIndex === this.#appliedIndex) return false;
+    this.save();
+    if (!this.#writeBack.isUnderWay) return false;
+    if (!this.#whenSaved.includes(done)) this.#whenSaved.push(done);
+    return true;
+  }
+
   /** As `SqliteStateMachine.writeSnapshot`. */
   writeSnapshot(
     directory: string,

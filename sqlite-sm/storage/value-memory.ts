@@ -121,8 +121,11 @@ const regrowthBytes = 16 * 1024 * 1024;
  */
 const batchShare = 1 / 16;
 const batchBytesMin = 8 * 1024 * 1024;
-/** Writes wait when so many batches are beyond the limit. */
-const batchesMax = 4;
+/**
+ * With so many batches beyond the limit, new writes wait for a write-back. With more, so do
+ * committed entries, because a follower cannot hold back the clients.
+ */
+export const excessBatchesMax = { forWrites: 4, forEntries: 6 };
 /** A start after a crash reads the collections whose ranges were not stored yet. */
 const unsavedRangesMax = 256;
 
@@ -171,15 +174,15 @@ export class ValueMemory {
     return Math.max(0, limitBytes - usedBytes);
   }
 
-  /** Changed collections take so much memory beyond the limit that further writes should wait. */
-  get awaitsWriteBack(): boolean {
+  /** How far changed collections and their rows are beyond the limit, in batches. */
+  get excessBatches(): number {
     const { usedBytes, limitBytes, neededBytes } = this.#options.budget;
     const { byteLength, takenBytes } = this.#options.elements();
     const excess = Math.min(
       usedBytes - Math.max(limitBytes, neededBytes),
       this.#leavableLargeBytes,
     );
-    return excess + byteLength + takenBytes > batchesMax * this.#batchBytes;
+    return (excess + byteLength + takenBytes) / this.#batchBytes;
   }
 
   get #batchBytes(): number {

@@ -183,8 +183,13 @@ export class ReplicatedMachine implements StateMachine {
   }
 
   prepare(entryAt: (index: number) => CommittedEntry | undefined): boolean {
-    return this.#prefetch.prepare(entryAt);
+    return !this.#machine.waitsForMemory(this.#onSaved) && this.#prefetch.prepare(entryAt);
   }
+
+  /** Not at once, because the write-back may have ended with a failure or a received snapshot. */
+  readonly #onSaved = (): void => {
+    this.#timers.atTurnEnd(() => this.#log!.resumeApplying());
+  };
 
   apply(entry: CommittedEntry, contexts: readonly unknown[] | undefined): void {
     const { index, term, stamp, kind, payload } = entry;

@@ -6,11 +6,12 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import { numberBytes } from '../../base/element.js';
+import { type Element, numberBytes } from '../../base/element.js';
 import { codeOf, formOf, storedTypeOf } from '../../base/type-codes.js';
 import { featuresAt } from '../../base/versions.js';
 import { usedFlag, valueInFileFlag } from '../../memory/entries.js';
 import type { Keys } from '../../memory/keys.js';
+import { damaged } from '../../storage/disk/page-file.js';
 import { ColdCollections } from './cold-collections.js';
 import {
   CollectionData,
@@ -105,6 +106,24 @@ export class Collections {
     if (loaded !== undefined) data.large = loaded.large;
     else if (data.start === data.end) data.large = keys.large.get(data.number);
     return type.open(data);
+  }
+
+  /** Packs elements into the value of a key. Only users of the library call this. */
+  pack(
+    storedType: number,
+    number: number,
+    elements: readonly Element[],
+    byteLength: number,
+  ): Buffer {
+    const type = this.typeOf(storedType);
+    const empty = { bytes: numberValue(number), start: 0, end: numberBytes };
+    const data = new CollectionData(this.#owner, type.code, noName, -1, formOf(storedType), empty);
+    data.staysPacked = true;
+    const collection = type.open(data);
+    for (const element of elements) collection.load(element);
+    const { value } = data;
+    if (value.length !== byteLength) throw damaged(`collection ${number} has other elements`);
+    return value;
   }
 
   /** The value of a key that is no string, as it is now, whatever changes later. */

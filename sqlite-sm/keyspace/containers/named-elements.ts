@@ -8,6 +8,7 @@
 import type { Buffer } from 'node:buffer';
 import { type Element, makeElement, type OnStored } from '../../base/element.js';
 import { featuresAt } from '../../base/versions.js';
+import type { Large } from '../../memory/large-values.js';
 import type { NameHash } from '../../memory/name-hash.js';
 import type { Undo } from '../../memory/undo.js';
 import { type CollectionData, rangeMin } from './collection-data.js';
@@ -35,7 +36,8 @@ export class NamedElements {
   readonly #data: CollectionData;
   readonly #layout: PackedLayout;
   readonly #Index: IndexClass;
-  #elements: PackedElements | IndexedElements;
+  #held: PackedElements | IndexedElements | undefined;
+  #released: { readonly count: number; readonly reload: () => Large } | undefined;
   #hasChanged = false;
   /** The command of the last search. A run of equal commands uses one object for all. */
   #searchingCommand = -1;
@@ -45,11 +47,22 @@ export class NamedElements {
     this.#data = data;
     this.#layout = layout;
     const large = data.large as IndexedElements | undefined;
-    this.#elements = large ?? new PackedElements(data, layout);
+    this.#held = large ?? new PackedElements(data, layout);
   }
 
   get count(): number {
-    return this.#elements.count;
+    return (this.#held ?? this.#released!).count;
+  }
+
+  get #elements(): PackedElements | IndexedElements {
+    return this.#held ?? (this.#released!.reload() as IndexedElements);
+  }
+
+  /** @internal For a reader: drops the index, which `reload` provides for each further use. */
+  release(reload: () => Large): void {
+    this.#released = { count: this.count, reload };
+    this.#held = undefined;
+    this.#data.large = undefined;
   }
 
   /** Many elements, which have an index. */
@@ -230,7 +243,7 @@ export class NamedElements {
       indexed.load(element);
       data.put(element);
     }
-    this.#elements = indexed;
+    this.#held = indexed;
     data.large = indexed;
   }
 
@@ -270,7 +283,7 @@ export class NamedElements {
       indexed.load(element);
       return true;
     });
-    this.#elements = indexed;
+    this.#held = indexed;
     this.#data.large = indexed;
   }
 }

@@ -16,6 +16,7 @@ import {
   walkCounted,
 } from '../../keyspace/containers/named-elements.js';
 import type { PackedLayout } from '../../keyspace/containers/packed-elements.js';
+import type { Large } from '../../memory/large-values.js';
 
 /** Redis' `set-max-intset-entries`, `set-max-listpack-entries` and `set-max-listpack-value`. */
 const intsetMembersMax = 512;
@@ -145,6 +146,11 @@ export class PlainSet implements Collection {
 
   walk(from: number, onElement: (element: Element) => boolean): void {
     walkCounted(this.#members, this.data, from, onElement);
+  }
+
+  /** @internal */
+  release(reload: () => Large): void {
+    this.#members.release(reload);
   }
 
   measure(): Size {

@@ -20,6 +20,7 @@ import {
   walkCounted,
 } from '../../keyspace/containers/named-elements.js';
 import { type PackedLayout, packedCountMax } from '../../keyspace/containers/packed-elements.js';
+import type { Large } from '../../memory/large-values.js';
 
 /**
  * Redis' `zset-max-listpack-entries` and `zset-max-listpack-value`. A sorted set that was larger
@@ -239,6 +240,11 @@ export class SortedSet implements Collection {
 
   walk(from: number, onElement: (element: Element) => boolean): void {
     walkCounted(this.#members, this.data, from, onElement);
+  }
+
+  /** @internal */
+  release(reload: () => Large): void {
+    this.#members.release(reload);
   }
 
   measure(): Size {

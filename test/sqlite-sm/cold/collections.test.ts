@@ -26,6 +26,7 @@ import {
 import { pageOut, withMemory } from '../restless-machine.js';
 import { takeSnapshot } from '../snapshot-fixture.js';
 import { options, scriptOf } from '../types/random-entries.js';
+import { ColdMachine } from './fetch-fixture.js';
 import { largeValues } from './large-values.js';
 
 const usualLimits = { ...loadLimits };
@@ -154,6 +155,39 @@ describe('Large collections beyond the memory for values', () => {
     await new Promise((resolve) => setImmediate(resolve));
     assert(!harness.machine.awaitsWriteBack);
   });
+
+  it('make a follower wait for the write-back, too [slow]', () => {
+    const cold = new ColdMachine();
+    const { machine, stepped } = cold;
+    const done = mock.fn();
+    cold.run(...makeHash('k'));
+    assert(!machine.waitsForMemory(done));
+    for (const command of many(700, makeHash)) cold.run(...command);
+    assert(machine.waitsForMemory(done) && machine.waitsForMemory(done));
+    stepped.pass(1000);
+    assert.deepEqual([done.mock.callCount(), machine.waitsForMemory(done)], [1, false]);
+    cold.close();
+  });
+
+  const names = Array.from({ length: 20 }, (_, at) => `k${at}`);
+  for (const [command, ...args] of [
+    ['SUNION', ...names],
+    ['SINTER', ...names],
+    ['SDIFFSTORE', 'k0', ...names],
+    ['ZUNIONSTORE', 'k3', '21', 'z', ...names],
+    ['ZINTER', '21', 'z', ...names, 'WITHSCORES'],
+  ]) {
+    it(`are not all held by ${command}, which has the same result and price`, async () => {
+      Object.assign(loadLimits, { admittedBytes: 0, cachedBytes: 0 });
+      const sets = [...many(20, (key) => [...largeValues.set!(key), key]), largeValues.zset!('z')];
+      harness.raiseVersion();
+      harness.runBatch(sets);
+      const inMemory = harness.run('metered', command!, ...args);
+      await makeCold(['FLUSHALL'], ...sets);
+      assert.deepEqual(harness.run('metered', command!, ...args), inMemory);
+      assert(readCount() > 30 && readCount() <= 4 * 21, `${readCount()} reads`);
+    });
+  }
 
   describe('at a start', () => {
     it('are skipped with their pages, unless they have changed since', async () => {

@@ -23,6 +23,7 @@ import {
   type KeySpec,
 } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
+import { releaseIfCold } from '../../shared/operands.js';
 import { type PlainSet, setType } from '../set.js';
 
 const tooManyKeys = errorReply("ERR Number of keys can't be greater than number of args");
@@ -46,7 +47,11 @@ type Combine = (sets: Sets, onMember: (member: Buffer) => boolean) => void;
  * that repetitions cost nothing. Null when a value is not a set.
  */
 function readSets(keyspace: Keyspace, keys: readonly Buffer[]): Sets | null {
-  const [first, ...others] = keys.map((key) => keyspace.read(key, setType));
+  const [first, ...others] = keys.map((key) => {
+    const set = keyspace.read(key, setType);
+    if (set) releaseIfCold(keyspace, set);
+    return set;
+  });
   if (first === null || others.includes(null)) return null;
   const byEntry = new Map(others.map((set) => [set?.data.entry, set as PlainSet | undefined]));
   return [first, ...byEntry.values()];

@@ -22,6 +22,7 @@ import { commandRows } from '../../../keyspace/command-api/rows.js';
 import { countedKeys, type DataCommand, firstKey } from '../../../keyspace/command-api/table.js';
 import type { Keyspace } from '../../../keyspace/keyspace.js';
 import { type PlainSet, setType } from '../../set/set.js';
+import { isReleased, releaseIfCold } from '../../shared/operands.js';
 import { compareMembers, SortedSet, sortedSetType } from '../sorted-set.js';
 import { storeMembers } from './replies.js';
 
@@ -86,6 +87,7 @@ function parse(
     const found = keyspace.readOneOf<Members>(key, [sortedSetType, setType]);
     if (found === null) return errors.wrongType;
     const set = found ?? keyspace.create(key, sortedSetType);
+    releaseIfCold(keyspace, set);
     const { entry } = set.data;
     if (!byEntry.has(entry)) byEntry.set(entry, set);
     sets.push(byEntry.get(entry) as Members);
@@ -191,7 +193,8 @@ const union: Combine = ({ sources, aggregate, counts }) => {
         if (combined === undefined) {
           set.data.owner.budget.copy(member.length, 2);
           set.data.owner.budget.handle(member.length);
-          combined = { member, score: Number.NaN };
+          // A view would keep the memory of a cold set, however few of its members are new.
+          combined = { member: isReleased(set) ? Buffer.from(member) : member, score: Number.NaN };
           byText.set(text, combined);
           all.push(combined);
         }
