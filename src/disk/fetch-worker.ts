@@ -2,6 +2,7 @@
 
 import { parentPort } from 'node:worker_threads';
 import { type ColdRows, ReadConnection } from '../../sqlite-sm/storage/disk/index.js';
+import { collectYoungGarbage } from './garbage.js';
 
 export type FetchQuestion =
   | { readonly close: string }
@@ -9,6 +10,10 @@ export type FetchQuestion =
 
 /** Each question gets one answer. Undefined stands for a read that has failed. */
 export type FetchAnswer = readonly (Uint8Array | undefined)[];
+
+/** Each read leaves two copies of its bytes as garbage. */
+const uncollectedBytesMax = 512 * 1024;
+let uncollectedBytes = 0;
 
 const connections = new Map<string, ReadConnection>();
 
@@ -31,8 +36,12 @@ parentPort?.on('message', (question: FetchQuestion) => {
     return parentPort!.postMessage([]);
   }
   const answer = question.map(([path, rows]) => read(path, rows));
+  for (const bytes of answer) uncollectedBytes += bytes?.length ?? 0;
   parentPort!.postMessage(
     answer,
     answer.flatMap((bytes) => bytes?.buffer ?? []),
   );
+  if (uncollectedBytes < uncollectedBytesMax) return;
+  uncollectedBytes = 0;
+  collectYoungGarbage();
 });

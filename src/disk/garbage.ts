@@ -6,14 +6,25 @@ import { runInNewContext } from 'node:vm';
 /** Workers keep few objects, and the default young generation would take up to 48 MiB each. */
 export const workerLimits = { maxYoungGenerationSizeMb: 6 };
 
-let gc: (() => void) | undefined;
+type Collect = (options?: { type: 'minor' }) => void;
+
+let gc: Collect | undefined;
 
 /** A full collection of the calling thread's heap. */
 export function collectGarbage(): void {
+  collector()();
+}
+
+/** Frees new buffers, of which V8 would gather tens of megabytes in each thread. */
+export function collectYoungGarbage(): void {
+  collector()({ type: 'minor' });
+}
+
+function collector(): Collect {
   if (gc === undefined) {
     // Only contexts that are made after the flag is set have the function.
     setFlagsFromString('--expose-gc');
-    gc = runInNewContext('gc') as () => void;
+    gc = runInNewContext('gc') as Collect;
   }
-  gc();
+  return gc;
 }

@@ -164,7 +164,8 @@ export class ColdCollections {
     data.staysPacked = stub[ofStub.wasPacked] === 1;
     budget.free(() =>
       undo.aside(() => {
-        for (const element of elements) collection.load(element);
+        if (collection.loadAll !== undefined) collection.loadAll(elements);
+        else for (const element of elements) collection.load(element);
       }),
     );
     budget.noteWork(loadSteps * elements.length + rows.length);

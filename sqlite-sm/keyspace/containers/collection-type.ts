@@ -61,6 +61,8 @@ export interface Collection {
   measure(): Size;
   /** Adds the element at the end: its number is above all others. The change is not reported. */
   load(element: Element): void;
+  /** @internal As `load` for all elements of an empty collection, if that is faster. */
+  loadAll?(elements: readonly Element[]): void;
   /** @internal As `load`, at a start, for a range that `Large.evict` has summarized. */
   loadCold?(range: ColdRange): void;
 }

@@ -19,7 +19,14 @@ import { documentBytesMax, JsonError, tooLargeText } from './errors.js';
 import { JsonText } from './json-text.js';
 import { cut, pieceBytesMax, pieceBytesMin } from './pieces/cutting.js';
 import { numberPieces } from './pieces/numbering.js';
-import { headBytes, type Piece, packPiece, pieceOf, unpackPiece } from './pieces/piece.js';
+import {
+  detachTogether,
+  headBytes,
+  type Piece,
+  packPiece,
+  pieceOf,
+  unpackPiece,
+} from './pieces/piece.js';
 import { LargeDocument, Sequence } from './pieces/sequence.js';
 import { Output } from './text/output.js';
 
@@ -164,11 +171,19 @@ export class JsonDocument implements Collection {
       for (const piece of added) data.put(makeElement(piece.number, text.textOf(piece)));
     }
     if (wasLarge || sequence.byteLength > packedBytesMax) {
-      for (const piece of wasLarge ? added : sequence.pieces) piece.detach();
+      if (wasLarge && added.length < sequence.pieces.length) this.#detachEach(added);
+      else detachTogether(sequence.pieces);
       this.#storeLarge(sequence);
     } else this.#pack(sequence.pieces, sequence.byteLength);
     this.#stored = sequence;
     text.use(sequence);
+  }
+
+  #detachEach(added: readonly Piece[]): void {
+    const before = this.#stored.pieces;
+    // Otherwise the pieces that stay would keep the memory of those that go.
+    if (before[0]!.isShared) for (const piece of before) piece.detach();
+    for (const piece of added) piece.detach();
   }
 
   #defer(added: readonly Piece[], removed: readonly number[]): void {
@@ -229,6 +244,22 @@ export class JsonDocument implements Collection {
       byteLength: textLength,
       mayBePacked: byteLength <= packedBytesMax,
     };
+  }
+
+  loadAll(elements: readonly Element[]): void {
+    const pieces = elements.map(({ number, name }, at) => {
+      const piece = pieceOf(name as Buffer, at === 0);
+      piece.number = number;
+      return piece;
+    });
+    const sequence = new Sequence(pieces);
+    this.#stored = sequence;
+    if (sequence.byteLength <= packedBytesMax) this.#pack(pieces, sequence.byteLength);
+    else {
+      detachTogether(pieces);
+      this.#storeLarge(sequence);
+    }
+    this.text.use(sequence);
   }
 
   load({ number, name }: Element): void {

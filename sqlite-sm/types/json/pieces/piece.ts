@@ -16,6 +16,8 @@ const floatsMin = 16;
 export const headBytes = 24;
 export const floatBytes = 8;
 const wordBytes = 4;
+/** The first edit copies a shared buffer, and is not charged for that. */
+const sharedBytesMax = 256 * 1024;
 
 export class Piece {
   /** Of its row. NaN until it has one. */
@@ -86,11 +88,34 @@ export class Piece {
 
   /** Copies it to a buffer of its own, so that it does not refer to shared or reused memory. */
   detach(): void {
-    const memory = Buffer.allocUnsafeSlow(this.byteLength);
-    this.memory.copy(memory, 0, this.start, this.start + memory.length);
-    this.end -= this.start;
-    this.start = 0;
+    this.moveTo(Buffer.allocUnsafeSlow(this.byteLength), 0);
+  }
+
+  /** Whether its buffer has more than this piece. */
+  get isShared(): boolean {
+    return this.memory.length > this.byteLength;
+  }
+
+  moveTo(memory: Buffer, start: number): void {
+    this.memory.copy(memory, start, this.start, this.start + this.byteLength);
+    this.end += start - this.start;
+    this.start = start;
     this.memory = memory;
+  }
+}
+
+/**
+ * Detaches all pieces of a document. Many are never edited, and one buffer for all pieces takes
+ * much less time and less of V8's heap.
+ */
+export function detachTogether(pieces: readonly Piece[]): void {
+  const byteLength = pieces.reduce((sum, piece) => sum + piece.byteLength, 0);
+  const memory = byteLength <= sharedBytesMax ? Buffer.allocUnsafeSlow(byteLength) : undefined;
+  let start = 0;
+  for (const piece of pieces) {
+    if (memory === undefined) piece.detach();
+    else piece.moveTo(memory, start);
+    start += piece.byteLength;
   }
 }
 
