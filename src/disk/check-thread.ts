@@ -3,6 +3,7 @@
 // in the disk thread.
 
 import { Worker } from 'node:worker_threads';
+import { workerLimits } from './garbage.js';
 
 export interface CheckResult {
   readonly damage?: string | undefined;
@@ -16,7 +17,9 @@ export interface CheckResult {
 const idleMs = 5000;
 
 class CheckThread {
-  readonly #worker = new Worker(new URL('./check-worker.js', import.meta.url));
+  readonly #worker = new Worker(new URL('./check-worker.js', import.meta.url), {
+    resourceLimits: workerLimits,
+  });
   readonly #waiting: ((result: CheckResult) => void)[] = [];
   #idleTimer: NodeJS.Timeout | undefined;
   isUsable = true;

@@ -5,6 +5,7 @@
 // milliseconds, so there is one only
 //
 // - when the process is close to its memory limit
+// - when values are being evicted, and it has grown to twice `value-memory`
 // - when it is idle and has grown by more than its data
 // - when much of its data was deleted
 
@@ -21,6 +22,8 @@ export interface MemoryReleaseOptions {
   /** Keys and values in memory. */
   readonly dataBytes: () => number;
   readonly shares: Readonly<Pick<MemoryShares, 'collectAtBytes'>>;
+  /** The memory for values, if the data does not fit into it. */
+  readonly exceededValueBytes: () => number | undefined;
   readonly collectGarbage: () => void;
   /** Makes the allocator return its free pages. */
   readonly trim: () => void;
@@ -51,6 +54,8 @@ const bytesPerMsMax = MiB;
 const checkMsMin = 5;
 /** Above the threshold, the process may grow by this share of it between two collections. */
 const regrowthShare = 1 / 8;
+/** A busy server needs this much besides its values, however few they are. */
+const busyOverheadBytes = 192 * MiB;
 
 export class MemoryRelease {
   readonly #options: MemoryReleaseOptions;
@@ -78,13 +83,13 @@ export class MemoryRelease {
   }
 
   #check(): void {
-    const { timers, monotonicMs, processBytes, shares, trim } = this.#options;
+    const { timers, monotonicMs, processBytes, trim } = this.#options;
     // Not with the collection, because V8 frees buffers in another thread afterwards.
     if (this.#isTrimDue) trim();
     this.#isTrimDue = false;
     const bytes = processBytes();
     this.#leastBytes = Math.min(this.#leastBytes, bytes);
-    const { collectAtBytes } = shares;
+    const collectAtBytes = this.#collectAtBytes();
     const freeBytes =
       Math.max(collectAtBytes, this.#leastBytes + regrowthShare * collectAtBytes) - bytes;
     if (freeBytes <= 0) {
@@ -93,6 +98,13 @@ export class MemoryRelease {
     } else if (monotonicMs() - this.#periodStartMs >= passMs) this.#endPeriod(bytes);
     const waitMs = Math.min(Math.max(freeBytes / bytesPerMsMax, checkMsMin), passMs);
     timers.after(Math.ceil(waitMs), () => this.#check());
+  }
+
+  /** Each evicted collection is garbage, of which V8 would gather hundreds of megabytes. */
+  #collectAtBytes(): number {
+    const valueBytes = this.#options.exceededValueBytes() ?? Number.POSITIVE_INFINITY;
+    const withOverhead = valueBytes + Math.max(valueBytes, busyOverheadBytes);
+    return Math.min(this.#options.shares.collectAtBytes, withOverhead);
   }
 
   #endPeriod(bytes: number): void {

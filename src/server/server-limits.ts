@@ -64,6 +64,10 @@ export function startMemoryRelease(log: Logger, collectInWorkers: () => void): v
     processBytes: () => memoryBytes(ownMemory),
     dataBytes: () => memoryBudget.usedBytes,
     shares: memoryShares,
+    exceededValueBytes: () => {
+      const { dataBytes, limitBytes, neededBytes } = memoryBudget;
+      return dataBytes > limitBytes ? Math.max(limitBytes, neededBytes) : undefined;
+    },
     collectGarbage: () => {
       collectInWorkers();
       collectGarbage();

@@ -11,6 +11,7 @@ class Process {
   /** Garbage per millisecond. */
   rate = 0;
   isBusy = false;
+  hasColdData = false;
   collections = 0;
   peak = 0;
   #collected = 0;
@@ -31,6 +32,7 @@ class Process {
       processBytes: () => this.size * MiB,
       dataBytes: () => this.data * MiB,
       shares: { collectAtBytes: collectAt * MiB },
+      exceededValueBytes: () => (this.hasColdData ? this.data * MiB : undefined),
       collectGarbage: () => {
         this.collections++;
         this.#collected += this.garbage;
@@ -58,6 +60,13 @@ class Process {
 }
 
 describe('Unused memory', () => {
+  it('at twice the memory for values, while the data does not fit into it', () => {
+    const process = Object.assign(new Process(), { data: 200, rate: 0.03, isBusy: true });
+    process.hasColdData = true;
+    process.run(30);
+    assert(process.peak > 390 && process.peak < 410, `${process.peak} MiB`);
+  });
+
   it('is returned when the server becomes idle, and an idle server is then left alone', () => {
     const process = new Process();
     process.run(30);
