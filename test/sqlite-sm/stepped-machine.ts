@@ -51,6 +51,11 @@ export class SteppedMachine {
     else if (this.files.pending > 0) this.files.step();
   }
 
+  /** Messages and files wait. */
+  fireTimers(count: number): void {
+    for (let left = count; left > 0 && this.#timers.pending > 0; left--) this.#timers.fire();
+  }
+
   /** Delivers all messages. Files and timers wait. */
   deliverAll(): void {
     this.#ports.deliverAll();

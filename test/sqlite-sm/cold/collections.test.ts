@@ -5,7 +5,7 @@ import { checksumOfElement } from '../../../sqlite-sm/base/cold-range.js';
 import { makeElement } from '../../../sqlite-sm/base/element.js';
 import {
   keySlot,
-  type MemoryBudget,
+  MemoryBudget,
   raiseVersionArgs,
   SqliteDisk,
   takeSlotsArgs,
@@ -169,10 +169,26 @@ describe('Large collections beyond the memory for values', () => {
     cold.close();
   });
 
+  it('leave memory during a write-back, unless it has their changes', () => {
+    const memory = new MemoryBudget(2 ** 30);
+    const cold = new ColdMachine({ memory });
+    const reads = () => memory.cold.total('blockingReads');
+    cold.run(...makeHash('saved'));
+    cold.evict();
+    cold.run(...makeHash('changed'));
+    cold.machine.save();
+    memory.limitBytes = 1;
+    for (const reclaim of memory.reclaimers) reclaim();
+    cold.stepped.fireTimers(20);
+    assert.deepEqual([cold.run('HLEN', 'changed'), reads()], [40, 0]);
+    assert.deepEqual([cold.run('HLEN', 'saved'), reads()], [40, 1]);
+    cold.close();
+  });
+
   const names = Array.from({ length: 20 }, (_, at) => `k${at}`);
   for (const [command, ...args] of [
-    ['SUNION', ...names],
-    ['SINTER', ...names],
+    ['SUNIONSTORE', 'new', ...names],
+    ['SINTERCARD', '20', ...names],
     ['SDIFFSTORE', 'k0', ...names],
     ['ZUNIONSTORE', 'k3', '21', 'z', ...names],
     ['ZINTER', '21', 'z', ...names, 'WITHSCORES'],

@@ -60,7 +60,7 @@ class Process {
 }
 
 describe('Unused memory', () => {
-  it('at twice the memory for values, while the data does not fit into it', () => {
+  it('is collected at twice the memory for values, while the data does not fit into it', () => {
     const process = Object.assign(new Process(), { data: 200, rate: 0.03, isBusy: true });
     process.hasColdData = true;
     process.run(30);
