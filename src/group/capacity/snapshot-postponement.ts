@@ -92,8 +92,10 @@ export class SnapshotPostponement {
     const longBytes = machine.writeBacks.longBytesSinceSnapshot;
     if (longBytes !== this.#longBytes) this.#longWrittenAtMs = nowMs;
     this.#longBytes = longBytes;
-    const addedBytes = Math.min(longBytes, liveBytes - newestBytes);
-    const isMostlyAdded = logBytes - addedBytes < Math.min(logBytes, liveBytes) / 2;
+    // live.db may be a write-back or two behind.
+    const dataBytes = Math.max(liveBytes, machine.dataBytes);
+    const addedBytes = Math.min(longBytes, dataBytes - newestBytes);
+    const isMostlyAdded = logBytes - addedBytes < Math.min(logBytes, dataBytes) / 2;
     return isMostlyAdded && nowMs - this.#longWrittenAtMs < settleMs;
   }
 }

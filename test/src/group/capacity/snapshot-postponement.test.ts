@@ -13,6 +13,8 @@ interface Case {
   readonly freeMiB?: number;
   readonly minLogSize?: number;
   readonly periodSeconds?: number;
+  /** How much of the data has reached live.db. */
+  readonly savedShare?: number;
   readonly position?: number;
   readonly isImminent?: boolean;
   readonly isRecovering?: boolean;
@@ -39,7 +41,7 @@ class Replica {
         return replica.dataMiB * MiB;
       },
       get liveBytes() {
-        return this.dataBytes;
+        return this.dataBytes * (given.savedShare ?? 1);
       },
       get serverDataBytes() {
         return this.dataBytes;
@@ -152,6 +154,10 @@ describe('The postponement of snapshots', () => {
       replica.run(60, 1000).taken.map(({ dataMiB }) => dataMiB),
       [8192],
     );
+  });
+
+  it('recognizes a bulk load although write-backs are behind', () => {
+    assert.equal(begunAt({ dataMiB: 0, savedShare: 0.5 }, 1), undefined);
   });
 
   it('ends in a bulk load while the disk has space for two snapshots', () => {
