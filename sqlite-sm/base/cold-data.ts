@@ -115,3 +115,6 @@ export class ColdSet {
 export function coldByteLength(pieces: readonly ColdData[]): number {
   return pieces.reduce((sum, { byteLength }) => sum + byteLength, 0);
 }
+
+/** Thrown by a copy without a key (`Large.copy`), when live.db has deleted rows that it needs. */
+export class CopyOutdated extends Error {}

@@ -88,6 +88,15 @@ export interface ColdRange {
   readonly summary: Uint8Array;
 }
 
+/** `to` is excluded. */
+export type NumberRange = readonly [from: number, to: number];
+
+/** Told of each change of one collection. What it returns is called when the change is final. */
+export interface ElementWatcher {
+  onPut(element: Element): (() => void) | undefined;
+  onRemove(from: number, to: number): (() => void) | undefined;
+}
+
 /** Brings changes of elements to live.db. */
 export interface ElementChanges {
   /** The element is new, or has changed. */
@@ -109,6 +118,8 @@ export interface ElementChanges {
   readonly savedWriteBack: number;
   /** @internal Stores a range as it is after the changes so far. Needs `coldStorage`. */
   summarize(typeCode: number, collection: number, range: ColdRange): void;
+  /** @internal Until the returned function is called. */
+  watch?(collection: number, watcher: ElementWatcher): () => void;
   /** @internal The changes so far are final. */
   settle(): void;
 }

@@ -6,7 +6,7 @@
 
 import type { Buffer } from 'node:buffer';
 import { errorReply, type Reply, simpleString } from '../../resp/internal.js';
-import { type ColdData, ColdMiss } from '../base/cold-data.js';
+import { type ColdData, ColdMiss, CopyOutdated } from '../base/cold-data.js';
 import * as arg from '../keyspace/command-api/argument-docs.js';
 import { commandRows } from '../keyspace/command-api/rows.js';
 import { SlicedRead } from '../keyspace/command-api/table.js';
@@ -18,6 +18,8 @@ import { DatasetDigest } from './dataset-digest.js';
 import { KeyDigest } from './redis-digest.js';
 
 const inEntry = errorReply('ERR DEBUG DIGEST is not possible here');
+const outdated = errorReply('TRYAGAIN entries of a stream were deleted before they were read');
+const triesMax = 3;
 const noDigest = '0'.repeat(40);
 /** Steps of a slice of DEBUG DIGEST-VALUE. */
 const stepsOfSlice = 2000;
@@ -27,6 +29,7 @@ abstract class FetchingRead extends SlicedRead {
   override readonly mayMiss = true;
   #readAhead: ReadAhead | undefined;
   #hasFetched = false;
+  #outdatedCount = 0;
   #keyspace: Keyspace | undefined;
 
   /** As `step`. After a `ColdMiss` it continues where it was, unless the state `isReplaced`. */
@@ -42,6 +45,11 @@ abstract class FetchingRead extends SlicedRead {
     try {
       return this.goOn(keyspace, isReplaced);
     } catch (thrown) {
+      if (thrown instanceof CopyOutdated) {
+        // The next slice begins again, as for a replaced state.
+        this.#keyspace = undefined;
+        return ++this.#outdatedCount < triesMax ? undefined : outdated;
+      }
       if (!(thrown instanceof ColdMiss)) throw thrown;
       if (hasFetched) return undefined;
       this.#hasFetched = true;

@@ -5,10 +5,13 @@ import type { Buffer } from 'node:buffer';
 import { type ColdData, ColdSet } from '../base/cold-data.js';
 import { decodeRecord, numberedKind, transactionKind } from '../base/command-codec.js';
 import { plainArguments } from '../base/lazy-arguments.js';
+import { stringType } from '../base/type-codes.js';
 import { coldDataOf } from '../keyspace/cold-keys.js';
 import { arityFits, type CommandTable, commandKeys } from '../keyspace/command-api/table.js';
 import { readHold, readRelease } from '../keyspace/group-state/two-phase-records.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
+import type { Keys } from '../memory/keys.js';
+import { collectionDefinitionOf } from '../types/registry.js';
 
 /** These replace the values of their keys, or use only what is always in memory. */
 const ignoringValues = new Set(
@@ -57,8 +60,17 @@ export class ColdForecast {
     for (const name of commandKeys(command, args)) {
       if (found.isFull) return;
       const entry = keys.find(name);
-      if (entry >= 0) found.addAll(coldDataOf(keys, entry, args, name));
+      if (entry >= 0) found.addAll(this.#ofKey(keys, entry, args, name));
     }
+  }
+
+  #ofKey(keys: Keys, entry: number, args: readonly Buffer[], name: Buffer): Iterable<ColdData> {
+    const type = keys.type(entry);
+    const predict = type === stringType ? undefined : collectionDefinitionOf(type).coldData;
+    if (predict === undefined || !keys.large.get(keys.collection(entry))?.coldBytes) {
+      return coldDataOf(keys, entry, args, name);
+    }
+    return predict(this.#keyspace().collections.at(keys, entry), args, name);
   }
 
   /** The dry run follows the prepare entry, and the commit entry executes the same commands. */

@@ -42,6 +42,8 @@ export interface Large {
   readonly isWatched?: boolean;
   /** In no time, however large it is. */
   copy(): Large;
+  /** @internal Instead of `copy`, for a new key whose rows will have this collection number. */
+  copyAs?(collection: number): Large;
   /**
    * @internal The cold data that a command is likely to read of this value, whose key is one of its
    * arguments. They are not validated yet. Without them: all of the value, unless it is a stream.

@@ -7,7 +7,13 @@
 // taken.
 
 import type { Buffer } from 'node:buffer';
-import type { ColdRange, DeferredElements, Element, ElementChanges } from '../base/element.js';
+import type {
+  ColdRange,
+  DeferredElements,
+  Element,
+  ElementChanges,
+  ElementWatcher,
+} from '../base/element.js';
 import { assertFitsRow } from '../base/row-limit.js';
 import { packRange, rangeByteLength } from './disk/cold-range-rows.js';
 import {
@@ -53,6 +59,10 @@ export class ElementLog implements ElementChanges {
   #deferredBytes = 0;
   /** They undo what the running command has done to deferred rows. */
   #undoSteps: (() => void)[] = [];
+  /** By collection. */
+  readonly #watchers = new Map<number, Set<ElementWatcher>>();
+  /** What the watchers do if the running command succeeds. */
+  readonly #settleSteps: (() => void)[] = [];
 
   get isFull(): boolean {
     return this.#byteLength > rowBytesMax || this.#deferredBytes > deferredBytesMax;
@@ -63,6 +73,7 @@ export class ElementLog implements ElementChanges {
   }
 
   put(typeCode: number, collection: number, element: Element): void {
+    if (this.#watchers.size > 0) this.#tellPut(collection, element);
     const { name, value, detail } = element;
     const valueLength = value?.length ?? 0;
     const slice = this.#sliceFor(rowByteLength(name.length, valueLength));
@@ -80,10 +91,12 @@ export class ElementLog implements ElementChanges {
   }
 
   remove(typeCode: number, collection: number, number: number): void {
+    if (this.#watchers.size > 0) this.#tellRemoved(collection, number, number + 1);
     this.#addWithoutData(removeElementKind, typeCode, collection, number);
   }
 
   removeRange(typeCode: number, collection: number, from: number, to: number): void {
+    if (this.#watchers.size > 0) this.#tellRemoved(collection, from, to);
     this.#addWithoutData(removeRangeKind, typeCode, collection, from, to);
   }
 
@@ -125,6 +138,7 @@ export class ElementLog implements ElementChanges {
 
   /** The running command has succeeded. */
   settle(): void {
+    if (this.#settleSteps.length > 0) for (const step of this.#settleSteps.splice(0)) step();
     if (this.#undoSteps.length > 0) this.#undoSteps = [];
     if (this.#byteLength === this.#doneByteLength) return;
     this.#doneSlices = this.#slices.length;
@@ -134,6 +148,7 @@ export class ElementLog implements ElementChanges {
 
   /** The running command is undone. */
   rollBack(): void {
+    this.#settleSteps.length = 0;
     for (const undo of this.#undoSteps.splice(0).reverse()) undo();
     this.#slices.length = this.#doneSlices;
     this.#slices.at(-1)?.truncate(this.#doneEnd);
@@ -156,6 +171,29 @@ export class ElementLog implements ElementChanges {
     this.#doneEnd = 0;
     this.#doneByteLength = 0;
     return slices;
+  }
+
+  watch(collection: number, watcher: ElementWatcher): () => void {
+    const watchers = this.#watchers.get(collection) ?? new Set();
+    this.#watchers.set(collection, watchers.add(watcher));
+    return () => {
+      if (watchers.delete(watcher) && watchers.size === 0) this.#watchers.delete(collection);
+    };
+  }
+
+  #tellPut(collection: number, element: Element): void {
+    this.#tell(collection, (watcher) => watcher.onPut(element));
+  }
+
+  #tellRemoved(collection: number, from: number, to: number): void {
+    this.#tell(collection, (watcher) => watcher.onRemove(from, to));
+  }
+
+  #tell(collection: number, tell: (watcher: ElementWatcher) => (() => void) | undefined): void {
+    for (const watcher of this.#watchers.get(collection) ?? []) {
+      const step = tell(watcher);
+      if (step !== undefined) this.#settleSteps.push(step);
+    }
   }
 
   #addDeferred(collection: number): (() => void) | undefined {

@@ -2,6 +2,7 @@
 // the compiler lists what a new type lacks. README.md has the steps.
 
 import type { Buffer } from 'node:buffer';
+import type { ColdData } from '../base/cold-data.js';
 import type { Element } from '../base/element.js';
 import type { NamedKey } from '../base/named-key.js';
 import type { DataCommand } from '../keyspace/command-api/table.js';
@@ -76,6 +77,8 @@ export interface CollectionDefinition<Value extends Collection = Collection>
   rebuild(load: () => Value): Rebuild;
   /** For a type whose RDB form lacks something: false if only `rebuild` gives this value. */
   isDumpExact?(value: Value): boolean;
+  /** As `Large.coldData`, for a value of which only parts are cold. */
+  coldData?(value: Value, args: readonly Buffer[], key: Buffer): Iterable<ColdData>;
   /** Replaces the key at a Redis replica by this value, without an expiry. */
   replicate(log: EffectWriter, key: NamedKey, value: Value): void;
 }

@@ -1,7 +1,7 @@
 // The interface of a type whose values have elements, as far as the keyspace needs it. The rest is
 // in types/definition.ts.
 
-import type { ColdRange, Element } from '../../base/element.js';
+import type { ColdRange, Element, NumberRange } from '../../base/element.js';
 import type { CollectionData } from './collection-data.js';
 
 /**
@@ -65,6 +65,20 @@ export interface Collection {
   loadAll?(elements: readonly Element[]): void;
   /** @internal As `load`, at a start, for a range that `Large.evict` has summarized. */
   loadCold?(range: ColdRange): void;
+  /** @internal The first numbers from `from` on that `walk` can visit without reading live.db. */
+  rangeInMemory?(from: number): readonly [from: number, last: number];
+  /**
+   * @internal Of a value that is too long for a sample: frozen copies of at least its first
+   * elements, and of a part that `place` in [0, 1) chooses. They are the same on all replicas.
+   */
+  excerpts?(beginningCount: number, place: number): readonly Pick<Collection, 'walk'>[] | undefined;
+  /** @internal Roughly the size of the elements from a number on. It reads nothing of live.db. */
+  measureFrom?(from: number): Pick<Size, 'count' | 'byteLength'>;
+  /**
+   * @internal For a slot move: removes elements by number, and then adds or replaces others. The
+   * changes are reported, and not charged.
+   */
+  patch?(removed: readonly NumberRange[], elements: readonly Element[]): void;
 }
 
 export interface CollectionType<Value extends Collection = Collection> {

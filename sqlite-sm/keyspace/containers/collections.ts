@@ -230,7 +230,7 @@ export class Collections {
     if (large !== undefined) {
       elements.copy(codeOf(storedType), number, source);
       const copy = target.insert(name, numberValue(number), storedType, expiry, number);
-      target.large.set(number, large.copy(), undo);
+      target.large.set(number, large.copyAs?.(number) ?? large.copy(), undo);
       target.orders.setElementsDueMs(copy, keys.entries.elementsDueMs(entry));
       return;
     }

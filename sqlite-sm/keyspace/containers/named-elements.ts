@@ -9,8 +9,6 @@ import type { Buffer } from 'node:buffer';
 import { type Element, makeElement, type OnStored } from '../../base/element.js';
 import { featuresAt } from '../../base/versions.js';
 import type { Large } from '../../memory/large-values.js';
-import type { NameHash } from '../../memory/name-hash.js';
-import type { Undo } from '../../memory/undo.js';
 import { type CollectionData, rangeMin } from './collection-data.js';
 import type { Size } from './collection-type.js';
 import { IndexedElements } from './indexed-elements.js';
@@ -30,20 +28,23 @@ const removedFromBytesMax = 64 * 1024;
 /** A collection with more elements has an index on every replica. */
 export const smallCountMax = 1024;
 
-type IndexClass = new (hash: NameHash, undo: Undo, layout: PackedLayout) => IndexedElements;
+type MakeIndex = (data: CollectionData, layout: PackedLayout) => IndexedElements;
+
+const makeUsualIndex: MakeIndex = ({ owner }, layout) =>
+  new IndexedElements(owner.hash, owner.undo, layout);
 
 export class NamedElements {
   readonly #data: CollectionData;
   readonly #layout: PackedLayout;
-  readonly #Index: IndexClass;
   #held: PackedElements | IndexedElements | undefined;
   #released: { readonly count: number; readonly reload: () => Large } | undefined;
+  readonly #makeIndex: MakeIndex;
   #hasChanged = false;
   /** The command of the last search. A run of equal commands uses one object for all. */
   #searchingCommand = -1;
 
-  constructor(data: CollectionData, layout: PackedLayout, Index: IndexClass = IndexedElements) {
-    this.#Index = Index;
+  constructor(data: CollectionData, layout: PackedLayout, makeIndex = makeUsualIndex) {
+    this.#makeIndex = makeIndex;
     this.#data = data;
     this.#layout = layout;
     const large = data.large as IndexedElements | undefined;
@@ -188,10 +189,10 @@ export class NamedElements {
   /**
    * Removes the elements from one rank up to another, which is excluded. There must be an index.
    */
-  removeRanks(first: number, end: number): void {
+  removeRanks(first: number, end: number, mayRebuild = true): void {
     const indexed = this.#elements as IndexedElements;
     if (first >= end) return;
-    if (stayingShare * (this.count - (end - first)) < this.count) {
+    if (mayRebuild && stayingShare * (this.count - (end - first)) < this.count) {
       const kept: Element[] = [];
       indexed.walkRanks(0, (element) => kept.length < first && kept.push(element) > 0);
       indexed.walkRanks(end, (element) => kept.push(element) > 0);
@@ -236,8 +237,7 @@ export class NamedElements {
    */
   keepOnly(kept: readonly Element[]): void {
     const data = this.#data;
-    const { hash, undo } = data.owner;
-    const indexed = new this.#Index(hash, undo, this.#layout);
+    const indexed = this.#makeIndex(this.#data, this.#layout);
     data.removeRange(Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY);
     for (const element of kept.toSorted((a, b) => a.number - b.number)) {
       indexed.load(element);
@@ -277,8 +277,7 @@ export class NamedElements {
 
   /** For packed elements. It stays until a restart, even when the elements become few again. */
   buildIndex(): void {
-    const { hash, undo } = this.#data.owner;
-    const indexed = new this.#Index(hash, undo, this.#layout);
+    const indexed = this.#makeIndex(this.#data, this.#layout);
     this.#elements.walk(Number.NEGATIVE_INFINITY, (element) => {
       indexed.load(element);
       return true;

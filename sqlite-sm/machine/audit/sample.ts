@@ -28,9 +28,13 @@ const bytesOfSlice = 256 * 1024;
 /** Its multiples are spread evenly, however many there are. */
 const goldenSection = (Math.sqrt(5) - 1) / 2;
 
+type Walkable = Pick<Collection, 'walk'>;
+
 /** A walk through a collection. That of a stream may be interrupted by a `ColdMiss`. */
 interface Walk {
-  readonly collection: Collection;
+  readonly collection: Walkable;
+  /** Returns what is hashed later if the collection is large. */
+  readonly keep: () => Walkable;
   next: number;
   count: number;
   bytes: number;
@@ -50,7 +54,9 @@ export class Sample {
   readonly #named: (QueuedKey | undefined)[];
   /** Through the beginning of the last key. */
   #walk: Walk | undefined;
-  readonly #kept: Collection[] = [];
+  readonly #kept: Walkable[] = [];
+  /** Chooses the part of a long stream. */
+  readonly #place: number;
   #nextElement = Number.NEGATIVE_INFINITY;
   #steps = 0;
 
@@ -59,6 +65,8 @@ export class Sample {
     this.#keyspace = keyspace;
     this.#stored = stored;
     this.#isBounded = keyspace.features.boundedSamples;
+    // Independent of the range of keys, or a stream would always get the same part.
+    this.#place = typeof choice === 'number' ? (choice * Math.SQRT2) % 1 : 0;
     this.#named = typeof choice === 'number' ? [] : findNamed(keyspace, choice);
     const keys = typeof choice === 'number' ? findRange(keyspace, choice) : this.#named;
     this.queue = new KeyQueue(
@@ -130,9 +138,7 @@ export class Sample {
     this.#heads.add(key.name);
     this.#steps += 1;
     if (value !== undefined && !Buffer.isBuffer(value)) {
-      const mayWait = (value.data.large?.coldBytes ?? 0) > 0;
-      const collection = mayWait ? this.#keyspace.collections.freeze(value) : value;
-      this.#walk = { collection, next: Number.NEGATIVE_INFINITY, count: 0, bytes: 0 };
+      this.#walk = { ...this.#partsOf(value), next: Number.NEGATIVE_INFINITY, count: 0, bytes: 0 };
       return this.#addBeginning(this.#walk);
     }
     const length = key.stringLength;
@@ -144,6 +150,16 @@ export class Sample {
       this.#values.add(value.subarray(0, endsMax));
       this.#values.add(value.subarray(Math.max(endsMax, length - endsMax)));
     }
+  }
+
+  #partsOf(value: Collection): Pick<Walk, 'collection' | 'keep'> {
+    const excerpts = value.excerpts?.(promptElementsMax, this.#place);
+    if (excerpts !== undefined) return { collection: excerpts[0]!, keep: () => excerpts[1]! };
+    const { collections } = this.#keyspace;
+    const mayWait = (value.data.large?.coldBytes ?? 0) > 0;
+    const collection = mayWait ? collections.freeze(value) : value;
+    const isFrozen = collection.data.entry < 0;
+    return { collection, keep: () => (isFrozen ? collection : collections.freeze(collection)) };
   }
 
   #addBeginning(walk: Walk): void {
@@ -158,9 +174,7 @@ export class Sample {
     });
     this.#walk = undefined;
     this.#steps += walk.count + walk.bytes / 1024;
-    if (!isLarge() || this.#stored === undefined) return;
-    const isFrozen = collection.data.entry < 0;
-    this.#kept.push(isFrozen ? collection : this.#keyspace.collections.freeze(collection));
+    if (isLarge() && this.#stored !== undefined) this.#kept.push(walk.keep());
   }
 
   /** Returns the number of bytes that it has hashed. */

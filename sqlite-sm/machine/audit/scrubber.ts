@@ -49,7 +49,9 @@ export class Scrubber {
     keys.orders.walkById(this.#afterId, (entry) => {
       const id = keys.entries.id(entry);
       const from = this.#resume?.id === id ? this.#resume.number : Number.NEGATIVE_INFINITY;
-      const number = step.addKey(keyspace, keys, entry, from);
+      let number = step.addKey(keyspace, keys, entry, from);
+      while (number !== undefined && !step.isFull)
+        number = step.addKey(keyspace, keys, entry, number);
       this.#resume = number === undefined ? undefined : { id, number };
       if (number === undefined) this.#afterId = id;
       return !step.isFull;
@@ -72,25 +74,30 @@ class Step {
     const key = keys.blocks.name(entry);
     this.sum.addKey(key, keys.type(entry), entries.expiryMs(entry), entries.version(entry));
     this.#cost += 1 + key.length / 1024;
+    let first = from;
     let count = 0;
     let next: number | undefined;
     const hasElements = keys.type(entry) !== stringType && !(entries.info(entry) & valueInFileFlag);
     if (hasElements) {
       const collection = collections.at(keys, entry);
       const { walkWeight = 1 } = collection;
-      collection.walk(from, ({ number, name, value, detail }) => {
+      // Cold elements have checksums instead.
+      const [start, last] = collection.rangeInMemory?.(from) ?? [from, Infinity];
+      first = start;
+      collection.walk(first, ({ number, name, value, detail }) => {
         if (this.isFull) next = number;
         else {
           this.sum.addElement(name, value, detail);
           this.#cost += 1 + (walkWeight * (name.length + (value?.length ?? 0))) / 1024;
           count += 1;
+          if (number >= last) next = number + 1;
         }
         return next === undefined;
       });
     }
     // After the last element the file must have no further row.
     const isAtEnd = hasElements && next === undefined;
-    this.ranges.push([entries.id(entry), from, isAtEnd ? count + 1 : count]);
+    this.ranges.push([entries.id(entry), first, isAtEnd ? count + 1 : count]);
     return next;
   }
 }

@@ -11,7 +11,7 @@
 // Large collections are kept, which costs nothing, and hashed bit by bit afterwards.
 // Collections that are not in memory are fetched, while later entries are applied.
 
-import { ColdMiss } from '../../base/cold-data.js';
+import { ColdMiss, CopyOutdated } from '../../base/cold-data.js';
 import type { MachineTimers } from '../../base/effects.js';
 import type { NamedKey } from '../../base/named-key.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
@@ -181,6 +181,9 @@ export class StateSampler {
         else yield (resume) => readAhead.fetch(miss.needed, queue.following(false), resume);
       }
       return false;
+    } catch (error) {
+      if (error instanceof CopyOutdated) return false;
+      throw error;
     } finally {
       queue.clear();
       readAhead.release();

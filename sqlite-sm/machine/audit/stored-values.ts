@@ -6,7 +6,6 @@
 // they are at the sample's entry.
 
 import { Buffer } from 'node:buffer';
-import { ColdMiss } from '../../base/cold-data.js';
 import type { Collection } from '../../keyspace/containers/collection-type.js';
 import type { QueuedKey } from '../../keyspace/key-queue.js';
 import { inFileFlag, listedFlags, valueChangedFlag } from '../../memory/entries.js';
@@ -34,6 +33,8 @@ export class StoredValues {
   #onSummed: (() => void) | undefined;
   #memoryBytes = 0;
   #elementBytes = 0;
+  /** Through a stream. After a `ColdMiss`, `add` is called with the same key again. */
+  #walk: { sum: number; count: number; next: number } | undefined;
 
   constructor(sampleNumber: number, disk: Pick<Disk, 'sumKeys'>, isSaving: () => boolean) {
     this.sum = disk.sumKeys === undefined ? undefined : 0;
@@ -64,7 +65,7 @@ export class StoredValues {
     if (this.sum === undefined) return;
     const period = Math.ceil(key.stringLength / stringBytesPerSample);
     if (period > 1 && (this.#sampleNumber + key.id) % period !== 0) return;
-    if (value === undefined || this.#isInFile(key)) {
+    if (value === undefined || (this.#walk === undefined && this.#isInFile(key))) {
       this.#ids.push(key.id);
       return;
     }
@@ -82,21 +83,17 @@ export class StoredValues {
       this.#memoryBytes += contents.length;
       return this.#memoryBytes > memoryBytesMax ? undefined : addToSum(ofName, contents);
     }
-    let [sum, count] = [ofName, 0];
-    try {
-      contents.walk(Number.NEGATIVE_INFINITY, ({ name, value }) => {
-        this.#elementBytes += name.length + (value?.length ?? 0);
-        if (this.#elementBytes > elementBytesMax) return false;
-        sum = addToSum(addToSum(sum, name), value);
-        count += 1;
-        return count < summedElementsMax;
-      });
-    } catch (thrown) {
-      // Neither the file nor memory has all of a changed stream with cold segments.
-      if (thrown instanceof ColdMiss) return undefined;
-      throw thrown;
-    }
-    return this.#elementBytes > elementBytesMax ? undefined : sum;
+    this.#walk ??= { sum: ofName, count: 0, next: Number.NEGATIVE_INFINITY };
+    const walk = this.#walk;
+    contents.walk(walk.next, ({ number, name, value }) => {
+      this.#elementBytes += name.length + (value?.length ?? 0);
+      if (this.#elementBytes > elementBytesMax) return false;
+      walk.sum = addToSum(addToSum(walk.sum, name), value);
+      walk.next = number + 1;
+      return ++walk.count < summedElementsMax;
+    });
+    this.#walk = undefined;
+    return this.#elementBytes > elementBytesMax ? undefined : walk.sum;
   }
 
   #askDisk(): void {

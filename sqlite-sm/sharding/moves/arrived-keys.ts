@@ -13,20 +13,26 @@ import { formOf, stringType } from '../../base/type-codes.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Keys } from '../../memory/keys.js';
 import { collectionDefinitionOf } from '../../types/registry.js';
-import { type KeyPiece, type MovedHead, unpackPieces } from './moved-keys.js';
+import { type KeyPiece, unpackPieces } from './moved-keys.js';
 
-/** Only keys of `slots` may be among them. */
+/**
+ * Only keys of `slots` may be among them. Returns false if the move has to begin again, because a
+ * stream has expired here before all of its pieces came.
+ */
 export function putArrivedKeys(
   keyspace: Keyspace,
   slots: readonly SlotRange[],
   packed: Buffer,
-): void {
+): boolean {
   const isMoving = slotsIn(slots);
   for (const piece of unpackPieces(packed)) {
     const { db, name } = piece.head;
     assert(isMoving[slotOf(db, name)] === 1, 'A key has come that is of another slot');
-    put(keyspace, keyspace.databases.all[db] as Keys, piece);
+    const keys = keyspace.databases.all[db] as Keys;
+    if (piece.kind === 'patch' && keys.find(name) < 0) return false;
+    put(keyspace, keys, piece);
   }
+  return true;
 }
 
 export function putPieces(keyspace: Keyspace, pieces: readonly KeyPiece[]): void {
@@ -36,7 +42,8 @@ export function putPieces(keyspace: Keyspace, pieces: readonly KeyPiece[]): void
 function put(keyspace: Keyspace, keys: Keys, piece: KeyPiece): void {
   const { name } = piece.head;
   const entry = keys.find(name);
-  if (piece.kind === 'moreElements') return addElements(keyspace, keys, entry, piece);
+  if (piece.kind === 'moreElements' || piece.kind === 'patch')
+    return addElements(keyspace, keys, entry, piece);
   if (piece.kind === 'moreBytes') return addBytes(keys, entry, piece);
   if (entry >= 0) keys.remove(entry);
   if (piece.kind === 'removed') return;
@@ -60,8 +67,9 @@ function addElements(
   keyspace: Keyspace,
   keys: Keys,
   entry: number,
-  { head, elements }: { readonly head: MovedHead; readonly elements: readonly Element[] },
+  piece: Extract<KeyPiece, { readonly elements: readonly Element[] }>,
 ): void {
+  const { head, elements } = piece;
   const { collections } = keyspace;
   const { name, type, expiry, version } = head;
   const { type: ofValue } = collectionDefinitionOf(type);
@@ -70,10 +78,13 @@ function addElements(
     entry < 0 ? collections.create(ofValue, name) : collections.open(keys, entry, ofValue, name);
   assert(collection !== null, 'More elements have come of a key of another type');
   collection.data.form = formOf(type);
-  // Behind the others, in memory and for live.db.
-  for (const element of elements) {
-    collection.load(element);
-    collection.data.put(element);
+  if (piece.kind === 'patch') collection.patch!(piece.removed, elements);
+  else {
+    // Behind the others, in memory and for live.db.
+    for (const element of elements) {
+      collection.load(element);
+      collection.data.put(element);
+    }
   }
   collections.save(keys, collection);
   // Elements that are due do not count, and there may be no others.

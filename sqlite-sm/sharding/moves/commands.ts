@@ -50,7 +50,10 @@ function takeKeys(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (move === undefined) return noSuchMove;
   if (move.isDone || batch <= move.batches) return move.batches;
   if (batch > move.batches + 1) return otherBatch;
-  putArrivedKeys(keyspace, move.slots, args[3] as Buffer);
+  if (!putArrivedKeys(keyspace, move.slots, args[3] as Buffer)) {
+    slotMoves.abort(number);
+    return noSuchMove;
+  }
   slotMoves.countBatch(number);
   return batch;
 }

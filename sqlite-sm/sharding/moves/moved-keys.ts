@@ -12,8 +12,8 @@ import {
   type TaggedReply,
   unpackReply,
 } from '../../../resp/internal.js';
-import { type Element, makeElement } from '../../base/element.js';
-import { applyVersionMax } from '../../base/versions.js';
+import { type Element, makeElement, type NumberRange } from '../../base/element.js';
+import { applyVersionMax, featureVersions } from '../../base/versions.js';
 import type { Expiry } from '../../memory/entries.js';
 import { collectionDefinitionOf } from '../../types/registry.js';
 
@@ -34,6 +34,13 @@ export type KeyPiece =
       readonly head: MovedHead;
       readonly elements: readonly Element[];
     }
+  /** Changes of a stream in earlier pieces: see `Collection.patch`. */
+  | {
+      readonly kind: 'patch';
+      readonly head: MovedHead;
+      readonly removed: readonly NumberRange[];
+      readonly elements: readonly Element[];
+    }
   | { readonly kind: 'removed'; readonly head: Pick<MovedHead, 'db' | 'name'> };
 
 export interface MovedHead {
@@ -46,8 +53,22 @@ export interface MovedHead {
   readonly expiry: Expiry;
 }
 
-/** `moreBytes` needs the feature `longRecords`. */
-const kindNumbers = { string: 1, elements: 2, moreElements: 3, removed: 4, moreBytes: 5 } as const;
+/** `moreBytes` needs the feature `longRecords`, and `patch` needs `coldStorage`. */
+const kindNumbers = {
+  string: 1,
+  elements: 2,
+  moreElements: 3,
+  removed: 4,
+  moreBytes: 5,
+  patch: 6,
+} as const;
+
+/** The bytes of a piece or an element besides names and values, roughly. */
+export const headBytes = 48;
+
+export function byteLengthOfElement({ name, value }: Element): number {
+  return headBytes + name.length + (value?.length ?? 0);
+}
 
 export function packPieces(pieces: readonly KeyPiece[]): Buffer {
   return packedReply(pieces.map(replyOf));
@@ -63,6 +84,7 @@ export function applyVersionOfPieces(pieces: readonly KeyPiece[]): number {
   let version = 1;
   for (const piece of pieces) {
     if (!('elements' in piece)) continue;
+    if (piece.kind === 'patch') version = Math.max(version, featureVersions.coldStorage);
     const definition = collectionDefinitionOf(piece.head.type);
     version = Math.max(version, definition.applyVersionOf(piece.elements));
   }
@@ -82,7 +104,8 @@ function replyOf(piece: KeyPiece): Reply {
   if (piece.kind === 'removed') return [number, db, name];
   const { type, version, expiry } = piece.head;
   const contents = 'value' in piece ? piece.value : piece.elements.map(replyOfElement);
-  const more = piece.kind === 'moreBytes' ? [piece.length] : [];
+  const more =
+    piece.kind === 'moreBytes' ? [piece.length] : piece.kind === 'patch' ? [piece.removed] : [];
   return [number, db, name, type, version, expiry, contents as Reply, ...more];
 }
 
@@ -91,17 +114,21 @@ function replyOfElement({ number, name, value, detail }: Element): Reply {
 }
 
 function pieceOf(reply: readonly Reply[]): KeyPiece {
-  const [number, db, name, type, version, expiry, contents, length] = reply;
+  const [number, db, name, type, version, expiry, contents, more] = reply;
   const head = { db, name, type, version, expiry } as MovedHead;
   switch (number) {
     case kindNumbers.string:
       return { kind: 'string', head, value: contents as Buffer };
     case kindNumbers.moreBytes:
-      return { kind: 'moreBytes', head, value: contents as Buffer, length: length as number };
+      return { kind: 'moreBytes', head, value: contents as Buffer, length: more as number };
     case kindNumbers.elements:
       return { kind: 'elements', head, elements: (contents as Reply[][]).map(elementOf) };
     case kindNumbers.moreElements:
       return { kind: 'moreElements', head, elements: (contents as Reply[][]).map(elementOf) };
+    case kindNumbers.patch: {
+      const elements = (contents as Reply[][]).map(elementOf);
+      return { kind: 'patch', head, removed: more as NumberRange[], elements };
+    }
     case kindNumbers.removed:
       return { kind: 'removed', head };
     default:

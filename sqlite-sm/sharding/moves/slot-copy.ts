@@ -5,8 +5,8 @@
 //   the rest of a long collection           ┘
 //
 // The target has everything as of now when there is no next batch. A key that changes after it was
-// sent is sent again. None of this is state: it lives and ends with the leader that makes the copy,
-// and the next leader begins a new one.
+// sent is sent again, but of a long stream only the changes (stream-transfer.ts). None of this is
+// state: it lives and ends with the leader that makes the copy, and the next leader begins anew.
 
 import type { Buffer } from 'node:buffer';
 import { type ColdData, ColdMiss } from '../../base/cold-data.js';
@@ -20,7 +20,15 @@ import { featuresAt } from '../../base/versions.js';
 import type { Collections } from '../../keyspace/containers/collections.js';
 import type { KeyChanges } from '../../keyspace/key-changes.js';
 import type { Keys } from '../../memory/keys.js';
-import { applyVersionOfPieces, type KeyPiece, type MovedHead, packPieces } from './moved-keys.js';
+import {
+  applyVersionOfPieces,
+  byteLengthOfElement,
+  headBytes,
+  type KeyPiece,
+  type MovedHead,
+  packPieces,
+} from './moved-keys.js';
+import { StreamTransfer, walkUntilCold } from './stream-transfer.js';
 
 /** The state that `SlotCopy` reads. It is another object after a snapshot was installed. */
 export interface CopiedKeyspace {
@@ -46,8 +54,6 @@ interface Named {
   readonly name: Buffer;
 }
 
-/** The bytes of a piece or an element besides names and values, roughly. */
-const headBytes = 48;
 /**
  * Keys and elements in a batch. The target stores a batch at once, while its clients wait, and for
  * short values that time depends on their number.
@@ -67,6 +73,8 @@ export class SlotCopy {
   /** Keys that have changed since they were read, or were not read yet. */
   readonly #changed = new Map<string, Named>();
   #long: LongKey | undefined;
+  /** By the same ids as `#changed`. */
+  readonly #transfers = new Map<string, StreamTransfer>();
   #hasParts = false;
   #applyVersion = 1;
   /** How many more keys and elements fit into the current batch. */
@@ -119,6 +127,9 @@ export class SlotCopy {
   #sizeOf({ db, name }: Named): number {
     const keys = this.#databases[db] as Keys;
     const entry = keys.find(name);
+    const transfer = this.#transferOf(db, name, entry);
+    if (transfer !== undefined)
+      return transfer.bytesLeft(this.#keyspace().collections.at(keys, entry));
     return headBytes + name.length + (entry < 0 ? 0 : sizeOf(keys, entry));
   }
 
@@ -146,6 +157,7 @@ export class SlotCopy {
       if (piece === undefined) break;
       pieces.push(piece);
       bytes += byteLengthOf(piece);
+      if (piece.kind === 'patch') this.#itemsLeft -= piece.removed.length;
       this.#itemsLeft -= 'elements' in piece ? Math.max(1, piece.elements.length) : 1;
     }
     this.#hasParts = pieces.some(({ kind }) => kind === 'moreBytes');
@@ -183,6 +195,7 @@ export class SlotCopy {
 
   end(): void {
     this.#unsubscribe?.();
+    for (const transfer of this.#transfers.values()) transfer.end();
     this.#onEnd?.(this);
   }
 
@@ -261,13 +274,16 @@ export class SlotCopy {
     const keys = this.#databases[db] as Keys;
     const entry = keys.find(name);
     if (entry >= 0) return this.#pieceOf(db, keys, entry, bytesMax);
+    this.#endTransfer(id);
     this.#changed.delete(id);
     return { kind: 'removed', head: { db, name } };
   }
 
   #pieceOf(db: number, keys: Keys, entry: number, bytesMax: number): KeyPiece {
     const name = keys.blocks.name(entry);
-    const piece = this.#firstPieceOf(headOf(db, keys, entry, name), keys, entry, bytesMax);
+    const piece =
+      this.#restOfStream({ db, name }, bytesMax) ??
+      this.#firstPieceOf(headOf(db, keys, entry, name), keys, entry, bytesMax);
     this.#changed.delete(`${db} ${mapKeyOf(name)}`);
     return piece;
   }
@@ -277,12 +293,57 @@ export class SlotCopy {
       return { kind: 'string', head, value: this.#bytesOf(head, keys, entry, 0, bytesMax) };
     }
     const elements = this.#elementsOf(head, keys, entry, Number.NEGATIVE_INFINITY, bytesMax);
+    if (this.#long !== undefined) this.#beginTransfer(head, keys, entry, this.#long.from);
     return { kind: 'elements', head, elements };
+  }
+
+  #beginTransfer(head: MovedHead, keys: Keys, entry: number, next: number): void {
+    // A packed stream is short.
+    if (keys.large.get(keys.collection(entry)) === undefined) return;
+    const stream = this.#keyspace().collections.at(keys, entry);
+    if (stream.patch === undefined || !stream.data.owner.budget.features.coldStorage) return;
+    this.#transfers.set(
+      `${head.db} ${mapKeyOf(head.name)}`,
+      new StreamTransfer(stream, head, next),
+    );
+  }
+
+  /** Undefined unless the target has a part of this very stream. */
+  #transferOf(db: number, name: Buffer, entry: number): StreamTransfer | undefined {
+    if (this.#transfers.size === 0) return undefined;
+    const keys = this.#databases[db] as Keys;
+    const id = `${db} ${mapKeyOf(name)}`;
+    const transfer = this.#transfers.get(id);
+    const isCollection = entry >= 0 && keys.type(entry) !== stringType;
+    if (isCollection && keys.collection(entry) === transfer?.collection) return transfer;
+    this.#endTransfer(id);
+    return undefined;
+  }
+
+  #endTransfer(id: string): void {
+    this.#transfers.get(id)?.end();
+    this.#transfers.delete(id);
+  }
+
+  #restOfStream({ db, name }: Named, bytesMax: number): KeyPiece | undefined {
+    if (this.#transfers.size === 0) return undefined;
+    const keys = this.#databases[db] as Keys;
+    const entry = keys.find(name);
+    const transfer = this.#transferOf(db, name, entry);
+    if (transfer === undefined) return undefined;
+    const head = headOf(db, keys, entry, name);
+    const stream = this.#keyspace().collections.at(keys, entry);
+    const piece = transfer.nextPiece(stream, head, bytesMax, this.#itemsLeft);
+    this.#changed.delete(`${db} ${mapKeyOf(name)}`);
+    this.#long = transfer.hasMore ? { db, name, version: head.version, from: 0 } : undefined;
+    return piece;
   }
 
   #restOfLong(bytesMax: number): KeyPiece | undefined {
     const long = this.#long;
     if (long === undefined) return undefined;
+    const ofStream = this.#restOfStream(long, bytesMax);
+    if (ofStream !== undefined) return ofStream;
     this.#long = undefined;
     const { db, name, version, from } = long;
     const keys = this.#databases[db] as Keys;
@@ -325,17 +386,17 @@ export class SlotCopy {
   ): Element[] {
     const elements: Element[] = [];
     let bytes = 0;
-    this.#keyspace()
-      .collections.at(keys, entry)
-      .walk(from, (element) => {
-        if ((bytes >= bytesMax || elements.length >= this.#itemsLeft) && elements.length > 0) {
-          this.#long = { db, name, version, from: element.number };
-          return false;
-        }
-        elements.push(copyElement(element));
-        bytes += byteLengthOfElement(element);
-        return true;
-      });
+    const collection = this.#keyspace().collections.at(keys, entry);
+    const isCut = walkUntilCold(collection, from, (element) => {
+      if ((bytes >= bytesMax || elements.length >= this.#itemsLeft) && elements.length > 0) {
+        this.#long = { db, name, version, from: element.number };
+        return false;
+      }
+      elements.push(copyElement(element));
+      bytes += byteLengthOfElement(element);
+      return true;
+    });
+    if (isCut) this.#long = { db, name, version, from: elements.at(-1)!.number + 1 };
     return elements;
   }
 }
@@ -356,8 +417,4 @@ function byteLengthOf(piece: KeyPiece): number {
   if (piece.kind === 'removed') return byteLength;
   if ('value' in piece) return byteLength + piece.value.length;
   return piece.elements.reduce((sum, element) => sum + byteLengthOfElement(element), byteLength);
-}
-
-function byteLengthOfElement({ name, value }: Element): number {
-  return headBytes + name.length + (value?.length ?? 0);
 }

@@ -3,9 +3,24 @@
 //   │ f64 number │ f64 detail or NaN │ u32 name length │ i32 value length or -1 │ name │ value │ …
 
 import { Buffer } from 'node:buffer';
+import { viewOf } from '../../../resp/internal.js';
 import { type Element, makeElement } from '../../base/element.js';
 
-const headBytes = 24;
+export const headBytes = 24;
+
+export function writeHead(
+  fields: DataView,
+  at: number,
+  number: number,
+  detail: number,
+  nameLength: number,
+  valueLength: number,
+): void {
+  fields.setFloat64(at, number, true);
+  fields.setFloat64(at + 8, detail, true);
+  fields.setUint32(at + 16, nameLength, true);
+  fields.setInt32(at + 20, valueLength, true);
+}
 
 export function packElements(elements: readonly Element[]): Buffer {
   let byteLength = 0;
@@ -13,12 +28,10 @@ export function packElements(elements: readonly Element[]): Buffer {
     byteLength += headBytes + name.length + (value?.length ?? 0);
   }
   const bytes = Buffer.allocUnsafeSlow(byteLength);
+  const fields = new DataView(bytes.buffer);
   let at = 0;
   for (const { number, name, value, detail } of elements) {
-    bytes.writeDoubleLE(number, at);
-    bytes.writeDoubleLE(detail ?? Number.NaN, at + 8);
-    bytes.writeUInt32LE(name.length, at + 16);
-    bytes.writeInt32LE(value?.length ?? -1, at + 20);
+    writeHead(fields, at, number, detail ?? Number.NaN, name.length, value?.length ?? -1);
     bytes.set(name, at + headBytes);
     at += headBytes + name.length;
     if (value === undefined) continue;
@@ -31,16 +44,19 @@ export function packElements(elements: readonly Element[]): Buffer {
 /** Names and values are views of `bytes`. */
 export function unpackElements(bytes: Buffer): Element[] {
   const elements: Element[] = [];
-  for (let at = 0; at < bytes.length; ) {
-    const detail = bytes.readDoubleLE(at + 8);
-    const nameEnd = at + headBytes + bytes.readUInt32LE(at + 16);
-    const valueLength = bytes.readInt32LE(at + 20);
-    const end = nameEnd + Math.max(0, valueLength);
+  const { buffer, byteOffset, length } = bytes;
+  const fields = new DataView(buffer, byteOffset, length);
+  for (let at = 0; at < length; ) {
+    const detail = fields.getFloat64(at + 8, true);
+    const nameLength = fields.getUint32(at + 16, true);
+    const valueLength = fields.getInt32(at + 20, true);
+    const nameStart = byteOffset + at + headBytes;
+    const end = at + headBytes + nameLength + Math.max(0, valueLength);
     elements.push(
       makeElement(
-        bytes.readDoubleLE(at),
-        bytes.subarray(at + headBytes, nameEnd),
-        valueLength < 0 ? undefined : bytes.subarray(nameEnd, end),
+        fields.getFloat64(at, true),
+        viewOf(buffer, nameStart, nameLength),
+        valueLength < 0 ? undefined : viewOf(buffer, nameStart + nameLength, valueLength),
         Number.isNaN(detail) ? undefined : detail,
       ),
     );

@@ -6,14 +6,19 @@ import { type Element, makeElement } from '../../base/element.js';
 import type { Database, RowStatement } from '../database.js';
 import { elementTableOf } from '../element-schema.js';
 import { packElements } from './element-pack.js';
+import { EntryReader } from './entry-reader.js';
 import { damaged } from './page-file.js';
 
 type Row = readonly [number: number, name: unknown, value: unknown, detail: number | null];
+
+/** Fewer rows of a segment are long, and joining would copy them several times. */
+const joinedRowsMin = 32;
 
 export class ElementReader {
   readonly #database: Database;
   /** By the code of the table. Prepared at the first use, because older files lack the tables. */
   readonly #statements: RowStatement<Row>[] = [];
+  #entries: EntryReader | undefined;
 
   constructor(database: Database) {
     this.#database = database;
@@ -25,8 +30,14 @@ export class ElementReader {
       .map(decoderOf(typeCode, collection));
   }
 
-  /** @internal For `unpackElements`. */
-  readRange({ typeCode, collection, from, to }: ElementRange): Buffer {
+  /** @internal For `unpackElements`. Of a part of a stream, it may leave out all but entries. */
+  readRange(range: ElementRange): Buffer {
+    const { typeCode, collection, from, to } = range;
+    const isSegment = elementTableOf(typeCode)!.table === 'stream_entries' && to - from < Infinity;
+    if (isSegment && to - from >= joinedRowsMin) {
+      this.#entries ??= new EntryReader(this.#database);
+      return this.#entries.read(range);
+    }
     const rows = this.#statementOf(typeCode).all(collection, from, to);
     return packElements(rows.map(decoderOf(typeCode, collection)));
   }

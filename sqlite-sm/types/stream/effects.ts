@@ -7,6 +7,7 @@ import {
   collectionOf,
   type EffectRule,
   type EffectWriter,
+  effectBytesMax,
   restore,
   unchanged,
   type Word,
@@ -31,6 +32,9 @@ export const streamEffectRules: Record<string, EffectRule> = {
 };
 
 export function replicateStream(log: EffectWriter, key: NamedKey, stream: Stream): void {
+  // The dump would have all entries in memory before `restore` notices its size. Repeated field
+  // names make it shorter than they are.
+  if (stream.measure().byteLength > 4 * effectBytesMax) throw new Error('its result is too large');
   const isReduced = log.format !== 'redis-8.8';
   restore(log, key, (writer) => dumpStream(writer, stream, isReduced ? 'reduced' : 'whole'));
   if (!isReduced) return;

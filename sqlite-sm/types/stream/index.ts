@@ -3,6 +3,7 @@
 import type { Buffer } from 'node:buffer';
 import { featureVersions } from '../../base/versions.js';
 import type { CollectionDefinition } from '../definition.js';
+import { coldEntries } from './commands/cold-entries.js';
 import { streamCommands } from './commands/index.js';
 import { replicateStream, streamEffectRules } from './effects.js';
 import { unpackTexts } from './netstrings.js';
@@ -34,6 +35,7 @@ export const streamDefinition: CollectionDefinition<Stream> = {
     for (const text of unpackTexts(value as Buffer)) digest.mix(text);
     return true;
   },
+  coldData: coldEntries,
   verbatimWrites: '',
   effectRules: streamEffectRules,
   replicate: replicateStream,

@@ -12,7 +12,7 @@
 
 import { Buffer } from 'node:buffer';
 import { putBytes } from '../../base/bytes.js';
-import type { Element } from '../../base/element.js';
+import type { ColdRange, Element, NumberRange } from '../../base/element.js';
 import { featuresAt } from '../../base/versions.js';
 import { type CollectionData, rangeMin } from '../../keyspace/containers/collection-data.js';
 import type { Size } from '../../keyspace/containers/collection-type.js';
@@ -21,6 +21,7 @@ import { packedCountMax } from '../../keyspace/containers/packed-elements.js';
 import * as packed from './packed-parts.js';
 import { type PartedElement, packedOthersMax } from './packed-parts.js';
 import { isId, type OnCopied, StreamElements } from './stream-elements.js';
+import type { StreamPages } from './stream-pages.js';
 import { ReusedBuffer } from './stream-texts.js';
 
 /** The part for what a stream knows of itself: see `stream.ts`. */
@@ -47,6 +48,8 @@ const noName = Buffer.alloc(0);
 const reused = new ReusedBuffer();
 /** Fewer elements are deleted one by one. */
 const togetherMin = 16;
+/** With more bytes of entries, a stream is not made anew when most of its elements go. */
+const rebuiltBytesMax = 16 * 1024 * 1024;
 
 export class PartedElements {
   readonly #data: CollectionData;
@@ -61,7 +64,11 @@ export class PartedElements {
   constructor(data: CollectionData, listedFrom: number) {
     this.#data = data;
     this.#listedFrom = listedFrom;
-    this.#elements = new NamedElements(data, { hasValues: true, listedFrom }, StreamElements);
+    this.#elements = new NamedElements(
+      data,
+      { hasValues: true, listedFrom },
+      StreamElements.create,
+    );
     this.#isCharged = featuresAt(data.owner.applyVersion()).streamLookupPrices;
   }
 
@@ -70,7 +77,17 @@ export class PartedElements {
   }
 
   measure(): Size {
-    return this.#elements.measure();
+    return this.#indexed?.measure() ?? this.#elements.measure();
+  }
+
+  /** As in `Collection`. */
+  measureFrom(from: number): Pick<Size, 'count' | 'byteLength'> {
+    return this.#indexed?.measureFrom(from) ?? this.measure();
+  }
+
+  /** The first part, unless it is packed. Its use is not charged. */
+  get pages(): StreamPages | undefined {
+    return this.#indexed?.entries;
   }
 
   has(name: Uint8Array): boolean {
@@ -203,7 +220,12 @@ export class PartedElements {
       this.visit(first, end, ({ name }) => (byteLength += name.length));
       budget.removeNames(byteLength);
     }
-    if (this.#indexed !== undefined) this.#elements.removeRanks(first, end);
+    if (this.#indexed !== undefined)
+      this.#elements.removeRanks(
+        first,
+        end,
+        this.pages!.byteLength <= rebuiltBytesMax && this.pages!.coldBytes === 0,
+      );
     else this.#removePacked(packed.sliceRanks(this.#elements, first, end));
   }
 
@@ -216,17 +238,13 @@ export class PartedElements {
 
   /** Removes the first `count` elements of the first part. */
   trim(count: number): void {
-    const data = this.#data;
     this.#chargeRank();
     this.#chargeUndoable(trimSteps * count + lookupSteps * Math.min(count, this.#smallCount ?? 0));
     const indexed = this.#indexed;
     if (indexed === undefined) {
       return this.#removePacked(packed.sliceRanks(this.#elements, 0, count));
     }
-    indexed.trim(count, (from, to) => {
-      if (to - from >= rangeMin) data.removeRange(from, to);
-      else for (let number = from; number < to; number++) data.remove(number);
-    });
+    indexed.trim(count, (from, to) => this.#reportRemoved(from, to));
   }
 
   walk(from: number, onElement: (element: Element) => boolean): void {
@@ -236,6 +254,24 @@ export class PartedElements {
   load(element: Element): void {
     this.#elements.load(element);
     this.#onAdded(element.detail!);
+  }
+
+  loadCold(range: ColdRange): void {
+    this.#useIndex().entries.loadCold(range);
+  }
+
+  /** As in `Collection`. */
+  patch(removed: readonly NumberRange[], elements: readonly Element[]): void {
+    const indexed = this.#useIndex();
+    for (const [from, to] of removed) {
+      indexed.removeNumbers(from, to);
+      this.#reportRemoved(from, to);
+    }
+    for (const element of elements) {
+      indexed.find(element.name);
+      indexed.put(element);
+      this.#data.put(element);
+    }
   }
 
   /** For a command that searches by rank. Later versions charge each search instead. */
@@ -248,6 +284,17 @@ export class PartedElements {
   /** Many elements. */
   get #indexed(): StreamElements | undefined {
     return this.#elements.indexed as StreamElements | undefined;
+  }
+
+  #useIndex(): StreamElements {
+    if (this.#indexed === undefined) this.#elements.buildIndex();
+    return this.#indexed!;
+  }
+
+  #reportRemoved(from: number, to: number): void {
+    const data = this.#data;
+    if (to - from >= rangeMin) data.removeRange(from, to);
+    else for (let number = from; number < to; number++) data.remove(number);
   }
 
   #onAdded(part: number): void {

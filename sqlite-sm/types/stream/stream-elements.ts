@@ -3,44 +3,109 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { type Element, makeElement, type OnStored } from '../../base/element.js';
+import type { CollectionData } from '../../keyspace/containers/collection-data.js';
+import type { Size } from '../../keyspace/containers/collection-type.js';
 import { IndexedElements, type OnRemoved } from '../../keyspace/containers/indexed-elements.js';
-import type { PackedLayout } from '../../keyspace/containers/packed-elements.js';
+import {
+  type PackedLayout,
+  packedBytesMax,
+  packedCountMax,
+} from '../../keyspace/containers/packed-elements.js';
+import type { Eviction } from '../../memory/large-values.js';
 import type { NameHash } from '../../memory/name-hash.js';
 import type { Undo } from '../../memory/undo.js';
+import type { PageCursor } from './page-cursor.js';
+import { SegmentCache } from './segment-cache.js';
 import type { StreamId } from './stream-ids.js';
-import { type PageCursor, StreamPages } from './stream-pages.js';
+import { StreamPages } from './stream-pages.js';
+import { entriesPart } from './stream-segment.js';
 
-/** The part that has the entries: see `stream.ts`. */
-const entriesPart = 0;
 /** Ids begin with a letter from here on, and other names with capital ones. */
 const firstIdLetter = 0x61;
 
 export type OnCopied = (id: StreamId, bytes: Buffer, start: number, end: number) => void;
 
+type Making = readonly [hash: NameHash, undo: Undo, layout: PackedLayout];
+
 export class StreamElements extends IndexedElements {
-  readonly #making: readonly [hash: NameHash, undo: Undo, layout: PackedLayout];
-  readonly #entries: StreamPages;
+  readonly #making: Making;
+  readonly entries: StreamPages;
   /** Whether the last search was for an entry, and where it was found. */
   #isEntry = false;
   #entry: PageCursor | undefined;
 
-  /** With the elements of another stream, or empty. */
-  constructor(hash: NameHash, undo: Undo, layout: PackedLayout, source?: StreamElements) {
-    super(hash, undo, layout, source);
-    this.#making = [hash, undo, layout];
-    this.#entries = source === undefined ? new StreamPages(undo) : source.#entries.copy();
+  static create({ owner, typeCode, number }: CollectionData, layout: PackedLayout): StreamElements {
+    const cache = new SegmentCache({ owner, typeCode, collection: number });
+    return new StreamElements([owner.hash, owner.undo, layout], new StreamPages(cache));
   }
 
-  override copy(): StreamElements {
-    return new StreamElements(...this.#making, this);
+  /** `source` has the other elements. */
+  private constructor(making: Making, entries: StreamPages, source?: StreamElements) {
+    super(...making, source);
+    this.#making = making;
+    this.entries = entries;
+  }
+
+  /** The ranks are as in `StreamPages.copy`. */
+  override copy(first?: number, end?: number): StreamElements {
+    return new StreamElements(this.#making, this.entries.copy(undefined, first, end), this);
+  }
+
+  copyAs(collection: number): StreamElements {
+    return new StreamElements(this.#making, this.entries.copy(collection), this);
   }
 
   override get count(): number {
-    return this.#entries.length + super.count;
+    return this.entries.length + super.count;
   }
 
   override get usedBytes(): number {
-    return this.#entries.usedBytes + super.usedBytes;
+    return this.entries.usedBytes + super.usedBytes;
+  }
+
+  override get leavableBytes(): number {
+    return this.entries.leavableBytes;
+  }
+
+  get coldBytes(): number {
+    return this.entries.coldBytes;
+  }
+
+  evict(eviction: Eviction): boolean {
+    this.#entry = undefined;
+    return this.entries.evict(eviction, (from) => this.#nextOther(from));
+  }
+
+  #nextOther(from: number): number {
+    let next = Infinity;
+    this.walkNumbers(from, (number) => {
+      next = number;
+      return false;
+    });
+    return next;
+  }
+
+  /** Without reading entries. Undefined for a small stream, where the longest element matters. */
+  measure(): Size | undefined {
+    const { count } = this;
+    let { byteLength, entryBytesMax: longest } = this.entries;
+    super.visit((_, start, __, end) => {
+      byteLength += end - start;
+      longest = Math.max(longest, end - start);
+    });
+    const isSmall = count <= packedCountMax && byteLength - longest <= packedBytesMax;
+    return isSmall ? undefined : { count, byteLength, mayBePacked: false };
+  }
+
+  /** As in `Collection`. */
+  measureFrom(from: number): Pick<Size, 'count' | 'byteLength'> {
+    const size = this.entries.measureFrom(from);
+    super.walk(from, ({ name, value }) => {
+      size.count++;
+      size.byteLength += name.length + value!.length;
+      return true;
+    });
+    return size;
   }
 
   // --------------------------------------------------------------------- as NamedElements has them
@@ -48,7 +113,7 @@ export class StreamElements extends IndexedElements {
   override find(name: Uint8Array): boolean {
     this.#isEntry = isId(name);
     if (!this.#isEntry) return super.find(name);
-    this.#entry = this.#entries.find(name);
+    this.#entry = this.entries.find(name);
     return this.#entry !== undefined;
   }
 
@@ -68,7 +133,7 @@ export class StreamElements extends IndexedElements {
   }
 
   override get lastNumber(): number {
-    return Math.max(this.#entries.lastNumber, super.lastNumber);
+    return Math.max(this.entries.lastNumber, super.lastNumber);
   }
 
   override get value(): Buffer {
@@ -82,7 +147,7 @@ export class StreamElements extends IndexedElements {
   override put(element: Element): void {
     if (!this.#isEntry) return super.put(element);
     assert(this.#entry === undefined, 'An entry never changes');
-    this.#entries.add(element.number, element.name, element.value as Uint8Array);
+    this.entries.add(element.number, element.name, element.value as Uint8Array);
   }
 
   override load(element: Element): void {
@@ -93,12 +158,12 @@ export class StreamElements extends IndexedElements {
 
   override remove(): void {
     if (!this.#isEntry) return super.remove();
-    this.#entries.remove(this.#entry as PageCursor);
+    this.entries.remove(this.#entry as PageCursor);
     this.#entry = undefined;
   }
 
   override walk(from: number, onElement: (element: Element) => boolean): void {
-    const entry = this.#entries.fromNumber(from);
+    const entry = this.entries.fromNumber(from);
     const onEntriesBefore = (number: number): boolean => {
       for (; entry.isAtEntry && entry.number < number; entry.next()) {
         if (!onElement(elementOf(entry))) return false;
@@ -115,7 +180,7 @@ export class StreamElements extends IndexedElements {
 
   /** The entries first. */
   override visit(onStored: OnStored): void {
-    for (const entry = this.#entries.atRank(0); entry.isAtEntry; entry.next()) {
+    for (const entry = this.entries.atRank(0); entry.isAtEntry; entry.next()) {
       onStored(entry.bytes, entry.nameStart, entry.valueStart, entry.end, entriesPart);
     }
     super.visit(onStored);
@@ -125,57 +190,57 @@ export class StreamElements extends IndexedElements {
 
   /** How many elements come before this name of a part. */
   rankOf(part: number, name: Uint8Array): number {
-    if (part === entriesPart) return this.#entries.rankOf(name);
-    return this.#entries.length + this.rankedBefore(part, name);
+    if (part === entriesPart) return this.entries.rankOf(name);
+    return this.entries.length + this.rankedBefore(part, name);
   }
 
   /** Of the entries from one rank up to another, which is excluded. */
   entryIds(first: number, end: number): StreamId[] {
+    const { firstId } = this.entries;
+    if (first === 0 && end === 1 && firstId !== undefined) return [firstId];
     const ids: StreamId[] = [];
-    const entry = this.#entries.atRank(first);
-    for (; ids.length < end - first && entry.isAtEntry; entry.next()) {
-      ids.push(entry.bytes.toString('latin1', entry.nameStart, entry.valueStart));
-    }
+    this.entries.visitPages(first, end, (page, from, to) => {
+      for (let index = from; index < to; index++) ids.push(page.idOf(index));
+    });
     return ids;
   }
 
   override walkRanks(from: number, onElement: (element: Element) => boolean): void {
-    const { length } = this.#entries;
-    for (const entry = this.#entries.atRank(from); entry.isAtEntry; entry.next()) {
+    const { length } = this.entries;
+    for (const entry = this.entries.atRank(from); entry.isAtEntry; entry.next()) {
       if (!onElement(elementOf(entry))) return;
     }
     super.walkRanks(Math.max(0, from - length), onElement);
   }
 
-  /**
-   * Entries from one rank up to another, which is excluded. The values are in copies of whole
-   * pages, which belong to the caller.
-   */
+  /** Entries from one rank up to another, which is excluded. The bytes never change. */
   copyEntries(first: number, end: number, onEntry: OnCopied): void {
-    const entry = this.#entries.atRank(first);
-    let page = -1;
-    let copied = noBytes;
-    let moved = 0;
-    for (let left = end - first; left > 0 && entry.isAtEntry; left--) {
-      if (entry.page !== page) {
-        page = entry.page;
-        copied = Buffer.from(entry.bytes.subarray(entry.start, entry.pageEnd));
-        moved = entry.start;
+    this.entries.visitPages(first, end, (page, from, to, isSealed) => {
+      const start = page.offsetOf(from);
+      const records = page.bytes.subarray(start, page.endAt(page.offsetOf(to - 1)));
+      // A long reply would otherwise have its cold entries in memory twice.
+      const isView = isSealed && 2 * records.length > page.bytes.length;
+      const bytes = isView ? records : Buffer.from(records);
+      for (let index = from; index < to; index++) {
+        const offset = page.offsetOf(index);
+        onEntry(
+          page.idOf(index),
+          bytes,
+          page.valueStartAt(offset) - start,
+          page.endAt(offset) - start,
+        );
       }
-      const id = entry.bytes.toString('latin1', entry.nameStart, entry.valueStart);
-      onEntry(id, copied, entry.valueStart - moved, entry.end - moved);
-      entry.next();
-    }
+    });
   }
 
   /** Removes the entries with these ids, which are in their order: see `StreamPages`. */
   removeEntries(ids: readonly StreamId[], onRemoved: (id: StreamId, number: number) => void): void {
-    this.#entries.removeNamed(ids, onRemoved);
+    this.entries.removeNamed(ids, onRemoved);
   }
 
   /** Only for the other elements, not for entries. */
   override removeRanks(first: number, end: number, onRemoved: OnRemoved): void {
-    const { length } = this.#entries;
+    const { length } = this.entries;
     assert(first >= length, 'Entries are removed by `trim`');
     super.removeRanks(first - length, end - length, this.#splitAtEntries(onRemoved));
   }
@@ -196,14 +261,10 @@ export class StreamElements extends IndexedElements {
   #splitAtEntries(onRemoved: OnRemoved): OnRemoved {
     return (numbers) => {
       let from = 0;
-      if (numbers.length > 1) {
-        const entry = this.#entries.fromNumber(numbers[0] as number);
-        for (let at = 1; at < numbers.length && entry.isAtEntry; at++) {
-          if (entry.number > (numbers[at] as number)) continue;
-          onRemoved(numbers.slice(from, at));
-          from = at;
-          while (entry.isAtEntry && entry.number < (numbers[at] as number)) entry.next();
-        }
+      for (let at = 1; at < numbers.length; at++) {
+        if (!this.entries.mayHaveNumbers(numbers[at - 1]! + 1, numbers[at]!)) continue;
+        onRemoved(numbers.slice(from, at));
+        from = at;
       }
       onRemoved(from === 0 ? numbers : numbers.slice(from));
     };
@@ -214,7 +275,7 @@ export class StreamElements extends IndexedElements {
    * have; `to` is excluded.
    */
   trim(count: number, onRemoved: (from: number, to: number) => void): void {
-    const [from, to] = this.#entries.drop(count);
+    const [from, to] = this.entries.drop(count);
     let next = from;
     this.walkNumbers(from, (number) => {
       if (number >= to) return false;
@@ -224,9 +285,20 @@ export class StreamElements extends IndexedElements {
     });
     if (next < to) onRemoved(next, to);
   }
-}
 
-const noBytes = Buffer.alloc(0);
+  /** Removes all elements with numbers from `from` up to `to`, which is excluded. */
+  removeNumbers(from: number, to: number): void {
+    const names: Buffer[] = [];
+    super.walk(from, ({ number, name }) => number < to && names.push(Buffer.from(name)) > 0);
+    super.removeNamed(names, names.length, () => {});
+    if (names.length === to - from) return;
+    const entries = this.entries;
+    const first = entries.rankOfNumber(from);
+    const count = entries.rankOfNumber(to) - first;
+    if (first === 0 && count > 0) entries.drop(count);
+    else for (let left = count; left > 0; left--) entries.remove(entries.atRank(first));
+  }
+}
 
 export function isId(name: Uint8Array): boolean {
   return (name[0] as number) >= firstIdLetter;

@@ -302,6 +302,12 @@ export class StreamGroups {
     return first() as Pending[];
   }
 
+  /** As `firstToClaim`, but it changes nothing, and guesses if there is no queue yet. */
+  likelyClaims(group: Group, limit: number): readonly StreamId[] {
+    const queued = this.#queueOf(group)?.firstIds(limit);
+    return queued ?? this.firstPending(group, undefined, limit).map(({ id }) => id);
+  }
+
   /** The delivery time of the first entry in the claim queue. It changes nothing. */
   firstClaimMs(group: Group): number | undefined {
     const [id] = this.#queueOf(group)?.firstIds(1) ?? [];

@@ -15,7 +15,7 @@
 
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
-import type { Element } from '../../base/element.js';
+import type { ColdRange, Element, NumberRange } from '../../base/element.js';
 import { add, type Integer } from '../../base/integers.js';
 import { featuresAt } from '../../base/versions.js';
 import type { CollectionData } from '../../keyspace/containers/collection-data.js';
@@ -24,20 +24,29 @@ import type {
   CollectionType,
   Size,
 } from '../../keyspace/containers/collection-type.js';
+import { packedCountMax } from '../../keyspace/containers/packed-elements.js';
+import { Excerpt } from './excerpt.js';
 import { packTexts, unpackTexts } from './netstrings.js';
 import { notesOf } from './notes.js';
 import { headPart, PartedElements } from './parted-elements.js';
+import type { StreamElements } from './stream-elements.js';
 import { StreamGroups } from './stream-groups.js';
 import { idMin, type StreamId } from './stream-ids.js';
+import type { StreamPages } from './stream-pages.js';
 import { StreamProducers } from './stream-producers.js';
+import { entriesPart } from './stream-segment.js';
 import { ReusedBuffer, WordReader } from './stream-texts.js';
 
-export const entriesPart = 0;
+export { entriesPart };
+
 /** Consumers have the numbers above, as parts of their own. */
 export const lastFixedPart = 3;
 
 /** Objects for an entry in a reply, besides its fields and values. */
 const objectsOfEntry = 3;
+/** An entry in a reply is charged at least so many bytes more than its name and value. */
+const entryReplyBytesMin = 400;
+const excerptBytes = 4 * 1024 * 1024;
 const idsPerPage = 16;
 
 const headName = Buffer.from('H');
@@ -247,7 +256,29 @@ export class Stream implements Collection {
     }
   }
 
+  /** For a command that is going to read all entries, a few at a time. */
+  expectAll(): void {
+    this.#refuseExcess(0, this.length);
+    this.pages?.expect(0, this.length);
+  }
+
+  /** Undefined while the entries are packed. Results must not depend on that. */
+  get pages(): StreamPages | undefined {
+    return this.#parts.pages;
+  }
+
+  /** A command that would use up its budget on these entries fails without reading them. */
+  #refuseExcess(first: number, end: number): void {
+    const { budget } = this.data.owner;
+    // Another replica may have fewer entries packed.
+    if (end - first <= packedCountMax || !budget.features.coldStorage) return;
+    const { bytes } = budget.left;
+    if (this.pages?.exceeds(first, end, bytes - entryReplyBytesMin * (end - first)))
+      budget.write(bytes + 1);
+  }
+
   #slice(first: number, end: number): StreamEntry[] {
+    this.#refuseExcess(first, end);
     const entries: StreamEntry[] = [];
     this.#parts.copyFirstPart(first, end, (id, bytes, from, to) => {
       entries.push(this.#entryOf(id, bytes, from, to));
@@ -309,6 +340,34 @@ export class Stream implements Collection {
 
   load(element: Element): void {
     this.#parts.load(element);
+  }
+
+  loadCold(range: ColdRange): void {
+    this.#parts.loadCold(range);
+  }
+
+  rangeInMemory(from: number): readonly [from: number, last: number] {
+    return this.pages?.rangeInMemory(from) ?? [from, Infinity];
+  }
+
+  excerpts(beginningCount: number, place: number): readonly [Excerpt, Excerpt] | undefined {
+    const { pages, data } = this;
+    if (pages === undefined || !data.owner.budget.features.coldStorage) return undefined;
+    const { length, byteLength } = pages;
+    // Another replica may have fewer entries packed.
+    if (length <= packedCountMax || byteLength <= excerptBytes) return undefined;
+    const count = Math.ceil((length * excerptBytes) / byteLength);
+    const first = count * Math.floor(place * Math.ceil(length / count));
+    const elements = data.large as StreamElements;
+    return [new Excerpt(elements, 0, beginningCount), new Excerpt(elements, first, count)];
+  }
+
+  measureFrom(from: number): Pick<Size, 'count' | 'byteLength'> {
+    return this.#parts.measureFrom(from);
+  }
+
+  patch(removed: readonly NumberRange[], elements: readonly Element[]): void {
+    this.#parts.patch(removed, elements);
   }
 }
 

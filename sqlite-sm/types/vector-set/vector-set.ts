@@ -32,7 +32,11 @@ export class VectorSet implements Collection {
 
   constructor(data: CollectionData) {
     this.data = data;
-    this.#rows = new NamedElements(data, layout, IndexedVectors);
+    this.#rows = new NamedElements(
+      data,
+      layout,
+      ({ owner }) => new IndexedVectors(owner.hash, owner.undo, layout),
+    );
   }
 
   /**

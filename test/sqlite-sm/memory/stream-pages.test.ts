@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
+import { Budget } from '../../../sqlite-sm/base/budget.js';
+import { noColdData } from '../../../sqlite-sm/base/cold-data.js';
 import { Undo } from '../../../sqlite-sm/memory/undo.js';
+import { ElementLog } from '../../../sqlite-sm/storage/element-log.js';
+import { SegmentCache } from '../../../sqlite-sm/types/stream/segment-cache.js';
 import { makeId } from '../../../sqlite-sm/types/stream/stream-ids.js';
 import { StreamPages } from '../../../sqlite-sm/types/stream/stream-pages.js';
 import { SeededRandom } from '../machine-fixture.js';
@@ -9,6 +13,17 @@ interface Entry {
   readonly number: number;
   readonly id: string;
   readonly value: string;
+}
+
+function emptyPages(undo: Undo): StreamPages {
+  const owner = {
+    undo,
+    budget: new Budget(),
+    cold: noColdData,
+    elements: new ElementLog(),
+    recount() {},
+  };
+  return new StreamPages(new SegmentCache({ owner, typeCode: 6, collection: 1 }));
 }
 
 function assertSame(pages: StreamPages, model: readonly Entry[]): void {
@@ -26,7 +41,7 @@ describe('StreamPages', () => {
     it(`have what was added, also in copies, and after an undo (seed ${seed})`, () => {
       const random = new SeededRandom(seed);
       const undo = new Undo();
-      const pairs = [{ pages: new StreamPages(undo), model: [] as Entry[] }];
+      const pairs = [{ pages: emptyPages(undo), model: [] as Entry[] }];
       let time = 1;
       for (let i = 0; i < 4000; i++) {
         const pair = random.pick(pairs);

@@ -253,7 +253,7 @@ export function closeConsumer(
 const claimedByDefault = 100;
 const claimedMax = 2n ** 63n / 16n - 1n;
 /** So many pending entries are looked at for each that may be claimed. */
-const attemptsFactor = 10;
+export const attemptsFactor = 10;
 
 interface AutoclaimOptions {
   readonly start: StreamId;
@@ -263,7 +263,7 @@ interface AutoclaimOptions {
 }
 
 /** `min-idle-time start [COUNT count] [JUSTID]`. */
-function parseAutoclaim(args: readonly Buffer[]): AutoclaimOptions | ErrorReply {
+export function parseAutoclaim(args: readonly Buffer[]): AutoclaimOptions | ErrorReply {
   const idleMs = parseInteger(args[4] as Buffer);
   if (idleMs === undefined) return wrongIdleOfAll;
   const start = parseStart(args[5] as Buffer);

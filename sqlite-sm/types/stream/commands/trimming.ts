@@ -160,16 +160,12 @@ function parseMinId(text: Buffer): Threshold | ErrorReply {
 }
 
 /** Returns how many entries it has removed. */
-export function trim(
-  stream: Stream,
-  { threshold, isApproximate, limit, policy }: Trimming,
-  applyVersion: number,
-): number {
+export function trim(stream: Stream, trimming: Trimming, applyVersion: number): number {
+  const { threshold, limit, policy } = trimming;
   const { length } = stream;
   const excess =
     'id' in threshold ? stream.countBefore(threshold.id) : Math.max(0, length - threshold.length);
-  const isByNodes = isApproximate && policy === 'keepref';
-  const count = isByNodes ? wholeNodes(stream, excess, limit) : Math.min(excess, limit || excess);
+  const count = countTrimmed(stream, trimming, excess);
   if (policy !== 'keepref' && count > 0 && stream.groups.count > 0) {
     // With MAXLEN, later entries are deleted instead of those that have to stay.
     const candidates = stream.firstIds(
@@ -199,8 +195,14 @@ function chooseTrimmed(
   return ids;
 }
 
-function wholeNodes({ length, firstNodeGaps }: Stream, excess: number, limit: number): number {
+/** How many entries go when `excess` of them are beyond the threshold. */
+export function countTrimmed(
+  { length, firstNodeGaps }: Pick<Stream, 'length' | 'firstNodeGaps'>,
+  { isApproximate, limit, policy }: Trimming,
+  excess: number,
+): number {
   const count = limit === 0 ? excess : Math.min(excess, limit);
+  if (!isApproximate || policy !== 'keepref') return count;
   return count === length ? count : Math.max(0, count - ((firstNodeGaps + count) % nodeEntries));
 }
 

@@ -49,6 +49,7 @@ export const withNacks: Form = { type: valueTypes.streamWithNacks, version: 14 }
 export function dumpStream(writer: RdbWriter, stream: Stream, how: DumpStyle): number {
   const { groups, producers } = stream;
   const all = groups.all;
+  stream.expectAll();
   const nodes = [...nodesOf(stream, how === 'legacy')];
   const hasUnportable = how !== 'legacy' && nodes.some((node) => node.hasUnportable);
   const isReduced = how === 'reduced';

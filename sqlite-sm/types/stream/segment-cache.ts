@@ -1,0 +1,247 @@
+// Which segments of a stream have their page in memory, and how the others get it from live.db.
+
+import type { Buffer } from 'node:buffer';
+import { type ColdData, type ColdReader, CopyOutdated } from '../../base/cold-data.js';
+import type { CollectionOwner } from '../../keyspace/containers/collection-data.js';
+import { damaged } from '../../storage/disk/page-file.js';
+import { pageBytesMax, type StreamPage } from './stream-page.js';
+import { type Segment, summarize } from './stream-segment.js';
+
+/**
+ * Only tests change these. `borrowedBytes`: eviction does not run during a command, so only so much
+ * of what commands have read without a fetch stays in memory.
+ */
+export const segmentLimits = { pageBytes: pageBytesMax, borrowedBytes: 16 * 1024 * 1024 };
+
+/** A page that one command reads twice counts less, so that a loop does not read it each time. */
+const rereadShare = 1 / 8;
+/** About a millisecond of checksums. */
+const evictedAtOnce = 8;
+/** For `Budget.noteWork`, by which a long command keeps its replica alive. */
+const readSteps = 50_000;
+
+/** Where a stream has its rows. */
+export interface StreamHome {
+  readonly owner: Pick<CollectionOwner, 'undo' | 'budget' | 'cold' | 'elements' | 'recount'>;
+  readonly typeCode: number;
+  readonly collection: number;
+}
+
+/**
+ * The result of COPY has no rows until the next write-back, and reads those of its sources, the
+ * oldest first. live.db makes the copy before it applies later changes of a source. So when the
+ * rows of one source do not match, the next collection has them.
+ */
+interface CopySource {
+  readonly collection: number;
+  /** The write-back that copies the rows; 0 once they have not matched. */
+  writeBack: number;
+  readonly older: CopySource | undefined;
+}
+
+export class SegmentCache {
+  readonly home: StreamHome;
+  /** The memory of the pages, and what the others would take. */
+  hotBytes = 0;
+  coldBytes = 0;
+  /** In the order of eviction. */
+  readonly #hot = new Set<Segment>();
+  /** Of cold segments. `failed`: the rows did not match. */
+  #reads: Map<Segment, ColdData | 'failed'> | undefined;
+  #source: CopySource | undefined;
+  /** Of a copy without a key: the first write-back that may delete rows which it needs. */
+  #frozenAt: number | undefined;
+
+  constructor(home: StreamHome) {
+    this.home = home;
+  }
+
+  /** Without segments. `collection` is as in `Large.copyAs`. */
+  copy(collection: number | undefined): SegmentCache {
+    const { home, nextWriteBack: writeBack } = this;
+    const copy = new SegmentCache({ ...home, collection: collection ?? home.collection });
+    const older = this.#ifUnsaved(this.#source);
+    copy.#source =
+      collection === undefined ? older : { collection: home.collection, writeBack, older };
+    if (collection === undefined) copy.#frozenAt = this.#frozenAt ?? writeBack;
+    return copy;
+  }
+
+  get nextWriteBack(): number {
+    return this.home.owner.elements.nextWriteBack;
+  }
+
+  #ifUnsaved(source: CopySource | undefined): CopySource | undefined {
+    return source && source.writeBack > this.home.owner.elements.savedWriteBack
+      ? source
+      : undefined;
+  }
+
+  // ---------------------------------------------------------------------------- accounting
+
+  /** The size of a cold segment must not change between `add` and `remove`. */
+  add(segment: Segment): void {
+    if (segment.page === undefined) this.coldBytes += segment.pageBytes;
+    else {
+      this.hotBytes += segment.page.bytes.length;
+      this.#hot.add(segment);
+    }
+  }
+
+  remove(segment: Segment): void {
+    if (segment.page === undefined) this.coldBytes -= segment.pageBytes;
+    else this.hotBytes -= segment.page.bytes.length;
+    this.#hot.delete(segment);
+    this.#reads?.delete(segment);
+  }
+
+  /** False also if the stream no longer has it. */
+  isHot(segment: Segment): boolean {
+    return this.#hot.has(segment);
+  }
+
+  setPage(segment: Segment, page: StreamPage | undefined): void {
+    this.remove(segment);
+    segment.page = page;
+    this.add(segment);
+  }
+
+  /** For changes of memory that `Keyspace.save` does not see. */
+  recount(): void {
+    if (this.#frozenAt === undefined) this.home.owner.recount(this.home.collection);
+  }
+
+  // ---------------------------------------------------------------------------- reading
+
+  /** Returns the page of a cold segment. May throw `ColdMiss`. */
+  read(segment: Segment, following: () => Iterable<ColdData>): StreamPage {
+    const { cold, budget } = this.home.owner;
+    while (segment.page === undefined) {
+      const data = this.coldData(segment);
+      if (data === undefined) throw this.#failure(segment);
+      budget.noteWork(readSteps);
+      data.keep(cold.read(data, following));
+    }
+    if (this.#frozenAt === undefined) this.#borrow(segment);
+    return segment.page;
+  }
+
+  /** Undefined if there is nothing to fetch. */
+  coldData(segment: Segment): ColdData | undefined {
+    if (segment.page !== undefined) return undefined;
+    this.#reads ??= new Map();
+    const known = this.#reads.get(segment);
+    if (known !== undefined) return known === 'failed' ? undefined : known;
+    const { typeCode } = this.home;
+    let source = this.#ifUnsaved(this.#source);
+    while (this.#ifUnsaved(source?.older) !== undefined) source = source!.older;
+    const { collection } = source ?? this.home;
+    const data: ColdData = {
+      rows: { typeCode, collection, from: segment.firstNumber, to: segment.lastNumber + 1 },
+      byteLength: segment.pageBytes,
+      pin: () => void segment.pinCount++,
+      unpin: () => void segment.pinCount--,
+      keep: (rows) => {
+        if (this.#reads!.get(segment) === data) this.#keep(segment, source, rows);
+      },
+    };
+    this.#reads.set(segment, data);
+    return data;
+  }
+
+  #keep(segment: Segment, source: CopySource | undefined, rows: Buffer): void {
+    const page = segment.pageFrom(rows);
+    if (page !== undefined) {
+      this.setPage(segment, page);
+      segment.isUsed = true;
+      // Eviction does not visit a copy without a key.
+      if (this.#frozenAt !== undefined) this.#borrow(segment);
+      this.recount();
+    } else if (source === undefined) {
+      // The key may have been deleted during the fetch. It is damage only if somebody reads on.
+      this.#reads!.set(segment, 'failed');
+    } else {
+      source.writeBack = 0;
+      this.#reads!.delete(segment);
+    }
+  }
+
+  #failure({ firstNumber, lastNumber }: Segment): Error {
+    if (this.nextWriteBack > (this.#frozenAt ?? Infinity)) return new CopyOutdated();
+    const rows = `rows ${firstNumber} to ${lastNumber} of stream ${this.home.collection}`;
+    return damaged(`${rows} do not match their checksum`);
+  }
+
+  // ---------------------------------------------------------------------------- eviction
+
+  /** As `Large.evict`. `onEvict` is called while the segment still has its page. */
+  evict(
+    savedWriteBack: number,
+    kept: Segment | undefined,
+    onEvict: (segment: Segment) => void,
+  ): boolean {
+    const used: Segment[] = [];
+    let count = 0;
+    for (const segment of this.#hot) {
+      if (segment.writeBack > savedWriteBack || segment.pinCount > 0 || segment === kept) continue;
+      if (segment.isUsed) {
+        used.push(segment);
+        continue;
+      }
+      segment.deletedNumbers = undefined;
+      onEvict(segment);
+      this.#dropPage(segment);
+      if (++count === evictedAtOnce) break;
+    }
+    for (const segment of used) {
+      segment.isUsed = false;
+      this.#hot.delete(segment);
+      this.#hot.add(segment);
+    }
+    return count + used.length > 0;
+  }
+
+  #dropPage(segment: Segment): void {
+    segment.summary ??= summarize(segment.page!);
+    segment.evictionCount++;
+    this.setPage(segment, undefined);
+  }
+
+  #borrow(segment: Segment): void {
+    const { cold, undo } = this.home.owner;
+    const borrowed = borrowedOf.get(cold) ?? { byteLength: 0, pages: [] };
+    borrowedOf.set(cold, borrowed);
+    while (borrowed.byteLength > segmentLimits.borrowedBytes) {
+      const oldest = borrowed.pages.shift()!;
+      borrowed.byteLength -= oldest.byteLength;
+      const [cache, other] = [oldest.cache.deref(), oldest.segment.deref()];
+      if (cache !== undefined && other !== undefined && other !== segment) cache.#giveBack(other);
+    }
+    const share = segment.readingCommand === undo.commandNumber ? rereadShare : 1;
+    segment.readingCommand = undo.commandNumber;
+    const byteLength = share * Math.max(segment.pageBytes, segmentLimits.pageBytes);
+    borrowed.pages.push({ cache: new WeakRef(this), segment: new WeakRef(segment), byteLength });
+    borrowed.byteLength += byteLength;
+  }
+
+  #giveBack(segment: Segment): void {
+    const isChanging = segment.changingCommand === this.home.owner.undo.commandNumber;
+    if (!this.isHot(segment) || segment.pinCount > 0 || (isChanging && segment.undoNeedsPage))
+      return;
+    this.#dropPage(segment);
+    this.recount();
+  }
+}
+
+/** The references are weak so that a deleted stream frees its memory. */
+interface BorrowedPage {
+  readonly cache: WeakRef<SegmentCache>;
+  readonly segment: WeakRef<Segment>;
+  readonly byteLength: number;
+}
+
+/** All streams of a keyspace share the limit. */
+const borrowedOf = new WeakMap<
+  ColdReader,
+  { byteLength: number; readonly pages: BorrowedPage[] }
+>();
