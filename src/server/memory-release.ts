@@ -54,6 +54,7 @@ const bytesPerMsMax = MiB;
 const checkMsMin = 5;
 /** Above the threshold, the process may grow by this share of it between two collections. */
 const regrowthShare = 1 / 8;
+const evictingRegrowthShare = 1 / 12;
 /** A busy server needs this much besides its values, however few they are. */
 const busyOverheadBytes = 192 * MiB;
 
@@ -90,8 +91,9 @@ export class MemoryRelease {
     const bytes = processBytes();
     this.#leastBytes = Math.min(this.#leastBytes, bytes);
     const collectAtBytes = this.#collectAtBytes();
-    const freeBytes =
-      Math.max(collectAtBytes, this.#leastBytes + regrowthShare * collectAtBytes) - bytes;
+    const isNearLimit = collectAtBytes === this.#options.shares.collectAtBytes;
+    const regrowthBytes = collectAtBytes * (isNearLimit ? regrowthShare : evictingRegrowthShare);
+    const freeBytes = Math.max(collectAtBytes, this.#leastBytes + regrowthBytes) - bytes;
     if (freeBytes <= 0) {
       this.#leastBytes = bytes;
       this.#collect();

@@ -114,9 +114,15 @@ export function* readColdRanges(database: Database): Generator<StoredRange, unde
 export function verifyColdRanges(database: Database): void {
   const table = database.prepareColumn(`SELECT 1 FROM sqlite_schema WHERE name = 'cold_ranges'`);
   if (table.get() === undefined) return;
+  // Each page is read once.
+  database.execute('PRAGMA cache_size = -1024');
   const reader = new ElementReader(database);
   for (const range of readColdRanges(database)) {
-    if (checksumOfAll(unpackElements(reader.readRange(range))) === range.checksum) continue;
+    const isWhole = range.from === -Infinity && range.to === Infinity;
+    const elements = isWhole
+      ? reader.iterate(range.typeCode, range.collection)
+      : unpackElements(reader.readRange(range));
+    if (checksumOfAll(elements) === range.checksum) continue;
     throw damaged(`the elements of collection ${range.collection} do not match their checksum`);
   }
 }

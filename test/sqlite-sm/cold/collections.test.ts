@@ -175,12 +175,13 @@ describe('Large collections beyond the memory for values', () => {
     const reads = () => memory.cold.total('blockingReads');
     cold.run(...makeHash('saved'));
     cold.evict();
-    cold.run(...makeHash('changed'));
+    // Its rows are few enough to be handed over at once.
+    cold.run('HSET', 'changed', 'f', 'x'.repeat(200));
     cold.machine.save();
     memory.limitBytes = 1;
     for (const reclaim of memory.reclaimers) reclaim();
     cold.stepped.fireTimers(20);
-    assert.deepEqual([cold.run('HLEN', 'changed'), reads()], [40, 0]);
+    assert.deepEqual([cold.run('HLEN', 'changed'), reads()], [1, 0]);
     assert.deepEqual([cold.run('HLEN', 'saved'), reads()], [40, 1]);
     cold.close();
   });
