@@ -57,6 +57,18 @@ const stories: Readonly<Record<string, (reader: Reader) => Promise<void>>> = {
     await reader.follow('await start()');
   },
 
+  async 'docs/archive.md'(reader) {
+    const directory = { 's3://bucket/path': 'archive' };
+    await reader.follow('holt start', directory);
+    await eventually('the archive has its first base', async () =>
+      /The archive reaches/.test(await reader.type('holt status')),
+    );
+    await reader.type('holt stop');
+    await reader.follow('holt verify', directory);
+    await reader.follow('holt restore', directory);
+    assert.equal(await reader.type('ls restored'), 'server-1\nserver-2\nserver-3\n');
+  },
+
   async 'docs/backup.md'(reader) {
     await reader.type(
       'holt init --dir new --server 10.0.0.2:6379 && mkdir data && mv new/server-1 data/server-2',
