@@ -43,6 +43,8 @@ export class ColdFetches {
   #steps: (() => void)[] = [];
   #isScheduled = false;
   #isRunningSteps = false;
+  /** Counting the memory takes longer than a small read, so it is done once for many. */
+  #hasReleased = false;
   #silentChecks = 0;
   #cancelCheck: (() => void) | undefined;
 
@@ -61,7 +63,7 @@ export class ColdFetches {
    * also cancels the fetch.
    */
   start(wanted: readonly ColdData[], done: () => void, isUrgent: boolean): () => void {
-    const { disk, clock, counts, databases, onMemoryChange } = this.#options;
+    const { disk, clock, counts, databases } = this.#options;
     for (const data of wanted) data.pin();
     const startMs = clock.monotonicMs();
     const onRows = (at: number, bytes: Buffer): void => {
@@ -86,7 +88,8 @@ export class ColdFetches {
       isReleased = true;
       if (this.#running.delete(fetch)) cancel();
       for (const data of wanted) data.unpin();
-      onMemoryChange();
+      this.#hasReleased = true;
+      this.#schedule();
     };
   }
 
@@ -142,10 +145,12 @@ export class ColdFetches {
   }
 
   #schedule(): void {
-    if (this.#isScheduled || this.#steps.length === 0) return;
+    if (this.#isScheduled || (this.#steps.length === 0 && !this.#hasReleased)) return;
     this.#isScheduled = true;
     this.#options.timers.after(1, () => {
       this.#isScheduled = false;
+      if (this.#hasReleased) this.#options.onMemoryChange();
+      this.#hasReleased = false;
       this.goOn();
     });
   }

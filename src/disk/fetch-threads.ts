@@ -9,8 +9,12 @@ import type { RowFetch, RowFetcher } from '../../sqlite-sm/internal.js';
 import type { FetchAnswer, FetchQuestion } from './fetch-worker.js';
 import { ShortTurns } from './short-turns.js';
 
-/** A message costs as much as a cached read, so a thread takes several reads when many wait. */
-const batchReadsMax = 8;
+/**
+ * A message costs as much processor time as several reads. So a thread gets as many as it does in
+ * this time, and more when many wait.
+ */
+const batchMs = 1.5;
+const batchReadsMax = 16;
 const batchBytesMax = 256 * 1024;
 const idleMs = 30_000;
 
@@ -75,6 +79,8 @@ export class FetchThreads implements RowFetcher {
   #queuedReads = 0;
   /** No thread is started before then, because the last one could not start. */
   #retryAtMs = 0;
+  /** The moving average of a read's duration. */
+  #readMs = batchMs;
   #isDispatchDue = false;
   readonly #turns = new ShortTurns();
 
@@ -101,7 +107,7 @@ export class FetchThreads implements RowFetcher {
     let left = threads.length;
     if (left === 0) return done();
     for (const thread of threads) {
-      thread.ask({ close: path }, () => {
+      thread.ask([path], () => {
         thread.paths.delete(path);
         if (--left === 0) this.#turns.add(done);
         this.#dispatch();
@@ -120,7 +126,9 @@ export class FetchThreads implements RowFetcher {
 
   #dispatch(): void {
     this.#isDispatchDue = false;
-    const share = Math.min(batchReadsMax, Math.ceil(this.#queuedReads / this.#countMax()));
+    const idleCount = this.#countMax() - this.#threads.filter(({ isIdle }) => !isIdle).length;
+    const even = Math.ceil(this.#queuedReads / Math.max(2, idleCount));
+    const share = Math.min(batchReadsMax, Math.max(even, Math.floor(batchMs / this.#readMs)));
     for (const thread of this.#threads) {
       if (this.#queuedReads > 0 && thread.isIdle) this.#send(thread, this.#take(share));
     }
@@ -140,7 +148,7 @@ export class FetchThreads implements RowFetcher {
         this.#dispatch();
       });
       this.#threads.push(thread);
-      this.#send(thread, []);
+      thread.ask([''], () => this.#dispatch());
     } catch {
       this.#retryAtMs = performance.now() + idleMs;
     }
@@ -152,7 +160,8 @@ export class FetchThreads implements RowFetcher {
     let bytes = 0;
     for (const queued of queue) {
       bytes += queued.fetch.wanted[queued.next]!.byteLength;
-      if (reads.length === count || (reads.length > 0 && bytes > batchBytesMax)) break;
+      const fits = reads.length < count && bytes <= batchBytesMax;
+      if (reads.length > 0 && !(fits && queued.path === reads[0]![0].path)) break;
       reads.push([queued, queued.next++]);
       queue.delete(queued);
       if (queued.next < queued.fetch.wanted.length) queue.add(queued);
@@ -162,18 +171,23 @@ export class FetchThreads implements RowFetcher {
   }
 
   #send(thread: FetchThread, reads: readonly [Queued, number][]): void {
-    for (const [{ path }] of reads) thread.paths.add(path);
-    const question = reads.map(([{ path, fetch }, at]) => [path, fetch.wanted[at]!.rows] as const);
-    thread.ask(question, (answer) => {
+    const { path } = reads[0]![0];
+    const sentMs = performance.now();
+    thread.paths.add(path);
+    thread.ask([path, ...reads.map(([{ fetch }, at]) => fetch.wanted[at]!.rows)], (answer) => {
+      this.#readMs += ((performance.now() - sentMs) / reads.length - this.#readMs) / 16;
       this.#answer(reads, answer);
       this.#dispatch();
     });
   }
 
-  #answer(reads: readonly [Queued, number][], answer: FetchAnswer): void {
-    for (const [place, [{ fetch }, at]] of reads.entries()) {
-      const bytes = answer[place];
-      this.#turns.add(() => fetch.onRows(at, bytes && Buffer.from(bytes.buffer)));
-    }
+  #answer(reads: readonly [Queued, number][], [memory, ...lengths]: FetchAnswer): void {
+    this.#turns.add(() => {
+      let start = 0;
+      for (const [place, [{ fetch }, at]] of reads.entries()) {
+        fetch.onRows(at, memory && Buffer.from(memory, start, lengths[place]));
+        start += lengths[place] ?? 0;
+      }
+    });
   }
 }

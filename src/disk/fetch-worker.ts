@@ -4,43 +4,44 @@ import { parentPort } from 'node:worker_threads';
 import { type ColdRows, ReadConnection } from '../../sqlite-sm/storage/disk/index.js';
 import { collectYoungGarbage } from './garbage.js';
 
-export type FetchQuestion =
-  | { readonly close: string }
-  | readonly (readonly [path: string, rows: ColdRows])[];
+/** Without rows, the thread closes the file. */
+export type FetchQuestion = readonly [path: string, ...rows: ColdRows[]];
 
-/** Each question gets one answer. Undefined stands for a read that has failed. */
-export type FetchAnswer = readonly (Uint8Array | undefined)[];
+/** The rows one after another, and their lengths. Empty if reading has failed. */
+export type FetchAnswer = readonly [bytes?: ArrayBuffer, ...lengths: number[]];
 
-/** Each read leaves two copies of its bytes as garbage. */
+/** Each read leaves copies of its bytes as garbage. */
 const uncollectedBytesMax = 512 * 1024;
 let uncollectedBytes = 0;
 
 const connections = new Map<string, ReadConnection>();
 
-function read(path: string, rows: ColdRows): Uint8Array<ArrayBuffer> | undefined {
+function read(path: string, wanted: readonly ColdRows[]): FetchAnswer {
   try {
     const connection = connections.get(path) ?? new ReadConnection(path);
     connections.set(path, connection);
-    // A copy, because the driver's memory cannot be transferred.
-    return new Uint8Array(connection.read(rows));
+    const found = connection.readAll(wanted);
+    const lengths = found.map(({ length }) => length);
+    const bytes = Buffer.allocUnsafeSlow(lengths.reduce((sum, length) => sum + length));
+    let end = 0;
+    for (const rows of found) end += rows.copy(bytes, end);
+    return [bytes.buffer, ...lengths];
   } catch {
-    // The owner repeats the read, and reports the error if it fails too.
-    return undefined;
+    // The owner repeats the reads, and reports the error if they fail too.
+    return [];
   }
 }
 
-parentPort?.on('message', (question: FetchQuestion) => {
-  if ('close' in question) {
-    connections.get(question.close)?.close();
-    connections.delete(question.close);
-    return parentPort!.postMessage([]);
-  }
-  const answer = question.map(([path, rows]) => read(path, rows));
-  for (const bytes of answer) uncollectedBytes += bytes?.length ?? 0;
-  parentPort!.postMessage(
-    answer,
-    answer.flatMap((bytes) => bytes?.buffer ?? []),
-  );
+function close(path: string): FetchAnswer {
+  connections.get(path)?.close();
+  connections.delete(path);
+  return [];
+}
+
+parentPort?.on('message', ([path, ...wanted]: FetchQuestion) => {
+  const answer = wanted.length === 0 ? close(path) : read(path, wanted);
+  uncollectedBytes += answer[0]?.byteLength ?? 0;
+  parentPort!.postMessage(answer, answer[0] && [answer[0]]);
   if (uncollectedBytes < uncollectedBytesMax) return;
   uncollectedBytes = 0;
   collectYoungGarbage();

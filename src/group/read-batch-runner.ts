@@ -18,7 +18,7 @@ import type { Measurements } from '../statistics/index.js';
 interface RunnerOptions extends Pick<Measurements, 'statistics' | 'times' | 'nowMicroseconds'> {
   readonly machine: Pick<
     SqliteStateMachine,
-    'reader' | 'ownsSlot' | 'ownedSlots' | 'twoPhase' | 'cold'
+    'reader' | 'ownsSlot' | 'ownedSlots' | 'twoPhase' | 'cold' | 'coldForecast'
   >;
 }
 
@@ -89,8 +89,11 @@ export class ReadBatchRunner {
   }
 
   #readIfHot(args: readonly Buffer[], { isNoTouch }: ClientReads) {
-    const { cold, reader } = this.#options.machine;
+    const { cold, coldForecast, reader } = this.#options.machine;
     const { database, clockMs } = this.#batch;
+    // An exception takes much longer.
+    const needed = coldForecast.ofCommand(database, args);
+    if (needed.length > 0) return new ColdMiss(needed);
     return cold.attempt(() => reader.read(database, args, clockMs, isNoTouch));
   }
 

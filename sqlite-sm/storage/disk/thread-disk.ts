@@ -160,7 +160,11 @@ export class ThreadDisk implements Disk {
       }
       fetch.onRows(at, bytes);
     };
-    return this.#options.fetcher!.fetch(this.#path, { ...fetch, onRows });
+    return this.#options.fetcher!.fetch(this.#path, {
+      wanted: fetch.wanted,
+      isUrgent: fetch.isUrgent,
+      onRows,
+    });
   }
 
   /** Only the last connection that closes removes the WAL, and that has to be the writer. */
