@@ -203,6 +203,8 @@ describe('A read of cold data', () => {
     send(1, 'GET', 'b');
     link.isClosed = true;
     assertAnswers(null, null);
+    // Each entry updates the counts.
+    cold.run('SET', 'hot', '2');
     assert.equal(cold.memory.cold.total('coldBytes'), before - 400);
     cold.evict();
     assert.equal(cold.memory.cold.total('coldBytes'), before);
