@@ -27,6 +27,7 @@ export class SteppedFetcher implements RowFetcher {
           if (!this.fails) bytes = this.#connection.read(rows);
         } catch {
           // The owner reads again.
+          bytes = undefined;
         }
         this.#later(() => fetch.onRows(at, bytes));
       });
