@@ -6,7 +6,6 @@ import { type ColdData, ColdSet } from '../base/cold-data.js';
 import { decodeRecord, numberedKind, transactionKind } from '../base/command-codec.js';
 import { plainArguments } from '../base/lazy-arguments.js';
 import { stringType } from '../base/type-codes.js';
-import { coldDataOf } from '../keyspace/cold-keys.js';
 import { arityFits, type CommandTable, commandKeys } from '../keyspace/command-api/table.js';
 import { readHold, readRelease } from '../keyspace/group-state/two-phase-records.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
@@ -68,7 +67,8 @@ export class ColdForecast {
     const type = keys.type(entry);
     const predict = type === stringType ? undefined : collectionDefinitionOf(type).coldData;
     if (predict === undefined || !keys.large.get(keys.collection(entry))?.coldBytes) {
-      return coldDataOf(keys, entry, args, name);
+      const whole = keys.blocks.coldData(entry);
+      return whole === undefined ? [] : [whole];
     }
     return predict(this.#keyspace().collections.at(keys, entry), args, name);
   }

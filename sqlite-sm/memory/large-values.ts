@@ -1,7 +1,5 @@
 // Values that do not lie in the block of their key, by the number of their collection.
 
-import type { Buffer } from 'node:buffer';
-import type { ColdData } from '../base/cold-data.js';
 import type { ColdRange } from '../base/element.js';
 import type { Undo } from './undo.js';
 
@@ -44,11 +42,6 @@ export interface Large {
   copy(): Large;
   /** @internal Instead of `copy`, for a new key whose rows will have this collection number. */
   copyAs?(collection: number): Large;
-  /**
-   * @internal The cold data that a command is likely to read of this value, whose key is one of its
-   * arguments. They are not validated yet. Without them: all of the value, unless it is a stream.
-   */
-  coldData?(args?: readonly Buffer[], key?: Buffer): Iterable<ColdData>;
 }
 
 interface Sizes {

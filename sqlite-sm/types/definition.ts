@@ -77,7 +77,7 @@ export interface CollectionDefinition<Value extends Collection = Collection>
   rebuild(load: () => Value): Rebuild;
   /** For a type whose RDB form lacks something: false if only `rebuild` gives this value. */
   isDumpExact?(value: Value): boolean;
-  /** As `Large.coldData`, for a value of which only parts are cold. */
+  /** The cold parts of a value that a command is likely to read. `args` are not validated yet. */
   coldData?(value: Value, args: readonly Buffer[], key: Buffer): Iterable<ColdData>;
   /** Replaces the key at a Redis replica by this value, without an expiry. */
   replicate(log: EffectWriter, key: NamedKey, value: Value): void;

@@ -5,7 +5,7 @@ import { type SegmentCache, segmentLimits } from './segment-cache.js';
 import { entryOverheadBytes, StreamPage } from './stream-page.js';
 import { lowerBound, Segment } from './stream-segment.js';
 
-/** A page doubles from this size on. */
+/** Every page begins small, because the undo log keeps those that a script has emptied. */
 const pageBytesMin = 1024;
 /** A page that gets no more entries is made shorter when this share of it is free. */
 const spareShare = 1 / 16;
@@ -79,22 +79,21 @@ export class SegmentList {
   #segmentFor(number: number, addedBytes: number): Segment {
     const { pageBytes } = segmentLimits;
     const last = this.segments[this.segments.length - 1];
-    let capacity = Math.min(pageBytes, pageBytesMin);
     if (last !== undefined && !last.isSealed) {
       const page = last.page!;
       const needed = page.filledBytes + addedBytes;
       if (needed <= pageBytes && page.canHoldNumber(number)) {
+        const growth = this.byteLength > 4 * pageBytes ? 4 : 2;
         if (needed > page.bytes.length)
-          this.#cache.setPage(last, page.resized(Math.min(pageBytes, 2 * needed)));
+          this.#cache.setPage(last, page.resized(Math.min(pageBytes, growth * needed)));
         return last;
       }
       if (page.filledBytes < page.bytes.length * (1 - spareShare)) {
         this.#cache.setPage(last, page.resized(page.filledBytes));
       }
-      if (this.byteLength > 4 * pageBytes && 2 * addedBytes <= pageBytes) capacity = pageBytes;
     }
     const segment = new Segment();
-    segment.page = new StreamPage(Math.max(capacity, addedBytes), number);
+    segment.page = new StreamPage(Math.max(pageBytesMin, addedBytes), number);
     segment.firstNumber = number;
     this.push(segment);
     return segment;
@@ -105,7 +104,19 @@ export class SegmentList {
   /** They may be cold. */
   removeSegments(at: number, count: number): void {
     const removed = this.#splice(at, count);
-    this.#undo.push({ undo: () => this.#insert(at, removed), settle: () => {} });
+    for (const segment of removed) {
+      // Otherwise a script that trims step by step would keep all that it has read.
+      const isChanging = segment.changingCommand === this.#undo.commandNumber;
+      const needsPage = isChanging ? segment.undoNeedsPage : segment.summary === undefined;
+      if (needsPage) continue;
+      segment.page = undefined;
+      segment.evictionCount++;
+    }
+    const undo = (): void => {
+      this.#insert(at, removed);
+      this.#cache.recount();
+    };
+    this.#undo.push({ undo, settle: () => {} });
   }
 
   /** As `StreamPage.remove`. The page must be in memory. */

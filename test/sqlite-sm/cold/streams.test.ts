@@ -136,6 +136,17 @@ describe('A cold stream [slow]', () => {
     );
   });
 
+  it('does not keep what a script has trimmed step by step for its undo', () => {
+    const { usedBytes } = cold.memory;
+    const script = `for i = 1, ${length}, 10 do redis.call('XTRIM', 's', 'MINID', i) end error('x')`;
+    assert.match(String(cold.run('EVAL', script, '1', 's')), /^-ERR/);
+    assert(cold.memory.usedBytes < usedBytes + 80_000, `${cold.memory.usedBytes} bytes`);
+    assert.deepEqual(
+      run('XRANGE s - +'),
+      Array.from({ length }, (_, at) => entryOf(at + 1)),
+    );
+  });
+
   it('is not read for a reply that is beyond the budget', () => {
     recordLimits.bytes = 100_000;
     for (const command of ['XRANGE s - +', 'DUMP s'])
