@@ -3,6 +3,7 @@
 import { FatalMachineError, IncompleteDatabaseError } from '../base/errors.js';
 import type { MachineOptions } from '../state-machine.js';
 import { Database, sqliteErrorCode } from '../storage/database.js';
+import { acceptDamagedRanges, verifyColdRanges } from '../storage/disk/cold-range-table.js';
 import { findSnapshotDamage } from '../storage/disk/integrity.js';
 import { checkMarker, type MarkerVerdict, removeMarker } from '../storage/disk/marker.js';
 import type { SnapshotEnd } from '../storage/disk/snapshot.js';
@@ -42,7 +43,10 @@ export function checkDatabaseCopy(path: string): DatabaseContents {
       const found = database.prepareColumn<string>('PRAGMA quick_check').all();
       const problems = found.filter((line) => line !== 'ok');
       const appliedIndex = problems.length > 0 ? undefined : readMeta(database).appliedIndex;
-      if (problems.length === 0) verifyStrings(database);
+      if (problems.length === 0) {
+        verifyStrings(database);
+        verifyColdRanges(database);
+      }
       return { problems, appliedIndex };
     } finally {
       database.close();
@@ -86,7 +90,10 @@ export function convertToSnapshot(
     const database = Database.open(path);
     try {
       const { appliedIndex: index, appliedTerm: term, stamp } = readMeta(database);
-      if (onDamaged) for (const name of acceptDamagedStrings(database)) onDamaged(name);
+      if (onDamaged !== undefined) {
+        for (const name of [...acceptDamagedStrings(database), ...acceptDamagedRanges(database)])
+          onDamaged(name);
+      }
       database.execute('PRAGMA journal_mode = DELETE');
       return { index, term, stamp };
     } finally {

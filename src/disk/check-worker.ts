@@ -5,20 +5,39 @@ import os from 'node:os';
 import { parentPort } from 'node:worker_threads';
 import {
   FatalMachineError,
+  findLargeSnapshotDamage,
   findSnapshotDamage,
   snapshotPath,
 } from '../../sqlite-sm/storage/disk/index.js';
 import type { CheckResult } from './check-thread.js';
+import { unlessHidden } from './files.js';
+
+const memoryBytes = Math.min(os.totalmem(), unlessHidden(process.constrainedMemory) || Infinity);
 
 parentPort!.on('message', (directory: string) => parentPort!.postMessage(check(directory)));
 
 function check(directory: string): CheckResult {
   try {
-    readIntoPageCache(snapshotPath(directory));
-    return { damage: findSnapshotDamage(directory) };
+    return { damage: findDamage(directory) };
   } catch (error) {
     const isNewer = error instanceof FatalMachineError && error.code === 'unsupportedVersion';
     return { failure: (error as Error).message, ...(isNewer && { isNewer }) };
+  }
+}
+
+function findDamage(directory: string): string | undefined {
+  const path = snapshotPath(directory);
+  readIntoPageCache(path);
+  const size = fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+  // The server and its other files need most of the memory.
+  if (size <= memoryBytes / 4) return findSnapshotDamage(directory);
+  const descriptor = fs.openSync(path, 'r');
+  try {
+    return findLargeSnapshotDamage(directory, {
+      readSync: (target, position) => fs.readSync(descriptor, target, 0, target.length, position),
+    });
+  } finally {
+    fs.closeSync(descriptor);
   }
 }
 
@@ -32,7 +51,7 @@ function readIntoPageCache(path: string): void {
     descriptor = fs.openSync(path, 'r');
     const { size } = fs.fstatSync(descriptor);
     const slice = Buffer.allocUnsafeSlow(256 * 1024);
-    for (let at = Math.max(0, size - os.totalmem()); at < size; at += slice.length) {
+    for (let at = Math.max(0, size - memoryBytes); at < size; at += slice.length) {
       fs.readSync(descriptor, slice, 0, slice.length, at);
     }
   } catch {

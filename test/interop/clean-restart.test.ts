@@ -15,7 +15,7 @@ const serverArguments = ['--value-memory', '1mb', '--max-segment-file-size', '1m
 const isError = (reply: unknown): boolean => String(reply).startsWith('-');
 
 describe('live.db', function () {
-  this.timeout(300_000);
+  this.timeout(600_000);
   let cluster: ClusterUnderTest;
   let generation = 0;
   afterEach(() => cluster.dispose());

@@ -7,6 +7,7 @@ import { Buffer } from 'node:buffer';
 import { checksumOfAll, checksumOfElement } from '../../base/cold-range.js';
 import { makeElement } from '../../base/element.js';
 import type { Database, RowStatement, WriteStatement } from '../database.js';
+import { hasTable } from '../schema.js';
 import type { StoredRange } from './cold-range-rows.js';
 import { unpackElements } from './element-pack.js';
 import { ElementReader } from './element-reader.js';
@@ -125,6 +126,27 @@ export function verifyColdRanges(database: Database): void {
     if (checksumOfAll(elements) === range.checksum) continue;
     throw damaged(`the elements of collection ${range.collection} do not match their checksum`);
   }
+}
+
+/**
+ * For the last copy of the data: drops all ranges, so that a damaged one does not make the other
+ * keys unusable. Returns the names of the keys with such a range.
+ */
+export function acceptDamagedRanges(database: Database): string[] {
+  if (!hasTable(database, 'cold_ranges')) return [];
+  const reader = new ElementReader(database);
+  const rows = database.prepareRow<Row>('SELECT * FROM cold_ranges');
+  const collections = new Set<number>();
+  for (const [collection, from, to, typeCode, checksum, summary, rowChecksum] of rows.iterate()) {
+    const range = { collection, from, to, typeCode, checksum, summary: summary as Buffer };
+    // A damaged summary says nothing about the elements.
+    if (!Buffer.isBuffer(summary) || rowChecksumOf(range) !== rowChecksum) continue;
+    const elements = unpackElements(reader.readRange(range));
+    if (checksumOfAll(elements) !== checksum) collections.add(collection);
+  }
+  database.execute('DELETE FROM cold_ranges');
+  const names = `SELECT CAST(name AS TEXT) FROM key_rows WHERE value IN (${[...collections]})`;
+  return database.prepareColumn<string>(names).all();
 }
 
 /** Without the collection, so that SQLite can copy the row. */

@@ -6,7 +6,7 @@ export type { CopyProgress, MachineFiles, MachineTimers } from '../../base/effec
 export { FatalMachineError } from '../../base/errors.js';
 export { Database } from '../database.js';
 export { serveDisk } from './disk-thread.js';
-export { findSnapshotDamage } from './integrity.js';
+export { findLargeSnapshotDamage, findSnapshotDamage } from './integrity.js';
 export type { Answer, Question } from './messages.js';
 export { ReadConnection } from './read-connection.js';
 export { snapshotPath } from './snapshot.js';

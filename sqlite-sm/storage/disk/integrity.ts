@@ -8,7 +8,9 @@ import { Database } from '../database.js';
 import { elementTablesAt } from '../element-schema.js';
 import { isDamage, isOfOtherTables } from '../error-kinds.js';
 import { readMeta } from '../schema.js';
+import { hasStringTails } from '../string-schema.js';
 import { verifyColdRanges } from './cold-range-table.js';
+import { checkForwards, type ReadableFile } from './forward-check.js';
 import { snapshotPath } from './snapshot.js';
 import { verifyStrings } from './string-check.js';
 
@@ -17,10 +19,28 @@ import { verifyStrings } from './string-check.js';
  * is one. Throws when it cannot tell, as when the file cannot be opened or is of a newer release.
  */
 export function findSnapshotDamage(directory: string): string | undefined {
+  return findDamage(directory, checkWhole);
+}
+
+/** As `findSnapshotDamage`, but faster if `file`, the database, does not fit the page cache. */
+export function findLargeSnapshotDamage(directory: string, file: ReadableFile): string | undefined {
+  return findDamage(directory, (database) =>
+    hasStringTails(database) ? checkForwards(database, file) : checkWhole(database),
+  );
+}
+
+/** quick_check would miss an index that disagrees with its table, which fails a later write. */
+function checkWhole(database: Database): string {
+  return database.prepareColumn<string>('PRAGMA integrity_check(1)').get() ?? '';
+}
+
+function findDamage(
+  directory: string,
+  checkStructure: (database: Database) => string,
+): string | undefined {
   const database = Database.openReadOnly(snapshotPath(directory));
   try {
-    // quick_check would miss an index that disagrees with its table, which fails a later write.
-    const verdict = database.prepareColumn<string>('PRAGMA integrity_check(1)').get() ?? '';
+    const verdict = checkStructure(database);
     if (verdict !== 'ok') return verdict.replace(/^\*\*\*.*\n/, '');
     const tables = elementTablesAt(readMeta(database, 'the snapshot').applyVersion);
     verifyColdRanges(database);

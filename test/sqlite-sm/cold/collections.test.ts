@@ -12,6 +12,7 @@ import {
   twoPhaseArgs,
 } from '../../../sqlite-sm/index.js';
 import { loadLimits } from '../../../sqlite-sm/keyspace/containers/recent-loads.js';
+import { convertToSnapshot } from '../../../sqlite-sm/machine/inspect.js';
 import { findSnapshotDamage } from '../../../sqlite-sm/storage/disk/integrity.js';
 import { PageFile } from '../../../sqlite-sm/storage/disk/page-file.js';
 import { snapshotPath } from '../../../sqlite-sm/storage/disk/snapshot.js';
@@ -269,6 +270,11 @@ describe('Large collections beyond the memory for values', () => {
         assert.equal(findSnapshotDamage(directory), undefined);
         query(sql, snapshotPath(directory));
         assert.match(findSnapshotDamage(directory) ?? '', /collection \d+ do.* checksum/);
+        // Only the recovery of a last copy accepts them.
+        const named: string[] = [];
+        convertToSnapshot(snapshotPath(directory), (name) => named.push(name));
+        assert.deepEqual(named, damage === 'another summary' ? [] : ['k']);
+        assert.equal(findSnapshotDamage(directory), undefined);
         query(sql);
         assert.throws(() => {
           harness.reopen();
