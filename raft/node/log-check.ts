@@ -17,6 +17,8 @@ export interface LogCheckOptions {
   /** It reports failures to the node. */
   readonly reader: Pick<LogReader, 'load'>;
   readonly timers: Pick<Timers, 'after'>;
+  /** Clients wait for the state to be loaded, so the check does not compete with that. */
+  readonly isLoading: () => boolean;
 }
 
 export class LogCheck {
@@ -41,7 +43,8 @@ export class LogCheck {
   }
 
   #checkSlice(): void {
-    const { journal, reader } = this.#options;
+    const { journal, reader, isLoading } = this.#options;
+    if (isLoading()) return this.start();
     // The log may have been compacted or truncated since the last slice.
     const slice = uncheckedSlice(journal);
     if (slice === undefined) return;

@@ -210,7 +210,12 @@ export class RaftNode {
     this.#intake = this.#createIntake();
     const isRunning = (): boolean => this.#phase === 'running';
     this.#idleFrame = new IdleFrame(journal, this.#writer, config.timers, isRunning);
-    this.#logCheck = new LogCheck({ journal, reader: this.#reader, timers: config.timers });
+    this.#logCheck = new LogCheck({
+      journal,
+      reader: this.#reader,
+      timers: config.timers,
+      isLoading: () => this.#exchange.isInstalling,
+    });
     this.#deferred = this.#createDeferred(config);
     this.#cacheLimit = this.#createCacheLimit(config);
   }

@@ -15,11 +15,10 @@ import type { Disk } from './disk/disk.js';
 import { unpackRows } from './disk/row-unpacker.js';
 
 /**
- * Size of the long values that a start reads before the server serves. Each megabyte delays it by
- * more than a millisecond, mostly for fresh memory, and a value that is missing costs a command
- * only some microseconds.
+ * Size of the long values that a start reads before the server serves. Each of them may take a disk
+ * request, and one that is missing delays only the command that needs it.
  */
-export const promptValueBytesMax = 32 * 1024 * 1024;
+export const promptValueBytesMax = 4 * 1024 * 1024;
 
 /**
  * Longer values are read when they are asked for, because copying one takes longer than a slice.
