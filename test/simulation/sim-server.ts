@@ -24,7 +24,9 @@ import type {
   SqliteStateMachine,
   StateSample,
 } from '../../sqlite-sm/index.js';
+import { checkMarker } from '../../sqlite-sm/internal.js';
 import type { GroupMember } from '../../src/cluster/cluster-map.js';
+import { machineFiles } from '../../src/disk/files.js';
 import type { LeaderMessage } from '../../src/group/two-phase-commit/messages.js';
 import { FaultyFiles, PowerLost } from '../faults/faulty-files.js';
 import type { SimNetwork } from '../faults/sim-network.js';
@@ -345,8 +347,15 @@ export class SimServer {
     this.tell('loses power');
     this.#die();
     this.disk.powerCut(this.world.random);
+    const path = join(this.machineDisk.directory, 'live.db');
+    const written = machineFiles.readFile(path);
     this.machineDisk.losePower(this.world.random);
     this.#boots += 1;
+    // A start may notice the damage by chance, which must not hide a wrong marker.
+    const { isTrusted } = checkMarker(machineFiles, path, this.bootId, this.id);
+    if (isTrusted && !written?.equals(fs.readFileSync(path))) {
+      this.onViolation('live.db has lost writes, and its marker still fits');
+    }
   }
 
   /** SIGSTOP. */
