@@ -13,6 +13,7 @@ import { eventually } from './eventually.js';
 
 const keys = Array.from({ length: 300 }, (_, at) => `key:${at}`);
 const valueAt = (key: string): string => `${key};`.padEnd(8000, '.');
+const shortValue = 'too short to have a checksum';
 const pageBytes = 4096;
 
 describe('A damaged live.db', () => {
@@ -26,6 +27,7 @@ describe('A damaged live.db', () => {
       serverArguments: ['--value-memory', '1mb', '--max-segment-file-size', '1mb'],
     });
     const connection = await (await cluster.leader()).connect();
+    await connection.call('SET', 'short', shortValue);
     for (let at = 0; at < keys.length; at += 50) {
       await connection.pipeline(keys.slice(at, at + 50).map((key) => ['SET', key, valueAt(key)]));
     }
@@ -160,8 +162,12 @@ describe('A damaged live.db', () => {
   });
 
   it('is found by the comparison of replicas when the damage is inside a value', async () => {
-    const position = fs.readFileSync(livePath()).indexOf('key:7;...');
-    overwrite(livePath(), position + 20, 4);
+    // Unused parts of pages may have copies of it.
+    for (const { index } of fs
+      .readFileSync(livePath(), 'latin1')
+      .matchAll(RegExp(shortValue, 'g'))) {
+      overwrite(livePath(), index + 20, 4);
+    }
     const leader = await cluster.leader();
     await eventually('the replicas differ', async () => {
       await leader.call('INCR', 'writes');

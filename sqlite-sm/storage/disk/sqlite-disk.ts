@@ -243,10 +243,13 @@ export class SqliteDisk implements Disk {
   }
 
   sumKeys(ids: Float64Array, done: (sum: number) => void): void {
+    // Cached pages would hide damage in the file.
+    this.freeCache();
     done(this.#attempt(() => sumStoredKeys(this.#store.live.database, ids)));
   }
 
   sumRows(ranges: readonly RowRange[], done: (sum: number) => void): void {
+    this.freeCache();
     done(this.#attempt(() => sumStoredRows(this.#store.live.database, ranges)));
   }
 

@@ -170,6 +170,25 @@ describe('Long strings in live.db', () => {
     });
   }
 
+  it('are summed for a comparison from the file, not from cached pages', () => {
+    model.set('needle', Buffer.alloc(300));
+    save(17);
+    bytesOfStart();
+    const bytes = fs.readFileSync(path());
+    const position = bytes.indexOf('needle');
+    for (const sum of [
+      (done: (sum: number) => void) => disk.sumKeys(Float64Array.of(1), done),
+      (done: (sum: number) => void) => disk.sumRows([[1, 0, 0]], done),
+    ]) {
+      const sums = new Set<number>();
+      sum((each) => sums.add(each));
+      bytes[position]! ^= 1;
+      fs.writeFileSync(path(), bytes);
+      sum((each) => sums.add(each));
+      assert.equal(sums.size, 2);
+    }
+  });
+
   describe('of an older release', () => {
     it('are verified by a connection that was opened before the migration', () => {
       fill(1, 4096);
