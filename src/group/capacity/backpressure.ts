@@ -16,7 +16,7 @@ export interface BackpressureOptions {
   readonly log: Pick<RaftNode, 'lagEntries' | 'pendingBytes'>;
   readonly machine: Pick<SqliteStateMachine, 'appliedIndex' | 'savedIndex' | 'awaitsWriteBack'>;
   readonly budget: Pick<MemoryBudget, 'limitBytes' | 'neededBytes' | 'usedBytes'>;
-  readonly shares: Readonly<Pick<MemoryShares, 'commandBytes' | 'unsavedBytes' | 'valueBytes'>>;
+  readonly shares: Readonly<Pick<MemoryShares, 'commandBytes' | 'unsavedBytes'>>;
   /** How many bytes of commands may be pending as far as `maxmemory` is concerned. */
   readonly pendingBytesMax: () => number;
   readonly timers: Pick<Timers, 'after'>;
@@ -59,8 +59,7 @@ export class Backpressure {
   #awaitsWriteBack(): boolean {
     const { budget, shares, machine } = this.#options;
     if (machine.awaitsWriteBack) return true;
-    // A low `value-memory` on a large machine is no reason to slow down.
-    const keptBytes = Math.max(budget.limitBytes, shares.valueBytes, budget.neededBytes);
+    const keptBytes = Math.max(budget.limitBytes, budget.neededBytes);
     if (budget.usedBytes <= keptBytes + shares.unsavedBytes) return false;
     // Otherwise the excess is that of other groups or of reads, and could hold writes for ever.
     return machine.savedIndex < machine.appliedIndex;

@@ -9,7 +9,7 @@ function leader() {
     log: { pendingBytes: 0, lagEntries: 0 },
     machine: { appliedIndex: 9, savedIndex: 5, awaitsWriteBack: false },
     budget: { limitBytes: 100, neededBytes: 10, usedBytes: 50 },
-    shares: { commandBytes: 8 * MiB, unsavedBytes: 20, valueBytes: 100 },
+    shares: { commandBytes: 8 * MiB, unsavedBytes: 20, valueBytes: 10_000 },
     timers: new ManualTimers(),
     seen: { window: Number.POSITIVE_INFINITY, resumptions: 0 },
   };
