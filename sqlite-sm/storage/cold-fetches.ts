@@ -34,6 +34,8 @@ interface Fetch {
 const sliceMs = 2;
 /** The disk hangs if it has answered nothing for so many checks. A busy event loop skips checks. */
 const silentChecksMax = 10;
+/** Then it gets another chance, because all reads that could show its recovery may be cancelled. */
+const stalledChecksMax = 5;
 const checkMs = 1000;
 
 export class ColdFetches {
@@ -52,7 +54,7 @@ export class ColdFetches {
     this.#options = options;
   }
 
-  /** From when fetches were given up for lack of an answer, until the next answer. */
+  /** From when fetches were given up for lack of an answer, until an answer or a retry. */
   get isStalled(): boolean {
     return this.#silentChecks >= silentChecksMax;
   }
@@ -158,11 +160,12 @@ export class ColdFetches {
   #checkLater(): void {
     this.#cancelCheck ??= this.#options.timers.after(checkMs, () => {
       this.#cancelCheck = undefined;
-      if (this.#running.size === 0) return;
+      if (this.#silentChecks >= silentChecksMax + stalledChecksMax) this.#silentChecks = 0;
+      if (this.#running.size === 0 && !this.isStalled) return;
       // Otherwise answers have come, and wait for a long entry.
       if (this.#steps.length === 0) this.#silentChecks += 1;
-      if (!this.isStalled) return this.#checkLater();
-      for (const fetch of this.#running) this.#giveUp(fetch);
+      this.#checkLater();
+      if (this.isStalled) for (const fetch of this.#running) this.#giveUp(fetch);
     });
   }
 }

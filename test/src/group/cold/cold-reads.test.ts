@@ -253,6 +253,16 @@ describe('A read of cold data', () => {
     assertAnswers(long('c'));
   });
 
+  it('works again after a hang during which no read had begun', () => {
+    send(1, 'GET', 'a');
+    cold.stepped.pass(11_000);
+    assert.match(String(answers.pop()), /TRYAGAIN/);
+    cold.deliver();
+    cold.stepped.pass(6000);
+    send(1, 'GET', 'a');
+    assertAnswers(a);
+  });
+
   it('is repeated on the own thread when a fetch thread fails', () => {
     cold.fetcher.fails = true;
     send(1, 'GET', 'a');
