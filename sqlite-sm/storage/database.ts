@@ -83,6 +83,8 @@ export interface DatabaseOptions {
  */
 const sharedTimeoutMs = 10_000;
 const checkpointTimeoutMs = 3;
+/** A longer read is that of another program, or hangs. */
+const restartTimeoutMs = 1000;
 
 export class Database {
   readonly #connection: Connection;
@@ -222,25 +224,34 @@ export class Database {
    * passive checkpoint never finishes, and the WAL would grow without bound.
    */
   restartWal(): void {
-    this.#checkpointAfterReaders('RESTART');
+    this.#checkpointAfterReaders('RESTART', restartTimeoutMs);
   }
 
   /** @internal After a commit: finishes the automatic checkpoint, if there was one. */
   finishCheckpoint(): void {
     if (!this.#hasAutomaticCheckpoints) return;
-    if (this.#checkpoint('NOOP').frames >= checkpointPages) this.restartWal();
+    if (this.#checkpoint('NOOP').frames < checkpointPages) return;
+    try {
+      this.restartWal();
+    } catch (error) {
+      // As after an automatic checkpoint: the commit is in the WAL, and the next one tries again.
+      if (!/^SQLITE_(?:FULL|IOERR_WRITE)/.test(sqliteErrorCode(error) ?? '')) throw error;
+    }
   }
 
   /**
    * In short attempts, because SQLite keeps waiting for a lock that newer readers have taken over.
    */
-  #checkpointAfterReaders(mode: 'RESTART' | 'TRUNCATE'): CheckpointResult {
+  #checkpointAfterReaders(
+    mode: 'RESTART' | 'TRUNCATE',
+    waitMsMax = sharedTimeoutMs,
+  ): CheckpointResult {
     const timeoutMs = this.#connection.pragma('busy_timeout', { simple: true }) as number;
     this.#connection.pragma(`busy_timeout = ${checkpointTimeoutMs}`);
     try {
       for (let waitedMs = 0; ; waitedMs += checkpointTimeoutMs) {
         const result = this.#checkpoint(mode);
-        if (!result.isBusy || waitedMs >= timeoutMs) return result;
+        if (!result.isBusy || waitedMs >= Math.min(timeoutMs, waitMsMax)) return result;
       }
     } finally {
       this.#connection.pragma(`busy_timeout = ${timeoutMs}`);
