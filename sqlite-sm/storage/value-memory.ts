@@ -191,7 +191,7 @@ export class ValueMemory {
 
   /**
    * Memory may have the only intact copy of a value. Until `stop`, only those values leave it that
-   * are cold now, and have not changed since this version.
+   * are cold now, and have not changed since this version, and streams that do not fit anyway.
    */
   distrustFile(lastVersion: number): void {
     const cold = new WeakMap<Keys, EntrySet>();
@@ -203,7 +203,8 @@ export class ValueMemory {
       cold.set(keys, set);
     }
     this.#mayLeave = (keys, entry) =>
-      cold.get(keys)?.has(entry) === true && keys.entries.version(entry) <= lastVersion;
+      isPartlyCold(keys, entry) ||
+      (cold.get(keys)?.has(entry) === true && keys.entries.version(entry) <= lastVersion);
   }
 
   /** Counts anew. Unlike `look` it drops nothing, so it may be called while keys are loaded. */
@@ -347,4 +348,9 @@ export class ValueMemory {
     this.#db = (this.#db + 1) % databases.length;
     return this.#db === 0;
   }
+}
+
+function isPartlyCold(keys: Keys, entry: number): boolean {
+  if (keys.type(entry) <= stringType) return false;
+  return (keys.large.get(keys.collection(entry))?.coldBytes ?? 0) > 0;
 }

@@ -409,7 +409,8 @@ function headOf(db: number, keys: Keys, entry: number, name: Buffer): MovedHead 
 function sizeOf(keys: Keys, entry: number): number {
   const packedBytes = keys.entries.valueLength(entry);
   if (keys.type(entry) === stringType) return packedBytes;
-  return packedBytes + (keys.large.get(keys.collection(entry))?.usedBytes ?? 0);
+  const large = keys.large.get(keys.collection(entry));
+  return packedBytes + (large?.usedBytes ?? 0) + (large?.coldBytes ?? 0);
 }
 
 function byteLengthOf(piece: KeyPiece): number {
