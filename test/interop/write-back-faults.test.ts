@@ -26,7 +26,15 @@ describe('A large write-back of a server', function () {
   async function start(): Promise<void> {
     cluster = await ClusterUnderTest.start({
       serverCount: 1,
-      serverArguments: ['--min-free-disk', '0', '--max-segment-file-size', '4mb'],
+      // The server would delete its history, and the disk would not fill.
+      serverArguments: [
+        '--min-free-disk',
+        '0',
+        '--history-window',
+        '0',
+        '--max-segment-file-size',
+        '4mb',
+      ],
       prepare: async ([first]) => {
         mountPoint = await mountSmallDisk(first!, '1g');
       },
