@@ -31,7 +31,7 @@ export class ReadAhead {
 
   /** Adds to the present window. */
   fetchMore(needed: readonly ColdData[], done: () => void): void {
-    this.#window.push(...needed);
+    for (const data of needed) this.#window.push(data);
     this.#start(needed, done);
   }
 

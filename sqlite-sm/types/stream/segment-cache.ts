@@ -158,7 +158,7 @@ export class SegmentCache {
       if (this.#frozenAt !== undefined) this.#borrow(segment);
       this.recount();
     } else if (source === undefined) {
-      // The key may have been deleted during the fetch. It is damage only if somebody reads on.
+      // The key may have been deleted during the fetch, so only the next read reports damage.
       this.#reads!.set(segment, 'failed');
     } else {
       source.writeBack = 0;
