@@ -2,13 +2,18 @@
 // Those of index.ts are public as `holt/sqlite-sm`, and must keep working.
 
 export { compareKeysArgs } from './apply/internal-commands/compare-keys.js';
+export { isRefusedOnCopies } from './apply/sharding-risks/commands.js';
+export type { ShardingReason, ShardingRisk } from './apply/sharding-risks/risk.js';
 export { type ColdData, ColdMiss, coldByteLength } from './base/cold-data.js';
+export { plainArguments } from './base/lazy-arguments.js';
 export { NameMap, NameSet } from './base/name-collections.js';
 export { stagedKeyPrefix } from './base/staged-keys.js';
 export * from './index.js';
 export type { AppliedBulkChange, BulkChange } from './keyspace/bulk-change.js';
 export { usablePrefixes } from './keyspace/command-api/permissions.js';
 export { parseSignedCursor } from './keyspace/command-api/scan-options.js';
+export { leftOutReply } from './keyspace/group-state/left-out.js';
+export { readHold } from './keyspace/group-state/two-phase-records.js';
 export type { QuickSample } from './machine/audit/state-samples.js';
 export { convertToSnapshot } from './machine/inspect.js';
 export {
@@ -21,6 +26,7 @@ export { type CursorScope, noPermission } from './search/protocol.js';
 export { PrefixTree } from './search/replica/prefix-tree.js';
 export type { WriteLimit } from './search/replica/write-pace.js';
 export { argumentsOfDefinition } from './search/schema/from-definition.js';
+export { crossGroupArgumentsMax, crossGroupKeysMax } from './sharding/two-phase-commit/limits.js';
 // Takes the place of the class in index.ts, which adds deprecated members.
 export { SqliteStateMachine } from './state-machine.js';
 export { ColdCounts, coldReadBoundsMs } from './storage/cold-counts.js';

@@ -29,6 +29,7 @@ import type { ReplySink } from './apply/command-runner.js';
 import { dataCommands, internalCommands } from './apply/commands.js';
 import { EntryRunner, type IsPauseDue, type MachineEntry } from './apply/entry-runner.js';
 import { decodePermissions } from './apply/permissions-codec.js';
+import { ShardingRiskDetector } from './apply/sharding-risks/detector.js';
 import type { TransactionProgress } from './apply/transactions.js';
 import type { RecordPlace } from './base/command-codec.js';
 import type { FileDone } from './base/effects.js';
@@ -141,12 +142,19 @@ export class SqliteStateMachine {
     this.startReason = opened.startReason;
     this.#options = options;
     const listener = options.listener ?? silentListener;
+    const commands = new CommandTable([
+      ...dataCommands,
+      ...internalCommands,
+      ...(options.commands ?? []),
+    ]);
+    const risks = new ShardingRiskDetector({
+      commands,
+      onRisk: (risk, atMs) => listener.onShardingRisk?.(risk, atMs),
+      onFailure: (error) => options.onCommandFailure?.(error, undefined),
+    });
     this.#execution = {
-      commands: new CommandTable([
-        ...dataCommands,
-        ...internalCommands,
-        ...(options.commands ?? []),
-      ]),
+      commands,
+      risks,
       counts: options.counts ?? new KeyspaceCounts(),
       transactionReplyBytesMax: options.transactionReplyBytesMax,
       givesBulks: options.givesBulks === true,
@@ -154,8 +162,10 @@ export class SqliteStateMachine {
     };
     this.#state = new LiveState(options, opened.disk, opened.state, {
       onKeyspace: (keyspace) => {
+        risks.endTransaction();
         keyspace.leftOut.decide(this.#leftOut);
         keyspace.scriptRunner = new ScriptRunner(this.#execution.commands, decodePermissions, {
+          observe: (script) => risks.onScript(keyspace, script),
           publish: (message) => {
             if (this.#runner.isHeard) listener.onScriptMessage(message);
           },
@@ -196,7 +206,7 @@ export class SqliteStateMachine {
     this.keys = new KeyIndex(this.#state);
     this.usage = new KeyUsage(this.#state, options.random);
     this.audit = new StateAudit(this.#state, finishEntry);
-    const { commands, counts, onCommandFailure } = this.#execution;
+    const { counts, onCommandFailure } = this.#execution;
     this.cold = this.#state.cold;
     this.coldForecast = new ColdForecast(commands, () => this.#state.keyspace);
     this.twoPhase = new TwoPhaseWork({

@@ -27,6 +27,8 @@ import type { KeyspaceCounts } from '../keyspace/keyspace-counts.js';
 import { changesData } from '../redis-interop/import/replicated-commands.js';
 import { isLocalFailure } from '../storage/error-kinds.js';
 import { disguisedWrite, internalError, notAgreed } from './replies.js';
+import { maySpanSlots } from './sharding-risks/commands.js';
+import type { ShardingRiskDetector } from './sharding-risks/detector.js';
 
 /** Answers the clients. It must not call the machine while it is being called. */
 export interface ReplySink {
@@ -39,6 +41,8 @@ export interface ReplySink {
 export interface CommandRunnerOptions {
   readonly commands: CommandTable;
   readonly counts: KeyspaceCounts;
+  /** @internal */
+  readonly risks?: ShardingRiskDetector | undefined;
   /** As in `MachineOptions`. */
   readonly givesBulks: boolean;
   /** As in `SqliteStateMachine`. */
@@ -81,6 +85,9 @@ export class CommandRunner {
       // It was admitted just before the import began, which notices it and stops.
       const isAnswered = keyspace.part !== undefined || (isLone && command.replyAtCommit?.(args));
       if (!isAnswered) return importRefusal(keyspace.importMode.state!);
+    }
+    if (isLone && maySpanSlots(command)) {
+      this.#options.risks?.onCommand(keyspace, { command, db: decoded.db, args }, stamp);
     }
     if (isLone && command.isScript !== true) keyspace.budget.beginLone();
     const counter = keyspace.numbers.last;

@@ -168,7 +168,12 @@ export class EntryRunner {
     if (featuresAt(applyVersion).commandBudget) budget.begin();
     if (featuresAt(applyVersion).cheapChangeLimit) budget.limitCheapChanges();
     const transaction = this.#stepsOf(record, entry.stamp, isSilent);
-    if (transaction !== undefined) return this.#goOnWith(transaction, underWay, isPauseDue);
+    if (transaction !== undefined) {
+      const isForProxy = record.kind === numberedKind;
+      const decoded = (isForProxy ? record.record : record) as DecodedTransaction;
+      this.#options.risks?.beginTransaction(this.#keyspace, decoded, entry.stamp, isForProxy);
+      return this.#goOnWith(transaction, underWay, isPauseDue);
+    }
     const reply = this.#runSingle(record as DecodedCommand | DecodedNumbered, entry.stamp);
     budget.end();
     if (!isSilent) this.#runner.answer(sink, position, reply);
@@ -280,6 +285,7 @@ export class EntryRunner {
     }
     budget.end();
     underWay.transaction = undefined;
+    this.#options.risks?.endTransaction();
     if (sink !== undefined) this.#runner.answer(sink, position - 1, step.value);
     return true;
   }

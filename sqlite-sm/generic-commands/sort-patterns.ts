@@ -33,10 +33,13 @@ export function refusalOfPattern(
 
 /** Whether all keys that begin with `prefix` can be read. */
 function areKeysHere(keyspace: Keyspace, prefix: Buffer, key: Buffer): boolean {
-  const open = prefix.indexOf('{');
-  const hasTag = open >= 0 && prefix.indexOf('}', open) > open + 1;
-  if (!hasTag) return false;
+  if (!hasHashTag(prefix)) return false;
   // A two-phase commit locks only the slots of named keys, and the others may change meanwhile.
   if (keyspace.part !== undefined) return keySlot(prefix) === keySlot(key);
   return keyspace.owns(keyspace.db, prefix);
+}
+
+export function hasHashTag(prefix: Buffer): boolean {
+  const open = prefix.indexOf('{');
+  return open >= 0 && prefix.indexOf('}', open) > open + 1;
 }

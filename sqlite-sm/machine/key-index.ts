@@ -2,11 +2,15 @@
 // these may see a part of an entry, and do not count as a use of a key.
 
 import type { Buffer } from 'node:buffer';
+import { slotCount } from '../base/slot.js';
 import type { SlotRange } from '../base/slot-ranges.js';
 import type { Collection } from '../keyspace/containers/collection-type.js';
 import type { KeyContents } from '../keyspace/databases.js';
 import { type Stream, streamType } from '../types/stream/stream.js';
 import type { LiveState } from './live-state.js';
+
+/** About a millisecond of work. */
+const keysPerStep = 8192;
 
 export class KeyIndex {
   readonly #state: LiveState;
@@ -49,6 +53,37 @@ export class KeyIndex {
     let count = 0;
     for (const keys of this.#state.keyspace.databases.all) count += keys.countInSlot(slot);
     return count;
+  }
+
+  /** @internal As `countInSlot`, for all slots. */
+  countBySlot(): Float64Array {
+    const counts = new Float64Array(slotCount);
+    for (const keys of this.#state.keyspace.databases.all) {
+      if (keys.orders.count === 0) continue;
+      for (let slot = 0; slot < slotCount; slot++) counts[slot]! += keys.countInSlot(slot);
+    }
+    return counts;
+  }
+
+  /**
+   * @internal Adds the memory that the keys of each slot would take if no value were cold. It reads
+   * nothing from disk. Entries may be applied between its steps; keys that they add are left out.
+   */
+  *addBytesBySlot(bytes: Float64Array): Generator<void> {
+    const lastId = this.#state.keyspace.numbers.last;
+    for (const db of this.#state.keyspace.databases.all.keys()) {
+      for (let id = 0; ; yield) {
+        const keys = this.#state.keyspace.databases.all[db]!;
+        let left = keysPerStep;
+        keys.orders.walkById(id, (entry) => {
+          id = keys.entries.id(entry);
+          if (id > lastId) return false;
+          bytes[keys.slot(entry)]! += keys.bytesOf(entry);
+          return --left > 0;
+        });
+        if (left > 0) break;
+      }
+    }
   }
 
   /** The memory of the keys of some slots, if all keys of the group are of about the same size. */

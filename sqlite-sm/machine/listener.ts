@@ -1,4 +1,5 @@
 import type { Buffer } from 'node:buffer';
+import type { ShardingRisk } from '../apply/sharding-risks/risk.js';
 import type { AppliedBulkChange } from '../keyspace/bulk-change.js';
 import type { ExecutedCommand } from '../keyspace/command-api/executed-command.js';
 import type { Refusal } from '../keyspace/command-api/permissions.js';
@@ -20,6 +21,8 @@ export interface MachineListener {
   onFlush(db: number): void;
   /** @internal It has taken effect. Called on followers too, and again after a restart. */
   onBulkChange?(change: AppliedBulkChange, isHeard: boolean): void;
+  /** @internal For writes it is called on followers too, and again after a restart. */
+  onShardingRisk?(risk: ShardingRisk, atMs: number): void;
 
   /** While it is false, the machine collects nothing for `onKeyChanges`. */
   readonly wantsKeyChanges: boolean;

@@ -17,6 +17,7 @@ import {
   replyBytesMaxAt,
   replyTooLong,
 } from '../apply/replies.js';
+import { maySpanSlots } from '../apply/sharding-risks/commands.js';
 import { BeyondBudgetError, beyondBudget } from '../base/budget.js';
 import { ColdMiss } from '../base/cold-data.js';
 import { type DecodedTransaction, decodeRecord, transactionKind } from '../base/command-codec.js';
@@ -85,6 +86,10 @@ export class StateReader {
       // The rest of an entry runs with its own value.
       this.#options.finishEntry();
       this.#state.keyspace.isForProxy = isForProxy;
+    }
+    if (maySpanSlots(command)) {
+      this.#options.finishEntry();
+      this.#options.risks?.onCommand(this.#state.keyspace, { command, db, args }, nowMs);
     }
     const sliced = command.begin?.(args);
     if (sliced === undefined)
@@ -225,9 +230,11 @@ export class StateReader {
     budget.begin();
     this.#isInTransaction = true;
     try {
+      this.#options.risks?.beginTransaction(this.#state.keyspace, transaction, nowMs, false);
       return this.#readEach(transaction, nowMs, isNoTouch);
     } finally {
       this.#isInTransaction = false;
+      this.#options.risks?.endTransaction();
       budget.end();
     }
   }

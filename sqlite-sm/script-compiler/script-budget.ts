@@ -24,7 +24,7 @@ const tokenBytes = 100;
 /** Over several groups a script may keep an eighth of the bytes: more fits into no commit. */
 const crossGroupKeepFactor = 8;
 /** Where a call is not charged to the record, it counts as this many Lua steps. */
-const callLuaSteps = 60;
+export const callLuaSteps = 60;
 
 /** As in `Keyspace`. */
 interface Payer {

@@ -10,7 +10,7 @@ import { featuresAt } from '../base/versions.js';
 import type { Command } from '../keyspace/command-api/table.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 
-const ofAllDatabases: ReadonlySet<string> = new Set(['debug|digest', 'flushall']);
+export const ofAllDatabases: ReadonlySet<string> = new Set(['debug|digest', 'flushall']);
 
 /** Whether the running script must not use commands about all keys of the selected database. */
 export function seesPartOfDatabase(keyspace: Keyspace): boolean {

@@ -92,6 +92,14 @@ export interface ScriptMessage {
   readonly isSharded: boolean;
 }
 
+/** Watches one run of a script, and must not influence it. */
+export interface ScriptObserver {
+  /** A data command is about to run. */
+  onCall(command: Command, args: readonly Buffer[], keys: readonly Buffer[]): void;
+  onInfo(args: readonly Buffer[]): void;
+  onReturn(luaSteps: number): void;
+}
+
 /** What the rows of own-commands.ts do, by name. */
 const actions: Readonly<Record<string, (calls: ScriptCalls, args: readonly Buffer[]) => Reply>> = {
   command: (calls, args) => calls.describe(args),
@@ -123,6 +131,7 @@ export class ScriptCalls {
   readonly #mayExceedMaxmemory: boolean;
   readonly #user: LimitedUser | undefined;
   readonly #onRefusal: (refusal: Refusal) => void;
+  readonly #observer: ScriptObserver | undefined;
   #hasWritten = false;
   /** The keys of the writes so far, by database. */
   readonly #writtenKeys: Buffer[][] = [];
@@ -138,6 +147,7 @@ export class ScriptCalls {
     /** Undefined: one who may do everything. */
     readonly user: LimitedUser | undefined;
     readonly onRefusal: (refusal: Refusal) => void;
+    readonly observer: ScriptObserver | undefined;
   }) {
     this.keyspace = options.keyspace;
     this.#commands = options.commands;
@@ -147,6 +157,7 @@ export class ScriptCalls {
     this.#isReadonly = options.isReadonly;
     this.#mayExceedMaxmemory = options.mayExceedMaxmemory;
     this.#user = options.user;
+    this.#observer = options.observer;
     this.#onRefusal = options.onRefusal;
   }
 
@@ -308,6 +319,7 @@ export class ScriptCalls {
     if (command.isWrite) this.#hasWritten = true;
     const keys = commandKeys(command, args);
     this.#budget.useKeys(keys);
+    this.#observer?.onCall(command, args, keys);
     if (isDeclaredOnly && keys.length === 0) return undeclaredKey;
     const partial = keys.length === 0 ? refusalOfPartialView(keyspace, command) : undefined;
     if (partial !== undefined) return partial;
@@ -369,6 +381,7 @@ export class ScriptCalls {
 
   info(args: readonly Buffer[]): Reply {
     this.#heap.spend(slotsSteps);
+    this.#observer?.onInfo(args);
     return info(this.keyspace, args);
   }
 

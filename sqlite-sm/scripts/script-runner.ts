@@ -39,7 +39,12 @@ import {
   ScriptBudget,
 } from '../script-compiler/script-budget.js';
 import { globals74, globalsWithoutOs, presentGlobals, releasedGlobals } from './redis-library.js';
-import { beyondMaxmemory, ScriptCalls, type ScriptMessage } from './script-calls.js';
+import {
+  beyondMaxmemory,
+  ScriptCalls,
+  type ScriptMessage,
+  type ScriptObserver,
+} from './script-calls.js';
 import type { DecodeUser } from './script-users.js';
 import { ScriptUsers } from './script-users.js';
 import { ScriptedCommands } from './server-facts.js';
@@ -59,7 +64,7 @@ const largeTableNodeSteps = 6;
 /** The reply of a script is there several times: as values, as bytes, and as it is sent. */
 const replyBytesMax = 64 * 1024 * 1024;
 /** All commands over several groups wait for such a script, and only a leader runs it. */
-const crossGroupStepsMax = 5_000_000;
+export const crossGroupStepsMax = 5_000_000;
 /** The limits in a group with replicas of older releases. */
 const releasedLimits = { steps: 5_000_000, bytes: 128 * 1024 * 1024 };
 
@@ -76,6 +81,7 @@ const readBytesMax = 4 * 1024 * 1024;
 
 /** A script, or a function of a library. */
 interface Program {
+  readonly kind: 'script' | 'function';
   /** As errors call it. */
   readonly name: string;
   /** Undefined without a first line that says so: then the script may do everything. */
@@ -84,12 +90,17 @@ interface Program {
   readonly start: (machine: Machine, keys: LuaTable, args: LuaTable) => readonly Value[];
 }
 
+export interface StartedScript extends Pick<Program, 'kind' | 'name' | 'flags'> {
+  readonly keys: readonly Buffer[];
+}
+
 /** Told on every replica. */
 export interface ScriptListener {
   /** The command that runs the script is complete. */
   publish(message: ScriptMessage): void;
   /** The user of the script may not do what it tries. */
   onRefusal(refusal: Refusal): void;
+  observe?(script: StartedScript): ScriptObserver | undefined;
 }
 
 export class ScriptRunner {
@@ -152,6 +163,7 @@ export class ScriptRunner {
     isReadonly: boolean,
   ): Reply {
     const program: Program = {
+      kind: 'function',
       name,
       flags,
       globals: globalsOf(keyspace).functions,
@@ -222,11 +234,12 @@ export class ScriptRunner {
 
   #run(
     keyspace: Keyspace,
-    { name, flags, globals, start }: Program,
+    { kind, name, flags, globals, start }: Program,
     keys: readonly Buffer[],
     args: readonly Buffer[],
     isRead: boolean,
   ): Reply {
+    const observer = this.#events.observe?.({ kind, name, flags, keys });
     if (flags?.has('no-cluster') && !keyspace.isWhole) return noCluster;
     const promisesReads = flags?.has('no-writes') === true;
     if (isRead && flags !== undefined && !promisesReads) return writesForbidden;
@@ -253,6 +266,7 @@ export class ScriptRunner {
       budget,
       isReadonly,
       mayExceedMaxmemory,
+      observer,
     });
     const chance = isRead ? random : sharedRandom(keyspace);
     const machine = new Machine({
@@ -278,6 +292,7 @@ export class ScriptRunner {
       };
       const reply = toReply(returning, result);
       budget.settle();
+      observer?.onReturn(budget.stepsUsed);
       if (calls.messages.length > 0) this.#publishLater(keyspace, calls.messages);
       return reply;
     } catch (error) {
@@ -334,7 +349,7 @@ function programOf(keyspace: Keyspace, { sha1, flags, prototype }: Script): Prog
       globals.set('ARGV', undefined);
     }
   };
-  return { name: sha1, flags, globals, start };
+  return { kind: 'script', name: sha1, flags, globals, start };
 }
 
 /** The same numbers on every replica, and others for every script. */

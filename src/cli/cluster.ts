@@ -12,6 +12,7 @@ import { DirectoryError } from '../disk/index.js';
 import type { ClusterStatus, Preview } from '../metadata/index.js';
 import type { Diagnosis } from '../monitoring/index.js';
 import { accessOf } from './access.js';
+import type { AskedServer } from './cluster-report.js';
 import { movesText, previewText, problemsText, statusText } from './cluster-text.js';
 import { withExitCode1 } from './exit.js';
 import { connectOptions, findServer, type Search, type ServerArguments } from './find-server.js';
@@ -19,6 +20,7 @@ import { freedText, freeSlots } from './free-slots.js';
 import { initFirstServer, initOwnServer } from './init.js';
 import { requireAddress } from './members.js';
 import { setServers } from './set-servers.js';
+import { runShardingCheck, warnOfSharding } from './sharding-check.js';
 
 interface ConnectArguments extends ServerArguments {
   readonly connect: string;
@@ -118,6 +120,21 @@ export function clusterCommands(command: Argv): Argv {
           .option('groups', { ...number, describe: 'How many groups' })
           .option('replicas', replicas),
       (args) => change(args, ['CREATE', args.groups, args.replicas]),
+    )
+    .command(
+      'check-sharding',
+      'Show the recent scripts and commands that can fail with several groups',
+      (check) =>
+        check.option('reset', {
+          type: 'boolean',
+          default: false,
+          describe: 'Forget the requests seen so far',
+        }),
+      async (args) =>
+        runShardingCheck(
+          askedServer(connectArguments(args, args.reset ? 'changes' : 'reads')),
+          args,
+        ),
     )
     .command(
       'add-group',
@@ -295,6 +312,10 @@ function connectArguments(args: object, effect: Search['effect'] = 'changes'): C
   return withExitCode1(() => findServer(given, { effect, prefersDefault: true }));
 }
 
+function askedServer(args: ConnectArguments): AskedServer {
+  return { address: requireAddress(args.connect), access: accessOf(args) };
+}
+
 async function askCluster(
   args: ConnectArguments,
   words: readonly (string | number)[],
@@ -334,6 +355,7 @@ async function changeAt(
   connect: ConnectArguments,
   words: readonly (string | number)[],
 ): Promise<void> {
+  await warnOfSharding(askedServer(connect), String(words[0]));
   if (connect.dryRun) {
     const preview = (await askCluster(connect, ['DRY-RUN', ...words])) as Preview;
     if (preview.note !== undefined) process.stderr.write(`holt: ${preview.note}\n`);

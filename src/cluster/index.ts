@@ -56,6 +56,19 @@ export {
   readIntroduction,
 } from './introduction.js';
 export { allMembers, groupMemberOf, memberOf } from './members.js';
+export {
+  idOfRisk,
+  type ReplicaReport,
+  type ReplicaRisks,
+  type ReplicaSlots,
+  type ReportRequest,
+  reportMsMax,
+  type ShardingFinding,
+  type ShardingReport,
+  type SlotUsage,
+  type SparseCounts,
+  type UnknownServer,
+} from './reports.js';
 export { type LockedSlots, ReplicaRouter, type Route, type Router } from './route.js';
 export { parseServerAddress } from './server-address.js';
 export {

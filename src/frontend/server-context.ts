@@ -9,9 +9,22 @@ import type {
   SnapshotTaken,
 } from '../../raft/internal.js';
 import type { ErrorReply } from '../../resp/internal.js';
-import type { ColdCounts, ScriptCounts, SearchStatistics } from '../../sqlite-sm/internal.js';
+import type {
+  ColdCounts,
+  ScriptCounts,
+  SearchStatistics,
+  SlotRange,
+} from '../../sqlite-sm/internal.js';
 import type { ArchiveFacts, BackupFacts } from '../backups/index.js';
-import type { ClusterProblems, Shard, Standing, Topology } from '../cluster/index.js';
+import type {
+  ClusterProblems,
+  ReportRequest,
+  Shard,
+  ShardingReport,
+  SlotUsage,
+  Standing,
+  Topology,
+} from '../cluster/index.js';
 import type { DiskWatch } from '../disk/index.js';
 import type { Exports, RedisReplicas } from '../export/index.js';
 import type { KeyCounts, PendingCommand } from '../link/index.js';
@@ -137,6 +150,8 @@ export interface ReplicaContext {
   /** Asks the leader to hand over to this replica. */
   readonly takeOver: () => void;
   readonly keysInSlot: (slot: number) => number;
+  /** The slots of the group, and the keys of all databases, indexed by slot. */
+  readonly keysBySlot: () => { readonly slots: readonly SlotRange[]; readonly keys: Float64Array };
   readonly namesInSlot: (slot: number, limit: number) => readonly Buffer[];
   /** The last entry that live.db includes. */
   readonly savedIndex: () => number;
@@ -276,6 +291,8 @@ export interface ClusterAccess {
   handOver(server: number, request: HandOver, done: GroupStepDone): void;
   /** Left out where there are no files, as in the simulator. */
   readonly exports?: Pick<Exports, 'isFull' | 'run'>;
+  /** Asks all replicas. Left out in the simulator. */
+  report?(request: ReportRequest): Promise<SlotUsage | ShardingReport>;
   /** Only base ports use them. */
   readonly redisReplicas?: RedisReplicas;
   /** Writes a line to the server's log. */

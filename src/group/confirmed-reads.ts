@@ -29,6 +29,7 @@ import type { ExecutionTimes, Statistics } from '../statistics/index.js';
 import { ColdReads } from './cold/cold-reads.js';
 import { reportSlow, reportTime } from './command-times.js';
 import { ReadBatchRunner } from './read-batch-runner.js';
+import { chargeCalls, chargeRecord, type Sample } from './reports/request-load.js';
 
 export interface ConfirmedReadsOptions {
   readonly machine: Pick<
@@ -174,6 +175,8 @@ export class ConfirmedReads {
     if (reply === needsNewerStamp) return requestNewerStamp(pending);
     statistics.keyspaceReads += 1;
     this.#time(pending, microseconds, pending.args);
+    const weight = statistics.slotLoad.pick(microseconds);
+    if (weight > 0) this.#charge(pending, { weight, microseconds, reply });
     settle(pending, reply);
     if (connection.keepsNoReply === true) releaseReply(reply);
   }
@@ -208,6 +211,12 @@ export class ConfirmedReads {
   #time(pending: PendingRead, microseconds: number, args: readonly Buffer[]): void {
     if (!reportTime(this.#options.times, pending, microseconds)) return;
     reportSlow(this.#options.times, pending, microseconds, args);
+  }
+
+  #charge(pending: PendingRead, sample: Sample): void {
+    const { slotLoad } = this.#options.statistics;
+    if (pending instanceof TransactionRead) chargeRecord(slotLoad, pending.record, 0, sample);
+    else chargeCalls(slotLoad, [{ db: pending.database, args: pending.args }], sample);
   }
 
   #readIfHot(pending: PendingRead): Outcome {

@@ -42,6 +42,8 @@ export { type FailureEvents, StateRepair } from './recovery/state-repair.js';
 export { ReplicaGate } from './replica-gate.js';
 export { ReplicaListener } from './replica-listener.js';
 export { type CommandContext, ReplicatedMachine } from './replicated-machine.js';
+export { RiskLog } from './reports/risk-log.js';
+export { reportSlots } from './reports/slot-report.js';
 export { passesDryRun } from './script-screen.js';
 export { linkThreads } from './search/link-threads.js';
 export { SegmentDirectory } from './search/segment-directory.js';

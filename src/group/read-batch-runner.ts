@@ -14,6 +14,7 @@ import {
 } from '../../sqlite-sm/internal.js';
 import type { ClientReads, ReadBatch } from '../link/index.js';
 import type { Measurements } from '../statistics/index.js';
+import { chargeCalls } from './reports/request-load.js';
 
 interface RunnerOptions extends Pick<Measurements, 'statistics' | 'times' | 'nowMicroseconds'> {
   readonly machine: Pick<
@@ -81,9 +82,14 @@ export class ReadBatchRunner {
         statistics.countError(reply.text, true);
         statistics.of(client.command.name).failedCalls += 1;
       }
-      releaseReply(reply);
       const now = nowMicroseconds();
-      this.#count(client, now - startedAt, args);
+      const microseconds = now - startedAt;
+      const weight = statistics.slotLoad.pick(microseconds);
+      if (weight > 0) {
+        chargeCalls(statistics.slotLoad, [{ db: database, args }], { weight, microseconds, reply });
+      }
+      releaseReply(reply);
+      this.#count(client, microseconds, args);
       startedAt = now;
     }
   }

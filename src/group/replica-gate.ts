@@ -242,6 +242,7 @@ export class ReplicaGate {
     if (ownedSlots !== this.#ownedSlots) {
       this.#ownedSlots = ownedSlots;
       this.keys.onSlotsChange();
+      this.#options.measurements.statistics.slotLoad.keepOnly(ownedSlots);
     }
     this.#reads.onApplied();
     this.keys.onApplied();

@@ -8,11 +8,13 @@ import type {
   MachineListener,
   Refusal,
   ScriptMessage,
+  ShardingRisk,
 } from '../../sqlite-sm/internal.js';
 import type { ReplicaHistory } from './history/replica-history.js';
 import type { KeyChanges } from './key-changes.js';
 import type { RecordGuard } from './recovery/record-guard.js';
 import type { ReplicaGate } from './replica-gate.js';
+import type { RiskLog } from './reports/risk-log.js';
 
 export interface EventReceivers {
   readonly guard: Pick<RecordGuard, 'onRecord' | 'onProgress'> | undefined;
@@ -20,6 +22,7 @@ export interface EventReceivers {
   readonly keyChanges: KeyChanges;
   /** Left out where there are no files, as in the simulator. */
   readonly history?: Pick<ReplicaHistory, 'onBulkChange'>;
+  readonly risks?: Pick<RiskLog, 'add'>;
   readonly subscriptions: { publish(message: ScriptMessage): unknown };
 }
 
@@ -52,6 +55,10 @@ export class ReplicaListener implements MachineListener {
   onBulkChange(change: AppliedBulkChange, isHeard: boolean): void {
     if (isHeard && change.isInScript) this.#receivers?.gate.scripts.onBulkChange(change);
     this.#receivers?.history?.onBulkChange(change, this.#position);
+  }
+
+  onShardingRisk(risk: ShardingRisk, atMs: number): void {
+    this.#receivers?.risks?.add(risk, atMs);
   }
 
   get wantsKeyChanges(): boolean {

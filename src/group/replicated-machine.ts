@@ -20,6 +20,7 @@ import {
   endOfRecord,
   FatalMachineError,
   isRepairable,
+  leftOutReply,
   mayTakeLong,
   numberedKind,
   peekRecord,
@@ -27,11 +28,12 @@ import {
   type SqliteStateMachine,
 } from '../../sqlite-sm/internal.js';
 import type { PendingCommand } from '../link/index.js';
-import type { ExecutionTimes } from '../statistics/index.js';
+import type { ExecutionTimes, SlotLoad } from '../statistics/index.js';
 import { EntryPrefetch } from './cold/entry-prefetch.js';
 import { reportSlow, reportTime } from './command-times.js';
 import { InternalCommand } from './proposals.js';
 import type { RecordGuard } from './recovery/record-guard.js';
+import { chargeRecord } from './reports/request-load.js';
 
 /** The receiver of a command's reply. */
 export type CommandContext = PendingCommand | InternalCommand;
@@ -71,6 +73,7 @@ export class ReplicatedMachine implements StateMachine {
   #replies: ReplyReceiver | undefined;
   readonly #sink: ReplySink;
   readonly #times: ExecutionTimes;
+  readonly #slotLoad: SlotLoad | undefined;
   /** A monotonic clock, for statistics and slices: it must not influence what is applied. */
   readonly #nowMicroseconds: () => number;
   #contexts: readonly CommandContext[] = [];
@@ -113,6 +116,7 @@ export class ReplicatedMachine implements StateMachine {
     readonly onInstalled?: () => void;
     readonly timers: Pick<Timers, 'atTurnEnd'>;
     readonly times: ExecutionTimes;
+    readonly slotLoad?: SlotLoad;
     readonly nowMicroseconds: () => number;
   }) {
     this.#machine = options.machine;
@@ -126,6 +130,7 @@ export class ReplicatedMachine implements StateMachine {
     this.#awaitedIndex = options.awaitedIndex ?? 0;
     this.#timers = options.timers;
     this.#times = options.times;
+    this.#slotLoad = options.slotLoad;
     this.#nowMicroseconds = options.nowMicroseconds;
     this.#prefetch = new EntryPrefetch(options.machine, () => this.#log!.resumeApplying());
     this.#sink = {
@@ -307,6 +312,12 @@ export class ReplicatedMachine implements StateMachine {
     this.#startedAt = now;
     if (context instanceof InternalCommand) return this.#replies!.onReply(context, reply);
     this.#time(context, microseconds, position);
+    const weight = this.#slotLoad?.pick(microseconds) ?? 0;
+    // A record that an operator has left out may be impossible to decode.
+    if (weight > 0 && reply !== leftOutReply) {
+      const sample = { weight, microseconds, reply };
+      chargeRecord(this.#slotLoad!, this.#payload, this.#offsetOf(position), sample);
+    }
     if (context.isSettled) {
       if (reply !== okReply) this.#onBrokenPromise(context, reply);
       return;
@@ -323,17 +334,19 @@ export class ReplicatedMachine implements StateMachine {
     reportSlow(this.#times, pending, microseconds, this.#argumentsAt(position));
   }
 
-  /**
-   * The arguments of a command of the entry that is being applied. Within an entry positions only
-   * rise.
-   */
-  #argumentsAt(position: number): readonly Buffer[] {
+  /** Of a record of the entry that is being applied. Within an entry positions only rise. */
+  #offsetOf(position: number): number {
     for (; this.#soughtPosition < position; this.#soughtPosition += 1) {
       this.#soughtOffset = endOfRecord(this.#payload, this.#soughtOffset);
     }
+    return this.#soughtOffset;
+  }
+
+  #argumentsAt(position: number): readonly Buffer[] {
+    const offset = this.#offsetOf(position);
     // The slow log leaves out EXEC.
-    if (peekRecord(this.#payload, this.#soughtOffset).name === undefined) return [];
-    const found = decodeRecord(this.#payload, this.#soughtOffset);
+    if (peekRecord(this.#payload, offset).name === undefined) return [];
+    const found = decodeRecord(this.#payload, offset);
     const record = found.kind === numberedKind ? found.record : found;
     return 'args' in record ? record.args : [];
   }

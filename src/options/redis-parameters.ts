@@ -63,6 +63,12 @@ const fixed: Readonly<Record<string, RedisParameter>> = {
     default: 'no',
     meaning: 'A group serves its slots even if others are down',
   },
+  'cluster-slot-stats-enabled': {
+    takes: 'same',
+    ...yesOrNo,
+    default: 'yes',
+    meaning: '`CLUSTER SLOT-STATS` always has all metrics',
+  },
   databases: {
     takes: 'nothing',
     type: 'integer',

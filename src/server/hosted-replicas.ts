@@ -12,6 +12,7 @@
 
 import fs from 'node:fs';
 import { createStorage, nodeChance, nodeDescriptors, nodeFiles } from '../../raft/internal.js';
+import type { ReplicaReport, ReportRequest } from '../cluster/index.js';
 import {
   asMember,
   type ClusterMap,
@@ -128,6 +129,10 @@ export class HostedReplicas {
 
   reports(): readonly GroupReport[] {
     return [...this.#replicas.values()].flatMap((replica) => replica.report() ?? []);
+  }
+
+  makeReports(request: ReportRequest): readonly Promise<ReplicaReport>[] {
+    return [...this.#replicas.values()].map((replica) => replica.makeReport(request));
   }
 
   get groups(): readonly number[] {

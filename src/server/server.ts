@@ -3,6 +3,7 @@
 //   DIR/server-N/  identity.json  lock  pid  bus-secret  map.json  directory/
 //                  group-G/{vote, log/, live.db, snapshots/}
 
+import { randomUUID } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
@@ -63,6 +64,7 @@ import { type AskToJoin, joinCluster } from './join.js';
 import { clientsMaxOf, serverProcess } from './process-facts.js';
 import { checkProtection, openCertificates } from './protection.js';
 import { metadataOptions, replicaConfig } from './raft-configs.js';
+import { ClusterReports } from './reports/cluster-reports.js';
 import { ServerBackups } from './server-backups.js';
 import { limitMemory, linkThreadCountOf, threadCountOf, warnOfLimit } from './server-limits.js';
 import { type Caller, connectTo, messagesBetween, serverExports } from './server-links.js';
@@ -96,6 +98,7 @@ export class Server {
   readonly #watchdog: NodeWatchdog;
   readonly #messages: MessageHub;
   readonly #replicas: HostedReplicas;
+  readonly #reports: ClusterReports;
   readonly #connect: Connect;
   /** Undefined with one thread. */
   readonly #threads: ServerThreads | undefined;
@@ -217,6 +220,17 @@ export class Server {
     this.#connect = connectTo(caller);
     this.#threads = threads > 1 ? this.#makeThreads() : undefined;
     this.#replicas = this.#hostReplicas();
+    this.#reports = new ClusterReports({
+      server: self.serverNumber,
+      view,
+      log,
+      messages: this.#messages,
+      reports: (request) => this.#replicas.makeReports(request),
+      status: async () => this.#cluster && this.status(),
+      newId: randomUUID,
+      monotonicMs: () => nodeClock.monotonicMs(),
+      timers: nodeTimers,
+    });
   }
 
   async #run(): Promise<void> {
@@ -258,7 +272,9 @@ export class Server {
     const auditLog = log.child({}, { level: 'info' });
     return {
       ...introductions(identity, network, () => secrets.values, mapOf),
-      ask: (request, done) => {
+      report: (request) => this.#reports.make(request),
+      ask: (request, answer) => {
+        const done = this.#reports.withWarning(request, answer);
         const cluster = this.#cluster;
         if (cluster === undefined) done(stillStarting);
         else if (request.kind === 'status' && request.problems !== undefined) {

@@ -8,6 +8,7 @@ export { type LatencyEvent, LatencyMonitor } from './latency-monitor.js';
 export { Measurements } from './measurements.js';
 export { quoted } from './quoted.js';
 export { RaftStatistics } from './raft-statistics.js';
+export { byMetric, type LoadMetric, SlotLoad } from './slot-load.js';
 export { asSent, cutArguments, SlowLog, type SlowLogEntry } from './slow-log.js';
 export { CommandStatistics, type Executed, Statistics } from './statistics.js';
 export { timeBoundsMicroseconds } from './time-histogram.js';

@@ -1,9 +1,6 @@
 // Picks some hundred of the events of each second, however many there are, so that looking closely
 // at an event costs a busy port next to nothing. A port with little to do looks at all of them.
 
-/** About so many are picked in a period. */
-const picksOfPeriod = 256;
-
 export class Sampler {
   /** On average one of so many is picked. */
   #stride = 1;
@@ -13,6 +10,12 @@ export class Sampler {
   #picks = 0;
   #events = 0;
   #chance = 1;
+  readonly #picksOfPeriod: number;
+
+  /** About so many are picked in a period. */
+  constructor(picksOfPeriod = 256) {
+    this.#picksOfPeriod = picksOfPeriod;
+  }
 
   /** Called for each event. Returns for how many events this one stands; 0: it is not picked. */
   pick(): number {
@@ -25,7 +28,7 @@ export class Sampler {
     this.#events += weight;
     this.#picks += 1;
     // The load has risen within the period.
-    if (this.#picks % picksOfPeriod === 0) this.#stride *= 2;
+    if (this.#picks % this.#picksOfPeriod === 0) this.#stride *= 2;
     // Equal gaps would always meet the same command of a pipeline that repeats itself.
     this.#chance = (Math.imul(this.#chance, 1_664_525) + 1_013_904_223) >>> 0;
     this.#gap = 1 + Math.floor((this.#chance / 2 ** 32) * (2 * this.#stride - 1));
@@ -36,7 +39,7 @@ export class Sampler {
   /** Called about once a second. */
   endPeriod(): void {
     const passed = this.#gap - this.#left;
-    this.#stride = Math.max(1, Math.ceil((this.#events + passed) / picksOfPeriod));
+    this.#stride = Math.max(1, Math.ceil((this.#events + passed) / this.#picksOfPeriod));
     // Those that have passed belong to this period, and come again in the weight of the next pick.
     this.#events = -passed;
     this.#picks = 0;

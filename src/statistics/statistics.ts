@@ -3,6 +3,7 @@
 import { KeyspaceCounts } from '../../sqlite-sm/internal.js';
 import { HotKeys } from './hot-keys.js';
 import { RequestTimes } from './request-times.js';
+import { SlotLoad } from './slot-load.js';
 import { TimeHistogram } from './time-histogram.js';
 
 /** An executed command, as the statistics need it. */
@@ -90,6 +91,7 @@ export class Statistics {
   readonly errorsToProxies = new Map<string, number>();
   /** Lookups of commands that were answered here. */
   readonly keyspace = new KeyspaceCounts();
+  readonly slotLoad = new SlotLoad();
   /** How often the counters were reset. The samples below are not. */
   resetCount = 0;
   readonly requestTimes = new RequestTimes();
@@ -151,6 +153,7 @@ export class Statistics {
     const elapsedMs = nowMs - this.#sampledAtMs;
     if (elapsedMs <= 0) return;
     this.requestTimes.endPeriod();
+    this.slotLoad.endPeriod();
     this.hotKeys.endPeriod(nowMs);
     const perSecond = (count: number): number => Math.round((count * 1000) / elapsedMs);
     this.#opsPerSecond = perSecond(this.commandsProcessed - this.#sampledCommands);
@@ -185,6 +188,7 @@ export class Statistics {
     this.errorsToProxies.clear();
     this.resetCount += 1;
     this.keyspace.reset();
+    this.slotLoad.reset();
     this.#opsPerSecond = 0;
     this.#inputBytesPerSecond = 0;
     this.#outputBytesPerSecond = 0;

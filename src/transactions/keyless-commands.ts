@@ -6,8 +6,8 @@
 
 import { type ErrorReply, errorReply, type Reply } from '../../resp/internal.js';
 import {
-  type Command,
   type DecodedCommand,
+  isRefusedOnCopies,
   type SlotRange,
   slotCount,
 } from '../../sqlite-sm/internal.js';
@@ -69,18 +69,13 @@ export function refusalOnCopies(calls: readonly Call[]): ErrorReply | undefined 
   const refused = calls
     .filter(isKeylessCall)
     .map(commandOf)
-    // All groups have the script already (src/frontend/base-port/script-sharing.ts).
-    .find((command) => needsGroups(command) && !(runsScripts && command.name === 'script|load'));
+    .find((command) => isRefusedOnCopies(command, runsScripts));
   if (refused === undefined) return undefined;
   return errorReply(
     `CROSSSLOT ${refused.name.toUpperCase().replace('|', ' ')} cannot be in one transaction with ` +
       'a script, or with a command such as RENAME over two groups. Nothing was done. Send it ' +
       'outside the transaction',
   );
-}
-
-function needsGroups({ name, isWrite, concernsDatabase }: Command): boolean {
-  return isWrite || concernsDatabase === true || name === 'debug|digest';
 }
 
 export function slotsInRanges(ranges: readonly SlotRange[]): number[] {

@@ -11,7 +11,7 @@ const names = new Set(
   host: post stralgo
   client|capa client|import-source
   cluster|cancelslotmigrations cluster|flushslot cluster|getslotmigrations cluster|migrateslots
-  cluster|migration cluster|slot-stats cluster|syncslots
+  cluster|migration cluster|syncslots
   commandlog commandlog|get commandlog|help commandlog|len commandlog|reset
   hotkeys hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop
   @array @cms @cuckoo @tdigest @timeseries @topk

@@ -15,7 +15,7 @@ import { type KeyPiece, type MovedHead, packPieces, unpackPieces } from '../move
  */
 export const contentBytesMax = 8 * 1024 * 1024;
 /** What a key or an element counts besides its bytes. */
-const headBytes = 48;
+export const headBytes = 48;
 
 export class TooMuchContentError extends Error {}
 

@@ -24,6 +24,7 @@ import type { ServerContext } from '../server-context.js';
 import { container, helpRow } from './containers.js';
 import { migration } from './migration.js';
 import { setSlot, shardOfNode } from './setslot.js';
+import { slotStats } from './slot-stats.js';
 import type { Run, ServerCommand, Subcommand, Subcommands } from './table.js';
 
 /** Only members can answer commands about the map. */
@@ -253,6 +254,8 @@ const helpLines = [
   '    Describe each follower of a leader in a line, as NODES does.',
   'SETSLOT <slot> (IMPORTING|MIGRATING|NODE <id>|STABLE)',
   '    Move a hash slot to the group of a replica, when that replica is told NODE.',
+  'SLOT-STATS (SLOTSRANGE <first> <last>|ORDERBY <metric> [LIMIT <count>] [ASC|DESC])',
+  '    Return key-count, cpu-usec, network-bytes-in and network-bytes-out of hash slots.',
   'SLOTS',
   '    Return the replicas for each range of hash slots: first and last slot, then address, port',
   '    and ID of each, the leader first.',
@@ -434,6 +437,7 @@ const subcommands: Subcommands = {
     summary: 'Do what CLUSTER REPLICAS does.',
     run: ofMembers(clusterReplicas),
   },
+  'slot-stats': slotStats,
   slots: {
     ...usual,
     arity: 2,

@@ -128,11 +128,15 @@ export function blockOnCluster(
 }
 
 /** As on the dashboard, keys are shown to a user who could see them in SLOWLOG GET. */
-function withRightsOf({ permissions }: Session, request: ClusterRequest): ClusterRequest {
+export function mayReadKeys({ permissions }: Session): boolean {
+  return (
+    permissions?.some(({ commands }) => commands === 'all' || commands.has('slowlog|get')) ?? true
+  );
+}
+
+function withRightsOf(session: Session, request: ClusterRequest): ClusterRequest {
   if (request.kind !== 'status' || request.problems === undefined) return request;
-  const mayReadKeys =
-    permissions?.some(({ commands }) => commands === 'all' || commands.has('slowlog|get')) ?? true;
-  return { ...request, problems: { mayReadKeys } };
+  return { ...request, problems: { mayReadKeys: mayReadKeys(session) } };
 }
 
 /**

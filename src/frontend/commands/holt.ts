@@ -14,6 +14,7 @@ import { backupHelp, runBackup } from './backup.js';
 import { container, helpRow, neverInTransaction, unknownSubcommand } from './containers.js';
 import { blockOnCluster, clusterHelp } from './holt-cluster.js';
 import { locksHelp, runLocks } from './holt-locks.js';
+import { blockOnReport, reportsHelp } from './holt-reports.js';
 import { blockOnSnapshot, snapshotHelp } from './holt-snapshot.js';
 import { waitForRedisReplicas } from './psync.js';
 import { type Blocking, lowerCase, type ServerCommand, type Subcommands } from './table.js';
@@ -105,6 +106,7 @@ export const holtHelp = [
   'IMPORT-APPLY | IMPORT-OWN | IMPORT-PEEK | IMPORT-STATUS',
   '    Used by `holt import --follow`.',
   ...clusterHelp,
+  ...reportsHelp,
   ...snapshotHelp,
   ...backupHelp,
   ...locksHelp,
@@ -131,7 +133,7 @@ const subcommands: Subcommands = {
   cluster: {
     arity: -3,
     run: neverInTransaction,
-    block: blockOnCluster,
+    block: (...call) => blockOnReport(...call) ?? blockOnCluster(...call),
   },
   identity: {
     arity: -3,

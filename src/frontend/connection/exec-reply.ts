@@ -22,7 +22,7 @@ const sharedStates: ReadonlyMap<string, SharedState> = new Map([
 const queries = new RegExp(
   '^(?:command|echo|info|lolwut|memory|ping|pubsub|role|time) |^\\w+ help$|' +
     '^(?:acl (?:cat|dryrun|getuser|list|users|whoami)|client (?:getname|info|list|trackinginfo)|' +
-    'cluster (?:info|links|nodes|replicas|shards|slaves|slots)|config get|slowlog get|' +
+    'cluster (?:info|links|nodes|replicas|shards|slaves|slot-stats|slots)|config get|slowlog get|' +
     'latency (?:doctor|graph|histogram|history|latest))$',
   'i',
 );

@@ -38,6 +38,7 @@ import {
   ReplicaHistory,
   type ReplicaState,
   ReplicatedMachine,
+  RiskLog,
   removePreviousDatabase,
   SegmentDirectory,
   ServedSlots,
@@ -73,9 +74,9 @@ export function assemble(opened: Opened): ReplicaParts {
   const state = withRecovery(withState(opened));
   const port = withPort(state, () => parts);
   const parts: ReplicaParts = withBackgroundWork(withAdmission(withRaft(port)));
-  const { node, gate, frontend, guard, keyChanges, history } = parts;
+  const { node, gate, frontend, guard, keyChanges, history, risks } = parts;
   const { subscriptions } = frontend;
-  parts.listener.connect({ guard, gate, keyChanges, history, subscriptions });
+  parts.listener.connect({ guard, gate, keyChanges, history, risks, subscriptions });
   keyChanges.attach({ watch: frontend.watch, links: gate.links, scripts: gate.scripts });
   parts.replicated.attach(node, gate.replies);
   parts.observer.attach(parts);
@@ -109,6 +110,12 @@ function withState(parts: Opened) {
     store: parts.state.snapshots,
     timers: nodeTimers,
   });
+  const risks = new RiskLog({
+    directory,
+    clock: nodeClock,
+    timers: nodeTimers,
+    onError: (err) => log.warn({ err }, 'cannot save the findings of the sharding check'),
+  });
   const ownCapacity = new OwnCapacity({ ...common, history });
   const backlog = new ArchiveBacklog({
     journal: storage.journal,
@@ -124,6 +131,7 @@ function withState(parts: Opened) {
     group: view,
     isRecovering,
     history,
+    risks,
     ownCapacity,
     backlog,
   };
@@ -229,6 +237,7 @@ function withRaft(parts: ReturnType<typeof withPort>) {
     awaitedIndex,
     timers: nodeTimers,
     times: measurements.times,
+    slotLoad: measurements.statistics.slotLoad,
     nowMicroseconds: measurements.nowMicroseconds,
   });
   const observer = new RaftObserver({ ...parts, replicated, watch });

@@ -34,6 +34,7 @@ export function replicaContext(parts: ReplicaParts): ServerContext {
       members: memberAdministration(parts),
       takeOver: () => takeOver(parts),
       keysInSlot: (slot) => machine.keys.keysInSlot(0, slot),
+      keysBySlot: () => ({ slots: machine.ownedSlots, keys: machine.keys.countBySlot() }),
       namesInSlot: (slot, limit) => machine.keys.namesInSlot(0, slot, limit),
       savedIndex: () => machine.savedIndex,
       disk: parts.ownCapacity.disk,

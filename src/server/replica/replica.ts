@@ -13,6 +13,8 @@ import type {
   ClusterMap,
   ClusterProblems,
   GroupLeadership,
+  ReplicaReport,
+  ReportRequest,
   Standing,
 } from '../../cluster/index.js';
 import { servePart } from '../../export/index.js';
@@ -23,6 +25,7 @@ import {
   guardedTimers,
   LogSource,
   reportLoading,
+  reportSlots,
   StateChecks,
   stateCheckMs,
   summaryOf,
@@ -100,6 +103,7 @@ export class Replica {
     slots.start();
     this.#parts.twoPhase.start();
     this.#parts.history.start();
+    this.#parts.risks.start();
     capacityWatch.start(gate);
     this.#loopCheckedMs = nodeClock.monotonicMs();
     const guarded = guardedTimers(nodeTimers, (error) => this.#parts.events.onFatal(error));
@@ -149,6 +153,7 @@ export class Replica {
     await new Promise<void>((resolve) => machine.close(resolve));
     await this.#parts.segments.close();
     await this.#parts.history.stop();
+    await this.#parts.risks.stop();
     guard.noteExecuted(machine.appliedIndex);
     guard.stop();
     log.info('replica stopped');
@@ -345,6 +350,17 @@ export class Replica {
       return done(undefined);
     }
     takeGroupStep(node, step, (passed) => housekeeping.passEntry(passed), done);
+  }
+
+  /** This replica's part of a report about the whole cluster. */
+  async makeReport(request: ReportRequest): Promise<ReplicaReport> {
+    const { node, machine, measurements, risks } = this.#parts;
+    if (request.kind === 'slots') {
+      const load = measurements.statistics.slotLoad;
+      return reportSlots({ node, machine, load, timers: nodeTimers }, request.seconds);
+    }
+    if (request.resets) await risks.reset();
+    return risks.report;
   }
 
   /** For the scheduled backups of all servers. */

@@ -2,7 +2,13 @@
 
 import type { ReplicaId, Snapshot } from '../../../raft/internal.js';
 import type { ArchiveFacts, BackupFacts } from '../../backups/index.js';
-import type { ClusterMap, ClusterProblems, GroupLeadership } from '../../cluster/index.js';
+import type {
+  ClusterMap,
+  ClusterProblems,
+  GroupLeadership,
+  ReplicaReport,
+  ReportRequest,
+} from '../../cluster/index.js';
 import type { Identity } from '../../datadir/index.js';
 import type { ExportRequest, ExportSummary } from '../../export/index.js';
 import type {
@@ -100,6 +106,7 @@ export interface ReplicaCalls {
   acceptLink(group: number, stream: number, from: ReplicaId): void;
   acceptExport(group: number, stream: number): void;
   askForArchive(group: number, method: string, args: readonly unknown[]): Promise<Buffer | string>;
+  makeReport(group: number, request: ReportRequest): Promise<ReplicaReport>;
   confirmState(group: number): Promise<boolean>;
   leaseSnapshot(group: number, cut: string | undefined): Promise<Snapshot>;
   lease(group: number, action: 'use' | 'end', snapshotId: string): void;
@@ -113,7 +120,7 @@ export interface ReplicaEventCalls {
 }
 
 /** Served by the main thread, for what exists once per server. */
-export interface ServiceCalls extends Pick<ClusterAccess, 'audit'> {
+export interface ServiceCalls extends Required<Pick<ClusterAccess, 'audit' | 'report'>> {
   ask(request: ClusterRequest): Promise<Answer>;
   handOver(server: number, request: HandOver): Promise<StepOutcome>;
   /** Connects the stream to a replica on another thread. */

@@ -4,7 +4,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { nodeTimers, type ReplicaId, type Snapshot } from '../../../raft/internal.js';
 import type { SnapshotOffer } from '../../backups/index.js';
-import type { ClusterProblems, GroupLeadership } from '../../cluster/index.js';
+import type {
+  ClusterProblems,
+  GroupLeadership,
+  ReplicaReport,
+  ReportRequest,
+} from '../../cluster/index.js';
 import type { GroupStep, GroupStepDone, SlotStep } from '../../metadata/index.js';
 import type { PortReadings } from '../../monitoring/index.js';
 import { type Caller, ChannelConnection } from '../../threads/index.js';
@@ -146,6 +151,10 @@ export class RemoteReplica implements RunningReplica {
     const connection = new ChannelConnection(this.#worker.channel);
     this.#worker.notify('acceptExport', this.#group, connection.stream);
     return connection;
+  }
+
+  makeReport(request: ReportRequest): Promise<ReplicaReport> {
+    return this.#worker.call('makeReport', this.#group, request);
   }
 
   askForArchive(method: string, args: readonly unknown[]): Promise<Buffer | string> {

@@ -31,6 +31,7 @@ export function offerServices(calls: Calls, services: Services, loop: BigInt64Ar
     audit: (record) => cluster.audit(record),
     ask: (request) => new Promise((done) => cluster.ask(request, done)),
     handOver: (server, request) => new Promise((done) => cluster.handOver(server, request, done)),
+    report: (request) => cluster.report!(request),
     link(stream, from, to) {
       const connection = new ChannelConnection(calls.channel, stream);
       const replica = findReplica(to);
@@ -70,10 +71,11 @@ export function useServices(calls: Calls) {
     },
     writeExport: async (id, chunk) => writers.get(id)?.(chunk),
   });
-  const cluster: Pick<ClusterAccess, 'ask' | 'audit' | 'exports' | 'handOver'> = {
+  const cluster: Pick<ClusterAccess, 'ask' | 'audit' | 'exports' | 'handOver' | 'report'> = {
     audit: (record) => main.notify('audit', record),
     ask: (request, done) => void main.call('ask', request).then(done),
     handOver: (server, request, done) => void main.call('handOver', server, request).then(done),
+    report: (request) => main.call('report', request),
     exports: {
       get isFull() {
         return status.areExportsFull;

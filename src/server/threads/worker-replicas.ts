@@ -91,6 +91,7 @@ export class WorkerReplicas {
       acceptExport: (group, stream) =>
         this.#accept(group, stream, (replica, connection) => replica.acceptExport(connection)),
       askForArchive: (group, method, args) => running(group).askForArchive(method, args),
+      makeReport: (group, request) => running(group).makeReport(request),
       confirmState: (group) => running(group).snapshotOffer.confirmState(),
       leaseSnapshot: (group, cut) => running(group).snapshotOffer.leaseSnapshot(cut),
       lease: (group, action, id) => replicas.get(group)?.snapshotOffer.leases[action](id),

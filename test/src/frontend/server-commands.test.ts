@@ -254,6 +254,7 @@ function context(statistics = new Statistics(0)): ServerContext {
         oldestLockMs: () => 500.2,
       },
       keysInSlot: () => 4,
+      keysBySlot: () => ({ slots: [], keys: new Float64Array() }),
       namesInSlot: (_slot, limit) =>
         ['a', 'b', 'c', 'd'].slice(0, limit).map((name) => Buffer.from(name)),
       savedIndex: () => 7,

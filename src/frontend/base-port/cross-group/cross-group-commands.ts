@@ -16,6 +16,7 @@ import {
 } from '../../../../resp/internal.js';
 import {
   addPermissions,
+  crossGroupArgumentsMax as argumentsMax,
   beyondBatch,
   beyondBudget,
   commandByteLength,
@@ -23,6 +24,7 @@ import {
   encodeCommand,
   featuresAt,
   featureVersions,
+  crossGroupKeysMax as keysMax,
   readKind,
   replyTooLong,
   transactionKind,
@@ -107,17 +109,10 @@ interface Lane {
   jobs: Job[];
 }
 
-/**
- * Keys of a command or transaction in a batch. Leaders go through them several times without a
- * pause, and their followers must not miss them for long.
- */
-const keysMax = 100_000;
 const tooManyKeys = errorReply(
   `ERR A command or transaction over several groups can have up to ${keysMax} keys. Nothing was ` +
     'done. Give its keys one hash tag, or use a single-shard database (16 to 31)',
 );
-/** Each is copied several times without a pause. As many as one command may have. */
-const argumentsMax = 1024 * 1024;
 const tooManyArguments = errorReply(
   `ERR A transaction over several groups can have up to ${argumentsMax} arguments. Nothing was ` +
     'done. Give its keys one hash tag, or use a single-shard database (16 to 31)',
