@@ -84,7 +84,16 @@ function slotMoveLines(moves: readonly SlotMoveStatus[]): string[] {
     progress === undefined ? '-' : progressOf(progress),
     from === to ? `${rangesText(slots)} (to stay)` : rangesText(slots),
   ]);
-  return table([['from group', 'to group', 'keys', 'slots on the move'], ...rows]);
+  const titles = ['from group', 'to group', 'keys', 'slots on the move'];
+  return [...table([titles, ...rows]), ...refusalLines(moves)];
+}
+
+export function refusalLines(moves: readonly SlotMoveStatus[]): string[] {
+  return moves.flatMap(({ from, to, progress }) =>
+    progress?.refusal === undefined
+      ? []
+      : `The move from group ${from} to ${to} has failed, and is retried: ${progress.refusal}`,
+  );
 }
 
 function progressOf({

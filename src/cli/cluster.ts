@@ -19,7 +19,11 @@ import { connectOptions, findServer, type Search, type ServerArguments } from '.
 import { freedText, freeSlots } from './free-slots.js';
 import { initFirstServer, initOwnServer } from './init.js';
 import { requireAddress } from './members.js';
+import { scaleOptions } from './scale/options.js';
+import { RemoteCluster } from './scale/remote-cluster.js';
+import { runScale } from './scale/run.js';
 import { setServers } from './set-servers.js';
+import { isSettled } from './settled.js';
 import { runShardingCheck, warnOfSharding } from './sharding-check.js';
 
 interface ConnectArguments extends ServerArguments {
@@ -135,6 +139,12 @@ export function clusterCommands(command: Argv): Argv {
           askedServer(connectArguments(args, args.reset ? 'changes' : 'reads')),
           args,
         ),
+    )
+    .command(
+      'scale',
+      'Fit the groups, replicas and slots to the servers: show a plan, ask, and carry it out',
+      (scale) => scale.options(scaleOptions),
+      async (args) => runScale(new RemoteCluster(askedServer(connectArguments(args))), args),
     )
     .command(
       'add-group',
@@ -435,25 +445,6 @@ async function runFreeSlots(args: ConnectArguments, lostGroup: number): Promise<
     args.json ? `${JSON.stringify(freed)}\n` : freedText(lostGroup, freed, isDryRun),
   );
   if (freed.leaderless.length > 0) process.exitCode = 1;
-}
-
-/** Whether no change is under way any more, or none that can go on by itself. */
-export function isSettled(status: ClusterStatus): boolean {
-  const { isCurrent, servers, groups, moves, areMovesPaused } = status;
-  if (areMovesPaused && moves !== undefined) return true;
-  const settled: readonly string[] = ['leader', 'voter', 'learner', 'behind'];
-  return (
-    isCurrent &&
-    moves === undefined &&
-    servers.every(({ state }) => state !== 'leaving') &&
-    groups.every(
-      ({ leader, replicas }) =>
-        leader !== null &&
-        replicas.every(
-          ({ state, trouble: problem }) => settled.includes(state) || problem !== undefined,
-        ),
-    )
-  );
 }
 
 // ------------------------------------------------------------------------------ status

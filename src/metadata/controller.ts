@@ -49,6 +49,7 @@ import {
   type ChangeRequest,
   type ClusterRequest,
   clockErrorMsMax,
+  isChange,
   planRequest,
   refused,
   slotSteps,
@@ -359,7 +360,7 @@ export class MetadataController {
       if (replaces !== undefined) return this.#replace({ ...request, replaces }, replaces, done);
     }
     const asked = request.kind === 'preview' ? request.request : request;
-    if (asked.kind === 'status' || asked.kind === 'preview') return done(noPreview);
+    if (!isChange(asked)) return done(noPreview);
     if (asked.kind === 'leaveOut') return this.#leaveOut(asked, request !== asked, done);
     const needed = this.#neededVersion(asked);
     const awaited = asked.kind === 'addGroup' ? slotMovesVersion : needed;

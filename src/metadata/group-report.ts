@@ -81,6 +81,8 @@ export interface SlotProgress {
   readonly leftBytes: number;
   /** In the last ten seconds. */
   readonly bytesPerSecond: number;
+  /** Why the last attempt has failed, if that will not pass by itself, such as a full target. */
+  readonly refusal?: string;
 }
 
 /** Slots that are to be another group's. */

@@ -23,7 +23,9 @@ export { readMap, writeMap } from './map-file.js';
 export { Metadata, metadataDirectory, setUpMetadata } from './metadata.js';
 export type { Preview } from './preview.js';
 export { isInReplacement, replacedServers } from './replace-server.js';
-export type { Answer, ClusterRequest } from './requests.js';
+export { type Answer, type ClusterRequest, isChange } from './requests.js';
+export { outdatedPlan, type ServerCapacity } from './scale.js';
+export { groupsBySlot, type SlotGroups, slotsByGroup } from './slot-plan.js';
 export type { ReplicaSample } from './state-comparison.js';
 export type { ClusterStatus, GroupStatus, ServerStatus, SlotMoveStatus } from './status.js';
 export {

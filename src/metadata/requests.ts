@@ -19,6 +19,7 @@ import { type MetadataState, openServers, publishedMap } from './metadata-state.
 import { Placement } from './placement.js';
 import { evenMoves } from './rebalance.js';
 import { planReplacement } from './replace-server.js';
+import { planScale, type ScaleRequest } from './scale.js';
 import type { GroupSlots } from './slot-plan.js';
 import { evenSlots, shareSlots, vacateGroups } from './slot-shares.js';
 import { hasSpaceForUsers, tooManyUsers, type UsersStep } from './users-step.js';
@@ -56,6 +57,9 @@ export type ClusterRequest =
   | { readonly kind: 'moveSlots'; readonly group: number; readonly slots: readonly SlotRange[] }
   /** Gives all groups the same number of slots, with as few moves as possible. */
   | { readonly kind: 'spreadSlots' }
+  | ScaleRequest
+  /** The asked server answers this itself, with its `ServerCapacity`. */
+  | { readonly kind: 'capacity' }
   | { readonly kind: 'pauseMoves'; readonly arePaused: boolean }
   /**
    * Leaves out the record at which all replicas of a group wait. `entry`: the entry that has the
@@ -105,7 +109,11 @@ export function refused(code: AnswerCode, text: string): Answer {
 }
 
 /** The requests that change the cluster. */
-export type ChangeRequest = Exclude<ClusterRequest, { kind: 'status' | 'preview' }>;
+export type ChangeRequest = Exclude<ClusterRequest, { kind: 'status' | 'capacity' | 'preview' }>;
+
+export function isChange(request: ClusterRequest): request is ChangeRequest {
+  return !['status', 'capacity', 'preview'].includes(request.kind);
+}
 
 /** The first apply version whose servers can leave out records. */
 export const leaveOutVersion = 4;
@@ -134,7 +142,7 @@ export function replacedBy(request: ClusterRequest): number | undefined {
 const desiredReplicasMax = 9;
 
 /** Others add a replica or so. */
-const growing: readonly ClusterRequest['kind'][] = ['create', 'addGroup', 'join'];
+const growing: readonly ClusterRequest['kind'][] = ['create', 'addGroup', 'scale', 'join'];
 
 export type Planned = { readonly change: MetadataChange } | { readonly refusal: string };
 
@@ -221,6 +229,8 @@ class RequestPlanner {
         return this.#moveSlots(request);
       case 'spreadSlots':
         return slotSteps(evenSlots(this.#state));
+      case 'scale':
+        return planScale(this.#state, request, this.#newReplicaId);
       case 'pauseMoves':
         return [request];
       case 'leaveOut': {

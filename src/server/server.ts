@@ -57,6 +57,7 @@ import { defaultUser } from '../users/index.js';
 import { warnOfAddresses } from './address-warnings.js';
 import { busNetwork, introductions } from './bus-network.js';
 import { BusSecrets } from './bus-secrets.js';
+import { readCapacity } from './capacity.js';
 import { askAfterFirstUsers, bringFirstUsers, readFirstUsers } from './first-users.js';
 import { formCluster } from './forming.js';
 import { HostedReplicas } from './hosted-replicas.js';
@@ -277,7 +278,9 @@ export class Server {
         const done = this.#reports.withWarning(request, answer);
         const cluster = this.#cluster;
         if (cluster === undefined) done(stillStarting);
-        else if (request.kind === 'status' && request.problems !== undefined) {
+        else if (request.kind === 'capacity') {
+          readCapacity(options, this.#settings, (value) => done({ kind: 'done', value }));
+        } else if (request.kind === 'status' && request.problems !== undefined) {
           this.#diagnose(cluster, request.problems.mayReadKeys, done);
         } else askAfterFirstUsers(firstUsers, { cluster, hasUsers: this.#hasUsers }, request, done);
       },

@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import type { SlotRange } from '../../sqlite-sm/index.js';
-import { isSettled } from '../../src/cli/cluster.js';
+import { isSettled } from '../../src/cli/settled.js';
 import type { ClusterStatus } from '../../src/metadata/status.js';
 import { pause, within } from '../interop/eventually.js';
 import type { RespConnection } from '../interop/resp-connection.js';

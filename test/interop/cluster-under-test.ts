@@ -48,6 +48,8 @@ export interface ClusterOptions {
   readonly serverCount?: number;
   /** With a replica of each on every server; at most 3 servers then. */
   readonly groupCount?: number;
+  /** For how many replicas a server has free ports; by default 3. */
+  readonly replicasMax?: number;
   /** The test waits for elections, so the servers have the default timeouts. */
   readonly hasElections?: boolean;
   /** The test is about the balancing of leaders, which is otherwise off. */
@@ -90,9 +92,9 @@ export class ClusterUnderTest {
 
   /** Made by `holt init`, and nothing started. */
   static async create(options: ClusterOptions = {}): Promise<ClusterUnderTest> {
-    const { serverCount = 3, groupCount = 1 } = options;
+    const { serverCount = 3, groupCount = 1, replicasMax = 3 } = options;
     // Tests add groups, which take the next ports.
-    const basePorts = await freeBasePorts(serverCount, Math.max(groupCount, 3));
+    const basePorts = await freeBasePorts(serverCount, Math.max(groupCount, replicasMax));
     const directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-interop-'));
     const addresses = basePorts.flatMap((port) => ['--server', `127.0.0.1:${port}`]);
     const args = ['init', '--dir', directory, ...addresses, '--groups', `${groupCount}`];
@@ -135,7 +137,8 @@ export class ClusterUnderTest {
    * `startJoining`.
    */
   async newServer(number = this.#servers.length + 1): Promise<ServerUnderTest> {
-    const [basePort] = await freeBasePorts(1);
+    const taken = this.#servers.map(({ basePort }) => basePort);
+    const [basePort] = await freeBasePorts(1, this.#options.replicasMax, taken);
     const server = new ServerUnderTest(this.directory, number, basePort!, this.#options);
     fs.mkdirSync(server.directory, { recursive: true });
     const paths = this.#servers.map(({ directory }) => join(directory, 'bus-secret'));

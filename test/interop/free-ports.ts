@@ -33,12 +33,23 @@ const badPorts = new Set([
   6679, 6697, 10080,
 ]);
 
-/** `count` base ports that were free a moment ago, as were those of `replicas` behind each. */
-export async function freeBasePorts(count: number, replicas = 3): Promise<number[]> {
+/**
+ * `count` base ports that were free a moment ago, as were those of `replicas` behind each. `taken`:
+ * the base ports of servers that may get as many replicas.
+ */
+export async function freeBasePorts(
+  count: number,
+  replicas = 3,
+  taken: readonly number[] = [],
+): Promise<number[]> {
   const found: number[] = [];
   while (found.length < count) {
     const base = randomInt(basePortMin, basePortMax);
-    if (badPorts.has(base) || found.some((other) => Math.abs(other - base) <= replicas)) continue;
+    if (
+      badPorts.has(base) ||
+      [...taken, ...found].some((other) => Math.abs(other - base) <= replicas)
+    )
+      continue;
     const clientPorts = Array.from({ length: replicas + 1 }, (_, at) => base + at);
     const ports = clientPorts.flatMap((port) => [port, port + busPortOffset]);
     const isFree = await Promise.all(ports.map(isPortFree));

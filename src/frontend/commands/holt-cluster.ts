@@ -2,7 +2,8 @@
 // on to the leader of the metadata group.
 
 import { type ErrorReply, errorReply, type Reply, wrongArity } from '../../../resp/internal.js';
-import type { Answer, ClusterRequest } from '../../metadata/index.js';
+import { slotCount } from '../../../sqlite-sm/internal.js';
+import { type Answer, type ClusterRequest, isChange } from '../../metadata/index.js';
 import { auditOf } from '../audit.js';
 import type { Session } from '../connection/session.js';
 import type { ServerContext } from '../server-context.js';
@@ -20,6 +21,7 @@ interface Verb {
 const verbs: Readonly<Record<string, Verb>> = {
   status: { words: 0, read: () => ({ kind: 'status' }) },
   diagnose: { words: 0, read: () => ({ kind: 'status', problems: { mayReadKeys: false } }) },
+  capacity: { words: 0, read: () => ({ kind: 'capacity' }) },
   create: {
     words: 2,
     read: (groups, replicas) => ({ kind: 'create', groups, replicas }),
@@ -76,6 +78,8 @@ export const clusterHelp = [
   '    Return servers, groups and replicas as JSON.',
   'CLUSTER DIAGNOSE',
   '    As STATUS, but also ask all servers, and add each problem with its remedy.',
+  'CLUSTER CAPACITY',
+  '    Return the threads, data size, maxmemory and usable disk space of this server as JSON.',
   'CLUSTER CREATE <groups> <replicas>',
   '    Make the first groups, which share all slots, with so many replicas each.',
   'CLUSTER ADD-GROUP <replicas>',
@@ -104,6 +108,9 @@ export const clusterHelp = [
   '    Move slots to a group, with their keys.',
   'CLUSTER SPREAD-SLOTS',
   '    Move slots so that all groups have the same number.',
+  'CLUSTER SCALE <revision> [<subcommand> [<argument> ...] ...]',
+  '    If STATUS still has this revision, rebalance the replicas and make these changes together:',
+  '    ADD-GROUP, REMOVE-GROUP, REMOVE-SERVER, and either MOVE-SLOTS or SPREAD-SLOTS.',
   'CLUSTER PAUSE-MOVES',
   '    Move no slots until RESUME-MOVES.',
   'CLUSTER RESUME-MOVES',
@@ -150,8 +157,7 @@ export function waitForAnswer(
   replyTo?: (value: unknown) => Reply,
 ): Blocking {
   let reply: Reply | undefined;
-  const isChange = request.kind !== 'status' && request.kind !== 'preview';
-  const audit = isChange ? auditOf(context, session, args) : undefined;
+  const audit = isChange(request) ? auditOf(context, session, args) : undefined;
   context.cluster.ask(request, (answer) => {
     const isToldHere = answer.kind === 'done' && replyTo !== undefined;
     reply = isToldHere ? replyTo(answer.value) : clusterReply(answer);
@@ -169,6 +175,7 @@ function parseClusterRequest([verb, ...words]: readonly Buffer[]): ClusterReques
     const request = parseClusterRequest(words);
     return 'text' in request ? request : { kind: 'preview', request };
   }
+  if (name === 'scale') return parseScale(words);
   const known = Object.hasOwn(verbs, name) ? verbs[name]! : undefined;
   if (known === undefined) return unknownSubcommand('holt', verb!.toString('latin1', 0, 128));
   if (known.words !== words.length) return wrongArity(`holt|cluster|${name}`);
@@ -182,6 +189,39 @@ function parseClusterRequest([verb, ...words]: readonly Buffer[]): ClusterReques
     );
   }
   return known.read(...numbers);
+}
+
+const scaleVerbs = ['add-group', 'remove-group', 'remove-server', 'move-slots', 'spread-slots'];
+
+function parseScale(words: readonly Buffer[]): ClusterRequest | ErrorReply {
+  if (words.length === 0) return wrongArity('holt|cluster|scale');
+  const revision = Number(words[0]!.toString('latin1'));
+  if (!Number.isSafeInteger(revision)) return errorReply('ERR the revision is a whole number');
+  const changes: ClusterRequest[] = [];
+  for (let at = 1; at < words.length; ) {
+    const name = lowerCase(words[at]!);
+    if (!scaleVerbs.includes(name)) {
+      return errorReply(`ERR SCALE takes only ${scaleVerbs.join(', ').toUpperCase()}`);
+    }
+    const end = at + 1 + verbs[name]!.words;
+    const change = parseClusterRequest(words.slice(at, end));
+    if ('text' in change) return change;
+    if (changes.push(change) > slotCount) {
+      return errorReply(`ERR SCALE takes at most ${slotCount} changes`);
+    }
+    at = end;
+  }
+  const moves = changes.filter((each) => each.kind === 'moveSlots');
+  const isEven = changes.some(({ kind }) => kind === 'spreadSlots');
+  if (isEven && moves.length > 0) return errorReply('ERR give either MOVE-SLOTS or SPREAD-SLOTS');
+  return {
+    kind: 'scale',
+    revision,
+    addedGroups: changes.flatMap((each) => (each.kind === 'addGroup' ? each.replicas : [])),
+    removedGroups: changes.flatMap((each) => (each.kind === 'removeGroup' ? each.group : [])),
+    removedServers: changes.flatMap((each) => (each.kind === 'removeServer' ? each.server : [])),
+    slots: isEven ? 'even' : moves.map(({ group, slots }) => ({ group, slots })),
+  };
 }
 
 export function clusterReply(answer: Answer): Reply {

@@ -54,7 +54,11 @@ export class MovingSlots {
       bytesPerSecondMax: () => settings.slotMoveRate,
       monotonicMs,
       onSent: (target, byteLength) => this.#meter.onSent(target, byteLength),
-      onMoved: (slots, target) => cluster.hearOwner(slots, target),
+      onRefused: (target, reason) => this.#meter.setRefusal(target, reason),
+      onMoved: (slots, target) => {
+        this.#meter.setRefusal(target, undefined);
+        cluster.hearOwner(slots, target);
+      },
       onDecided: () => {
         served.onDecided();
         onDecided();

@@ -67,6 +67,8 @@ export interface SlotMoverOptions {
   readonly monotonicMs: () => number;
   /** The target has taken so many bytes of keys. */
   readonly onSent: (target: number, byteLength: number) => void;
+  /** A move has failed for a reason that an operator may have to remove. */
+  readonly onRefused?: (target: number, reason: string) => void;
   /** These slots are another group's from now on. */
   readonly onMoved: (slots: readonly SlotRange[], target: number) => void;
   /** It is decided who serves slots that were handed over: clients go on. */
@@ -279,8 +281,10 @@ export class SlotMover {
     if (typeof begun !== 'number') {
       // Keys of these slots are still being deleted there, or it has just lost its leader.
       const isPassing = isErrorReply(begun) && /^(?:TRYAGAIN|UNCERTAIN) /.test(begun.text);
-      if (!isPassing)
+      if (!isPassing) {
         onEvent('warn', { target, reply: shown(begun) }, 'the other group refuses the slots');
+        this.#options.onRefused?.(target, shown(begun));
+      }
       return yield* this.#pause(isPassing ? retryMs : refusedMs);
     }
     const copy = this.#options.machine.copySlots(part.slots);
@@ -294,6 +298,7 @@ export class SlotMover {
         { target, reason: error.message },
         'slots have not moved, and will be tried again',
       );
+      if (error.pauseMs === refusedMs) this.#options.onRefused?.(target, error.message);
       // After the hand-over, the target is asked what has become of it.
       if (this.#options.machine.outgoingMoves.length > 0) return;
       yield* this.#ask(term, target, slotMoveArgs.abort(begun));

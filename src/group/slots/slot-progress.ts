@@ -7,6 +7,7 @@ export type MeasuredMachine = Pick<SqliteStateMachine, 'ownsSlot' | 'keys'>;
 
 interface Target {
   sentBytes: number;
+  refusal?: string | undefined;
   /** At the last looks, the newest one at the end. */
   readonly looks: { readonly atMs: number; readonly sentBytes: number }[];
 }
@@ -37,6 +38,12 @@ export class SlotProgressMeter {
     if (known !== undefined) known.sentBytes += byteLength;
   }
 
+  /** Undefined: slots have moved again. */
+  setRefusal(target: number, refusal: string | undefined): void {
+    const known = this.#targets.get(target);
+    if (known !== undefined) known.refusal = refusal;
+  }
+
   /** To be called regularly, and when the tasks have changed. */
   look(tasks: readonly SlotTask[]): void {
     if (tasks.length === 0 && this.#progress.length === 0) return;
@@ -47,7 +54,8 @@ export class SlotProgressMeter {
       this.#targets.set(target, known);
       const bytesPerSecond = this.#rate(known);
       const leftBytes = this.#bytesOf(slots);
-      return { target, sentBytes: known.sentBytes, leftBytes, bytesPerSecond };
+      const { sentBytes, refusal } = known;
+      return { target, sentBytes, leftBytes, bytesPerSecond, ...(refusal && { refusal }) };
     });
   }
 

@@ -1,0 +1,64 @@
+// The questions and requests of `holt cluster scale`. The server that it asks may fail or be
+// removed meanwhile, so it continues with another one.
+
+import { type Access, AdminError, ask } from '../../cluster/index.js';
+import type { ClusterStatus, ServerCapacity, ServerStatus } from '../../metadata/index.js';
+import type { Address } from '../../options/index.js';
+import type { AskedServer } from '../cluster-report.js';
+import { requireAddress } from '../members.js';
+
+export type Words = readonly (string | number)[];
+
+/** The server that is asked waits up to 10 s for a leader of the metadata group. */
+const requestMs = 20_000;
+
+export class RemoteCluster implements AskedServer {
+  readonly access: Access;
+  address: Address;
+  #last: ClusterStatus | undefined;
+  #failures = 0;
+
+  constructor({ address, access }: AskedServer) {
+    this.address = address;
+    this.access = access;
+  }
+
+  /** `words` follow HOLT CLUSTER. Throws `AdminError`. */
+  async ask<Value>(words: Words, address = this.address): Promise<Value> {
+    const command = ['HOLT', 'CLUSTER', ...words.map(String)];
+    return JSON.parse(String(await ask(address, this.access, command, requestMs))) as Value;
+  }
+
+  /** Throws `AdminError` unless the status is current. The next call then asks another server. */
+  async status(): Promise<ClusterStatus> {
+    try {
+      const status = await this.ask<ClusterStatus>(['STATUS']);
+      if (status.clusterId !== (this.#last ?? status).clusterId) {
+        throw new AdminError('the server belongs to another cluster');
+      }
+      if (status.removedServer !== undefined) {
+        throw new AdminError(`server ${status.removedServer} is removed: ask another server`);
+      }
+      if (!status.isCurrent) throw new AdminError('the metadata group has no leader');
+      this.#last = status;
+      return status;
+    } catch (error) {
+      const servers = this.#last?.servers ?? [];
+      const next = servers[this.#failures++ % servers.length];
+      if (next !== undefined) this.address = requireAddress(next.address);
+      throw error;
+    }
+  }
+
+  async capacityOf({ server, address, version }: ServerStatus): Promise<ServerCapacity> {
+    try {
+      return await this.ask(['CAPACITY'], requireAddress(address));
+    } catch (error) {
+      if (!(error instanceof AdminError) || !/^unknown subcommand/.test(error.message)) throw error;
+      throw new AdminError(
+        `server ${server} runs ${version ?? 'an old release'}, which cannot scale: upgrade all ` +
+          'servers, or use `add-group`, `rebalance` and `spread-slots`. Nothing was changed',
+      );
+    }
+  }
+}
