@@ -26,6 +26,7 @@ export { type CursorScope, noPermission } from './search/protocol.js';
 export { PrefixTree } from './search/replica/prefix-tree.js';
 export type { WriteLimit } from './search/replica/write-pace.js';
 export { argumentsOfDefinition } from './search/schema/from-definition.js';
+export { takeValuesArgs } from './sharding/moves/commands.js';
 export { crossGroupArgumentsMax, crossGroupKeysMax } from './sharding/two-phase-commit/limits.js';
 // Takes the place of the class in index.ts, which adds deprecated members.
 export { SqliteStateMachine } from './state-machine.js';

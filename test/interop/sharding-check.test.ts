@@ -106,7 +106,6 @@ describe('The sharding check', () => {
     JSON.parse(stdout);
     assert.match(running().log, /recent requests can fail with several groups/);
     assert.equal((await check()).isSharded, true);
-    await send(running().basePort, ['HOLT', 'FINISH-UPGRADE']);
   });
 
   it('was right about BullMQ and the remedies', async () => {

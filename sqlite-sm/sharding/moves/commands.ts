@@ -174,11 +174,7 @@ export const slotMoveArgs = {
   takeBatch(copy: SlotCopy, number: number, batch: number, keys: Buffer): Buffer[] {
     const { applyVersion, hasNewerStreams, hasParts } = copy;
     if (featuresAt(applyVersion).moduleTypes)
-      return [
-        ...argsOf('holt|take-values', number, batch),
-        keys,
-        Buffer.from(String(applyVersion)),
-      ];
+      return takeValuesArgs(number, batch, keys, applyVersion);
     if (hasNewerStreams) return slotMoveArgs.takeStreams(number, batch, keys);
     return (hasParts ? slotMoveArgs.takeParts : slotMoveArgs.takeKeys)(number, batch, keys);
   },
@@ -202,6 +198,16 @@ export const slotMoveArgs = {
     argsOf('holt|end-hand-over', target, number, isDone ? 1 : 0),
   purge: () => argsOf('holt|purge-slots'),
 } as const;
+
+/** The target enables the apply version first, or refuses if a member does not know it. */
+export function takeValuesArgs(
+  number: number,
+  batch: number,
+  keys: Buffer,
+  applyVersion: number,
+): Buffer[] {
+  return [...argsOf('holt|take-values', number, batch), keys, Buffer.from(String(applyVersion))];
+}
 
 function argsOf(name: string, ...numbers: readonly number[]): Buffer[] {
   return [name, ...numbers].map((word) => Buffer.from(String(word)));

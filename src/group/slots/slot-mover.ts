@@ -12,6 +12,7 @@ import type { Timers } from '../../../raft/internal.js';
 import { isErrorReply, type Reply } from '../../../resp/internal.js';
 import {
   ColdMiss,
+  featuresAt,
   type OutgoingMove,
   ReadAhead,
   type SlotCopy,
@@ -20,6 +21,7 @@ import {
   type SqliteStateMachine,
   slotMoveArgs,
   slotsIn,
+  takeValuesArgs,
 } from '../../../sqlite-sm/internal.js';
 import type { SlotTask } from '../../metadata/index.js';
 import { type Procedure, runProcedure, wait } from '../procedure.js';
@@ -38,6 +40,7 @@ export type MovedMachine = Pick<
   SqliteStateMachine,
   | 'isMidEntry'
   | 'importState'
+  | 'applyVersion'
   | 'ownsSlot'
   | 'outgoingMoves'
   | 'copySlots'
@@ -287,6 +290,7 @@ export class SlotMover {
       }
       return yield* this.#pause(isPassing ? retryMs : refusedMs);
     }
+    this.#passOnVersion(target, begun);
     const copy = this.#options.machine.copySlots(part.slots);
     try {
       yield* this.#move(term, part, begun, copy);
@@ -349,6 +353,16 @@ export class SlotMover {
     const pauseMs = Math.round(this.#options.monotonicMs() - handedOverMs);
     yield* this.#decide(term, { target, number, slots }, true);
     onEvent('info', { target, slots: slots.length, pauseMs }, 'slots have moved');
+  }
+
+  /**
+   * Otherwise a new group would give the moved keys the results and limits of an early release, for
+   * an hour. A target with an older or absent member refuses, and still takes the slots.
+   */
+  #passOnVersion(target: number, number: number): void {
+    const { applyVersion } = this.#options.machine;
+    if (!featuresAt(applyVersion).moduleTypes) return;
+    this.#linkTo(target).send(takeValuesArgs(number, 0, noKeys, applyVersion), () => {});
   }
 
   /** False when a later command has replaced the one that began the move. */
