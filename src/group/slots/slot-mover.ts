@@ -290,7 +290,7 @@ export class SlotMover {
       }
       return yield* this.#pause(isPassing ? retryMs : refusedMs);
     }
-    this.#passOnVersion(target, begun);
+    yield* this.#passOnVersion(term, target, begun);
     const copy = this.#options.machine.copySlots(part.slots);
     try {
       yield* this.#move(term, part, begun, copy);
@@ -359,10 +359,10 @@ export class SlotMover {
    * Otherwise a new group would give the moved keys the results and limits of an early release, for
    * an hour. A target with an older or absent member refuses, and still takes the slots.
    */
-  #passOnVersion(target: number, number: number): void {
+  *#passOnVersion(term: number, target: number, number: number): Procedure {
     const { applyVersion } = this.#options.machine;
     if (!featuresAt(applyVersion).moduleTypes) return;
-    this.#linkTo(target).send(takeValuesArgs(number, 0, noKeys, applyVersion), () => {});
+    yield* this.#ask(term, target, takeValuesArgs(number, 0, noKeys, applyVersion));
   }
 
   /** False when a later command has replaced the one that began the move. */
