@@ -40,11 +40,14 @@ const missesMax = 3;
 const silenceMsMax = 250;
 /** A result is dropped if its asker does not fetch it. */
 const keptMs = 10_000;
+/** So many results are kept after they were sent, because an answer may arrive too late. */
+const sentMax = 4;
 
 export class ReportExchange {
   readonly #options: ReportExchangeOptions;
   readonly #member: ExchangeMember;
   readonly #answers = new Map<string, Answer>();
+  readonly #sent: string[] = [];
 
   constructor(options: ReportExchangeOptions) {
     this.#options = options;
@@ -106,9 +109,13 @@ export class ReportExchange {
       });
     }
     const answer = this.#answers.get(id)!;
-    // If it gets lost, the asker gets an empty result instead of starting the work again.
-    if (answer.reports !== undefined) this.#answers.set(id, { server, reports: [] });
+    if (answer.reports !== undefined) this.#noteSent(id);
     return answer;
+  }
+
+  #noteSent(id: string): void {
+    if (this.#sent.includes(id) || this.#sent.push(id) <= sentMax) return;
+    this.#answers.delete(this.#sent.shift()!);
   }
 
   /** Leaves out replicas that stop meanwhile, or whose thread hangs. */
