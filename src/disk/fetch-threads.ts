@@ -13,7 +13,7 @@ import { ShortTurns } from './short-turns.js';
  * A message costs as much processor time as several reads. So a thread gets as many as it does in
  * this time, and more when many wait.
  */
-const batchMs = 1.5;
+const batchMs = 4;
 const batchReadsMax = 16;
 const batchBytesMax = 256 * 1024;
 const idleMs = 30_000;

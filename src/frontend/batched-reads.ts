@@ -17,6 +17,7 @@ export class BatchedReads implements ClientReads, JoinedBatch {
   /** In microseconds of the monotonic clock. */
   readonly #arrivedAt: number;
   #answeredCount = 0;
+  #postponed: readonly Buffer[] | undefined;
 
   constructor(
     parts: DispatchParts,
@@ -37,8 +38,19 @@ export class BatchedReads implements ClientReads, JoinedBatch {
     return this.#requests.count - this.#answeredCount;
   }
 
+  get isPostponed(): boolean {
+    return this.#postponed !== undefined && !this.isStopped;
+  }
+
   next(): readonly Buffer[] | undefined {
-    return this.isStopped ? undefined : this.#requests.next();
+    if (this.isStopped) return undefined;
+    const args = this.#postponed ?? this.#requests.next();
+    this.#postponed = undefined;
+    return args;
+  }
+
+  postpone(args: readonly Buffer[]): void {
+    this.#postponed = args;
   }
 
   answer(args: readonly Buffer[], reply: Reply): void {

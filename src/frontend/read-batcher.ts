@@ -8,10 +8,11 @@
 // were acknowledged before it arrived. A read that fails a check here is left to the dispatcher,
 // so a batch has no rules for errors or waiting. Only plain sessions get here (`Session.isPlain`).
 
+import { BatchTarget } from './batch-target.js';
 import { BatchPace } from '../../raft/internal.js';
 import { RepeatedRequests } from '../../resp/internal.js';
 import { arityFits, type Command, findCommand, singleShardSlot } from '../../sqlite-sm/internal.js';
-import { internalCaller, isSimple, ReadBatch, type ReplyTarget } from '../link/index.js';
+import { isSimple, ReadBatch } from '../link/index.js';
 import { limits } from '../options/index.js';
 import { BatchedReads } from './batched-reads.js';
 import type { Connection } from './connection/connection.js';
@@ -24,7 +25,7 @@ export class ReadBatcher {
   readonly #slot: number;
   readonly #pace: BatchPace;
   #open: BatchedReads[] = [];
-  /** Clients in batches that were sent and have not ended. */
+  /** Clients in batches that were sent and have not run. */
   #sentCount = 0;
   #isScheduled = false;
   /** The clocks are read once per turn. */
@@ -118,43 +119,12 @@ export class ReadBatcher {
     if (clients.length === 0 || this.#pace.waits(clients.length, this.#sentCount)) return;
     this.#pace.onClosed(clients.length);
     this.#open = [];
-    this.#sentCount += clients.length;
-    const target = new BatchTarget(this.#parts.timers, () => {
-      this.#sentCount -= clients.length;
-      for (const reads of clients) reads.connection.onBatchEnd(reads);
-      // A link may keep the batch for longer.
-      clients.length = 0;
+    const count = clients.length;
+    this.#sentCount += count;
+    const target = new BatchTarget(this.#parts.timers, clients, () => {
+      this.#sentCount -= count;
     });
     if (clients.every(({ isStopped }) => isStopped) || !this.#isLedHere()) return target.flush();
     this.#parts.policy.log.requestRead(new ReadBatch(target, this.#database, this.#slot, clients));
-  }
-}
-
-/** Ends a batch once, whether it has run or not. */
-class BatchTarget implements ReplyTarget {
-  readonly session = internalCaller();
-  readonly asksAgain = true;
-  isClosed = false;
-  isDirty = false;
-  readonly #timers: DispatchParts['timers'];
-  readonly #onEnd: () => void;
-
-  constructor(timers: DispatchParts['timers'], onEnd: () => void) {
-    this.#timers = timers;
-    this.#onEnd = onEnd;
-  }
-
-  /** The clients have their replies already. */
-  settle(): void {}
-
-  flush(): void {
-    if (this.isClosed) return;
-    this.isClosed = true;
-    this.#onEnd();
-  }
-
-  /** The caller is in the middle of losing its leader, and cannot take the reads yet. */
-  destroy(): void {
-    this.#timers.atTurnEnd(() => this.flush());
   }
 }

@@ -14,6 +14,7 @@
 //
 // A read may run later than necessary. It then sees newer state, which is allowed.
 
+import { PostponedReads } from './cold/postponed-reads.js';
 import { errorReply, okReply, type Reply } from '../../resp/internal.js';
 import {
   ColdMiss,
@@ -193,12 +194,16 @@ export class ConfirmedReads {
   }
 
   #runBatch(batch: ReadBatch): void {
-    const { onDamage, settle } = this.#options;
+    const { onDamage, settle, machine } = this.#options;
+    const postponed = batch.isPart || machine.cold.isStalled ? undefined : new PostponedReads();
     try {
-      new ReadBatchRunner(this.#options, batch).run();
+      new ReadBatchRunner(this.#options, batch, postponed).run();
     } catch (error) {
       if (onDamage === undefined || !isDamage(error)) throw error;
       onDamage(error as Error);
+    }
+    for (const [at, { clients, needed }] of postponed?.parts.entries() ?? []) {
+      this.#cold.setAside(batch.part(at + 1, clients), needed);
     }
     settle(batch, null);
   }

@@ -1,6 +1,7 @@
 // Answers a confirmed `ReadBatch`. A client's reads stop at the first one that would have to wait:
 // for another group, a lock, a newer stamp, cold data, or its next slice.
 
+import type { PostponedReads } from './cold/postponed-reads.js';
 import { isErrorReply } from '../../resp/internal.js';
 import {
   ColdMiss,
@@ -29,11 +30,14 @@ const clientMicrosecondsMax = 4000;
 export class ReadBatchRunner {
   readonly #options: RunnerOptions;
   readonly #batch: ReadBatch;
+  /** Undefined if all cold reads are left to the dispatcher. */
+  readonly #postponed: PostponedReads | undefined;
   /** The client whose reads are running, and the time that they have taken. */
   #client: ClientReads | undefined;
   #microseconds = 0;
 
-  constructor(options: RunnerOptions, batch: ReadBatch) {
+  constructor(options: RunnerOptions, batch: ReadBatch, postponed: PostponedReads | undefined) {
+    this.#postponed = postponed;
     this.#options = options;
     this.#batch = batch;
   }
@@ -44,7 +48,10 @@ export class ReadBatchRunner {
     const keys = new Array<Buffer>(prefetchedMax);
     let count = 0;
     for (const client of this.#batch.clients) {
-      for (let args = client.next(); args !== undefined; args = client.next()) {
+      // Counted, because a postponed read would come again.
+      for (let left = client.unansweredCount; left > 0; left--) {
+        const args = client.next();
+        if (args === undefined) break;
         clients[count] = client;
         reads[count] = args;
         keys[count] = args[1]!;
@@ -73,6 +80,7 @@ export class ReadBatchRunner {
       const reply = mayBeCold
         ? this.#readIfHot(args, client)
         : reader.read(database, args, clockMs, client.isNoTouch);
+      if (reply instanceof ColdMiss && this.#postponed?.add(client, args, reply.needed)) continue;
       if (reply === needsNewerStamp || reply instanceof SlicedRead || reply instanceof ColdMiss) {
         client.isStopped = true;
         continue;
@@ -97,8 +105,8 @@ export class ReadBatchRunner {
   #readIfHot(args: readonly Buffer[], { isNoTouch }: ClientReads) {
     const { cold, coldForecast, reader } = this.#options.machine;
     const { database, clockMs } = this.#batch;
-    // An exception takes much longer.
-    const needed = coldForecast.ofCommand(database, args);
+    // An exception takes much longer. The data of a part has just been fetched.
+    const needed = this.#batch.isPart ? [] : coldForecast.ofCommand(database, args);
     if (needed.length > 0) return new ColdMiss(needed);
     return cold.attempt(() => reader.read(database, args, clockMs, isNoTouch));
   }

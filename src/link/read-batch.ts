@@ -2,6 +2,8 @@
 //
 // The group answers a prefix of each client's reads, possibly none. The frontend dispatches the
 // rest as usual, so a batch has no rules of its own for redirects, retries or lost leaders.
+//
+// Reads of small cold values are postponed to parts of the batch, each of which waits for one fetch.
 
 import type { Reply } from '../../resp/internal.js';
 import type { Command } from '../../sqlite-sm/internal.js';
@@ -16,6 +18,8 @@ export interface ClientReads {
   isStopped: boolean;
   /** The arguments of the next read. */
   next(): readonly Buffer[] | undefined;
+  /** Puts the only unanswered read back. The client stays in the batch until it is taken again. */
+  postpone(args: readonly Buffer[]): void;
   /** Encodes and counts the reply to the oldest unanswered read. It keeps neither. */
   answer(args: readonly Buffer[], reply: Reply): void;
   onSlow(microseconds: number, args: readonly Buffer[]): void;
@@ -30,5 +34,18 @@ export class ReadBatch extends PendingRead {
   constructor(target: ReplyTarget, database: number, slot: number, clients: ClientReads[]) {
     super(target, database, slot, noArguments);
     this.clients = clients;
+  }
+
+  get isPart(): boolean {
+    return this.client > 0;
+  }
+
+  /** For postponed reads, which are confirmed already. `number` counts from 1. */
+  part(number: number, clients: ClientReads[]): ReadBatch {
+    const part = new ReadBatch(this.connection, this.database, this.slot, clients);
+    part.client = number;
+    part.clockMs = this.clockMs;
+    part.link = this.link;
+    return part;
   }
 }
