@@ -81,6 +81,11 @@ export class RequestParser {
     return this.#bufferedBytes;
   }
 
+  /** @internal Whether a parsed request is waiting for `next`. */
+  get hasNext(): boolean {
+    return this.#ready.length > 0;
+  }
+
   /**
    * The protocol error in Redis' words (`Protocol error: invalid bulk length`), or undefined.
    *

@@ -170,6 +170,9 @@ export const featureVersions = {
 
   /** The database has checksums and summaries of the data that can leave memory. */
   coldStorage: 17,
+
+  /** Leaders run transactions of plain reads outside the log. No result depends on it. */
+  unloggedTransactions: 18,
 } satisfies Record<string, number>;
 
 /**

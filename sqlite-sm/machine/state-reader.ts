@@ -25,6 +25,7 @@ import { applyVersionMax } from '../base/versions.js';
 import {
   arityFits,
   type Command,
+  commandKeys,
   SlicedRead,
   versionOfCommand,
 } from '../keyspace/command-api/table.js';
@@ -223,6 +224,12 @@ export class StateReader {
       if (versions === needsNewerStamp) return needsNewerStamp;
       if (versions[0] !== version || this.#state.keyspace.hasDueElements(name))
         return nullArrayReply;
+    }
+    // Before the first command, whose misses a repetition would report again.
+    for (const { db, args } of transaction.commands) {
+      const command = this.#options.commands.find(args[0]!);
+      const names = command && arityFits(command, args.length) ? commandKeys(command, args) : [];
+      if (this.readVersions(db, names, nowMs) === needsNewerStamp) return needsNewerStamp;
     }
     // The budget of a read must not limit the rest of an entry.
     this.#options.finishEntry();

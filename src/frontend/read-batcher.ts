@@ -8,12 +8,12 @@
 // were acknowledged before it arrived. A read that fails a check here is left to the dispatcher,
 // so a batch has no rules for errors or waiting. Only plain sessions get here (`Session.isPlain`).
 
-import { BatchTarget } from './batch-target.js';
 import { BatchPace } from '../../raft/internal.js';
 import { RepeatedRequests } from '../../resp/internal.js';
 import { arityFits, type Command, findCommand, singleShardSlot } from '../../sqlite-sm/internal.js';
 import { isSimple, ReadBatch } from '../link/index.js';
 import { limits } from '../options/index.js';
+import { BatchTarget } from './batch-target.js';
 import { BatchedReads } from './batched-reads.js';
 import type { Connection } from './connection/connection.js';
 import type { DispatchParts } from './dispatch-parts.js';

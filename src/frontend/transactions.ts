@@ -2,7 +2,8 @@
 //
 // A command passes the checks up to its route and is queued (`Transaction`). If one is refused
 // there, EXEC refuses all. EXEC is a write, and WATCH a read, of all their keys together. On a
-// follower, for a client that sent READONLY, an EXEC that only reads is a read.
+// follower, for a client that sent READONLY, an EXEC that only reads is a read. So is a plain read
+// at a leader, unless it is pipelined: in the log, all clients would wait for its cold data.
 
 import { type ErrorReply, errorReply, queuedReply, type Reply } from '../../resp/internal.js';
 import {
@@ -275,6 +276,9 @@ export class Transactions {
     if (connection.loggedReadCount > 0 && reads > limits.loggedReadsMax) {
       return this.#outcomes.hold(connection, 'order');
     }
+    if (this.#mayBypassLog(connection, transaction, route.slot)) {
+      return this.#execReads(connection, command, transaction, route);
+    }
     const refusal = replica?.refusalOfTransaction(transaction);
     if (refusal !== undefined) return this.abort(connection, refusal);
 
@@ -306,7 +310,17 @@ export class Transactions {
     return transaction.hasSharedScripts;
   }
 
-  /** On a follower, from its state: checks the watched keys and reads, without interruption. */
+  /** Pipelined transactions are logged, because there they need not wait for each other. */
+  #mayBypassLog(connection: Connection, transaction: Transaction, slot: number): boolean {
+    if (!transaction.isPlainRead || connection.session.watched.count > 0) return false;
+    if (connection.hasPending || connection.parser.hasNext) return false;
+    // A transaction over several groups has no slot, and its own way around the log.
+    return (
+      slot >= 0 && this.#parts.policy.log.hasVersion(featureVersions.unloggedTransactions, slot)
+    );
+  }
+
+  /** From the replica's state: checks the watched keys and reads, without interruption. */
   #execReads(
     connection: Connection,
     command: ServerCommand,
@@ -322,6 +336,8 @@ export class Transactions {
     const pending = new TransactionRead(connection, database, slot, record);
     pending.isSlotOpen = isSlotOpen === true;
     pending.looksAtAllKeys = transaction.looksAtAllKeys;
+    // While it waits for a lock or a newer stamp, a later read would see an older state.
+    connection.barrier = pending;
     this.#take(connection, pending, command, transaction);
     writeRecord(record, 0, transaction, watched);
     if (permissions !== undefined) addPermissions(record, 0, permissions);

@@ -14,7 +14,6 @@
 //
 // A read may run later than necessary. It then sees newer state, which is allowed.
 
-import { PostponedReads } from './cold/postponed-reads.js';
 import { errorReply, okReply, type Reply } from '../../resp/internal.js';
 import {
   ColdMiss,
@@ -28,6 +27,7 @@ import {
 import { type PendingRead, ReadBatch, TransactionRead, WatchRead } from '../link/index.js';
 import type { ExecutionTimes, Statistics } from '../statistics/index.js';
 import { ColdReads } from './cold/cold-reads.js';
+import { PostponedReads } from './cold/postponed-reads.js';
 import { reportSlow, reportTime } from './command-times.js';
 import { ReadBatchRunner } from './read-batch-runner.js';
 import { chargeCalls, chargeRecord, type Sample } from './reports/request-load.js';
@@ -194,8 +194,8 @@ export class ConfirmedReads {
   }
 
   #runBatch(batch: ReadBatch): void {
-    const { onDamage, settle, machine } = this.#options;
-    const postponed = batch.isPart || machine.cold.isStalled ? undefined : new PostponedReads();
+    const { onDamage, settle } = this.#options;
+    const postponed = !batch.isPart && this.#cold.takesParts ? new PostponedReads() : undefined;
     try {
       new ReadBatchRunner(this.#options, batch, postponed).run();
     } catch (error) {

@@ -1,7 +1,6 @@
 // Answers a confirmed `ReadBatch`. A client's reads stop at the first one that would have to wait:
 // for another group, a lock, a newer stamp, cold data, or its next slice.
 
-import type { PostponedReads } from './cold/postponed-reads.js';
 import { isErrorReply } from '../../resp/internal.js';
 import {
   ColdMiss,
@@ -15,6 +14,7 @@ import {
 } from '../../sqlite-sm/internal.js';
 import type { ClientReads, ReadBatch } from '../link/index.js';
 import type { Measurements } from '../statistics/index.js';
+import type { PostponedReads } from './cold/postponed-reads.js';
 import { chargeCalls } from './reports/request-load.js';
 
 interface RunnerOptions extends Pick<Measurements, 'statistics' | 'times' | 'nowMicroseconds'> {

@@ -70,6 +70,7 @@ import {
   frameKind,
   isCrossGroup,
   leaveFrame,
+  noTouchDetail,
   pingFrame,
   readEvents,
   readKnownVersion,
@@ -80,12 +81,14 @@ import {
   readTermEnd,
   readWriteLimit,
   type SlotOwners,
+  wholeDetail,
 } from './messages.js';
 import {
   type Caller,
   type PendingCommand,
   type PendingRead,
   type ScriptListener,
+  TransactionRead,
   WatchRead,
 } from './pending-command.js';
 import { ReadBatch } from './read-batch.js';
@@ -231,7 +234,8 @@ export class GroupLink {
   /** The answer to a record that the leader does not know. As `knows`. */
   refusalOf(bytes: Buffer, kind: number = frameKind.command): ErrorReply | undefined {
     if (isCrossGroup(kind)) {
-      return this.knows(featureVersions.twoPhaseCommit) ? undefined : unknownElsewhereReply;
+      if (!this.knows(featureVersions.twoPhaseCommit)) return unknownElsewhereReply;
+      if (kind !== frameKind.moment) return undefined;
     }
     if (this.knows(applyVersionMax)) return undefined;
     const record = decodeRecord(bytes, 0);
@@ -350,6 +354,8 @@ export class GroupLink {
   /** Sends a read. Only while `isOpen`. */
   requestRead(pending: PendingRead): void {
     if (pending instanceof ReadBatch) return this.#passBatch(pending);
+    if (pending instanceof TransactionRead)
+      return this.send(frameKind.moment, pending.record, pending);
     const isWatch = pending instanceof WatchRead;
     const kind = isWatch ? frameKind.versions : frameKind.read;
     const args = isWatch ? [existsName, ...pending.watched.map(({ name }) => name)] : pending.args;
@@ -376,6 +382,8 @@ export class GroupLink {
 
   /** Sends a record that exists already, as soon as the link is open. */
   send(kind: number, record: Buffer, pending: PendingCommand, detail?: number): void {
+    if (pending instanceof TransactionRead)
+      detail = wholeDetail | (pending.isNoTouch ? noTouchDetail : 0);
     const offset = this.#sent.reserve(record.length, pending, kind, detail);
     this.#sent.buffer.set(record, offset);
     this.#scheduleFlush();
@@ -545,6 +553,8 @@ export class GroupLink {
         this.#options.onEvents(events, session, true);
     }
     if (pending.tracked !== undefined) pending.tracked.isUntold = !this.#isTold;
+    // The answer to a `moment` frame begins with two indexes.
+    if (pending instanceof TransactionRead && Array.isArray(reply)) reply = reply[2]!;
     this.#options.settle(pending, pending instanceof WatchRead ? seen(pending, reply) : reply);
   }
 

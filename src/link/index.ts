@@ -67,6 +67,7 @@ export {
   savingDetail,
   scriptsFrame,
   trackingDetail,
+  wholeDetail,
   writeLimitFrame,
 } from './messages.js';
 export { ParkedReads } from './parked-reads.js';

@@ -135,6 +135,8 @@ export const noTouchDetail = 1;
 export const trackingDetail = 4;
 /** Of `wait` and `leave`. Only for leaders that have the feature `delegatedWaits`. */
 export const delegatedDetail = 8;
+/** Of a `moment` that is a whole transaction. Leaders before 0.18.0 ignore it. */
+export const wholeDetail = 16;
 /** The detail of an `events` frame whose number is of a request to the coordinator. */
 export const coordinatorDetail = 1;
 

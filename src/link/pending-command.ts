@@ -4,7 +4,7 @@
 //   └ PendingRead         answered from the state, when the leader has confirmed it
 //     ├ ReadBatch         simple reads of many clients (`read-batch.ts`)
 //     ├ WatchRead         WATCH: reads the versions of keys
-//     └ TransactionRead   EXEC at a follower: reads several keys without interruption
+//     └ TransactionRead   EXEC without writes: reads several keys without interruption
 //
 // One is created per command, so they are kept small. The two base classes assign their fields in
 // the constructor: once a class field has been defined for five different subclasses, Node.js 20

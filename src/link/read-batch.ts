@@ -3,7 +3,7 @@
 // The group answers a prefix of each client's reads, possibly none. The frontend dispatches the
 // rest as usual, so a batch has no rules of its own for redirects, retries or lost leaders.
 //
-// Reads of small cold values are postponed to parts of the batch, each of which waits for one fetch.
+// Reads of small cold values are postponed to parts of the batch, with one fetch for each part.
 
 import type { Reply } from '../../resp/internal.js';
 import type { Command } from '../../sqlite-sm/internal.js';

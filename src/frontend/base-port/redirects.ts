@@ -31,6 +31,7 @@ import {
   slotNotServedReply,
   slotsLockedReply,
   slotsOf,
+  TransactionRead,
   unansweredBytesMax,
 } from '../../link/index.js';
 import { dividedReply, PopOfKeys } from '../blocked/blocked-pops.js';
@@ -165,7 +166,8 @@ export class Redirects {
       if (group > 0) this.#options.view.hearOwner(ranges, group);
     }
     // Its read is divided anew.
-    if (kind === frameKind.moment) return this.#options.settle(pending, null);
+    if (kind === frameKind.moment && !(pending instanceof TransactionRead))
+      return this.#options.settle(pending, null);
     const isDecidedSoon = groups.size === 1 && groups.has(0);
     const afterMs = this.#layouts.has(pending) ? linkTickMs : againAfterMs;
     const againMs = nowMs + (isDecidedSoon ? 0 : afterMs);

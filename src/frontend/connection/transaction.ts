@@ -49,6 +49,8 @@ const itemBytes = 64;
 /** The same for each member of `slots`. */
 const slotBytes = 40;
 const recordsBytesMin = 512;
+/** Outside the log a transaction cannot pause. A pipeline of reads also runs 64 at a time. */
+const plainReadsMax = { all: 1000, slow: 64 };
 
 export class Transaction {
   /** The database of the next command: each SELECT that is queued changes it. */
@@ -91,6 +93,8 @@ export class Transaction {
   #recordsEnd = 0;
   #serverCallBytes = 0;
   #serverCallCount = 0;
+  #hasSlicedReads = false;
+  #slowCount = 0;
 
   /** What its client might do when MULTI came. Undefined: everything. */
   readonly permissions: Permissions | undefined;
@@ -110,6 +114,18 @@ export class Transaction {
 
   get hasWrites(): boolean {
     return this.dataCommandCount > this.readCount;
+  }
+
+  /** It only reads the keys that it names, with the same results outside the log as in it. */
+  get isPlainRead(): boolean {
+    if (this.hasWrites || this.hasServerCommands || this.slots.size === 0) return false;
+    if (this.count > plainReadsMax.all || this.#slowCount > plainReadsMax.slow) return false;
+    return !(
+      this.runsScripts ||
+      this.looksAtAllKeys ||
+      this.needsAllGroups ||
+      this.#hasSlicedReads
+    );
   }
 
   get hasServerCommands(): boolean {
@@ -142,6 +158,8 @@ export class Transaction {
     if (needsSpace(findSubcommand(command, args) ?? command)) this.isGrowing = true;
     if (concernsAllKeys(command)) this.isAboutAllKeys = true;
     if (isOfKeyspace(command)) this.looksAtAllKeys = true;
+    if (!command.flags.includes('fast')) this.#slowCount += 1;
+    if (command.begin !== undefined) this.#hasSlicedReads = true;
     if (command.isLogged) this.hasScripts = true;
     if (command.runsScripts) this.runsScripts = true;
     this.applyVersion = Math.max(this.applyVersion, versionOfCommand(command, this.database, args));

@@ -94,6 +94,12 @@ export class ColdReads {
     return true;
   }
 
+  /** A part of a batch runs only once, so it is useful only if its fetch can begin now. */
+  get takesParts(): boolean {
+    const { isFetchUseful, isStalled } = this.#options.machine.cold;
+    return isFetchUseful && !isStalled && this.#small.postponed.size === 0 && this.#small.hasSpace;
+  }
+
   /** Whether the running read may be set aside. */
   mayWait(pending: PendingRead): boolean {
     if (!this.#options.machine.cold.isFetchUseful) return false;

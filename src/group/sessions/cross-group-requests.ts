@@ -46,6 +46,8 @@ export interface CrossGroupHandler {
  */
 export class MomentRead extends TransactionRead {
   number = 0;
+  /** It is a whole transaction, so the proxy need not know when its keys have changed. */
+  isWhole = false;
   readonly keys: readonly NamedKey[];
 
   constructor(link: ReplyTarget, record: Buffer, { watched, commands }: DecodedTransaction) {

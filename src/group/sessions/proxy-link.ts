@@ -68,6 +68,7 @@ import {
   unknownReply,
   versionOf,
   WatchedKey,
+  wholeDetail,
 } from '../../link/index.js';
 import { limits } from '../../options/index.js';
 import type { Executed } from '../../statistics/index.js';
@@ -462,10 +463,15 @@ export class ProxyLink implements ReplyTarget {
       throw new FrameError('it sent an unexpected two-phase commit request');
     this.#takeNumber(frame);
     if (kind === frameKind.moment) {
-      const read = numbered(new MomentRead(this, body, readTransaction(body)), frame);
+      const record = readTransaction(body);
+      const read = numbered(new MomentRead(this, body, record), frame);
       const slots = read.neededSlots;
-      if (this.#ownsAll(slots, number)) admission.requestRead(read);
-      else this.#sendBack(number, slots);
+      read.isWhole = (frame.detail & wholeDetail) !== 0;
+      if (read.isWhole) this.#timeLater(read, executedTransaction);
+      if (!this.#ownsAll(slots, number)) this.#sendBack(number, slots);
+      else if (read.isWhole && !admission.hasVersion(versionOf(record, body.length)))
+        this.#answer(number, unknownReply(record));
+      else admission.requestRead(read);
       return true;
     }
     const call = {
@@ -629,7 +635,10 @@ export class ProxyLink implements ReplyTarget {
     }
     if (pending instanceof MomentRead && !isErrorReply(reply)) {
       const { log, twoPhase } = this.#owner;
-      const lastChange = twoPhase!.lastChangeOf(pending.keys, pending.clockMs);
+      // From the first such question on, every write has to note its slot.
+      const lastChange = pending.isWhole
+        ? 0
+        : twoPhase!.lastChangeOf(pending.keys, pending.clockMs);
       reply = [log.appliedIndex, Math.min(lastChange, Number.MAX_SAFE_INTEGER), reply];
     }
     if (pending instanceof LinkWatch && reply === okReply) {

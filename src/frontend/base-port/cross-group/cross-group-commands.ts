@@ -20,7 +20,6 @@ import {
   beyondBatch,
   beyondBudget,
   commandByteLength,
-  decodeCommand,
   encodeCommand,
   featuresAt,
   featureVersions,
@@ -192,11 +191,14 @@ export class CrossGroupCommands {
   /** `record`: that of the read, if it was sent to a group before. */
   requestRead(pending: PendingRead, record?: Buffer): void {
     if (pending instanceof WatchRead) return this.#watch(pending);
-    const { database, permissions } = pending;
-    const { args } = record === undefined ? pending : decodeCommand(record, 0);
-    const job = this.#jobOf(commandByteLength(args) + (permissions?.length ?? 0), pending);
-    encodeCommand(job.record, 0, readKind, database, args);
-    if (permissions !== undefined) addPermissions(job.record, 0, permissions);
+    const { database, permissions, args } = pending;
+    const byteLength = record?.length ?? commandByteLength(args) + (permissions?.length ?? 0);
+    const job = this.#jobOf(byteLength, pending);
+    if (record !== undefined) job.record.set(record);
+    else {
+      encodeCommand(job.record, 0, readKind, database, args);
+      if (permissions !== undefined) addPermissions(job.record, 0, permissions);
+    }
     this.readOrder.onBegun(pending.connection.session, slotsOf(decodeOwn(job.record)));
     this.#goOnSoon({ session: undefined, jobs: [job] });
   }

@@ -97,6 +97,21 @@ describe('A proxy that asks a group for a slot of another one', () => {
     assert.equal(other.take(), '+OK +QUEUED *1 +OK');
   });
 
+  it('follows the keys of a transaction that only reads, also into two groups', () => {
+    for (const { harness } of proxy.groups) harness.raiseVersion();
+    proxy.groups[1]!.harness.run('SET', 'b', '2');
+    moveB();
+    const other = proxy.client();
+    client.send('MULTI', 'GET b', 'EXEC');
+    other.send('MULTI', 'GET b', 'GET c', 'EXEC');
+    other.send('INCR c');
+    proxy.world.run(100);
+    mapB();
+    proxy.world.run(1000);
+    assert.equal(client.take(), '+OK +QUEUED *1 $1 2');
+    assert.equal(other.take(), '+OK +QUEUED +QUEUED *2 $1 2 $1 1 :2');
+  });
+
   it('sends a command on whose slots have moved together', () => {
     const threeGroups = new ScriptedProxy([0, 8191], [8192, 16000], [16001, 16383]);
     try {

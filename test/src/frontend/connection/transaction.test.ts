@@ -325,8 +325,8 @@ describe('A transaction at the gate', () => {
     gate.commit();
     assert.equal(gate.taken.length, 1);
     gate.commit();
-    assert.equal(gate.taken.length, 1);
-    gate.commit();
+    assert.equal(gate.reads.length, 1, 'The last one is not pipelined any more');
+    gate.confirm();
     assert.equal(client.connection.loggedReadCount, 0);
   });
 
