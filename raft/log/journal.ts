@@ -560,6 +560,11 @@ export class Journal {
     }
   }
 
+  /** @internal An `append` took this long, which influences how new segments are made. */
+  onTimed(milliseconds: number): void {
+    this.#spares.onTimed(milliseconds);
+  }
+
   /** Keeps recycled segments for a log of this size, if that is more than the usual number. */
   keepSpares(logBytes: number): void {
     this.#spares.keep(logBytes);

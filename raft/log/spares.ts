@@ -9,12 +9,12 @@
 // free segments as fast as the log fills them, this is never needed: freed segments are kept, and a
 // new file is made only when a part of the current segment is used and none was freed by then.
 //
-// A log that grows in large frames gets sparse files instead. Each durable write then also commits
-// the allocation of its blocks, which costs less than the zeros would (decision 113).
+// Where zeros cost more than they save, new files are sparse instead (`zero-filling.ts`).
 
 import type { Chance, Files } from '../effects/effects.js';
 import { attempt } from '../errors.js';
 import { createSpare, sparePath } from './segment.js';
+import { ZeroFilling } from './zero-filling.js';
 
 /** A file with zeros or outdated frames. */
 export interface Spare {
@@ -48,17 +48,13 @@ const dueShare = 1 / 4;
 const ampleBytes = 4 * 1024 * 1024;
 /** More than a start writes by itself. */
 const startFrames = 16;
-/** A cloud volume takes as long for this many zeros as for one more request. */
-const sparseFrameBytesMin = 128 * 1024;
-/** The weight of each frame in the moving average of their sizes. */
-const frameWeight = 1 / 16;
 
 export class Spares {
   readonly #options: SparesOptions;
   readonly #spares: Spare[] = [];
+  readonly #filling = new ZeroFilling();
   #keptBytesMax = 0;
   #frameCount = 0;
-  #averageFrameBytes = 0;
   #isMaking = false;
   /**
    * A spare could not be made, and none was needed yet. The next attempt is made when one is
@@ -90,7 +86,11 @@ export class Spares {
 
   onFrame(byteLength: number): void {
     this.#frameCount += 1;
-    this.#averageFrameBytes += frameWeight * (byteLength - this.#averageFrameBytes);
+    this.#filling.onFrame(byteLength);
+  }
+
+  onTimed(milliseconds: number): void {
+    this.#filling.onTimed(milliseconds);
   }
 
   /** `usedBytes` of the current segment's `byteLength` bytes are written. */
@@ -159,8 +159,7 @@ export class Spares {
     );
     const path = sparePath(directory, chance.bytes(8));
     this.#isMaking = true;
-    const isSparse =
-      currentByteLength >= maxSegmentFileSize && this.#averageFrameBytes >= sparseFrameBytesMin;
+    const isSparse = this.#filling.prefersSparse(currentByteLength >= maxSegmentFileSize);
     createSpare(files, { path, byteLength, isSparse }, (error) => {
       this.#isMaking = false;
       if (this.#isClosed) return;

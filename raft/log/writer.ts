@@ -126,7 +126,9 @@ export class LogWriter {
     const startedAt = this.#clock.monotonicMs();
     this.#journal.append(entries, block?.buffer, (error) => {
       if (error !== undefined) return this.#events.onFailed(error);
-      this.#events.onTimed(this.#clock.monotonicMs() - startedAt);
+      const milliseconds = this.#clock.monotonicMs() - startedAt;
+      this.#journal.onTimed(milliseconds);
+      this.#events.onTimed(milliseconds);
       done();
     });
   }

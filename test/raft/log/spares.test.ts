@@ -37,6 +37,25 @@ describe('New log segments', () => {
     assert.deepEqual(readAll(disk, openJournal(disk)), expected);
   });
 
+  for (const [kind, fastestMs, usualMs, frameKiB, zerosKiB] of [
+    ['a saturated disk', 1, 20, 60, 4],
+    ['a saturated disk', 1, 20, 20, 2048],
+    ['a disk with a long latency', 10, 20, 60, 2048],
+    ['a fast disk', 0.1, 2, 60, 2048],
+  ] as const) {
+    it(`get ${zerosKiB} KiB of zeros for frames of ${frameKiB} KiB on ${kind}`, () => {
+      const disk = new Disk();
+      const journal = openJournal(disk, { maxSegmentFileSize: 2048 * KiB });
+      journal.onTimed(fastestMs);
+      for (let count = 0; count < 30; count++) journal.onTimed(usualMs);
+      const count = 1800 / frameKiB;
+      assert.deepEqual(zerosFor(disk, journal, count, frameKiB * KiB), [
+        2048 * KiB,
+        zerosKiB * KiB,
+      ]);
+    });
+  }
+
   it('are not prepared by a start while the current one has space', () => {
     const disk = new Disk();
     const options = { maxSegmentFileSize: 8192 * KiB };
