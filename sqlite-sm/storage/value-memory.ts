@@ -272,6 +272,8 @@ export class ValueMemory {
     let coldBytes = 0;
     this.#leavableLargeBytes = 0;
     for (const keys of this.#options.databases()) {
+      // This runs for every entry, and most databases have never had a key.
+      if (keys.entries.end === 0) continue;
       coldBytes += keys.coldBytes;
       this.#leavableLargeBytes += keys.leavableLargeBytes;
       use.usedBytes += keys.usedBytes;
