@@ -2,6 +2,7 @@
 // Those of index.ts are public as `holt/raft`, and must keep working.
 
 export { crc32 } from './crc32.js';
+export { isThreadSaturated } from './effects/nodejs-saturation.js';
 export { type Entry, entryRowBytes, readEntryRow, writeEntryRow } from './entry.js';
 export { rejoinAdvice } from './errors.js';
 export {
@@ -14,7 +15,7 @@ export {
 export * from './index.js';
 export { inspectVoteAndLog } from './inspection.js';
 export { segmentPath } from './log/index.js';
-export { uncheckedSlice } from './node/index.js';
+export { PacedSender, SharedPace, uncheckedSlice } from './node/index.js';
 export {
   checkStateJoinsLog,
   membershipAtStart,

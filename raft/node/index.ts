@@ -11,4 +11,5 @@ export type {
   MembershipRefusalCode,
 } from './membership-changes.js';
 export { RaftNode, type RaftNodeConfig } from './node.js';
+export { PacedSender, SharedPace } from './shared-pace.js';
 export type { PeerStatus, RaftStatus } from './status.js';

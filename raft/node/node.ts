@@ -21,6 +21,7 @@
 //   fitness.ts                another replica should lead
 //   proposals.ts              commands gather in a batch and become an entry
 //   batch-pace.ts             a busy leader waits for more of them
+//   shared-pace.ts            the leaders of a saturated thread take turns
 //   entry-intake.ts           appended entries go into the cache and to the log writer
 //   vote-writer.ts            term and vote are written
 //   sender.ts                 messages get the bytes of their entries
@@ -80,6 +81,7 @@ import { PendingCommands } from './pending-commands.js';
 import { Proposals } from './proposals.js';
 import { Reads } from './reads.js';
 import { Sender } from './sender.js';
+import type { SharedPace } from './shared-pace.js';
 import { SnapshotExchange } from './snapshot-exchange.js';
 import { type RaftStatus, statusOf } from './status.js';
 import { TickTimer } from './tick-timer.js';
@@ -126,6 +128,8 @@ export interface RaftNodeConfig {
   readonly compactable?: (index: LogIndex) => LogIndex;
   /** A new group elects its first leader at once. Without it, that takes an election timeout. */
   readonly electsAtOnce?: boolean;
+  /** @internal The same for all replicas of a thread. */
+  readonly sharedPace?: SharedPace;
 }
 
 /** Ticks per heartbeat period: fine enough that two candidates rarely draw the same timeout. */
@@ -345,6 +349,7 @@ export class RaftNode {
     this.#logCheck.stop();
     this.#deferred.stop();
     this.#pace.stop();
+    this.#proposals.stop();
     this.#leadership.stop();
     this.#applier.stop();
     this.#exchange.stop();
@@ -525,8 +530,9 @@ export class RaftNode {
    */
   reserve(byteLength: number, context: unknown): number {
     assert(this.isServing, 'Commands are taken by a serving leader only');
-    this.#schedule();
-    return this.#proposals.reserve(byteLength, context);
+    const offset = this.#proposals.reserve(byteLength, context);
+    if (!this.#isTurnScheduled && this.#proposals.needsTurn(this.#writer.isBusy)) this.#schedule();
+    return offset;
   }
 
   #onTooLong(context: unknown): void {
@@ -664,6 +670,7 @@ export class RaftNode {
     // While the log is being replaced nothing may be appended or acknowledged. Heartbeats are
     // handled all the same.
     if (this.#exchange.isReplacingLog && message.kind !== 'heartbeat') return;
+    if (incoming.entries.length > 0) this.#config.sharedPace?.onFollowed();
     this.#clock.onPeerClock(message, wallMs);
     if (message.kind === 'heartbeatReply') this.#peerMemory.onReply(message);
     this.#core.step(message);
@@ -745,6 +752,7 @@ export class RaftNode {
       const { clock, events } = this.#config;
       const milliseconds = clock.monotonicMs() - pending.proposedMs;
       this.#deferred.onCommitted(milliseconds);
+      this.#proposals.onCommitted();
       events.onCommitTimed?.(milliseconds);
       events.onCommitted(index, pending.contexts);
     }
@@ -833,6 +841,7 @@ export class RaftNode {
     return new Proposals({
       ...config,
       pace: this.#pace,
+      onDue: () => this.#schedule(),
       core: this.#core,
       cache: this.#cache,
       leaderClock: this.#clock,

@@ -18,6 +18,7 @@ import type { BatchPace } from './batch-pace.js';
 import type { LeaderClock } from './leader-clock.js';
 import type { PendingCommands } from './pending-commands.js';
 import type { Reads } from './reads.js';
+import { isFull, PacedSender, type SharedPace } from './shared-pace.js';
 
 export interface ProposalsOptions {
   readonly options: Pick<RaftOptions, 'entryBytesMax' | 'entryCommandsMax'>;
@@ -29,6 +30,9 @@ export interface ProposalsOptions {
   readonly commands: PendingCommands;
   readonly reads: Reads;
   readonly pace: BatchPace;
+  readonly sharedPace?: SharedPace;
+  /** The open batch has waited for other groups, and `sealIfDue` should be called again. */
+  readonly onDue: () => void;
   /** These commands never take effect. */
   readonly onRefused: (contexts: readonly unknown[]) => void;
   /** Nor does this one, which is longer than an entry may be. Called within `reserve`. */
@@ -37,6 +41,7 @@ export interface ProposalsOptions {
 
 export class Proposals {
   readonly #options: ProposalsOptions;
+  readonly #sender: PacedSender;
   #batch: Batch | undefined;
   /** Takes the bytes of a command that is too long, until the next `reserve` or `seal`. */
   #discarded: Buffer | undefined;
@@ -45,6 +50,20 @@ export class Proposals {
 
   constructor(options: ProposalsOptions) {
     this.#options = options;
+    this.#sender = new PacedSender(options.onDue);
+  }
+
+  /**
+   * Whether the command that was just reserved needs a turn. It does not if it has joined a batch
+   * that waits for a log write or for a pace, because the end of that wait brings a turn.
+   */
+  needsTurn(isWriting: boolean): boolean {
+    const { pace, commands } = this.#options;
+    const open = this.#batch?.contexts.length ?? 0;
+    // The first command of a batch may have closed a full one.
+    if (open <= 1 || isFull(open, this.openBytes)) return true;
+    if (isWriting || this.#sender.state === 'queued') return false;
+    return !pace.keepsWaiting(open, commands.commandCount);
   }
 
   /** Size of the commands in the open batch. */
@@ -84,8 +103,25 @@ export class Proposals {
 
   /** As `seal`, unless the batch is about to get more commands. */
   sealIfDue(): void {
-    const { pace, commands } = this.#options;
-    if (!pace.waits(this.#batch?.contexts.length ?? 0, commands.commandCount)) this.seal();
+    const { pace, sharedPace, commands } = this.#options;
+    const open = this.#batch?.contexts.length ?? 0;
+    if (sharedPace?.waits(this.#sender, open, this.openBytes, commands.commandCount)) return;
+    pace.isContended = open > 0 && !isFull(open, this.openBytes) && !!sharedPace?.isContended;
+    if (this.#sender.state === 'due' || !pace.waits(open, commands.commandCount)) this.seal();
+  }
+
+  /** An entry with commands of this replica was committed. */
+  onCommitted(): void {
+    this.#options.sharedPace?.onAnswered(this.#sender);
+  }
+
+  stop(): void {
+    this.#options.sharedPace?.leave(this.#sender);
+  }
+
+  #onClosed({ contexts }: Batch): void {
+    this.#options.pace.onClosed(contexts.length);
+    this.#options.sharedPace?.onClosed(this.#sender);
   }
 
   /** Closes the open batch and proposes it. */
@@ -95,7 +131,7 @@ export class Proposals {
     this.#discarded = undefined;
     if (batch === undefined && !reads.needsEntry) return;
     this.#batch = undefined;
-    if (batch !== undefined) this.#options.pace.onClosed(batch.contexts.length);
+    if (batch !== undefined) this.#onClosed(batch);
     const payloadBytes = batch?.payloadBytes ?? 0;
     const index = core.propose(payloadBytes);
     if (index === undefined) {
@@ -151,7 +187,7 @@ export class Proposals {
     const batch = this.#batch;
     if (batch === undefined) return;
     this.#batch = undefined;
-    this.#options.pace.onClosed(batch.contexts.length);
+    this.#onClosed(batch);
     batch.drop();
     this.#options.onRefused(batch.contexts);
   }

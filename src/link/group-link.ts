@@ -19,6 +19,7 @@
 // the outcome of a write is unknown.
 
 import assert from 'node:assert/strict';
+import type { SharedPace } from '../../raft/internal.js';
 import {
   type ErrorReply,
   isErrorReply,
@@ -54,6 +55,7 @@ import {
   uncertainReply,
   unknownElsewhereReply,
 } from './error-replies.js';
+import { FlushSchedule } from './flush-schedule.js';
 import { FrameError } from './frame-reader.js';
 import type { Frame } from './frames.js';
 import type { KeyEvents } from './key-events.js';
@@ -138,6 +140,8 @@ export interface GroupLinkOptions extends LeaderConnectionOptions {
   readonly isBehindRedirected: (command: SentCommand) => boolean;
   /** Omitted: the leader sends none. */
   readonly writeLimits?: WriteLimits;
+  /** The same for all links of a port. Omitted: commands are always sent in the same turn. */
+  readonly pace?: SharedPace;
 }
 
 /** Commands that are sent and not answered. Beyond this, clients wait. */
@@ -173,7 +177,7 @@ export class GroupLink {
   /** See `readTermEnd`. */
   #termEnd: number | undefined;
   #toldConfirmed = 0;
-  #isFlushScheduled = false;
+  readonly #flushes: FlushSchedule;
   /** The version of the newest commands that the leader knows. */
   #knownVersion = 1;
   #isFull = false;
@@ -190,6 +194,13 @@ export class GroupLink {
 
   constructor(options: GroupLinkOptions) {
     this.#options = options;
+    this.#flushes = new FlushSchedule({
+      timers: options.timers,
+      pace: options.pace,
+      sent: this.#sent,
+      isUrgent: () => this.#first.length > 0,
+      flush: (confirmed) => this.#flush(confirmed),
+    });
     this.#leader = new LeaderConnection(options, {
       isWanted: () => this.#sent.count > 0 || this.#waits.records.size > 0 || options.wantsEvents(),
       expectsInput: () => this.#sent.count > 0 || this.#isTold || this.#waits.isAnyDelegated,
@@ -199,6 +210,7 @@ export class GroupLink {
       onFrame: (frame) => this.#onFrame(frame),
       onReply: (number, reply) => this.#onPassedReply(number, reply),
       afterInput: () => {
+        this.#flushes.onAnswers();
         options.onAnswers();
         this.#noticeSpace();
       },
@@ -286,6 +298,7 @@ export class GroupLink {
   }
 
   stop(): void {
+    this.#flushes.stop();
     this.#leader.stop();
   }
 
@@ -320,8 +333,9 @@ export class GroupLink {
    * Reserves space for the record of a command that takes effect at most once. Only while `isOpen`.
    */
   reserve(recordBytes: number, pending: PendingCommand): number {
-    this.#scheduleFlush();
-    return this.#sent.reserve(recordBytes, pending, frameKind.command);
+    const offset = this.#sent.reserve(recordBytes, pending, frameKind.command);
+    this.#flushes.request();
+    return offset;
   }
 
   get buffer(): Buffer {
@@ -346,8 +360,8 @@ export class GroupLink {
     encodeCommand(sent.buffer, offset, command.isWrite ? writeKind : readKind, database, args);
     const kept = sent.markSimple(describe(frameKind.command, command, database, slot, args));
     // It must not overtake what waits for the end of the turn.
-    if (!this.#isFlushScheduled && leader.takeNow(kept, sent.confirmed)) sent.markSent();
-    else this.#scheduleFlush();
+    if (!this.#flushes.isPending && leader.takeNow(kept, sent.confirmed)) sent.markSent();
+    else this.#flushes.request();
     return true;
   }
 
@@ -369,7 +383,7 @@ export class GroupLink {
       this.#sent.markSimple(describe(kind, command, database, slot, args));
     } else encodeCommand(this.#sent.buffer, offset, readKind, database, args);
     if (permissions !== undefined) addPermissions(this.#sent.buffer, offset, permissions);
-    this.#scheduleFlush();
+    this.#flushes.request();
   }
 
   /** It needs no number, because it is never resent and its clients have no other commands. */
@@ -386,7 +400,7 @@ export class GroupLink {
       detail = wholeDetail | (pending.isNoTouch ? noTouchDetail : 0);
     const offset = this.#sent.reserve(record.length, pending, kind, detail);
     this.#sent.buffer.set(record, offset);
-    this.#scheduleFlush();
+    this.#flushes.request();
   }
 
   /**
@@ -422,19 +436,7 @@ export class GroupLink {
 
   #sendFirst(frame: Buffer): void {
     this.#first.push(frame);
-    this.#scheduleFlush();
-  }
-
-  #scheduleFlush(): void {
-    if (this.#isFlushScheduled) return;
-    this.#isFlushScheduled = true;
-    // This is the state before the answers of this turn, which the reserved commands do not know. A
-    // command that was sent back must not count as known to later commands for the same group.
-    const { confirmed } = this.#sent;
-    this.#options.timers.atTurnEnd(() => {
-      this.#isFlushScheduled = false;
-      this.#flush(confirmed);
-    });
+    this.#flushes.request();
   }
 
   #flush(confirmed: number): void {
@@ -607,7 +609,7 @@ export class GroupLink {
     this.#toldConfirmed = 0;
     this.#leader.markOpen(state);
     // A local leader answers the ping at once, and the clients that resume must not overtake.
-    this.#scheduleFlush();
+    this.#flushes.request();
     this.ping();
     onEvent('info', 'linked to the leader of a group', { group, to: state.to.serverNumber, again });
     onOpen();

@@ -33,6 +33,7 @@ export class SentCommands {
   #byteLength = 0;
   /** Commands from this number on were not handed out to be sent. */
   #newNumber = 1;
+  #newBytes = 0;
   /** The sessions of the last commands, including answered ones. */
   readonly #sessions: Caller[] = [];
 
@@ -44,6 +45,16 @@ export class SentCommands {
   /** The memory of the commands that are not answered. */
   get byteLength(): number {
     return this.#byteLength;
+  }
+
+  /** The number of commands that were not handed out to be sent. */
+  get newCount(): number {
+    return this.#nextNumber - this.#newNumber;
+  }
+
+  /** The size of their records. */
+  get newBytes(): number {
+    return this.#newBytes;
   }
 
   /** The number of the last command. */
@@ -89,6 +100,7 @@ export class SentCommands {
     this.#sessions[number % sessionsKept] = session;
     this.#commands.push(command);
     this.#count += 1;
+    this.#newBytes += recordBytes;
     return command.start + frameHeadBytes;
   }
 
@@ -102,6 +114,7 @@ export class SentCommands {
   /** The leader has all commands so far, so `takeNew` leaves them out. */
   markSent(): void {
     this.#newNumber = this.#nextNumber;
+    this.#newBytes = 0;
   }
 
   #pieceFor(byteLength: number): Piece {

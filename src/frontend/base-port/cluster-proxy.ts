@@ -1,7 +1,13 @@
 // The proxy: it listens on a server's base port and shows the whole cluster to plain clients as a
 // single Redis.
 
-import { nodeChance, nodeClock, nodeTimers } from '../../../raft/internal.js';
+import {
+  isThreadSaturated,
+  nodeChance,
+  nodeClock,
+  nodeTimers,
+  SharedPace,
+} from '../../../raft/internal.js';
 import {
   type Announce,
   type ClusterView,
@@ -109,6 +115,7 @@ export class ClusterProxy {
       statistics,
       times,
       timers: nodeTimers,
+      pace: new SharedPace(nodeTimers, isThreadSaturated),
       random: () => nodeChance.random(),
       nowMs: () => nodeClock.wallMs(),
       monotonicMs: () => nodeClock.monotonicMs(),

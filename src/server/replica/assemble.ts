@@ -9,11 +9,13 @@
 
 import {
   type Bus,
+  isThreadSaturated,
   nodeChance,
   nodeClock,
   nodeFiles,
   nodeTimers,
   RaftNode,
+  SharedPace,
 } from '../../../raft/internal.js';
 import { ClusterView, StandingWatch } from '../../cluster/index.js';
 import { Frontend, ReplicaPort, SnapshotLeases } from '../../frontend/index.js';
@@ -67,6 +69,9 @@ export interface Opened {
   readonly state: ReplicaState;
   readonly repair: StateRepair;
 }
+
+/** Each thread loads its own copy of this module. */
+const sharedPace = new SharedPace(nodeTimers, isThreadSaturated);
 
 export type ReplicaParts = ReturnType<typeof withBackgroundWork>;
 
@@ -260,6 +265,7 @@ function withRaft(parts: ReturnType<typeof withPort>) {
     transport: bus,
     machine: replicated,
     pool: bufferPool,
+    sharedPace,
     clock: nodeClock,
     timers: nodeTimers,
     chance: nodeChance,

@@ -34,6 +34,14 @@ describe('BatchPace', () => {
     assert.equal(wakeUps, 0);
   });
 
+  it('waits for more of them on a contended thread', () => {
+    pace.isContended = true;
+    assert(!pace.keepsWaiting(10, 90));
+    assert(pace.waits(10, 90));
+    assert(pace.keepsWaiting(79, 0));
+    assert(!pace.keepsWaiting(80, 0));
+  });
+
   it('waits only once when the other clients have left', () => {
     assert(pace.waits(1, 99));
     timers.fire();

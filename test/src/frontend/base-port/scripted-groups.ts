@@ -8,6 +8,7 @@ import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import type { Connection as PeerConnection } from '../../../../raft/effects/effects.js';
 import type { Snapshot, SnapshotTaken } from '../../../../raft/index.js';
+import { SharedPace } from '../../../../raft/node/shared-pace.js';
 import type { ErrorReply, Reply } from '../../../../resp/index.js';
 import {
   applyVersionMax,
@@ -506,6 +507,7 @@ export class ScriptedProxy {
   readonly #connections = new Set<Connection>();
   /** So long the events take that the proxy handles before the end of a turn. */
   turnMs = 0;
+  isSaturated = false;
   /** What becomes of the bytes that a proxy sends, and of those that come back. */
   toGroup: Meddle = (bytes) => bytes;
   toProxy: Meddle = (bytes) => bytes;
@@ -553,6 +555,7 @@ export class ScriptedProxy {
         ...world.timersFor(() => true),
         atTurnEnd: (callback) => world.after(this.turnMs, callback),
       },
+      pace: new SharedPace(world, () => this.isSaturated),
       random: () => 0,
       nowMs: () => 0,
       monotonicMs: () => world.nowMs,

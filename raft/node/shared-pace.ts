@@ -1,0 +1,148 @@
+// Lets the groups of a saturated thread send their batches in rotation (decision 119).
+//
+// A batch costs as much as some tens of short commands. If each group sends as soon as it can, most
+// commands are in flight, and few are left to fill the next batches. So only a share of the groups
+// has a batch in flight. The others wait in a queue, where their batches keep growing.
+//
+//   open ── waits() ──▶ queued ── onDue ──▶ in flight ── onAnswered(), or a timeout ──▶ done
+
+import type { Timers } from '../effects/effects.js';
+
+/** The share of the busy groups that may have a batch in flight, rounded up. */
+const inFlightShare = 1 / 8;
+/** The queue advances at least this often, however slow the answers are. */
+const timeoutMs = 5;
+/** A batch of this size gains little from waiting. */
+const fullCommands = 64;
+const fullBytes = 64 * 1024;
+/** With fewer overlapping commands in each group, a wait would only add latency. */
+const overlapMin = 8;
+/** An overlap is forgotten after so many batches. */
+const overlapBatches = 32;
+/** A follower is busy if it has received entries within so many batches of the leaders. */
+const followedBatches = 4;
+
+/** The state of one group. Only `SharedPace` changes it. */
+export class PacedSender {
+  /** The open batch may be sent now. The callback must not send it synchronously. */
+  readonly onDue: () => void;
+  state: 'open' | 'queued' | 'due' = 'open';
+  /** It has not answered since a timeout. The others do not wait for it meanwhile. */
+  isStalled = false;
+
+  constructor(onDue: () => void) {
+    this.onDue = onDue;
+  }
+
+  /** Whether an open batch that has grown to this size just goes on waiting for `onDue`. */
+  staysQueued(commands: number, bytes: number): boolean {
+    return this.state === 'queued' && !isFull(commands, bytes);
+  }
+}
+
+export class SharedPace {
+  readonly #timers: Pick<Timers, 'after'>;
+  readonly #isSaturated: () => boolean;
+  readonly #queue: PacedSender[] = [];
+  readonly #inFlight: PacedSender[] = [];
+  #overlapBatchesLeft = 0;
+  /** Batches since a follower on this thread received entries. */
+  #sinceFollowed = Number.POSITIVE_INFINITY;
+  #cancelTimeout: (() => void) | undefined;
+
+  /** `isSaturated`: whether processor time limits this thread. Otherwise no batch is queued. */
+  constructor(timers: Pick<Timers, 'after'>, isSaturated: () => boolean) {
+    this.#timers = timers;
+    this.#isSaturated = isSaturated;
+  }
+
+  /** Whether busy followers compete with the leaders for a saturated thread. */
+  get isContended(): boolean {
+    return this.#sinceFollowed < followedBatches && this.#isSaturated();
+  }
+
+  /** A follower on this thread has received entries. */
+  onFollowed(): void {
+    this.#sinceFollowed = 0;
+  }
+
+  /** Whether the open batch has to wait for `onDue`. Earlier batches have `pending` commands. */
+  waits(sender: PacedSender, commands: number, bytes: number, pending: number): boolean {
+    if (commands === 0 || sender.state === 'due' || isFull(commands, bytes)) return false;
+    // A single client that waits for the replies to each pipeline never overlaps.
+    if (pending > 0 && commands + pending >= overlapMin) this.#overlapBatchesLeft = overlapBatches;
+    if (sender.state === 'queued') return true;
+    if (this.#overlapBatchesLeft === 0 || this.#isAlone(sender)) return false;
+    if (!this.#isSaturated()) return false;
+    sender.state = 'queued';
+    this.#queue.push(sender);
+    this.#advance();
+    return true;
+  }
+
+  /** The open batch was sent or dropped, whether it was due or not. */
+  onClosed(sender: PacedSender): void {
+    if (sender.state === 'queued') remove(this.#queue, sender);
+    sender.state = 'open';
+    this.#sinceFollowed += 1;
+    if (this.#overlapBatchesLeft > 0) {
+      this.#overlapBatchesLeft -= 1;
+      this.#addInFlight(sender);
+    }
+    this.#advance();
+  }
+
+  onAnswered(sender: PacedSender): void {
+    sender.isStalled = false;
+    if (remove(this.#inFlight, sender)) this.#advance();
+  }
+
+  /** The sender has stopped. */
+  leave(sender: PacedSender): void {
+    this.onClosed(sender);
+    this.onAnswered(sender);
+  }
+
+  #isAlone(sender: PacedSender): boolean {
+    return this.#queue.length === 0 && this.#inFlight.every((other) => other === sender);
+  }
+
+  #addInFlight(sender: PacedSender): void {
+    if (!sender.isStalled && !this.#inFlight.includes(sender)) this.#inFlight.push(sender);
+  }
+
+  #advance(): void {
+    const queue = this.#queue;
+    const inFlightMax = inFlightShare * (this.#inFlight.length + queue.length);
+    while (queue.length > 0 && this.#inFlight.length < inFlightMax) {
+      const sender = queue.shift()!;
+      this.#stopTimeout();
+      this.#addInFlight(sender);
+      sender.state = 'due';
+      sender.onDue();
+    }
+    if (queue.length === 0) this.#stopTimeout();
+    else this.#cancelTimeout ??= this.#timers.after(timeoutMs, this.#onTimeout);
+  }
+
+  #stopTimeout(): void {
+    this.#cancelTimeout?.();
+    this.#cancelTimeout = undefined;
+  }
+
+  readonly #onTimeout = (): void => {
+    this.#cancelTimeout = undefined;
+    for (const sender of this.#inFlight.splice(0)) sender.isStalled = true;
+    this.#advance();
+  };
+}
+
+export function isFull(commands: number, bytes: number): boolean {
+  return commands >= fullCommands || bytes >= fullBytes;
+}
+
+function remove(senders: PacedSender[], sender: PacedSender): boolean {
+  const at = senders.indexOf(sender);
+  if (at >= 0) senders.splice(at, 1);
+  return at >= 0;
+}

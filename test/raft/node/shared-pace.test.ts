@@ -1,0 +1,141 @@
+import assert from 'node:assert/strict';
+import { PacedSender, SharedPace } from '../../../raft/node/shared-pace.js';
+import { SimCluster } from '../../faults/sim-cluster.js';
+import { SimWorld } from '../../faults/sim-world.js';
+import { ManualTimers } from '../../sqlite-sm/machine-fixture.js';
+
+/** Sender 0 has a batch in flight, whose commands have overlapped with earlier ones. */
+function busyThread(isSaturated = true) {
+  const timers = new ManualTimers();
+  const pace = new SharedPace(timers, () => isSaturated);
+  const due: number[] = [];
+  const senders = Array.from({ length: 20 }, (_, at) => new PacedSender(() => due.push(at)));
+  const waits = (at: number, commands = 4, bytes = 100) =>
+    pace.waits(senders[at]!, commands, bytes, 4);
+  const send = (at: number): void => {
+    assert(!waits(at));
+    pace.onClosed(senders[at]!);
+  };
+  send(0);
+  return {
+    timers,
+    pace,
+    due,
+    senders,
+    waits,
+    send,
+    answer: (at: number) => pace.onAnswered(senders[at]!),
+  };
+}
+
+describe('SharedPace', () => {
+  it('releases one batch for each answer, in the order of arrival', () => {
+    const { timers, due, waits, send, answer } = busyThread();
+    assert([2, 1, 2].every((at) => waits(at)));
+    answer(0);
+    send(2);
+    assert.deepEqual(due, [2]);
+    answer(2);
+    assert.deepEqual(due, [2, 1]);
+    assert(!timers.isPending);
+  });
+
+  it('allows more batches in flight when the queue is long', () => {
+    const { due, waits } = busyThread();
+    for (let at = 1; at < 20; at++) waits(at);
+    assert.deepEqual(due, [1, 2]);
+  });
+
+  it('delays nothing on a thread with time to spare', () => {
+    assert(!busyThread(false).waits(1));
+  });
+
+  it('does not delay the only busy group, an empty batch or a full one', () => {
+    const { waits } = busyThread();
+    assert.deepEqual([waits(0), waits(1, 0), waits(1)], [false, false, true]);
+    assert.deepEqual([waits(1, 64), waits(1, 5, 65_536)], [false, false]);
+  });
+
+  it('does not delay the pipelines of a single client after the others have left', () => {
+    const { pace, senders } = busyThread();
+    for (let count = 0; count < 32; count++) pace.onClosed(senders[0]!);
+    for (const sender of senders) {
+      assert(!pace.waits(sender, 20, 100, 0));
+      pace.onClosed(sender);
+    }
+  });
+
+  it('waits only once for a group that does not answer', () => {
+    const { timers, due, waits, send, answer } = busyThread();
+    assert([1, 0, 2].every((at) => waits(at)));
+    timers.fire();
+    send(1);
+    assert.deepEqual(due, [1]);
+    answer(1);
+    assert.deepEqual(due, [1, 0, 2]);
+  });
+
+  it('forgets groups that have stopped', () => {
+    const { pace, senders, due, waits } = busyThread();
+    assert(waits(1) && waits(2));
+    pace.leave(senders[1]!);
+    pace.leave(senders[0]!);
+    assert.deepEqual(due, [2]);
+  });
+
+  it('is contended while followers are busy on a saturated thread', () => {
+    for (const isSaturated of [false, true]) {
+      const { pace, send } = busyThread(isSaturated);
+      pace.onFollowed();
+      assert.equal(pace.isContended, isSaturated);
+      for (let count = 0; count < 4; count++) send(0);
+      assert(!pace.isContended);
+    }
+  });
+});
+
+describe('A leader that waits for another group of its thread', () => {
+  function waitingLeader() {
+    const thread = busyThread();
+    const cluster = new SimCluster(new SimWorld(1), { sharedPace: thread.pace });
+    cluster.boot();
+    const leader = cluster.untilLeader();
+    cluster.world.run(1000);
+    const commands = [1, 2, 3].map(() => {
+      const command = cluster.propose(leader, 50);
+      cluster.world.run(1000);
+      return command;
+    });
+    assert(commands.every(({ fate }) => fate === 'pending'));
+    const areAcknowledged = () => commands.every(({ fate }) => fate === 'acknowledged');
+    return { thread, cluster, leader, commands, areAcknowledged };
+  }
+
+  it('goes on leading, makes one entry in its turn, and releases the next group at the commit', () => {
+    const { thread, cluster, leader, commands, areAcknowledged } = waitingLeader();
+    const read = cluster.requestRead(leader);
+    assert(cluster.world.run(100, () => read.fate === 'readable'));
+    assert(thread.waits(1));
+    thread.answer(0);
+    assert.equal(thread.due.length, 0);
+    assert(cluster.world.run(100, areAcknowledged));
+    assert.equal(new Set(commands.map(({ committedAt }) => committedAt)).size, 1);
+    assert.deepEqual(thread.due, [1]);
+  });
+
+  it('sends a full entry at once', () => {
+    const { cluster, leader, areAcknowledged } = waitingLeader();
+    for (let count = 0; count < 61; count++) cluster.propose(leader, 50);
+    const { lastIndex } = leader.node.status();
+    cluster.world.run(1);
+    assert.equal(leader.node.status().lastIndex, lastIndex + 1);
+    assert(cluster.world.run(100, areAcknowledged));
+  });
+
+  it('commits the waiting commands when it hands over the leadership', () => {
+    const { thread, cluster, leader, areAcknowledged } = waitingLeader();
+    leader.node.transferLeadership();
+    assert(cluster.world.run(1000, areAcknowledged));
+    assert(!thread.timers.isPending);
+  });
+});
