@@ -26,6 +26,7 @@ import type { Peer } from './peers/peer.js';
 import { redis, redisWithReplicas } from './peers/redis.js';
 import { reportTables, throughputOf, withoutWanted, withTable } from './report.js';
 import { chosenRows, type Row } from './rows.js';
+import { measureScaling } from './scaling/main.js';
 import { fullRun, quickRun, type Settings } from './settings.js';
 import { measureVectors } from './vectors/main.js';
 
@@ -58,7 +59,8 @@ const args = await yargs(hideBin(process.argv))
     default: '',
     describe:
       'Only the rows whose name matches this regular expression, in any case. ' +
-      '`vectors` measures vector search instead, and `vectors:REGEXP` some parts of that',
+      '`vectors` measures vector search instead, and `vectors:REGEXP` some parts of that. ' +
+      '`scaling` or `scaling:PART` measures more servers and more groups',
   })
   .option('holt', {
     type: 'string',
@@ -110,6 +112,8 @@ async function main(): Promise<void> {
   const settings = checkedSettings();
   const vectors = /^vectors(?::(.*))?$/i.exec(args.rows);
   if (vectors !== null) return measureVectors(vectors[1] ?? '', args.port, args.quick);
+  const scaling = /^scaling(?::(.*))?$/i.exec(args.rows);
+  if (scaling !== null) return measureScaling(scaling[1], args);
   const peersOf = contestants();
   const turns = turnsOf(chosenRows(args.rows), peersOf, settings);
   const directory = makeDirectory(root);

@@ -48,12 +48,14 @@ interface Launched {
 export class Launch {
   readonly #cluster: LocalCluster;
   readonly #program: string | undefined;
+  readonly #environment: NodeJS.ProcessEnv | undefined;
   readonly #launched: Launched[] = [];
 
   /** `program` is the `holt` command to run; by default the one next to this script. */
-  constructor(cluster: LocalCluster, program?: string) {
+  constructor(cluster: LocalCluster, program?: string, environment?: NodeJS.ProcessEnv) {
     this.#cluster = cluster;
     this.#program = program;
+    this.#environment = environment;
   }
 
   get servers(): readonly LocalServer[] {
@@ -63,7 +65,7 @@ export class Launch {
   /** `more`: further arguments of `holt server`. */
   start(server: LocalServer, more: readonly string[] = []): void {
     const logStart = lastLines(logPath(server), 0).end;
-    const child = spawnServer(server, more, this.#program);
+    const child = spawnServer(server, more, this.#program, this.#environment);
     // The servers may outlive this script.
     child.unref();
     this.#launched.push({ server, child, logStart });

@@ -49,6 +49,7 @@ export function spawnServer(
   server: LocalServer,
   more: readonly string[] = [],
   program = holtProgram,
+  env = process.env,
 ): ChildProcess {
   // An outdated file would be taken for that of the new server until it has written its own.
   fs.rmSync(pidPath(server), { force: true });
@@ -57,6 +58,7 @@ export function spawnServer(
     const args = ['server', '--dir', server.directory, ...more];
     return spawn(process.execPath, [program, ...args], {
       detached: true,
+      env,
       stdio: ['ignore', log, log],
     });
   } finally {

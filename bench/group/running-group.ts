@@ -36,6 +36,8 @@ export interface GroupSetup {
   readonly program: string;
   /** Arguments of `holt server`. */
   readonly options: readonly string[];
+  /** Of the servers; by default that of this process. */
+  readonly environment?: NodeJS.ProcessEnv;
 }
 
 export class RunningGroup {
@@ -123,7 +125,7 @@ export class RunningGroup {
 
   /** Resolves when it answers and a leader serves. */
   async startServer(server: LocalServer): Promise<void> {
-    const launch = new Launch(this.#cluster, this.#setup.program);
+    const launch = new Launch(this.#cluster, this.#setup.program, this.#setup.environment);
     this.#launches.set(server.number, launch);
     launch.start(server, this.#setup.options);
     await launch.untilServing();
@@ -131,12 +133,13 @@ export class RunningGroup {
 
   /**
    * Starts an empty server that was never part of the group. Resolves when the cluster knows it.
+   * It joins at `contact`, by default the leader.
    */
-  async startEmptyServer(): Promise<LocalServer> {
+  async startEmptyServer(contact?: LocalServer): Promise<LocalServer> {
     const server = nextServer(this.#cluster, [...this.#launches.keys()]);
-    const launch = new Launch(this.#cluster, this.#setup.program);
+    const launch = new Launch(this.#cluster, this.#setup.program, this.#setup.environment);
     this.#launches.set(server.number, launch);
-    const address = baseAddress(await this.leader());
+    const address = baseAddress(contact ?? (await this.leader()));
     await startJoining(launch, { cluster: this.#cluster, server, address });
     return server;
   }

@@ -43,7 +43,8 @@ export async function runLoad(options: LoadOptions, ended?: AbortSignal): Promis
   }
 }
 
-class Run implements Shared {
+/** Connected clients, for one phase after another. */
+export class Run implements Shared {
   readonly traffic: Traffic;
   readonly nodes: Nodes;
   readonly pipeline: number;

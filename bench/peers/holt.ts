@@ -30,13 +30,18 @@ export const holtProxy = peerOf(
 );
 
 /** The program that was built in the checkout at `tree`. Throws `UsageError` when there is none. */
-export function holtOf(tree: string): Peer {
+export function programOf(tree: string): string {
   const program = join(resolve(tree), 'dist/src/holt.cjs');
   if (!fs.existsSync(program)) {
     throw new UsageError(
       `--holt: "${program}" is not there: run \`npm run build\` in that checkout`,
     );
   }
+  return program;
+}
+
+export function holtOf(tree: string): Peer {
+  const program = programOf(tree);
   const commit = commitText(tree);
   return peerOf(`Holt, ${commit}`, `three servers of another build, ${commit}`, { program });
 }

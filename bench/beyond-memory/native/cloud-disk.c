@@ -5,6 +5,8 @@
 //   a page fault in a mapped file, if the kernel allows perf events. Cached pages are free.
 // - Direct and synchronous writes wait at once. Buffered ones wait when their file is synced, and
 //   count as one sequential write. Copies inside the kernel and writes without an offset are free.
+// - A synchronous write that allocates blocks also waits for a commit of the file system's journal,
+//   if DISK_COMMIT_KIB gives its size.
 
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -24,9 +26,9 @@
 
 enum { REQUEST_BYTES = 256 << 10, SOCKET_READ_BYTES = 64 << 10, INODE_BUCKETS = 1 << 16 };
 
-static double iops, bytes_per_second, latency;
+static double iops, bytes_per_second, latency, commit_bytes;
 static _Atomic double busy_until;
-static _Atomic long unsynced_bytes[INODE_BUCKETS];
+static _Atomic long unsynced_bytes[INODE_BUCKETS], allocated_blocks[INODE_BUCKETS];
 static __thread long blocks_read __attribute__((tls_model("initial-exec")));
 
 static double larger(double a, double b) { return a > b ? a : b; }
@@ -90,6 +92,7 @@ __attribute__((constructor)) static void configure(void) {
   iops = setting("DISK_IOPS", 3000);
   bytes_per_second = setting("DISK_MIBS", 125) * (1 << 20);
   latency = setting("DISK_MICROS", 1000) / 1e6;
+  commit_bytes = setting("DISK_COMMIT_KIB", 0) * 1024;
   watch_major_faults();
 }
 
@@ -105,9 +108,18 @@ static void after_read(int fd, long bytes, double began) {
   if (bytes > SOCKET_READ_BYTES) wait_for_blocks_read(began);
 }
 
+static int has_allocated(int fd) {
+  struct stat status;
+  if (fstat(fd, &status)) return 0;
+  long blocks = status.st_blocks;
+  return atomic_exchange(&allocated_blocks[status.st_ino % INODE_BUCKETS], blocks) != blocks;
+}
+
 static void after_write(int fd, long bytes, double began) {
-  if (fcntl(fd, F_GETFL) & (O_DSYNC | O_DIRECT)) transfer(bytes, began);
+  int flags = fcntl(fd, F_GETFL);
+  if (flags & (O_DSYNC | O_DIRECT)) transfer(bytes, began);
   else *unsynced_bytes_of(fd) += bytes;
+  if (commit_bytes > 0 && flags & O_DSYNC && has_allocated(fd)) transfer(commit_bytes, now());
 }
 
 static void after_sync(int fd, long result, double began) {
