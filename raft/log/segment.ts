@@ -144,8 +144,8 @@ const zeroChunk = Buffer.alloc(1024 * 1024);
 export interface NewSpare {
   readonly path: string;
   readonly byteLength: number;
-  /** Only the last block is written. The rest is a hole, which also reads as zeros. */
-  readonly isSparse: boolean;
+  /** Asked before each write. True: the rest is a hole, which also reads as zeros. */
+  readonly isSparse: () => boolean;
 }
 
 /** Writes a new file full of zeros, one MiB at a time so that log writes are not held up. */
@@ -157,7 +157,7 @@ export function createSpare(files: Files, spare: NewSpare, done: Done): void {
   } catch (error) {
     return done(error as Error);
   }
-  let position = isSparse ? byteLength - frameAlignment : 0;
+  let position = 0;
   function finish(error: Error | undefined): void {
     file.closeSync();
     done(error);
@@ -165,6 +165,8 @@ export function createSpare(files: Files, spare: NewSpare, done: Done): void {
   function next(error: Error | undefined): void {
     if (error !== undefined) return finish(error);
     if (position >= byteLength) return finish(undefined);
+    // The last block gives the file its length.
+    if (isSparse()) position = byteLength - frameAlignment;
     const chunk = zeroChunk.subarray(0, Math.min(zeroChunk.length, byteLength - position));
     const at = position;
     position += chunk.length;

@@ -159,7 +159,7 @@ export class Spares {
     );
     const path = sparePath(directory, chance.bytes(8));
     this.#isMaking = true;
-    const isSparse = this.#filling.prefersSparse(currentByteLength >= maxSegmentFileSize);
+    const isSparse = () => this.#filling.prefersSparse(currentByteLength >= maxSegmentFileSize);
     createSpare(files, { path, byteLength, isSparse }, (error) => {
       this.#isMaking = false;
       if (this.#isClosed) return;

@@ -1,11 +1,18 @@
 import assert from 'node:assert/strict';
 import type { Journal } from '../../../raft/log/index.js';
+import { createSpare } from '../../../raft/log/segment.js';
 import { append, Disk, entriesOf, logDirectory, openJournal, readAll } from './journals.js';
 
 const KiB = 1024;
 
 /** Appends frames, and returns the bytes of zeros that were written to each new file meanwhile. */
-function zerosFor(disk: Disk, journal: Journal, count: number, payloadBytes: number): number[] {
+function zerosFor(
+  disk: Disk,
+  journal: Journal,
+  count: number,
+  payloadBytes: number,
+  writeMs = 0,
+): number[] {
   const { files } = disk;
   const open = files.open.bind(files);
   const zeros = new Map<string, number>();
@@ -20,6 +27,7 @@ function zerosFor(disk: Disk, journal: Journal, count: number, payloadBytes: num
   };
   for (const each of entriesOf(journal.lastIndex + 1, journal.lastIndex + count, 1, payloadBytes)) {
     append(disk, journal, [each]);
+    journal.onTimed(writeMs);
   }
   files.open = open;
   return [...zeros.values()];
@@ -47,14 +55,23 @@ describe('New log segments', () => {
       const disk = new Disk();
       const journal = openJournal(disk, { maxSegmentFileSize: 2048 * KiB });
       journal.onTimed(fastestMs);
-      for (let count = 0; count < 30; count++) journal.onTimed(usualMs);
       const count = 1800 / frameKiB;
-      assert.deepEqual(zerosFor(disk, journal, count, frameKiB * KiB), [
+      assert.deepEqual(zerosFor(disk, journal, count, frameKiB * KiB, usualMs), [
         2048 * KiB,
         zerosKiB * KiB,
       ]);
     });
   }
+
+  it('keep their length when the filling stops halfway', () => {
+    const disk = new Disk();
+    disk.files.makeDirectory(logDirectory);
+    const spare = { path: `${logDirectory}/spare`, byteLength: 8192 * KiB };
+    let writes = 0;
+    createSpare(disk.files, { ...spare, isSparse: () => ++writes > 2 }, assert.ifError);
+    disk.drain();
+    assert.deepEqual([writes, disk.files.stat(spare.path)?.byteLength], [3, spare.byteLength]);
+  });
 
   it('are not prepared by a start while the current one has space', () => {
     const disk = new Disk();
