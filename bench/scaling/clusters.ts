@@ -30,6 +30,7 @@ export async function startCluster(
 /** The median and the range of the ratios within each round. */
 export function ratioText(values: readonly number[], bases: readonly number[]): string {
   const ratios = values.map((value, round) => value / bases[round]!);
+  if (ratios.length === 1) return ratios[0]!.toFixed(2);
   const range = `${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;
   return `${median(ratios).toFixed(2)} (${range})`;
 }

@@ -9,7 +9,7 @@ import { median } from '../median.js';
 import { grouped } from '../number-text.js';
 import { ratioText, type ScalingRun, startCluster, tableText } from './clusters.js';
 
-const diskMebibytesPerSecond = 4;
+const diskMebibytesPerSecond = 2;
 /** An estimate for ext4: descriptor, inode, bitmap, group descriptor and commit block. */
 const commitKibibytes = 20;
 const valueBytes = 4096;
@@ -46,7 +46,7 @@ async function rateOf(run: ScalingRun, servers: number): Promise<number> {
   const { requestsPerSecond, repliesBySecond } = await faultlessLoad(await targetOf(cluster), {
     ...diskLoad,
     clients: clientsPerServer * servers,
-    warmUpSeconds: 15 * run.timeScale,
+    warmUpSeconds: 20 * run.timeScale,
     seconds: 20 * run.timeScale,
   });
   await cluster.dispose();
