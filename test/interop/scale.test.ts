@@ -31,11 +31,12 @@ describe('holt cluster scale', function () {
     return [...bySlot].flatMap(([slot, key]) => (slot < 5461 ? key : [])).slice(0, count);
   }
 
-  async function scaleWhileReading(keys: readonly string[]): Promise<string> {
+  async function scaleWhileReading(keysNow: () => readonly string[]): Promise<string> {
     const connection = await RespConnection.open(scaled.cluster.server(1).basePort);
     let isDone = false;
     const read = async (): Promise<void> => {
-      for (; !isDone; await pause(50)) await connection.pipeline(keys.map((key) => ['GET', key]));
+      for (; !isDone; await pause(50))
+        await connection.pipeline(keysNow().map((key) => ['GET', key]));
       connection.close();
     };
     const scaling = scaled.scale('--yes --groups 3 --by load --measure 12s').finally(() => {
@@ -105,10 +106,20 @@ describe('holt cluster scale', function () {
     const hot = keysOfFirstGroup(200);
     const keys = [...hot, ...hot, ...keysUpTo(100).map((key) => `cold:${key}`)];
     assert((await skewOf(keys)) > 2.5);
-    const output = await scaleWhileReading(keys);
+    const output = await scaleWhileReading(() => keys);
     assert((await skewOf(keys)) <= 1.25, output);
-    const single = await scaleWhileReading(Array(100).fill('a'));
+    const single = await scaleWhileReading(() => Array(100).fill('a'));
     assert.match(single, /Slot 15495 alone has 100 % of the load.*Nothing to do/s);
+  });
+
+  it('moves nothing for a load that shifts', async () => {
+    scaled = await ScaledCluster.start({ serverCount: 1, groupCount: 3 });
+    const keys = keysOfFirstGroup(2000);
+    const output = await scaleWhileReading(() => {
+      const first = (Math.floor(performance.now() / 6000) * 100) % keys.length;
+      return keys.slice(first, first + 100);
+    });
+    assert.match(output, /The load shifted.*Nothing to do/s);
   });
 
   it('completes its plan after the command is killed', async () => {
@@ -117,6 +128,39 @@ describe('holt cluster scale', function () {
     assert.match(await scaled.scale('--dry-run', 1), /data is moving/);
     await scaled.configure('slot-move-rate', '0');
     assert.match(await scaled.scale('--yes'), /Nothing to do/);
+    await assertFourGroups();
+  });
+
+  it('completes its plan after the server that it asks, and that sends the slots, is killed', async () => {
+    await startSlowCluster(true);
+    const victim = await scaled.cluster.leader();
+    const command = await scaled.beginScale('--yes', victim.number);
+    await eventually('keys are on their way', async () => {
+      const { moves, groups } = await scaled.status();
+      const replicas = groups.flatMap((group) => group.replicas);
+      const haveStarted = replicas.every(({ state }) => state !== 'starting');
+      return haveStarted && moves?.some(({ progress }) => (progress?.sentBytes ?? 0) > 0);
+    });
+    await victim.kill9();
+    await scaled.configure('slot-move-rate', '0');
+    await command.prints(/plan is complete/);
+    assert.equal(await command.exited, 0, command.output);
+    const other = (victim.number % 4) + 1;
+    assert.match(await scaled.scale('--yes', 1, other), /is down: start it/);
+    await victim.start();
+    await assertFourGroups();
+  });
+
+  it('completes its plan once a server is removed that never started its replicas', async () => {
+    await startSlowCluster();
+    await scaled.configure('slot-move-rate', '0');
+    // The first move in a cluster needs all servers, so the failure comes in a second plan.
+    await scaled.scale('--yes --groups 2');
+    await scaled.cluster.server(4).kill9();
+    const { revision } = await scaled.status();
+    const words = `SCALE ${revision} ADD-GROUP 3 ADD-GROUP 3 SPREAD-SLOTS`.split(' ');
+    assert.match(String(await scaled.call(1, 'HOLT', 'CLUSTER', ...words)), /revision/);
+    await scaled.call(1, 'HOLT', 'CLUSTER', 'REMOVE-SERVER', 4);
     await assertFourGroups();
   });
 

@@ -9,7 +9,7 @@ import {
   type Preview,
   type ServerCapacity,
 } from '../../metadata/index.js';
-import { statusText } from '../cluster-text.js';
+import { problemsText } from '../cluster-text.js';
 import { isConfirmed } from '../confirmation.js';
 import { UsageError } from '../exit.js';
 import { durationText } from '../progress.js';
@@ -33,7 +33,7 @@ export async function runScale(cluster: RemoteCluster, options: ScaleOptions): P
   say(options, 'The plan is recorded, and is carried out even if you interrupt this command.\n');
   if (!options.wait) return;
   const status = await follow(cluster);
-  say(options, `\n${statusText(status)}`);
+  say(options, `The plan is complete.\n${problemsText(status)}`);
   for (const server of plan.removedServers) say(options, `server ${server} is removed; stop it\n`);
   const replicas = status.groups.flatMap((group) => group.replicas);
   if (replicas.some(({ trouble }) => trouble !== undefined)) process.exitCode = 1;

@@ -23,6 +23,7 @@ import {
   slotsIn,
   takeValuesArgs,
 } from '../../../sqlite-sm/internal.js';
+import { unknownElsewhereReply } from '../../link/index.js';
 import type { SlotTask } from '../../metadata/index.js';
 import { type Procedure, runProcedure, wait } from '../procedure.js';
 import { InternalCommand, type ProposalLog, propose } from '../proposals.js';
@@ -112,6 +113,8 @@ const noKeys = Buffer.alloc(0);
 const promptMs = 25;
 const promptMsMax = 250;
 const retryMs = 100;
+/** Enough for the last replicas of new groups to start. */
+const versionRetriesMax = 100;
 /**
  * `redis-cli --cluster reshard` orders one slot after another, and each move takes some entries.
  */
@@ -236,6 +239,7 @@ export class SlotMover {
         yield* this.#pause(gatherMs);
         this.#check(term);
         this.#isOrderNew = false;
+        if (this.#tasks.length > 1) yield* this.#prepareTargets(term);
       }
       const part = this.#nextPart();
       if (part === undefined) return;
@@ -359,10 +363,27 @@ export class SlotMover {
    * Otherwise a new group would give the moved keys the results and limits of an early release, for
    * an hour. A target with an older or absent member refuses, and still takes the slots.
    */
-  *#passOnVersion(term: number, target: number, number: number): Procedure {
+  *#passOnVersion(term: number, target: number, number: number): Procedure<Reply> {
     const { applyVersion } = this.#options.machine;
-    if (!featuresAt(applyVersion).moduleTypes) return;
-    yield* this.#ask(term, target, takeValuesArgs(number, 0, noKeys, applyVersion));
+    if (!featuresAt(applyVersion).moduleTypes) return null;
+    return yield* this.#ask(term, target, takeValuesArgs(number, 0, noKeys, applyVersion));
+  }
+
+  /**
+   * A new group can enable a version only while all its members are connected. If that waited for
+   * the group's turn, a server that has failed by then would stop the remaining moves.
+   */
+  *#prepareTargets(term: number): Procedure {
+    let retriesLeft = versionRetriesMax;
+    for (const { target } of this.#tasks) {
+      for (; ; retriesLeft -= 1) {
+        // The target enables the version even though it has no move of this number.
+        const reply = yield* this.#passOnVersion(term, target, 0);
+        if (shown(reply) !== unknownElsewhereReply.text || retriesLeft === 0) break;
+        yield* this.#pause(retryMs);
+      }
+    }
+    this.#check(term);
   }
 
   /** False when a later command has replaced the one that began the move. */
