@@ -173,6 +173,8 @@ export const featureVersions = {
 
   /** Leaders run transactions of plain reads outside the log. No result depends on it. */
   unloggedTransactions: 18,
+  /** The database keeps most bytes of long elements in separate tables. */
+  elementTails: 18,
 } satisfies Record<string, number>;
 
 /**

@@ -5,6 +5,7 @@ import type { MachineFile } from '../../base/effects.js';
 import type { Database } from '../database.js';
 import type { ElementTable } from '../element-schema.js';
 import { elementColumns } from '../element-schema.js';
+import { ElementTails, rowTableOf } from './element-tails.js';
 import { IndexCells } from './index-cells.js';
 import { damaged, PageFile } from './page-file.js';
 import { indexLocalBytesMax, Payload } from './payload.js';
@@ -25,6 +26,8 @@ interface Table {
   /** 0 when there is none. */
   readonly valueColumn: number;
   readonly detailColumn: number;
+  readonly tailColumn: number;
+  readonly tails: ElementTails | undefined;
 }
 
 export class ElementRows implements PageRows {
@@ -38,14 +41,17 @@ export class ElementRows implements PageRows {
     const pages = new PageFile(file, database.pageCount);
     this.#payload = new Payload(pages, indexLocalBytesMax);
     this.#tables = tables.map((elements) => {
-      const { table, value, detail } = elements;
+      const { value, detail } = elements;
       const { length } = elementColumns(elements);
+      const tails = ElementTails.open(database, elements);
       return {
         code: elements.code,
-        cells: new IndexCells(pages, database.rootPage(table)),
-        record: new RecordHead(length),
+        cells: new IndexCells(pages, database.rootPage(rowTableOf(database, elements))),
+        record: new RecordHead(tails === undefined ? length : length + 1, length),
         valueColumn: value === undefined ? 0 : nameColumn + 1,
         detailColumn: detail === undefined ? 0 : length - 1,
+tailColumn: tails === undefined ? 0 : length,
+tails,
       };
     });
   }
@@ -102,9 +108,14 @@ export class ElementRows implements PageRows {
   }
 
   pack(slice: RowPacker): number {
-    const { code, cells, record, valueColumn, detailColumn } = this.#tables[0] as Table;
-    const nameLength = record.lengthOf(nameColumn);
-    const valueLength = valueColumn === 0 ? 0 : record.lengthOf(valueColumn);
+    const { code, cells, record, valueColumn, detailColumn, tailColumn, tails } = this.#tables[0]!;
+    let nameLength = record.lengthOf(nameColumn);
+    let valueLength = valueColumn === 0 ? 0 : record.lengthOf(valueColumn);
+    const inlineLength = nameLength + valueLength;
+    const hasTail = tailColumn !== 0 && !record.isNull(tailColumn);
+    const tail = hasTail ? tails!.read(this.#readInteger(tailColumn)) : undefined;
+    if (valueLength > 0) valueLength += tail?.length ?? 0;
+    else nameLength += tail?.length ?? 0;
     const byteLength = rowByteLength(nameLength, valueLength);
     if (!slice.hasRoom(byteLength)) return byteLength;
     const payload = this.#payload;
@@ -122,7 +133,16 @@ export class ElementRows implements PageRows {
       valueLength,
     });
     // The value follows its name.
-    slice.addData(bytes, start + record.startOf(nameColumn), nameLength + valueLength);
+    slice.addData(bytes, start + record.startOf(nameColumn), inlineLength);
+    if (tail !== undefined) slice.addData(tail, 0, tail.length);
     return 0;
+  }
+
+  #readInteger(column: number): number {
+    const { cells, record } = this.#tables[0]!;
+    const payload = this.#payload;
+    return payload.localLength === record.byteLength
+      ? record.readInteger(cells.page, payload.start, column)
+      : record.readInteger(payload.read(record.byteLength), 0, column);
   }
 }

@@ -14,15 +14,16 @@ import assert from 'node:assert/strict';
 import type { Buffer } from 'node:buffer';
 import { viewOf } from '../../../resp/internal.js';
 import { featuresAt } from '../../base/versions.js';
-import type { Database, RowStatement, SqlValue, WriteStatement } from '../database.js';
+import type { Database } from '../database.js';
 import {
   type ElementTable,
-  elementColumns,
   elementTableOf,
   elementTablesAt,
 } from '../element-schema.js';
 import { unpackRange } from './cold-range-rows.js';
 import { ColdRangeTable } from './cold-range-table.js';
+import { addTails } from './element-tails.js';
+import { ElementWriter, needsTail, type PackedElement } from './element-writer.js';
 import {
   coldRangeKind,
   copyElementsKind,
@@ -30,7 +31,6 @@ import {
   putElementKind,
   removeRangeKind,
   rowByteLength,
-  rowHeadBytes,
 } from './row-codec.js';
 import { unpackElements } from './row-unpacker.js';
 
@@ -41,8 +41,6 @@ const runBytesMax = 32 * 1024 * 1024;
  * reclaiming.
  */
 const removedAtOnceMax = 1000;
-/** Elements that one statement puts. Running a statement costs more than the row that it writes. */
-const putAtOnce = 32;
 
 /** Deleted collections whose elements are still in the file. Not state. */
 const deadCollectionsTable = `CREATE TABLE IF NOT EXISTS dead_collections ( -- deleted bit by bit
@@ -54,7 +52,8 @@ export class ElementTables {
   readonly #database: Database;
   /** The tables that the file has. */
   tables: readonly ElementTable[] = [];
-  readonly #statements = new Map<ElementTable | undefined, Statements>();
+  readonly #writers = new Map<ElementTable | undefined, ElementWriter>();
+  #mayAddTails = false;
   #slices: Buffer[] = [];
   #byteLength = 0;
   /** The rows of `dead_collections`. */
@@ -76,6 +75,7 @@ export class ElementTables {
 
   /** Creates the tables that a file of this version has. */
   useVersion(applyVersion: number): void {
+    this.#mayAddTails = featuresAt(applyVersion).elementTails;
     if (featuresAt(applyVersion).coldStorage)
       this.#coldRanges ??= new ColdRangeTable(this.#database);
     const tables = elementTablesAt(applyVersion);
@@ -84,7 +84,7 @@ export class ElementTables {
     database.execute(deadCollectionsTable);
     for (const table of tables) {
       database.execute(table.definition);
-      this.#statements.set(table, prepareStatements(database, table));
+      this.#writers.set(table, new ElementWriter(database, table));
     }
     this.tables = tables;
     this.#dead = database
@@ -140,12 +140,12 @@ export class ElementTables {
   }
 
   #copy({ typeCode, collection, number }: Change): void {
-    this.#of(typeCode).copy.run(collection, number);
+    this.#of(typeCode).copy(collection, number);
   }
 
   #removeRange({ typeCode, slice, offset, collection, number }: Change): void {
     const end = slice.fields.getFloat64(offset + 40, true);
-    this.#of(typeCode).removeRange.run(collection, number, end);
+    this.#of(typeCode).remove(collection, number, end);
   }
 
   #writeAll(changes: Change[]): void {
@@ -160,6 +160,7 @@ export class ElementTables {
       const isLast = next?.collection !== collection || next.number !== number;
       return kind === dropElementsKind || (isLast && !dropped.has(collection));
     });
+    if (this.#mayAddTails) this.#addTailsFor(last);
     for (let start = 0; start < last.length; ) {
       const end = endOfSeries(last, start);
       this.#writeSeries(last, start, end);
@@ -167,23 +168,25 @@ export class ElementTables {
     }
   }
 
+  #addTailsFor(changes: readonly Change[]): void {
+    for (const change of changes) {
+      const { kind, typeCode } = change;
+      if (kind !== putElementKind || !needsTail(change) || this.#of(typeCode).hasTails) continue;
+      const table = elementTableOf(typeCode)!;
+      addTails(this.#database, table);
+      this.#writers.set(table, new ElementWriter(this.#database, table));
+    }
+  }
+
   /** Pushes and pops, and all new elements, come in series, which take few statements. */
   #writeSeries(changes: readonly Change[], start: number, end: number): void {
     const { kind, typeCode, collection, number } = changes[start] as Change;
-    const statements = this.#of(typeCode);
     if (kind === dropElementsKind) {
       if (!this.removeSome(typeCode, collection)) this.#leave(collection, typeCode);
     } else if (kind === putElementKind) {
-      for (let at = start; at < end; ) {
-        const count = end - at >= putAtOnce ? putAtOnce : 1;
-        const values: SqlValue[] = [collection, number + (at - start)];
-        for (let i = 0; i < count; i++) addContents(values, changes[at++] as Change, statements);
-        (count === 1 ? statements.put : statements.putSeries).run(...values);
-      }
-    } else if (end - start === 1) {
-      statements.removeOne.run(collection, number);
+      this.#of(typeCode).put(changes, start, end);
     } else {
-      statements.removeRange.run(collection, number, number + (end - start));
+      this.#of(typeCode).remove(collection, number, number + (end - start));
     }
   }
 
@@ -191,15 +194,8 @@ export class ElementTables {
    * Deletes elements of a collection, whose type may be as in `keys`. Returns whether none is left.
    */
   removeSome(type: number, collection: number): boolean {
-    const { numberAt, removeUpTo, removeAll } = this.#of(type);
     this.#coldRanges?.removeOverlapping(collection, -Infinity, Infinity);
-    const last = numberAt.get(collection, removedAtOnceMax - 1);
-    if (last === undefined) {
-      removeAll.run(collection);
-      return true;
-    }
-    removeUpTo.run(collection, last);
-    return false;
+    return this.#of(type).removeFirst(collection, removedAtOnceMax);
   }
 
   #leave(collection: number, typeCode: number): void {
@@ -222,30 +218,19 @@ export class ElementTables {
     this.#dead.shift();
   }
 
-  #of(typeCode: number): Statements {
-    const statements = this.#statements.get(elementTableOf(typeCode));
-    if (statements === undefined) throw new Error(`live.db has no table for type ${typeCode}`);
-    return statements;
+  #of(typeCode: number): ElementWriter {
+    const writer = this.#writers.get(elementTableOf(typeCode));
+    if (writer === undefined) throw new Error(`live.db has no table for type ${typeCode}`);
+    return writer;
   }
 }
 
 type DeadCollection = readonly [collection: number, typeCode: number];
 
-/** Rows, with what a `Buffer` is slow to give for each of them. */
-interface Slice {
-  readonly memory: ArrayBufferLike;
-  readonly byteOffset: number;
-  readonly fields: DataView;
-}
-
-interface Change {
+interface Change extends PackedElement {
   /** As in row-codec.ts. */
   readonly kind: number;
   readonly typeCode: number;
-  readonly slice: Slice;
-  readonly offset: number;
-  readonly collection: number;
-  readonly number: number;
 }
 
 function changesOf(slices: readonly Buffer[]): Change[] {
@@ -292,39 +277,6 @@ function endOfSeries(changes: readonly Change[], start: number): number {
   return end;
 }
 
-/** Adds the columns behind collection and number. */
-function addContents(
-  values: SqlValue[],
-  { slice, offset }: Change,
-  { hasValue, hasDetail }: Statements,
-): void {
-  const { memory, byteOffset, fields } = slice;
-  const nameStart = byteOffset + offset + rowHeadBytes;
-  const nameLength = fields.getUint32(offset + 4, true);
-  values.push(viewOf(memory, nameStart, nameLength));
-  if (hasValue) {
-    values.push(viewOf(memory, nameStart + nameLength, fields.getUint32(offset + 8, true)));
-  }
-  if (hasDetail) {
-    const detail = fields.getFloat64(offset + 40, true);
-    values.push(Number.isNaN(detail) ? null : detail);
-  }
-}
-
-interface Statements {
-  readonly put: WriteStatement;
-  /** `putAtOnce` elements whose numbers follow each other. */
-  readonly putSeries: WriteStatement;
-  readonly removeOne: WriteStatement;
-  readonly removeRange: WriteStatement;
-  readonly numberAt: RowStatement<number>;
-  readonly removeUpTo: WriteStatement;
-  readonly removeAll: WriteStatement;
-  readonly copy: WriteStatement;
-  readonly hasValue: boolean;
-  readonly hasDetail: boolean;
-}
-
 /**
  * Leaves out the changes of collections that are dropped in the end. So rows that were written
  * earlier are deleted in small steps, and not all at once by a `removeRangeKind`.
@@ -339,37 +291,4 @@ function withoutDropped(changes: readonly Change[]): Change[] {
   return changes.filter(({ kind, collection }) => {
     return kind === dropElementsKind || !dropped.has(collection);
   });
-}
-
-function prepareStatements(database: Database, elements: ElementTable): Statements {
-  const { table, collection, value, detail } = elements;
-  const columns = elementColumns(elements);
-  const contents = columns.slice(2);
-  const series = Array.from({ length: putAtOnce }, (_, i) => `(${i}, ${contents.map(() => '?')})`);
-  return {
-    putSeries: database.prepareWrite(
-      `INSERT OR REPLACE INTO ${table} (${columns.join(', ')})
-       SELECT ?, ? + column1, ${contents.map((_, i) => `column${i + 2}`)} FROM (VALUES ${series})`,
-    ),
-    put: database.prepareWrite(
-      `INSERT OR REPLACE INTO ${table} (${columns.join(', ')}) VALUES (${columns.map(() => '?')})`,
-    ),
-    removeOne: database.prepareWrite(`DELETE FROM ${table} WHERE ${collection} = ? AND number = ?`),
-    removeRange: database.prepareWrite(
-      `DELETE FROM ${table} WHERE ${collection} = ? AND number >= ? AND number < ?`,
-    ),
-    numberAt: database.prepareColumn(
-      `SELECT number FROM ${table} WHERE ${collection} = ? ORDER BY number LIMIT 1 OFFSET ?`,
-    ),
-    removeUpTo: database.prepareWrite(
-      `DELETE FROM ${table} WHERE ${collection} = ? AND number <= ?`,
-    ),
-    removeAll: database.prepareWrite(`DELETE FROM ${table} WHERE ${collection} = ?`),
-    copy: database.prepareWrite(
-      `INSERT INTO ${table} (${columns.join(', ')})
-       SELECT ?, ${columns.slice(1).join(', ')} FROM ${table} WHERE ${collection} = ?`,
-    ),
-    hasValue: value !== undefined,
-    hasDetail: detail !== undefined,
-  };
 }

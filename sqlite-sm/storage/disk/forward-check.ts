@@ -1,9 +1,9 @@
 // Checks the structure of a database that is larger than the page cache.
 //
 // SQLite's check visits the pages of a b-tree backwards, where the kernel does not read ahead. On a
-// cloud disk that takes minutes for each gigabyte. So here it skips `string_tails`, whose rows are
-// all verified by their checksums afterwards. A check of single tables does not notice a page with
-// two owners, so the pages are counted here.
+// cloud disk that takes minutes for each gigabyte. So here it skips the tails of strings and
+// elements, which are all looked up and read afterwards. A check of single tables does not notice a
+// page with two owners, so the pages are counted here.
 
 import { Buffer } from 'node:buffer';
 import type { MachineFile } from '../../base/effects.js';
@@ -18,7 +18,8 @@ const firstTrunkOffset = 32;
 /** As `PRAGMA integrity_check(1)`: the first problem, or `ok`. */
 export function checkForwards(database: Database, file: ReadableFile): string {
   const tables = database.prepareColumn<string>(
-    `SELECT name FROM sqlite_schema WHERE type = 'table' AND name != 'string_tails'`,
+    `SELECT name FROM sqlite_schema WHERE type = 'table'
+     AND (name NOT GLOB '*_tails' OR name GLOB 'dead_*')`,
   );
   const check = database.prepareColumn<string>('SELECT * FROM pragma_integrity_check(?)');
   // The check of the schema includes the free list, which therefore has no cycle below.

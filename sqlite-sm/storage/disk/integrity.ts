@@ -10,6 +10,7 @@ import { isDamage, isOfOtherTables } from '../error-kinds.js';
 import { readMeta } from '../schema.js';
 import { hasStringTails } from '../string-schema.js';
 import { verifyColdRanges } from './cold-range-table.js';
+import { verifyTails } from './element-tails.js';
 import { checkForwards, type ReadableFile } from './forward-check.js';
 import { snapshotPath } from './snapshot.js';
 import { verifyStrings } from './string-check.js';
@@ -43,6 +44,7 @@ function findDamage(
     const verdict = checkStructure(database);
     if (verdict !== 'ok') return verdict.replace(/^\*\*\*.*\n/, '');
     const tables = elementTablesAt(readMeta(database, 'the snapshot').applyVersion);
+    for (const table of tables) verifyTails(database, table);
     verifyColdRanges(database);
     const codes = [stringType, ...tables.map(({ code }) => code)];
     const id = database
