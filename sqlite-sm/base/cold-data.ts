@@ -51,6 +51,8 @@ export interface ColdReader {
   readonly canFetch: boolean;
   /** As `ColdFetches.start`. */
   fetch(wanted: readonly ColdData[], done: () => void): () => void;
+  /** A hint that later reads need this data. Returns whether it is being fetched. */
+  prefetch(wanted: readonly ColdData[]): boolean;
   /** Reads the rows as they are now, even if their key changes. The data stays cold. */
   readInOrder(data: ColdData, done: (bytes: Buffer) => void): void;
   /** Fetched data would soon displace other values. */
@@ -75,6 +77,7 @@ export const noColdData: ColdReader = {
   attempt: (work) => work(),
   canFetch: false,
   fetch: refuse,
+  prefetch: refuse,
   readInOrder: refuse,
   isMemoryShort: false,
   readAheadBytes: 0,

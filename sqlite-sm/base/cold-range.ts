@@ -9,9 +9,11 @@ export type { ColdRange };
 
 const headBytes = 24;
 /** A short element is copied here, because each call of `crc32` is expensive. */
-const scratch = Buffer.allocUnsafeSlow(256);
+const scratch = Buffer.allocUnsafeSlow(4200);
 const fields = new DataView(scratch.buffer);
-const prefixes = Array.from({ length: scratch.length }, (_, end) => scratch.subarray(0, end));
+const head = scratch.subarray(0, headBytes);
+/** Views of `scratch` by their length, made at the first use. */
+const prefixes = new Array<Buffer | undefined>(scratch.length);
 const noBytes = Buffer.alloc(0);
 
 /**
@@ -27,9 +29,10 @@ export function checksumOfElement({ number, name, value = noBytes, detail }: Ele
   if (end < scratch.length) {
     putBytes(scratch, headBytes, name);
     putBytes(scratch, headBytes + name.length, value);
-    return crc32(prefixes[end]!);
+    prefixes[end] ??= scratch.subarray(0, end);
+    return crc32(prefixes[end]);
   }
-  let sum = crc32(prefixes[headBytes]!);
+  let sum = crc32(head);
   // zlib starts again from 0 when it is given no memory.
   if (name.length > 0) sum = crc32(name, sum);
   return value.length > 0 ? crc32(value, sum) : sum;

@@ -3,6 +3,7 @@
 import type { Buffer } from 'node:buffer';
 import { type ColdData, ColdMiss, type ColdReader, ColdSet } from '../base/cold-data.js';
 import { ColdFetches, type ColdFetchesOptions } from './cold-fetches.js';
+import { ColdPrefetches } from './cold-prefetches.js';
 import type { Disk } from './disk/disk.js';
 import { packElements } from './disk/element-pack.js';
 import { damaged } from './disk/page-file.js';
@@ -20,6 +21,7 @@ export class DiskColdReader implements ColdReader {
   /** The caller of the running command catches `ColdMiss`. */
   mayWait = false;
   readAheadBytes = 0;
+  readonly #prefetches: ColdPrefetches;
   readonly #options: DiskColdReaderOptions;
 
   constructor(options: DiskColdReaderOptions) {
@@ -27,6 +29,7 @@ export class DiskColdReader implements ColdReader {
     this.readsElements = options.disk.readElements !== undefined;
     this.canFetch = options.disk.fetchRows !== undefined;
     this.fetches = new ColdFetches(options);
+    this.#prefetches = new ColdPrefetches(this.fetches);
   }
 
   get isFetchUseful(): boolean {
@@ -82,7 +85,13 @@ export class DiskColdReader implements ColdReader {
   }
 
   fetch(wanted: readonly ColdData[], done: () => void, isUrgent = false): () => void {
+    if (!isUrgent && this.#prefetches.includesAny(wanted))
+      return this.#prefetches.join(wanted, done);
     return this.fetches.start(wanted, done, isUrgent);
+  }
+
+  prefetch(wanted: readonly ColdData[]): boolean {
+    return this.mayWait && this.#prefetches.start(wanted);
   }
 }
 

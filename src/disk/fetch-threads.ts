@@ -7,6 +7,7 @@
 import { Worker } from 'node:worker_threads';
 import type { RowFetch, RowFetcher } from '../../sqlite-sm/internal.js';
 import type { FetchAnswer, FetchQuestion } from './fetch-worker.js';
+import { noteFetchedBytes } from './garbage.js';
 import { ShortTurns } from './short-turns.js';
 
 /**
@@ -183,6 +184,7 @@ export class FetchThreads implements RowFetcher {
 
   #answer(reads: readonly [Queued, number][], [memory, ...lengths]: FetchAnswer): void {
     this.#turns.add(() => {
+      noteFetchedBytes(memory?.byteLength ?? 0);
       let start = 0;
       for (const [place, [{ fetch }, at]] of reads.entries()) {
         fetch.onRows(at, memory && Buffer.from(memory, start, lengths[place]));

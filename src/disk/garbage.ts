@@ -20,6 +20,18 @@ export function collectYoungGarbage(): void {
   collector()({ type: 'minor' });
 }
 
+/** Fetched bytes become garbage about three times: as a message, as a value and as a reply. */
+const fetchedBytesMax = 4 * 1024 * 1024;
+let fetchedBytes = 0;
+
+/** Without this, a long cold read would keep triggering the full collections of a large process. */
+export function noteFetchedBytes(byteLength: number): void {
+  fetchedBytes += byteLength;
+  if (fetchedBytes < fetchedBytesMax) return;
+  fetchedBytes = 0;
+  collectYoungGarbage();
+}
+
 function collector(): Collect {
   if (gc === undefined) {
     // Only contexts that are made after the flag is set have the function.

@@ -64,3 +64,11 @@ export function unpackElements(bytes: Buffer): Element[] {
   }
   return elements;
 }
+
+/** The offset of the first element from `start` on that has at least this number, or the end. */
+export function seekNumber(bytes: Buffer, start: number, number: number): number {
+  let at = start;
+  while (at < bytes.length && bytes.readDoubleLE(at) < number)
+    at += headBytes + bytes.readUInt32LE(at + 16) + Math.max(0, bytes.readInt32LE(at + 20));
+  return at;
+}

@@ -50,8 +50,8 @@ export class ElementRows implements PageRows {
         record: new RecordHead(tails === undefined ? length : length + 1, length),
         valueColumn: value === undefined ? 0 : nameColumn + 1,
         detailColumn: detail === undefined ? 0 : length - 1,
-tailColumn: tails === undefined ? 0 : length,
-tails,
+        tailColumn: tails === undefined ? 0 : length,
+        tails,
       };
     });
   }

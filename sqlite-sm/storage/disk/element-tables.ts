@@ -15,11 +15,7 @@ import type { Buffer } from 'node:buffer';
 import { viewOf } from '../../../resp/internal.js';
 import { featuresAt } from '../../base/versions.js';
 import type { Database } from '../database.js';
-import {
-  type ElementTable,
-  elementTableOf,
-  elementTablesAt,
-} from '../element-schema.js';
+import { type ElementTable, elementTableOf, elementTablesAt } from '../element-schema.js';
 import { unpackRange } from './cold-range-rows.js';
 import { ColdRangeTable } from './cold-range-table.js';
 import { addTails } from './element-tails.js';

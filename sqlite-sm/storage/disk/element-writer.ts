@@ -49,10 +49,14 @@ export class ElementWriter {
       `INSERT OR REPLACE ${into}
        SELECT ?, ? + column1, ${contents.map((_, i) => `column${i + 2}`)} FROM (VALUES ${rows})`,
     );
-    this.#put = database.prepareWrite(`INSERT OR REPLACE ${into} VALUES (${columns.map(() => '?')})`);
+    this.#put = database.prepareWrite(
+      `INSERT OR REPLACE ${into} VALUES (${columns.map(() => '?')})`,
+    );
     this.#removeOne = database.prepareWrite(`DELETE ${from} AND number = ?`);
     this.#removeRange = database.prepareWrite(`DELETE ${from} AND number >= ? AND number < ?`);
-    this.#numberAt = database.prepareColumn(`SELECT number ${from} ORDER BY number LIMIT 1 OFFSET ?`);
+    this.#numberAt = database.prepareColumn(
+      `SELECT number ${from} ORDER BY number LIMIT 1 OFFSET ?`,
+    );
     this.#copy = database.prepareWrite(`INSERT ${into} SELECT ?, ${columns.slice(1)} ${from}`);
   }
 

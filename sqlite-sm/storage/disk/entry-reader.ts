@@ -13,10 +13,12 @@ export class EntryReader {
   readonly #statement: RowStatement<Columns>;
 
   constructor(database: Database) {
+    // OFFSET keeps the subquery, or a view would look up the tail for each use of `fields`.
     this.#statement = database.prepareRow<Columns>(
       `SELECT json_group_array(number), json_group_array(length(id)),
        json_group_array(length(fields)), CAST(group_concat(id || fields, '') AS BLOB)
-       FROM stream_entries WHERE stream = ? AND number >= ? AND number < ? AND part = 0`,
+       FROM (SELECT number, id, fields FROM stream_entries
+         WHERE stream = ? AND number >= ? AND number < ? AND part = 0 LIMIT -1 OFFSET 0)`,
     );
   }
 

@@ -215,7 +215,7 @@ export class SegmentCache {
       const oldest = borrowed.pages.shift()!;
       borrowed.byteLength -= oldest.byteLength;
       const [cache, other] = [oldest.cache.deref(), oldest.segment.deref()];
-      if (cache !== undefined && other !== undefined && other !== segment) cache.#giveBack(other);
+      if (cache !== undefined && other !== undefined && other !== segment) cache.giveBack(other);
     }
     const share = segment.readingCommand === undo.commandNumber ? rereadShare : 1;
     segment.readingCommand = undo.commandNumber;
@@ -224,7 +224,8 @@ export class SegmentCache {
     borrowed.byteLength += byteLength;
   }
 
-  #giveBack(segment: Segment): void {
+  /** Evicts a segment that was read from live.db, unless it is needed. Also during a command. */
+  giveBack(segment: Segment): void {
     const isChanging = segment.changingCommand === this.home.owner.undo.commandNumber;
     if (!this.isHot(segment) || segment.pinCount > 0 || (isChanging && segment.undoNeedsPage))
       return;

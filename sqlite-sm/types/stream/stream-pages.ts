@@ -13,6 +13,7 @@ import type { ColdData } from '../../base/cold-data.js';
 import type { ColdRange } from '../../base/cold-range.js';
 import type { Eviction } from '../../memory/large-values.js';
 import { PageCursor } from './page-cursor.js';
+import { onRangeRead } from './scans.js';
 import { type SegmentCache, segmentLimits } from './segment-cache.js';
 import { SegmentList } from './segment-list.js';
 import { StoredSummaries } from './stored-summaries.js';
@@ -141,6 +142,7 @@ export class StreamPages {
       const { isSealed } = list.segments[at]!;
       onPage(page, Math.max(0, first - before), Math.min(page.count, end - before), isSealed);
     }
+    if (this.coldBytes > 0) onRangeRead(list, this.#cache, first, Math.min(end, this.length));
   }
 
   /** Whether these entries have more than so many bytes. It reads two pages at most. */

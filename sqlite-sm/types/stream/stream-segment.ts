@@ -44,6 +44,9 @@ export class Segment {
   readingCommand = -1;
   pinCount = 0;
   isUsed = false;
+  /** See scans.ts: the index at which a range has last ended, and whether a scan is to reach it. */
+  readEnd = -1;
+  isPrefetched = false;
   /** Its summary was given to live.db. */
   isStored = false;
 
