@@ -71,6 +71,10 @@ export interface Allowance {
   cheapChanges: number;
   /** Scripts whose compilation it has paid for, by `keyOfSource`. */
   compiled: Map<string, object> | undefined;
+  /** @internal See types/stream/disk-price.ts. */
+  streamAccesses?: number;
+  /** @internal */
+  paidBlocks?: Set<string> | undefined;
 }
 
 /** Thrown to end the running command, which is then undone. */
@@ -86,6 +90,8 @@ const unlimited: Allowance = {
   changeWeight: 0,
   cheapChanges: Number.POSITIVE_INFINITY,
   compiled: undefined,
+  streamAccesses: 0,
+  paidBlocks: undefined,
 };
 
 export class Budget {
@@ -127,6 +133,8 @@ export class Budget {
     allowance.changeWeight = 0;
     allowance.cheapChanges = Number.POSITIVE_INFINITY;
     allowance.compiled = undefined;
+    allowance.streamAccesses = 0;
+    allowance.paidBlocks = undefined;
     this.left = allowance;
   }
 

@@ -283,6 +283,9 @@ const priceVersions = {
   sortSwap: [16, 1],
   /** In passes over a vector set that may be packed: counting it, and finding a random element. */
   randomVectorPasses: [16, 7],
+
+  /** Each 64 KiB of a stream that a record reads, which may be on disk (stream/disk-price.ts). */
+  streamBlock: [18, 40_000],
 } as const satisfies Record<string, readonly [number, number]>;
 
 export type Prices = { readonly [Price in keyof typeof priceVersions]: number };

@@ -18,6 +18,7 @@ import { type CollectionData, rangeMin } from '../../keyspace/containers/collect
 import type { Size } from '../../keyspace/containers/collection-type.js';
 import { NamedElements } from '../../keyspace/containers/named-elements.js';
 import { packedCountMax } from '../../keyspace/containers/packed-elements.js';
+import { chargeBlocks, countAccess } from './disk-price.js';
 import * as packed from './packed-parts.js';
 import { type PartedElement, packedOthersMax } from './packed-parts.js';
 import { isId, type OnCopied, StreamElements } from './stream-elements.js';
@@ -92,6 +93,7 @@ export class PartedElements {
 
   has(name: Uint8Array): boolean {
     this.#charge(isId(name) ? entrySteps : lookupSteps, name.length);
+    if (isId(name)) this.#chargeDiskAt(name);
     return this.#elements.find(name);
   }
 
@@ -125,12 +127,14 @@ export class PartedElements {
   /** Deletes elements of the first part. Returns the names of those that existed. */
   deleteFromFirst(names: readonly string[]): readonly string[] {
     this.#chargeEach(names.length);
+    const sorted = names.toSorted();
+    for (const name of sorted) this.#chargeDiskAt(reused.ofText(name));
     const indexed = this.#indexed;
     if (indexed === undefined || names.length < togetherMin) {
       return names.filter((name) => this.#remove(Buffer.from(name, 'latin1')));
     }
     const deleted: string[] = [];
-    indexed.removeEntries(names.toSorted(), (name, number) => {
+    indexed.removeEntries(sorted, (name, number) => {
       this.#data.remove(number);
       deleted.push(name);
     });
@@ -146,6 +150,7 @@ export class PartedElements {
   /** How many elements come before this name of a part, or before the whole part. */
   rankOf(part: number, name: Uint8Array = noName): number {
     this.#chargeRank(0, name.length);
+    if (part === 0) this.#chargeDiskAt(name);
     return this.#indexed?.rankOf(part, name) ?? packed.rankOf(this.#elements, part, name);
   }
 
@@ -181,6 +186,8 @@ export class PartedElements {
   /** The names of elements of the first part. */
   namesOfFirstPart(first: number, end: number): string[] {
     this.#chargeRank();
+    // The first id is always in memory.
+    if (end > 1) this.#chargeDisk(first, end);
     const names = this.#indexed?.entryIds(first, end);
     return names ?? packed.sliceRanks(this.#elements, first, end).map(({ name }) => String(name));
   }
@@ -188,6 +195,7 @@ export class PartedElements {
   /** Copies of elements of the first part: their names, and where their values are. */
   copyFirstPart(first: number, end: number, onCopied: OnCopied): void {
     this.#chargeRank(lookupSteps * Math.max(0, end - first));
+    this.#chargeDisk(first, end);
     const indexed = this.#indexed;
     if (indexed !== undefined) return indexed.copyEntries(first, end, onCopied);
     for (const { name, value } of packed.sliceRanks(this.#elements, first, end)) {
@@ -328,6 +336,22 @@ export class PartedElements {
   #chargeRank(steps = 0, nameBytes = 0): void {
     const passed = this.#isCharged ? this.#countIfSmall() : 0;
     this.#charge(rankSteps + steps + (rankPassSteps - passSteps) * passed, nameBytes);
+  }
+
+  /** For the entries from one rank up to another, which is excluded. */
+  #chargeDisk(first: number, end: number): void {
+    const { owner, number } = this.#data;
+    const pages = countAccess(owner.budget, end - first) ? this.pages : undefined;
+    if (pages !== undefined) chargeBlocks(owner.budget, number, pages, [first, end]);
+  }
+
+  /** For the entry at which a search ends. */
+  #chargeDiskAt(id: Uint8Array): void {
+    const { owner, number } = this.#data;
+    const pages = countAccess(owner.budget, 1) ? this.pages : undefined;
+    if (pages === undefined) return;
+    const rank = pages.rankOf(id);
+    chargeBlocks(owner.budget, number, pages, [rank, rank + 1]);
   }
 
   /** So many searches for short names. */

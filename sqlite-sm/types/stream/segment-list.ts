@@ -1,9 +1,10 @@
 // The segments of a long stream in their order, and the changes of its entries with their undo.
 
 import type { Undo, UndoStep } from '../../memory/undo.js';
+import { PrefixSums, withInserted } from './prefix-sums.js';
 import { type SegmentCache, segmentLimits } from './segment-cache.js';
 import { entryOverheadBytes, StreamPage } from './stream-page.js';
-import { lowerBound, Segment } from './stream-segment.js';
+import { Segment } from './stream-segment.js';
 
 /** Every page begins small, because the undo log keeps those that a script has emptied. */
 const pageBytesMin = 1024;
@@ -13,11 +14,8 @@ const spareShare = 1 / 16;
 export class SegmentList {
   /** None is empty. */
   segments: Segment[] = [];
-  entryCount = 0;
-  /** The size of all names and values. */
-  byteLength = 0;
-  /** The rank of each segment's first entry, plus an offset that lets a trim change only one. */
-  #ranks: number[] = [];
+  readonly #counts = new PrefixSums();
+  readonly #bytes = new PrefixSums();
   readonly #cache: SegmentCache;
   readonly #undo: Undo;
 
@@ -26,24 +24,34 @@ export class SegmentList {
     this.#undo = cache.home.owner.undo;
   }
 
+  get entryCount(): number {
+    return this.#counts.total;
+  }
+
+  /** The size of all names and values. */
+  get byteLength(): number {
+    return this.#bytes.total;
+  }
+
+  bytesBefore(at: number): number {
+    return this.#bytes.before(at);
+  }
+
   /** How many entries the segments before this one have. */
   countBefore(at: number): number {
-    return at < this.#ranks.length ? this.#ranks[at]! - this.#ranks[0]! : this.entryCount;
+    return this.#counts.before(at);
   }
 
   /** The position of the segment that has this entry. */
   findRank(rank: number): number {
-    const ranks = this.#ranks;
-    if (rank >= this.entryCount) return ranks.length;
-    return lowerBound(ranks.length, (at) => ranks[at]! - ranks[0]! <= rank) - 1;
+    return this.#counts.find(rank);
   }
 
   /** Cannot be undone. */
   push(segment: Segment): void {
-    this.#ranks.push((this.#ranks[0] ?? 0) + this.entryCount);
     this.segments.push(segment);
-    this.entryCount += segment.count;
-    this.byteLength += segment.byteLength;
+    this.#counts.push(segment.count);
+    this.#bytes.push(segment.byteLength);
     this.#cache.add(segment);
   }
 
@@ -58,8 +66,8 @@ export class SegmentList {
     segment.writeBack = this.#cache.nextWriteBack;
     segment.count++;
     segment.byteLength += byteLength;
-    this.entryCount++;
-    this.byteLength += byteLength;
+    this.#counts.total++;
+    this.#bytes.total += byteLength;
     this.#undo.push(this.#appendStep);
   }
 
@@ -176,50 +184,24 @@ export class SegmentList {
     const segment = this.segments[at]!;
     segment.count += count;
     segment.byteLength += byteLength;
-    this.byteLength += byteLength;
-    this.#shift(at + 1, count);
-  }
-
-  /** There are `count` more entries before this segment. */
-  #shift(from: number, count: number): void {
-    const ranks = this.#ranks;
-    this.entryCount += count;
-    if (2 * from < ranks.length) for (let at = 0; at < from; at++) ranks[at]! -= count;
-    else for (let at = from; at < ranks.length; at++) ranks[at]! += count;
+    this.#counts.shift(at + 1, count);
+    this.#bytes.shift(at + 1, byteLength);
   }
 
   #splice(at: number, count: number): Segment[] {
-    const entryCount = this.countBefore(at + count) - this.countBefore(at);
     const removed = this.segments.splice(at, count);
-    this.#ranks.splice(at, count);
-    this.#shift(at, -entryCount);
-    for (const segment of removed) {
-      this.byteLength -= segment.byteLength;
-      this.#cache.remove(segment);
-    }
+    this.#counts.remove(at, count);
+    this.#bytes.remove(at, count);
+    for (const segment of removed) this.#cache.remove(segment);
     return removed;
   }
 
   #insert(at: number, inserted: readonly Segment[]): void {
-    let rank = this.countBefore(at);
-    const entryCount = inserted.reduce((sum, { count }) => sum + count, 0);
-    this.#shift(at, entryCount);
-    rank += (this.#ranks[0] ?? 0) - (at === 0 ? entryCount : 0);
-    const ranks: number[] = [];
-    for (const segment of inserted) {
-      ranks.push(rank);
-      rank += segment.count;
-      this.byteLength += segment.byteLength;
-      this.#cache.add(segment);
-    }
-    this.#ranks = withInserted(this.#ranks, at, ranks);
+    const counts = inserted.map(({ count }) => count);
+    const byteLengths = inserted.map(({ byteLength }) => byteLength);
+    this.#counts.insert(at, counts);
+    this.#bytes.insert(at, byteLengths);
+    for (const segment of inserted) this.#cache.add(segment);
     this.segments = withInserted(this.segments, at, inserted);
   }
-}
-
-/** There may be more items than a call can have arguments. */
-function withInserted<Item>(list: Item[], at: number, items: readonly Item[]): Item[] {
-  if (items.length > 1000) return list.slice(0, at).concat(items, list.slice(at));
-  list.splice(at, 0, ...items);
-  return list;
 }

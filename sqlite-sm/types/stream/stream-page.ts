@@ -30,6 +30,8 @@ export class StreamPage {
   /** The slots before this one are those of removed entries. */
   #firstSlot = 0;
   #slotCount = 0;
+  /** Records of removed entries may lie between the others. */
+  #hasGaps = false;
 
   constructor(capacity: number, baseNumber: number) {
     this.bytes = Buffer.allocUnsafeSlow(capacity);
@@ -52,6 +54,7 @@ export class StreamPage {
     this.bytes.copy(page.bytes, 0, 0, this.#recordsEnd);
     this.bytes.copy(page.bytes, capacity - slotsLength, this.bytes.length - slotsLength);
     page.#recordsEnd = this.#recordsEnd;
+    page.#hasGaps = this.#hasGaps;
     page.#firstSlot = this.#firstSlot;
     page.#slotCount = this.#slotCount;
     return page;
@@ -106,6 +109,8 @@ export class StreamPage {
 
   /** The size of the names and values from one index up to another, which is excluded. */
   byteLengthOf(first: number, end: number): number {
+    if (!this.#hasGaps && first < end)
+      return this.endAt(this.offsetOf(end - 1)) - this.offsetOf(first) - headBytes * (end - first);
     let byteLength = 0;
     for (let index = first; index < end; index++) {
       const offset = this.offsetOf(index);
@@ -149,6 +154,7 @@ export class StreamPage {
   /** Removes one entry, or any number of them from the front. */
   remove(index: number, count: number): void {
     if (index > 0) {
+      this.#hasGaps = true;
       const offset = this.offsetOf(index);
       this.bytes.copyWithin(this.#slotAt(index), this.#slotAt(index - 1), this.#slotAt(-1));
       this.#setOffset(0, offset);

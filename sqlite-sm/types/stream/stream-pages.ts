@@ -106,6 +106,13 @@ export class StreamPages {
     return before + lowerBound(page.count, (index) => page.numberOf(index) < number);
   }
 
+  /** The size of the names and values before this rank. */
+  offsetOf(rank: number): number {
+    const at = this.#list.findRank(rank);
+    const index = rank - this.#list.countBefore(at);
+    return this.#list.bytesBefore(at) + (index > 0 ? this.pageAt(at)!.byteLengthOf(0, index) : 0);
+  }
+
   indexInSegment(rank: number): number {
     return rank - this.#list.countBefore(this.#list.findRank(rank));
   }
