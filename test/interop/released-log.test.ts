@@ -72,7 +72,7 @@ function replay({ sqliteSm, resp }: Build, log: readonly MachineEntry[]): string
   return facts;
 }
 
-for (const release of ['0.11.0', '0.12.2', '0.14.3', '0.15.0'] as const) {
+for (const release of ['0.11.0', '0.12.2', '0.14.3', '0.15.0', '0.17.0'] as const) {
   describe(`A log of release ${release}`, () => {
     let released: Build;
     let present: Build;

@@ -88,9 +88,11 @@ describe('Programs in TypeScript', () => {
     assert.deepEqual(breaksBetween(readExports(releasedTypes('0.15.0')), present), []);
   });
 
-  it('find every export of 0.14.3, with its type [slow]', () => {
-    assert.deepEqual(breaksBetween(readExports(releasedTypes('0.14.3')), present), []);
-  });
+  for (const release of ['0.14.3', '0.16.0', '0.17.0'] as const) {
+    it(`find every export of ${release}, with its type [slow]`, () => {
+      assert.deepEqual(breaksBetween(readExports(releasedTypes(release)), present), []);
+    });
+  }
 
   for (const release of ['0.1.0', 'cc2fc00', '0.5.0', '0.11.0'] as const) {
     it(`find every export of ${release}, with its type [slow]`, () => {

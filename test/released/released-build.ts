@@ -33,12 +33,23 @@ const commits = {
   '0.14.3': '6087768e4682f07aaac1694654f53679f529f6ce',
   /** Apply version 16. */
   '0.15.0': '68d3e96d8914f4b6d98b631e76a4a4499465fd1e',
+  /** Apply version 16. */
+  '0.16.0': 'a2542ec733749e9f9149873712de3b23a26c9b5d',
+  /** Apply version 17. */
+  '0.17.0': '9a97c1afd5edc9b600e789bd880356c9a35af86c',
 };
 
 type Release = keyof typeof commits;
 
 /** Since 0.12, bundling needs the declarations. */
-const bundledWithTypes: readonly Release[] = ['0.12.2', '0.13.0', '0.14.3', '0.15.0'];
+const bundledWithTypes: readonly Release[] = [
+  '0.12.2',
+  '0.13.0',
+  '0.14.3',
+  '0.15.0',
+  '0.16.0',
+  '0.17.0',
+];
 const folders = ['lua', 'resp', 'raft', 'sqlite-sm', 'src', 'scripts'];
 const root = resolve(import.meta.dirname, '../../..');
 

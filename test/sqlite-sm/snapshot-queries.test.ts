@@ -43,6 +43,12 @@ describe('docs/snapshots.md', () => {
     harness.run('XADD', 'events', '1526919030474-5', 'field', 'value');
     harness.run('XADD', 'events', '1526919030474-*', 'field', 'value');
     harness.run('XGROUP', 'CREATE', 'events', 'group', '0');
+    // The tables of hashes, lists and streams become views.
+    for (const command of ['HSET long f', 'RPUSH long', 'XADD long * f']) {
+      harness.run(...command.split(' '), 'x'.repeat(2000));
+      harness.machine.save();
+      harness.run('DEL', 'long');
+    }
     const { directory } = await takeSnapshot(harness.machine);
     harness.machine.close();
     snapshot = new Sqlite(`${directory}/data.db`, { readonly: true });
@@ -130,21 +136,31 @@ describe('docs/snapshots.md', () => {
       .pluck()
       .all();
     const expected = ['databases', 'dead_collections', 'dead_spaces', 'doors', 'elements'];
-    assert.deepEqual(tables, [
-      'cold_ranges',
-      ...expected,
-      'hash_fields',
-      'key_rows',
-      'keys',
-      'list_items',
-      'meta',
-      'owned_slots',
-      'set_members',
-      'sorted_set_members',
-      'stream_entries',
-      'string_tails',
+    const parts = ['hash_fields', 'list_items', 'stream_entries'].flatMap((view) => [
+      `${view}_rows`,
+      `${view}_tails`,
     ]);
-    for (const table of tables)
+    assert.deepEqual(
+      tables,
+      [
+        ...parts,
+        'cold_ranges',
+        ...expected,
+        'hash_fields',
+        'key_rows',
+        'keys',
+        'list_items',
+        'meta',
+        'owned_slots',
+        'set_members',
+        'sorted_set_members',
+        'stream_entries',
+        'string_tails',
+      ].sort(),
+    );
+    for (const table of tables.map((name) =>
+      parts.includes(name) ? name.replace(/.*_/, '…_') : name,
+    ))
       assert(new RegExp(`^\\| .*\`${table}\`.* \\|`, 'm').test(page), table);
   });
 

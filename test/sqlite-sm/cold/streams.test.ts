@@ -123,6 +123,75 @@ describe('A cold stream [slow]', () => {
     }
   });
 
+  /** As a server does, it fetches what it predicts. Returns whether it had to wait. */
+  function readPage(first: number): boolean {
+    const command = `XRANGE s ${first} + COUNT 50`;
+    const needed = cold.machine.coldForecast.ofRecords(encodeBatch([command.split(' ')]));
+    let isDone = needed.length === 0;
+    const release = isDone ? undefined : cold.machine.cold.fetch(needed, () => (isDone = true));
+    while (!isDone) {
+      cold.step();
+      cold.machine.cold.fetches.goOn();
+    }
+    assert.deepEqual(
+      read(command).reply,
+      Array.from({ length: 50 }, (_, at) => entryOf(first + at)),
+    );
+    release?.();
+    return needed.length > 0;
+  }
+
+  it('is fetched between the reads of a scan, and evicted behind it', () => {
+    let waits = 0;
+    for (let first = 1; first < length; first += 50) {
+      waits += Number(readPage(first));
+      cold.deliver();
+    }
+    assert(waits <= 2, `${waits} waits`);
+    assert(readPage(length / 2));
+  });
+
+  it('is read only once by a scan that is faster than the disk', () => {
+    cold.memory.limitBytes = Infinity;
+    for (let first = 1; first < length; first += 50) readPage(first);
+    cold.deliver();
+    const counts = cold.memory.cold;
+    assert(counts.total('readBytes') < 140 * length, `${counts.total('readBytes')} bytes`);
+    assert(counts.reads < 30, `${counts.reads} reads`);
+    assert(!readPage(length / 2));
+  });
+
+  it('is not prefetched for scattered reads', () => {
+    for (const first of [500, 100, 2000, 1500, 1500]) {
+      readPage(first);
+      assert.equal(cold.steps.length, 0);
+    }
+  });
+
+  it('may be trimmed during a prefetch', () => {
+    for (const first of [1, 51]) readPage(first);
+    assert(cold.steps.length > 0);
+    run('XTRIM s MINID 200');
+    cold.evict();
+    for (const first of [200, 250, 300]) readPage(first);
+  });
+
+  it('still leaves memory once the scrubber has found a difference', () => {
+    run('SET k v');
+    cold.evict();
+    new Sqlite(`${cold.directory}/live.db`)
+      .exec(`UPDATE key_rows SET version = 0 WHERE type = 1`)
+      .close();
+    const onDifference = mock.fn();
+    cold.machine.audit.scrub(onDifference);
+    cold.stepped.pass(200);
+    assert.equal(onDifference.mock.callCount(), 1);
+    const coldBytes = cold.memory.cold.total('coldBytes');
+    read('XRANGE s 1 1000');
+    cold.evict();
+    assert.equal(cold.memory.cold.total('coldBytes'), coldBytes);
+  });
+
   it('does not fill the memory during a script that reads and changes all of it', () => {
     const { usedBytes } = cold.memory;
     const script = `for i = 1, ${length}, 10 do redis.call('XDEL', 's', i) end return #redis.call('XRANGE', 's', '-', '+')`;

@@ -42,6 +42,16 @@ describe('A cold stream that moves to another group', () => {
     compare();
   });
 
+  it('counts with its cold entries if it appears in the slot late', async () => {
+    const copy = world.groups[0].machine.copySlots([[slot, slot]]);
+    while (copy.next(10_000) !== undefined);
+    assert(copy.isNearlyDone(100_000));
+    run(`RENAME ${key} {a}new`);
+    await evict();
+    assert.deepEqual([copy.isNearlyDone(100_000), copy.isNearlyDone(400_000)], [false, true]);
+    copy.end();
+  });
+
   it('is complete although its first part has expired at the target', () => {
     const random = new SeededRandom(1);
     const move = new SlotMove(world, 0, [[slot, slot]], 10_000);
