@@ -119,7 +119,7 @@ const regrowthBytes = 16 * 1024 * 1024;
  * Changed elements are in memory twice, the second time as rows. When memory is full, they are
  * written back in batches of this share of the limit.
  */
-const batchShare = 1 / 16;
+const batchShare = 1 / 32;
 const batchBytesMin = 8 * 1024 * 1024;
 /**
  * With so many batches beyond the limit, new writes wait for a write-back. With more, so do

@@ -5,7 +5,7 @@
 // milliseconds, so there is one only
 //
 // - when the process is close to its memory limit
-// - when values are being evicted, and it has grown to twice `value-memory`
+// - when the data nears or exceeds `value-memory`, and the process has grown to twice that
 // - when it is idle and has grown by more than its data
 // - when much of its data was deleted
 
@@ -22,7 +22,7 @@ export interface MemoryReleaseOptions {
   /** Keys and values in memory. */
   readonly dataBytes: () => number;
   readonly shares: Readonly<Pick<MemoryShares, 'collectAtBytes'>>;
-  /** The memory for values, if the data does not fit into it. */
+  /** The memory for values, if the data takes more than half of it. */
   readonly exceededValueBytes: () => number | undefined;
   readonly collectGarbage: () => void;
   /** Makes the allocator return its free pages. */

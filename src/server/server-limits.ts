@@ -66,7 +66,8 @@ export function startMemoryRelease(log: Logger, collectInWorkers: () => void): v
     shares: memoryShares,
     exceededValueBytes: () => {
       const { dataBytes, limitBytes, neededBytes } = memoryBudget;
-      return dataBytes > limitBytes ? Math.max(limitBytes, neededBytes) : undefined;
+      // From half of it on, changed collections and their rows can fill it.
+      return 2 * dataBytes > limitBytes ? Math.max(limitBytes, neededBytes) : undefined;
     },
     collectGarbage: () => {
       collectInWorkers();

@@ -41,6 +41,8 @@ function findDamage(
 ): string | undefined {
   const database = Database.openReadOnly(snapshotPath(directory));
   try {
+    // Few pages are read twice.
+    database.execute('PRAGMA cache_size = -2048');
     const verdict = checkStructure(database);
     if (verdict !== 'ok') return verdict.replace(/^\*\*\*.*\n/, '');
     const tables = elementTablesAt(readMeta(database, 'the snapshot').applyVersion);

@@ -30,6 +30,9 @@ export interface BackpressureOptions {
  */
 const backlogEntriesMax = 2;
 const backlogBytesMax = 256 * 1024;
+/** A low `value-memory` also bounds the changed values beyond it, however large the machine is. */
+const unsavedShare = 1 / 4;
+const unsavedBytesMin = 32 * 1024 * 1024;
 const retryMs = 2;
 
 export class Backpressure {
@@ -60,7 +63,8 @@ export class Backpressure {
     const { budget, shares, machine } = this.#options;
     if (machine.awaitsWriteBack) return true;
     const keptBytes = Math.max(budget.limitBytes, budget.neededBytes);
-    if (budget.usedBytes <= keptBytes + shares.unsavedBytes) return false;
+    const ofLimit = Math.max(unsavedBytesMin, unsavedShare * keptBytes);
+    if (budget.usedBytes <= keptBytes + Math.min(shares.unsavedBytes, ofLimit)) return false;
     // Otherwise the excess is that of other groups or of reads, and could hold writes for ever.
     return machine.savedIndex < machine.appliedIndex;
   }

@@ -62,6 +62,20 @@ describe('Writes wait', () => {
     assert(!backpressure.holdsWrites());
   });
 
+  it('at a quarter more than a low value-memory, but not before 32 MiB more', () => {
+    const { backpressure, budget, shares } = leader();
+    shares.unsavedBytes = 750 * MiB;
+    for (const [limit, most] of [
+      [400, 500],
+      [10, 42],
+    ] as const) {
+      Object.assign(budget, { limitBytes: limit * MiB, usedBytes: most * MiB });
+      assert(!backpressure.holdsWrites());
+      budget.usedBytes += 1;
+      assert(backpressure.holdsWrites());
+    }
+  });
+
   it('not for memory that no write-back of their group would free', () => {
     const { backpressure, budget, machine } = leader();
     Object.assign(budget, { usedBytes: 500, neededBytes: 490 });
