@@ -16,13 +16,16 @@ import { Server, type Store } from './server.js';
 
 const fullBytes = 2e9;
 const entriesPerRead = 500;
+const createIndex = 'FT.CREATE index ON JSON SCHEMA $[0].id AS id NUMERIC $[0].text AS text TEXT';
 
-export async function documents(run: Run, store: Store): Promise<void> {
+export async function documents(run: Run, store: Store, isIndexed = false): Promise<void> {
   const requests = Math.ceil((fullBytes * run.scale) / documentBytes);
   // A prime step visits each document once, and not in the order of the file.
   const exchange = (number: number) => getDocument((number * 1_000_003) % requests);
   const write = { clients: 4, requests, exchange: setDocument };
-  await writeAndRead(run, store, 'documents', write, { clients: 8, requests, exchange });
+  const read = { clients: 8, requests, exchange };
+  if (isIndexed) await writeAndRead(run, store, 'indexed', write, read, createIndex);
+  else await writeAndRead(run, store, 'documents', write, read);
 }
 
 export async function stream(run: Run, store: Store): Promise<void> {
@@ -47,11 +50,19 @@ export async function stream(run: Run, store: Store): Promise<void> {
 }
 
 /** Writes, reads everything, and starts again after a reboot. Returns the reads per second. */
-async function writeAndRead(run: Run, store: Store, row: string, write: Load, read: Load) {
+async function writeAndRead(
+  run: Run,
+  store: Store,
+  row: string,
+  write: Load,
+  read: Load,
+  first?: string,
+) {
   const dataBytes = fullBytes * run.scale;
   const setup = { ...run, memoryMiB: run.memoryMiB ?? Math.ceil(200 * run.scale) };
   const server = new Server(store, fs.mkdtempSync(join(run.directory, 'server-')));
   const rate = await server.run(setup, async () => {
+    if (first !== undefined) await server.command(...first.split(' '));
     const writing = await runLoad(server.port, write);
     await server.untilIdle();
     const before = server.usage();

@@ -23,6 +23,7 @@ const rows: Record<string, (run: Run) => Promise<void>> = {
   hot: forEachStore((run, store) => new Strings(run, store).hot()),
   day: forEachStore((run, store) => new Strings(run, store).day()),
   documents: forEachStore(documents),
+  indexed: forEachStore((run, store) => documents(run, store, true)),
   stream: forEachStore(stream),
   snapshot: forEachStore(snapshot),
   mixed,

@@ -4,7 +4,7 @@ import { lowerBound } from './stream-segment.js';
 
 export class PrefixSums {
   total = 0;
-  /** The sum before each item, plus an offset that lets a change of the first item move only one. */
+  /** The sum before each item, plus an offset, so resizing the first item changes only one. */
   #starts: number[] = [];
 
   before(at: number): number {
