@@ -120,7 +120,7 @@ const regrowthBytes = 16 * 1024 * 1024;
  * written back in batches of this share of the limit.
  */
 const batchShare = 1 / 32;
-const batchBytesMin = 8 * 1024 * 1024;
+const batchBytesMin = 6 * 1024 * 1024;
 /**
  * With so many batches beyond the limit, new writes wait for a write-back. With more, so do
  * committed entries, because a follower cannot hold back the clients.

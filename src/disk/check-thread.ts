@@ -3,7 +3,6 @@
 // in the disk thread.
 
 import { Worker } from 'node:worker_threads';
-import { workerLimits } from './garbage.js';
 
 export interface CheckResult {
   readonly damage?: string | undefined;
@@ -18,7 +17,8 @@ const idleMs = 5000;
 
 class CheckThread {
   readonly #worker = new Worker(new URL('./check-worker.js', import.meta.url), {
-    resourceLimits: workerLimits,
+    // The buffers of the rows that it has read are freed only when this is full.
+    resourceLimits: { maxYoungGenerationSizeMb: 2 },
   });
   readonly #waiting: ((result: CheckResult) => void)[] = [];
   #idleTimer: NodeJS.Timeout | undefined;

@@ -56,7 +56,7 @@ const checkMsMin = 5;
 const regrowthShare = 1 / 8;
 const evictingRegrowthShare = 1 / 12;
 /** A busy server needs this much besides its values, however few they are. */
-const busyOverheadBytes = 192 * MiB;
+const busyOverheadBytes = 224 * MiB;
 
 export class MemoryRelease {
   readonly #options: MemoryReleaseOptions;
