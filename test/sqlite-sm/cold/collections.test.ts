@@ -253,11 +253,11 @@ describe('Large collections beyond the memory for values', () => {
   });
 
   const damages = {
-    'a flipped bit': `UPDATE hash_fields SET field = CAST('g0' AS BLOB) WHERE number = 1`,
-    'a missing row': 'DELETE FROM hash_fields WHERE number = 1',
-    'no rows': 'DELETE FROM hash_fields',
-    'another number': 'UPDATE hash_fields SET number = 65 WHERE number = 1',
-    'another time': 'UPDATE hash_fields SET expires_ms = 0 WHERE number = 1',
+    'a flipped bit': `UPDATE hash_fields_rows SET field = CAST('g0' AS BLOB) WHERE number = 1`,
+    'a missing row': 'DELETE FROM hash_fields_rows WHERE number = 1',
+    'no rows': 'DELETE FROM hash_fields_rows',
+    'another number': 'UPDATE hash_fields_rows SET number = 65 WHERE number = 1',
+    'another time': 'UPDATE hash_fields_rows SET expires_ms = 0 WHERE number = 1',
     'another summary': 'UPDATE cold_ranges SET summary = zeroblob(13)',
   };
   const values = { large: makeHash('k'), packed: makeHash('k').slice(0, 6) };

@@ -61,10 +61,16 @@ class Process {
 
 describe('Unused memory', () => {
   it('is collected at twice the memory for values, while the data does not fit into it', () => {
-    const process = Object.assign(new Process(), { data: 200, rate: 0.03, isBusy: true });
-    process.hasColdData = true;
-    process.run(30);
-    assert(process.peak > 390 && process.peak < 410, `${process.peak} MiB`);
+    // A small server needs more than that.
+    for (const [data, peak] of [
+      [250, 500],
+      [100, 324],
+    ] as const) {
+      const process = Object.assign(new Process(), { data, rate: 0.03, isBusy: true });
+      process.hasColdData = true;
+      process.run(30);
+      assert(Math.abs(process.peak - peak) < 10, `${process.peak} MiB`);
+    }
   });
 
   it('is returned when the server becomes idle, and an idle server is then left alone', () => {
