@@ -43,6 +43,16 @@ describe('Sharding risks', () => {
     assert.equal(risks.length, 1);
   });
 
+  it('are sampled for a frequent script, which hides no other one', () => {
+    const frequent = ['EVAL', script, '1', 'a'];
+    harness().runBatch([...new Array(100).fill(frequent), ['EVAL', `${script} `, '0']]);
+    assert.equal(risks.length, 17);
+    assert.notEqual(risks[16]!.name, risks[0]!.name);
+    harness().nowMs += 100;
+    harness().run(...frequent);
+    assert.equal(risks.length, 18);
+  });
+
   it('show only a short first word of a key', () => {
     const prefixes = (...keys: string[]) => keys.map((key) => prefixOf(Buffer.from(key)));
     assert.deepEqual(prefixes('session:ab:c', '{bull}:1'), ['session:', '{bull}:']);

@@ -45,11 +45,17 @@ export interface DetectorOptions {
 }
 
 const nameLengthMax = 64;
+/** A script that has been reported so often in a period runs unobserved for the rest of it. */
+const reportsPerPeriodMax = 16;
+const periodMs = 100;
 
 export class ShardingRiskDetector {
   readonly #options: DetectorOptions;
   /** Of the running transaction. `unchecked`: its commands need no further checks. */
   #transaction: DeclaredKeys | 'unchecked' | undefined;
+  /** By script or function, in the present period. */
+  readonly #reportCounts = new Map<string, number>();
+  #periodBeganMs = 0;
 
   constructor(options: DetectorOptions) {
     this.#options = options;
@@ -105,6 +111,7 @@ export class ShardingRiskDetector {
   #checkScript(keyspace: Keyspace, script: StartedScript): ScriptObserver | undefined {
     if (this.#transaction === 'unchecked') return undefined;
     const { db, nowMs } = keyspace;
+    if (this.#isReportedOften(script.name, nowMs)) return undefined;
     const declared =
       this.#transaction ?? new DeclaredKeys().add(script.keys.map((name) => ({ db, name })));
     const slot = singleShardSlot(db);
@@ -115,6 +122,14 @@ export class ShardingRiskDetector {
     }
     if (this.#transaction === undefined) checkSize(keyspace, declared, true, report);
     return new ScriptRisks(keyspace, declared, report);
+  }
+
+  #isReportedOften(name: string, nowMs: number): boolean {
+    if (Math.abs(nowMs - this.#periodBeganMs) >= periodMs) {
+      this.#periodBeganMs = nowMs;
+      this.#reportCounts.clear();
+    }
+    return (this.#reportCounts.get(name) ?? 0) >= reportsPerPeriodMax;
   }
 
   #checkTransaction(
@@ -163,6 +178,9 @@ export class ShardingRiskDetector {
   ): Report {
     return (reason, key = keys[0]?.name) => {
       const name = fullName.slice(0, nameLengthMax);
+      if (kind === 'script' || kind === 'function') {
+        this.#reportCounts.set(name, (this.#reportCounts.get(name) ?? 0) + 1);
+      }
       this.#options.onRisk({ reason, kind, name, database, keyPrefix: prefixOf(key) }, atMs);
     };
   }
