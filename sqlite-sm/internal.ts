@@ -8,6 +8,12 @@ export { type ColdData, ColdMiss, coldByteLength } from './base/cold-data.js';
 export { plainArguments } from './base/lazy-arguments.js';
 export { NameMap, NameSet } from './base/name-collections.js';
 export { stagedKeyPrefix } from './base/staged-keys.js';
+export {
+  CoverageRead,
+  type CoveredReply,
+  unpackCoverage,
+} from './generic-commands/moving-slots/coverage-read.js';
+export { formatSlotCursor, parseSlotCursor } from './generic-commands/moving-slots/slot-cursor.js';
 export * from './index.js';
 export type { AppliedBulkChange, BulkChange } from './keyspace/bulk-change.js';
 export { usablePrefixes } from './keyspace/command-api/permissions.js';

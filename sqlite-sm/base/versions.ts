@@ -175,6 +175,8 @@ export const featureVersions = {
   unloggedTransactions: 18,
   /** The database keeps most bytes of long elements in separate tables. */
   elementTails: 18,
+  /** Leaders invalidate caches after a flush in a two-phase commit of a tracking client. */
+  attributedFlushes: 18,
 } satisfies Record<string, number>;
 
 /**

@@ -6,9 +6,13 @@ import { isMatchAll, matchesGlob } from '../base/glob.js';
 import * as arg from '../keyspace/command-api/argument-docs.js';
 import { isWord } from '../keyspace/command-api/arguments.js';
 import { commandRows } from '../keyspace/command-api/rows.js';
-import { parseCursor, parseScanOptions } from '../keyspace/command-api/scan-options.js';
+import {
+  parseCursor,
+  parseScanOptions,
+  type ScanOptions,
+} from '../keyspace/command-api/scan-options.js';
 import { SlicedRead } from '../keyspace/command-api/table.js';
-import { readRandomName, readSortedNames, scanKeys } from '../keyspace/key-walks.js';
+import { readRandomName, readSortedNames, type ScanRow, scanKeys } from '../keyspace/key-walks.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import { typeNameOf } from '../types/registry.js';
 
@@ -80,9 +84,17 @@ function scan(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (typeof cursor !== 'number') return cursor;
   const options = parseScanOptions(keyspace, args, 2, { hasTypes: true });
   if ('kind' in options) return options;
-  const { wantedType } = options;
-
   const { rows, cursor: next } = scanKeys(keyspace, cursor, options.count);
+  return [String(next), wantedNames(keyspace, rows, options)];
+}
+
+/** Those that match MATCH and TYPE, and have not expired. */
+export function wantedNames(
+  keyspace: Keyspace,
+  rows: readonly ScanRow[],
+  options: ScanOptions,
+): Buffer[] {
+  const { wantedType } = options;
   const names: Buffer[] = [];
   for (const [, rowType, expiresMs, name] of rows) {
     if (!options.isWanted(name)) continue;
@@ -90,7 +102,7 @@ function scan(keyspace: Keyspace, args: readonly Buffer[]): Reply {
       continue;
     if (!keyspace.isDue(expiresMs)) names.push(name);
   }
-  return [String(next), names];
+  return names;
 }
 
 export const scanCommands = commandRows({ group: 'generic' }, [

@@ -47,7 +47,7 @@ function flushdb(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   return okReply;
 }
 
-/** A base port then repeats the flush as a two-phase commit. */
+/** A base port before release 0.18.0 then repeats the flush as a two-phase commit. */
 export const flushNeedsAllGroups = errorReply(
   'TRYAGAIN A flush drops indexes, and so has to run in all groups at once: nothing was deleted',
 );

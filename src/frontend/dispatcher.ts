@@ -32,6 +32,7 @@ import {
   findCommand,
   findSubcommand,
   isOfImporter,
+  parseSlotCursor,
 } from '../../sqlite-sm/internal.js';
 import type { Route } from '../cluster/index.js';
 import {
@@ -45,6 +46,7 @@ import {
 import { limits } from '../options/index.js';
 import { checkedRow } from './access.js';
 import { AccessChecks } from './access-checks.js';
+import { crossGroupSlot } from './base-port/cross-group/cross-group-commands.js';
 import type { BatchedReads } from './batched-reads.js';
 import { BlockedPops, mayFollowWrites } from './blocked/blocked-pops.js';
 import { auditBulkCommand, auditBulkScript, isBulkCommand } from './bulk-audit.js';
@@ -286,6 +288,10 @@ export class Dispatcher {
     for (const key of keys) {
       if (key.length > limits.keyBytesMax) return outcomes.refuse(connection, keyTooLong);
     }
+    if (command.name === 'scan' && (replica !== undefined || session.transaction !== undefined)) {
+      // These scans are in id order, where a cursor in slot order would mean the end.
+      if (parseSlotCursor(args[1]!) !== undefined) args[1] = Buffer.from('0');
+    }
     const route = routeOfCommand(this.#policy, session, command, keys, args);
     if (route.kind === 'here') {
       const refusal =
@@ -301,6 +307,9 @@ export class Dispatcher {
       this.#parts.statistics.hotKeys.see(session.selectedDatabase, keys);
       return this.#transactions.queueData(connection, session.transaction, command, args);
     }
+    if (keys.length === 0 && this.#policy.groups !== undefined && keyspaceReads.has(command.name)) {
+      return this.#readKeyspace(connection, command, route, args);
+    }
     if (route.kind === 'spread') return this.#dispatchParts(connection, command, keys, args);
     if (route.kind !== 'here') return outcomes.redirect(connection, route);
     const delay = replica?.delayOf(command.isWrite, concernsAllKeys(command));
@@ -315,6 +324,24 @@ export class Dispatcher {
       return outcomes.hold(connection, 'backpressure');
     this.#parts.statistics.hotKeys.see(session.database, keys);
     this.#accept(connection, command, route, args, keys.length > 0);
+    return true;
+  }
+
+  /** At a base port these reads may need several requests, so they are never logged. */
+  #readKeyspace(connection: Connection, command: Command, route: Route, args: Buffer[]): boolean {
+    const outcomes = this.#outcomes;
+    if (route.kind !== 'here' && route.kind !== 'spread')
+      return outcomes.redirect(connection, route);
+    const isBehind = route.kind === 'spread' ? connection.hasPending : isBehindWrite(connection);
+    if (isBehind || this.#awaitsEarlier(connection, command, args)) {
+      return outcomes.hold(connection, 'order');
+    }
+    const slot = route.kind === 'here' ? route.slot : 0;
+    const pending = this.#pend(connection, command, slot, args, false) as PendingRead;
+    outcomes.timeLater(connection, pending, command);
+    outcomes.timeWait(connection, pending);
+    connection.replyLater(pending);
+    this.#policy.groups!.readKeyspace(pending, command);
     return true;
   }
 
@@ -374,6 +401,7 @@ export class Dispatcher {
     this.#outcomes.timeWait(connection, pending);
     if (!hasKeys && isBulkCommand(command.name)) {
       auditBulkCommand(this.#parts.context, connection.session, pending, args);
+      if (slot === crossGroupSlot) connection.barrier = pending;
     }
     connection.replyLater(pending);
     this.#send(connection.session, pending, command, args);
@@ -414,9 +442,7 @@ export class Dispatcher {
     }
     if (this.#awaitsEarlier(connection, command, args)) return outcomes.hold(connection, 'order');
     this.#parts.statistics.hotKeys.see(connection.session.database, keys);
-    const isSum = spread.parts.length > 1 && command.name === 'dbsize';
-    if (isSum) this.#serverCommands.countKeys(connection, command, args);
-    else this.#spread(connection, command, spread);
+    this.#spread(connection, command, spread);
     return true;
   }
 
@@ -485,6 +511,8 @@ function isBehindWrite(connection: Connection): boolean {
 function mayQueue({ kind }: Route, keys: readonly Buffer[]): boolean {
   return kind === 'noLeader' || kind === 'busy' || (kind === 'spread' && keys.length === 0);
 }
+
+const keyspaceReads: ReadonlySet<string> = new Set(['dbsize', 'keys', 'randomkey', 'scan']);
 
 const commandsWhileListening: ReadonlySet<string> = new Set([
   'psubscribe',

@@ -20,9 +20,11 @@ import {
 import type { Route, Router } from '../cluster/index.js';
 import {
   type CommandLog,
+  isFlush,
   type LocalReplica,
   limitedUserReply,
   type PendingCommand,
+  type PendingRead,
   type ReplyTarget,
   unknownElsewhereReply,
 } from '../link/index.js';
@@ -47,6 +49,10 @@ export type SpreadOf = (command: Command, args: readonly Buffer[]) => SpreadComm
 /** The routing of commands that concern several groups. */
 export interface CrossGroupRouting {
   readonly spreadOf: SpreadOf;
+  /** A flush of several groups is a two-phase commit. Undefined: it is routed by the map. */
+  routeOfFlush(): Route | undefined;
+  /** Runs SCAN, KEYS, RANDOMKEY or DBSIZE. */
+  readKeyspace(pending: PendingRead, command: Command): void;
   /**
    * Whether a command for the slot could overtake the unanswered writes of its client, because they
    * use different links. EXEC counts as a write.
@@ -98,6 +104,9 @@ export function routeOfCommand(
     // It has to be atomic, so it takes the way of a command with keys in several groups.
     const [first = 0, second = 0] = router.slotsOfGroups ?? [];
     return router.routeOfSlot(router.join(first, second) ?? first, isRead, session);
+  }
+  if (keys.length === 0 && isFlush(command) && (route.kind === 'here' || route.kind === 'spread')) {
+    return groups?.routeOfFlush() ?? route;
   }
   // A script without keys runs once, wherever that is.
   return isCounted && route.kind === 'spread' ? router.routeOfSlot(0, isRead, session) : route;

@@ -2,8 +2,7 @@
 // statistics if it needs them, and then runs at this port.
 
 import type { Reply } from '../../resp/internal.js';
-import type { Command } from '../../sqlite-sm/internal.js';
-import { clusterDownReply, noArguments, PendingCommand, PendingRead } from '../link/index.js';
+import { noArguments, PendingCommand, PendingRead } from '../link/index.js';
 import type { CommandStatistics } from '../statistics/index.js';
 import { checkedRow } from './access.js';
 import { findServerCommand } from './commands/index.js';
@@ -155,24 +154,6 @@ export class ServerCommandSteps {
     this.#calls.countIfFailed(counts, outcome);
     connection.reply(outcome);
     return true;
-  }
-
-  /** DBSIZE over several groups. It uses their statistics, which count a moving slot once. */
-  countKeys(connection: Connection, command: Command, args: readonly Buffer[]): void {
-    const startedAt = this.#parts.nowMicroseconds();
-    const { session } = connection;
-    const { keyspace } = this.#parts.context;
-    const keyspaces = this.#parts.context.keyspaces!;
-    const counts = this.#outcomes.count(connection, command.name);
-    this.#parts.blocked.block(connection, new PendingCommand(connection), {
-      isDone: keyspaces.ask(session),
-      reply: () =>
-        keyspaces.silentCount > 0 ? clusterDownReply : keyspace(session.selectedDatabase).keys,
-      // The links answer for a group that has no leader for too long.
-      timeoutMs: 0,
-      isBrief: true,
-    });
-    this.#calls.addTime(connection, command, counts, args, startedAt);
   }
 }
 

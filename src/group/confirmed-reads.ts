@@ -238,7 +238,9 @@ export class ConfirmedReads {
       return machine.reader.readTransaction(pending.record, clockMs, isNoTouch);
     }
     const isForProxy = pending.connection.asksAgain === true;
-    const reply = machine.reader.read(database, args, clockMs, isNoTouch, permissions, isForProxy);
+    const reply =
+      pending.substitute ??
+      machine.reader.read(database, args, clockMs, isNoTouch, permissions, isForProxy);
     if (!(reply instanceof SlicedRead)) return reply;
     if (this.#isSliceUsed) return undefined;
     const read = this.#sliced.get(pending) ?? reply;

@@ -183,18 +183,22 @@ function merged(keyEvents: readonly KeyEvents[]): readonly KeyEvents[] {
   });
 }
 
-/** Divides the keys of a two-phase commit, which never flushes. Its events stay in order. */
+/** Divides the keys of a two-phase commit. Its events stay in order. */
 function byAuthor(
   keyEvents: readonly KeyEvents[],
   changes: readonly ExecutedCommand['changes'][],
   authors: Authors,
 ): KeyEvents[] {
+  const events = keyEvents.flatMap((each) => each.events);
+  if (changes.includes('all')) {
+    const [author, other] = new Set(authors.values());
+    return [{ names: 'all', events, ...(author && other === undefined && { author }) }];
+  }
   const names = new Map<Author | undefined, NameSet>([[undefined, new NameSet()]]);
   for (const { database, name } of changes.flatMap((each) => (each === 'all' ? [] : each))) {
     const author = authors.get(slotOf(database, name));
     names.set(author, (names.get(author) ?? new NameSet()).add(name.toString('latin1')));
   }
-  const events = keyEvents.flatMap((each) => each.events);
   return [...names].map(([author, keys]) =>
     author === undefined ? { names: [...keys], events } : { names: [...keys], events: [], author },
   );

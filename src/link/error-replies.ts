@@ -59,6 +59,9 @@ export function voterMemoryFullReply(serverNumber: number): ErrorReply {
 export const handingOverReply = errorReply(
   'TRYAGAIN Some slots are being handed over to another group: nothing was deleted',
 );
+export const slotsMovingReply = errorReply(
+  'TRYAGAIN Slots are moving, and the command would have missed their keys: nothing was done',
+);
 /** The two-phase commit that locks them cannot finish, because a group has no leader. */
 export const slotsLockedReply = errorReply(
   'CLUSTERDOWN Slots are held for a command over several groups, and one of these has no leader',

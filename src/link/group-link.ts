@@ -22,7 +22,6 @@ import assert from 'node:assert/strict';
 import type { SharedPace } from '../../raft/internal.js';
 import {
   type ErrorReply,
-  isErrorReply,
   okReply,
   packedReply,
   type Reply,
@@ -51,7 +50,6 @@ import {
   leadersLostReply,
   linksLostReply,
   refusedUnheardReply,
-  slotsLockedReply,
   uncertainReply,
   unknownElsewhereReply,
 } from './error-replies.js';
@@ -129,11 +127,6 @@ export interface GroupLinkOptions extends LeaderConnectionOptions {
    * The group has not taken the command and never will, because it does not own all of its slots.
    */
   readonly onNotOwner: (link: GroupLink, command: SentCommand, owners: SlotOwners) => void;
-  /**
-   * The group has refused a command without keys because slots stay locked. Returns true if the
-   * caller takes it over. Omitted: the command gets the error.
-   */
-  readonly onLocked?: (link: GroupLink, command: SentCommand) => boolean;
   /** There is something for a client that waits. */
   readonly onCall: (number: number) => void;
   /** Whether the command has to stay behind one that was redirected. */
@@ -547,7 +540,7 @@ export class GroupLink {
 
   #settle(number: number, reply: Reply): void {
     const pending =
-      number < waitNumberBase ? this.#endCommand(number, reply) : this.#endWait(number, reply);
+      number < waitNumberBase ? this.#sent.remove(number)?.pending : this.#endWait(number, reply);
     if (pending === undefined) return;
     if (this.#eventsOfReply.length > 0) {
       const { session } = pending.connection;
@@ -558,13 +551,6 @@ export class GroupLink {
     // The answer to a `moment` frame begins with two indexes.
     if (pending instanceof TransactionRead && Array.isArray(reply)) reply = reply[2]!;
     this.#options.settle(pending, pending instanceof WatchRead ? seen(pending, reply) : reply);
-  }
-
-  #endCommand(number: number, reply: Reply): PendingCommand | undefined {
-    const command = this.#sent.remove(number);
-    const isLocked = isErrorReply(reply) && reply.text === slotsLockedReply.text;
-    if (isLocked && command && this.#options.onLocked?.(this, command) === true) return undefined;
-    return command?.pending;
   }
 
   #endWait(number: number, reply: Reply): PendingCommand | undefined {

@@ -133,6 +133,12 @@ export const savingDetail = 2;
 /** Bits of the detail of a command. */
 export const noTouchDetail = 1;
 export const trackingDetail = 4;
+/** Of a read of all keys: the reply is that of a `CoverageRead`. Older leaders ignore it. */
+export const coverageDetail = 16;
+/** Of a command about all keys: no other group gets it. Older leaders ignore it. */
+export const soleOwnerDetail = 32;
+/** Of a read that no client has sent, and that statistics leave out. */
+export const probeDetail = 64;
 /** Of `wait` and `leave`. Only for leaders that have the feature `delegatedWaits`. */
 export const delegatedDetail = 8;
 /** Of a `moment` that is a whole transaction. Leaders before 0.18.0 ignore it. */

@@ -15,6 +15,7 @@ import {
   commandSlots,
   findCommand,
   type Refusal,
+  type SlicedRead,
   slotOf,
   type WatchedVersion,
 } from '../../sqlite-sm/internal.js';
@@ -190,6 +191,8 @@ export class PendingRead extends PendingCommand {
   declare permissions: Buffer | undefined;
   /** Tells the clients of one link apart. Several may have the same number. */
   declare client: number;
+  /** Runs instead of the command in `args`. Few reads have this field. */
+  declare substitute?: SlicedRead;
 
   constructor(connection: ReplyTarget, database: number, slot: number, args: readonly Buffer[]) {
     super(connection, database, slot);

@@ -112,6 +112,16 @@ export function looksAtAllKeys(record: DecodedCommand | DecodedTransaction): boo
   return isOfKeyspace(commandOf(record));
 }
 
+/** As `looksAtAllKeys`, except for the keys of a single-shard database. */
+export function needsAllSlots(record: DecodedCommand | DecodedTransaction): boolean {
+  if (record.kind === transactionKind) return record.commands.some(needsAllSlots);
+  return looksAtAllKeys(record) && slotsOf(record).length === 0;
+}
+
+export function isFlush({ name }: Pick<Command, 'name'>): boolean {
+  return name === 'flushall' || name === 'flushdb';
+}
+
 /** FLUSHALL, or FUNCTION LOAD, but no script. */
 export function concernsAllKeys({ flags, keySpecs, movesSlots }: Command): boolean {
   return keySpecs.length === 0 && flags.includes('write') && movesSlots !== true;

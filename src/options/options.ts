@@ -677,7 +677,7 @@ export const serverOptionTable = {
     meaning:
       'Maximum bytes per second that a group sends in slot moves, not counting concurrent ' +
       'writes; 0: no limit',
-    whyDefault: 'the move is over sooner, but busy clients keep only a third of their throughput',
+    whyDefault: 'moves yield to busy clients by themselves',
   },
   threads: {
     type: 'integer',

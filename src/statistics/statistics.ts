@@ -119,6 +119,13 @@ export class Statistics {
     return added;
   }
 
+  /** Unlike `commandsProcessed`, it includes the commands that came over links. */
+  get totalCalls(): number {
+    let total = 0;
+    for (const { calls } of this.commands.values()) total += calls;
+    return total;
+  }
+
   /** `text` as it is sent: `WRONGTYPE Operation against …`. */
   countError(text: string, isToProxy = false): void {
     this.errorReplies += 1;

@@ -28,4 +28,4 @@ export {
   readTransaction,
   recordWithUser,
 } from './requests.js';
-export { type Spread, spreadOf } from './spread.js';
+export { type Spread, scanStepOf, spreadOf } from './spread.js';

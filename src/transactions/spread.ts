@@ -204,25 +204,43 @@ const groupDigits = 2n ** 14n;
 const cursorMax = 2n ** 64n - 1n;
 
 function spreadScan(args: readonly Buffer[], all: readonly Owner[]): Spread {
+  const step = scanStepOf(
+    args,
+    all.map(({ group }) => group),
+  );
+  const { slot } = all.find(({ group }) => group === step.group)!;
+  return {
+    parts: [{ slot, args: step.args, places: [] }],
+    merge: ([reply]) => step.replyOf(reply!),
+  };
+}
+
+interface ScanStep {
+  readonly group: number;
+  readonly args: Buffer[];
+  readonly replyOf: (ofGroup: Reply) => Reply;
+}
+
+/** `all`: the groups with slots, in ascending order. */
+export function scanStepOf(args: readonly Buffer[], all: readonly number[]): ScanStep {
   const given = parseCursor(args[1]!.toString('latin1'));
   const cursor = given ?? 0n;
   const from = Number(cursor % groupDigits);
   // The group may be gone; then the scan continues with the next one. After the last group the scan
   // ends.
-  const found = all.findIndex(({ group }) => group >= from);
+  const found = all.findIndex((group) => group >= from);
   const at = found < 0 ? all.length - 1 : found;
   const current = all[at]!;
   const begin = found < 0 ? cursorMax : 0n;
-  const own = current.group === from ? cursor / groupDigits : begin;
+  const own = current === from ? cursor / groupDigits : begin;
   // An invalid cursor is refused by the group that is asked.
   const ownText = given === undefined ? args[1]! : Buffer.from(String(own));
-  const part = { slot: current.slot, args: [args[0]!, ownText, ...args.slice(2)], places: [] };
-  const next = all[at + 1];
   return {
-    parts: [part],
-    merge: ([reply]) => {
+    group: current,
+    args: args.with(1, ownText),
+    replyOf: (reply) => {
       const [ownNext, names] = reply as readonly [Buffer | string, Reply];
-      return [String(nextCursor(BigInt(String(ownNext)), current.group, next?.group)), names];
+      return [String(nextCursor(BigInt(String(ownNext)), current, all[at + 1])), names];
     },
   };
 }

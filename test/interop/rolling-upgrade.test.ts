@@ -59,6 +59,7 @@ function testFrom(release: '0.5.0' | '0.11.0' | '0.14.3'): void {
       await rotateAccounts();
       await load.progress();
       await checkMessages(`upgraded:${number}`);
+      await checkFlush(cluster.server(number));
       await checkKeyCounts();
     }
     await upgrade(cluster.server(2));
@@ -172,7 +173,31 @@ function testFrom(release: '0.5.0' | '0.11.0' | '0.14.3'): void {
         ],
         [server.number, [`db0:keys=${keyCount},expires=${expiringKeyCount}`], keyCount],
       );
+      const names = (await callAt(server, ['KEYS', '*'])) as string[];
+      assert.equal(names.length, keyCount);
+      assert.deepEqual(await scanFrom(server), new Set(names));
     }
+  }
+
+  /** Continues at server 3, which is upgraded first. */
+  async function scanFrom(first: ServerUnderTest): Promise<Set<string>> {
+    const found = new Set<string>();
+    for (let server = first, cursor = '0'; ; server = cluster.server(3)) {
+      const [next, names] = (await callAt(server, ['SCAN', cursor, 'COUNT', 3])) as [
+        string,
+        string[],
+      ];
+      for (const name of names) found.add(name);
+      if (next === '0') return found;
+      cursor = next;
+    }
+  }
+
+  async function checkFlush(server: ServerUnderTest): Promise<void> {
+    const select = ['SELECT', 1];
+    for (const key of movingAccounts) await callAt(server, select, ['SET', key, 'x']);
+    assert.equal(await callAt(server, select, ['FLUSHDB']), 'OK');
+    assert.equal(await callAt(server, select, ['DBSIZE']), 0);
   }
 }
 

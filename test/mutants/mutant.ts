@@ -49,6 +49,7 @@ export function allMutants(): readonly Mutant[] {
         changes: {
           groups: Number(/^Groups: (\d)$/m.exec(next)?.[1] ?? 1),
           ...(/^Clients: searches$/m.test(next) && { searches: true }),
+          ...(/^Clients: scans$/m.test(next) && { scans: true }),
           ...(/^Cold: yes$/m.test(next) && { cold: true }),
           ...(/^Archive: yes$/m.test(next) && { archive: true }),
         },

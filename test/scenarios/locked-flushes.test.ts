@@ -33,14 +33,12 @@ describe('A flush behind a long two-phase commit [slow]', () => {
   }
 
   it(
-    'gives up when a command with keys would',
+    'gives up when a command with keys would, and then has deleted nothing',
     playingWith(2, (groups) => {
       const { client, commits } = lock(groups);
-      assert.match(
-        String(groups.replyTo(client.tell('FLUSHALL'))),
-        /^-UNCERTAIN .* Slots are held/,
-      );
+      assert.match(String(groups.replyTo(client.tell('FLUSHALL'))), /^-CLUSTERDOWN /);
       commits.deliver();
+      assert.deepEqual(groups.replyTo(client.tell('MGET', 'a', 'b')), ['1', '1']);
     }),
   );
 });

@@ -9,11 +9,13 @@
 import type { CommittedEntry } from '../../raft/index.js';
 import {
   needsNewerStamp,
+  readRelease,
   type SlotLock,
   type SqliteStateMachine,
   singleShardSlot,
   slotOf,
 } from '../../sqlite-sm/index.js';
+import { decodePart } from '../../sqlite-sm/sharding/two-phase-commit/dry-run.js';
 import { databaseOf, isFlushed, nameOf } from '../checkers/databases.js';
 import { commandsIn, type EntryCommand, twoPhaseStepsOf } from './entry-commands.js';
 import { hashOf } from './expiring-fields.js';
@@ -22,6 +24,8 @@ import type { History, Operation } from './history.js';
 interface Before {
   readonly commands: readonly EntryCommand[];
   readonly flushes: readonly EntryCommand[];
+  /** Those of two-phase commits, which are never refused here. */
+  readonly committed: readonly EntryCommand[];
   readonly keys: readonly string[];
   readonly wasHandingOver: boolean;
   readonly loans: readonly SlotLock[];
@@ -75,8 +79,11 @@ export class Flushes {
     const flushes = commands.filter(({ args }) => this.#asked.has(String(args[0])));
     const wasHandingOver = machine.outgoingMoves.length > 0;
     const { loans: locks } = machine.twoPhase;
+    const committed = commands
+      .flatMap((command) => committedBy(command, locks))
+      .filter(({ args }) => this.#asked.has(String(args[0])));
     const keys =
-      flushes.length === 0
+      flushes.length + committed.length === 0
         ? []
         : this.#keys().filter((key) => mayBeThere(machine, key, entry.stamp, commands));
     return () => {
@@ -84,6 +91,7 @@ export class Flushes {
         this.#onApplied(group, entry.index, machine, {
           commands,
           flushes,
+          committed,
           keys,
           wasHandingOver,
           loans: locks,
@@ -95,10 +103,11 @@ export class Flushes {
     group: number,
     index: number,
     machine: Machine,
-    { commands, flushes, keys, wasHandingOver, loans: locks }: Before,
+    { commands, flushes, committed, keys, wasHandingOver, loans: locks }: Before,
   ): void {
     this.#appliedIndexes.set(group, index);
     if (commands.some(({ args }) => String(args[0]) === 'holt|take-keys')) this.onArrival(group);
+    for (const flush of committed) this.#delete(flush, keys, true);
     const isHandingOver = machine.outgoingMoves.length > 0;
     // It is refused while it is not decided who has some of the keys.
     if (wasHandingOver && isHandingOver) return;
@@ -111,15 +120,28 @@ export class Flushes {
       const open = locksBehind(locks, earlier, machine.twoPhase.loans);
       // It is refused while a slot with its keys is locked.
       if (open.some(({ slots }) => slot === undefined || slots.includes(slot))) continue;
-      this.count += 1;
-      const { invokedAt } = this.#asked.get(name)!;
-      for (const key of keys) {
-        if (!isFlushed(key, [name, String(db)])) continue;
-        const operation = this.#history.callSince(invokedAt, 0, ['DEL', key]);
-        if (isCertain) this.#history.return(operation, undefined);
-      }
+      this.#delete(flush, keys, isCertain);
     }
   }
+
+  #delete({ db, args }: EntryCommand, keys: readonly string[], isCertain: boolean): void {
+    const name = String(args[0]);
+    this.count += 1;
+    const { invokedAt } = this.#asked.get(name)!;
+    for (const key of keys) {
+      if (!isFlushed(key, [name, String(db)])) continue;
+      const operation = this.#history.callSince(invokedAt, 0, ['DEL', key]);
+      if (isCertain) this.#history.return(operation, undefined);
+    }
+  }
+}
+
+/** The commands that take effect if this one releases one of the locks. */
+function committedBy({ args }: EntryCommand, locks: readonly SlotLock[]): EntryCommand[] {
+  if (String(args[0]) !== 'holt|release') return [];
+  const { loan, parts } = readRelease(args[1]!);
+  const lock = locks.find(({ number }) => number === loan);
+  return lock === undefined ? [] : parts.flatMap((at) => decodePart(lock.parts[at]!).commands);
 }
 
 /** The locks that are open behind these commands of an entry. */

@@ -79,6 +79,11 @@ const given = await yargs(hideBin(process.argv))
     type: 'boolean',
     describe: 'Short runs in which clients write documents, change indexes and search',
   })
+  .option('scans', {
+    type: 'boolean',
+    conflicts: ['searches', 'archive'],
+    describe: 'Short runs in which clients scan, list, count and flush keys while slots move',
+  })
   .option('archive', {
     type: 'boolean',
     conflicts: ['fatal-commands', 'searches'],
@@ -102,6 +107,7 @@ const changes: PlanChanges = {
   ...(given.threads === true && { threads: true }),
   ...(given.variedClients === true && { variedClients: true }),
   ...(given.searches === true && { searches: true }),
+  ...(given.scans === true && { scans: true }),
   ...(given.archive === true && { archive: true }),
 };
 const firstSeed = given.seed ?? randomInt(1, 2 ** 31);

@@ -76,6 +76,8 @@ export interface Plan {
   readonly writeBackSliceBytes: number;
   /** For keys and values; what does not fit is left to live.db. */
   readonly memoryBytes: number;
+  /** Clients scan and flush databases of their own (`scans.ts`). */
+  readonly hasScans?: true;
   /** The longest step of a fetch. Left out: cold data is read at once. */
   readonly fetchMsMax?: number;
   /** Bytes of keys and values. Beyond it keys are evicted, by this policy. */
@@ -137,6 +139,7 @@ export interface PlanChanges {
   /** Half of the writers' requests are random commands of all data types. */
   readonly allTypes?: true;
   readonly cold?: true;
+  readonly scans?: true;
 }
 
 /** Per second, when it is among the faults of a run. */
@@ -380,6 +383,7 @@ export function changeWords(changes: PlanChanges): string[] {
   if (onlyStrings) words.push('--only-strings');
   if (fatalCommands) words.push('--fatal-commands');
   if (changes.allTypes) words.push('--all-types');
+  if (changes.scans) words.push('--scans');
   if (changes.cold) words.push('--cold');
   if (changes.threads) words.push('--threads');
   if (changes.variedClients) words.push('--varied-clients');

@@ -389,6 +389,7 @@ export class SimProcess {
       served,
       useVersion: () => versionsOf(machine, log).useIfKnown(applyVersionMax),
       cluster: view,
+      clientCommands: () => machine.counter,
       connect: ({ replicaId }, done) => this.#connectProxy(this.#transport!, replicaId, done),
       settings: defaultOptions,
       timers: guardedTimers(this.timers, (error) => server.onFatal(error)),

@@ -51,6 +51,7 @@ import {
   withVariedClients,
 } from './plan.js';
 import { requestsFor } from './requests.js';
+import { scanClients, withScans } from './scans.js';
 import { ScriptedClient } from './scripted-client.js';
 import { withSearches } from './searches/plan.js';
 import { assertEqualCatalogs, type SearchCoverage, Searches } from './searches/searches.js';
@@ -176,7 +177,7 @@ function planOf({ seed, random }: SimWorld, changes: PlanChanges): Plan {
   const moving = withSlotMoves(withOtherTypes(drawn, seed, changes), seed, changes);
   const piping = withPipelineClients(withTwoPhaseCommits(moving, seed, changes), seed, changes);
   const searching = withSearches(withVariedClients(piping, seed, changes), seed, changes);
-  return withColdData(searching, seed, changes);
+  return withColdData(withScans(searching, seed, changes), seed, changes);
 }
 
 class Simulation {
@@ -245,7 +246,22 @@ class Simulation {
     const others = [...withCrossGroup, ...this.#newPipelineClients(withCrossGroup.length + 1)];
     const withVaried = [...others, ...this.#newVariedClients(others.length + 1)];
     this.#searches = this.#newSearches(withVaried.length + 1);
-    this.#clients = [...withVaried, ...(this.#searches?.clients ?? [])];
+    this.#clients = [
+      ...withVaried,
+      ...(this.#searches?.clients ?? []),
+      ...this.#newScanClients(withVaried.length + 1),
+    ];
+  }
+
+  #newScanClients(firstNumber: number): readonly Client[] {
+    if (this.#plan.hasScans !== true) return [];
+    return scanClients({
+      firstNumber,
+      world: this.#world,
+      transcript: this.#transcript,
+      servers: () => this.#servers,
+      delayMsMax: this.#plan.clientDelayMsMax,
+    });
   }
 
   #newSearches(firstNumber: number): Searches | undefined {

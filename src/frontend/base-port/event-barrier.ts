@@ -4,24 +4,38 @@
 // The reply comes from the coordinator when the batch is decided. The events come from each group
 // on another link, when that group applies the write. A read of a locked slot waits for the same
 // entry, so its answer follows the events.
+//
+// A flush waits in the same way for every client, so that its reply means that the memory is free.
 
-import { isErrorReply, type Reply } from '../../../resp/internal.js';
-import { type NamedKey, slotOf, usedKeys, writeKind } from '../../../sqlite-sm/internal.js';
+import { isErrorReply, okReply, type Reply } from '../../../resp/internal.js';
+import {
+  type NamedKey,
+  readKind,
+  slotOf,
+  usedKeys,
+  writeKind,
+} from '../../../sqlite-sm/internal.js';
+import type { ClusterView } from '../../cluster/index.js';
 import {
   type Caller,
   commandOf,
   decodeOwn,
+  encodedCommand,
   frameKind,
   type GroupLink,
   type GroupLinkOptions,
+  isFlush,
   PendingCommand,
+  probeDetail,
 } from '../../link/index.js';
 import { type Call, recordOf } from '../../transactions/index.js';
 import { mayBeKept } from '../connection/client-tracking.js';
+import { probe } from './all-keys/group-reads.js';
 import { askedBy, type Job } from './cross-group/jobs.js';
 import { StandIn } from './cross-group/stand-in.js';
 
 export interface EventBarrierOptions extends Pick<GroupLinkOptions, 'settle'> {
+  readonly view: ClusterView;
   /** Undefined when no group owns the slot. */
   readonly linkTo: (slot: number) => GroupLink | undefined;
   /** The events of the client's write may be lost, so these keys count as changed by it. */
@@ -46,6 +60,8 @@ export class EventBarrier {
     const { settle, onUntold } = this.#options;
     const { connection, tracked } = pending;
     const { session } = connection;
+    if (reply === okReply && pending.command && isFlush(pending.command))
+      return this.#awaitFlush(pending);
     if (session.tracking === undefined || isErrorReply(reply)) return settle(pending, reply);
     const { commands } = askedBy(decodeOwn(record));
     // It is not known which of their keys the scripts of a two-phase commit have read.
@@ -70,6 +86,24 @@ export class EventBarrier {
         const read = new PendingCommand(new StandIn(connection, onAnswer));
         link.send(frameKind.moment, emptyReadOf(keys), read);
       }
+    }
+  }
+
+  #awaitFlush(pending: PendingCommand): void {
+    const { view, linkTo, settle } = this.#options;
+    const slots = view.map.groups.flatMap(({ group }) => view.slotsOf(group)[0]?.[0] ?? []);
+    const links = slots.map(linkTo).filter((link) => link?.isOpen);
+    let left = links.length;
+    if (left === 0) return settle(pending, okReply);
+    this.#count(pending.connection.session, 1);
+    const target = new StandIn(pending.connection, () => {
+      if (--left > 0) return;
+      this.#count(pending.connection.session, -1);
+      settle(pending, okReply);
+    });
+    const record = encodedCommand(readKind, 0, probe);
+    for (const link of links) {
+      link!.send(frameKind.read, record, new PendingCommand(target), probeDetail);
     }
   }
 

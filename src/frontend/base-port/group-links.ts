@@ -18,18 +18,24 @@ import type { ClusterView, Route, Router } from '../../cluster/index.js';
 import {
   type Caller,
   type CommandLog,
+  encodedCommand,
   frameKind,
   GroupLink,
   type GroupLinkOptions,
+  isFlush,
   type OutgoingRecord,
   type PendingCommand,
   type PendingRead,
   savingDetail,
+  soleOwnerDetail,
   statisticsRequest,
   WriteLimits,
 } from '../../link/index.js';
 import type { Session } from '../connection/session.js';
 import type { CrossGroupRouting, SpreadOf } from '../routing-policy.js';
+import { GroupReads, type GroupReadsOptions } from './all-keys/group-reads.js';
+import { countKeys, listKeys, randomKey } from './all-keys/keys.js';
+import { scan } from './all-keys/scan.js';
 import {
   CrossGroupCommands,
   type CrossGroupOptions,
@@ -47,10 +53,11 @@ const crosses: Route = Object.freeze({ kind: 'here', slot: crossGroupSlot });
 export interface GroupLinksOptions
   extends Omit<
     GroupLinkOptions,
-    'group' | 'nextLinkNumber' | 'onCall' | 'onNotOwner' | 'onLocked' | 'isBehindRedirected'
+    'group' | 'nextLinkNumber' | 'onCall' | 'onNotOwner' | 'isBehindRedirected'
   > {
   readonly view: ClusterView;
-  readonly timers: CrossGroupOptions['timers'];
+  readonly timers: CrossGroupOptions['timers'] & GroupReadsOptions['timers'];
+  readonly random: () => number;
   /** Splits commands whose keys belong to several groups. */
   readonly spreadOf: SpreadOf;
   readonly onUntold: EventBarrierOptions['onUntold'];
@@ -61,6 +68,7 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
   readonly #options: Omit<GroupLinkOptions, 'group' | 'view'> & { readonly view: ClusterView };
   readonly #links = new Map<number, GroupLink>();
   readonly #redirects: Redirects;
+  readonly #groupReads: GroupReadsOptions & Pick<GroupLinksOptions, 'random'>;
   /** Commands whose keys are in several groups. */
   readonly crossGroup: CrossGroupCommands;
   /** Clients that wait for keys. */
@@ -92,6 +100,7 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
       settle,
       settleJob: (job, reply) => barrier.settle(job, reply),
     });
+    this.#groupReads = { ...options, linkOf: (group) => this.#linkOf(group) };
     this.#redirects = new Redirects({
       ...options,
       crossGroup: this.crossGroup,
@@ -119,7 +128,6 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
         const isOwnerKnown = [...owners.values()].some((group) => group > 0);
         if (isOwnerKnown) this.#goOnSoon();
       },
-      onLocked: (link, command) => this.#redirects.addLocked(link, command),
       isBehindRedirected: (command) => this.#redirects.isBehind(command),
     };
     let { map } = options.view;
@@ -245,6 +253,12 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
       : this.#routeOfSlot(slot);
   }
 
+  routeOfFlush(): Route | undefined {
+    // A group without slots in the map may have got its first ones.
+    const isAtomic = this.#options.view.map.groups.length > 1 && this.crossGroup.isUsable;
+    return isAtomic ? this.#routeOfSlot(crossGroupSlot) : undefined;
+  }
+
   #routeOf([slot, ...others]: readonly number[]): Route {
     if (slot === undefined) {
       const owners = this.#options.view.map.groups.filter(({ slots }) => slots.length > 0);
@@ -336,8 +350,12 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
     const link = this.#wayOf(pending);
     const byteLength = commandByteLength(args) + (permissions?.length ?? 0);
     if (link instanceof GroupLink && link.sendSimple(pending, command, args, byteLength)) return;
-    const offset = link.reserve(byteLength, pending);
     const kind = command.isWrite ? writeKind : readKind;
+    if (link instanceof GroupLink && isFlush(command) && !pending.connection.takesParts) {
+      const record = encodedCommand(kind, pending.database, args);
+      return link.send(frameKind.command, record, pending, soleOwnerDetail);
+    }
+    const offset = link.reserve(byteLength, pending);
     encodeCommand(link.buffer, offset, kind, pending.database, args);
     if (permissions !== undefined) addPermissions(link.buffer, offset, permissions);
   }
@@ -352,6 +370,16 @@ export class GroupLinks implements CommandLog, CrossGroupRouting, Router {
 
   requestRead(pending: PendingRead): void {
     this.#wayOf(pending).requestRead(pending);
+  }
+
+  readKeyspace(pending: PendingRead, { name }: Command): void {
+    const reads = new GroupReads(this.#groupReads, pending);
+    // They may be sent again after the client's buffer was reused.
+    const args = pending.args.map((arg) => Buffer.from(arg));
+    if (name === 'scan') scan(reads, args);
+    else if (name === 'keys') listKeys(reads, args);
+    else if (name === 'dbsize') countKeys(reads, args);
+    else randomKey(reads, args, this.#groupReads.random);
   }
 
   #wayOf({ slot }: PendingCommand): GroupLink | CrossGroupCommands {

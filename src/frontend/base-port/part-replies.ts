@@ -1,12 +1,10 @@
 // Gathers the replies to a command that was split among groups without two-phase commit.
 
 import { errorReply, isErrorReply, type Reply } from '../../../resp/internal.js';
-import { flushNeedsAllGroups } from '../../../sqlite-sm/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
-import { type CommandLog, PendingCommand } from '../../link/index.js';
+import type { PendingCommand } from '../../link/index.js';
 import { type Spread, spreadOf } from '../../transactions/index.js';
 import type { Gathering, SpreadOf } from '../routing-policy.js';
-import { crossGroupSlot } from './cross-group/cross-group-commands.js';
 import { StandIn } from './cross-group/stand-in.js';
 
 interface SpreadingOptions {
@@ -14,24 +12,15 @@ interface SpreadingOptions {
   readonly random: () => number;
   /** Answers a client. */
   readonly settle: (pending: PendingCommand, reply: Reply) => void;
-  readonly log: () => CommandLog;
 }
 
 /** How the dispatcher of a proxy splits commands. */
-export function spreading({ view, random, settle, log }: SpreadingOptions): SpreadOf {
+export function spreading({ view, random, settle }: SpreadingOptions): SpreadOf {
   return (command, args) => {
     const spread = spreadOf(command, args, view, random);
     if ('kind' in spread) return spread;
-    const onReplies = (whole: PendingCommand, replies: readonly Reply[]): void => {
-      const dropsIndexes = replies.some(
-        (each) => isErrorReply(each) && each.text === flushNeedsAllGroups.text,
-      );
-      if (!dropsIndexes) return settle(whole, merged(replies, spread, whole.isWrite));
-      const target = new StandIn(whole.connection, (reply) => settle(whole, reply));
-      const atomic = new PendingCommand(target, whole.database, crossGroupSlot);
-      atomic.isWrite = true;
-      log().appendCommand(atomic, command, args, undefined);
-    };
+    const onReplies = (whole: PendingCommand, replies: readonly Reply[]): void =>
+      settle(whole, merged(replies, spread, whole.isWrite));
     return { parts: spread.parts, gather: (whole) => gather(whole, spread, onReplies) };
   };
 }

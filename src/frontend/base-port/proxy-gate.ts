@@ -104,7 +104,7 @@ export class ProxyGate {
     this.links = new GroupLinks({
       ...options,
       settings,
-      spreadOf: spreading({ ...options, settle, log: () => this.links }),
+      spreadOf: spreading({ ...options, settle }),
       isPaused: () => this.waiting.pause.mode !== 'none',
       wantsEvents: () => this.#watch?.isInUse === true,
       wantsMisses: () => this.#watch?.wantsMisses === true,

@@ -7,8 +7,6 @@
 // while, at the same group. It was not taken, so it cannot take effect twice. After a time limit
 // the client gets an error.
 //
-// A group's part of a flush also waits here while slots of that group stay locked.
-//
 // The commands of a client for one slot take effect in order. So no command for a slot is sent to a
 // group while another group that was asked before owes replies (`#leaving`), or while earlier
 // commands for the slot wait here.
@@ -22,14 +20,11 @@ import {
   decodeOwn,
   frameKind,
   type GroupLink,
-  linkTickMs,
-  looksAtAllKeys,
   PendingCommand,
   PendingRead,
   type SentCommand,
   type SlotOwners,
   slotNotServedReply,
-  slotsLockedReply,
   slotsOf,
   TransactionRead,
   unansweredBytesMax,
@@ -54,6 +49,7 @@ export interface RedirectsOptions {
 interface Redirected {
   readonly pending: PendingCommand;
   readonly kind: number;
+  readonly detail?: number;
   readonly record: Buffer;
   readonly slots: readonly number[];
   /** The link that sent the command back; undefined when it was not sent yet. */
@@ -88,8 +84,6 @@ export class Redirects {
   #byteLength = 0;
   /** What a command keeps when it is sent back again. */
   readonly #kept = new WeakMap<PendingCommand, Pick<Redirected, 'untilMs' | 'place'>>();
-  /** For the parts of flushes: `#layout` when they were first refused. */
-  readonly #layouts = new WeakMap<PendingCommand, string>();
   #places = 0;
 
   constructor(options: RedirectsOptions) {
@@ -147,7 +141,7 @@ export class Redirects {
 
   /** The group has sent the command back, and says who owns its slots, as far as it knows. */
   add(from: GroupLink, command: SentCommand, owners: SlotOwners): void {
-    const { pending, kind } = command;
+    const { pending, kind, detail } = command;
     const nowMs = this.#options.monotonicMs();
     // The record is copied, so that its piece of memory can be released when the other commands in
     // it are answered.
@@ -169,34 +163,8 @@ export class Redirects {
     if (kind === frameKind.moment && !(pending instanceof TransactionRead))
       return this.#options.settle(pending, null);
     const isDecidedSoon = groups.size === 1 && groups.has(0);
-    const afterMs = this.#layouts.has(pending) ? linkTickMs : againAfterMs;
-    const againMs = nowMs + (isDecidedSoon ? 0 : afterMs);
-    this.#wait({ pending, kind, record, slots, from, againMs, ...kept });
-  }
-
-  /** Returns false unless it is a group's part of a flush, whose client sends nothing meanwhile. */
-  addLocked(from: GroupLink, command: SentCommand): boolean {
-    const { pending, kind, body } = command;
-    if (kind !== frameKind.command || pending.connection.takesParts !== true) return false;
-    if (!looksAtAllKeys(decodeOwn(body))) return false;
-    if (!this.#layouts.has(pending)) this.#layouts.set(pending, this.#layout);
-    this.add(from, command, new Map());
-    return true;
-  }
-
-  get #layout(): string {
-    return JSON.stringify(this.#options.view.map.groups.map(({ slots }) => slots));
-  }
-
-  #flushAgain(command: Redirected): void {
-    const { settle, monotonicMs } = this.#options;
-    const { pending, kind, record, from, againMs, untilMs } = command;
-    // Keys that have moved to a group that has already flushed would stay.
-    const hasMoved = this.#layouts.get(pending) !== this.#layout;
-    if (hasMoved || untilMs <= monotonicMs()) return settle(pending, slotsLockedReply);
-    if (monotonicMs() < againMs) return this.#wait(command);
-    from!.wake();
-    from!.send(kind, record, pending);
+    const againMs = nowMs + (isDecidedSoon ? 0 : againAfterMs);
+    this.#wait({ pending, kind, detail, record, slots, from, againMs, ...kept });
   }
 
   #wait(command: Redirected): void {
@@ -224,7 +192,6 @@ export class Redirects {
     const { route, settle, monotonicMs } = this.#options;
     const { pending, slots, untilMs } = command;
     if (command.isCrossGroup) return pending.isSettled ? undefined : this.#wait(command);
-    if (this.#layouts.has(pending)) return this.#flushAgain(command);
     if (untilMs <= monotonicMs()) return settle(pending, slotNotServedReply);
     const isHeld = slots.some((slot) => this.isHeld(slot));
     if (isHeld || !this.#isWorthTrying(command)) return this.#wait(command);
@@ -242,7 +209,7 @@ export class Redirects {
     // The group may have a leader of an older release, and end the link over what it does not know.
     const refusal = owner.refusalOf(command.record);
     if (refusal !== undefined) return settle(pending, refusal);
-    owner.send(command.kind, command.record, pending);
+    owner.send(command.kind, command.record, pending, command.detail);
     for (const slot of slots) this.#sentOn.set(slot, { link: owner, number: owner.lastNumber });
   }
 

@@ -10,6 +10,8 @@ import type { ReplicaId } from '../../../raft/internal.js';
 import { errorReply, isErrorReply, okReply, type Reply } from '../../../resp/internal.js';
 import {
   applyVersionMax,
+  arityFits,
+  CoverageRead,
   type DecodedCommand,
   type DecodedTransaction,
   decodeRecord,
@@ -17,6 +19,7 @@ import {
   numberedKind,
   type ProxySession,
   readKind,
+  slotCount,
   transactionKind,
   waitNumberBase,
 } from '../../../sqlite-sm/internal.js';
@@ -25,6 +28,7 @@ import {
   callFrame,
   commandOf,
   coordinatorDetail,
+  coverageDetail,
   eventsFrame,
   type Frame,
   FrameError,
@@ -36,10 +40,12 @@ import {
   isAtMostOnce,
   isCrossGroup,
   isGrowing,
+  isOfKeyspace,
   type KeyEvents,
   type LinkConnection,
   LinkOutput,
   looksAtAllKeys,
+  needsAllSlots,
   notLeaderFrame,
   notOwnerFrame,
   numberedFrames,
@@ -52,6 +58,7 @@ import {
   type PendingRead,
   packStatistics,
   pongFrame,
+  probeDetail,
   type ReadBatch,
   type ReplyTarget,
   readOpen,
@@ -64,7 +71,9 @@ import {
   scriptsFrame,
   simpleCommandOf,
   slotsLockedReply,
+  slotsMovingReply,
   slotsOf,
+  soleOwnerDetail,
   unknownReply,
   versionOf,
   WatchedKey,
@@ -493,12 +502,21 @@ export class ProxyLink implements ReplyTarget {
     const { kind, number, body } = frame;
     const slots = slotsOf(record);
     if (!this.#ownsAll(slots, number)) return this.#sendBack(number, slots);
+    if (this.#wouldMissKeys(frame, record)) return this.#answer(number, slotsMovingReply);
     const version = versionOf(record, body.length);
     if (!this.#owner.admission.hasVersion(version))
       return this.#answer(number, unknownReply(record));
     if (kind !== frameKind.command) this.#takeRead(frame, record);
     else if (record.kind === transactionKind) this.#takeTransaction(frame, record, version);
     else this.#takeCommand(frame, record, version);
+  }
+
+  /** By the proxy's map this group has all slots, but some have left it since. */
+  #wouldMissKeys({ detail }: Frame, record: DecodedCommand | DecodedTransaction): boolean {
+    const isOnlyHere = record.kind === transactionKind || (detail & soleOwnerDetail) !== 0;
+    if (!isOnlyHere || !needsAllSlots(record)) return false;
+    for (let slot = 0; slot < slotCount; slot += 1) if (!this.#owner.owns(slot)) return true;
+    return false;
   }
 
   #takeRead(frame: Frame, record: DecodedCommand | DecodedTransaction): void {
@@ -513,7 +531,12 @@ export class ProxyLink implements ReplyTarget {
     const read = numbered(new LinkRead(this, db, 0, args), frame);
     read.permissions = record.permissions;
     const command = commandOf(record);
-    if (!command.name.startsWith('holt|')) this.#timeLater(read, command);
+    const wantsCoverage = (frame.detail & coverageDetail) !== 0 && isOfKeyspace(command);
+    if (wantsCoverage && arityFits(command, args.length)) {
+      read.substitute = new CoverageRead(command, args);
+    }
+    const isProbe = (frame.detail & probeDetail) !== 0;
+    if (!isProbe && !command.name.startsWith('holt|')) this.#timeLater(read, command);
     this.#owner.admission.requestRead(read);
   }
 

@@ -18,6 +18,7 @@ export interface MovingSlotsOptions {
   readonly log: SlotMoverOptions['log'];
   readonly served: Pick<ServedSlots, 'gate' | 'onDecided'>;
   readonly useVersion: () => boolean;
+  readonly clientCommands: SlotMoverOptions['clientCommands'];
   readonly cluster: ClusterView;
   readonly connect: Connect;
   readonly settings: Readonly<

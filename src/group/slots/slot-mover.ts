@@ -27,6 +27,7 @@ import { unknownElsewhereReply } from '../../link/index.js';
 import type { SlotTask } from '../../metadata/index.js';
 import { type Procedure, runProcedure, wait } from '../procedure.js';
 import { InternalCommand, type ProposalLog, propose } from '../proposals.js';
+import { MovePace, type MovePaceOptions } from './move-pace.js';
 import type { SlotGate } from './slot-gate.js';
 
 /** Sends commands to another group. */
@@ -54,7 +55,7 @@ export type MovedMachine = Pick<
   | 'twoPhase'
 >;
 
-export interface SlotMoverOptions {
+export interface SlotMoverOptions extends Pick<MovePaceOptions, 'clientCommands'> {
   readonly group: number;
   readonly machine: MovedMachine;
   readonly log: ProposalLog & { readonly term: number };
@@ -120,13 +121,6 @@ const versionRetriesMax = 100;
  */
 const gatherMs = 200;
 /**
- * While clients write, the mover rests after a batch for this share of the time that it took. That
- * is short, because clients are also served for most of the time in which a batch is on its way.
- */
-const restShare = 1 / 4;
-/** A batch that took longer was delayed by a problem, and not only by clients. */
-const restMsMax = 250;
-/**
  * Shorter pauses add up until they are worth it. A target aborts a move that is silent for long.
  */
 const paceMsMin = 5;
@@ -155,6 +149,7 @@ export class SlotMover {
   /** The term in which there is work under way. */
   #workingTerm: number | undefined;
   #isStopped = false;
+  #pace: MovePace;
   /** When the next batch may be sent, on the monotonic clock. */
   #freeMs = 0;
   #target: { readonly group: number; readonly link: TargetGroup } | undefined;
@@ -165,6 +160,11 @@ export class SlotMover {
 
   constructor(options: SlotMoverOptions) {
     this.#options = options;
+    this.#pace = this.#newPace();
+  }
+
+  #newPace(): MovePace {
+    return new MovePace({ ...this.#options, wallMs: () => this.#options.log.nowMs() });
   }
 
   /** Replaces all tasks. Those that are done need not be left out. */
@@ -188,6 +188,7 @@ export class SlotMover {
     if (machine.isMidEntry || !this.#hasWork) return;
     const { term } = log;
     this.#workingTerm = term;
+    this.#pace = this.#newPace();
     const atTurnEnd = (callback: () => void): void => this.#betweenEntries(callback);
     runProcedure(this.#work(term), { atTurnEnd }, (error) => {
       this.#onIdle(term);
@@ -395,19 +396,16 @@ export class SlotMover {
 
   /** The first pass, which leaves time to clients and keeps to `bytesPerSecondMax`. */
   *#sendAllOnce(term: number, copy: SlotCopy, batches: Batches): Procedure {
-    const { machine, monotonicMs } = this.#options;
-    let { counter } = machine;
+    const pace = this.#pace;
     while (!copy.isRoundDone) {
+      if (pace.needsRest()) {
+        yield* batches.done();
+        yield* this.#pause(pace.beginRest());
+        pace.endRest();
+      }
       const keys = yield* this.#nextKeys(term, copy, this.#copyBatchBytes);
       if (keys === undefined) return;
-      const sentMs = monotonicMs();
-      yield* batches.send(keys, copyBatchesMax);
-      // Each write of a client draws numbers from the counter.
-      if (machine.counter !== counter) {
-        counter = machine.counter;
-        yield* batches.done();
-        yield* this.#pause(Math.min((monotonicMs() - sentMs) * restShare, restMsMax));
-      }
+      yield* batches.send(keys, pace.isYielding ? 1 : copyBatchesMax);
       yield* this.#keepRate(keys.length);
     }
   }

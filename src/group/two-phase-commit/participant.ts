@@ -69,6 +69,8 @@ const later: PartOutcome = { kind: 'later' };
 const noContents = Buffer.alloc(0);
 
 export class Participant {
+  /** The parts of transactions that it was asked to prepare. */
+  partCount = 0;
   readonly #options: ParticipantOptions;
   /** Locks whose outcome is being queried, or that are being aborted after "never". */
   readonly #asking = new Set<number>();
@@ -81,6 +83,7 @@ export class Participant {
 
   prepare(call: CrossGroupCall, message: PrepareMessage): void {
     const { log, locks, versions } = this.#options;
+    this.partCount += message.parts.length;
     const checked = message.parts.map((part) => this.#check(part));
     const version = checked.reduce(
       (max, part) => Math.max(max, part.version),

@@ -87,6 +87,11 @@ export class TwoPhaseCommit {
     return this.#coordinator.decidedCount;
   }
 
+  /** As in `Participant`. */
+  get partCount(): number {
+    return this.#participant.partCount;
+  }
+
   start(): void {
     this.#cancelTicks = this.#options.timers.every(tickMs, () => this.#tick());
   }

@@ -11,9 +11,13 @@ import { isKeylessCall } from '../../transactions/index.js';
 interface Unlock {
   readonly group: number;
   readonly slots: ReadonlySet<number>;
+  /** How often `keep` has found it unanswered. */
+  ticks: number;
 }
 
 const overlapsMax = 3;
+/** About three seconds. Requests that wait here cannot time out, but deferred ones can. */
+const ticksMax = 30;
 
 export class UnlockingSlots {
   readonly #unlocks = new Set<Unlock>();
@@ -37,14 +41,16 @@ export class UnlockingSlots {
 
   /** Returns a function to call when the group has answered. */
   add(group: number, slots: readonly number[]): () => void {
-    const unlock = { group, slots: new Set(slots) };
+    const unlock = { group, slots: new Set(slots), ticks: 0 };
     this.#unlocks.add(unlock);
     return () => this.#remove(unlock);
   }
 
   /** Stops waiting for the other groups. They defer parts whose slots are still locked. */
   keep(isAwaited: (group: number) => boolean): void {
-    for (const unlock of this.#unlocks) if (!isAwaited(unlock.group)) this.#remove(unlock);
+    for (const unlock of this.#unlocks) {
+      if (!isAwaited(unlock.group) || ++unlock.ticks > ticksMax) this.#remove(unlock);
+    }
   }
 
   /** Whether a batch of these requests has to wait. */

@@ -373,13 +373,6 @@ function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
     clock: nodeClock,
     chance: nodeChance,
   };
-  const slots = new MovingSlots({
-    ...common,
-    served,
-    useVersion: () => versions.useIfKnown(slotMovesVersion),
-    onDecided: () => gate.replies.onSlotsTaken(),
-    onEvent: (level, fields, text) => log[level](fields, text),
-  });
   const twoPhase = new TwoPhaseCommit({
     ...common,
     node,
@@ -390,6 +383,14 @@ function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
     ownerOf: (slot) => served.ownerOf(slot),
     capacity: parts.capacityWatch.capacity,
     onEvent: parts.onEvent,
+  });
+  const slots = new MovingSlots({
+    ...common,
+    served,
+    useVersion: () => versions.useIfKnown(slotMovesVersion),
+    clientCommands: () => parts.measurements.statistics.totalCalls + twoPhase.partCount,
+    onDecided: () => gate.replies.onSlotsTaken(),
+    onEvent: (level, fields, text) => log[level](fields, text),
   });
   const housekeeping = new Housekeeping({
     machine,

@@ -296,9 +296,11 @@ export class CrossGroupCommands {
     const links = [...division.parts.keys()].map(this.#options.linkOf);
     for (const link of links) link.wake();
     if (!links.every((link) => link.isOpen)) return this.#rest(lane);
+    // Older leaders lose the invalidations of a flush that is attributed to a client.
+    const hasAuthor = links.every((link) => link.knows(featureVersions.attributedFlushes));
     if (links.every((link) => link.knows(featureVersions.twoPhaseKeyless)))
-      this.#ask(lane, [asked]);
-    else this.#answer(lane, [keylessNeedsUpgrade]);
+      this.#ask(lane, [asked], hasAuthor);
+    else this.#answerOrSplit(lane, [keylessNeedsUpgrade]);
   }
 
   /** The first job of the lane, and those behind it that can be one transaction with it. */
@@ -323,7 +325,7 @@ export class CrossGroupCommands {
   }
 
   /** `joined`: the first jobs of the lane. */
-  #ask(lane: Lane, joined: readonly Asked[]): void {
+  #ask(lane: Lane, joined: readonly Asked[], hasAuthor = true): void {
     const link = this.#coordinatorLink();
     if (link?.isOpen !== true) return this.#rest(lane);
     const commands = joined.flatMap((asked) => asked.commands);
@@ -340,7 +342,7 @@ export class CrossGroupCommands {
       job.copiesKeys = joined.length === 1;
       this.#separate(lane, joined.length);
     };
-    link.call(frameKind.crossGroup, request, onAnswer, lane.session);
+    link.call(frameKind.crossGroup, request, onAnswer, hasAuthor ? lane.session : undefined);
   }
 
   /** The first jobs of the lane had no effect, and are tried again one by one. */
@@ -368,7 +370,10 @@ export class CrossGroupCommands {
     this.#answerOrSplit(lane, own);
   }
 
-  /** A lone MGET may have a longer reply than a transaction may. Its parts are not refused. */
+  /**
+   * A lone MGET may have a longer reply than a transaction may, and old groups cannot lock
+   * all slots for a flush. Their parts are not refused.
+   */
   #answerOrSplit(lane: Lane, replies: readonly Reply[]): void {
     const { monotonicMs, settings } = this.#options;
     // The time that it has spent in a lane that moves is no time without a leader.
@@ -376,7 +381,8 @@ export class CrossGroupCommands {
     if (next !== undefined) next.untilMs = monotonicMs() + settings.electionHoldMs;
     const [reply] = replies as [Reply];
     const isTooLong = replies.length === 1 && isErrorReply(reply) && beyondLimits.has(reply.text);
-    if (isTooLong && !lane.jobs[0]!.pending.isWrite) this.#split(lane, reply);
+    const isTooOld = isErrorReply(reply) && reply.text === keylessNeedsUpgrade.text;
+    if (isTooOld || (isTooLong && !lane.jobs[0]!.pending.isWrite)) this.#split(lane, reply);
     else this.#answer(lane, replies);
   }
 

@@ -66,6 +66,7 @@ class MovingGroup {
         }),
       timers,
       monotonicMs: () => world.nowMs,
+      clientCommands: () => 0,
       bytesPerSecondMax: () => 0,
       onSent: () => {},
       onMoved: (slots, target) => {

@@ -137,6 +137,7 @@ class World {
       },
       monotonicMs: () => source.harness.nowMs,
       bytesPerSecondMax: () => this.bytesPerSecondMax,
+      clientCommands: () => source.harness.machine.counter,
       onSent: () => {},
       onMoved: () => {},
       onDecided: () => this.events.push('decided'),
@@ -306,12 +307,12 @@ describe('The mover of slots', () => {
   for (const isWritten of [true, false]) {
     it(`${isWritten ? 'rests' : 'does not rest'} when clients ${isWritten ? '' : 'do not '}write`, async () => {
       const [source] = world.groups;
-      for (let i = 0; i < 400; i += 1) source.harness.run('SET', `key${i}`, 'x'.repeat(10_000));
+      for (let i = 0; i < 400; i += 1) source.harness.run('SET', `key${i}`, 'x'.repeat(30_000));
       world.answerMs = 20;
       const mover = world.moverOf(source);
       mover.setTasks([{ target: 2, slots: [[0, 16383]] }]);
       while (source.harness.machine.hasMovedSlots === false || !source.isIdle) {
-        if (isWritten && source.isIdle) world.write('key1', 'new');
+        if (isWritten && !source.harness.machine.hasMovedSlots) world.write('key1', 'new');
         await new Promise((resolve) => setImmediate(resolve));
       }
       // During the first one, orders are gathered.
@@ -320,18 +321,6 @@ describe('The mover of slots', () => {
       mover.stop();
     });
   }
-
-  it('rests for a quarter of the time that a batch took', async () => {
-    const [source] = world.groups;
-    for (let i = 0; i < 400; i += 1) source.harness.run('SET', `key${i}`, 'x'.repeat(10_000));
-    world.answerMs = 20;
-    world.isLost = () => {
-      if (source.harness.machine.ownsSlot(0)) source.harness.run('SET', 'key1', 'new');
-      return false;
-    };
-    await moveAll();
-    assert.deepEqual(world.pausesMs.slice(1), [5, 5, 5, 5, 5]);
-  });
 
   for (const [rate, leastBytes, mostBytes] of [
     [0, 900_000, 1024 * 1024],
