@@ -61,7 +61,10 @@ describe('holt cluster scale', function () {
   it('changes nothing without confirmation, or with bad arguments', async () => {
     scaled = await ScaledCluster.start({ serverCount: 1 });
     await scaled.settled();
-    assert.match(await scaled.scale('--groups 2', 1), /1 -> 2.*confirm with --yes/s);
+    assert.match(
+      await scaled.scale('--groups 2', 1),
+      /1 -> 2.*No request seen since.*nightly.*confirm with --yes/s,
+    );
     const [json] = (await scaled.scale('--groups 2 --dry-run --json')).split('\n');
     assert.deepEqual((JSON.parse(json!) as ScalePlan).slots, [{ to: 2, slots: [[8192, 16383]] }]);
     assert.match(await scaled.scale('--yes --groups 1.5', 2), /whole number/);

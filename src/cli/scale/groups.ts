@@ -35,13 +35,22 @@ export function chooseGroups(
   if (count > groups.length && Math.max(replicas, desiredReplicas) < 3 && servers.size >= 3) {
     notes.push('The groups tolerate no failure. `holt cluster set-replicas 3` adds replicas.');
   }
-  // Keeping the groups that are already on the right servers saves copies.
+  // The most redundant groups stay, and among them those that save copying slots and replicas.
   const misplaced = (group: GroupStatus): number =>
     group.replicas.filter(({ server }) => !servers.has(server)).length;
-  const removed = groups
-    .toSorted((a, b) => misplaced(a) - misplaced(b) || a.group - b.group)
-    .slice(count)
-    .map(({ group }) => group);
+  const ranked = groups.toSorted(
+    (a, b) =>
+      voterCount(b) - voterCount(a) ||
+      Math.sign(b.slots.length) - Math.sign(a.slots.length) ||
+      misplaced(a) - misplaced(b),
+  );
+  for (const kept of ranked.slice(0, count).filter((each) => voterCount(each) < replicas)) {
+    notes.push(
+      `Group ${kept.group} has only ${voterCount(kept)} of ${replicas} voters, so its slots are ` +
+        `less safe. \`holt cluster set-replicas ${replicas}\` adds replicas.`,
+    );
+  }
+  const removed = ranked.slice(count).map(({ group }) => group);
   return { added: Math.max(0, count - groups.length), replicas, removed, notes };
 }
 

@@ -91,10 +91,9 @@ export function isEmpty({ before, after, removedServers, movedSlots, movedReplic
   return changes === 0 && before.length === after.length;
 }
 
-/** Whether one group has all slots now, and several will share them. */
-export function dividesKeyspace({ before, after }: ScalePlan): boolean {
-  const hasAll = (share: GroupShare): boolean => share.slotCount === slotCount;
-  return before.some(hasAll) && !after.some(hasAll);
+/** Whether one group has all slots now, and several will share them, at least while they move. */
+export function dividesKeyspace({ before, movedSlots }: ScalePlan): boolean {
+  return movedSlots.count > 0 && before.some((share) => share.slotCount === slotCount);
 }
 
 function chooseSlots(
@@ -158,12 +157,22 @@ function checkSpace(
     const { dataBytes, maxmemory, evicts, diskBytes } = capacities.get(server)!;
     const isHere = ({ servers }: GroupShare): boolean => servers.includes(server);
     const finalBytes = dataBytes + bytesOf(after.filter(isHere)) - bytesOf(before.filter(isHere));
-    if (maxmemory > 0 && finalBytes > maxmemory) {
-      const text =
-        `Server ${server} would have ${inMebibytes(finalBytes)} MiB of data, ` +
-        `and its maxmemory is ${inMebibytes(maxmemory)} MiB.`;
+    const peakBytes = after.filter(isHere).reduce((sum, { group, bytes }) => {
+      const copied = before.find((old) => old.group === group && !isHere(old));
+      return sum + Math.max(0, (copied?.bytes ?? 0) - bytes);
+    }, finalBytes);
+    if (maxmemory > 0 && peakBytes > maxmemory) {
+      const [amount, remedy] =
+        finalBytes > maxmemory
+          ? [`${inMebibytes(finalBytes)} MiB of data`, 'use more servers']
+          : [
+              `up to ${inMebibytes(peakBytes)} MiB of data while replicas move`,
+              'first make the groups smaller with `holt cluster add-group`',
+            ];
+      const limit = `its maxmemory is ${inMebibytes(maxmemory)} MiB`;
+      const text = `Server ${server} would have ${amount}, and ${limit}.`;
       if (evicts) notes.push(`${text} Keys will be evicted.`);
-      else obstacles.push(`${text} Raise it, or use more servers.`);
+      else obstacles.push(`${text} Raise it, or ${remedy}.`);
     }
     // The files of a replica do not shrink when slots leave it, so only gains count.
     if (diskBytes !== undefined && copiesOnDisk * gain > diskBytes) {

@@ -25,6 +25,7 @@ import type { RemoteCluster, Words } from './remote-cluster.js';
 
 /** How often a plan is made when other changes come first. */
 const plansMax = 3;
+const dayMs = 24 * 3600 * 1000;
 
 export async function runScale(cluster: RemoteCluster, options: ScaleOptions): Promise<void> {
   checkOptions(options);
@@ -149,9 +150,11 @@ async function withShardingCheck(
 ): Promise<ScalePlan> {
   if (!dividesKeyspace(plan)) return plan;
   const report = await checkSharding(cluster);
-  if (isSafeToShard(report)) return plan;
   const notes = [...plan.notes, shardingText(report).trimEnd()];
-  if (options['allow-breaking']) return { ...plan, notes };
+  if (Date.now() - Date.parse(report?.since ?? '') < dayMs) {
+    notes.push('Requests were observed for less than a day, so a nightly job may be missing.');
+  }
+  if (isSafeToShard(report) || options['allow-breaking']) return { ...plan, notes };
   const obstacle =
     'Dividing database 0 among groups may break applications. Apply the remedies, keep one group ' +
     'with --groups 1, or accept it with --allow-breaking.';

@@ -76,6 +76,21 @@ describe('holt cluster scale', () => {
       assert.match(notes.join(), /cores for at most 3 groups/);
     });
 
+    it('falls first by groups with fewer voters, and warns if one of them stays', () => {
+      const groups = groupsOn([[1, 2, 4], [3]]);
+      assert.deepEqual(chooseGroups({ groups }, serversWith(3, 1), 1).removed, [2]);
+      assert.match(
+        chooseGroups({ groups }, serversWith(3, 1), 2).notes.join(),
+        /2 has only 1 of 3/,
+      );
+    });
+
+    it('falls by a group without slots before one with slots', () => {
+      const [first, second] = onThree(2);
+      const groups = [{ ...first!, slots: [] }, second!];
+      assert.deepEqual(chooseGroups({ groups }, serversWith(3, 1), 1).removed, [1]);
+    });
+
     it('falls by the groups that would need the most copies', () => {
       const groups = groupsOn([
         [4, 5, 6],
@@ -186,7 +201,7 @@ describe('holt cluster scale', () => {
         capacities: new Map([
           [1, full],
           [2, full],
-          [4, { ...full, dataBytes: 0, ...fourth }],
+          [4, { ...full, dataBytes: 0, maxmemory: 24 * mebibyte, ...fourth }],
         ]),
         removedServers: [3],
         choice: { added: 1, replicas: 3, removed: [], notes: [] },
@@ -219,6 +234,7 @@ describe('holt cluster scale', () => {
       const maxmemory = 15 * mebibyte;
       assert.match(planWith({ maxmemory }).obstacles.join(), /^Server 4 would have 16.0 MiB/);
       // The replica of group 1 may be copied before any slot has left it.
+      assert.match(planWith({ maxmemory: 23 * mebibyte }).obstacles.join(), /24.0 MiB.*add-group/);
       assert.match(planWith({ diskBytes: 71 * mebibyte }).obstacles.join(), /4 needs 72.0 MiB/);
       const cache = planWith({ maxmemory, evicts: true });
       assert.deepEqual(cache.obstacles, []);
