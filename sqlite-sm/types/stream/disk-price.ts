@@ -12,6 +12,8 @@ import type { StreamPages } from './stream-pages.js';
 const blockBytes = 64 * 1024;
 /** So many blocks are not charged again, because `SegmentCache` keeps pages that are reread. */
 const paidBlocksMax = 512;
+/** The kernel has not read ahead for a block that follows none of them. */
+const jumpFactor = 3;
 /** A record's first accesses of few entries are free, which spares usual commands this work. */
 const freeAccesses = 16;
 const freeEntriesMax = 512;
@@ -40,7 +42,8 @@ export function chargeBlocks(
   for (let block = firstBlock; block * blockBytes < endOffset; block++) {
     const name = `${collection} ${block}`;
     if (paid.has(name)) continue;
-    budget.spendFor('streamBlock', 1);
+    const isJump = paid.size > 0 && block > 1 && !paid.has(`${collection} ${block - 1}`);
+    budget.spendFor('streamBlock', isJump ? jumpFactor : 1);
     if (paid.size === paidBlocksMax) paid.delete(paid.values().next().value!);
     paid.add(name);
   }

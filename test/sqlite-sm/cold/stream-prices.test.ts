@@ -25,7 +25,7 @@ describe('The price of reading a long stream', () => {
     harness.run(...raiseVersionArgs(17));
     for (let id = 1; id <= 600; id++) harness.run('XADD', 's', `${id}`, 'f', Buffer.alloc(65_000));
     harness.run('XGROUP', 'CREATE', 's', 'g', '0');
-    recordLimits.steps = 50_000_000;
+    recordLimits.steps = 100_000_000;
     const calls = [
       `'XRANGE', 's', id .. '-1', id .. '-2'`,
       `'XDEL', 's', id .. '-1'`,
@@ -39,6 +39,12 @@ describe('The price of reading a long stream', () => {
       assert.match(String(jump(call, 600)), /^-ERR .*(?:more time|steps)/);
       assert.equal(jump(call, 400), null);
     }
+    // Enough for 300 blocks in order, but not with 150 jumps among them.
+    recordLimits.steps = 16_000_000;
+    const walk = (stride: number) =>
+      loop(harness, 150, `local id = i * ${stride} redis.call(${calls[0]})`);
+    assert.equal(walk(1), null);
+    assert.match(String(walk(4)), /more time/);
     harness.machine.close();
   });
 
