@@ -46,6 +46,8 @@ export class SharedPace {
   readonly #queue: PacedSender[] = [];
   readonly #inFlight: PacedSender[] = [];
   #overlapBatchesLeft = 0;
+  /** Timeouts since the last answer that came in time. */
+  #timeouts = 0;
   /** Batches since a follower on this thread received entries. */
   #sinceFollowed = Number.POSITIVE_INFINITY;
   #cancelTimeout: (() => void) | undefined;
@@ -80,7 +82,7 @@ export class SharedPace {
     return true;
   }
 
-  /** The open batch was sent or dropped, whether it was due or not. */
+  /** The open batch was sent, whether it was due or not. */
   onClosed(sender: PacedSender): void {
     if (sender.state === 'queued') remove(this.#queue, sender);
     sender.state = 'open';
@@ -94,13 +96,17 @@ export class SharedPace {
 
   onAnswered(sender: PacedSender): void {
     sender.isStalled = false;
-    if (remove(this.#inFlight, sender)) this.#advance();
+    if (!remove(this.#inFlight, sender)) return;
+    this.#timeouts = 0;
+    this.#advance();
   }
 
-  /** The sender has stopped. */
+  /** The sender has stopped, or has sent nothing that will be answered. */
   leave(sender: PacedSender): void {
-    this.onClosed(sender);
-    this.onAnswered(sender);
+    remove(this.#queue, sender);
+    remove(this.#inFlight, sender);
+    sender.state = 'open';
+    this.#advance();
   }
 
   #isAlone(sender: PacedSender): boolean {
@@ -113,7 +119,9 @@ export class SharedPace {
 
   #advance(): void {
     const queue = this.#queue;
-    const inFlightMax = inFlightShare * (this.#inFlight.length + queue.length);
+    // Repeated timeouts mean a slow disk or network, whose waits should overlap.
+    const share = inFlightShare * 2 ** Math.max(0, this.#timeouts - 1);
+    const inFlightMax = share * (this.#inFlight.length + queue.length);
     while (queue.length > 0 && this.#inFlight.length < inFlightMax) {
       const sender = queue.shift()!;
       this.#stopTimeout();
@@ -132,6 +140,7 @@ export class SharedPace {
 
   readonly #onTimeout = (): void => {
     this.#cancelTimeout = undefined;
+    this.#timeouts += 1;
     for (const sender of this.#inFlight.splice(0)) sender.isStalled = true;
     this.#advance();
   };

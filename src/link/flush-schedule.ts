@@ -10,6 +10,7 @@ export interface FlushScheduleOptions {
   readonly sent: Pick<SentCommands, 'confirmed' | 'count' | 'newBytes' | 'newCount'>;
   /** Whether there are frames that must not wait for other links. */
   readonly isUrgent: () => boolean;
+  readonly isOpen: () => boolean;
   readonly flush: (confirmed: number) => void;
 }
 
@@ -55,12 +56,13 @@ export class FlushSchedule {
   }
 
   readonly #onTurnEnd = (): void => {
-    const { pace, sent, isUrgent, flush } = this.#options;
+    const { pace, sent, isUrgent, isOpen, flush } = this.#options;
     const { count, newCount, newBytes } = sent;
     this.#isScheduled = false;
     if (!isUrgent() && pace?.waits(this.#sender, newCount, newBytes, count - newCount)) return;
     this.#isPending = false;
-    pace?.onClosed(this.#sender);
+    if (newCount > 0 && isOpen()) pace?.onClosed(this.#sender);
+    else pace?.leave(this.#sender);
     flush(this.#confirmed);
   };
 }

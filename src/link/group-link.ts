@@ -192,6 +192,7 @@ export class GroupLink {
       pace: options.pace,
       sent: this.#sent,
       isUrgent: () => this.#first.length > 0,
+      isOpen: () => this.isOpen,
       flush: (confirmed) => this.#flush(confirmed),
     });
     this.#leader = new LeaderConnection(options, {

@@ -75,6 +75,15 @@ describe('SharedPace', () => {
     assert.deepEqual(due, [1, 0, 2]);
   });
 
+  it('releases more batches at once while all answers are late', () => {
+    const { timers, due, waits } = busyThread();
+    for (let at = 1; at < 8; at++) waits(at);
+    for (const count of [1, 3, 5, 7]) {
+      timers.fire();
+      assert.equal(due.length, count);
+    }
+  });
+
   it('forgets groups that have stopped', () => {
     const { pace, senders, due, waits } = busyThread();
     assert(waits(1) && waits(2));
