@@ -9,7 +9,6 @@ import { contentBytesMax, headBytes } from '../../sharding/two-phase-commit/cont
 
 /** The shortest list element takes two bytes of memory, and counts about fifty. */
 const bytesPerMemoryByteMax = 32;
-const sampledElements = 16;
 
 /** Whether the slots can be assigned so that one group would have too much to copy. */
 export function exceedsCopyLimit(keyspace: Keyspace, named: readonly NamedKey[]): boolean {
@@ -40,20 +39,10 @@ function valueBytes({ databases, collections, budget }: Keyspace, { db, name }: 
   if (type === stringType) return headBytes + keys.stringLength(entry);
   const memoryBytes = keys.bytesOf(entry);
   if (isLongCode(type) || keys.blocks.isCold(entry)) return memoryBytes;
-  let bytes = 0;
+  // Looking at elements would copy or format them, for which the command has not paid.
+  let count = 0;
   budget.free(() => {
-    const collection = collections.at(keys, entry);
-    let [seen, seenBytes] = [0, 0];
-    // The elements of a stream may be on disk.
-    if (collection.rangeInMemory === undefined) {
-      collection.walk(Number.NEGATIVE_INFINITY, (element) => {
-        seenBytes += element.name.length + (element.value?.length ?? 0);
-        return ++seen < sampledElements;
-      });
-    }
-    const { count } = collection;
-    const elementBytes = seen === 0 ? memoryBytes : (count * seenBytes) / seen;
-    bytes = count * headBytes + Math.min(memoryBytes, elementBytes);
+    count = collections.at(keys, entry).count;
   });
-  return bytes;
+  return Math.max(memoryBytes, count * headBytes);
 }
