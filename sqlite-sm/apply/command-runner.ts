@@ -91,7 +91,9 @@ export class CommandRunner {
     }
     if (isLone && command.isScript !== true) keyspace.budget.beginLone();
     const counter = keyspace.numbers.last;
-    const { steps, bytes, cheapChanges } = keyspace.budget.left;
+    const { left } = keyspace.budget;
+    const { steps, bytes, cheapChanges, streamAccesses, trimmedBytes } = left;
+    const paidBlocks = left.paidBlocks && new Set(left.paidBlocks);
     try {
       return this.#run(command, decoded, stamp, isLone);
     } catch (error) {
@@ -100,6 +102,7 @@ export class CommandRunner {
       const refusal = refusalOf(error);
       if (refusal !== undefined) return refusal;
       Object.assign(keyspace.budget.left, { steps, bytes, cheapChanges });
+      Object.assign(keyspace.budget.left, { streamAccesses, trimmedBytes, paidBlocks });
       return this.#runAgain(command, decoded, stamp, error);
     }
   }

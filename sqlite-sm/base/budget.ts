@@ -74,6 +74,8 @@ export interface Allowance {
   /** @internal See types/stream/disk-price.ts. */
   streamAccesses?: number;
   /** @internal */
+  trimmedBytes?: number;
+  /** @internal */
   paidBlocks?: Set<string> | undefined;
 }
 
@@ -91,6 +93,7 @@ const unlimited: Allowance = {
   cheapChanges: Number.POSITIVE_INFINITY,
   compiled: undefined,
   streamAccesses: 0,
+  trimmedBytes: 0,
   paidBlocks: undefined,
 };
 
@@ -134,6 +137,7 @@ export class Budget {
     allowance.cheapChanges = Number.POSITIVE_INFINITY;
     allowance.compiled = undefined;
     allowance.streamAccesses = 0;
+    allowance.trimmedBytes = 0;
     allowance.paidBlocks = undefined;
     this.left = allowance;
   }

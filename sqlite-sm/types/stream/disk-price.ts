@@ -48,3 +48,14 @@ export function chargeBlocks(
     paid.add(name);
   }
 }
+
+/** A trim reads the page at which it stops, and moves other entries into the paid blocks. */
+export function chargeTrim(budget: Budget, pages: StreamPages, count: number): void {
+  if (pages.length <= packedCountMax) return;
+  const { left } = budget;
+  const trimmedBytes = (left.trimmedBytes ?? 0) + pages.offsetOf(count);
+  left.trimmedBytes = trimmedBytes % blockBytes;
+  if (trimmedBytes < blockBytes) return;
+  left.paidBlocks = undefined;
+  budget.spendFor('streamBlock', Math.min(jumpFactor, Math.floor(trimmedBytes / blockBytes)));
+}

@@ -18,7 +18,7 @@ import { type CollectionData, rangeMin } from '../../keyspace/containers/collect
 import type { Size } from '../../keyspace/containers/collection-type.js';
 import { NamedElements } from '../../keyspace/containers/named-elements.js';
 import { packedCountMax } from '../../keyspace/containers/packed-elements.js';
-import { chargeBlocks, countAccess } from './disk-price.js';
+import { chargeBlocks, chargeTrim, countAccess } from './disk-price.js';
 import * as packed from './packed-parts.js';
 import { type PartedElement, packedOthersMax } from './packed-parts.js';
 import { isId, type OnCopied, StreamElements } from './stream-elements.js';
@@ -248,6 +248,8 @@ export class PartedElements {
   trim(count: number): void {
     this.#chargeRank();
     this.#chargeUndoable(trimSteps * count + lookupSteps * Math.min(count, this.#smallCount ?? 0));
+    const { budget } = this.#data.owner;
+    if (countAccess(budget, 1) && this.pages !== undefined) chargeTrim(budget, this.pages, count);
     const indexed = this.#indexed;
     if (indexed === undefined) {
       return this.#removePacked(packed.sliceRanks(this.#elements, 0, count));

@@ -45,7 +45,31 @@ describe('The price of reading a long stream', () => {
       loop(harness, 150, `local id = i * ${stride} redis.call(${calls[0]})`);
     assert.equal(walk(1), null);
     assert.match(String(walk(4)), /more time/);
+    const trim = (count: number) => loop(harness, count, `redis.call('XTRIM', 's', 'MINID', i)`);
+    recordLimits.steps = 6_000_000;
+    assert.match(String(trim(250)), /more time/);
+    assert.equal(trim(50), null);
     harness.machine.close();
+  });
+
+  it('is the same on a replica that has to repeat a command', () => {
+    const charges = [0, 1].map((failures) => {
+      const harness = new MachineHarness({ onCommandFailure: () => {} });
+      harness.raiseVersion();
+      loop(harness, 600, `redis.call('XADD', 's', i, 'f', string.rep('x', 1000))`);
+      let count = 0;
+      mock.method(Budget.prototype, 'spendFor', (price: string) => {
+        if (price !== 'streamBlock' || ++count !== 5 || failures-- === 0) return;
+        count = 0;
+        throw new Error('only on this replica');
+      });
+      assert.equal((harness.run('XRANGE', 's', '-', '+') as unknown[]).length, 600);
+      mock.restoreAll();
+      harness.machine.close();
+      return count;
+    });
+    assert(charges[0]! > 5);
+    assert.equal(charges[1], charges[0]);
   });
 
   it('does not depend on its segments, nor on which are cold [slow]', () => {
