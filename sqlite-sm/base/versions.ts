@@ -177,6 +177,8 @@ export const featureVersions = {
   elementTails: 18,
   /** Leaders invalidate caches after a flush in a two-phase commit of a tracking client. */
   attributedFlushes: 18,
+  /** Base ports scan in slot order once slots have moved. A script restarts at such a cursor. */
+  slotCursors: 18,
 } satisfies Record<string, number>;
 
 /**

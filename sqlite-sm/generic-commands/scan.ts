@@ -15,6 +15,7 @@ import { SlicedRead } from '../keyspace/command-api/table.js';
 import { readRandomName, readSortedNames, type ScanRow, scanKeys } from '../keyspace/key-walks.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import { typeNameOf } from '../types/registry.js';
+import { parseSlotCursor } from './moving-slots/slot-cursor.js';
 
 /** How many names a slice of KEYS visits. */
 const keysRowsMax = 2000;
@@ -84,7 +85,9 @@ function scan(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (typeof cursor !== 'number') return cursor;
   const options = parseScanOptions(keyspace, args, 2, { hasTypes: true });
   if ('kind' in options) return options;
-  const { rows, cursor: next } = scanKeys(keyspace, cursor, options.count);
+  // As an id, a base port's cursor in slot order would mean the end.
+  const isForeign = keyspace.features.slotCursors && parseSlotCursor(args[1]!) !== undefined;
+  const { rows, cursor: next } = scanKeys(keyspace, isForeign ? 0 : cursor, options.count);
   return [String(next), wantedNames(keyspace, rows, options)];
 }
 

@@ -52,7 +52,8 @@ export class CoverageRead extends SlicedRead {
     this.#owned.add(ownedSlots.ranges);
     const reply = this.#read.step(keyspace);
     if (reply === undefined || isErrorReply(reply)) return reply;
-    const hasMovedSlots = slotMoves.text === '' ? 0 : 1;
+    // The base port of an older server could not continue a scan in slot order.
+    const hasMovedSlots = slotMoves.text !== '' && keyspace.features.slotCursors ? 1 : 0;
     // Only KEYS collects its reply over several slices.
     if (this.#owned.size === 1 || this.commandName !== 'keys') {
       return [hasMovedSlots, reply, ...ownedSlots.ranges];

@@ -173,6 +173,13 @@ describe('Commands about all keys while slots move', () => {
     const [cursor] = namesIn(client.ask('SCAN 0'));
     const reply = client.ask('MULTI', `SCAN ${cursor} COUNT 100`, 'EXEC');
     assert.deepEqual(namesIn(reply).slice(3).sort(), names);
+    const script = `return(redis.call('SCAN','${cursor}','COUNT',100))`;
+    assert.deepEqual(
+      namesIn(client.ask(`EVAL ${script} 0`))
+        .slice(1)
+        .sort(),
+      names,
+    );
     assert.match(client.ask(`SCAN ${cursor} COUNT 0`), /^-ERR syntax/);
   });
 
