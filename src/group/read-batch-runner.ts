@@ -1,5 +1,6 @@
 // Answers a confirmed `ReadBatch`. A client's reads stop at the first one that would have to wait:
-// for another group, a lock, a newer stamp, cold data, or its next slice.
+// for another group, a lock, a newer stamp, cold data, or its next slice. A last read of little
+// cold data is postponed instead (cold/postponed-reads.ts).
 
 import { isErrorReply } from '../../resp/internal.js';
 import {

@@ -75,7 +75,10 @@ describe('CLUSTER SLOT-STATS, compared with Valkey', () => {
       'DESC;asc limit 3;LIMIT 16384;LIMIT;LIMIT 0;LIMIT x;LIMIT 16385;ASC DESC;LIMIT 1 LIMIT 2;' +
       'LIMIT 1 LIMIT 0;other';
     const filters = [
-      ...['x', 'x y', 'ORDERBY x', 'orderby NETWORK-BYTES-OUT LIMIT 20'],
+      'x',
+      'x y',
+      'ORDERBY x',
+      'orderby NETWORK-BYTES-OUT LIMIT 20',
       ...ranges.map((range) => `SLOTSRANGE ${range}`),
       ...options.split(';').map((each) => `ORDERBY key-count ${each}`),
     ];
