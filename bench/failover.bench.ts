@@ -10,8 +10,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Launch } from '../cluster-scripts/launch.js';
 import { type LocalServer, makeCluster } from '../cluster-scripts/local-cluster.js';
-import { RespClient } from '../cluster-scripts/resp-client.js';
 import { findProcess, signalServer } from '../cluster-scripts/server-process.js';
+import { AdminClient } from '../src/client/index.js';
 import { atEnd } from './cleanup.js';
 import { makeDirectory } from './directory.js';
 
@@ -77,7 +77,7 @@ async function leaderAmong(servers: readonly LocalServer[]): Promise<LocalServer
 
 async function lastReply(server: LocalServer, ...lines: readonly string[]): Promise<unknown> {
   const port = server.replicas.find(({ group }) => group === 1)!.clientPort;
-  const client = new RespClient({ host: server.host, port }, timeoutMs);
+  const client = new AdminClient({ host: server.host, port }, timeoutMs);
   const replies = lines.map((line) => client.command(...line.split(' ')).catch((error) => error));
   return (await Promise.all(replies).finally(() => client.close())).at(-1);
 }

@@ -9,8 +9,8 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Launch } from '../cluster-scripts/launch.js';
 import { holtProgram, requireCluster } from '../cluster-scripts/local-cluster.js';
-import { RespClient } from '../cluster-scripts/resp-client.js';
 import { findProcess } from '../cluster-scripts/server-process.js';
+import { AdminClient } from '../src/client/index.js';
 import { atEnd } from './cleanup.js';
 import { makeDirectory } from './directory.js';
 import { median } from './median.js';
@@ -46,7 +46,7 @@ async function share(pid: number, work: () => Promise<unknown>): Promise<number>
 }
 
 /** The longest that a client waits which sends PING after PING during `work`. */
-async function longestPingMs(client: RespClient, work: Promise<unknown>): Promise<number> {
+async function longestPingMs(client: AdminClient, work: Promise<unknown>): Promise<number> {
   let isOver = false;
   const working = work.then(() => {
     isOver = true;
@@ -88,7 +88,7 @@ while (!isServed((await scrape().catch(() => undefined))?.text)) {
   launch.assertAlive();
   await sleep(1000);
 }
-const client = new RespClient({ host: '127.0.0.1', port: basePort }, 60_000);
+const client = new AdminClient({ host: '127.0.0.1', port: basePort }, 60_000);
 for (let at = 0; at < 8 * groupCount; at += 100) {
   const names = Array.from({ length: 100 }, (_, more) => `key:${at + more}`);
   const commands = names.flatMap((name) => [

@@ -20,8 +20,8 @@ import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { RespClient } from '../cluster-scripts/resp-client.js';
 import { logPath } from '../cluster-scripts/server-process.js';
+import { AdminClient } from '../src/client/index.js';
 import { cpuSeconds } from './cpu-time.js';
 import { RunningGroup } from './group/running-group.js';
 import { type LoadOptions, loadOptions } from './load/options.js';
@@ -106,7 +106,7 @@ async function measure(program: string, work: Work): Promise<number> {
     program,
     options: [],
   });
-  const client = new RespClient({ host: '127.0.0.1', port: basePort }, timeoutMs);
+  const client = new AdminClient({ host: '127.0.0.1', port: basePort }, timeoutMs);
   try {
     await group.settledLeader();
     return await measureMove(group, client, work);
@@ -117,7 +117,7 @@ async function measure(program: string, work: Work): Promise<number> {
   }
 }
 
-async function measureMove(group: RunningGroup, client: RespClient, work: Work): Promise<number> {
+async function measureMove(group: RunningGroup, client: AdminClient, work: Work): Promise<number> {
   const { keys, valueBytes, clients, target } = work;
   const options = {
     mix: { set: 1 },
@@ -172,7 +172,7 @@ async function measureMove(group: RunningGroup, client: RespClient, work: Work):
 }
 
 /** Asks until it is so. An error counts as no. */
-async function untilDone(client: RespClient, ask: () => Promise<unknown>): Promise<void> {
+async function untilDone(client: AdminClient, ask: () => Promise<unknown>): Promise<void> {
   for (;;) {
     if (client.isClosed) throw new Error('the server has closed the connection');
     const isDone = await ask().catch(() => false);
@@ -181,7 +181,7 @@ async function untilDone(client: RespClient, ask: () => Promise<unknown>): Promi
   }
 }
 
-async function statusOf(client: RespClient): Promise<ClusterStatus> {
+async function statusOf(client: AdminClient): Promise<ClusterStatus> {
   return JSON.parse(String(await client.command('HOLT', 'CLUSTER', 'STATUS')));
 }
 

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { LocalServer } from '../cluster-scripts/local-cluster.js';
-import { RespClient } from '../cluster-scripts/resp-client.js';
+import { AdminClient } from '../src/client/index.js';
 import { atEnd } from './cleanup.js';
 import { RunningGroup } from './group/running-group.js';
 import { median } from './median.js';
@@ -29,7 +29,7 @@ const measuredMs = 500;
 const clientCount = 300;
 const script = "redis.call('INCR', KEYS[1]) return redis.call('INCR', KEYS[2])";
 
-const clients: RespClient[] = [];
+const clients: AdminClient[] = [];
 const directory = fs.mkdtempSync(join(os.tmpdir(), 'holt-two-phase-commit-'));
 atEnd(() => fs.rmSync(directory, { recursive: true, force: true, maxRetries: 10 }));
 const cluster = await RunningGroup.start({
@@ -47,13 +47,13 @@ try {
   await cluster.dispose();
 }
 
-function connect({ host, basePort: ofServer }: LocalServer, port = ofServer): RespClient {
-  const client = new RespClient({ host, port }, 60_000);
+function connect({ host, basePort: ofServer }: LocalServer, port = ofServer): AdminClient {
+  const client = new AdminClient({ host, port }, 60_000);
   clients.push(client);
   return client;
 }
 
-async function measureMoves(client: RespClient): Promise<void> {
+async function measureMoves(client: AdminClient): Promise<void> {
   for (const length of [shortLength, longLength]) {
     const items = Array.from({ length: Math.min(length, 1000) }, (_, at) => `item-${at}`);
     for (let filled = 0; filled < length; filled += items.length) {

@@ -1,7 +1,7 @@
 // `cluster-scripts/cluster`: starts a cluster on this machine, shows it, and breaks it.
 //
 //   start ─▶ launch ─▶ server-process ─▶ process-table      control, clean: use the same modules
-//     └────▶ live-view ─▶ status ─▶ resp-client             local-cluster: what is on the disk
+//     └────▶ live-view ─▶ status ─▶ src/client              local-cluster: what is on the disk
 //                                                           members: adds and removes servers
 //
 // The servers are ordinary `holt server` processes. The script only uses what any user can see of

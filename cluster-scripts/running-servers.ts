@@ -1,7 +1,7 @@
 // Tells servers that run from those that are still stopping, which also have a process.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connectTo } from './connect.js';
+import { connectTo } from '../src/client/index.js';
 import type { LocalServer } from './local-cluster.js';
 import { findProcess, hasLoggedStop, isAlive, stoppingText } from './server-process.js';
 import { WaitNotice } from './wait-notice.js';

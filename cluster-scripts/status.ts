@@ -7,6 +7,7 @@
 import fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ConnectionOptions } from 'node:tls';
+import { AdminClient } from '../src/client/index.js';
 import {
   type LocalCluster,
   type LocalReplica,
@@ -22,7 +23,6 @@ import {
   replicaInfo,
   snapshotNote,
 } from './replica-info.js';
-import { RespClient } from './resp-client.js';
 import { findProcess } from './server-process.js';
 
 /** The shape of `cluster status --json`. Null, here and below: unknown. */
@@ -88,7 +88,7 @@ const noInfo: ReplicaInfo = replicaInfo(new Map());
 /** A connection to a replica of one process, and its counters at the last request. */
 interface Contact {
   readonly pid: number;
-  readonly client: RespClient;
+  readonly client: AdminClient;
   isAuthenticated: boolean;
   counted: { readonly commands: number; readonly atMs: number } | undefined;
 }
@@ -188,7 +188,7 @@ export class ClusterProbe {
     const known = this.#contacts.get(port);
     if (known !== undefined && known.pid === pid && !known.client.isClosed) return known;
     known?.client.close();
-    const client = new RespClient({ host, port, tls: tlsOfServers() }, answerTimeoutMs);
+    const client = new AdminClient({ host, port, tls: tlsOfServers() }, answerTimeoutMs);
     const contact = { pid, client, isAuthenticated: false, counted: undefined };
     this.#contacts.set(port, contact);
     return contact;

@@ -70,6 +70,17 @@ for (const [name, programs] of Object.entries({
 }
 precompile(join(bundles, 'shared.js'));
 
+// CommonJS, because starting Node's loader for ES modules would delay `holt cli`.
+await build({
+  cwd: dist,
+  input: join(dist, 'src/cli/shell/index.js'),
+  platform: 'node',
+  external: /^[^./]/,
+  treeshake: { moduleSideEffects: false },
+  plugins: [relocate],
+  output: { file: join(bundles, 'shell.cjs'), format: 'cjs', strict: true, comments: false },
+});
+
 await build({
   cwd: dist,
   input: {

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The program `holt`: prepares the process, then runs `quick-start.ts` or `main.ts`.
+// The program `holt`: prepares the process, then runs the shell, `quick-start.ts` or `main.ts`.
 //
 // Node.js 12 must be able to parse this file, so that it can say which version Holt needs.
 
@@ -37,7 +37,14 @@ function onLoadError(error: Error): never {
 if (major < 20 || (major === 20 && minor < 19)) refuse(wrongVersion);
 
 // Early versions of Node.js 22 cannot `require` a module, or warn about it.
-if (major === 20 || major > 23 || (major === 22 && minor >= 13)) {
+const canRequireModules = major === 20 || major > 23 || (major === 22 && minor >= 13);
+
+// Scripts call `holt cli` in loops, so it has a small bundle of its own.
+const shell = process.argv[2] === 'cli' && require('../bundles/shell.cjs');
+
+if (shell && !shell.wantsHelp(process.argv.slice(3))) {
+  shell.startShell(process.argv.slice(3));
+} else if (canRequireModules) {
   try {
     const { startIfSimple } = require(`${folder}/quick-start.js`);
     if (!startIfSimple(process.argv.slice(2))) require(`${folder}/main.js`);

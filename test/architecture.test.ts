@@ -23,7 +23,7 @@ const sourceFolders = [
 ];
 /** The folders of `src/`. Each may import only those of earlier levels. */
 const serverLevels = [
-  ['disk', 'object-store', 'options', 'statistics', 'threads', 'users'],
+  ['client', 'disk', 'object-store', 'options', 'statistics', 'threads', 'users'],
   ['cluster', 'link', 'remote-backups'],
   ['backups', 'datadir', 'export', 'metadata', 'pubsub', 'transactions'],
   ['search'],
@@ -131,6 +131,8 @@ function isIn(path: string, folder: string): boolean {
 /** What a folder may import besides itself; the first rule that fits a file counts. */
 const layers: readonly { readonly folder: string; readonly may: readonly RegExp[] }[] = [
   { folder: 'lua', may: [/^node:buffer/] },
+  // Browsers load it too.
+  { folder: 'resp/text', may: [] },
   { folder: 'resp', may: [/^node:(assert|buffer)/] },
   { folder: 'raft/core', may: [/^node:assert/] },
   { folder: 'raft/log', may: [/^raft\//, /^node:(assert|path|zlib)/] },
@@ -153,6 +155,7 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
     may: [
       ...foldersBelow(name).map((lower) => new RegExp(`^src/${lower}/`)),
       /^(resp|raft|sqlite-sm)\/internal\.ts$/,
+      /^resp\/text\/index\.ts$/,
       // The thread of the databases loads only what it needs.
       ...(name === 'disk' ? [/^(raft\/effects|sqlite-sm\/storage\/disk)\/index\.ts$/] : []),
       /^(pino|yargs|redis-parser)$/,
@@ -162,7 +165,7 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
   { folder: 'src', may: [/^yargs(\/helpers)?$/, /^node:/] },
   {
     folder: 'cluster-scripts',
-    may: [/^resp\/internal\.ts$/, /^(yargs.*|redis-parser)$/, /^node:/],
+    may: [/^src\/client\/index\.ts$/, /^yargs/, /^node:/],
   },
   { folder: 'scripts', may: [/^rolldown$/, /^src\/(object-store\/|code-cache\.ts$)/, /^node:/] },
   { folder: 'examples', may: [/^(io)?redis$/, /^holt\/raft$/, /^node:/] },
@@ -171,6 +174,7 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
     may: [
       /^(resp|raft|sqlite-sm)\/internal\.ts$/,
       /^cluster-scripts\/(?!main)/,
+      /^src\/client\/index\.ts$/,
       /^(yargs.*|redis-parser|bullmq|ioredis|pg)$/,
       /^node:/,
     ],
@@ -304,7 +308,7 @@ describe('Architecture', () => {
   it('packages are entered in few places', () => {
     for (const [name, most] of [
       ['better-sqlite3', 1],
-      ['redis-parser', 3],
+      ['redis-parser', 2],
       ['pino', 3],
     ] as const) {
       const importers = sources.filter(({ imports }) => imports.includes(name));

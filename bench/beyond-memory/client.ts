@@ -2,8 +2,8 @@
 // parsing them.
 
 import type { Socket } from 'node:net';
-import { connectTo } from '../../cluster-scripts/connect.js';
 import { Failure } from '../../cluster-scripts/failure.js';
+import { connectTo } from '../../src/client/index.js';
 
 /** A string is ASCII. A number stands for that many bytes of any value. */
 type ReplyPart = string | Buffer | number;

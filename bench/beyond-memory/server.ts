@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Failure } from '../../cluster-scripts/failure.js';
-import { RespClient } from '../../cluster-scripts/resp-client.js';
+import { AdminClient } from '../../src/client/index.js';
 import { atEnd } from '../cleanup.js';
 import { evictProgram, nativeLibrary } from './native.js';
 import { procField, type Usage, untilIdle, usageOf } from './usage.js';
@@ -87,7 +87,7 @@ export class Server {
   }
 
   async command(...args: readonly string[]): Promise<unknown> {
-    const client = new RespClient({ host: '127.0.0.1', port: this.port }, answerTimeoutMs);
+    const client = new AdminClient({ host: '127.0.0.1', port: this.port }, answerTimeoutMs);
     return client.command(...args).finally(() => client.close());
   }
 

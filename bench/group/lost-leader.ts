@@ -3,8 +3,8 @@
 
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RespClient } from '../../cluster-scripts/resp-client.js';
 import { keySlot, slotCount } from '../../sqlite-sm/internal.js';
+import { AdminClient } from '../../src/client/index.js';
 import { cpuSeconds } from '../cpu-time.js';
 import { median } from '../median.js';
 import { memoryBytes } from '../memory.js';
@@ -105,7 +105,7 @@ class Load {
   }
 
   async #write(port: number, key: string): Promise<void> {
-    const client = new RespClient({ host, port }, timeoutMs);
+    const client = new AdminClient({ host, port }, timeoutMs);
     while (!this.#isOver) {
       const beganMs = performance.now();
       await client.command('SET', key, value);
@@ -139,7 +139,7 @@ async function secondsWithoutLeader(group: RunningGroup, groupCount: number): Pr
 /** Tries one replica after another, as a client would. */
 async function untilWritable(ports: readonly number[], key: string): Promise<void> {
   for (let turn = 0; ; turn += 1) {
-    const client = new RespClient({ host, port: ports[turn % ports.length]! }, timeoutMs);
+    const client = new AdminClient({ host, port: ports[turn % ports.length]! }, timeoutMs);
     const reply = await client.command('SET', key, value).catch(() => undefined);
     client.close();
     if (reply === 'OK') return;

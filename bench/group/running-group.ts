@@ -15,9 +15,9 @@ import {
 import { baseAddress, startJoining } from '../../cluster-scripts/members.js';
 import { assertPortsFree } from '../../cluster-scripts/ports.js';
 import { parseInfo } from '../../cluster-scripts/replica-info.js';
-import { RespClient } from '../../cluster-scripts/resp-client.js';
 import { findProcess, signalServer } from '../../cluster-scripts/server-process.js';
 import { clusterStatus, type ServerStatus } from '../../cluster-scripts/status.js';
+import { AdminClient } from '../../src/client/index.js';
 import { atEnd } from '../cleanup.js';
 
 const answerTimeoutMs = 60_000;
@@ -44,7 +44,7 @@ export class RunningGroup {
   readonly #cluster: LocalCluster;
   readonly #setup: GroupSetup;
   readonly #launches = new Map<number, Launch>();
-  readonly #clients = new Map<number, RespClient>();
+  readonly #clients = new Map<number, AdminClient>();
   readonly #release: () => void;
 
   /** Resolves when a leader serves. */
@@ -246,11 +246,11 @@ export class RunningGroup {
     for (const launch of this.#launches.values()) launch.kill();
   }
 
-  #client(server: LocalServer): RespClient {
+  #client(server: LocalServer): AdminClient {
     const known = this.#clients.get(server.number);
     if (known !== undefined && !known.isClosed) return known;
     const address = { host: server.host, port: this.portOf(server) };
-    const client = new RespClient(address, answerTimeoutMs);
+    const client = new AdminClient(address, answerTimeoutMs);
     this.#clients.set(server.number, client);
     return client;
   }

@@ -8,8 +8,8 @@
 // program.
 
 import type { Socket } from 'node:net';
-import { connectTo, type Endpoint } from '../../cluster-scripts/connect.js';
 import { encodeReply } from '../../resp/internal.js';
+import { connectTo, type Endpoint } from '../../src/client/index.js';
 import { ReplyScanner } from './reply-scanner.js';
 import { Request, type Traffic } from './traffic.js';
 

@@ -8,7 +8,6 @@
 
 import yargs from 'yargs';
 import { hideBin } from 'yargs/helpers';
-import { readTlsArguments, tlsOptions } from '../../cluster-scripts/connect.js';
 import { Failure, UsageError } from '../../cluster-scripts/failure.js';
 import { commandNames } from './commands.js';
 import { distributions } from './keys.js';
@@ -22,6 +21,7 @@ import {
 import { resultText } from './result.js';
 import { runLoad } from './run.js';
 import { silentError } from './tally.js';
+import { readTlsArguments, tlsOptions } from './tls-options.js';
 
 const distributionText = Object.entries(distributions)
   .map(([name, { meaning }]) => `${name}: ${meaning}`)

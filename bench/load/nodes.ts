@@ -4,8 +4,8 @@
 // one cannot be reached, until its slots have another.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RespClient } from '../../cluster-scripts/resp-client.js';
 import { keySlot, slotCount } from '../../sqlite-sm/internal.js';
+import { AdminClient } from '../../src/client/index.js';
 import { type Command, digits } from './commands.js';
 import type { Address } from './connection.js';
 import { writeNumber } from './request-writer.js';
@@ -131,7 +131,7 @@ export class ClusterNodes implements Nodes {
   }
 
   async #ask(address: Address): Promise<void> {
-    const client = new RespClient(address, answerTimeoutMs);
+    const client = new AdminClient(address, answerTimeoutMs);
     try {
       if (this.#login !== undefined) await client.command(...this.#login);
       const ranges = (await client.command('CLUSTER', 'SLOTS')) as SlotsReply;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Failure } from '../../cluster-scripts/failure.js';
 import { parseInfo } from '../../cluster-scripts/replica-info.js';
-import { RespClient } from '../../cluster-scripts/resp-client.js';
+import { AdminClient } from '../../src/client/index.js';
 import { atEnd } from '../cleanup.js';
 import type { Peer, RunningPeer } from './peer.js';
 
@@ -167,7 +167,7 @@ async function untilServing(
 
 /** Empty when nothing listens on the port. */
 async function infoOf(port: number): Promise<Map<string, string>> {
-  const client = new RespClient({ host: '127.0.0.1', port }, 1000);
+  const client = new AdminClient({ host: '127.0.0.1', port }, 1000);
   try {
     return parseInfo(String(await client.command('INFO', 'server', 'replication')));
   } catch (error) {

@@ -5,7 +5,7 @@
 
 import { Failure } from '../../cluster-scripts/failure.js';
 import { parseInfo } from '../../cluster-scripts/replica-info.js';
-import { RespClient } from '../../cluster-scripts/resp-client.js';
+import { AdminClient } from '../../src/client/index.js';
 import { say } from '../contest.js';
 import { cpuSeconds } from '../cpu-time.js';
 import { faultlessLoad, loadKeys, type Target } from '../drive.js';
@@ -124,7 +124,7 @@ async function entryCount({ servers }: RunningGroup): Promise<number> {
   const { host, replicas } = servers[0]!;
   let count = 0;
   for (const { clientPort } of replicas) {
-    const client = new RespClient({ host, port: clientPort }, answerTimeoutMs);
+    const client = new AdminClient({ host, port: clientPort }, answerTimeoutMs);
     const info = parseInfo(String(await client.command('INFO', 'raft')));
     client.close();
     count += Number(info.get('raft_commit_index'));

@@ -1,6 +1,6 @@
 // The latency of a single client with three groups, compared with another build.
 
-import { RespClient } from '../../cluster-scripts/resp-client.js';
+import { AdminClient } from '../../src/client/index.js';
 import { median } from '../median.js';
 import { threeDigits } from '../number-text.js';
 import { ratioText, type ScalingRun, startCluster, tableText } from './clusters.js';
@@ -26,7 +26,9 @@ export async function measureLatency(run: ScalingRun, otherProgram: string): Pro
     startCluster(run, { groups: 3, basePort: run.basePort + 20, program: otherProgram }),
   ]);
   const leaders = await Promise.all(clusters.map((cluster) => cluster.leader()));
-  const clients = leaders.map(({ host, basePort: port }) => new RespClient({ host, port }, 10_000));
+  const clients = leaders.map(
+    ({ host, basePort: port }) => new AdminClient({ host, port }, 10_000),
+  );
   const rows: string[][] = [];
   for (const [title, commands] of Object.entries(requests)) {
     const rounds: number[][] = [];
@@ -44,7 +46,7 @@ export async function measureLatency(run: ScalingRun, otherProgram: string): Pro
 
 /** The clients alternate, so that both see the same state of the machine. */
 async function medianLatencies(
-  clients: readonly RespClient[],
+  clients: readonly AdminClient[],
   commands: readonly string[][],
   durationMs: number,
 ): Promise<number[]> {

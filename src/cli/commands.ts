@@ -9,7 +9,7 @@ import { decryptionOptions, encryptionOptions } from './buckets.js';
 import { clusterCommands, printStatus } from './cluster.js';
 import { commandsOf } from './command-tree.js';
 import { completionScript, shells } from './completion.js';
-import { withExitCode1 } from './exit.js';
+import { UsageError, withExitCode1 } from './exit.js';
 import { exportOptions, runExport } from './export.js';
 import {
   connectOptions,
@@ -31,6 +31,7 @@ import { runRecover } from './recover.js';
 import { runRestore } from './restore.js';
 import { secondsOption } from './seconds-option.js';
 import { commandLineOptions, runServer } from './server.js';
+import { shellOptions } from './shell/options.js';
 import { runSnapshot } from './snapshot.js';
 import { runToken } from './start/secrets.js';
 import { runStart, startOptions } from './start/start.js';
@@ -87,6 +88,22 @@ export function holtCommands(program: Argv): Argv {
           .options({ ...commandLineOptions({ hidden: true }), ...startOptions })
           .epilog('All options of `holt server --help` work here too.'),
       (args) => runStart(args),
+    )
+    .command(
+      'cli [command..]',
+      'Send a command to a server, or open an interactive shell',
+      (command) =>
+        command
+          .positional('command', {
+            type: 'string',
+            describe:
+              'A command and its arguments, after all options. Default: read standard input',
+          })
+          .options(shellOptions),
+      // `holt.cts` starts the shell if `cli` is the first word.
+      () => {
+        throw new UsageError('Put the options after "cli": holt cli [options] [command]');
+      },
     )
     .command(
       'token',

@@ -50,6 +50,8 @@ export interface Search {
    * server is seen to run.
    */
   readonly prefersDefault?: boolean;
+  /** Does not print which server it has chosen. */
+  readonly isQuiet?: boolean;
 }
 
 export type Connected<Arguments> = Arguments & ServerArguments & { readonly connect: string };
@@ -166,7 +168,7 @@ function chooseRunning(
   if (new Set(rivals.map((each) => readIdentity(each).clusterId)).size > 1) {
     throw choiceError('clusters', rivals);
   }
-  if (given === undefined && search.effect === 'changes') {
+  if (given === undefined && search.effect === 'changes' && !search.isQuiet) {
     process.stderr.write(`holt: using the server in "${first}"\n`);
   }
   return first;

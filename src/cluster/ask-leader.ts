@@ -5,8 +5,8 @@
 // was interrupted, as changes of membership do.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type Access, AdminClient, type AdminReply, AdminReplyError } from '../client/index.js';
 import { type Address, addressText, parseAddress } from '../options/index.js';
-import { type Access, AdminClient, type AdminReply, AdminReplyError } from './admin-client.js';
 
 /** The request failed. The message is a sentence for the operator. */
 export class AdminError extends Error {

@@ -7,7 +7,7 @@ export {
   AdminReplyError,
   onlyTls,
   type RawReply,
-} from './admin-client.js';
+} from '../client/index.js';
 export { announcedMembers } from './announced.js';
 export { AdminError, ask, askLeader } from './ask-leader.js';
 export {

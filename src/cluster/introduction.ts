@@ -17,8 +17,8 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { SecureContextOptions } from 'node:tls';
 import type { EncryptedNetwork, Introduced, PeerAddress } from '../../raft/internal.js';
+import { type Access, AdminClient, AdminReplyError, onlyTls } from '../client/index.js';
 import { type Address, addressText } from '../options/index.js';
-import { type Access, AdminClient, AdminReplyError, onlyTls } from './admin-client.js';
 import { busPortOffset } from './cluster-map.js';
 import type { FoundingPlan } from './first-layout.js';
 

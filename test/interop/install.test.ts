@@ -154,7 +154,12 @@ function checkFiles(project: string): void {
   for (const program of ['src/holt.cjs', 'src/holt.d.cts', 'cluster-scripts/main.js']) {
     visit(`dist/${program}`);
   }
-  for (const program of ['src/main', 'src/quick-start', 'src/testing/server-main']) {
+  for (const program of [
+    'src/main',
+    'src/quick-start',
+    'src/cli/shell/index',
+    'src/testing/server-main',
+  ]) {
     visit(`dist/${program}.js`);
     visit(`dist/${program}.d.ts`);
   }
@@ -175,6 +180,7 @@ function checkFiles(project: string): void {
   }
   for (const library of ['raft', 'resp', 'sqlite-sm', 'testing'])
     visit(`dist/bundles/${library}.cjs`);
+  visit('dist/bundles/shell.cjs');
   visit('dist/bundles/testing.d.cts');
   reached.add('dist/bundles/shared-script.js.cache');
   const told = /^((docs|deploy)\/.*|[^/]+\/(README|DESIGN)\.md|[A-Z]+(\.md)?|package\.json)$/;

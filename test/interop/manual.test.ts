@@ -176,6 +176,11 @@ const stories: Readonly<Record<string, (reader: Reader) => Promise<void>>> = {
     assert.match(await reader.follow('encrypted-'), /^encrypted-\S{32}\n$/);
   },
 
+  async 'docs/shell.md'(reader) {
+    await reader.type('holt start');
+    await reader.follow('greeting');
+  },
+
   async 'docs/starting.md'(reader) {
     await reader.type('holt start');
     await reader.follow('--join');

@@ -41,8 +41,11 @@ export function bannerText(options: ServerOptions, address: Address): string {
   });
   const scheme = tls === 'required' ? 'https' : 'http';
   const join = `holt start --join ${addressText(address)}`;
-  const token = `holt token${shown === defaultDirectory ? '' : ` --dir ${shellWord(shown)}`}`;
+  const dirFlag = shown === defaultDirectory ? '' : ` --dir ${shellWord(shown)}`;
+  const token = `holt token${dirFlag}`;
+  const passwordFlag = requirepass !== '' && !isStored ? ' --password-file FILE' : '';
   const rows = {
+    Shell: `holt cli${dirFlag}${tls === 'required' ? ' --tls' : ''}${passwordFlag}`,
     Connect: client.filter(Boolean).join(' '),
     ...(httpPort !== 0 && { Dashboard: `${scheme}://${dashboard}/` }),
     Data: shown,

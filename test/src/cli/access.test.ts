@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
 import { accessHint, accessOf } from '../../../src/cli/access.js';
-import { onlyTls } from '../../../src/cluster/admin-client.js';
+import { onlyTls } from '../../../src/client/index.js';
 
 const names = ['HOLT_TLS', 'HOLT_TLS_CA_CERT_FILE', 'HOLT_TLS_CERT_FILE', 'HOLT_TLS_KEY_FILE'];
 

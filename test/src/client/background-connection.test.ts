@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import net from 'node:net';
-import { RespClient } from '../../cluster-scripts/resp-client.js';
+import { AdminClient } from '../../../src/client/index.js';
 
-describe('RESP client', () => {
+describe('A client that connects in the background', () => {
   let server: net.Server;
-  let client: RespClient;
+  let client: AdminClient;
   let received = '';
 
   /** Answers each chunk of bytes with the next of `answers`; `undefined`: closes. */
@@ -23,7 +23,7 @@ describe('RESP client', () => {
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
     const { port } = server.address() as net.AddressInfo;
-    client = new RespClient({ host: '127.0.0.1', port }, timeoutMs);
+    client = new AdminClient({ host: '127.0.0.1', port }, timeoutMs);
   }
 
   afterEach(async () => {
@@ -48,16 +48,16 @@ describe('RESP client', () => {
 
   it('rejects all that wait when the connection ends', async () => {
     await connect([undefined]);
-    const first = assert.rejects(client.command('A'), /connection closed|ECONNRESET/);
-    const second = assert.rejects(client.command('B'), /connection closed|ECONNRESET/);
+    const first = assert.rejects(client.command('A'), /connection was closed|ECONNRESET/);
+    const second = assert.rejects(client.command('B'), /connection was closed|ECONNRESET/);
     await Promise.all([first, second]);
     assert.equal(client.isClosed, true);
-    await assert.rejects(client.command('C'), /connection closed/);
+    await assert.rejects(client.command('C'), /connection was closed/);
   });
 
   it('gives up a server that does not answer', async () => {
     await connect([], 20);
-    await assert.rejects(client.command('A'), /no answer within 20 ms/);
+    await assert.rejects(client.command('A'), /does not answer within 20 ms/);
     assert.equal(client.isClosed, true);
   });
 });

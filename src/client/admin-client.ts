@@ -1,10 +1,11 @@
 // A small RESP2 client for the administration tools: it sends commands and gets their replies in
 // order.
 
-import net from 'node:net';
-import tls from 'node:tls';
+import type net from 'node:net';
+import type tls from 'node:tls';
 import RedisParser from 'redis-parser';
 import { encodeReply } from '../../resp/internal.js';
+import { connectTo, type Endpoint } from './connect.js';
 
 /** Bulk strings and status replies are text. */
 export type AdminReply = string | number | null | readonly AdminReply[];
@@ -64,7 +65,8 @@ export class AdminClient {
     { user = '', password, tls: secure }: Access = { password: '' },
     answerMs = 0,
   ): Promise<AdminClient> {
-    const client = new AdminClient(await connectSocket(host, port, secure), answerMs);
+    const client = new AdminClient({ host, port, tls: secure }, answerMs);
+    await client.connected();
     try {
       if (user !== '') await client.command('AUTH', user, password);
       else if (password !== '') await client.command('AUTH', password);
@@ -75,7 +77,9 @@ export class AdminClient {
     return client;
   }
 
-  private constructor(socket: net.Socket, answerMs: number) {
+  /** Connects in the background. The first command waits for the connection. */
+  constructor(endpoint: Endpoint, answerMs = 0) {
+    const socket = connectTo(endpoint);
     this.#socket = socket;
     this.#answerMs = answerMs;
     const parser = new RedisParser({
@@ -95,6 +99,19 @@ export class AdminClient {
     });
     // The kernel notices when the server disappears while a command waits.
     socket.setKeepAlive(true, keepAliveMs);
+  }
+
+  /** Waits for the connection. Call it directly after the constructor, if at all. */
+  connected(): Promise<void> {
+    const socket = this.#socket;
+    return new Promise((resolve, reject) => {
+      socket.once('close', () => reject(readable(this.#closeReason)));
+      socket.setTimeout(connectMs, () => socket.destroy(new Error('it does not answer')));
+      socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => {
+        socket.setTimeout(0);
+        resolve();
+      });
+    });
   }
 
   /** Rejects with `AdminReplyError`, or with the error of the connection. */
@@ -144,8 +161,7 @@ export class AdminClient {
     return new Promise((resolve, reject) => {
       if (this.#socket.destroyed) return reject(this.#closeReason);
       this.#waiting.push({ resolve, reject, timer: this.#startTimer() });
-      // A request is an array of bulk strings, so it is encoded like a reply.
-      this.#socket.write(encodeReply(args, 2));
+      this.write(args);
     });
   }
 
@@ -154,18 +170,37 @@ export class AdminClient {
    * other command may be under way, and only `send` may follow.
    */
   stream(...args: readonly string[]): AsyncIterable<Buffer> {
-    this.#socket.pause().removeAllListeners('data');
-    this.#socket.write(encodeReply(args, 2));
-    return this.#socket;
+    const input = this.takeInput();
+    this.write(args);
+    return input;
   }
 
   /** After `stream`, for a command without a reply. */
   send(...args: readonly string[]): void {
-    if (!this.#socket.destroyed) this.#socket.write(encodeReply(args, 2));
+    this.write(args);
   }
 
-  close(): void {
-    this.#socket.destroy();
+  /** For a caller that parses all further replies itself, and sends its commands with `write`. */
+  takeInput(): AsyncIterable<Buffer> {
+    return this.#socket.pause().removeAllListeners('data');
+  }
+
+  write(args: readonly (string | Uint8Array)[]): void {
+    // A request is an array of bulk strings, so it is encoded like a reply.
+    if (!this.isClosed) this.#socket.write(encodeReply(args, 2));
+  }
+
+  get isClosed(): boolean {
+    return this.#socket.destroyed;
+  }
+
+  /** The IP address of the server, while connected. */
+  get remoteHost(): string | undefined {
+    return this.#socket.remoteAddress;
+  }
+
+  close(reason?: Error): void {
+    this.#socket.destroy(reason);
   }
 
   #next(): Waiting | undefined {
@@ -180,30 +215,11 @@ function textReply(reply: RawReply): AdminReply {
   return Array.isArray(reply) ? reply.map(textReply) : (reply as number | null);
 }
 
-function connectSocket(
-  host: string,
-  port: number,
-  secure: tls.ConnectionOptions | undefined,
-): Promise<net.Socket> {
-  return new Promise((resolve, reject) => {
-    const servername = net.isIP(host) === 0 ? host : '';
-    const socket =
-      secure === undefined
-        ? net.connect({ host, port })
-        : tls.connect({ host, port, servername, ...secure });
-    socket.setNoDelay(true);
-    // OpenSSL puts the places in its own source around the reason. When several addresses fail, the
-    // error has a code and no text of its own.
-    const onError = (error: NodeJS.ErrnoException & { readonly reason?: string }): void => {
-      const text = error.reason ?? (error.message === '' ? error.code : undefined);
-      reject(text === undefined ? error : new Error(text, { cause: error }));
-    };
-    socket.once('error', onError);
-    socket.setTimeout(connectMs, () => socket.destroy(new Error('it does not answer')));
-    socket.once(secure === undefined ? 'connect' : 'secureConnect', () => {
-      socket.setTimeout(0);
-      socket.off('error', onError);
-      resolve(socket);
-    });
-  });
+/**
+ * OpenSSL puts the places in its own source around the reason. When several addresses fail, the
+ * error has a code and no text of its own.
+ */
+function readable(error: NodeJS.ErrnoException & { readonly reason?: string }): Error {
+  const text = error.reason ?? (error.message === '' ? error.code : undefined);
+  return text === undefined ? error : new Error(text, { cause: error });
 }

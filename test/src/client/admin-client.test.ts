@@ -5,7 +5,7 @@ import type net from 'node:net';
 import os from 'node:os';
 import { join } from 'node:path';
 import tls from 'node:tls';
-import { AdminClient } from '../../../src/cluster/admin-client.js';
+import { AdminClient } from '../../../src/client/index.js';
 import { makeCertificate } from '../../certificates.js';
 import { hang, ScriptedServer } from '../cli/scripted-server.js';
 
