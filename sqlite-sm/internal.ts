@@ -22,12 +22,14 @@ export { leftOutReply } from './keyspace/group-state/left-out.js';
 export { readHold } from './keyspace/group-state/two-phase-records.js';
 export type { QuickSample } from './machine/audit/state-samples.js';
 export { convertToSnapshot } from './machine/inspect.js';
+export { openPayload } from './rdb/footer.js';
 export {
   type SnapshotKey,
   SnapshotKeys,
   type SnapshotValue,
 } from './redis-interop/export/snapshot-keys.js';
 export { dependsOnModuleVersion } from './redis-interop/import/replicated-commands.js';
+export { payloadOfTextValue, type TextValue, textValueOf } from './redis-interop/text-values.js';
 export { type CursorScope, noPermission } from './search/protocol.js';
 export { PrefixTree } from './search/replica/prefix-tree.js';
 export type { WriteLimit } from './search/replica/write-pace.js';

@@ -156,6 +156,7 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
       ...foldersBelow(name).map((lower) => new RegExp(`^src/${lower}/`)),
       /^(resp|raft|sqlite-sm)\/internal\.ts$/,
       /^resp\/text\/index\.ts$/,
+      ...(name === 'cli' ? [/^papaparse$/] : []),
       // The thread of the databases loads only what it needs.
       ...(name === 'disk' ? [/^(raft\/effects|sqlite-sm\/storage\/disk)\/index\.ts$/] : []),
       /^(pino|yargs|redis-parser)$/,

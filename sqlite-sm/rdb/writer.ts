@@ -68,6 +68,17 @@ export class RdbWriter {
     this.raw(text);
   }
 
+  /** @internal Writes a string in UTF-8. */
+  text(text: string): void {
+    const byteLength = Buffer.byteLength(text);
+    this.unsigned(byteLength);
+    const at = this.#reserve(byteLength);
+    const bytes = this.#bytes;
+    // For short ASCII, a loop is faster than the call into Node.js.
+    if (byteLength !== text.length || byteLength > 32) bytes.write(text, at);
+    else for (let each = 0; each < byteLength; each++) bytes[at + each] = text.charCodeAt(each);
+  }
+
   /** Writes an integer in the place of the string that has its digits. */
   #integer(value: number): void {
     if (value >= -(2 ** 7) && value < 2 ** 7) {

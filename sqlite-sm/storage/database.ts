@@ -133,6 +133,13 @@ export class Database {
     return new Database(connection);
   }
 
+  /** @internal Creates a file without a name, which disappears even if the process is killed. */
+  static openTemporary(): Database {
+    const connection = connect('', { timeout: 0 });
+    connection.pragma(`cache_size = -${cacheBytesDefault / 1024}`);
+    return new Database(connection);
+  }
+
   /** Opens or creates a file that is only used for its locks. */
   static openLockFile(path: string): Database {
     return new Database(connect(path, { timeout: 0 }));

@@ -71,6 +71,7 @@ function record(
     },
     option: (name: string, option: Options) => recorder.options({ [name]: option }),
     demandCommand: () => recorder,
+    nargs: () => recorder,
     epilog: () => recorder,
   };
   build(recorder as unknown as Argv);

@@ -269,7 +269,7 @@ export function holtCommands(program: Argv): Argv {
     )
     .command(
       'export',
-      'Write all data into an RDB file, which Redis and Valkey load',
+      'Write all data into an RDB file, which Redis and Valkey load, or as JSON Lines',
       (command) => command.options(exportOptions).options(connectOptions),
       (args) =>
         runExport(

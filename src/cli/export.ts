@@ -1,4 +1,4 @@
-// `holt export`: writes all data as an RDB file, which Redis and Valkey load.
+// `holt export`: writes all data as an RDB file, which Redis and Valkey load, or as JSON Lines.
 //
 // A running cluster makes the file itself, as for `redis-cli --rdb`. From a backup or a stopped
 // server it is made here. The file gets its name only when it is complete and on the disk.
@@ -47,7 +47,9 @@ import {
   localSources,
 } from './buckets.js';
 import { fullDiskError, onDisk } from './disk-error.js';
+import { UsageError } from './exit.js';
 import { intactSources } from './intact-sources.js';
+import { writeJsonLines } from './load/write-export.js';
 import { bytesToRead, inMebibytes, Progress } from './progress.js';
 import { receiveRdbFile } from './rdb-receiver.js';
 import { withReplica } from './snapshot.js';
@@ -59,6 +61,8 @@ export interface ExportArguments extends AccessArguments, EncryptionArguments, D
   readonly connect?: string | undefined;
   /** Sources from one cluster, as for `holt restore`. */
   readonly from?: readonly string[] | undefined;
+  readonly format?: 'rdb' | 'jsonl' | undefined;
+  readonly match?: readonly string[] | undefined;
   readonly for: RdbFormat;
   readonly withModules?: boolean | undefined;
 }
@@ -76,6 +80,17 @@ export const exportOptions = {
     describe:
       'A backup, also at s3://bucket/path, or the directory of a stopped server. Several, if ' +
       'each has a part',
+  },
+  format: {
+    choices: ['rdb', 'jsonl'],
+    describe: 'An RDB file, or JSON Lines for `holt import` and other programs',
+    defaultDescription: 'rdb',
+  },
+  match: {
+    type: 'string',
+    array: true,
+    nargs: 1,
+    describe: 'For JSON Lines: only the keys that match a pattern, as in KEYS. Repeatable',
   },
   for: {
     choices: rdbFormats,
@@ -98,6 +113,14 @@ export async function runExport(args: ExportArguments): Promise<void> {
       'Give either --connect for a running cluster, or --from for a backup or a stopped server',
     );
   }
+  const isJsonLines = args.format === 'jsonl';
+  if (args.match !== undefined && !isJsonLines)
+    throw new UsageError('--match needs --format jsonl');
+  // The lines are made from the kind of RDB file that holds everything.
+  if (isJsonLines) args = { ...args, for: 'redis-8.8', withModules: true };
+  else if (args.format === undefined && /\.(json|jsonl|ndjson)$/i.test(args.to)) {
+    process.stderr.write('warning: this writes an RDB file. For JSON Lines, give --format jsonl\n');
+  }
   const progress = new Progress();
   const upload = await fileUploader(args, progress);
   const target = resolve(args.to);
@@ -107,7 +130,7 @@ export async function runExport(args: ExportArguments): Promise<void> {
     makeScratch({ parent, purpose: 'export', heedsSignals: true }),
   );
   try {
-    const path = join(scratch.path, 'export.rdb');
+    let path = join(scratch.path, 'export.rdb');
     const descriptor = onDisk(parent, () => fs.openSync(path, 'wx', 0o600));
     let isFirst = true;
     const write: WriteChunk = async (chunk) => {
@@ -134,6 +157,14 @@ export async function runExport(args: ExportArguments): Promise<void> {
     } finally {
       fs.closeSync(descriptor);
     }
+    if (isJsonLines) {
+      const lines = join(scratch.path, 'export.jsonl');
+      const counts = await writeJsonLines(path, lines, args.match, progress);
+      // No Redis will load this file.
+      const warnings = summary.warnings.filter((text) => !text.includes('Redis and Valkey load'));
+      summary = { ...summary, ...counts, warnings };
+      path = lines;
+    }
     if (upload !== undefined) await upload(path);
     else {
       checkIsFree(args.to);
@@ -143,7 +174,7 @@ export async function runExport(args: ExportArguments): Promise<void> {
       });
     }
     progress.end();
-    report(summary, args.to);
+    report(summary, args);
   } catch (error) {
     if (error instanceof ExportRefusal) throw new DirectoryError(`Cannot export: ${error.message}`);
     throw fullDiskError(parent, error) ?? error;
@@ -160,12 +191,13 @@ function checkIsFree(path: string): void {
 
 function report(
   { keys, libraries, version, byteLength, warnings }: ExportSummary,
-  to: string,
+  { to, format }: ExportArguments,
 ): void {
+  const form = format === 'jsonl' ? 'as JSON Lines' : `in version ${version} of the format`;
   const others = libraries === 0 ? '' : ` and ${counted(libraries, 'library', 'libraries')}`;
   process.stdout.write(
     `exported ${counted(keys, 'key')}${others}, ${inMebibytes(byteLength)} MiB, ` +
-      `in version ${version} of the format, to ${to}\n`,
+      `${form}, to ${to}\n`,
   );
   for (const text of warnings) process.stderr.write(`warning: ${text}\n`);
 }

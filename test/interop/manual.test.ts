@@ -162,6 +162,13 @@ const stories: Readonly<Record<string, (reader: Reader) => Promise<void>>> = {
     await reader.follow('--exclude');
   },
 
+  async 'docs/loading.md'(reader) {
+    await reader.type('holt start');
+    assert.match(await reader.follow('books.csv'), /has 2 documents\n1\nbook:007\n/);
+    await reader.follow('holt export');
+    assert.equal(await reader.type('redis-cli -n 1 JSON.GET book:008 .year'), '1815\n');
+  },
+
   async 'docs/monitoring.md'(reader) {
     await reader.type('holt start --http-port 8379', 'holt health --wait 1m');
     assert.equal(await reader.follow('holt health'), 'ready\nok\nready\n');

@@ -2,7 +2,8 @@
 
 import type { Argv } from 'yargs';
 import { UsageError } from '../exit.js';
-import { connectOptions, findServer, type ServerArguments } from '../find-server.js';
+import { connectOptions, findServer, type Search, type ServerArguments } from '../find-server.js';
+import { isForLoader, loadOptions } from '../load/options.js';
 import { secondsOption } from '../seconds-option.js';
 import { runCompare } from './compare.js';
 import { runCutover, runEndImport } from './cutover.js';
@@ -36,7 +37,7 @@ const importOptions = {
 function findHolt<Arguments extends ServerArguments>(
   args: Arguments,
   address: string | undefined,
-  effect: 'reads' | 'overwrites' = 'overwrites',
+  effect: Search['effect'] = 'overwrites',
 ) {
   if (address !== undefined && args.connect !== undefined) {
     throw new UsageError("Give Holt's address only once: leave out --connect");
@@ -49,14 +50,17 @@ export function importCommands(program: Argv): Argv {
   return program
     .command(
       'import <file>',
-      'Import an RDB file, or a running Redis or Valkey, into a running cluster',
+      'Import a CSV, JSON or RDB file, or a running Redis or Valkey, into a running cluster',
       (command) =>
         command
           .positional('file', {
             type: 'string',
             demandOption: true,
-            describe: `A file such as redis-cli --rdb writes, or ${sourceUrl}`,
+            describe: `A file, - for CSV or JSON on standard input, or ${sourceUrl}`,
           })
+          // Without this, yargs drops a lone dash.
+          .nargs('file', 1)
+          .options(loadOptions)
           .option('replace', {
             type: 'boolean',
             default: false,
@@ -75,7 +79,15 @@ export function importCommands(program: Argv): Argv {
             exclude: excludeOption,
             ...importOptions,
           }),
-      (args) => runImport(findHolt(args, args.to, args.check ? 'reads' : 'overwrites')),
+      async (args) => {
+        if (!isForLoader(args)) {
+          return runImport(findHolt(args, args.to, args.check ? 'reads' : 'overwrites'));
+        }
+        const effect = args.replace ? 'overwrites' : 'changes';
+        const found = args.dryRun ? args : findHolt(args, args.to, effect);
+        const { runLoad } = await import('../load/load.js');
+        return runLoad(found);
+      },
     )
     .command(
       'cutover <source>',

@@ -166,6 +166,6 @@ export function foreignNote(key: Pick<Key, 'name' | 'db'>): string {
 
 export const partOfKeys = 'this port has only a part of the keys. Give the base port of a server';
 
-function reasonOf({ code, message }: AdminReplyError): string {
+export function reasonOf({ code, message }: AdminReplyError): string {
   return code === 'MOVED' ? partOfKeys : message.replace(/^ERR /, '');
 }

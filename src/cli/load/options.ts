@@ -1,0 +1,79 @@
+// The options of `holt import` for CSV and JSON, and how such a file is told from an RDB file.
+
+import fs from 'node:fs';
+import type { ServerArguments } from '../find-server.js';
+
+const repeatable = { type: 'string', array: true, nargs: 1 } as const;
+
+/** For yargs. None has a default value, because any of them selects the loader. */
+export const loadOptions = {
+  'key-template': {
+    type: 'string',
+    describe: "The key for each row of CSV or JSON, as in 'book:{id}'. {#} counts the rows",
+  },
+  as: { choices: ['json', 'hash'], describe: 'What a row becomes', defaultDescription: 'json' },
+  index: { type: 'string', describe: 'Infer a schema, and create a search index with this name' },
+  'dry-run': {
+    type: 'boolean',
+    describe: 'Only check a CSV or JSON file, and show its first keys',
+  },
+  format: {
+    choices: ['csv', 'tsv', 'jsonl', 'json'],
+    describe: 'The format, if it is not detected',
+  },
+  encoding: { type: 'string', describe: 'The encoding, such as windows-1250 or shift_jis' },
+  delimiter: { type: 'string', describe: 'CSV: what separates the fields, if it is not detected' },
+  'header-line': { type: 'number', describe: 'CSV: the line with the names of the columns' },
+  columns: { type: 'string', describe: 'CSV: names to use if there is no header, as in id,title' },
+  decimal: { choices: ['point', 'comma'], describe: 'CSV: the decimal mark of numbers' },
+  text: { ...repeatable, describe: 'CSV: a column that stays text, even with numbers. Repeatable' },
+  null: { ...repeatable, describe: 'CSV: a text that means no value, such as N/A. Repeatable' },
+  unquoted: { type: 'boolean', describe: 'CSV: quotation marks are ordinary characters' },
+} as const;
+
+export interface CsvArguments {
+  readonly delimiter?: string | undefined;
+  readonly headerLine?: number | undefined;
+  readonly columns?: string | undefined;
+  readonly decimal?: 'point' | 'comma' | undefined;
+  readonly text?: readonly string[] | undefined;
+  readonly null?: readonly string[] | undefined;
+  readonly unquoted?: boolean | undefined;
+}
+
+export interface LoadArguments extends CsvArguments, ServerArguments {
+  /** A path, or `-` for standard input. */
+  readonly file: string;
+  readonly keyTemplate?: string | undefined;
+  readonly as?: 'json' | 'hash' | undefined;
+  readonly index?: string | undefined;
+  readonly dryRun?: boolean | undefined;
+  readonly format?: 'csv' | 'tsv' | 'jsonl' | 'json' | undefined;
+  readonly encoding?: string | undefined;
+  readonly replace?: boolean | undefined;
+  readonly database?: number | undefined;
+  readonly exclude?: readonly string[] | undefined;
+}
+
+/** `args`: as yargs returns them. Without these options, an RDB file may have any name. */
+export function isForLoader(args: LoadArguments): boolean {
+  if (args.file === '-' || Object.keys(loadOptions).some((name) => name in args)) return true;
+  const start = startOf(args.file);
+  if (start === undefined || /^(REDIS|VALKEY)\d{3}/.test(start)) return false;
+  return start.startsWith('{"') || /\.(csv|tsv|json|jsonl|ndjson)(\.gz)?$/i.test(args.file);
+}
+
+/** Undefined unless it is a readable, regular file. The RDB importer then reports why. */
+function startOf(file: string): string | undefined {
+  let descriptor: number | undefined;
+  try {
+    if (!fs.statSync(file).isFile()) return undefined;
+    descriptor = fs.openSync(file, 'r');
+    const bytes = Buffer.alloc(16);
+    return bytes.toString('latin1', 0, fs.readSync(descriptor, bytes));
+  } catch {
+    return undefined;
+  } finally {
+    if (descriptor !== undefined) fs.closeSync(descriptor);
+  }
+}
