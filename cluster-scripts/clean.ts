@@ -1,7 +1,7 @@
 // `cluster clean`: removes the data of a stopped cluster.
 //
-// Only directories called server-N with an `identity.json` inside are removed, and DIR itself when
-// it is empty then, so a wrong --dir does no harm.
+// Only directories called server-N with an `identity.json` inside are removed, the file
+// `console-enabled`, and DIR itself when it is empty then, so a wrong --dir does no harm.
 
 import fs from 'node:fs';
 import { join } from 'node:path';
@@ -24,6 +24,7 @@ export async function clean(args: { readonly dir: string; readonly yes: boolean 
     throw new Failure('nothing removed');
   }
   for (const directory of directories) fs.rmSync(directory, { recursive: true });
+  fs.rmSync(join(dir, 'console-enabled'), { force: true });
   const isEmpty = fs.readdirSync(dir).length === 0;
   if (isEmpty) fs.rmdirSync(dir);
   process.stdout.write(`removed ${directories.join(', ')}\n`);

@@ -310,7 +310,8 @@ export function recognisedServers(directory: string): string[] {
 
 function refuseForeignDirectory(directory: string): void {
   // Storage systems create names such as .snapshot, #recycle and @eaDir.
-  const entries = entriesOf(directory).filter((name) => !/^([.~#@$]|lost\+found$)/.test(name));
+  const neutral = /^([.~#@$]|lost\+found$|console-enabled$)/;
+  const entries = entriesOf(directory).filter((name) => !neutral.test(name));
   if (entries.length === 0) return;
   const named = entries.slice(0, 3).join(', ') + (entries.length > 3 ? ', …' : '');
   throw new Failure(

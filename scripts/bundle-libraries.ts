@@ -37,7 +37,7 @@ export async function bundleLibraries(directory: string): Promise<void> {
 }
 
 /** A comment with the name, version and license of each package in a bundle. */
-function licensesOf(modules: readonly string[]): string {
+export function licensesOf(modules: readonly string[]): string {
   const packages = modules.flatMap(
     (id) => /^.*\/node_modules\/(@[^/]+\/)?[^/]+/.exec(id)?.[0] ?? [],
   );

@@ -99,9 +99,10 @@ const sources = files.filter((file) => !file.path.startsWith('test/'));
 
 function read(folder: string): SourceFile[] {
   return ownPaths(folder)
-    .filter((name) => name.endsWith('.ts'))
+    .filter((name) => /\.tsx?$/.test(name))
     .map((name) => {
-      const path = relative(root, join(folder, name));
+      // An import does not say whether its file has JSX.
+      const path = relative(root, join(folder, name)).replace(/x$/, '');
       const text = fs.readFileSync(join(folder, name), 'utf8');
       const code = text.replace(/\/\*[\s\S]*?\*\//g, '').replace(/^\s*\/\/.*$/gm, '');
       const found = code.matchAll(/(?:from\s+|import\s+|await import\()'([^']+)'/g);
@@ -147,6 +148,10 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
       /^node:(assert|buffer|crypto|module|zlib)/,
     ],
   },
+  {
+    folder: 'src/monitoring/console/browser',
+    may: [/^preact(\/hooks)?$/, /^resp\/text\/index\.ts$/, /\/wording\.ts$/],
+  },
   // These two are loaded beside the bundle, so anything else of Holt would be loaded twice.
   { folder: 'src/object-store', may: [/^(@aws-sdk\/client-s3|age-encryption)$/, /^node:/] },
   { folder: 'src/remote-backups', may: [/^src\/object-store\//, /^node:/] },
@@ -176,7 +181,7 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
       /^(resp|raft|sqlite-sm)\/internal\.ts$/,
       /^cluster-scripts\/(?!main)/,
       /^src\/client\/index\.ts$/,
-      /^(yargs.*|redis-parser|bullmq|ioredis|pg)$/,
+      /^(yargs.*|redis-parser|bullmq|ioredis|pg|playwright-core)$/,
       /^node:/,
     ],
   },
@@ -367,7 +372,7 @@ describe('Architecture', () => {
   it('every source file is used', () => {
     const imported = new Set(files.flatMap(({ imports }) => imports));
     const entries =
-      /^(src\/main|src\/testing\/server-main|src\/server\/threads\/worker-main|raft\/effects\/nodejs-(?:writer|watchdog)-worker|src\/disk\/(?:disk|check)-worker|src\/monitoring\/page\/browser\/main|src\/export\/export-worker|src\/cli\/(?:backup|founding)-process|src\/backups\/launcher-process|cluster-scripts\/main|bench\/(?:(?:beyond-memory|floor|group|load)\/)?main|bench\/waits\/send|bench\/vectors\/waiting-client|src\/group\/search\/link-worker|(?:examples|scripts)\/.*|bench\/.*\.bench|.*\/index)\.ts$/;
+      /^(src\/main|src\/testing\/server-main|src\/server\/threads\/worker-main|raft\/effects\/nodejs-(?:writer|watchdog)-worker|src\/disk\/(?:disk|check)-worker|src\/monitoring\/(?:console|page)\/browser\/main|src\/export\/export-worker|src\/cli\/(?:backup|founding)-process|src\/backups\/launcher-process|cluster-scripts\/main|bench\/(?:(?:beyond-memory|floor|group|load)\/)?main|bench\/waits\/send|bench\/vectors\/waiting-client|src\/group\/search\/link-worker|(?:examples|scripts)\/.*|bench\/.*\.bench|.*\/index)\.ts$/;
     for (const { path } of sources) {
       assert(imported.has(path) || entries.test(path), `Nobody imports ${path}: delete it`);
     }

@@ -21,7 +21,7 @@ const exchangeMs = 15_000;
 /** Undefined if the server's release has no such report. Throws `AdminError`. */
 export async function askForReport<Report>(
   { address, access }: AskedServer,
-  request: ReportRequest,
+  request: Exclude<ReportRequest, { kind: 'history' }>,
 ): Promise<Report | undefined> {
   const words =
     request.kind === 'slots'

@@ -9,6 +9,7 @@ import { decryptionOptions, encryptionOptions } from './buckets.js';
 import { clusterCommands, printStatus } from './cluster.js';
 import { commandsOf } from './command-tree.js';
 import { completionScript, shells } from './completion.js';
+import { printConsoleAddress } from './console-address.js';
 import { UsageError, withExitCode1 } from './exit.js';
 import { exportOptions, runExport } from './export.js';
 import {
@@ -104,6 +105,12 @@ export function holtCommands(program: Argv): Argv {
       () => {
         throw new UsageError('Put the options after "cli": holt cli [options] [command]');
       },
+    )
+    .command(
+      'console',
+      'Print the address of the web console',
+      (command) => command.options(connectOptions),
+      (args) => printConsoleAddress(findServer(args, { effect: 'reads' })),
     )
     .command(
       'token',

@@ -42,6 +42,7 @@ export {
   type StateDifference,
   toleranceText,
 } from './health.js';
+export { type ClusterEvent, clusterEvents, type HistoryEvent, idOf } from './history-events.js';
 export { earliestCommonMs, type HistoryStart } from './history-start.js';
 export {
   askIntroduction,
@@ -57,7 +58,10 @@ export {
 } from './introduction.js';
 export { allMembers, groupMemberOf, memberOf } from './members.js';
 export {
+  type ClusterReport,
+  type HistoryReport,
   idOfRisk,
+  type ReplicaEvents,
   type ReplicaReport,
   type ReplicaRisks,
   type ReplicaSlots,

@@ -2,11 +2,14 @@
 
 import type { ShardingRisk, SlotRange } from '../../sqlite-sm/internal.js';
 import type { LoadMetric } from '../statistics/index.js';
+import type { ClusterEvent, GroupEvents } from './history-events.js';
+import type { HistoryStart } from './history-start.js';
 
 export type ReportRequest =
   /** Without `seconds`: the load since each replica started, and no bytes. */
   | { readonly kind: 'slots'; readonly seconds?: number }
-  | { readonly kind: 'sharding'; readonly resets: boolean };
+  | { readonly kind: 'sharding'; readonly resets: boolean }
+  | { readonly kind: 'history' };
 
 /** A server with replicas that are missing from a report. */
 export interface UnknownServer {
@@ -41,6 +44,17 @@ export interface ShardingReport {
   readonly unknownServers: readonly UnknownServer[];
 }
 
+/** Times are milliseconds since the epoch. */
+export interface HistoryReport {
+  /** Null if a group has no history, or none of its replicas has reported. */
+  readonly fromMs: number | null;
+  /** Those after `fromMs`, oldest first. */
+  readonly events: readonly Omit<ClusterEvent, 'parts'>[];
+  readonly unknownServers: readonly UnknownServer[];
+}
+
+export type ClusterReport = SlotUsage | ShardingReport | HistoryReport;
+
 /** Slots and their values take turns. Slots with the value 0 are left out. */
 export type SparseCounts = readonly number[];
 
@@ -65,7 +79,12 @@ export interface ReplicaRisks {
   readonly risks: readonly (ShardingRisk & { readonly atMs: number })[];
 }
 
-export type ReplicaReport = ReplicaSlots | ReplicaRisks;
+/** One replica's part of `HistoryReport`. */
+export interface ReplicaEvents extends GroupEvents {
+  readonly start: HistoryStart | undefined;
+}
+
+export type ReplicaReport = ReplicaSlots | ReplicaRisks | ReplicaEvents;
 
 export function idOfRisk({ reason, kind, database, keyPrefix = '', name }: ShardingRisk): string {
   return `${reason} ${database} ${keyPrefix} ${kind} ${name}`;

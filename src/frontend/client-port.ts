@@ -2,6 +2,7 @@
 // that are open, and `waiting-connections.ts` manages those that wait.
 
 import net from 'node:net';
+import type { Duplex } from 'node:stream';
 import { nodeClock, nodeDescriptors, nodeTimers, WarningLimit } from '../../raft/internal.js';
 import type { PendingRead } from '../link/index.js';
 import {
@@ -12,6 +13,7 @@ import {
   type ServerOptions,
 } from '../options/index.js';
 import { ProcessCounter } from '../threads/index.js';
+import type { KnownUser } from '../users/index.js';
 import { type PortOfClients, takeUser } from './acl/user-changes.js';
 import type { ConnectedClients } from './connected-clients.js';
 import { Connection, type ConnectionOwner } from './connection/connection.js';
@@ -28,6 +30,13 @@ export interface PortThreads {
   catchUp(): void;
   /** The thread for the socket of a new client. Undefined: this one. */
   chooseThread(): SocketThread | undefined;
+}
+
+export interface ConsoleClient {
+  readonly socket: Duplex & Pick<net.Socket, 'destroySoon'>;
+  /** The browser's connection, whose addresses CLIENT LIST and the logs show. */
+  readonly origin: net.Socket;
+  readonly user: KnownUser;
 }
 
 export interface ClientPortOptions extends PortOfClients {
@@ -126,6 +135,23 @@ export class ClientPort {
     });
   }
 
+  /** Serves a client of the web console. Returns false if there are too many clients. */
+  acceptConsole({ socket, origin, user }: ConsoleClient): boolean {
+    const { statistics, settings, clients } = this.#options;
+    statistics.connectionsReceived += 1;
+    if (clientCount.add(1) > settings.maxclients) {
+      clientCount.add(-1);
+      statistics.connectionsRejected += 1;
+      return false;
+    }
+    const session = this.#newSession(origin, user, true);
+    session.isConsole = true;
+    session.name = 'console';
+    // Only `takeFirst` needs more than a stream, and it leaves these clients alone.
+    clients.add(new Connection(socket as net.Socket, session, this.#owner));
+    return true;
+  }
+
   /** Accepts no more connections. */
   stopListening(): void {
     for (const server of this.#servers) server.close();
@@ -196,7 +222,7 @@ export class ClientPort {
   }
 
   #onSocket(socket: net.Socket): void {
-    const { statistics, settings, users, nowMs, threads } = this.#options;
+    const { statistics, settings, users, threads } = this.#options;
     threads?.catchUp();
     statistics.connectionsReceived += 1;
     nodeDescriptors.countSocket(socket);
@@ -211,17 +237,19 @@ export class ClientPort {
       return;
     }
     if (settings.tcpKeepalive > 0) socket.setKeepAlive(true, settings.tcpKeepalive * 1000);
-    const session = new Session({
-      id: this.#nextId,
+    const session = this.#newSession(socket, users.default, users.default.needsNoPassword);
+    this.#options.clients.add(new Connection(socket, session, this.#owner));
+  }
+
+  #newSession(socket: net.Socket, user: KnownUser, isAuthenticated: boolean): Session {
+    return new Session({
+      id: this.#nextId++,
       address: endText(socket.remoteAddress, socket.remotePort),
       localAddress: endText(socket.localAddress, socket.localPort),
-      nowMs: nowMs(),
-      isAuthenticated: users.default.needsNoPassword,
-      user: users.default,
+      nowMs: this.#options.nowMs(),
+      isAuthenticated,
+      user,
     });
-    this.#nextId += 1;
-    const connection = new Connection(socket, session, this.#owner);
-    this.#options.clients.add(connection);
   }
 
   #makeOwner(): ConnectionOwner {
@@ -233,6 +261,7 @@ export class ClientPort {
         const { certificates } = this.#options;
         threads?.catchUp();
         if (raw.destroyed || raw.writableEnded) return true;
+        if (from.session.isConsole) return false;
         const rules = { settings, certificates, users, onRefused, thread: threads?.chooseThread() };
         return takeFirstBytes(rules, from, raw, first);
       },

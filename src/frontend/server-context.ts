@@ -18,10 +18,9 @@ import type {
 import type { ArchiveFacts, BackupFacts } from '../backups/index.js';
 import type {
   ClusterProblems,
+  ClusterReport,
   ReportRequest,
   Shard,
-  ShardingReport,
-  SlotUsage,
   Standing,
   Topology,
 } from '../cluster/index.js';
@@ -292,7 +291,7 @@ export interface ClusterAccess {
   /** Left out where there are no files, as in the simulator. */
   readonly exports?: Pick<Exports, 'isFull' | 'run'>;
   /** Asks all replicas. Left out in the simulator. */
-  report?(request: ReportRequest): Promise<SlotUsage | ShardingReport>;
+  report?(request: ReportRequest): Promise<ClusterReport>;
   /** Only base ports use them. */
   readonly redisReplicas?: RedisReplicas;
   /** Writes a line to the server's log. */

@@ -4,6 +4,7 @@
 //   /livez, /readyz      everybody                  everybody
 //   /metrics             everybody                  a user who may run INFO
 //   the dashboard        a user who may run INFO    the same
+//   the console          a password, or the token   the same
 //
 // As at every port, who gives no name is `default`, if that needs no password. The dashboard has
 // names of keys, so other accounts of the machine do not get it for nothing.
@@ -36,8 +37,8 @@ const logIn = textAnswer(401, 'log in as a user of the cluster who may run INFO'
   'www-authenticate': 'Basic realm="Holt", charset="UTF-8"',
 });
 
-/** The user of a request, or the answer that refuses it. */
-export function userOf(sender: Sender, rules: AccessRules): KnownUser | HttpAnswer {
+/** The answer to a sender that lacks the required encryption or certificate. */
+export function tlsRefusal(sender: Sender, rules: AccessRules): HttpAnswer | undefined {
   const { isEncrypted, isLocal, certificateName } = sender;
   // Before a browser is asked for a password, which it would send as it is.
   if (rules.hasTls && !isEncrypted && (!isLocal || rules.isTlsRequired)) {
@@ -46,6 +47,13 @@ export function userOf(sender: Sender, rules: AccessRules): KnownUser | HttpAnsw
   if (isEncrypted && rules.needsCertificate && certificateName === undefined) {
     return textAnswer(403, 'this server requires a client certificate from its CA');
   }
+  return undefined;
+}
+
+/** The user of a request, or the answer that refuses it. */
+export function userOf(sender: Sender, rules: AccessRules): KnownUser | HttpAnswer {
+  const refusal = tlsRefusal(sender, rules);
+  if (refusal !== undefined) return refusal;
   const user = identify(sender, rules);
   if (user === undefined) return logIn;
   if (mayRun(user, 'info')) return user;

@@ -167,13 +167,14 @@ export class HttpPort {
     });
     const { status, type, body, headers } = await this.#options.answer(request);
     const { 'content-length': length = '0', 'transfer-encoding': encoding } = request.headers;
+    const hasBody = length !== '0' || encoding !== undefined;
     response.writeHead(status, {
       ...commonHeaders,
       ...headers,
       'content-type': type,
       'content-length': Buffer.byteLength(body),
-      // Nothing here takes a body, and one may never end.
-      ...((length !== '0' || encoding !== undefined) && { connection: 'close' }),
+      // A body that was not read may never end.
+      ...(hasBody && !request.readableEnded && { connection: 'close' }),
     });
     response.end(body);
   }

@@ -8,7 +8,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import { nodeClock, nodeTimers } from '../../raft/internal.js';
 import { type Standing, StandingWatch } from '../cluster/index.js';
 import { isFoundingPermitted } from '../config/index.js';
-import type { ProcessFacts, ServerContext } from '../frontend/index.js';
+import type { ClusterProxy, ProcessFacts, ServerContext } from '../frontend/index.js';
 import { type ClusterStatus, isInReplacement } from '../metadata/index.js';
 import {
   exposedHost,
@@ -17,6 +17,7 @@ import {
   type ServerOptions,
 } from '../options/index.js';
 import { Collector } from './collector.js';
+import { createToken, WebConsole } from './console/index.js';
 import { expositionOf, expositionType } from './exposition.js';
 import { type HttpAnswer, textAnswer } from './http-answer.js';
 import { HttpPort } from './http-port.js';
@@ -54,6 +55,7 @@ export interface MonitorOptions {
 /** The parts of a server that has started. */
 export interface Monitored extends Pick<PageSources, 'view' | 'messages'> {
   readonly proxy: MeasuredPort & { readonly context: ServerContext };
+  readonly basePort: Pick<ClusterProxy, 'acceptConsole'>;
   readonly replicas: {
     readonly ports: readonly MeasuredPort[];
     readonly isDiskLow: boolean;
@@ -80,6 +82,7 @@ export class Monitor {
   #monitored: Monitored | undefined;
   #page: Page | undefined;
   #history: History | undefined;
+  #webConsole: WebConsole | undefined;
   #port: HttpPort | undefined;
   #cancelRetry: (() => void) | undefined;
   #isClosed = false;
@@ -142,6 +145,7 @@ export class Monitor {
     this.#monitored = monitored;
     this.#phase = 'running';
     const { topology, cluster } = monitored.proxy.context;
+    this.#webConsole = this.#openConsole(monitored);
     // Also without an HTTP port: the pages of other servers ask this one.
     const sources = {
       server: topology.self.serverNumber,
@@ -152,7 +156,7 @@ export class Monitor {
       monotonicMs,
       timers: nodeTimers,
     };
-    this.#page = new Page(sources);
+    this.#page = new Page({ ...sources, hasConsole: this.#webConsole !== undefined });
     this.#history = new History(sources);
     this.#cancelLooks = nodeTimers.every(lookMs, () => {
       const hasLeader = monitored.metadata.leaderId !== undefined;
@@ -161,11 +165,23 @@ export class Monitor {
     });
   }
 
+  #openConsole({ basePort }: Monitored): WebConsole | undefined {
+    const { settings, log } = this.#options;
+    if (settings().console === 'no' || settings().httpPort === 0) return undefined;
+    return new WebConsole({
+      token: createToken(settings().dir, (err) => log.warn({ err }, 'cannot save console-token')),
+      ownNames: this.#ownNames,
+      accept: (client) => basePort.acceptConsole(client),
+      monotonicMs,
+    });
+  }
+
   /** The server begins to stop. */
   detach(): void {
     this.#phase = 'stopping';
     this.#page?.stop();
     this.#history?.stop();
+    this.#webConsole?.stop();
   }
 
   close(): void {
@@ -198,6 +214,10 @@ export class Monitor {
       this.#options.log.error({ err }, 'cannot ask the servers for problems: internal error');
     }
     return diagnosisByStatus(status, mayReadKeys);
+  }
+
+  get #ownNames(): readonly string[] {
+    return this.#options.ownNames.map((name) => name.toLowerCase());
   }
 
   get #isHung(): boolean {
@@ -251,9 +271,12 @@ export class Monitor {
   }
 
   async #answer(request: IncomingMessage): Promise<HttpAnswer> {
+    const rules = () => rulesOf(this.#monitored!.proxy.context, request);
+    const webConsole = this.#webConsole;
     const routes: Routes = {
+      webConsole: webConsole && ((path) => webConsole.answer(path, request, rules())),
       isLocal: this.#isLocal,
-      ownNames: this.#options.ownNames.map((name) => name.toLowerCase()),
+      ownNames: this.#ownNames,
       readiness: () => this.#readiness(),
       isHung: this.#isHung,
       healthHeaders: () => this.#healthHeaders(),
@@ -261,7 +284,7 @@ export class Monitor {
         this.#phase !== 'running'
           ? undefined
           : {
-              rules: rulesOf(this.#monitored!.proxy.context, request),
+              rules: rules(),
               metrics: this.#metrics,
               page: (path, mayReadKeys) =>
                 path === '/page/history.json'
@@ -273,7 +296,7 @@ export class Monitor {
       const { method = '', url: target = '', headers } = request;
       return await answerRequest({ method, target, headers, sender: senderOf(request) }, routes);
     } catch (err) {
-      // Looking at a server must not end it. Nothing was changed, so it can go on.
+      // Looking at a server must not end it.
       this.#options.log.error({ err }, 'cannot answer at the HTTP port: internal error');
       return textAnswer(500, 'internal error: see the server log');
     }

@@ -1,4 +1,4 @@
-// What the HTTP port answers. Nothing here changes anything.
+// What the HTTP port answers. Only the console can change anything.
 
 import {
   type AccessRules,
@@ -29,6 +29,8 @@ export interface Routes {
   readonly isHung?: boolean;
   /** Headers for `/readyz`, with what deserves attention and leaves the server ready. */
   readonly healthHeaders?: () => Readonly<Record<string, string>>;
+  /** Undefined while the console is off. It checks its requests itself. */
+  readonly webConsole?: ((path: string) => Promise<HttpAnswer>) | undefined;
   /** Undefined while the server starts or stops. */
   readonly served: () => Served | undefined;
 }
@@ -48,9 +50,10 @@ const notFound = textAnswer(404, 'there are /, /metrics, /livez and /readyz');
 
 export async function answerRequest(request: HttpRequest, routes: Routes): Promise<HttpAnswer> {
   const { method, target, headers, sender } = request;
+  const path = target.split('?', 1)[0]!;
+  if (routes.webConsole && /^\/console(\/|$)/.test(path)) return routes.webConsole(path);
   if (method !== 'GET' && method !== 'HEAD') return wrongMethod;
   if (isFromOtherSite(headers)) return otherSite;
-  const path = target.split('?', 1)[0]!;
   // With TLS, the certificate has proved the name.
   const isNameSafe =
     sender.isEncrypted || isOwnHost(headers.host as string | undefined, routes.ownNames);

@@ -330,6 +330,14 @@ export const serverOptionTable = {
       'Listen addresses of the HTTP port, as in `bind`. Beyond loopback, only health checks ' +
       'work without authentication',
   },
+  console: {
+    type: 'choice',
+    default: 'no',
+    choices: ['yes', 'no'],
+    meaning:
+      'Whether the HTTP port serves the web console, which can change data. With `holt start` ' +
+      'on loopback the default is `yes`, if the directory has the file `console-enabled`',
+  },
   maxclients: {
     type: 'integer',
     default: 12_000,

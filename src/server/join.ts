@@ -285,7 +285,10 @@ function numberOf(directory: string): number | undefined {
 
 /** Files that say nothing of a cluster: of the tool that starts a server, or of a new volume. */
 function isNeutral(name: string): boolean {
-  return /^(bus-secret|password|log|pid|lock.*)$/.test(name) || belongsToVolume(name);
+  return (
+    /^(bus-secret|password|console-enabled|console-token|log|pid|lock.*)$/.test(name) ||
+    belongsToVolume(name)
+  );
 }
 
 /** Files of an attempt to join that did not come to its end. */

@@ -264,7 +264,14 @@ export class Server {
       localUsers: () => firstUsers?.users ?? [defaultUser(this.#settings.requirepass)],
     });
     const proxy = measuredPort(this.#proxy.context);
-    this.#monitor.attach({ proxy, replicas, metadata: cluster, view, messages });
+    this.#monitor.attach({
+      proxy,
+      basePort: this.#proxy,
+      replicas,
+      metadata: cluster,
+      view,
+      messages,
+    });
   }
 
   #clusterAccess(caller: Caller): ClusterAccess {

@@ -6,6 +6,7 @@ export { hashedRules, nameProblem, rulesProblem, userLimits } from './rules.js';
 export {
   changeUser,
   defaultUser,
+  hashOf,
   isHash,
   newUser,
   parseKeyRule,

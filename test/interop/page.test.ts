@@ -3,10 +3,10 @@
 // With HOLT_PICTURES=DIRECTORY, a picture of each state is left there.
 
 import assert from 'node:assert/strict';
-import fs from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import { type Browser, chromium, type Locator, type Page } from 'playwright-core';
 import { MadeUpCluster } from '../src/monitoring/page/made-up.js';
+import { chromiumPath } from './chromium.js';
 import { ClusterUnderTest, runHolt, type ServerUnderTest } from './cluster-under-test.js';
 import { eventually, pause } from './eventually.js';
 import { freeBasePorts } from './free-ports.js';
@@ -239,10 +239,3 @@ describe('The page', () => {
     await sees(page.getByRole('banner'), /live from server 1/);
   });
 });
-
-function chromiumPath(): string {
-  const paths = (process.env.PATH ?? '').split(delimiter).map((each) => join(each, 'chromium'));
-  const found = paths.find((path) => fs.existsSync(path));
-  assert(found, 'This test needs Chromium: apt-get install chromium');
-  return found;
-}

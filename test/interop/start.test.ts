@@ -206,6 +206,7 @@ describe('holt start', () => {
     try {
       const reply = await eventually('it serves', () => call(ports[0]!, 'CONFIG GET maxmemory'));
       assert.deepEqual(reply, ['maxmemory', `${2 ** 30}`]);
+      await holt('console').prints(/\/console\/#token=/);
     } finally {
       await cluster.stop('SIGINT');
     }

@@ -1,6 +1,6 @@
 // `holt history`: how far back a cluster or its archive can go, and what was deleted in that time.
 
-import { earliestCommonMs } from '../../cluster/index.js';
+import { clusterEvents, earliestCommonMs } from '../../cluster/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { quoted } from '../../statistics/index.js';
 import { type ArchiveReader, findArchive } from '../archive/index.js';
@@ -8,7 +8,6 @@ import { table } from '../cluster-text.js';
 import { findServer, type ServerArguments } from '../find-server.js';
 import { durationText } from '../progress.js';
 import { type ClusterHistory, leaseHistory } from './cluster-history.js';
-import { clusterEvents } from './events.js';
 import { archiveOf } from './past-cluster.js';
 
 type Summary = ArchiveReader['summary'];

@@ -12,6 +12,7 @@ import {
   storedHistories,
   withBackups,
 } from '../../admin/index.js';
+import { clusterEvents } from '../../cluster/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { type ArchiveReader, findArchive } from '../archive/index.js';
 import { type DecryptionArguments, localSources } from '../buckets.js';
@@ -20,7 +21,6 @@ import { UsageError } from '../exit.js';
 import { intactSources } from '../intact-sources.js';
 import { bytesToRead, type Progress } from '../progress.js';
 import { type ClusterHistory, leaseHistory } from './cluster-history.js';
-import { clusterEvents } from './events.js';
 import type { ReplicaAddress } from './replica-lease.js';
 import { parseUntil } from './until.js';
 

@@ -1,9 +1,9 @@
 // The option --until.
 
 import { type Bound, parseBound } from '../../admin/index.js';
+import { type ClusterEvent, idOf } from '../../cluster/index.js';
 import { DirectoryError } from '../../disk/index.js';
 import { parseDuration } from '../../options/index.js';
-import { type ClusterEvent, idOf } from './events.js';
 
 /** For yargs. */
 export const untilOption = {

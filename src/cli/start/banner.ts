@@ -44,10 +44,12 @@ export function bannerText(options: ServerOptions, address: Address): string {
   const dirFlag = shown === defaultDirectory ? '' : ` --dir ${shellWord(shown)}`;
   const token = `holt token${dirFlag}`;
   const passwordFlag = requirepass !== '' && !isStored ? ' --password-file FILE' : '';
+  const flags = `${dirFlag}${tls === 'required' ? ' --tls' : ''}${passwordFlag}`;
   const rows = {
-    Shell: `holt cli${dirFlag}${tls === 'required' ? ' --tls' : ''}${passwordFlag}`,
+    Shell: `holt cli${flags}`,
     Connect: client.filter(Boolean).join(' '),
     ...(httpPort !== 0 && { Dashboard: `${scheme}://${dashboard}/` }),
+    ...(httpPort !== 0 && options.console === 'yes' && { Console: `holt console${flags}` }),
     Data: shown,
     'Add a server': isLoopback(host)
       ? `${join} --port ${port + serverPortStep}`

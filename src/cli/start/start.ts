@@ -33,6 +33,7 @@ import { checkNotCutShort } from '../recover.js';
 import { chooseAddress, defaultPort } from './address.js';
 import { bannerText, reportRedundancy, say } from './banner.js';
 import { changeAddress } from './change-address.js';
+import { consoleDefault } from './console-default.js';
 import { runLocalCluster } from './local-cluster.js';
 import {
   checkNobodyDials,
@@ -125,8 +126,9 @@ async function prepare(args: StartArguments, port: string | undefined, given: re
   if (known === undefined && join !== undefined) await prepareToJoin(options, join, given);
   else if (known === undefined) await create(options, groups, args.new === true);
   else if (!isRestart) await move(options, join !== undefined);
+  const ofConsole = consoleDefault(dir, known === undefined, sources);
   // Again, with the secrets that are now in the directory.
-  return { options: optionsOf(sources), address };
+  return { options: optionsOf([...sources, ofConsole]), address };
 }
 
 function joinAddress(given: readonly Source[]): Address | undefined {

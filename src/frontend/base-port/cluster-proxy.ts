@@ -23,7 +23,7 @@ import {
 } from '../../options/index.js';
 import type { MessageExchange } from '../../pubsub/index.js';
 import { Measurements } from '../../statistics/index.js';
-import type { PortThreads } from '../client-port.js';
+import type { ConsoleClient, PortThreads } from '../client-port.js';
 import { answerStranger } from '../commands/client.js';
 import { Frontend } from '../frontend.js';
 import type { ClusterAccess, ProcessFacts, ServerContext } from '../server-context.js';
@@ -165,6 +165,10 @@ export class ClusterProxy {
     if (this.#mapRevision > 0 && slots !== this.#slots) this.#frontend.watch.tracking.forgetAll();
     this.#mapRevision = map.revision;
     this.#slots = slots;
+  }
+
+  acceptConsole(client: ConsoleClient): boolean {
+    return this.#frontend.clients.acceptConsole(client);
   }
 
   /** Takes options that were set at a port of this server. */

@@ -48,7 +48,11 @@ function quit(_context: ServerContext, session: Session): Reply {
   return okReply;
 }
 
+/** It would lead past the console's login, such as to a user without a password. */
+const userIsFixed = errorReply('ERR the console cannot change its user: log out instead');
+
 function reset(context: ServerContext, session: Session): Reply {
+  if (session.isConsole) return userIsFixed;
   if (session.subscriptions !== undefined) context.subscriptions.forget(session);
   if (session.tracking !== undefined) context.tracking.end(session);
   const user = context.users.default;
@@ -107,6 +111,7 @@ function authenticate(
   commandName: Buffer,
   [name, password]: Login,
 ): Reply {
+  if (session.isConsole) return userIsFixed;
   const userName = name.toString('latin1');
   const user = context.users.find(userName);
   if (user?.accepts(password) === true) {

@@ -1,7 +1,7 @@
 // The subcommands of HOLT CLUSTER that ask all replicas instead of the metadata group.
 
 import { errorReply, errors, okReply, type Reply, wrongArity } from '../../../resp/internal.js';
-import type { ReportRequest, ShardingReport, SlotUsage } from '../../cluster/index.js';
+import type { ClusterReport, ReportRequest } from '../../cluster/index.js';
 import { auditOf } from '../audit.js';
 import type { ServerContext } from '../server-context.js';
 import { mayReadKeys } from './holt-cluster.js';
@@ -43,7 +43,7 @@ const checkSharding: Block = (context, session, args) => {
   );
 };
 
-export function whenReported<Report extends SlotUsage | ShardingReport>(
+export function whenReported<Report extends ClusterReport>(
   context: ServerContext,
   request: ReportRequest,
   replyTo: (report: Report) => Reply,

@@ -62,6 +62,8 @@ export class Session implements Caller {
   protocol: ProtocolVersion = 2;
   isAuthenticated: boolean;
   #user: KnownUser | undefined;
+  /** A client of the web console. The HTTP port has checked TLS, and has chosen its user. */
+  isConsole = false;
   /** What the user may do; undefined: everything. Every command asks, so it is kept here. */
   permissions: Permissions | undefined;
   /** 0 to `databaseCount - 1`. */

@@ -7,12 +7,11 @@
 import fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { BulkChange, RecordPlace } from '../../../sqlite-sm/internal.js';
+import type { RecordPlace } from '../../../sqlite-sm/internal.js';
+import type { HistoryEvent } from '../../cluster/index.js';
 import { isObject } from '../../disk/index.js';
 
-export interface HistoryEvent extends BulkChange, RecordPlace {
-  readonly stamp: number;
-}
+export type { HistoryEvent };
 
 const eventsMax = 1000;
 /** A script may flush in a loop, and must not push all other events out. */

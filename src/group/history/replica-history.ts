@@ -20,6 +20,7 @@ import type {
   RecordPlace,
   SqliteStateMachine,
 } from '../../../sqlite-sm/internal.js';
+import type { ReplicaEvents } from '../../cluster/index.js';
 import { resolveUnlessAddress, type ServerOptions } from '../../options/index.js';
 import { readLeftOut } from '../recovery/left-out.js';
 
@@ -76,6 +77,8 @@ const trimMs = 1000;
 /** An unused lease ends after this long. */
 const leaseMs = 60_000;
 const leasesMax = 100;
+/** A server merges the events of all replicas in one turn. */
+const reportedEventsMax = 100;
 const pieceBytes = 1024 * 1024;
 
 export class ReplicaHistory {
@@ -125,6 +128,11 @@ export class ReplicaHistory {
 
   get events(): readonly HistoryEvent[] {
     return this.#events.all;
+  }
+
+  get report(): ReplicaEvents {
+    const events = this.events.slice(-reportedEventsMax);
+    return { group: this.#options.identity.group, start: this.earliest, events };
   }
 
   get isDiskShort(): boolean {

@@ -10,7 +10,7 @@ import { overviewOf } from './overview.js';
 import { type StatusSources, StatusWatch } from './status-watch.js';
 import { type Told, VitalsExchange, type VitalsSources } from './vitals-exchange.js';
 
-export type PageSources = StatusSources & VitalsSources;
+export type PageSources = StatusSources & VitalsSources & { readonly hasConsole?: boolean };
 
 interface Gathering {
   readonly begunMs: number;
@@ -44,8 +44,10 @@ export class Page {
     if (path !== '/page/overview.json') return fileAnswer(path);
     const { facts, bodies } = this.#presentGathering();
     const gathered = await facts;
+    const { hasConsole } = this.#sources;
     const body =
-      bodies.get(mayReadKeys) ?? Buffer.from(JSON.stringify(overviewOf(gathered, mayReadKeys)));
+      bodies.get(mayReadKeys) ??
+      Buffer.from(JSON.stringify({ ...overviewOf(gathered, mayReadKeys), hasConsole }));
     bodies.set(mayReadKeys, body);
     return { status: 200, type: 'application/json', body };
   }

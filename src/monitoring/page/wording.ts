@@ -1,6 +1,6 @@
-// Figures and names as a person reads them.
+// Figures and names as a person reads them. The console uses this file in the browser.
 
-import type { SlotRange } from '../../../sqlite-sm/internal.js';
+type SlotRange = readonly [first: number, last: number];
 
 const listedMax = 5;
 

@@ -354,7 +354,8 @@ export class Replica {
 
   /** This replica's part of a report about the whole cluster. */
   async makeReport(request: ReportRequest): Promise<ReplicaReport> {
-    const { node, machine, measurements, risks } = this.#parts;
+    const { node, machine, measurements, risks, history } = this.#parts;
+    if (request.kind === 'history') return history.report;
     if (request.kind === 'slots') {
       const load = measurements.statistics.slotLoad;
       return reportSlots({ node, machine, load, timers: nodeTimers }, request.seconds);

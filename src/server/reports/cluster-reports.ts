@@ -1,17 +1,18 @@
-// Makes the reports about the whole cluster: slot usage and sharding risks.
+// Makes the reports about the whole cluster: slot usage, sharding risks and history.
 
 import type {
+  ClusterReport,
   ClusterView,
+  ReplicaEvents,
   ReplicaRisks,
   ReplicaSlots,
   ReportRequest,
   ShardingReport,
-  SlotUsage,
   UnknownServer,
 } from '../../cluster/index.js';
 import type { Logger } from '../../group/index.js';
 import type { Answer, ClusterRequest, ClusterStatus } from '../../metadata/index.js';
-import { mergeRisks, mergeSlots } from './merge.js';
+import { mergeHistory, mergeRisks, mergeSlots } from './merge.js';
 import { ReportExchange, type ReportExchangeOptions } from './report-exchange.js';
 
 export interface ClusterReportsOptions extends ReportExchangeOptions {
@@ -44,7 +45,7 @@ export class ClusterReports {
     this.#exchange = new ReportExchange(options);
   }
 
-  async make(request: ReportRequest): Promise<SlotUsage | ShardingReport> {
+  async make(request: ReportRequest): Promise<ClusterReport> {
     const isQuick = request.kind === 'slots' && request.seconds === undefined;
     for (let tries = 1; ; tries++) {
       const report = await this.#makeOnce(request);
@@ -55,7 +56,7 @@ export class ClusterReports {
     }
   }
 
-  async #makeOnce(request: ReportRequest): Promise<SlotUsage | ShardingReport> {
+  async #makeOnce(request: ReportRequest): Promise<ClusterReport> {
     const { view } = this.#options;
     const placed = view.map.groups.flatMap(({ replicas }) => replicas);
     const servers = [...new Set(placed.map(({ serverNumber }) => serverNumber))];
@@ -69,6 +70,10 @@ export class ClusterReports {
     if (request.kind === 'sharding') {
       const isSharded = this.#owners.length > 1;
       return { isSharded, ...mergeRisks(reports as ReplicaRisks[]), unknownServers };
+    }
+    if (request.kind === 'history') {
+      const groups = this.#owners.map(({ group }) => group);
+      return { ...mergeHistory(reports as ReplicaEvents[], groups), unknownServers };
     }
     const usage = mergeSlots(reports as ReplicaSlots[], view.map.groups);
     return { seconds: request.seconds ?? 0, ...usage, unknownServers };

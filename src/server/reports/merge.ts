@@ -2,8 +2,12 @@
 
 import { slotCount, slotsIn } from '../../../sqlite-sm/internal.js';
 import {
+  clusterEvents,
+  earliestCommonMs,
   type GroupRecord,
+  type HistoryReport,
   idOfRisk,
+  type ReplicaEvents,
   type ReplicaRisks,
   type ReplicaSlots,
   type ShardingReport,
@@ -74,4 +78,19 @@ export function mergeRisks(
     }),
     isTruncated: reports.some(({ droppedMs }) => droppedMs > resetMs),
   };
+}
+
+/** A group can go back as far as the replica with the longest history. */
+export function mergeHistory(
+  reports: readonly ReplicaEvents[],
+  groups: readonly number[],
+): Omit<HistoryReport, 'unknownServers'> {
+  const startOf = (wanted: number) =>
+    reports
+      .flatMap(({ group, start }) => (group === wanted && start !== undefined ? [start] : []))
+      .sort((one, other) => one.index - other.index)[0];
+  const fromMs = earliestCommonMs(groups.map(startOf));
+  if (fromMs === undefined) return { fromMs: null, events: [] };
+  const events = clusterEvents(reports).filter(({ stamp }) => stamp > fromMs);
+  return { fromMs, events: events.map(({ parts: _, ...event }) => event) };
 }

@@ -100,7 +100,7 @@ export class ReportExchange {
     const { server, timers } = this.#options;
     if (!Array.isArray(servers) || !servers.includes(server)) return undefined;
     // A later release may ask for other kinds.
-    if (request?.kind !== 'slots' && request?.kind !== 'sharding') return undefined;
+    if (!['slots', 'sharding', 'history'].includes(request?.kind)) return undefined;
     if (!this.#answers.has(id)) {
       this.#answers.set(id, { server });
       void this.#make(request).then((reports) => {

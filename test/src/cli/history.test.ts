@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { clusterEvents } from '../../../src/cli/history/events.js';
 import { ReplicaLease } from '../../../src/cli/history/replica-lease.js';
 import { parseUntil } from '../../../src/cli/history/until.js';
+import { clusterEvents } from '../../../src/cluster/history-events.js';
 import { earliestCommonMs } from '../../../src/cluster/index.js';
 import type { HistoryEvent } from '../../../src/group/index.js';
 import { ScriptedServer } from './scripted-server.js';

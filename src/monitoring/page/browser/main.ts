@@ -30,6 +30,7 @@ async function ask(): Promise<Overview | string> {
 
 function showOverview(overview: Overview): void {
   byId('cluster').hidden = false;
+  byId('console').hidden = !overview.hasConsole;
   show('summary', overview.summary);
   show('source', `cluster ${overview.clusterId.slice(0, 8)} · live from server ${overview.self}`);
   showVerdict(overview);

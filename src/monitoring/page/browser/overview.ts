@@ -25,6 +25,7 @@ export interface Overview {
   readonly slowCommands: readonly SlowCommandRow[];
   /** False: the user may not see names of keys and arguments of commands. */
   readonly hasKeys: boolean;
+  readonly hasConsole?: boolean;
 }
 
 export interface Problem {

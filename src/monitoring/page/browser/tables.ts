@@ -33,7 +33,7 @@ export function showTables(overview: Overview): void {
       ]),
       moreGroups > 0 ? `And ${moreGroups} more. Unhealthy ones come first.` : '',
     ),
-    overview.search !== undefined && searchTable(overview.search),
+    overview.search !== undefined && searchTable(overview.search, overview.hasConsole),
     table(
       'Hot keys',
       ['Key', 'Uses/s', 'Share'],
@@ -64,17 +64,19 @@ export function showTables(overview: Overview): void {
   );
 }
 
-function searchTable(row: SearchRow): HTMLElement {
+function searchTable(row: SearchRow, hasConsole = false): HTMLElement {
   const { indexes, documents, failures, memory, backlog, perSecond } = row;
+  const link = element('a', { href: 'console/#view=indexes' }, 'Show the indexes with failures');
+  const advice = hasConsole ? link : 'FT.INFO names the last document that could not be indexed.';
   return table(
     'Search',
     ['Indexes', 'Documents', 'Failed', 'Memory', 'Backlog', 'Queries/s'],
     [[indexes, documents, failures, memory, backlog, perSecond]],
-    failures === '0' ? '' : 'FT.INFO names the last document that could not be indexed.',
+    failures === '0' ? '' : advice,
   );
 }
 
-function table(title: string, heads: string[], rows: Cell[][], note: string): HTMLElement {
+function table(title: string, heads: string[], rows: Cell[][], note: Cell): HTMLElement {
   const row = (tag: string, cells: Cell[]): HTMLElement =>
     element('tr', {}, ...cells.map((cell) => element(tag, {}, cell)));
   return element(

@@ -1,8 +1,15 @@
 // The events of all groups as one list. A FLUSHALL runs in every group, but is one event to a user.
 
-import type { BulkChange } from '../../../sqlite-sm/internal.js';
-import type { GroupHistory } from '../../admin/index.js';
-import type { HistoryEvent } from '../../group/index.js';
+import type { BulkChange, RecordPlace } from '../../sqlite-sm/internal.js';
+
+export interface HistoryEvent extends BulkChange, RecordPlace {
+  readonly stamp: number;
+}
+
+export interface GroupEvents {
+  readonly group: number;
+  readonly events: readonly HistoryEvent[];
+}
 
 export interface EventPart extends HistoryEvent {
   readonly group: number;
@@ -24,9 +31,7 @@ export function idOf({ group, index, position }: EventPart): string {
 }
 
 /** Oldest first, without those that changed nothing. Replicas may report the same part. */
-export function clusterEvents(
-  histories: readonly Pick<GroupHistory, 'group' | 'events'>[],
-): ClusterEvent[] {
+export function clusterEvents(histories: readonly GroupEvents[]): ClusterEvent[] {
   const distinct = new Map<string, EventPart>();
   for (const { group, events } of histories) {
     for (const event of events) distinct.set(JSON.stringify([group, event]), { ...event, group });

@@ -1,0 +1,54 @@
+// A key is watched before it is read, so a change fails if another client has written it since.
+
+import type { Bytes } from '../bytes.js';
+import { type Command, type Connection, checked, type Reply } from '../connection.js';
+import { type ValueType, valueTypes } from './types.js';
+
+export interface WatchedKey {
+  readonly type: ValueType;
+  readonly length: number;
+  readonly bytes: number | undefined;
+  /** Negative without an expiry. */
+  readonly seconds: number;
+  /** Works once, because EXEC ends the watch. */
+  readonly write: (commands: readonly Command[]) => Promise<void>;
+}
+
+/** Undefined if the key does not exist. */
+export async function watchKey(
+  connection: Connection,
+  key: Bytes,
+): Promise<WatchedKey | undefined> {
+  const [watch, name, bytes, seconds] = await connection.pipeline([
+    ['WATCH', key],
+    ['TYPE', key],
+    ['MEMORY', 'USAGE', key],
+    ['TTL', key],
+  ]);
+  if (checked(name!) === 'none') return undefined;
+  const type = valueTypes[String(name)];
+  if (type === undefined) throw new Error(`The console cannot show the type ${name}.`);
+  return {
+    type,
+    length: type.count ? await connection.call<number>(type.count.command, key) : 0,
+    bytes: typeof bytes === 'number' ? bytes : undefined,
+    seconds: typeof seconds === 'number' ? seconds : -1,
+    write: async (commands) => {
+      // A user who may not run WATCH can still read.
+      checked(watch!);
+      await transact(connection, commands).finally(() => connection.close());
+    },
+  };
+}
+
+async function transact(connection: Connection, commands: readonly Command[]): Promise<void> {
+  // Not pipelined: after a refused MULTI, the commands would run unconditionally.
+  await connection.call('MULTI');
+  (await connection.pipeline(commands)).forEach(checked);
+  const [results] = await connection.pipeline([['EXEC']]).catch(({ message }: Error) => {
+    throw new Error(`${message} The change may have been saved.`);
+  });
+  if (results === null)
+    throw new Error('The key has changed since it was loaded, so nothing was written.');
+  (checked(results!) as Reply[]).forEach(checked);
+}
