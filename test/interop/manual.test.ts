@@ -47,14 +47,14 @@ const ownTest = 'docs/containers.md';
 
 const stories: Readonly<Record<string, (reader: Reader) => Promise<void>>> = {
   async 'README.md'(reader) {
-    await reader.type('holt start');
+    await reader.type('holt start', "printf 'id,title\\n7,The Time Machine\\n' > books.csv");
+    assert.match(await reader.follow('holt import'), /\n1\nbook:7\n.*http:\/\/127/s);
     await reader.programs[0]!.stop('SIGINT');
     await reader.type('holt start --servers 3');
     await reader.follow('kill -9');
     await eventually('the status names the dead server', async () =>
       /^1 +down/m.test(await reader.type('holt status')),
     );
-    await reader.follow('await start()');
   },
 
   async 'docs/archive.md'(reader) {

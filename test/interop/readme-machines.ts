@@ -17,8 +17,8 @@ const network = kind === 'namespaces' ? await NamespaceNetwork.create() : undefi
 const subnet = network ? '10.77.0.' : '127.0.0.1';
 const [port] = network ? [6379] : await freeBasePorts(1);
 const readme = fs.readFileSync(join(project, 'node_modules/holt/README.md'), 'utf8');
-const commands = [...readme.matchAll(/^(?:HOLT_TOKEN=… )?holt [^#\n]+/gm)].map(([line]) =>
-  line.trim(),
+const commands = [...readme.matchAll(/^(?:HOLT_TOKEN=… )?holt (?:start|token)[^#\n]*/gm)].map(
+  ([line]) => line.trim(),
 );
 assert.equal(commands.length, 6, commands.join('\n'));
 
