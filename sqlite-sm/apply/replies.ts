@@ -32,6 +32,11 @@ export function localFailure(commandName: string): ErrorReply {
   );
 }
 
+/** Likewise only for reads outside the log. */
+export const beyondMemory = errorReply(
+  'OOM This command reads more data than fits into the memory of the server. Read it in parts',
+);
+
 /** A group does not know commands that its members have not agreed on. */
 export function notAgreed(commandName: string): Reply {
   return errorReply(`ERR unknown command '${commandName}'`);

@@ -11,6 +11,7 @@ import {
 } from '../../resp/internal.js';
 import type { RunnerOptions } from '../apply/entry-runner.js';
 import {
+  beyondMemory,
   internalError,
   localFailure,
   notAgreed,
@@ -30,6 +31,7 @@ import {
   versionOfCommand,
 } from '../keyspace/command-api/table.js';
 import { LockedSlotError, lockedSlot } from '../keyspace/group-state/two-phase-state.js';
+import { BeyondMemoryError } from '../storage/cold-reader.js';
 import { isFatal, isLocalFailure } from '../storage/error-kinds.js';
 import type { LiveState } from './live-state.js';
 
@@ -44,6 +46,8 @@ export interface ReaderOptions extends Omit<RunnerOptions, 'onRecord' | 'onKeyCh
 export class StateReader {
   /** @internal Whether all members know a version that the log has not enabled yet. */
   isVersionKnown: (version: number) => boolean = () => false;
+  /** @internal The memory for the cold data that one command reads without a fetch. */
+  coldMemoryMax = Number.POSITIVE_INFINITY;
   readonly #state: LiveState;
   readonly #options: ReaderOptions;
   /** The reads share a budget. */
@@ -164,6 +168,8 @@ export class StateReader {
     // A script may have published a message, so it cannot be repeated.
     if (mayWait)
       cold.mayWait = !this.#isInTransaction && (isSlice ? read.mayMiss : !read.runsScripts);
+    // Scripts and sliced reads need not keep what they have read.
+    if (!isSlice && !read.runsScripts) cold.memoryLeft = this.coldMemoryMax;
     try {
       const reply = isSlice
         ? read.step(this.#state.keyspace)
@@ -177,12 +183,14 @@ export class StateReader {
       if (error instanceof ColdMiss) throw error;
       if (isFatal(error)) throw this.#state.fail(error);
       if (error instanceof BeyondBudgetError) return beyondBudget;
+      if (error instanceof BeyondMemoryError) return beyondMemory;
       if (error instanceof LockedSlotError) return lockedSlot;
       const name = isSlice ? read.commandName : read.name;
       this.#options.onCommandFailure(error, name);
       return isLocalFailure(error) ? localFailure(name) : internalError(name);
     } finally {
       cold.mayWait = mayWait;
+      cold.memoryLeft = Number.POSITIVE_INFINITY;
       if (!this.#isInTransaction) budget.end();
     }
   }

@@ -14,12 +14,21 @@ export interface DiskColdReaderOptions extends ColdFetchesOptions {
   readonly isMemoryShort: () => boolean;
 }
 
+/** The peak memory of a reply for each byte that it reads: the value, objects and encoded copies. */
+const stringMemoryFactor = 2;
+const elementMemoryFactor = 4;
+
+/** Ends a read outside the log that has used up `memoryLeft`. */
+export class BeyondMemoryError extends Error {}
+
 export class DiskColdReader implements ColdReader {
   readonly readsElements: boolean;
   readonly canFetch: boolean;
   readonly fetches: ColdFetches;
   /** The caller of the running command catches `ColdMiss`. */
   mayWait = false;
+  /** For the blocking reads of the running command. Never limited while an entry is applied. */
+  memoryLeft = Number.POSITIVE_INFINITY;
   readAheadBytes = 0;
   readonly #prefetches: ColdPrefetches;
   readonly #options: DiskColdReaderOptions;
@@ -51,6 +60,10 @@ export class DiskColdReader implements ColdReader {
       needed.addAll(following?.() ?? []);
       throw new ColdMiss(needed.all);
     }
+    // The check comes first, so that a single value of any size can be read.
+    if (this.memoryLeft <= 0) throw new BeyondMemoryError();
+    const factor = typeof data.rows === 'number' ? stringMemoryFactor : elementMemoryFactor;
+    this.memoryLeft -= factor * data.byteLength;
     const { disk, clock, counts, onMemoryChange } = this.#options;
     onMemoryChange();
     const startMs = clock.monotonicMs();

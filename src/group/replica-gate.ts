@@ -10,7 +10,7 @@ import type { Reply } from '../../resp/internal.js';
 import type { SearchEngine, SlotRange, SqliteStateMachine } from '../../sqlite-sm/internal.js';
 import type { HistoryStart, Topology } from '../cluster/index.js';
 import type { KeyCounts, KeyEvents, PendingCommand, PendingRead } from '../link/index.js';
-import type { ServerOptions } from '../options/index.js';
+import { memoryShares, type ServerOptions } from '../options/index.js';
 import type { Measurements } from '../statistics/index.js';
 import { Admission } from './admission.js';
 import { KeyWaiters } from './blocking/key-waiters.js';
@@ -80,6 +80,7 @@ export class ReplicaGate {
     const monotonicMs = (): number => clock.monotonicMs();
     const owns = (slot: number): boolean => slots?.owns(slot) ?? machine.ownsSlot(slot);
     machine.reader.isVersionKnown = (version) => options.versions.has(version);
+    machine.reader.coldMemoryMax = memoryShares.replyBytes;
     this.blocked = options.blocked;
     this.waiting = options.waiting;
     this.scripts = new ScriptWatch({

@@ -19,6 +19,8 @@ export interface MemoryShares {
   fetchBytes: number;
   /** Cold data that is kept for one read. Large cold reads also wait for as many unsent bytes. */
   pinnedBytes: number;
+  /** Further cold data of one read, and its reply. Beyond this, the read fails. */
+  replyBytes: number;
   /** The most threads that fetch cold data for one thread of groups. */
   fetchThreads: number;
   /** When the process has this much, garbage is collected at once. */
@@ -39,6 +41,7 @@ export function memorySharesOf(limitBytes: number, groupCount: number): MemorySh
     pageCacheBytes: clamp(ofGroup, MiB, 32 * MiB),
     fetchBytes: clamp(ofGroup, MiB, 8 * MiB),
     pinnedBytes: clamp(limitBytes / 16, MiB, 128 * MiB),
+    replyBytes: limitBytes / 3,
     fetchThreads: clamp(limitBytes / (128 * MiB), 1, 8),
     collectAtBytes: 0.65 * limitBytes,
   };

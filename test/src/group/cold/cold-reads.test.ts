@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import type { Reply } from '../../../../resp/internal.js';
 import { Database, isDamage, keySlot, slotMoveArgs } from '../../../../sqlite-sm/internal.js';
 import { ConfirmedReads } from '../../../../src/group/confirmed-reads.js';
 import {
@@ -234,6 +235,24 @@ describe('A read of cold data', () => {
     slowClient.outputBytes = 0;
     turns.pop()!();
     assertAnswers(a, 'x');
+  });
+
+  it('fails if its cold data does not fit into memory, unlike a logged command', () => {
+    const value = 'v'.repeat(10_000);
+    for (let id = 1; id <= 200; id++) cold.run('XADD', 's', `${id}`, 'f', value);
+    const { reader } = cold.machine;
+    reader.coldMemoryMax = 1_000_000;
+    const read = (...words: string[]) => {
+      cold.evict();
+      const args = words.map((word) => Buffer.from(word));
+      return show(reader.read(0, args, cold.nowMs) as Reply);
+    };
+    assert.match(String(read('XRANGE', 's', '-', '+')), /OOM This command reads more/);
+    assert.equal((cold.run('XRANGE', 's', '-', '+') as unknown[]).length, 200);
+    assert.deepEqual(read('XRANGE', 's', '7', '7'), [['7-0', ['f', value]]]);
+    reader.coldMemoryMax = 1;
+    assert.match(String(read('MGET', 'a', 'b')), /OOM This command reads more/);
+    assert.deepEqual(read('MGET', 'a', 'hot'), [a, '1']);
   });
 
   it('gets an error while the disk hangs, and works again afterwards', () => {
