@@ -7,7 +7,13 @@ export type { ShardingReason, ShardingRisk } from './apply/sharding-risks/risk.j
 export { type ColdData, ColdMiss, coldByteLength } from './base/cold-data.js';
 export { plainArguments } from './base/lazy-arguments.js';
 export { NameMap, NameSet } from './base/name-collections.js';
+export { PrefixTree } from './base/prefix-tree.js';
 export { stagedKeyPrefix } from './base/staged-keys.js';
+export { feedArgs } from './feeds/commands.js';
+export { noSuchFeed, streamSlotOf } from './feeds/definitions.js';
+export { feedDropped } from './feeds/delivery.js';
+export type { MachineFeeds } from './feeds/machine-feeds.js';
+export type { FeedStatus } from './feeds/status.js';
 export {
   CoverageRead,
   type CoveredReply,
@@ -18,7 +24,9 @@ export * from './index.js';
 export type { AppliedBulkChange, BulkChange } from './keyspace/bulk-change.js';
 export { usablePrefixes } from './keyspace/command-api/permissions.js';
 export { parseSignedCursor } from './keyspace/command-api/scan-options.js';
+export type { Feed, FeedDefinition } from './keyspace/group-state/feed-catalog.js';
 export { leftOutReply } from './keyspace/group-state/left-out.js';
+export { readSnapshotFeeds } from './keyspace/group-state/snapshot-state.js';
 export { readHold } from './keyspace/group-state/two-phase-records.js';
 export type { QuickSample } from './machine/audit/state-samples.js';
 export { convertToSnapshot } from './machine/inspect.js';
@@ -31,10 +39,9 @@ export {
 export { dependsOnModuleVersion } from './redis-interop/import/replicated-commands.js';
 export { payloadOfTextValue, type TextValue, textValueOf } from './redis-interop/text-values.js';
 export { type CursorScope, noPermission } from './search/protocol.js';
-export { PrefixTree } from './search/replica/prefix-tree.js';
 export type { WriteLimit } from './search/replica/write-pace.js';
 export { argumentsOfDefinition } from './search/schema/from-definition.js';
-export { takeValuesArgs } from './sharding/moves/commands.js';
+export { deferExpiryArgs, takeValuesArgs } from './sharding/moves/commands.js';
 export { crossGroupArgumentsMax, crossGroupKeysMax } from './sharding/two-phase-commit/limits.js';
 // Takes the place of the class in index.ts, which adds deprecated members.
 export { SqliteStateMachine } from './state-machine.js';

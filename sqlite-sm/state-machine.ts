@@ -34,6 +34,7 @@ import type { TransactionProgress } from './apply/transactions.js';
 import type { RecordPlace } from './base/command-codec.js';
 import type { FileDone } from './base/effects.js';
 import type { SlotRange } from './base/slot-ranges.js';
+import { attachFeeds, MachineFeeds } from './feeds/machine-feeds.js';
 import type { ExecutedCommand } from './keyspace/command-api/executed-command.js';
 import { CommandTable, type DataCommand } from './keyspace/command-api/table.js';
 import { hasDue } from './keyspace/due-keys.js';
@@ -117,6 +118,8 @@ export class SqliteStateMachine {
   /** Where the last snapshot was begun. */
   #snapshotDirectory: string | undefined;
   /** As decided, whether or not they have come. */
+  /** @internal */
+  readonly feeds: MachineFeeds;
   #leftOut: readonly RecordPlace[] = [];
   /** For the present keyspace. */
   #runner!: EntryRunner;
@@ -191,6 +194,7 @@ export class SqliteStateMachine {
           listener.onScriptChange();
           return listener.wantsKeyChanges;
         };
+        attachFeeds(keyspace, (error) => options.onCommandFailure?.(error, undefined));
         this.#runner = this.#makeRunner(keyspace, listener);
         this.#propagation?.fail('the replica has installed a snapshot');
         this.#propagation = new Propagation(keyspace);
@@ -203,6 +207,7 @@ export class SqliteStateMachine {
     });
     const finishEntry = (): void => void this.goOn();
     this.reader = new StateReader(this.#state, { ...this.#execution, finishEntry });
+    this.feeds = new MachineFeeds(this.#state);
     this.keys = new KeyIndex(this.#state);
     this.usage = new KeyUsage(this.#state, options.random);
     this.audit = new StateAudit(this.#state, finishEntry);
@@ -480,6 +485,7 @@ export class SqliteStateMachine {
     if (!isDone) return false;
     state.onApplied(entry);
     state.keyspace.propagation?.onApplied(entry.index);
+    this.feeds.onApplied();
     this.#runner.rethrowSinkFailure();
     return true;
   }

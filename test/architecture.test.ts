@@ -39,12 +39,16 @@ const machineLevels = [
   ['rdb', 'script-compiler', 'storage'],
   ['keyspace'],
   ['types'],
-  ['generic-commands', 'redis-interop', 'scripts', 'search', 'sharding'],
+  ['feeds', 'generic-commands', 'redis-interop', 'scripts', 'search', 'sharding'],
   ['apply'],
   ['compat', 'index.ts', 'internal.ts', 'machine', 'state-machine.ts'],
 ];
 /** Files of `sqlite-sm/` that use particular types by their nature. None switches on all types. */
 const usersOfTypes: Readonly<Record<string, readonly string[]>> = {
+  'feeds/cold-values.ts': ['stream'],
+  'feeds/definitions.ts': ['stream'],
+  'feeds/delivery.ts': ['stream'],
+  'feeds/values.ts': ['hash', 'json'],
   'generic-commands/sort.ts': ['hash', 'list', 'set', 'sorted-set'],
   'index.ts': ['hash', 'stream', 'string'],
   'machine/key-index.ts': ['stream'],

@@ -176,6 +176,7 @@ export class EntryRunner {
     }
     const reply = this.#runSingle(record as DecodedCommand | DecodedNumbered, entry.stamp);
     budget.end();
+    this.#keyspace.feeds.capture?.endRecord(entry.stamp);
     if (!isSilent) this.#runner.answer(sink, position, reply);
     return true;
   }
@@ -198,6 +199,7 @@ export class EntryRunner {
     const command = this.#options.commands.find(args[0]!);
     if (command?.beginRun === undefined || (command.applyVersion ?? 1) > keyspace.applyVersion)
       return true;
+    if (this.#isCaptured(db, args[1])) return true;
     keyspace.enter(db, entry.stamp, entry.stamp);
     const run = command.beginRun(keyspace, args);
     if (run === undefined) return true;
@@ -231,6 +233,8 @@ export class EntryRunner {
     const { budget, sessions } = keyspace;
     const numbers = decoder.numbers[at];
     if (this.#options.onKeyChanges() !== undefined) return false;
+    if (this.#isCaptured(db, args.length === 2 ? decoder.values[at] : decoder.names[at]))
+      return false;
     if (numbers !== undefined && sessions.refuse(numbers) !== undefined) return false;
     this.#options.onRecord(position);
     keyspace.propagation?.endRecord();
@@ -266,6 +270,12 @@ export class EntryRunner {
     return true;
   }
 
+  /** A run does not pass the capture of change feeds. */
+  #isCaptured(db: number, key: Buffer | undefined): boolean {
+    const { feeds } = this.#keyspace;
+    return feeds.capture !== undefined && key !== undefined && feeds.mayMatch(db, key);
+  }
+
   #goOnWith(
     transaction: Steps,
     underWay: EntryUnderWay,
@@ -285,6 +295,7 @@ export class EntryRunner {
     }
     budget.end();
     underWay.transaction = undefined;
+    this.#keyspace.feeds.capture?.endRecord(underWay.entry.stamp);
     this.#options.risks?.endTransaction();
     if (sink !== undefined) this.#runner.answer(sink, position - 1, step.value);
     return true;

@@ -8,7 +8,7 @@
 // A new command needs no feature: its row has an `applyVersion`. A released number never changes.
 
 /** The newest version that this program can apply. A newer program wrote any higher one. */
-export const applyVersionMax = 18;
+export const applyVersionMax = 19;
 
 /** The first apply version of each feature. */
 export const featureVersions = {
@@ -179,6 +179,9 @@ export const featureVersions = {
   attributedFlushes: 18,
   /** Base ports scan in slot order once slots have moved. A script restarts at such a cursor. */
   slotCursors: 18,
+
+  /** HOLT FEED. The names of keyspace events are part of the state while there is a feed. */
+  changeFeeds: 19,
 } satisfies Record<string, number>;
 
 /**
@@ -290,6 +293,11 @@ const priceVersions = {
 
   /** Each 64 KiB of a stream that a record reads, which may be on disk (stream/disk-price.ts). */
   streamBlock: [18, 40_000],
+
+  /** Each change that a script or transaction makes to a key of a change feed. */
+  feedMatch: [19, 200],
+  /** Each byte that is noted for the events of such changes. */
+  feedByte: [19, 1],
 } as const satisfies Record<string, readonly [number, number]>;
 
 export type Prices = { readonly [Price in keyof typeof priceVersions]: number };

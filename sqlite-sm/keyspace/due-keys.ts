@@ -23,19 +23,24 @@ export function hasDue(keyspace: Keyspace, stampMs: number): boolean {
 }
 
 /**
- * Up to `limit`. Keys of locked slots stay: a two-phase commit has read them at an earlier time.
+ * Keys of locked slots stay: a two-phase commit has read them at an earlier time. With change
+ * feeds, so do keys between two groups, because only the owner of a slot reports its changes.
  */
-function dueKeys(
-  { rounds: twoPhase }: Keyspace,
-  keys: Keys,
-  stampMs: number,
-  limit: number,
-): number[] {
+function isDeferred({ rounds: twoPhase, slotMoves, feeds }: Keyspace, slot: number): boolean {
+  if (!slotMoves.isHidden(slot)) return twoPhase.isHeld(slot);
+  const incoming = slotMoves.incoming.filter(({ isDone, defersExpiry }) => defersExpiry && !isDone);
+  return [...incoming, ...(feeds.all.length > 0 ? slotMoves.outgoing : [])].some(({ slots }) =>
+    slots.some(([first, last]) => slot >= first && slot <= last),
+  );
+}
+
+/** Up to `limit`. */
+function dueKeys(keyspace: Keyspace, keys: Keys, stampMs: number, limit: number): number[] {
   const due: number[] = [];
   let lockedCount = 0;
   keys.orders.walkExpiries((entry) => {
     if ((keys.expiresMs(entry) as number) > stampMs) return false;
-    if (twoPhase.isHeld(keys.slot(entry))) return ++lockedCount < lockedKeysMax;
+    if (isDeferred(keyspace, keys.slot(entry))) return ++lockedCount < lockedKeysMax;
     return due.push(entry) < limit;
   });
   return due;
@@ -43,7 +48,7 @@ function dueKeys(
 
 function firstWithElementsDue(keyspace: Keyspace, keys: Keys, stampMs: number): number | undefined {
   const entry = keys.orders.firstWithElementsDue;
-  if (entry === undefined || keyspace.rounds.isHeld(keys.slot(entry))) return undefined;
+  if (entry === undefined || isDeferred(keyspace, keys.slot(entry))) return undefined;
   return keyspace.areElementsDue(keys, entry, stampMs) ? entry : undefined;
 }
 

@@ -4,6 +4,7 @@
 // steps are described only for somebody who listens:
 //
 //   observers      before a key changes, which may yet be undone: for those who need its old value
+//   capture        the same, for change feeds, whose events are part of the replicated state
 //   pending        what the running command has done so far: for keyspace events, tracking and
 //                  Redis replicas, which need the command's arguments and reply as well
 //   subscribers    when the command has settled: never a change that was undone, nor a dry run
@@ -13,6 +14,7 @@ import { FatalMachineError } from '../base/errors.js';
 import type { SlotRange } from '../base/slot-ranges.js';
 import type { KeyListeners, KeyObserver, Keys } from '../memory/keys.js';
 import type { KeyTouch } from '../memory/undo.js';
+import type { RunningCapture } from './feed-hooks.js';
 import type { KeyFinder } from './key-finder.js';
 
 /** One change of a key; a command may change a key several times. */
@@ -53,6 +55,8 @@ type Source = Pick<KeyFinder, 'databases' | 'ownedSlots' | 'stampMs' | 'undo'>;
 /** It outlives a keyspace that a snapshot replaces. */
 export class KeyChanges implements KeyListeners {
   readonly observers = new Set<KeyObserver>();
+  /** @internal */
+  capture: RunningCapture | undefined;
   hasSubscribers = false;
   /** The running command has changed a key that a subscriber wants. */
   isCommandWanted = false;

@@ -30,6 +30,7 @@ import { Undo } from '../memory/undo.js';
 import type { CollectionType } from './containers/collection-type.js';
 import { Collections } from './containers/collections.js';
 import { type DatabaseChanges, Databases } from './databases.js';
+import type { RunningCapture } from './feed-hooks.js';
 import { OwnedSlots } from './group-state/owned-slots.js';
 import { SlotMoves } from './group-state/slot-moves.js';
 import type { KeyLength } from './key-head.js';
@@ -121,6 +122,8 @@ export class KeyFinder {
         drawNumber: () => numbers.draw(),
         isDue: (expiresMs) => this.isDue(expiresMs),
         notes: <Note>() => this.propagation?.notes as Note[] | undefined,
+        fieldCapture: (collection) =>
+          (listeners.capture as RunningCapture | undefined)?.fieldsOf(collection),
       },
       types,
     );

@@ -34,6 +34,7 @@ import type { StoredState } from '../storage/disk/disk.js';
 import type { AppliedBulkChange, BulkChange } from './bulk-change.js';
 import type { Collection, CollectionType } from './containers/collection-type.js';
 import type { DatabaseChanges } from './databases.js';
+import { FeedCatalog } from './group-state/feed-catalog.js';
 import { ImportMode } from './group-state/import-mode.js';
 import { IndexCatalog } from './group-state/index-catalog.js';
 import { LeftOutRecords } from './group-state/left-out.js';
@@ -123,6 +124,8 @@ export class Keyspace extends KeyFinder {
   readonly rounds: TwoPhaseState;
   readonly importMode = new ImportMode(this.undo);
   readonly indexes = new IndexCatalog(this.undo);
+  /** @internal */
+  readonly feeds = new FeedCatalog(this.undo);
   /** Set while a part of a two-phase commit runs (sharding/two-phase-commit/dry-run.ts). */
   part: { readonly timeMs: number; readonly seeds: DrawnNumbers } | undefined;
   /** Runs a write of that part as a command of its own. Set by the owner. */
@@ -227,6 +230,7 @@ export class Keyspace extends KeyFinder {
     this.slotMoves.load(slotMoves ?? '');
     this.importMode.load(stored.importMode ?? '');
     this.indexes.load(stored.indexes ?? '');
+    this.feeds.load(stored.feeds ?? []);
     this.rounds.load(stored.rounds);
     this.sessions.load(sessions);
     this.scripts.load(stored.scripts);
@@ -236,6 +240,12 @@ export class Keyspace extends KeyFinder {
 
   /** Runs a command of a committed entry, or one that its script calls. */
   execute(command: Executable, args: readonly Buffer[], run = command.run): Reply {
+    const { capture } = this.feeds;
+    if (capture === undefined || !command.isWrite) return this.#propagate(command, args, run);
+    return capture.record(command, args, () => this.#propagate(command, args, run));
+  }
+
+  #propagate(command: Executable, args: readonly Buffer[], run: Executable['run']): Reply {
     const { propagation } = this;
     if (propagation === undefined || !command.isWrite) return run(this, args);
     return propagation.record(command.name, args, () => run(this, args));
@@ -398,6 +408,7 @@ export class Keyspace extends KeyFinder {
   tellEdit(keys: Keys, entry: number): void {
     const { observers } = this.changes;
     if (observers.size > 0) for (const observer of observers) observer.onEdit?.(keys, entry);
+    this.changes.capture?.onTouch(keys, entry, 'opened');
   }
 
   /** As `edit`, for a new value that takes the place of whatever the key has. */
@@ -539,6 +550,7 @@ export class Keyspace extends KeyFinder {
 
   /** @internal The owner hears of it when the command is complete, unless it is undone. */
   reportBulkChange(change: BulkChange): void {
+    this.changes.capture?.onBulkChange(change);
     const applied = { ...change, stamp: this.stampMs, isInScript: this.isInScript };
     this.undo.push({ undo: () => {}, settle: () => this.onBulkChange?.(applied) });
   }

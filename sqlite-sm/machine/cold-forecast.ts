@@ -6,6 +6,8 @@ import { type ColdData, ColdSet } from '../base/cold-data.js';
 import { decodeRecord, numberedKind, transactionKind } from '../base/command-codec.js';
 import { plainArguments } from '../base/lazy-arguments.js';
 import { stringType } from '../base/type-codes.js';
+import { coldValuesOf, trimsOf } from '../feeds/cold-values.js';
+import type { Command } from '../keyspace/command-api/table.js';
 import { arityFits, type CommandTable, commandKeys } from '../keyspace/command-api/table.js';
 import { readHold, readRelease } from '../keyspace/group-state/two-phase-records.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
@@ -50,6 +52,9 @@ export class ColdForecast {
   #addCommand(found: ColdSet, db: number, given: readonly Buffer[]): void {
     const command = this.#commands.find(given[0]!);
     if (command === undefined || !arityFits(command, given.length)) return;
+    if (command.isWrite && this.#keyspace().feeds.all.length > 0) {
+      this.#addForFeeds(found, command, db, plainArguments(given));
+    }
     if (ignoringValues.has(command.name)) return;
     const args = plainArguments(given);
     if (command.name === 'set' && !args.slice(3).some(comparesOrReturns)) return;
@@ -61,6 +66,12 @@ export class ColdForecast {
       const entry = keys.find(name);
       if (entry >= 0) found.addAll(this.#ofKey(keys, entry, args, name));
     }
+  }
+
+  #addForFeeds(found: ColdSet, command: Command, db: number, args: readonly Buffer[]): void {
+    found.addAll(coldValuesOf(this.#keyspace(), command, db, args));
+    if (command.name !== 'holt|feed-deliver') return;
+    for (const trim of trimsOf(this.#keyspace(), args)) this.#addCommand(found, db, trim);
   }
 
   #ofKey(keys: Keys, entry: number, args: readonly Buffer[], name: Buffer): Iterable<ColdData> {

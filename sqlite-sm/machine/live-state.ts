@@ -545,6 +545,7 @@ export class LiveState {
         slotMoves: this.#keyspace.slotMoves.text,
         importMode: this.#keyspace.importMode.text,
         indexes: this.#keyspace.indexes.text,
+        feeds: this.#keyspace.feeds.takeRows(),
         rounds: this.#keyspace.rounds.bytes,
         leftOut: this.#keyspace.leftOut.passed,
         ...this.#keyspace.sessions.takeChanged(),

@@ -71,8 +71,19 @@ export interface KeyObserver {
   onEdit?(keys: Keys, entry: number): void;
 }
 
+/** `opened`: as `KeyObserver.onEdit`. */
+export type TouchKind = KeyTouch['kind'] | 'opened';
+
+/** Unlike an observer, it is the same on all replicas, and may add steps to the undo log. */
+export interface KeyCapture {
+  /** The key is about to change, or has just been created. */
+  onTouch(keys: Keys, entry: number, kind: TouchKind): void;
+}
+
 /** Implemented by keyspace/key-changes.ts. */
 export interface KeyListeners {
+  /** @internal */
+  readonly capture?: KeyCapture | undefined;
   readonly observers: ReadonlySet<KeyObserver>;
   readonly hasSubscribers: boolean;
   /** For subscribers: the key is about to change. */
@@ -260,7 +271,7 @@ export class Keys {
     id = version,
   ): number {
     const entry = this.#create(name, value, type, expiry, version, id);
-    this.#onChange(entry);
+    this.#onChange(entry, 'created');
     this.#options.undo.push(new Insertion(this, entry));
     return entry;
   }
@@ -416,7 +427,7 @@ export class Keys {
   /** `movedTo`: the elements of the value are those of a key there from now on. */
   remove(entry: number, movedTo?: Keys, kind: 'removed' | 'expired' = 'removed'): void {
     const { changes, undo } = this.#options;
-    this.#tell(entry);
+    this.#tell(entry, kind);
     if (this.type(entry) !== stringType) {
       if (movedTo === undefined) this.dropElements(entry);
       if (movedTo !== this) this.large.remove(this.collection(entry), undo);
@@ -598,11 +609,12 @@ export class Keys {
     this.entries.setInfo(entry, this.entries.info(entry) | ownBlockFlag);
   }
 
-  #tell(entry: number): void {
+  #tell(entry: number, kind: TouchKind): void {
     const { changes, listeners } = this.#options;
     const { observers } = listeners;
     if (observers.size > 0) for (const observer of observers) observer.onChange(this, entry);
     if (listeners.hasSubscribers) listeners.touch(this, entry);
+    listeners.capture?.onTouch(this, entry, kind);
     changes.onChange(this, entry);
   }
 
@@ -612,9 +624,9 @@ export class Keys {
     if (listeners.isCommandWanted) undo.push(new ChangeAgain(this, entry));
   }
 
-  #onChange(entry: number): void {
+  #onChange(entry: number, kind: TouchKind = 'changed'): void {
     const { accesses } = this.#options;
-    this.#tell(entry);
+    this.#tell(entry, kind);
     if (accesses.how.ignoresReads === true) this.entries.setAccess(entry, accesses.ofNewKey);
   }
 

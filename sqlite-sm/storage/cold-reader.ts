@@ -14,7 +14,7 @@ export interface DiskColdReaderOptions extends ColdFetchesOptions {
   readonly isMemoryShort: () => boolean;
 }
 
-/** The peak memory of a reply for each byte that it reads: the value, objects and encoded copies. */
+/** The peak memory of a reply for each byte that it reads: the value, objects and copies. */
 const stringMemoryFactor = 2;
 const elementMemoryFactor = 4;
 

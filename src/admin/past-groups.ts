@@ -5,6 +5,7 @@ import { join, resolve, sep } from 'node:path';
 import {
   rangesOf,
   readSnapshotCommits,
+  readSnapshotFeeds,
   readSnapshotIndexes,
   slotCount,
   slotsIn,
@@ -12,6 +13,7 @@ import {
 import { haveCommonSlots } from '../cluster/index.js';
 import { DirectoryError } from '../disk/index.js';
 import { endsOfCommits, type GroupWithSteps, lastWholeEntries } from './past-commits.js';
+import { restartedFeeds } from './past-feeds.js';
 import { equalIndexes } from './past-indexes.js';
 import { endsOfMoves, missingSlots } from './past-moves.js';
 import {
@@ -123,7 +125,11 @@ export async function settleGroups(
   const groups = await endTwoPhaseCommits(sources, written, scratch, listener);
   const numbered = groups.map(({ at }, position) => ({ group: sources[position]!.group, at }));
   const settled = await changeGroups(sources, groups, endsOfMoves(numbered), scratch);
-  return withEqualIndexes(sources, settled, scratch);
+  const withFeeds = settled.map(({ at, files }, position) => {
+    return { group: sources[position]!.group, at, feeds: readSnapshotFeeds(files) };
+  });
+  const restarted = await changeGroups(sources, settled, restartedFeeds(withFeeds), scratch);
+  return withEqualIndexes(sources, restarted, scratch);
 }
 
 async function withEqualIndexes(

@@ -25,7 +25,7 @@ export interface DispatchedScripts extends ScriptListener {
 export interface DispatcherOptions {
   readonly policy: RoutingPolicy;
   readonly scripts: DispatchedScripts;
-  readonly search: Pick<SearchCoordinator, 'query' | 'change' | 'cursor'>;
+  readonly search: Pick<SearchCoordinator, 'query' | 'change' | 'cursor' | 'run'>;
   /** Omitted: commands such as BLPOP are answered at once, as in a transaction. */
   readonly keys?: KeyQueue;
   readonly holds: Holds;

@@ -67,6 +67,7 @@ import { Session, sessionOf } from './connection/session.js';
 import { type Unfinished, unfinished } from './connection/steps.js';
 import { isQueuedInMulti } from './connection/transaction.js';
 import type { DispatcherOptions, DispatchParts } from './dispatch-parts.js';
+import { isFeedCommand } from './feeds/feed-command.js';
 import { Outcomes } from './outcomes.js';
 import { PacedWrites } from './paced-writes.js';
 import { PausedScripts } from './paused-scripts.js';
@@ -270,7 +271,8 @@ export class Dispatcher {
     }
     if (command.name === 'exec') return this.#transactions.exec(connection, command);
     if (command.name === 'watch') return this.#transactions.watch(connection, command, args);
-    if (command.search !== undefined) return this.#searches.run(connection, command, args);
+    if (command.search !== undefined || isFeedCommand(command.name, args))
+      return this.#searches.run(connection, command, args);
     if (command.name === 'monitor') this.#monitors.add(connection);
     return this.#serverCommands.run(connection, command, args);
   }

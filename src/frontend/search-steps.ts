@@ -1,8 +1,8 @@
 // The dispatcher's last steps for the commands that a `SearchCoordinator` runs.
 //
 // None of them is logged behind a write of its client, as other reads are. A query waits until the
-// writes before it are answered, and later writes wait for it. A change of an index and a cursor
-// command run alone.
+// writes before it are answered, and later writes wait for it. A change of an index, a cursor
+// command and HOLT FEED run alone.
 
 import { type ErrorReply, errorReply, isErrorReply, type Reply } from '../../resp/internal.js';
 import { mayUsePrefixes, usablePrefixes } from '../../sqlite-sm/internal.js';
@@ -11,6 +11,7 @@ import { limits } from '../options/index.js';
 import type { ClientCall, SearchClient } from '../search/index.js';
 import type { CrossGroupTransaction } from '../transactions/index.js';
 import { checkedRow } from './access.js';
+import { auditOf } from './audit.js';
 import { auditBulkCommand, isBulkCommand } from './bulk-audit.js';
 import { findServerCommand } from './commands/index.js';
 import { errorCodeOf, queuedReplies } from './commands/search.js';
@@ -18,6 +19,7 @@ import type { ServerCommand } from './commands/table.js';
 import type { Connection } from './connection/connection.js';
 import type { Transaction } from './connection/transaction.js';
 import type { DispatchParts } from './dispatch-parts.js';
+import { changesFeeds, runFeedCommand } from './feeds/feed-command.js';
 import { shownArguments } from './redaction.js';
 
 /** Each has to be told of every write while the transaction runs. */
@@ -64,13 +66,32 @@ export class SearchSteps {
       new Client(connection, nowMicroseconds),
       { db: connection.session.database, args },
     ];
-    if (command.search === 'change') search.change(client, call, done);
+    if (command.search === undefined) this.#runFeedCommand(connection, args, done);
+    else if (command.search === 'change') search.change(client, call, done);
     else if (!isQuery) search.cursor(client, call, done);
     else
       search.query(client, [call], undefined, (result) =>
         done('kind' in result ? result : result.replies[0]!),
       );
     return true;
+  }
+
+  #runFeedCommand(
+    { session }: Connection,
+    args: readonly Buffer[],
+    done: (reply: Reply) => void,
+  ): void {
+    const { context, search } = this.#parts;
+    const { database: db, permissions } = session;
+    const call = { db, args, permissions, wallMs: context.nowMs };
+    const audit = changesFeeds(args) ? auditOf(context, session, args) : undefined;
+    search.run(
+      (groups) => runFeedCommand(groups, call),
+      (reply) => {
+        audit?.(reply);
+        done(reply);
+      },
+    );
   }
 
   /** For a transaction with searches. */

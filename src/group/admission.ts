@@ -8,6 +8,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import type { ErrorReply } from '../../resp/internal.js';
+import type { MachineFeeds } from '../../sqlite-sm/internal.js';
 import {
   type Command,
   changesData,
@@ -15,6 +16,7 @@ import {
   type DecodedCommand,
   encodeCommand,
   featureVersions,
+  plainArguments,
   readKind,
   setShortage,
   versionOfCommand,
@@ -49,6 +51,7 @@ export interface AdmissionOptions {
   readonly capacity: Capacity;
   /** Clients that wait for elements, whose commands follow the writes that may serve them. */
   readonly waiters?: Pick<KeyWaiters, 'isEmpty' | 'serveBehind'>;
+  readonly feeds?: Pick<MachineFeeds, 'mayRefuse' | 'refusalOf'>;
 }
 
 export class Admission implements LocalReplica {
@@ -59,8 +62,10 @@ export class Admission implements LocalReplica {
   readonly #capacity: Capacity;
   readonly #permissions: SharedPermissions;
   readonly #waiters: AdmissionOptions['waiters'];
+  readonly #feeds: AdmissionOptions['feeds'];
 
-  constructor({ log, versions, capacity, waiters }: AdmissionOptions) {
+  constructor({ log, versions, capacity, waiters, feeds }: AdmissionOptions) {
+    this.#feeds = feeds;
     this.#waiters = waiters;
     this.#log = log;
     this.#versions = versions;
@@ -100,7 +105,8 @@ export class Admission implements LocalReplica {
 
   refusalOf(command: Command, db: number, args: readonly Buffer[]): ErrorReply | undefined {
     if (command.isScript) this.#pricePatterns(command, args);
-    return command.isWrite ? this.#capacity.refusalOf(command, db, args) : undefined;
+    if (!command.isWrite) return undefined;
+    return this.#capacity.refusalOf(command, db, args) ?? this.#feeds?.refusalOf(command, db, args);
   }
 
   get refusalOfGrowth(): ErrorReply | undefined {
@@ -109,6 +115,7 @@ export class Admission implements LocalReplica {
 
   /** No simple write is refused. */
   get takesAllWrites(): boolean {
+    if (this.#feeds?.mayRefuse === true) return false;
     return this.#capacity.refusal === undefined && this.#capacity.importRefusal === undefined;
   }
 
@@ -117,6 +124,10 @@ export class Admission implements LocalReplica {
   }): ErrorReply | undefined {
     const { importRefusal } = this.#capacity;
     if (importRefusal && transaction.dataCommands.some(isDataChange)) return importRefusal;
+    for (const call of this.#feeds?.mayRefuse ? transaction.dataCommands : []) {
+      const refusal = this.#feeds!.refusalOf(commandOf(call), call.db, plainArguments(call.args));
+      if (refusal !== undefined) return refusal;
+    }
     if (!this.isVersionInUse(featureVersions.pricedPatterns)) {
       for (const call of transaction.dataCommands) this.#pricePatterns(commandOf(call), call.args);
     }

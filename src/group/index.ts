@@ -16,6 +16,7 @@ export { SnapshotPostponement } from './capacity/snapshot-postponement.js';
 export { bufferPool, memoryBudget } from './capacity/thread-memory.js';
 export { confirmState, settleConfirmations } from './confirmation.js';
 export { Housekeeping } from './expiry/housekeeping.js';
+export { FeedDelivery } from './feeds/feed-delivery.js';
 export { GroupVersion } from './group-version.js';
 export { guardedTimers } from './guarded-timers.js';
 export {

@@ -7,7 +7,12 @@
 
 import type { Clock, RaftNode, Timers } from '../../raft/internal.js';
 import type { Reply } from '../../resp/internal.js';
-import type { SearchEngine, SlotRange, SqliteStateMachine } from '../../sqlite-sm/internal.js';
+import type {
+  SearchEngine,
+  SlotRange,
+  SqliteStateMachine,
+  WriteLimit,
+} from '../../sqlite-sm/internal.js';
 import type { HistoryStart, Topology } from '../cluster/index.js';
 import type { KeyCounts, KeyEvents, PendingCommand, PendingRead } from '../link/index.js';
 import { memoryShares, type ServerOptions } from '../options/index.js';
@@ -69,6 +74,7 @@ export class ReplicaGate {
   twoPhase: Pick<CrossGroupHandler, 'onRequest' | 'onMessage'> | undefined;
   readonly #options: ReplicaGateOptions;
   readonly #reads: ConfirmedReads;
+  readonly #writeLimits = new Map<'indexes' | 'feeds', WriteLimit | undefined>();
   readonly #heldReads: LockedReads;
   /** As of the last applied entry. */
   #ownedSlots: readonly SlotRange[] = [];
@@ -111,10 +117,7 @@ export class ReplicaGate {
       machine,
       timers,
       monotonicMs,
-      onWriteLimit: (limit) => {
-        this.admission.limitWrites(limit);
-        this.links.limitWrites(limit);
-      },
+      onWriteLimit: (limit) => this.limitWrites('indexes', limit),
       answer: (pending, reply) => {
         this.replies.settle(pending, reply);
         this.waiting.flush();
@@ -158,7 +161,12 @@ export class ReplicaGate {
       },
       atTurnEnd: (callback) => timers.atTurnEnd(callback),
     });
-    this.admission = new Admission({ ...options, log: node, waiters: this.keys });
+    this.admission = new Admission({
+      ...options,
+      log: node,
+      waiters: this.keys,
+      feeds: machine.feeds,
+    });
     this.links = new LinkPort({
       ...options,
       log: node,
@@ -188,6 +196,15 @@ export class ReplicaGate {
       markDirty: (link) => this.waiting.markDirty(link),
       onWantsScripts: () => this.scripts.onUse(),
     });
+  }
+
+  /** A port has one rate for a group, so the lower one holds for the keys of both causes. */
+  limitWrites(cause: 'indexes' | 'feeds', limit: WriteLimit | undefined): void {
+    const all = [...this.#writeLimits.set(cause, limit).values()].flatMap((each) => each ?? []);
+    const keysPerSecond = Math.min(...all.map((each) => each.keysPerSecond));
+    const both = all[0] && { keysPerSecond, prefixes: all.flatMap(({ prefixes }) => prefixes) };
+    this.admission.limitWrites(both);
+    this.links.limitWrites(both);
   }
 
   /** Raft has confirmed these reads. */

@@ -364,10 +364,13 @@ export function readScripts({ body }: Frame): ScriptActions {
   };
 }
 
+/** Hashes, documents, and all keys. Releases before 0.19.0 take the last for hashes. */
+const keyTypes = [false, true, undefined];
+
 export function writeLimitFrame(limit: WriteLimit | undefined): Buffer {
   if (limit === undefined) return encodeFrame(frameKind.writeLimit, 0);
   const prefixes = limit.prefixes.map(([db, isJson, prefix]) => {
-    return [db, Number(isJson), Buffer.from(prefix, 'latin1')];
+    return [db, keyTypes.indexOf(isJson), Buffer.from(prefix, 'latin1')];
   });
   return encodeFrame(frameKind.writeLimit, limit.keysPerSecond, packedReply(prefixes));
 }
@@ -380,7 +383,7 @@ export function readWriteLimit({ number, body }: Frame): WriteLimit | undefined 
   if (!Array.isArray(list) || !list.every(isPrefix)) throw new FrameError('a limit is malformed');
   return {
     keysPerSecond: number,
-    prefixes: list.map(([db, isJson, prefix]) => [db, isJson === 1, prefix.toString('latin1')]),
+    prefixes: list.map(([db, type, prefix]) => [db, keyTypes[type], prefix.toString('latin1')]),
   };
 }
 

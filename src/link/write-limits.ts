@@ -1,4 +1,4 @@
-// The rates at which one port may write the keys of indexes that are far behind.
+// The rates at which one port may write the keys of indexes and feeds that are far behind.
 //
 // The groups set them, and the port enforces them. A link carries the commands of many clients in
 // order, so a leader that held one write would also hold all others behind it.
@@ -13,7 +13,7 @@ import {
 /** A leaky bucket. */
 interface Bucket {
   readonly db: number;
-  readonly isJson: boolean;
+  readonly isJson: boolean | undefined;
   readonly intervalMs: number;
   /** When the next key may be written, on the monotonic clock. */
   nextMs: number;
@@ -72,9 +72,10 @@ function bucketsOf(limit: WriteLimit, before: GroupBuckets | undefined): GroupBu
   return buckets;
 }
 
-/** A port does not know the type of a key, so DEL, EXPIRE and the like are never delayed. */
-function mayWriteDocument(command: Command, isJson: boolean): boolean {
+/** A port does not know the type of a key, so an index never delays DEL, EXPIRE and the like. */
+function mayWriteDocument(command: Command, isJson: boolean | undefined): boolean {
   const { name, group, runsScripts } = command;
+  if (isJson === undefined) return true;
   if (runsScripts === true || name === 'restore' || isOfImporter(command)) return true;
   return isJson ? name.startsWith('json.') : group === 'hash';
 }

@@ -30,6 +30,8 @@ export interface GroupReport extends GroupLeadership {
    * Groups that this one still has to ask about slots on their way. Left out when there are none.
    */
   readonly openMoves?: readonly number[];
+  /** It has no slots, but events that their change feeds may still lack. */
+  readonly hasEvents?: true;
   /** For each of these tasks how far it has come. Left out when there are none. */
   readonly slotProgress?: readonly SlotProgress[];
   /**
@@ -68,7 +70,14 @@ export interface LongLock {
 /** The part of a report that concerns slots. */
 export type SlotReport = Pick<
   GroupReport,
-  'slots' | 'slotTasks' | 'openMoves' | 'slotProgress' | 'dataBytes' | 'keys' | 'importing'
+  | 'slots'
+  | 'slotTasks'
+  | 'openMoves'
+  | 'hasEvents'
+  | 'slotProgress'
+  | 'dataBytes'
+  | 'keys'
+  | 'importing'
 >;
 
 /** How far the keys of a task have moved. */

@@ -1,5 +1,5 @@
 // When a group that is being removed may go: no slot and no move may be left with it, in either
-// direction. A pure function of the metadata and the reports.
+// direction, and no event of a change feed. A pure function of the metadata and the reports.
 
 import { slotsIn } from '../../sqlite-sm/internal.js';
 import type { GroupRecord } from '../cluster/index.js';
@@ -38,7 +38,8 @@ function isAtRest(
     const there = voters.filter(({ serverNumber }) => isUp(serverNumber));
     return there.length * 2 <= voters.length;
   }
-  const { slots = [], openMoves = [] } = report;
+  const { slots = [], openMoves = [], hasEvents } = report;
+  if (hasEvents) return false;
   return slots.length === 0 && !others.some((other) => openMoves.includes(other.group));
 }
 

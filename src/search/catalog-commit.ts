@@ -11,6 +11,7 @@ import {
   awaited,
   type CatalogChange,
   changeCatalogArgs,
+  featureVersions,
   packSearchRequest,
   readQueryAnswer,
   singleShardSlot,
@@ -31,15 +32,25 @@ import { covers } from './coverage.js';
 const retryMs = 10;
 const deletionWaitMs = 3_600_000;
 
-export function* commit(context: SearchContext, db: number, change: CatalogChange): Task<Reply> {
+export function commit(context: SearchContext, db: number, change: CatalogChange): Task<Reply> {
+  return commitInAll(context, db, changeCatalogArgs(change), featureVersions.search);
+}
+
+/** Runs a command without keys in all groups of the database, which must know the apply version. */
+export function* commitInAll(
+  context: SearchContext,
+  db: number,
+  args: readonly Buffer[],
+  version: number,
+): Task<Reply> {
   const { access, scheduler, monotonicMs } = context;
-  const commands = [{ kind: writeKind, db, args: changeCatalogArgs(change) }] as const;
+  const commands = [{ kind: writeKind, db, args }] as const;
   const untilMs = monotonicMs() + context.holdMs();
   for (let tries = 0; monotonicMs() < untilMs; yield scheduler.sleep(retryMs)) {
     const coordinator = coordinatorOf(access.view.map);
     if (coordinator === undefined) continue;
     // A leader of an older release would close its link.
-    const isKnown = access.knowSearch([coordinator, ...groupsOf(context, db)]);
+    const isKnown = access.knowVersion([coordinator, ...groupsOf(context, db)], version);
     if (isKnown === undefined) continue;
     if (!isKnown) return unknownElsewhereReply;
     const request = packRequest({ watched: [], commands, abortsOnError: true }, tries++, {

@@ -66,6 +66,11 @@ export class SearchCoordinator {
     this.#start<Reply>(runCursorCommand(this.#context, client, call), () => undefined, done);
   }
 
+  /** For other commands that ask or change all groups, such as HOLT FEED. */
+  run(taskOf: (context: SearchContext) => Task<Reply>, done: (reply: Reply) => void): void {
+    this.#start<Reply>(taskOf(this.#context), () => undefined, done);
+  }
+
   stop(): void {
     this.#context.scheduler.stop();
     this.#context.access.stop();

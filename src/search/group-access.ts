@@ -5,7 +5,7 @@
 
 import type { Timers } from '../../raft/internal.js';
 import { isErrorReply, type Reply } from '../../resp/internal.js';
-import { featureVersions, readKind } from '../../sqlite-sm/internal.js';
+import { readKind } from '../../sqlite-sm/internal.js';
 import type { ClusterView } from '../cluster/index.js';
 import {
   encodedCommand,
@@ -95,11 +95,11 @@ export class GroupAccess {
   }
 
   /** Undefined until the links to all of them are open. */
-  knowSearch(groups: readonly number[]): boolean | undefined {
+  knowVersion(groups: readonly number[], version: number): boolean | undefined {
     const links = groups.map((group) => this.linkTo(group));
     for (const link of links) link.wake();
     if (!links.every((link) => link.isOpen)) return undefined;
-    return links.every((link) => link.knows(featureVersions.search));
+    return links.every((link) => link.knows(version));
   }
 
   linkTo(group: number): GroupCommands {

@@ -1,5 +1,6 @@
 // Commands that only the group's own entries may contain. Clients cannot find, send or see them.
 
+import { feedCommands, feedLinkCommands } from '../../feeds/commands.js';
 import { type Command, CommandTable, type DataCommand } from '../../keyspace/command-api/table.js';
 import { deleteDocumentsCommand, searchLinkCommands } from '../../search/log-commands.js';
 import { keepScriptCommand } from '../../sharding/keep-script.js';
@@ -25,6 +26,7 @@ export const internalCommands: readonly DataCommand[] = [
   ...searchLinkCommands,
   deleteDocumentsCommand,
   compareKeysCommand,
+  ...feedCommands,
 ];
 
 const linkTable = new CommandTable([
@@ -32,6 +34,7 @@ const linkTable = new CommandTable([
   keepScriptCommand,
   ...searchLinkCommands,
   compareKeysCommand,
+  ...feedLinkCommands,
 ]);
 
 /** These commands come from other groups or from proxies, and never from clients. */

@@ -3,6 +3,8 @@
 //
 // Most commands have one event for each key that they change, called like the command, and `del`
 // after it when the key is gone. The rows of the others say what they have (`keyEvents`).
+//
+// Change feeds store these names, so another name needs an apply version.
 
 import { mapKeyOf } from '../../base/map-key.js';
 import type { KeyChange } from '../key-changes.js';

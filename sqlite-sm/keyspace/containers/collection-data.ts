@@ -26,6 +26,12 @@ export interface ElementNote {
   readonly key: Uint8Array;
 }
 
+/** Takes the changes of a hash for change feeds. */
+export interface FieldCapture {
+  /** The field is about to change. `old` is null for a new one. */
+  onField(field: Uint8Array, old: Uint8Array | null): void;
+}
+
 export interface CollectionOwner {
   readonly hash: NameHash;
   readonly undo: Undo;
@@ -43,6 +49,8 @@ export interface CollectionOwner {
   isDue(expiresMs: number): boolean;
   /** Returns undefined unless notes of the running command are wanted. */
   notes?<Note extends ElementNote>(): Note[] | undefined;
+  /** @internal Undefined unless a feed wants the changed fields of this collection. */
+  fieldCapture?(collection: number): FieldCapture | undefined;
 }
 
 /** The value of a key, as it is stored in memory. */

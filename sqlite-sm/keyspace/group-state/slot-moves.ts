@@ -29,6 +29,8 @@ export interface IncomingMove {
   readonly batches: number;
   /** This group owns the slots, and the source has not confirmed that it knows. */
   readonly isDone: boolean;
+  /** @internal The source has change feeds, so keys must not expire here while they are hidden. */
+  readonly defersExpiry?: true;
 }
 
 /** At the group that had the slots. Only the target knows who owns them now. */
@@ -148,6 +150,11 @@ export class SlotMoves {
   /** Undefined when it is not there: it was aborted, or is done and confirmed. */
   find(number: number): IncomingMove | undefined {
     return this.incoming.find((move) => move.number === number);
+  }
+
+  /** @internal */
+  deferExpiry(number: number): void {
+    this.#update(number, (move) => ({ ...move, defersExpiry: true }));
   }
 
   countBatch(number: number): void {

@@ -1,11 +1,13 @@
-// Reads the slots, the indexes and the open two-phase commits of a snapshot, without its keys.
+// Reads the slots, indexes, feeds and open two-phase commits of a snapshot, without its keys.
 
 import type { SlotRange } from '../../base/slot-ranges.js';
 import { featuresAt } from '../../base/versions.js';
 import { Database } from '../../storage/database.js';
+import { readFeeds } from '../../storage/disk/feed-tables.js';
 import { snapshotPath } from '../../storage/disk/snapshot.js';
 import { readIndexes, readSlots, readTwoPhaseState } from '../../storage/disk/stored-state.js';
 import { readMetaOfAnyApplyVersion } from '../../storage/schema.js';
+import { type Feed, feedOf } from './feed-catalog.js';
 import { type CatalogEntry, readCatalog } from './index-catalog.js';
 import { type IncomingMove, type OutgoingMove, readMoves } from './slot-moves.js';
 import { readOpenCommits, type TwoPhaseState } from './two-phase-state.js';
@@ -42,6 +44,15 @@ export function readSnapshotIndexes(directory: string): readonly CatalogEntry[] 
   const database = Database.openReadOnly(snapshotPath(directory));
   try {
     return readCatalog(readIndexes(database).indexes ?? '').entries;
+  } finally {
+    database.close();
+  }
+}
+
+export function readSnapshotFeeds(directory: string): Omit<Feed, 'outbox'>[] {
+  const database = Database.openReadOnly(snapshotPath(directory));
+  try {
+    return readFeeds(database).map((row) => feedOf({ ...row, items: [] }));
   } finally {
     database.close();
   }

@@ -11,6 +11,7 @@ import { Buffer } from 'node:buffer';
 import { createHash, type Hash } from 'node:crypto';
 import { stringType } from '../../base/type-codes.js';
 import type { Collection } from '../../keyspace/containers/collection-type.js';
+import { stateOf } from '../../keyspace/group-state/feed-catalog.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import type { Keys } from '../../memory/keys.js';
 import { firstSpaceOf } from '../../storage/schema.js';
@@ -48,6 +49,11 @@ export function stateDigest(keyspace: Keyspace, { stamp, applyVersion }: DigestN
   if (importMode !== '') addRow(hash, [Buffer.from(importMode)]);
   const { text: indexes } = keyspace.indexes;
   if (indexes !== '') addRow(hash, [Buffer.from(indexes)]);
+  for (const feed of keyspace.feeds.all) {
+    const { outbox } = feed;
+    addRow(hash, [Buffer.from(stateOf(feed)), outbox.first]);
+    for (let at = outbox.first; at <= outbox.last; at++) hash.update(outbox.at(at)!, 'latin1');
+  }
   const { bytes: twoPhase } = keyspace.rounds;
   if (twoPhase.length > 0) addRow(hash, [twoPhase]);
   for (const { index, position } of keyspace.leftOut.passed) addRow(hash, [index, position]);

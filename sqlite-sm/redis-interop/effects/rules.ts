@@ -63,6 +63,8 @@ const rules = new Map<string, Rule | undefined>(
     .flatMap(([names, rule]) => names.split(' ').map((name) => [name, rule] as const)),
 );
 
+rules.set('holt|feed-deliver', rules.get('xadd'));
+
 function rulesOf({ effectRules, module }: TypeDefinition): Record<string, Rule> {
   if (module === undefined) return effectRules;
   const checked = Object.entries(effectRules).map(([names, rule]) => {

@@ -28,7 +28,9 @@ export function runReplicated(
   if (command.group !== 'stream') keyspace.nowMs = 0;
   try {
     if (hasUndefinedResult(keyspace, command, args)) return undefinedLexRange;
-    return command.run(keyspace, args);
+    const { capture } = keyspace.feeds;
+    const run = (): Reply => command.run(keyspace, args);
+    return capture === undefined ? run() : capture.record(command, args, run);
   } finally {
     keyspace.stampMs = stampMs;
     keyspace.nowMs = nowMs;

@@ -1,6 +1,7 @@
 // The indexers of a replica: one for each entry of the catalog, told of the changes of its keys.
 
 import assert from 'node:assert/strict';
+import { PrefixTree } from '../../base/prefix-tree.js';
 import { stringType } from '../../base/type-codes.js';
 import { type CatalogEntry, isInAllGroups } from '../../keyspace/group-state/index-catalog.js';
 import type { ChangeSubscriber, SettledChanges } from '../../keyspace/key-changes.js';
@@ -11,7 +12,6 @@ import { definitionAt } from '../schema/definition.js';
 import { DocumentSource } from './document-source.js';
 import type { SearchHost } from './host.js';
 import { backlogMax, Indexer, type IndexerOptions } from './indexer.js';
-import { PrefixTree } from './prefix-tree.js';
 import { removeOtherFiles } from './set-graphs.js';
 
 /** All backlogs together may have as many keys as so many full ones. */

@@ -11,7 +11,8 @@ import type { Indexer } from './indexer.js';
 export interface WriteLimit {
   /** For each of the prefixes, at each port. */
   readonly keysPerSecond: number;
-  readonly prefixes: readonly (readonly [db: number, isJson: boolean, prefix: Bytes])[];
+  /** `isJson` is undefined for a limit on keys of all types. */
+  readonly prefixes: readonly (readonly [db: number, isJson: boolean | undefined, prefix: Bytes])[];
 }
 
 export interface WritePaceOptions extends SchedulerOptions {

@@ -11,7 +11,7 @@ import { Buffer } from 'node:buffer';
 import { errorReply, errors, type Reply } from '../../../resp/internal.js';
 import { parseInteger } from '../../base/integers.js';
 import { parseSlots, type SlotRange, slotsIn } from '../../base/slot-ranges.js';
-import { featuresAt, versionIf } from '../../base/versions.js';
+import { featuresAt, featureVersions, versionIf } from '../../base/versions.js';
 import { internalCommand } from '../../keyspace/command-api/rows.js';
 import type { DataCommand } from '../../keyspace/command-api/table.js';
 import { importRefusal } from '../../keyspace/group-state/import-mode.js';
@@ -41,6 +41,14 @@ function beginMove(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   return keyspace.slotMoves.begin(number, source, slots) ? number : slotsInUse;
 }
 
+/** Precedes the first keys from a group with change feeds. */
+function deferExpiry({ slotMoves }: Keyspace, args: readonly Buffer[]): Reply {
+  const move = slotMoves.find(readNumber(args[1]) ?? 0);
+  if (move === undefined || move.batches > 0) return noSuchMove;
+  slotMoves.deferExpiry(move.number);
+  return 1;
+}
+
 /** Batches are numbered from 1. Returns how many have come. */
 function takeKeys(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const { slotMoves } = keyspace;
@@ -50,6 +58,8 @@ function takeKeys(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (move === undefined) return noSuchMove;
   if (move.isDone || batch <= move.batches) return move.batches;
   if (batch > move.batches + 1) return otherBatch;
+  // Otherwise a hash whose fields are all due would not be stored.
+  if (move.defersExpiry) Object.assign(keyspace, { stampMs: 0, nowMs: 0 });
   if (!putArrivedKeys(keyspace, move.slots, args[3] as Buffer)) {
     slotMoves.abort(number);
     return noSuchMove;
@@ -60,12 +70,12 @@ function takeKeys(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 
 /**
  * From here on the group owns the slots. The arguments are the number of the move, how many batches
- * there are, time and counter of the source, and its scripts and indexes. Returns 0 when the move
- * was aborted.
+ * there are, time and counter of the source, and its scripts, indexes and feeds. Returns 0 when the
+ * move was aborted.
  */
 function finishMove(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const [number, batches, clockMs, counter] = args.slice(1, 5).map(readNumber);
-  const [scripts, indexes] = args.slice(5);
+  const [scripts, indexes, feeds] = args.slice(5);
   if (
     number === undefined ||
     batches === undefined ||
@@ -83,6 +93,11 @@ function finishMove(keyspace: Keyspace, args: readonly Buffer[]): Reply {
     keyspace.slotMoves.abort(number);
     return 0;
   }
+  // The first feed is newer than the move, or the source is ahead in a change of the feeds.
+  if ((feeds !== undefined && !move.defersExpiry) || keyspace.rounds.loans.some(changesFeeds)) {
+    keyspace.slotMoves.abort(number);
+    return 0;
+  }
   const hadSlots = keyspace.ownedSlots.ranges.length > 0;
   keyspace.slotMoves.finish(number, clockMs);
   if (scripts !== undefined) takeScripts(keyspace, scripts, hadSlots);
@@ -93,12 +108,16 @@ function finishMove(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   );
   // Versions must differ from all that clients have seen at the source.
   keyspace.numbers.raise(counter);
+  keyspace.feeds.sharding?.onSlotsTaken(move, feeds);
   return 1;
 }
 
-function hasFlush({ parts }: SlotLock): boolean {
+const hasFlush = (lock: SlotLock) => hasCommand(lock, /^flush(?:all|db)$/i);
+const changesFeeds = (lock: SlotLock) => hasCommand(lock, /^holt\|change-feeds$/);
+
+function hasCommand({ parts }: SlotLock, name: RegExp): boolean {
   return parts.some((part) =>
-    decodePart(part).commands.some(({ args }) => /^flush(?:all|db)$/i.test(String(args[0]))),
+    decodePart(part).commands.some(({ args }) => name.test(String(args[0]))),
   );
 }
 
@@ -133,7 +152,9 @@ function handOver(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   );
   // The target would not know which keys of a dropped index are left to delete.
   if (isLocked || keyspace.indexes.deletions.length > 0) return slotsInUse;
-  return slotMoves.handOver({ target, number, slots }, keyspace.stampMs) ? 1 : notOwned;
+  if (!slotMoves.handOver({ target, number, slots }, keyspace.stampMs)) return notOwned;
+  keyspace.feeds.sharding?.onHandOver();
+  return 1;
 }
 
 /** The last argument is what the target has decided: 1 when it owns the slots. */
@@ -142,7 +163,10 @@ function endHandOver(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (target === undefined || number === undefined || isDone === undefined) return errors.syntax;
   const { slotMoves, indexes } = keyspace;
   const move = slotMoves.outgoing.find((each) => each.target === target && each.number === number);
-  if (move !== undefined && isDone === 1) indexes.leave(move.slots);
+  if (move !== undefined && isDone === 1) {
+    indexes.leave(move.slots);
+    keyspace.feeds.sharding?.onSlotsLeft(move.slots);
+  }
   return slotMoves.endHandOver(target, number, isDone === 1) ? 1 : 0;
 }
 
@@ -209,6 +233,10 @@ export function takeValuesArgs(
   return [...argsOf('holt|take-values', number, batch), keys, Buffer.from(String(applyVersion))];
 }
 
+export function deferExpiryArgs(number: number): Buffer[] {
+  return argsOf('holt|defer-expiry', number);
+}
+
 function argsOf(name: string, ...numbers: readonly number[]): Buffer[] {
   return [name, ...numbers].map((word) => Buffer.from(String(word)));
 }
@@ -244,7 +272,12 @@ export const slotMoveCommands: readonly DataCommand[] = [
   },
   {
     ...row('finish-move', -5, 'Let the group own the slots from now on.', finishMove),
-    applyVersionFor: (args) => versionIf(args.length > 6, 'search'),
+    applyVersionFor: (args) =>
+      Math.max(versionIf(args.length > 6, 'search'), versionIf(args.length > 7, 'changeFeeds')),
+  },
+  {
+    ...row('defer-expiry', 2, 'Keep keys that are due until the move is done.', deferExpiry),
+    applyVersion: featureVersions.changeFeeds,
   },
   row('abort-move', 2, 'Leave the slots to the group that has them.', abortMove),
   row('forget-move', 2, 'Forget the move, which the source knows to be complete.', forgetMove),

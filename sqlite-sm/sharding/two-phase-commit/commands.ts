@@ -52,11 +52,13 @@ function release(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   // From here on each command is complete by itself, so this one must not throw.
   keyspace.rounds.end(lock);
   keyspace.settle();
+  const { stampMs, feeds } = keyspace;
   keyspace.budget.free(() => {
     for (const [at, place] of parts.entries()) {
       underLock(keyspace, lock, place, () => {
         for (const write of writes[at] ?? []) keyspace.runInPart(write);
       });
+      feeds.capture?.endRecord(stampMs);
     }
     if (contents.length > 0) underLock(keyspace, lock, 0, () => keyspace.runInPart(put));
   });

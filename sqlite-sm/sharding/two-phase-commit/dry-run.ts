@@ -163,6 +163,11 @@ class RunningDryRun {
       const isSame = keyspace.readVersion(name) === version && !keyspace.hasDueElements(name);
       if (!isSame) return { kind: 'changed' };
     }
+    for (const { db, args } of keyspace.feeds.all.length > 0 ? commands : []) {
+      const command = this.#options.commands.find(args[0]!)!;
+      const reply = keyspace.feeds.sharding?.refusalOf(command, db, args);
+      if (reply !== undefined) return { kind: 'refused', reply };
+    }
     if (!isFetched) {
       return { kind: 'ran', replies: commands.map(({ db, args }) => this.#run(db, args)) };
     }

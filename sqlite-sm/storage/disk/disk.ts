@@ -23,6 +23,7 @@ import type { ColdRows, ElementRange } from '../../base/cold-data.js';
 import type { RecordPlace } from '../../base/command-codec.js';
 import type { Element } from '../../base/element.js';
 import type { SlotRange } from '../../base/slot-ranges.js';
+import type { FeedRow } from './feed-tables.js';
 import type { RowFetch } from './row-fetcher.js';
 import type { RowRange } from './row-sums.js';
 import type { WrittenSnapshot } from './snapshot.js';
@@ -46,6 +47,8 @@ export interface StateHead {
   readonly importMode?: string;
   /** `IndexCatalog.text`. */
   readonly indexes?: string;
+  /** @internal */
+  readonly feeds?: readonly FeedRow[];
   /** The state of two-phase commits (`TwoPhaseState.bytes`). Left out or empty: none is open. */
   readonly rounds?: Uint8Array;
   /** Records that were not executed (left-out.ts). Left out: none. */

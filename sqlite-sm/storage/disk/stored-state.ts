@@ -1,6 +1,6 @@
 // The contents of live.db besides keys: the row of `meta`, and the tables `databases`,
-// `owned_slots`, `slot_moves`, `rounds`, `import`, `indexes`, `left_out`, `doors`, `scripts` and
-// `libraries`. All of it is read at a start, and changes are written with every write-back.
+// `owned_slots`, `slot_moves`, `rounds`, `import`, `indexes`, `feeds`, `left_out`, `doors`,
+// `scripts` and `libraries`. All of it is read at a start, and each write-back has its changes.
 
 import type { RecordPlace } from '../../base/command-codec.js';
 import { databaseCount } from '../../base/command-codec.js';
@@ -16,6 +16,7 @@ import {
   slotMovesTable,
 } from '../schema.js';
 import type { SessionRow, StateHead, StoredState, WriteBackHead } from './disk.js';
+import { readFeeds, saveFeeds } from './feed-tables.js';
 import { readLibraries, saveLibraries } from './library-table.js';
 import { readScripts, ScriptTable } from './script-table.js';
 import { loadTwoPhaseState, saveTwoPhaseState } from './two-phase-table.js';
@@ -30,6 +31,7 @@ export class StateTables {
   #slotMoves: string;
   #importMode: string;
   #indexes: string;
+  #hasFeeds: boolean;
   #hasTwoPhaseState: boolean;
   #leftOutCount: number;
 
@@ -43,6 +45,7 @@ export class StateTables {
     this.#slotMoves = found.slotMoves ?? '';
     this.#importMode = found.importMode ?? '';
     this.#indexes = found.indexes ?? '';
+    this.#hasFeeds = found.feeds !== undefined;
     this.#hasTwoPhaseState = found.rounds !== undefined;
     this.#leftOutCount = found.leftOut?.length ?? 0;
   }
@@ -61,6 +64,7 @@ export class StateTables {
     this.#saveSlotMoves(head.slotMoves ?? '');
     this.#saveImport(head.importMode ?? '');
     this.#saveIndexes(head.indexes ?? '');
+    this.#saveFeeds(head);
     this.#saveTwoPhaseState(head.rounds ?? new Uint8Array(), head.applyVersion);
     this.#saveLeftOut(head.leftOut ?? []);
     this.#saveMeta(head);
@@ -101,6 +105,11 @@ export class StateTables {
     this.#indexes = text;
   }
 
+  #saveFeeds({ feeds = [] }: StateHead): void {
+    if (feeds.length > 0 || this.#hasFeeds) saveFeeds(this.#database, feeds);
+    this.#hasFeeds = feeds.length > 0;
+  }
+
   #saveTwoPhaseState(bytes: Uint8Array, applyVersion: number): void {
     if (bytes.length === 0 && !this.#hasTwoPhaseState) return;
     saveTwoPhaseState(this.#database, bytes, applyVersion);
@@ -133,6 +142,7 @@ export class StateTables {
 /** Throws the errors of `readMeta`, and SQLite's when tables are missing. */
 export function readState(database: Database): StoredState {
   const { appliedIndex, appliedTerm, stamp, counter, applyVersion } = readMeta(database);
+  const feeds = readFeeds(database);
   return {
     index: appliedIndex,
     term: appliedTerm,
@@ -144,6 +154,7 @@ export function readState(database: Database): StoredState {
     ...readTwoPhaseState(database),
     ...readImport(database),
     ...readIndexes(database),
+    ...(feeds.length > 0 && { feeds }),
     ...readLeftOut(database),
     sessions: readSessions(database),
     scripts: readScripts(database),

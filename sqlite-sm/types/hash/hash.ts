@@ -67,6 +67,11 @@ export class Hash implements Collection, Expiring {
     return this.#find(field) ? this.#fields.value : undefined;
   }
 
+  /** @internal As `get`, also for a field that is due. */
+  getStored(field: Uint8Array): Buffer | undefined {
+    return this.#fields.find(field) ? this.#fields.value : undefined;
+  }
+
   /** When the field expires: null is never. Undefined when there is no such field. */
   expiryOf(field: Uint8Array): number | null | undefined {
     if (!this.#find(field)) return undefined;
@@ -106,7 +111,7 @@ export class Hash implements Collection, Expiring {
   delete(field: Uint8Array): boolean {
     if (!this.#find(field)) return false;
     this.#note(field);
-    this.#fields.remove();
+    this.#remove(field);
     return true;
   }
 
@@ -175,7 +180,7 @@ export class Hash implements Collection, Expiring {
     const names = this.#fields.namesBefore((detail) => owner.isDue(detail), limit);
     for (const name of names) {
       this.#fields.find(name);
-      this.#fields.remove();
+      this.#remove(name);
     }
     return names;
   }
@@ -223,7 +228,7 @@ export class Hash implements Collection, Expiring {
   #findPlace(field: Uint8Array): boolean {
     if (this.#find(field)) return true;
     if (this.#isTimed() && this.#fields.find(field)) {
-      this.#fields.remove();
+      this.#remove(field);
       this.#fields.find(field);
     }
     return false;
@@ -232,11 +237,24 @@ export class Hash implements Collection, Expiring {
   /** Writes to the field that was found just now, or to a new one. */
   #put(field: Uint8Array, value: Uint8Array, expiresMs: number | undefined, isNew: boolean): void {
     this.#note(field);
+    this.#capture(field, isNew);
     this.#fields.put(field, value, expiresMs);
     if (expiresMs !== undefined) this.data.form |= timedForm;
     const isLong = field.length > listpackBytesMax || value.length > listpackBytesMax;
     const isLarge = isLong || (isNew && this.#fields.count > this.#listpackFieldsMax());
     if (isLarge) this.data.form |= hashtableForm;
+  }
+
+  /** Removes the field that was found just now. */
+  #remove(field: Uint8Array): void {
+    this.#capture(field, false);
+    this.#fields.remove();
+  }
+
+  #capture(field: Uint8Array, isNew: boolean): void {
+    const { data } = this;
+    if (data.entry < 0) return;
+    data.owner.fieldCapture?.(data.number)?.onField(field, isNew ? null : this.#fields.value);
   }
 
   #note(field: Uint8Array): void {

@@ -93,7 +93,7 @@ function putChange(
   switch (note.kind) {
     case 'added':
       log.add(db, ['XADD', key, formatId(note.id), ...note.fields]);
-      return putProducer(log, applied, note.id);
+      return applied.name === 'xadd' ? putProducer(log, applied, note.id) : undefined;
     case 'trimmed':
       return log.add(db, ['XTRIM', key, 'MAXLEN', stream.length]);
     case 'deleted':

@@ -8,6 +8,7 @@ import { isNonce } from '../../cluster/index.js';
 import { auditOf } from '../audit.js';
 import { noGroupReply } from '../client-errors.js';
 import type { Session } from '../connection/session.js';
+import { feedHelp } from '../feeds/feed-command.js';
 import type { MemberRow } from '../member-administration.js';
 import type { ServerContext } from '../server-context.js';
 import { backupHelp, runBackup } from './backup.js';
@@ -105,6 +106,7 @@ export const holtHelp = [
   '    Enable the corrected results and limits of this release now. It rules out a downgrade.',
   'IMPORT-APPLY | IMPORT-OWN | IMPORT-PEEK | IMPORT-STATUS',
   '    Used by `holt import --follow`.',
+  ...feedHelp,
   ...clusterHelp,
   ...reportsHelp,
   ...snapshotHelp,
@@ -134,6 +136,13 @@ const subcommands: Subcommands = {
     arity: -3,
     run: neverInTransaction,
     block: (...call) => blockOnReport(...call) ?? blockOnCluster(...call),
+  },
+  feed: {
+    ...usual,
+    arity: -3,
+    summary: 'Create, show and drop change feeds.',
+    complexity: 'O(N) for N groups and feeds',
+    run: neverInTransaction,
   },
   identity: {
     arity: -3,

@@ -103,6 +103,8 @@ export class MovingSlots {
     const importing = importState?.isFailback ? 'failback' : isStalled ? 'stalled' : 'running';
     const { progress } = this.#meter;
     const openMoves = this.#mover.openMoves;
+    const hasEvents =
+      machine.ownedSlots.length === 0 && machine.feeds.all.some(({ outbox }) => outbox.count > 0);
     return {
       slots: machine.ownedSlots,
       slotTasks: this.#tasks,
@@ -110,6 +112,7 @@ export class MovingSlots {
       keys: roughly(machine.keys.totalKeyCount),
       ...(importState && { importing }),
       ...(openMoves.length > 0 && { openMoves }),
+      ...(hasEvents && { hasEvents }),
       ...(progress.length > 0 && { slotProgress: progress }),
     };
   }

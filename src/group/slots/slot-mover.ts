@@ -12,6 +12,7 @@ import type { Timers } from '../../../raft/internal.js';
 import { isErrorReply, type Reply } from '../../../resp/internal.js';
 import {
   ColdMiss,
+  deferExpiryArgs,
   featuresAt,
   type OutgoingMove,
   ReadAhead,
@@ -47,6 +48,7 @@ export type MovedMachine = Pick<
   | 'outgoingMoves'
   | 'copySlots'
   | 'cold'
+  | 'feeds'
   | 'packIndexes'
   | 'packScripts'
   | 'counter'
@@ -106,6 +108,7 @@ const longLastGrowth = 4;
 /** Groups with a member of release 0.1.0 take no more scripts. */
 const scriptBytesMax = 64 * 1024 * 1024;
 const noKeys = Buffer.alloc(0);
+const noIndexes = Buffer.from('[]');
 /**
  * The target must have answered within this time before slots are handed over, and each time that
  * it has not, this grows by as much. Beyond `promptMsMax` it grows by a quarter, so that slots also
@@ -327,6 +330,8 @@ export class SlotMover {
         done(reply === batch ? undefined : notTaken(reply));
       });
     });
+    if (machine.feeds.all.length > 0)
+      yield* this.#askForNothing(term, target, deferExpiryArgs(number));
     yield* this.#sendAllOnce(term, copy, batches);
     yield* this.#sendChanges(term, { target, number, slots }, copy, batches);
     this.#check(term);
@@ -349,6 +354,8 @@ export class SlotMover {
     const { timeMs, counter } = machine;
     const indexes = machine.packIndexes();
     const state = [machine.packScripts(), ...(indexes === undefined ? [] : [indexes])];
+    if (machine.feeds.all.length > 0)
+      state.splice(1, 1, indexes ?? noIndexes, machine.feeds.pack(slots));
     // The target's counter is higher by one. So the later of two states with the same slots can be
     // told (admin/past-moves.ts).
     const args = slotMoveArgs.finish(number, batches.count, timeMs, counter + 1, ...state);
@@ -485,7 +492,7 @@ export class SlotMover {
     }
   }
 
-  /** A batch that has come before is answered by the log of the target, and changes nothing. */
+  /** A step without keys, which the log of the target answers. So it does a repeated batch. */
   *#askForNothing(term: number, target: number, args: readonly Buffer[]): Procedure {
     const reply = yield* this.#ask(term, target, args);
     if (typeof reply !== 'number') throw notTaken(reply);

@@ -24,6 +24,7 @@ import {
   ArchiveBacklog,
   bufferPool,
   CapacityWatch,
+  FeedDelivery,
   GroupVersion,
   guardedTimers,
   Housekeeping,
@@ -358,7 +359,7 @@ function withAdmission(parts: ReturnType<typeof withRaft>) {
 
 const linkIdBytes = 16;
 
-/** Slot moves, two-phase commit, expiry and comparisons, which append entries of their own. */
+/** Slot moves, two-phase commit, feeds, expiry and comparisons, which append their own entries. */
 function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
   const { config, log, machine, node, served, versions, gate, timers, group: view } = parts;
   const common = {
@@ -392,6 +393,11 @@ function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
     onDecided: () => gate.replies.onSlotsTaken(),
     onEvent: (level, fields, text) => log[level](fields, text),
   });
+  const feeds = new FeedDelivery({
+    ...common,
+    onWriteLimit: (limit) => gate.limitWrites('feeds', limit),
+    onEvent: parts.onEvent,
+  });
   const housekeeping = new Housekeeping({
     machine,
     log: node,
@@ -401,7 +407,7 @@ function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
     onMinute: () => versions.onMinute(),
     onSlotsTaken: () => gate.replies.onSlotsTaken(),
     isSessionInUse: ({ server }) => view.isServerThere(server) || gate.links.hasLink(server),
-    isPaused: () => gate.isPaused,
+    isPaused: () => gate.isPaused || feeds.isBehind,
   });
   const keyComparison = new KeyComparison({
     machine,
@@ -415,5 +421,5 @@ function withBackgroundWork(parts: ReturnType<typeof withAdmission>) {
         onEvent: parts.onEvent,
       }),
   });
-  return { ...parts, slots, twoPhase, housekeeping, keyComparison };
+  return { ...parts, slots, twoPhase, feeds, housekeeping, keyComparison };
 }

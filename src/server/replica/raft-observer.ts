@@ -14,6 +14,7 @@ import type {
 } from '../../../raft/internal.js';
 import type { SqliteStateMachine } from '../../../sqlite-sm/internal.js';
 import type { KeyWatch } from '../../frontend/index.js';
+import type { FeedDelivery } from '../../group/index.js';
 import {
   type CapacityWatch,
   type CommandContext,
@@ -49,6 +50,7 @@ export interface LogUsers {
   readonly capacityWatch: CapacityWatch;
   readonly slots: MovingSlots;
   readonly twoPhase: Pick<TwoPhaseCommit, 'onLeadershipChange'>;
+  readonly feeds: Pick<FeedDelivery, 'onApplied' | 'onLeadershipChange'>;
   readonly housekeeping: Pick<Housekeeping, 'onServing'>;
 }
 
@@ -69,7 +71,7 @@ export class RaftObserver implements RaftNodeEvents {
 
   onLeadershipChange(): void {
     const { log, events, group, machine, watch, keyChanges } = this.#options;
-    const { node, gate, slots, twoPhase, housekeeping } = this.#users!;
+    const { node, gate, slots, twoPhase, feeds, housekeeping } = this.#users!;
     const { term, leaderId, isServing } = node;
     log.info({ term, leaderId, isServing }, 'leadership changed');
     if (isServing && !this.#wasServing) {
@@ -85,6 +87,7 @@ export class RaftObserver implements RaftNodeEvents {
     gate.onLeadershipChange();
     slots.onLeadershipChange(node.isLeader);
     twoPhase.onLeadershipChange();
+    feeds.onLeadershipChange();
   }
 
   onMembershipChange(membership: Membership): void {
@@ -119,9 +122,10 @@ export class RaftObserver implements RaftNodeEvents {
 
   /** The gate lets waiting commands go on, so space is freed first. */
   onApplied(): void {
-    const { gate, capacityWatch } = this.#users!;
+    const { gate, capacityWatch, feeds } = this.#users!;
     capacityWatch.evict(gate);
     gate.onApplied();
+    feeds.onApplied();
   }
 
   onTurn(): void {

@@ -147,6 +147,7 @@ export class Replica {
     leases.stop();
     housekeeping.stop();
     slots.stop();
+    this.#parts.feeds.stop();
     this.#parts.twoPhase.stop();
     capacityWatch.stop();
     keyChanges.onServing(false);

@@ -1,21 +1,20 @@
 // Finds the prefixes that a key begins with, in a time that does not depend on how many there are.
 
 import type { Buffer } from 'node:buffer';
-import type { Bytes } from '../base/bytes.js';
 
-/** A radix tree. */
+/** A radix tree. Prefixes are latin1. */
 export class PrefixTree<Value> {
   /** The bytes between its parent and it. */
-  #edge: Bytes;
+  #edge: string;
   #values: Value[] = [];
   /** By the first byte of their edge. */
   #children = new Map<number, PrefixTree<Value>>();
 
-  constructor(edge: Bytes = '') {
+  constructor(edge: string = '') {
     this.#edge = edge;
   }
 
-  add(prefix: Bytes, value: Value): void {
+  add(prefix: string, value: Value): void {
     let node: PrefixTree<Value> = this;
     for (let rest = prefix; rest !== ''; rest = rest.slice(node.#edge.length)) {
       const first = rest.charCodeAt(0);
@@ -32,7 +31,7 @@ export class PrefixTree<Value> {
   visit(key: Buffer, onValue: (value: Value) => void): void {
     let node: PrefixTree<Value> | undefined = this;
     for (let at = 0; node !== undefined; node = node.#children.get(key[at] ?? -1)) {
-      const edge: Bytes = node.#edge;
+      const edge: string = node.#edge;
       for (let i = 0; i < edge.length; i++) if (key[at++] !== edge.charCodeAt(i)) return;
       for (const value of node.#values) onValue(value);
     }
@@ -42,7 +41,7 @@ export class PrefixTree<Value> {
   covers(bytes: Uint8Array, start: number, end: number): boolean {
     let node: PrefixTree<Value> | undefined = this;
     for (let at = start; node !== undefined; node = node.#children.get(bytes[at] ?? -1)) {
-      const edge: Bytes = node.#edge;
+      const edge: string = node.#edge;
       if (at + edge.length > end) return false;
       for (let i = 0; i < edge.length; i++) if (bytes[at++] !== edge.charCodeAt(i)) return false;
       if (node.#values.length > 0) return true;

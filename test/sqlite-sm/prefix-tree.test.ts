@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { PrefixTree } from '../../../../sqlite-sm/search/replica/prefix-tree.js';
-import { randomInteger, seededRandom } from '../../../faults/seeded-random.js';
-import { pick } from '../../../fuzz/mutate.js';
+import { PrefixTree } from '../../sqlite-sm/base/prefix-tree.js';
+import { randomInteger, seededRandom } from '../faults/seeded-random.js';
+import { pick } from '../fuzz/mutate.js';
 
 describe('A prefix tree', () => {
   it('finds each prefix of a key once for each time that it was added', () => {

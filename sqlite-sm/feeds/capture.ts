@@ -1,0 +1,252 @@
+// Turns the changes of each record into events in the outboxes of the matching feeds.
+//
+//   record(command) ─▶ onTouch … ─▶ keyspace events      for each write, also those of a script
+//   endRecord ─▶ one event for each changed key
+//
+// The notes are undone with their command. Dry runs do not pass `record`, so they leave none.
+
+import type { Buffer } from 'node:buffer';
+import type { Reply } from '../../resp/internal.js';
+import { plainArguments } from '../base/lazy-arguments.js';
+import { mapKeyOfText } from '../base/map-key.js';
+import { singleShardSlot } from '../base/slot.js';
+import type { SlotRange } from '../base/slot-ranges.js';
+import type { BulkChange } from '../keyspace/bulk-change.js';
+import { keyEventsOf } from '../keyspace/command-api/key-events.js';
+import type { Command } from '../keyspace/command-api/table.js';
+import type { CaptureHooks, RunningCapture } from '../keyspace/feed-hooks.js';
+import type { Feed } from '../keyspace/group-state/feed-catalog.js';
+import type { Keyspace } from '../keyspace/keyspace.js';
+import type { Keys, TouchKind } from '../memory/keys.js';
+import { isLocalFailure } from '../storage/error-kinds.js';
+import { type CaptureContext, CapturedKey } from './captured-key.js';
+import { endOverflow, flushItem, gapItem, isFilled, takesEvent } from './items.js';
+import { type KeyEventFacts, keyEventItem } from './key-event.js';
+import { feedLimits } from './limits.js';
+
+/** A change of all keys of a feed. */
+interface Marker {
+  readonly feed: Feed;
+  readonly kind: 'flush' | 'swap';
+}
+
+/** The memory of the notes about a key, besides its name and value. */
+const noteBytes = 320;
+const bytesPerFeed = 16;
+
+export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext {
+  readonly keyspace: Keyspace;
+  byteLength = 0;
+  readonly #onFailure: (error: unknown) => void;
+  /** In the order of their first change. */
+  #changes: (CapturedKey | Marker)[] = [];
+  /** By database and name: those to which further changes are added. */
+  #open: (Map<string, CapturedKey> | undefined)[] = [];
+  /** What the running write has touched, and the hashes among them by their numbers. */
+  #touched: CapturedKey[] = [];
+  readonly #hashes = new Map<number, CapturedKey>();
+  /** These miss changes, because the record has made more than it can note. */
+  readonly #lost = new Set<Feed>();
+  /** The command for which the undo log has the length of `#changes`. */
+  #savedCommand = -1;
+  /** How often the running write has touched matching keys. Long names count several times. */
+  #matchCount = 0;
+
+  constructor(keyspace: Keyspace, onFailure: (error: unknown) => void) {
+    this.keyspace = keyspace;
+    this.#onFailure = onFailure;
+  }
+
+  record(command: Command, args: readonly Buffer[], run: () => Reply): Reply {
+    const { changes, undo, db } = this.keyspace;
+    const { capture: outer } = changes;
+    const { stepCount: from } = undo;
+    const { byteLength } = this;
+    changes.capture = this;
+    try {
+      const reply = run();
+      if (this.#matchCount === 0) return reply;
+      this.#nameEvents(command, args, db, reply, from);
+      this.#charge(this.byteLength - byteLength);
+      return reply;
+    } finally {
+      changes.capture = outer;
+      if (this.#matchCount > 0) this.#endCommand();
+    }
+  }
+
+  #endCommand(): void {
+    this.#matchCount = 0;
+    this.#touched = [];
+    if (this.#hashes.size > 0) this.#hashes.clear();
+  }
+
+  /** A lone command may have been answered already. Its work is bounded by `recordBytes`. */
+  #charge(byteLength: number): void {
+    const { budget } = this.keyspace;
+    if (budget.left.changeWeight === 0) return;
+    budget.spendFor('feedMatch', this.#matchCount);
+    budget.spendFor('feedByte', byteLength);
+  }
+
+  #nameEvents(
+    command: Command,
+    given: readonly Buffer[],
+    database: number,
+    reply: Reply,
+    from: number,
+  ): void {
+    const pending = this.#touched.length > 0 ? this.keyspace.changes.pending(from) : 'all';
+    if (pending === 'all') return;
+    const changes = pending.filter(({ kind }) => kind !== 'expired');
+    const args = plainArguments(given);
+    for (const each of keyEventsOf({ command, args, database, reply, changes })) {
+      const id = mapKeyOfText(each.name.toString('latin1'));
+      this.#open[each.database]?.get(id)?.onEvent(each.event);
+    }
+    for (const key of this.#touched) key.onCommandEnd(command.name);
+  }
+
+  onTouch(keys: Keys, entry: number, kind: TouchKind): void {
+    const { keyspace } = this;
+    const db = keys === keyspace.keys ? keyspace.db : keyspace.databases.all.indexOf(keys);
+    const { memory, start, nameLength } = keys.blocks.view(entry);
+    if (!keyspace.feeds.mayMatch(db, memory.bytes, start, start + nameLength)) return;
+    if (keyspace.slotMoves.isHidden(keys.slot(entry))) return;
+    const name = memory.bytes.toString('latin1', start, start + nameLength);
+    const id = mapKeyOfText(name);
+    this.#matchCount += 1 + (nameLength >> 9);
+    this.#saveForUndo();
+    const key = this.#open[db]?.get(id) ?? this.#add(db, keys, entry, name, id);
+    if (key === undefined) return;
+    // The name of its event is found through the undo log.
+    keyspace.changes.isCommandWanted = true;
+    key.onTouch(entry, kind);
+    this.#touched.push(key);
+    if (kind === 'opened' && key.wantsFields) this.#hashes.set(keys.collection(entry), key);
+    if (kind !== 'expired') return;
+    // A write that meets an expired key must not hide the expiry from readers that wait for it.
+    key.onEvent('expired');
+    this.#setOpen(db, id, undefined);
+  }
+
+  #add(db: number, keys: Keys, entry: number, name: string, id: string): CapturedKey | undefined {
+    const bytes = keys.blocks.name(entry);
+    const feeds = this.keyspace.feeds.matching(db, bytes, name);
+    if (feeds.length === 0 || !this.#reserve(feeds, 2 * name.length)) return undefined;
+    const key = new CapturedKey(this, keys, bytes, feeds);
+    this.#changes.push(key);
+    this.#setOpen(db, id, key);
+    return key;
+  }
+
+  /** Returns false if the record has no space for another note. The feeds then get a gap. */
+  #reserve(feeds: readonly Feed[], byteLength: number): boolean {
+    this.byteLength += noteBytes + byteLength + bytesPerFeed * feeds.length;
+    if (this.byteLength <= feedLimits.recordBytes) return true;
+    for (const feed of feeds) {
+      if (this.#lost.has(feed)) continue;
+      this.#lost.add(feed);
+      this.#onUndo(() => this.#lost.delete(feed));
+    }
+    return false;
+  }
+
+  #setOpen(db: number, id: string, key: CapturedKey | undefined): void {
+    this.#open[db] ??= new Map();
+    const open = this.#open[db];
+    const before = open.get(id);
+    const use = (each: CapturedKey | undefined) => (each ? open.set(id, each) : open.delete(id));
+    this.#onUndo(() => use(before));
+    use(key);
+  }
+
+  #saveForUndo(): void {
+    const { commandNumber } = this.keyspace.undo;
+    if (this.#savedCommand === commandNumber) return;
+    this.#savedCommand = commandNumber;
+    const [count, byteLength] = [this.#changes.length, this.byteLength];
+    this.#onUndo(() => {
+      this.#changes.length = count;
+      this.byteLength = byteLength;
+    });
+  }
+
+  #onUndo(undo: () => void): void {
+    this.keyspace.undo.push({ undo, settle: keep });
+  }
+
+  fieldsOf(collection: number): CapturedKey | undefined {
+    const key = this.#hashes.get(collection);
+    return key?.wantsFields ? key : undefined;
+  }
+
+  onBulkChange({ command, databases }: BulkChange): void {
+    if (command !== 'flushall' && command !== 'flushdb' && command !== 'swapdb') return;
+    const isChanged = (db: number): boolean => command === 'flushall' || databases.includes(db);
+    this.#matchCount += 1;
+    this.#saveForUndo();
+    const before = this.#open;
+    this.#onUndo(() => {
+      this.#open = before;
+    });
+    this.#open = before.map((open, db) => (isChanged(db) ? undefined : open));
+    for (const feed of this.keyspace.feeds.all) {
+      if (!isChanged(feed.definition.db) || !this.#reserve([feed], 0)) continue;
+      this.#changes.push({ feed, kind: command === 'swapdb' ? 'swap' : 'flush' });
+    }
+  }
+
+  endRecord(timeMs: number): void {
+    const changes = this.#changes;
+    if (this.byteLength === 0) return;
+    const { feeds, budget } = this.keyspace;
+    this.#changes = [];
+    this.#open = [];
+    this.byteLength = 0;
+    try {
+      budget.free(() => {
+        for (const change of changes) {
+          if (!(change instanceof CapturedKey)) this.#emitMarker(change, timeMs);
+          else if (change.isChanged) this.#emitKey(change, timeMs);
+        }
+      });
+    } catch (error) {
+      // The record has taken effect, and a bug here would stop all replicas at each start.
+      if (isLocalFailure(error)) throw error;
+      this.#onFailure(error);
+      for (const feed of feeds.all) this.#lost.add(feed);
+    }
+    if (this.#lost.size === 0) return;
+    for (const feed of this.#lost) {
+      feed.isOverflowing = true;
+      if (!isFilled(feeds, feed, 1 / 2)) endOverflow(feed, timeMs);
+    }
+    this.#lost.clear();
+  }
+
+  #emitKey(key: CapturedKey, timeMs: number): void {
+    let facts: KeyEventFacts | undefined;
+    for (const feed of key.feeds) {
+      const event = key.eventFor(feed.definition);
+      if (event === undefined || !takesEvent(this.keyspace.feeds, feed)) continue;
+      facts ??= key.facts(timeMs);
+      feed.outbox.append(keyEventItem(feed.definition, event, facts));
+    }
+  }
+
+  #emitMarker({ feed, kind }: Marker, timeMs: number): void {
+    const slots = ownedSlotsOf(this.keyspace, feed.definition.db);
+    if (slots.length === 0 || !takesEvent(this.keyspace.feeds, feed)) return;
+    feed.outbox.append(kind === 'flush' ? flushItem(slots, timeMs) : gapItem('swapdb', timeMs));
+  }
+}
+
+function keep(): void {}
+
+/** The slots in which this group can have keys of the database. */
+function ownedSlotsOf({ ownedSlots }: Keyspace, db: number): readonly SlotRange[] {
+  const slot = singleShardSlot(db);
+  if (slot === undefined) return ownedSlots.ranges;
+  return ownedSlots.has(slot) ? [[slot, slot]] : [];
+}

@@ -1,0 +1,52 @@
+// The fields of an event about one key. docs/feeds.md describes them for readers.
+
+import { stringType } from '../base/type-codes.js';
+import type { FeedDefinition } from '../keyspace/group-state/feed-catalog.js';
+import type { Keyspace } from '../keyspace/keyspace.js';
+import type { Expiry } from '../memory/entries.js';
+import { packItem } from './items.js';
+import type { Value } from './values.js';
+
+export interface KeyEventFacts {
+  readonly key: string;
+  readonly type: string;
+  readonly op: 'create' | 'update' | 'delete';
+  readonly timeMs: number;
+  readonly expiry: Expiry;
+  /** The values have only the changed fields of a hash. */
+  readonly isPartial: boolean;
+  /** Null if the key did not exist then. */
+  readonly before: Value | null;
+  readonly after: Value | null;
+}
+
+export function typeName({ collections }: Keyspace, storedType: number): string {
+  return storedType === stringType ? 'string' : collections.typeOf(storedType).name;
+}
+
+export function keyEventItem(
+  { wantsOld, wantsNew }: FeedDefinition,
+  event: string,
+  { key, type, op, timeMs, expiry, isPartial, before, after }: KeyEventFacts,
+): string {
+  const texts = ['event', event, 'key', key, 'type', type, 'op', op, 'time', `${timeMs}`];
+  if (expiry !== null) texts.push('expires', `${expiry}`);
+  if (isPartial && (wantsOld || wantsNew)) texts.push('partial', '1');
+  const omitted: string[] = [];
+  if (wantsOld && !addValue(texts, 'old', before)) omitted.push('old');
+  if (wantsNew && !addValue(texts, 'new', after)) omitted.push('new');
+  if (omitted.length > 0) texts.push('omitted', omitted.join());
+  return packItem(texts);
+}
+
+/** Returns false if the value is left out. */
+function addValue(texts: string[], side: 'old' | 'new', value: Value | null): boolean {
+  if (typeof value === 'string') texts.push(side, value);
+  else if (value) {
+    for (const [name, text] of value) {
+      if (text !== null) texts.push(`${side}:${name}`, text);
+      else if (side === 'new') texts.push(`removed:${name}`, '');
+    }
+  }
+  return value !== undefined;
+}

@@ -1,0 +1,34 @@
+// OVERFLOW REFUSE: the leader refuses writes to the keys of a feed whose outbox is half full. The
+// other half is for writes that are in the log already, and for changes that cannot be refused.
+
+import type { Buffer } from 'node:buffer';
+import { type ErrorReply, errorReply } from '../../resp/internal.js';
+import { arityFits, type Command } from '../keyspace/command-api/table.js';
+import { usedKeys } from '../keyspace/command-api/used-keys.js';
+import type { Feed, FeedCatalog } from '../keyspace/group-state/feed-catalog.js';
+import { isFilled } from './items.js';
+
+const feedFull = errorReply(
+  'OOM A change feed of this key cannot deliver its events, and refuses writes: see HOLT FEED INFO',
+);
+
+export function isRefusing(catalog: FeedCatalog, feed: Feed): boolean {
+  return feed.definition.refusesWrites && isFilled(catalog, feed, 1 / 2);
+}
+
+export function refusalOfWrite(
+  catalog: FeedCatalog,
+  command: Command,
+  db: number,
+  args: readonly Buffer[],
+): ErrorReply | undefined {
+  if (catalog.all.length === 0 || !command.isWrite || !arityFits(command, args.length)) {
+    return undefined;
+  }
+  // Deletes may be needed to free the memory that the stream lacks.
+  if (command.name === 'del' || command.name === 'unlink') return undefined;
+  const isRefused = usedKeys(command, db, args).some((key) =>
+    catalog.matching(key.db, key.name).some((feed) => isRefusing(catalog, feed)),
+  );
+  return isRefused ? feedFull : undefined;
+}

@@ -1,0 +1,181 @@
+// A leader's work for change feeds (sqlite-sm/feeds/README.md): it sends the outboxes to the groups
+// of their streams, and slows writers down to that pace.
+//
+// It has links of its own, also to its own group, so a delivery never waits behind those writers.
+
+import type { Chance, Clock, Timers } from '../../../raft/internal.js';
+import type { Reply } from '../../../resp/internal.js';
+import {
+  type Feed,
+  type SqliteStateMachine,
+  streamSlotOf,
+  type WriteLimit,
+  writeKind,
+} from '../../../sqlite-sm/internal.js';
+import type { ClusterView } from '../../cluster/index.js';
+import {
+  encodedCommand,
+  frameKind,
+  GroupCommands,
+  type GroupCommandsOptions,
+} from '../../link/index.js';
+import { InternalCommand, type ProposalLog, propose } from '../proposals.js';
+import { FeedSender, type SenderOptions } from './feed-sender.js';
+
+export interface FeedDeliveryOptions
+  extends Pick<GroupCommandsOptions, 'connect' | 'settings' | 'onEvent'> {
+  readonly replicaId: string;
+  readonly machine: Pick<SqliteStateMachine, 'feeds'>;
+  readonly log: ProposalLog;
+  readonly cluster: ClusterView;
+  readonly timers: Timers;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly chance: Pick<Chance, 'bytes'>;
+  /** Called regularly while there is a limit, and with undefined when it ends. */
+  readonly onWriteLimit: (limit: WriteLimit | undefined) => void;
+}
+
+const tickMs = 25;
+const idBytes = 16;
+/** With this share of an outbox in use, one port may write as fast as events are delivered. */
+const steadyFill = 1 / 8;
+const keysPerSecondMin = 100;
+
+export class FeedDelivery {
+  readonly #options: FeedDeliveryOptions;
+  readonly #senderOptions: SenderOptions;
+  /** Of the feeds that have work. */
+  readonly #senders = new Map<Feed, FeedSender>();
+  readonly #links = new Map<number, GroupCommands>();
+  #cancelTick: (() => void) | undefined;
+  #isWakeDue = false;
+  #isLimiting = false;
+  #isStopped = false;
+
+  constructor(options: FeedDeliveryOptions) {
+    const { machine, clock, log } = options;
+    this.#options = options;
+    this.#senderOptions = {
+      feeds: machine.feeds,
+      monotonicMs: () => clock.monotonicMs(),
+      send: (feed, args, done) => this.#send(feed, args, done),
+      propose: (args, done) => propose(log, args, new InternalCommand(done)),
+      wake: () => this.#wake(),
+    };
+  }
+
+  /** Active expiry waits meanwhile, or a million keys that expire together would end in a gap. */
+  get isBehind(): boolean {
+    const { feeds } = this.#options.machine;
+    return this.#progressing().some(([feed]) => feeds.fillOf(feed) >= 2 * steadyFill);
+  }
+
+  onApplied(): void {
+    const { machine, log } = this.#options;
+    if (log.isServing && machine.feeds.all.some(hasWork)) this.#wake();
+  }
+
+  onLeadershipChange(): void {
+    if (this.#options.log.isServing) this.onApplied();
+    else this.#end();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#end();
+  }
+
+  #end(): void {
+    this.#cancelTick?.();
+    this.#cancelTick = undefined;
+    this.#senders.clear();
+    for (const link of this.#links.values()) link.stop();
+    this.#links.clear();
+    this.#limitWrites();
+  }
+
+  #wake(): void {
+    if (this.#isWakeDue) return;
+    this.#isWakeDue = true;
+    this.#options.timers.atTurnEnd(() => {
+      this.#isWakeDue = false;
+      this.#advance();
+    });
+  }
+
+  #advance(): void {
+    const { machine, log, clock, timers } = this.#options;
+    if (this.#isStopped || !log.isServing) return;
+    const busy = machine.feeds.all.filter(hasWork);
+    const senders = this.#senders;
+    for (const feed of senders.keys()) if (!busy.includes(feed)) senders.delete(feed);
+    for (const feed of busy) {
+      if (!senders.has(feed)) senders.set(feed, new FeedSender(feed, this.#senderOptions));
+      senders.get(feed)!.advance(clock.monotonicMs());
+    }
+    if (busy.length === 0) return this.#limitWrites();
+    this.#cancelTick ??= timers.after(tickMs, () => {
+      this.#cancelTick = undefined;
+      this.#advance();
+      this.#limitWrites();
+    });
+  }
+
+  #progressing(): [Feed, FeedSender][] {
+    const nowMs = this.#options.clock.monotonicMs();
+    return [...this.#senders].filter(([, sender]) => !sender.isStuck(nowMs));
+  }
+
+  /** The rate falls with the square of the backlog, so that settles however many ports write. */
+  #limitWrites(): void {
+    const { machine, clock, onWriteLimit } = this.#options;
+    const prefixes: WriteLimit['prefixes'][number][] = [];
+    let rate = Number.POSITIVE_INFINITY;
+    for (const [feed, sender] of this.#progressing()) {
+      const fill = machine.feeds.fillOf(feed);
+      if (fill < steadyFill / 2) continue;
+      rate = Math.min(rate, sender.itemsPerSecond(clock.monotonicMs()) * (steadyFill / fill) ** 2);
+      const { db, prefixes: ofFeed } = feed.definition;
+      for (const prefix of ofFeed) prefixes.push([db, undefined, prefix]);
+    }
+    const keysPerSecond = Math.max(keysPerSecondMin, Math.round(rate));
+    if (prefixes.length > 0) onWriteLimit({ keysPerSecond, prefixes });
+    else if (this.#isLimiting) onWriteLimit(undefined);
+    this.#isLimiting = prefixes.length > 0;
+  }
+
+  #send({ definition }: Feed, args: readonly Buffer[], done: (reply: Reply) => void): void {
+    const owner = this.#options.cluster.ownerOf(streamSlotOf(definition));
+    if (owner === undefined) return done(null);
+    const record = encodedCommand(writeKind, definition.db, args);
+    this.#linkTo(owner.group).call(frameKind.command, record, done);
+  }
+
+  #linkTo(group: number): GroupCommands {
+    const { cluster, replicaId, chance } = this.#options;
+    for (const [each, link] of this.#links) {
+      if (cluster.group(each) !== undefined) continue;
+      this.#links.delete(each);
+      link.stop();
+    }
+    const known = this.#links.get(group);
+    if (known !== undefined) return known;
+    // A group keeps one link for each id. The replica's other links differ in the first two bytes.
+    const server = Buffer.from(replicaId, 'hex').subarray(0, idBytes);
+    server[2] = ~server[2]!;
+    const link = new GroupCommands({
+      ...this.#options,
+      group,
+      view: cluster,
+      incarnation: chance.bytes(idBytes),
+      server,
+      monotonicMs: this.#senderOptions.monotonicMs,
+    });
+    this.#links.set(group, link);
+    return link;
+  }
+}
+
+function hasWork({ outbox, progress }: Feed): boolean {
+  return outbox.count > 0 || progress.scans.length > 0;
+}

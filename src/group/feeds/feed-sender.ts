@@ -1,0 +1,138 @@
+// Delivers the outbox of one feed, a batch at a time, and drives its initial scan.
+//
+// Nothing here is needed for safety: the stream's group drops repeats, so a new leader begins again
+// with the oldest item.
+
+import { isErrorReply, type Reply } from '../../../resp/internal.js';
+import {
+  type Feed,
+  feedArgs,
+  feedDropped,
+  type MachineFeeds,
+} from '../../../sqlite-sm/internal.js';
+
+export interface SenderOptions {
+  readonly feeds: Pick<MachineFeeds, 'canScan' | 'fillOf'>;
+  readonly monotonicMs: () => number;
+  /** To the group that owns the stream. Null: it does not, or there is none. */
+  readonly send: (feed: Feed, args: readonly Buffer[], done: (reply: Reply) => void) => void;
+  /** To the own group. */
+  readonly propose: (args: readonly Buffer[], done: () => void) => void;
+  /** `advance` has to be called again, but not synchronously. */
+  readonly wake: () => void;
+}
+
+/** Acknowledgements are collected, because each is a log record. */
+const acknowledgeMs = 100;
+const acknowledgeFill = 1 / 64;
+/** Without progress for so long, a feed is stuck. An election takes less. */
+const stuckMs = 3000;
+const retryMs = 20;
+const stuckRetryMs = 500;
+/** The speed of delivery is averaged over about this time. */
+const speedWindowMs = 500;
+
+const unanswered = 'The group of the stream does not answer';
+const waitsForGroup = 'Slots have moved here from a group that has not delivered its events yet';
+
+export class FeedSender {
+  readonly #feed: Feed;
+  readonly #options: SenderOptions;
+  /** The stream has the items up to this number. */
+  #delivered: number;
+  #isSending = false;
+  #isAcknowledging = false;
+  #isScanning = false;
+  #sendAtMs = 0;
+  #acknowledgedMs: number;
+  /** Since when items have been waiting without any progress. */
+  #waitingSinceMs: number | undefined;
+  /** The result of the last attempt; empty after progress. */
+  #failure: string;
+  /** Recently delivered items, with weights that fall exponentially from `#countedMs` back. */
+  #recentCount = 0;
+  #countedMs = 0;
+
+  constructor(feed: Feed, options: SenderOptions) {
+    this.#feed = feed;
+    this.#options = options;
+    this.#delivered = feed.outbox.first - 1;
+    this.#failure = feed.progress.problem;
+    this.#acknowledgedMs = options.monotonicMs();
+    // A feed that was stuck under the previous leader does not slow writers down again.
+    if (this.#failure !== '') this.#waitingSinceMs = Number.NEGATIVE_INFINITY;
+  }
+
+  isStuck(nowMs: number): boolean {
+    return nowMs - (this.#waitingSinceMs ?? nowMs) >= stuckMs;
+  }
+
+  itemsPerSecond(nowMs: number): number {
+    return (this.#recentAt(nowMs) / speedWindowMs) * 1000;
+  }
+
+  #recentAt(nowMs: number): number {
+    return this.#recentCount * Math.exp(Math.min(0, this.#countedMs - nowMs) / speedWindowMs);
+  }
+
+  /** Only while this replica leads. */
+  advance(nowMs: number): void {
+    const { feeds, propose, wake } = this.#options;
+    const feed = this.#feed;
+    this.#delivered = Math.max(this.#delivered, feed.outbox.first - 1);
+    if (!this.#isAcknowledging) this.#acknowledge(nowMs);
+    if (!this.#isSending && this.#delivered < feed.outbox.last) this.#send(nowMs);
+    if (this.#isScanning || !feeds.canScan(feed)) return;
+    this.#isScanning = true;
+    propose(feedArgs.scan(feed.definition.id), () => {
+      this.#isScanning = false;
+      wake();
+    });
+  }
+
+  #send(nowMs: number): void {
+    this.#waitingSinceMs ??= nowMs;
+    if (nowMs < this.#sendAtMs) return;
+    this.#isSending = true;
+    this.#options.send(this.#feed, feedArgs.deliver(this.#feed, this.#delivered + 1), (reply) => {
+      this.#isSending = false;
+      this.#onReply(reply, this.#options.monotonicMs());
+      this.#options.wake();
+    });
+  }
+
+  #onReply(reply: Reply, nowMs: number): void {
+    if (typeof reply === 'number' && reply > this.#delivered) {
+      // A later leader may have delivered items that this replica has not applied yet.
+      const delivered = Math.min(reply, this.#feed.outbox.last);
+      this.#recentCount = this.#recentAt(nowMs) + delivered - this.#delivered;
+      this.#countedMs = nowMs;
+      this.#delivered = delivered;
+      this.#waitingSinceMs = undefined;
+      this.#failure = '';
+      return;
+    }
+    const isRefusal = isErrorReply(reply) && !/^(?:CLUSTERDOWN|UNCERTAIN) /.test(reply.text);
+    if (isRefusal) this.#failure = reply.text;
+    else this.#failure = typeof reply === 'number' ? waitsForGroup : unanswered;
+    this.#sendAtMs = nowMs + (this.isStuck(nowMs) ? stuckRetryMs : retryMs);
+  }
+
+  #acknowledge(nowMs: number): void {
+    const { feeds, propose, wake } = this.#options;
+    const { definition, outbox, progress } = this.#feed;
+    const isReported = this.isStuck(nowMs) || this.#failure === feedDropped.text;
+    const problem = isReported ? this.#failure || unanswered : '';
+    const isDue =
+      this.#delivered >= outbox.first &&
+      (nowMs - this.#acknowledgedMs >= acknowledgeMs ||
+        feeds.fillOf(this.#feed) >= acknowledgeFill);
+    if (!isDue && problem === progress.problem) return;
+    this.#isAcknowledging = true;
+    this.#acknowledgedMs = nowMs;
+    propose(feedArgs.acknowledge(definition.id, this.#delivered, problem), () => {
+      this.#isAcknowledging = false;
+      wake();
+    });
+  }
+}
