@@ -7,6 +7,7 @@ export type { ShardingReason, ShardingRisk } from './apply/sharding-risks/risk.j
 export { type ColdData, ColdMiss, coldByteLength } from './base/cold-data.js';
 export { plainArguments } from './base/lazy-arguments.js';
 export { NameMap, NameSet } from './base/name-collections.js';
+export { idOfKey } from './base/named-key.js';
 export { PrefixTree } from './base/prefix-tree.js';
 export { stagedKeyPrefix } from './base/staged-keys.js';
 export { feedArgs } from './feeds/commands.js';

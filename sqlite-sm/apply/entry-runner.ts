@@ -175,8 +175,8 @@ export class EntryRunner {
       return this.#goOnWith(transaction, underWay, isPauseDue);
     }
     const reply = this.#runSingle(record as DecodedCommand | DecodedNumbered, entry.stamp);
-    budget.end();
     this.#keyspace.feeds.capture?.endRecord(entry.stamp);
+    budget.end();
     if (!isSilent) this.#runner.answer(sink, position, reply);
     return true;
   }
@@ -293,9 +293,9 @@ export class EntryRunner {
       }
       step = transaction.next();
     }
+    this.#keyspace.feeds.capture?.endRecord(underWay.entry.stamp);
     budget.end();
     underWay.transaction = undefined;
-    this.#keyspace.feeds.capture?.endRecord(underWay.entry.stamp);
     this.#options.risks?.endTransaction();
     if (sink !== undefined) this.#runner.answer(sink, position - 1, step.value);
     return true;

@@ -294,9 +294,9 @@ const priceVersions = {
   /** Each 64 KiB of a stream that a record reads, which may be on disk (stream/disk-price.ts). */
   streamBlock: [18, 40_000],
 
-  /** Each change that a script or transaction makes to a key of a change feed. */
+  /** Each change of a key that a change feed reports. */
   feedMatch: [19, 200],
-  /** Each byte that is noted for the events of such changes. */
+  /** Each byte that is noted or read for the events of such changes. */
   feedByte: [19, 1],
 } as const satisfies Record<string, readonly [number, number]>;
 

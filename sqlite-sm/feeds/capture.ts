@@ -21,7 +21,7 @@ import type { Keys, TouchKind } from '../memory/keys.js';
 import { isLocalFailure } from '../storage/error-kinds.js';
 import { type CaptureContext, CapturedKey } from './captured-key.js';
 import { endOverflow, flushItem, gapItem, isFilled, takesEvent } from './items.js';
-import { type KeyEventFacts, keyEventItem } from './key-event.js';
+import { type KeyEventFacts, keyEventItem, withoutLongValues } from './key-event.js';
 import { feedLimits } from './limits.js';
 
 /** A change of all keys of a feed. */
@@ -30,13 +30,17 @@ interface Marker {
   readonly kind: 'flush' | 'swap';
 }
 
-/** The memory of the notes about a key, besides its name and value. */
-const noteBytes = 320;
-const bytesPerFeed = 16;
+/** What a changed key counts besides its name and value: for its notes, and for each event. */
+const noteBytes = 160;
+const eventBytes = 160;
+/** For `Budget.noteWork`, by which a long record keeps its replica alive. */
+const eventSteps = 300;
 
 export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext {
   readonly keyspace: Keyspace;
-  byteLength = 0;
+  valueBytes = 0;
+  /** The memory of the notes, without values. */
+  #noteBytes = 0;
   readonly #onFailure: (error: unknown) => void;
   /** In the order of their first change. */
   #changes: (CapturedKey | Marker)[] = [];
@@ -45,6 +49,8 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
   /** What the running write has touched, and the hashes among them by their numbers. */
   #touched: CapturedKey[] = [];
   readonly #hashes = new Map<number, CapturedKey>();
+  /** The ids of the keys of `expectExpiry`. */
+  #expiring: Set<number> | undefined;
   /** These miss changes, because the record has made more than it can note. */
   readonly #lost = new Set<Feed>();
   /** The command for which the undo log has the length of `#changes`. */
@@ -61,16 +67,17 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
     const { changes, undo, db } = this.keyspace;
     const { capture: outer } = changes;
     const { stepCount: from } = undo;
-    const { byteLength } = this;
+    const byteLength = this.#noteBytes + this.valueBytes;
     changes.capture = this;
     try {
       const reply = run();
       if (this.#matchCount === 0) return reply;
       this.#nameEvents(command, args, db, reply, from);
-      this.#charge(this.byteLength - byteLength);
+      this.#charge(this.#noteBytes + this.valueBytes - byteLength);
       return reply;
     } finally {
       changes.capture = outer;
+      this.#expiring = undefined;
       if (this.#matchCount > 0) this.#endCommand();
     }
   }
@@ -81,12 +88,12 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
     if (this.#hashes.size > 0) this.#hashes.clear();
   }
 
-  /** A lone command may have been answered already. Its work is bounded by `recordBytes`. */
+  /** A lone command may have been answered already, so it cannot fail. `feedLimits` bounds it. */
   #charge(byteLength: number): void {
     const { budget } = this.keyspace;
-    if (budget.left.changeWeight === 0) return;
-    budget.spendFor('feedMatch', this.#matchCount);
-    budget.spendFor('feedByte', byteLength);
+    const steps = budget.prices.feedMatch * this.#matchCount + budget.prices.feedByte * byteLength;
+    if (budget.left.changeWeight === 0) budget.left.steps -= steps;
+    else budget.spend(steps);
   }
 
   #nameEvents(
@@ -101,10 +108,18 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
     const changes = pending.filter(({ kind }) => kind !== 'expired');
     const args = plainArguments(given);
     for (const each of keyEventsOf({ command, args, database, reply, changes })) {
+      if (this.#expiring !== undefined && each.event.endsWith('expired')) continue;
       const id = mapKeyOfText(each.name.toString('latin1'));
       this.#open[each.database]?.get(id)?.onEvent(each.event);
     }
     for (const key of this.#touched) key.onCommandEnd(command.name);
+  }
+
+  expectExpiry(db: number, name: Buffer): void {
+    const keys = this.keyspace.databases.all[db]!;
+    const entry = keys.find(name);
+    this.#expiring ??= new Set();
+    if (entry >= 0) this.#expiring.add(keys.entries.id(entry));
   }
 
   onTouch(keys: Keys, entry: number, kind: TouchKind): void {
@@ -124,7 +139,7 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
     key.onTouch(entry, kind);
     this.#touched.push(key);
     if (kind === 'opened' && key.wantsFields) this.#hashes.set(keys.collection(entry), key);
-    if (kind !== 'expired') return;
+    if (kind !== 'expired' && this.#expiring?.has(keys.entries.id(entry)) !== true) return;
     // A write that meets an expired key must not hide the expiry from readers that wait for it.
     key.onEvent('expired');
     this.#setOpen(db, id, undefined);
@@ -133,7 +148,7 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
   #add(db: number, keys: Keys, entry: number, name: string, id: string): CapturedKey | undefined {
     const bytes = keys.blocks.name(entry);
     const feeds = this.keyspace.feeds.matching(db, bytes, name);
-    if (feeds.length === 0 || !this.#reserve(feeds, 2 * name.length)) return undefined;
+    if (feeds.length === 0 || !this.#reserve(feeds, name.length)) return undefined;
     const key = new CapturedKey(this, keys, bytes, feeds);
     this.#changes.push(key);
     this.#setOpen(db, id, key);
@@ -141,9 +156,9 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
   }
 
   /** Returns false if the record has no space for another note. The feeds then get a gap. */
-  #reserve(feeds: readonly Feed[], byteLength: number): boolean {
-    this.byteLength += noteBytes + byteLength + bytesPerFeed * feeds.length;
-    if (this.byteLength <= feedLimits.recordBytes) return true;
+  #reserve(feeds: readonly Feed[], nameBytes: number): boolean {
+    this.#noteBytes += noteBytes + (eventBytes + nameBytes) * feeds.length;
+    if (this.#noteBytes <= feedLimits.recordBytes && nameBytes <= feedLimits.keyBytes) return true;
     for (const feed of feeds) {
       if (this.#lost.has(feed)) continue;
       this.#lost.add(feed);
@@ -165,10 +180,11 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
     const { commandNumber } = this.keyspace.undo;
     if (this.#savedCommand === commandNumber) return;
     this.#savedCommand = commandNumber;
-    const [count, byteLength] = [this.#changes.length, this.byteLength];
+    const [count, noted, valueBytes] = [this.#changes.length, this.#noteBytes, this.valueBytes];
     this.#onUndo(() => {
       this.#changes.length = count;
-      this.byteLength = byteLength;
+      this.#noteBytes = noted;
+      this.valueBytes = valueBytes;
     });
   }
 
@@ -199,11 +215,12 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
 
   endRecord(timeMs: number): void {
     const changes = this.#changes;
-    if (this.byteLength === 0) return;
+    if (this.#noteBytes === 0) return;
     const { feeds, budget } = this.keyspace;
+    const { valueBytes } = this;
     this.#changes = [];
     this.#open = [];
-    this.byteLength = 0;
+    this.#noteBytes = 0;
     try {
       budget.free(() => {
         for (const change of changes) {
@@ -217,6 +234,9 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
       this.#onFailure(error);
       for (const feed of feeds.all) this.#lost.add(feed);
     }
+    // Nothing can fail for it any more, but the replica pauses between records by their cost.
+    budget.left.steps -= budget.prices.feedByte * (this.valueBytes - valueBytes);
+    this.valueBytes = 0;
     if (this.#lost.size === 0) return;
     for (const feed of this.#lost) {
       feed.isOverflowing = true;
@@ -226,12 +246,16 @@ export class FeedCapture implements CaptureHooks, RunningCapture, CaptureContext
   }
 
   #emitKey(key: CapturedKey, timeMs: number): void {
+    const { feeds, budget } = this.keyspace;
     let facts: KeyEventFacts | undefined;
     for (const feed of key.feeds) {
-      const event = key.eventFor(feed.definition);
-      if (event === undefined || !takesEvent(this.keyspace.feeds, feed)) continue;
+      const event = key.eventFor(feed);
+      if (event === undefined || !takesEvent(feeds, feed)) continue;
+      budget.noteWork(eventSteps);
       facts ??= key.facts(timeMs);
-      feed.outbox.append(keyEventItem(feed.definition, event, facts));
+      // Short commands can have long events, and may fill the outbox before anything slows them.
+      const shown = isFilled(feeds, feed, 3 / 4) ? withoutLongValues(facts) : facts;
+      feed.outbox.append(keyEventItem(feed.definition, event, shown));
     }
   }
 

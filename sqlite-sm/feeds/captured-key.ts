@@ -5,7 +5,7 @@
 
 import type { Buffer } from 'node:buffer';
 import type { FieldCapture } from '../keyspace/containers/collection-data.js';
-import type { Feed, FeedDefinition } from '../keyspace/group-state/feed-catalog.js';
+import type { Feed } from '../keyspace/group-state/feed-catalog.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Keys, TouchKind } from '../memory/keys.js';
 import { type KeyEventFacts, typeName } from './key-event.js';
@@ -24,8 +24,8 @@ import {
 /** What the keys of a record share. */
 export interface CaptureContext {
   readonly keyspace: Keyspace;
-  /** The memory of the notes so far, which also stands for the work. */
-  byteLength: number;
+  /** The size of the values and fields that were read so far. */
+  valueBytes: number;
 }
 
 /** The part that an undone command restores. */
@@ -114,9 +114,19 @@ export class CapturedKey implements FieldCapture {
   }
 
   #readOld(entry: number): Value {
-    if (!this.#wantsOld || !mayHaveValue(this.#keys, entry)) return undefined;
-    const value = readValue(this.#context.keyspace, this.#keys, entry, this.#fields);
-    this.#context.byteLength += valueBytes(value);
+    if (!this.#wantsOld || !this.#mayRead(entry)) return undefined;
+    return this.#counted(readValue(this.#context.keyspace, this.#keys, entry, this.#fields));
+  }
+
+  #mayRead(entry: number): boolean {
+    return (
+      this.#context.valueBytes < feedLimits.recordValueBytes && mayHaveValue(this.#keys, entry)
+    );
+  }
+
+  /** A value may have been read up to the limit before it turned out to be too large. */
+  #counted(value: Value): Value {
+    this.#context.valueBytes += value === undefined ? feedLimits.valueBytes : valueBytes(value);
     return value;
   }
 
@@ -142,11 +152,16 @@ export class CapturedKey implements FieldCapture {
     if (notes.nameBytes > bytesMax) return;
     const name = latin1(field.subarray(0, bytesMax));
     if (this.#fields!.has(name)) return;
+    if (this.#context.valueBytes >= feedLimits.recordValueBytes) {
+      notes.nameBytes = Number.POSITIVE_INFINITY;
+      notes.oldBytes = Number.POSITIVE_INFINITY;
+      return;
+    }
     notes.nameBytes += fieldBytes(field, null);
     notes.oldBytes += fieldBytes(field, old);
     const kept = old !== null && this.#wantsOld && notes.oldBytes <= bytesMax ? latin1(old) : null;
     this.#fields!.set(name, kept);
-    this.#context.byteLength += fieldBytes(name, kept);
+    this.#context.valueBytes += fieldBytes(name, kept);
   }
 
   /** SET with an expiry is a `set`, and an HDEL of the last field is a `del`. */
@@ -166,10 +181,12 @@ export class CapturedKey implements FieldCapture {
   }
 
   /** Undefined if the feed has not chosen any of its events. */
-  eventFor({ events: chosen }: FeedDefinition): string | undefined {
-    const { event = 'restore', events } = this.#notes!;
+  eventFor({ definition: { events: chosen }, progress }: Feed): string | undefined {
+    const { event = 'restore', events, isReplaced, isRemoved, before } = this.#notes!;
     if (chosen.length === 0 || chosen.includes(event)) return event;
-    return events.find((each) => chosen.includes(each));
+    // A replaced key has a new id, so the initial scan would not come to it.
+    const escapesScan = progress.scans.length > 0 && isReplaced && !isRemoved && before !== null;
+    return events.find((each) => chosen.includes(each)) ?? (escapesScan ? 'initial' : undefined);
   }
 
   /** At the end of the record. */
@@ -193,10 +210,11 @@ export class CapturedKey implements FieldCapture {
 
   #readNew(entry: number, isPartial: boolean): Value {
     const { keyspace } = this.#context;
-    if (!this.#wantsNew) return undefined;
-    if (!isPartial) return readValue(keyspace, this.#keys, entry);
+    if (!this.#wantsNew || !this.#mayRead(entry)) return undefined;
+    if (!isPartial) return this.#counted(readValue(keyspace, this.#keys, entry));
     if (this.#notes!.nameBytes > feedLimits.valueBytes) return undefined;
     if (this.#fields!.size === 0) return this.#fields;
-    return readFields(keyspace.collections.at(this.#keys, entry), this.#fields!.keys());
+    const hash = keyspace.collections.at(this.#keys, entry);
+    return this.#counted(readFields(hash, this.#fields!.keys()));
   }
 }

@@ -7,7 +7,7 @@
 import { rangesOf, type SlotRange, slotsIn } from '../base/slot-ranges.js';
 import type { Feed } from '../keyspace/group-state/feed-catalog.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
-import { isFilled, scannedItem } from './items.js';
+import { gapItem, isFilled, scannedItem } from './items.js';
 import { keyEventItem, typeName } from './key-event.js';
 import { feedLimits } from './limits.js';
 import { mayHaveValue, readValue } from './values.js';
@@ -55,6 +55,10 @@ export function scanSome(keyspace: Keyspace, feed: Feed): void {
   let afterId = next.endId;
   let leftBytes = feedLimits.scannedBytes;
   for (const entry of next.entries) {
+    if (keys.blocks.view(entry).nameLength > feedLimits.keyBytes) {
+      items.push(gapItem('overflow', timeMs));
+      continue;
+    }
     const isRead = definition.wantsNew && mayHaveValue(keys, entry);
     const after = isRead ? readValue(keyspace, keys, entry) : undefined;
     const item = keyEventItem(definition, 'initial', {

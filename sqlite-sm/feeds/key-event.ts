@@ -5,7 +5,8 @@ import type { FeedDefinition } from '../keyspace/group-state/feed-catalog.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Expiry } from '../memory/entries.js';
 import { packItem } from './items.js';
-import type { Value } from './values.js';
+import { feedLimits } from './limits.js';
+import { type Value, valueBytes } from './values.js';
 
 export interface KeyEventFacts {
   readonly key: string;
@@ -37,6 +38,12 @@ export function keyEventItem(
   if (wantsNew && !addValue(texts, 'new', after)) omitted.push('new');
   if (omitted.length > 0) texts.push('omitted', omitted.join());
   return packItem(texts);
+}
+
+export function withoutLongValues(facts: KeyEventFacts): KeyEventFacts {
+  const ifShort = (value: Value | null) =>
+    valueBytes(value ?? '') <= feedLimits.shortValueBytes ? value : undefined;
+  return { ...facts, before: ifShort(facts.before), after: ifShort(facts.after) };
 }
 
 /** Returns false if the value is left out. */

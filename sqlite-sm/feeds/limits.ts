@@ -8,6 +8,10 @@ export const feedLimits = {
   feeds: 128,
   /** A longer value is left out of its event. */
   valueBytes: 64 * KiB,
+  /** The same while the outbox is nearly full. */
+  shortValueBytes: KiB,
+  /** Only a script can make a longer key. It gives a gap. */
+  keyBytes: 64 * KiB,
   /** Each field of a hash counts as this much more, which limits their number. */
   fieldBytes: 64,
   /** Of one feed in one group. See `outboxLimit`. */
@@ -16,6 +20,8 @@ export const feedLimits = {
   allOutboxBytes: 128 * MiB,
   /** What is noted about the changes of one record. Feeds that need more get a gap. */
   recordBytes: 64 * MiB,
+  /** The values that are read for the events of one record. Further ones are left out. */
+  recordValueBytes: 16 * MiB,
   /** One step of the initial scan ends at either of these. */
   scannedKeys: 256,
   scannedBytes: 256 * KiB,

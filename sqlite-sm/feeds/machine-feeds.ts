@@ -2,6 +2,7 @@
 
 import type { Buffer } from 'node:buffer';
 import type { ErrorReply } from '../../resp/internal.js';
+import type { NamedKey } from '../base/named-key.js';
 import type { SlotRange } from '../base/slot-ranges.js';
 import type { Command } from '../keyspace/command-api/table.js';
 import type { Feed } from '../keyspace/group-state/feed-catalog.js';
@@ -39,6 +40,10 @@ export class MachineFeeds {
 
   get statuses(): FeedStatus[] {
     return feedStatuses(this.#state.keyspace);
+  }
+
+  reports({ db, name }: NamedKey): boolean {
+    return this.#state.keyspace.feeds.matching(db, name).length > 0;
   }
 
   /** The share of its outbox that is in use. */

@@ -10,6 +10,8 @@ import type { Keyspace } from './keyspace.js';
 const dueBytesMax = 4 * 1024 * 1024;
 /** The search stops after this many due keys of locked slots. Later keys wait for the unlock. */
 const lockedKeysMax = 10_000;
+/** The same for moving keys with due elements, which are passed again for each key behind them. */
+const movingKeysMax = 500;
 
 /** Whether `removeDue` would delete something at this stamp. */
 export function hasDue(keyspace: Keyspace, stampMs: number): boolean {
@@ -47,9 +49,16 @@ function dueKeys(keyspace: Keyspace, keys: Keys, stampMs: number, limit: number)
 }
 
 function firstWithElementsDue(keyspace: Keyspace, keys: Keys, stampMs: number): number | undefined {
-  const entry = keys.orders.firstWithElementsDue;
-  if (entry === undefined || isDeferred(keyspace, keys.slot(entry))) return undefined;
-  return keyspace.areElementsDue(keys, entry, stampMs) ? entry : undefined;
+  if (keys.orders.firstWithElementsDue === undefined) return undefined;
+  let found: number | undefined;
+  let movingCount = 0;
+  keys.orders.walkElementsDue(stampMs, (entry) => {
+    const slot = keys.slot(entry);
+    if (!isDeferred(keyspace, slot)) found = entry;
+    // A lock ends soon, but a move may take long.
+    return found === undefined && !keyspace.rounds.isHeld(slot) && ++movingCount < movingKeysMax;
+  });
+  return found;
 }
 
 /**

@@ -12,6 +12,8 @@ import type { IncomingMove } from './group-state/slot-moves.js';
 export interface RunningCapture extends KeyCapture {
   /** Undefined if no feed wants the fields of this collection. */
   fieldsOf(collection: number): FieldCapture | undefined;
+  /** The running write removes this key because a coordinator has found it expired. */
+  expectExpiry(db: number, name: Buffer): void;
   onBulkChange(change: BulkChange): void;
 }
 

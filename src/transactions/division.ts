@@ -43,6 +43,8 @@ export interface CrossGroupTransaction {
   readonly permissions?: Buffer | undefined;
   /** Its commands are the pieces of one command: if one of them fails, none takes effect. */
   readonly abortsOnError?: boolean;
+  /** Its client has sent it as several commands or transactions. */
+  readonly isJoined?: boolean;
 }
 
 /** The share of one group. */

@@ -26,7 +26,10 @@ export const notKnown = 1;
  * batch was full. Running it alone would not help.
  */
 export const notReached = 2;
-/** It had no effect, because its element moves cannot be split. It comes again as `copiesKeys`. */
+/**
+ * It had no effect, because its element moves cannot be split. It comes again as `copiesKeys`.
+ * Joined commands come again one by one.
+ */
 export const mustCopy = 3;
 
 /** What has happened to a request so far. */
@@ -45,11 +48,13 @@ export interface CoordinatorRequest {
   readonly transaction: DecodedTransaction;
   /** As in `CrossGroupTransaction`. */
   readonly abortsOnError: boolean;
+  readonly isJoined?: boolean;
 }
 
 const abortsOnErrorFlag = 1;
 const historyFlag = 2;
 const copiesKeysFlag = 4;
+const joinedFlag = 8;
 
 export function packRequest(
   transaction: CrossGroupTransaction,
@@ -59,6 +64,7 @@ export function packRequest(
   let flags = transaction.abortsOnError === true ? abortsOnErrorFlag : 0;
   if (history !== undefined) flags |= historyFlag;
   if (history?.copiesKeys === true) flags |= copiesKeysFlag;
+  if (history !== undefined && transaction.isJoined === true) flags |= joinedFlag;
   const head = Buffer.from([0, 0, flags, Math.min(history?.conflicts ?? 0, 0xff)]);
   head.writeUInt16LE(Math.min(tries, 0xffff));
   return Buffer.concat([head, recordWithUser(transaction)]);
@@ -86,6 +92,7 @@ export function readRequest(body: Buffer): CoordinatorRequest {
     tries: body.readUInt16LE(0),
     history: (flags & historyFlag) === 0 ? undefined : history,
     abortsOnError: (flags & abortsOnErrorFlag) !== 0,
+    isJoined: (flags & joinedFlag) !== 0,
     transaction: readTransaction(body.subarray(4)),
   };
 }

@@ -59,6 +59,22 @@ describe('A change feed in a cluster', () => {
     assert.deepEqual([seq, initial, problems], [9, 'done', []]);
   });
 
+  it('has each change of pipelines and concurrent scripts over several groups', async () => {
+    await call('HOLT FEED CREATE each PREFIX w:{a} VALUES NEW');
+    const values = Array.from({ length: 12 }, (_, at) => `${at + 1}`);
+    await client.pipeline(values.slice(0, 6).map((value) => ['MSET', 'w:{a}', value, 'w:{b}', 1]));
+    const others = await Promise.all(
+      values.slice(6).map(() => RespConnection.open(cluster.server(1).basePort)),
+    );
+    const script = ['EVAL', "redis.call('INCR', KEYS[1])", 2, 'w:{a}', 'w:{b}'];
+    await Promise.all(others.map((other) => other.call(...script).finally(() => other.close())));
+    assert.deepEqual(
+      (await untilEvents('each', 12)).map((event) => event.new),
+      values,
+    );
+    await call('HOLT FEED DROP each');
+  });
+
   it('refuses bad definitions, and users who lack one of the keys', async () => {
     const refuses = async (line: string, text: RegExp) =>
       assert.match(String(await call(`HOLT FEED ${line}`)), text);

@@ -43,13 +43,18 @@ export function commandsFor(type: string): DataCommand[] {
 }
 
 /** `size`: the number of elements of a large shape. Returns the results by the titles of forms. */
-export function audit(meter: Meter, size: number, only: RegExp): Map<string, Result> {
+export function audit(
+  meter: Meter,
+  size: number,
+  only: RegExp,
+  hasFeed = false,
+): Map<string, Result> {
   const results = new Map<string, Result>();
   for (const { type, shapes } of samplesOfTypes) {
-    const commands = commandsFor(type);
+    const commands = commandsFor(type).filter(({ flags }) => !hasFeed || flags.includes('write'));
     for (const shape of shapes(size)) {
       const chosen = commands.filter(({ name }) => only.test(`${name} on ${shape.title}`));
-      if (chosen.length > 0) auditShape(shape, chosen, meter, results);
+      if (chosen.length > 0) auditShape(shape, chosen, meter, results, hasFeed);
     }
   }
   return results;
@@ -60,9 +65,11 @@ function auditShape(
   commands: DataCommand[],
   meter: Meter,
   results: Map<string, Result>,
+  hasFeed: boolean,
 ) {
   const subject = new Subject(shape, meter);
   const indexed = subject.isPacked ? new Subject(shape, meter, true) : undefined;
+  if (hasFeed) for (const each of [subject, indexed]) each?.addFeed();
   const payload = subject.dump();
   for (const { name, arguments: documented = [] } of commands) {
     const forms = formsOf(documented);

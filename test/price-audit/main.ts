@@ -2,6 +2,7 @@
 //
 //   npm run audit:prices                    counts work on small shapes, and checks prices.txt
 //   npm run audit:prices -- --time          measures time on large shapes
+//   npm run audit:prices -- --feed          the writes, with a change feed on all keys
 //   npm run audit:prices -- --only 'z.* on a packed'
 //
 // HOLT_REWRITE=1 updates prices.txt.
@@ -13,12 +14,13 @@ import { startWorkMeter, timeMeter } from './meters.js';
 const { values } = parseArgs({
   options: {
     time: { type: 'boolean', default: false },
+    feed: { type: 'boolean', default: false },
     only: { type: 'string', default: '' },
   },
 });
 const meter = values.time ? timeMeter : startWorkMeter();
 const { audit, ratioMax } = await import('./audit.js');
-const results = [...audit(meter, values.time ? 5000 : 1100, new RegExp(values.only))];
+const results = [...audit(meter, values.time ? 5000 : 1100, new RegExp(values.only), values.feed)];
 
 /**
  * These need two options together, a setting, or bytes that only another command gives. VLINKS is
@@ -38,7 +40,7 @@ if (values.only === '') {
     if (error !== undefined && !refused.test(title))
       failures.push(`Not audited, because it always fails: ${title}: ${error}`);
   }
-  if (!values.time) comparePrices();
+  if (!values.time && !values.feed) comparePrices();
 }
 console.log(`${results.length} forms of commands`);
 for (const failure of failures) console.log(`FAILED ${failure}`);

@@ -7,4 +7,9 @@ describe('The price audit', () => {
     const audit = spawnSync(process.execPath, [`${import.meta.dirname}/main.js`]);
     assert.equal(audit.status, 0, `${audit.stdout}${audit.stderr}`);
   });
+
+  it('finds none with a change feed on all keys either [slow]', () => {
+    const audit = spawnSync(process.execPath, [`${import.meta.dirname}/main.js`, '--feed']);
+    assert.equal(audit.status, 0, `${audit.stdout}${audit.stderr}`);
+  });
 });

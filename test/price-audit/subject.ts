@@ -1,16 +1,20 @@
 // Runs one command on a shape, measures it, and undoes it.
 
+import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import { isErrorReply, type Reply } from '../../resp/index.js';
 import { dataCommands } from '../../sqlite-sm/apply/commands.js';
 import { decodePermissions } from '../../sqlite-sm/apply/permissions-codec.js';
 import { BeyondBudgetError, beyondBudget } from '../../sqlite-sm/base/budget.js';
 import { applyVersionMax } from '../../sqlite-sm/base/versions.js';
+import { changeFeeds } from '../../sqlite-sm/feeds/definitions.js';
+import { attachFeeds } from '../../sqlite-sm/feeds/machine-feeds.js';
 import { CommandTable } from '../../sqlite-sm/keyspace/command-api/table.js';
 import { PackedElements } from '../../sqlite-sm/keyspace/containers/packed-elements.js';
 import type { Keyspace } from '../../sqlite-sm/keyspace/keyspace.js';
 import { ScriptRunner } from '../../sqlite-sm/scripts/script-runner.js';
 import type { Disk } from '../../sqlite-sm/storage/disk/disk.js';
+import { creation } from '../sqlite-sm/feeds/feed-group.js';
 import { makeWrittenKeyspace } from '../sqlite-sm/keyspace-fixture.js';
 import { type Argument, toBuffer } from '../sqlite-sm/machine-fixture.js';
 import type { Shape } from '../sqlite-sm/types/samples.js';
@@ -76,6 +80,15 @@ export class Subject {
     this.#sizeBefore = this.#size();
   }
 
+  /** From now on a change feed with all values covers all keys. */
+  addFeed(): void {
+    const keyspace = this.#keyspace;
+    attachFeeds(keyspace, assert.ifError);
+    for (const db of [0, 1]) changeFeeds(keyspace, creation('feed VALUES BOTH', db));
+    keyspace.settle();
+    assert(keyspace.feeds.capture !== undefined);
+  }
+
   get isPacked(): boolean {
     this.#keyspace.enter(0, nowMs, nowMs);
     const collection = this.#keyspace.peekCollection(Buffer.from('k'));
@@ -104,6 +117,7 @@ export class Subject {
     this.#rowBytes = 0;
     const start = this.#meter.now();
     const reply = this.#execute(args, nowMs);
+    keyspace.feeds.capture?.endRecord(nowMs);
     const usedSteps = this.#meter.now() - start;
     const [steps, bytes] = [before.steps - budget.left.steps, before.bytes - budget.left.bytes];
     budget.end();
@@ -112,6 +126,7 @@ export class Subject {
     const rewritten = mode === 'in a transaction' ? this.#rowBytes + Math.min(0, growth) : 0;
     const storedBytes = Math.max(growth, rewritten);
     keyspace.rollBack(counter);
+    for (const { outbox } of keyspace.feeds.all) outbox.removeThrough(outbox.last);
     const error = isErrorReply(reply) ? reply.text : undefined;
     return { error, steps, bytes, usedSteps, storedBytes };
   }

@@ -35,6 +35,7 @@ import {
   type CoordinatorRequest,
   deferred,
   divide,
+  mustCopy,
   notKnown,
   notReached,
   Placeholders,
@@ -55,13 +56,14 @@ import {
   readRetried,
   underWay,
 } from './messages.js';
+import { changesFeeds, ReportedKeys } from './reported-keys.js';
 import { UnlockingSlots } from './unlocking-slots.js';
 
 export interface CoordinatorOptions {
   readonly group: number;
   readonly machine: Pick<
     SqliteStateMachine,
-    'twoPhase' | 'applyVersion' | 'ownedSlots' | 'importState'
+    'twoPhase' | 'applyVersion' | 'ownedSlots' | 'feeds' | 'importState'
   >;
   /** Receives what the scripts of a committed batch have published. */
   readonly listener: Pick<MachineListener, 'onScriptMessage'>;
@@ -205,18 +207,25 @@ export class Coordinator {
     const { log, machine, cluster, monotonicMs } = this.#options;
     const splitsMoves = monotonicMs() >= this.#copiesUntilMs;
     const requests: BatchRequest[] = [];
+    const reported = new ReportedKeys(machine);
     let [taken, commandCount, byteLength] = [0, 0, 0];
     for (const request of this.#waiting) {
       const { call, transaction, tries, history } = request;
       const forMoves = splitsMoves && history?.copiesKeys === false ? placeholders : undefined;
       const division = call.link.isClosed ? undefined : divide(transaction, cluster, forMoves);
       const conflicts = history?.conflicts ?? tries;
-      const isAlone = division?.needsContents === true && conflicts >= conflictsMax;
+      const isAlone =
+        (division?.needsContents === true && conflicts >= conflictsMax) || changesFeeds(request);
       commandCount += transaction.commands.length;
       byteLength += call.body.length;
       const isFull = isAlone || commandCount > commandsMax || byteLength > bytesMax;
-      if (isFull && requests.length > 0) break;
+      const isRepeated = division !== undefined && !reported.add(request, division);
+      if ((isFull || isRepeated) && requests.length > 0) break;
       taken += 1;
+      if (division !== undefined && reported.mustSeparate(request, division)) {
+        call.answer(mustCopy);
+        continue;
+      }
       const { importState } = machine;
       const isLockedOut = importState !== undefined && hasClientWrites(request, importState);
       const refusal = isLockedOut ? importRefusal(importState) : division?.refusal;

@@ -82,6 +82,14 @@ describe('The delivery of a change feed', () => {
     ]);
   });
 
+  it('lets other fields expire meanwhile', () => {
+    first.do('HSETEX h PX 5 FIELDS 1 f 1', 'HSETEX other PX 10 FIELDS 1 f 1');
+    first.create('s');
+    first.nowMs += 10;
+    first.move(second, slotsOf('h'), () => first.do('holt|expire-due'));
+    assert.deepEqual(first.lines(), ['expired other hash delete']);
+  });
+
   it('makes a move begin again that is older than the first feed', () => {
     assert.equal(
       first.move(second, slotsOf('a'), () => first.create('s')),

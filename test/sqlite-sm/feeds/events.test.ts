@@ -107,6 +107,58 @@ describe('The events of a change feed', () => {
     );
   });
 
+  it('leave out the further values of a record that has read too many', () => {
+    feedLimits.recordValueBytes = 3;
+    group.do('MSET a 12 b 34 c 56', 'HSET h f 1');
+    group.create('s VALUES OLD');
+    group.runPayload(transaction('DEL a b c', 'HSET h f 2'));
+    expect(
+      'del a string delete old=12',
+      'del b string delete old=34',
+      'del c string delete omitted=old',
+      'hset h hash update partial=1 omitted=old',
+    );
+  });
+
+  it('leave out long values before the outbox overflows', () => {
+    Object.assign(feedLimits, { outboxBytes: 20_000, outboxBytesMin: 20_000 });
+    group.do(`SET a ${'x'.repeat(4000)}`);
+    group.create('s VALUES BOTH');
+    group.do(...Array<string>(5).fill('EXPIRE a 100'));
+    const omitted = group.take().map((event) => event.omitted);
+    assert.deepEqual(omitted, [undefined, undefined, 'old,new', 'old,new', 'old,new']);
+  });
+
+  it('are a gap for a key that only a script can make so long', () => {
+    const write = () => group.run('EVAL', "redis.call('INCR', string.rep('k', 65537))", '0');
+    write();
+    group.create('s INITIAL');
+    group.scan();
+    write();
+    expect('gap reason=overflow', 'initial-done', 'gap reason=overflow');
+  });
+
+  it('include an existing key that is replaced before its turn, whichever are chosen', () => {
+    group.do('MSET a 1 b 2');
+    group.create('s INITIAL EVENTS expired VALUES NEW');
+    group.do('RENAME b a');
+    group.scan();
+    expect('initial a string update new=2', 'initial-done');
+  });
+
+  it('include an expiry that a script over several groups has found', () => {
+    group.do('SET a 5 PX 1');
+    group.create('s VALUES BOTH');
+    group.nowMs += 1;
+    const loan = group.run(...twoPhaseArgs.hold(holdOf([transaction('EXISTS a')]))) as number;
+    const { rounds } = group.machine;
+    rounds.workbench.begin([rounds.try(rounds.loans[0]!, 0).contents], group.nowMs);
+    rounds.workbench.run(transaction('INCR a'), [{ db: 0, name: toBuffer('a') }]);
+    const contents = rounds.workbench.changesBy(() => 1)!.get(1)!;
+    group.run(...twoPhaseArgs.release(packRelease({ loan, parts: [], contents })));
+    expect('expired a string delete old=5', 'incrby a string create new=1');
+  });
+
   it('can be chosen by any of the names of a change', () => {
     group.create('s EVENTS expire,del');
     group.do('SET a 1', 'SET b 1 PX 5', 'DEL a');

@@ -331,7 +331,8 @@ export class CrossGroupCommands {
     const commands = joined.flatMap((asked) => asked.commands);
     const job = lane.jobs[0]!;
     const history = link.knows(featureVersions.twoPhaseCorrections) ? job : undefined;
-    const request = packRequest({ ...joined[0]!, commands }, job.tries, history);
+    const isJoined = joined.length > 1;
+    const request = packRequest({ ...joined[0]!, commands, isJoined }, job.tries, history);
     const onAnswer = (answer: Reply): void => {
       if (answer === deferred) job.conflicts += 1;
       if (answer === deferred || answer === notReached || answer === refusedUnheardReply) {
