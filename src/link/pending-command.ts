@@ -14,6 +14,7 @@ import type { Reply } from '../../resp/internal.js';
 import {
   commandSlots,
   findCommand,
+  findSlotMoveCommand,
   type Refusal,
   type SlicedRead,
   slotOf,
@@ -206,7 +207,8 @@ export class PendingRead extends PendingCommand {
 
   /** The group has to own these when it answers. */
   get neededSlots(): readonly number[] {
-    return commandSlots(findCommand(this.args[0]!)!, this.database, this.args);
+    const command = findCommand(this.args[0]!) ?? findSlotMoveCommand(this.args[0]!)!;
+    return commandSlots(command, this.database, this.args);
   }
 }
 

@@ -79,5 +79,8 @@ export class LockedReads {
 function looksAtAllKeys(pending: PendingRead, slots: readonly number[]): boolean {
   if (pending instanceof TransactionRead) return pending.looksAtAllKeys;
   const [name] = pending.args;
-  return slots.length === 0 && name !== undefined && isOfKeyspace(findCommand(name)!);
+  if (slots.length > 0 || name === undefined) return false;
+  const command = findCommand(name);
+  // An internal read, such as that of the feeds' backlog, must also see every acknowledged write.
+  return command === undefined || isOfKeyspace(command);
 }

@@ -573,6 +573,7 @@ export class ScriptedProxy {
         atTurnEnd: (callback) => world.after(0, callback),
       }),
       process: { startedAtMs: 7000 },
+      nowMs: () => world.nowMs,
       problems: () => this.view.problems,
       guaranteedCopies: () => guaranteedCopies(this.view),
       infoText,
