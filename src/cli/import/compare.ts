@@ -11,6 +11,7 @@ import { limits } from '../../options/index.js';
 import { type SideArguments, type Sides, withBothSides } from './both-sides.js';
 import { bySize, type Dumped, type Endpoint } from './endpoint.js';
 import { Exclusion } from './exclusion.js';
+import { feedStreams, isAmong } from './feed-streams.js';
 import { catchUp } from './follow/catch-up.js';
 import { isImporting, readGroups } from './follow/groups.js';
 import { differencesOf, repairIndex } from './indexes/holt-indexes.js';
@@ -95,8 +96,9 @@ class Comparison {
         throw new DirectoryError(`The source refuses SELECT ${db}`);
       }
       await this.#target.select(this.#args.database ?? db);
+      const streams = await feedStreams(holt);
       for await (const keys of oneAhead(source.keys(db))) {
-        const storable = keys.filter((key) => this.#isStorable(key));
+        const storable = keys.filter((key) => !isAmong(key.name, streams) && this.#isStorable(key));
         const doubtful = await withoutEqualStrings(holt, storable);
         for (const batch of await bySize(holt, doubtful, ({ name }) => name))
           await this.#compareKeys(batch);
@@ -108,7 +110,10 @@ class Comparison {
       // A recheck selects another database for a while, in which no SCAN may be sent.
       const pages = this.#isFollowing ? holt.scan() : oneAhead(holt.scan());
       // Last, so that it finds the keys that expired at the source during the other scan.
-      for await (const names of pages) await this.#findExtra(db, names);
+      for await (const names of pages) {
+        const others = names.filter((name) => !isAmong(name, streams));
+        await this.#findExtra(db, others);
+      }
     }
     await this.#compareLibraries();
     await this.#compareIndexes();

@@ -10,9 +10,10 @@ import { withReplica } from '../snapshot.js';
 import { type SideArguments, withBothSides } from './both-sides.js';
 import { recordOf } from './cutover-record.js';
 import { Endpoint } from './endpoint.js';
+import { countKeysWithoutFeeds } from './feed-streams.js';
 import { attemptAll, type Fence, fencesOf, liftCommand } from './fence.js';
 import { catchUp, measureLag } from './follow/catch-up.js';
-import { changeOwner, countKeys, type Groups, isImporting, readGroups } from './follow/groups.js';
+import { changeOwner, type Groups, isImporting, readGroups } from './follow/groups.js';
 import { HoltConnection } from './follow/holt-connection.js';
 import { countSkippedKeys } from './follow/skipped-keys.js';
 import { hasCode } from './follow/writer.js';
@@ -171,7 +172,7 @@ async function verify(source: Source, holt: HoltConnection, untilMs: number, ski
   const most = await source.keyCount();
   const groups = await catchUp(source, holt, untilMs);
   if (groups.position?.phase !== 'following') throw new DirectoryError(noImport);
-  const keyCount = await countKeys(holt);
+  const keyCount = await countKeysWithoutFeeds(holt);
   let least = (await source.keyCount()) - skipped;
   if (keyCount < least) {
     // Clients may have added excluded keys since they were counted.

@@ -2,6 +2,7 @@
 
 import type { SnapshotKey, SnapshotKeys } from '../../../sqlite-sm/internal.js';
 import type { Endpoint } from '../import/endpoint.js';
+import { feedStreams, isAmong } from '../import/feed-streams.js';
 import type { Progress } from '../progress.js';
 import { batchesOf } from './batches.js';
 import type { Deletion, KeyPlan, Put } from './key-plan.js';
@@ -36,6 +37,9 @@ export async function compareKeys(
     counts.reduce((sum, count) => sum + count, 0),
     'keys',
   );
+  // The stream of a feed reports the undo, so it is neither replaced nor deleted.
+  const streamsByDatabase: Buffer[][] = [];
+  const streamsOf = async (db: number) => (streamsByDatabase[db] ??= await feedStreams(holt));
   for (const db of scope.databases) {
     for (const [snapshot, past] of snapshots.entries()) {
       for (const keys of batchesOf(past.keys(db), ({ name }) => name.length)) {
@@ -47,9 +51,13 @@ export async function compareKeys(
           if (key.endMs > nowMs) unexpired.push(key);
           else report.add('expired', { kind: 'key', db, name: key.name });
         }
-        const puts = scope.replaces
-          ? await findDifferent(context, db, unexpired, past, nowMs)
-          : await findMissing(context, db, unexpired);
+        const streams = scope.replaces ? await streamsOf(db) : [];
+        const mayReplace = ({ name }: SnapshotKey) => scope.replaces && !isAmong(name, streams);
+        const others = unexpired.filter((key) => !mayReplace(key));
+        const puts = [
+          ...(await findDifferent(context, db, unexpired.filter(mayReplace), past, nowMs)),
+          ...(await findMissing(context, db, others)),
+        ];
         plan.add({ db, snapshot, puts });
         progress.add(keys.length);
       }
@@ -61,7 +69,10 @@ export async function compareKeys(
   for (const db of scope.databases) {
     await enterDatabase(holt, db);
     for await (const names of holt.scan()) {
-      const added = names.filter((name) => scope.hasKey(name) && plan.visit(db, name));
+      const streams = names.length > 0 ? await streamsOf(db) : [];
+      const added = names.filter(
+        (name) => scope.hasKey(name) && !isAmong(name, streams) && plan.visit(db, name),
+      );
       plan.add({ db, deletions: await deletionsOf(context, db, added) });
       progress.add(names.length);
     }
