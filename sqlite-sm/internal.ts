@@ -14,6 +14,14 @@ export { feedArgs } from './feeds/commands.js';
 export { noSuchFeed, streamSlotOf } from './feeds/definitions.js';
 export { feedDropped } from './feeds/delivery.js';
 export type { MachineFeeds } from './feeds/machine-feeds.js';
+export {
+  type FeedReport,
+  type FeedStatistics,
+  feedStatisticNames,
+  noFeedStatistics,
+  sumFeedsOverGroups,
+  sumOverFeeds,
+} from './feeds/statistics.js';
 export type { FeedStatus } from './feeds/status.js';
 export {
   CoverageRead,

@@ -178,7 +178,7 @@ const layers: readonly { readonly folder: string; readonly may: readonly RegExp[
     may: [/^src\/client\/index\.ts$/, /^yargs/, /^node:/],
   },
   { folder: 'scripts', may: [/^rolldown$/, /^src\/(object-store\/|code-cache\.ts$)/, /^node:/] },
-  { folder: 'examples', may: [/^(io)?redis$/, /^holt\/raft$/, /^node:/] },
+  { folder: 'examples', may: [/^(io)?redis$/, /^better-sqlite3$/, /^holt\/raft$/, /^node:/] },
   {
     folder: 'bench',
     may: [
@@ -316,12 +316,14 @@ describe('Architecture', () => {
   });
 
   it('packages are entered in few places', () => {
+    // An example is an application, with dependencies of its own.
+    const product = sources.filter(({ path }) => !path.startsWith('examples/'));
     for (const [name, most] of [
       ['better-sqlite3', 1],
       ['redis-parser', 2],
       ['pino', 3],
     ] as const) {
-      const importers = sources.filter(({ imports }) => imports.includes(name));
+      const importers = product.filter(({ imports }) => imports.includes(name));
       assert(importers.length <= most, `${name} is imported by ${importers.map((f) => f.path)}`);
     }
   });

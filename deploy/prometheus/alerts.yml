@@ -192,3 +192,24 @@ groups:
         annotations:
           summary: "Some times within `archive-keep` cannot be restored."
           description: "Raise `archive-max-backlog`, or find what deletes or changes archived objects."
+      - alert: HoltFeedBehind
+        expr: max without (instance, pod) (holt_feed_lag_seconds) > 60
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "A change feed is stuck, or more than a minute behind."
+          description: "Run `holt cluster status` for the feed and the cause."
+      - alert: HoltFeedOutboxFull
+        expr: max without (instance, pod) (holt_feeds_overflowing + holt_feeds_refusing_writes) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "A change feed loses events or refuses writes."
+          description: "Run `holt cluster status`, and fix the cause or drop the feed."
+      - alert: HoltFeedGap
+        expr: sum without (group) (max without (instance, pod) (holt_feed_gaps)) > sum without (group) (max without (instance, pod) (holt_feed_gaps offset 15m))
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "A change feed has had a gap in the last 15 minutes."
+          description: "Find it with `HOLT FEED INFO`, and check that its readers have copied the keys again."

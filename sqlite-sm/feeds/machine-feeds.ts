@@ -12,6 +12,7 @@ import { canScan } from './initial-scan.js';
 import { outboxLimit } from './items.js';
 import { leaveSlots, onHandOver, packFeeds, takeFeeds } from './moved-feeds.js';
 import { isRefusing, refusalOfWrite } from './refusals.js';
+import { type FeedReport, feedReportOf } from './statistics.js';
 import { type FeedStatus, feedStatuses } from './status.js';
 
 /** `onFailure` is told of a bug that has cost the feeds some events. */
@@ -44,6 +45,14 @@ export class MachineFeeds {
 
   reports({ db, name }: NamedKey): boolean {
     return this.#state.keyspace.feeds.matching(db, name).length > 0;
+  }
+
+  /** A group without slots does not hear of a drop, so it reports only feeds with a backlog. */
+  statisticsAt(nowMs: number): FeedReport[] {
+    const { ownedSlots } = this.#state.keyspace;
+    return this.statuses
+      .filter(({ backlog }) => backlog > 0 || ownedSlots.ranges.length > 0)
+      .map((status) => feedReportOf(status, nowMs));
   }
 
   /** The share of its outbox that is in use. */

@@ -58,6 +58,8 @@ export function problemsText(status: ClusterStatus | Diagnosis): string {
 }
 
 const paused = 'Moves of slots are paused: `holt cluster resume-moves` continues them';
+const waitsForOutbox =
+  'is removed once its change feeds have delivered their events: see `holt cluster status`';
 
 /** The moves that are under way, for `holt cluster moves`. */
 export function movesText(status: ClusterStatus): string {
@@ -72,6 +74,9 @@ export function movesText(status: ClusterStatus): string {
     ...(moves.length > 0 ? [slotMoveLines(moves)] : []),
     ...(replicas.length > 0 ? [table([['group', 'server', 'replica'], ...replicas])] : []),
     ...(areMovesPaused ? [[paused]] : []),
+    ...groups
+      .filter(({ waitsForFeeds }) => waitsForFeeds)
+      .map(({ group }) => [`Group ${group} ${waitsForOutbox}`]),
   ];
   if (parts.length === 0) return 'Nothing moves\n';
   return `${parts.map((lines) => lines.join('\n')).join('\n\n')}\n`;

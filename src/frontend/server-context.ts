@@ -11,6 +11,8 @@ import type {
 import type { ErrorReply } from '../../resp/internal.js';
 import type {
   ColdCounts,
+  FeedReport,
+  FeedStatistics,
   ScriptCounts,
   SearchStatistics,
   SlotRange,
@@ -89,11 +91,15 @@ export interface ServerContext {
   readonly users: Users;
   /** Commands and logins that were refused to users. */
   readonly accessLog: AccessLog;
+  /** At a replica, for the dashboard. */
+  readonly feedReports?: () => readonly FeedReport[];
+  readonly indexesWithFailures?: () => readonly { readonly db: number; readonly name: string }[];
   /** Keys and keys with an expiry of a database. */
   readonly keyspace: (database: number) => KeyCounts;
   readonly scripts: () => ScriptCounts;
   readonly search: () => SearchStatistics;
-  /** At a proxy, which has no keys: the three above have what the groups reported last. */
+  readonly feeds: () => FeedStatistics;
+  /** At a proxy, which has no keys: the four above have what the groups reported last. */
   readonly keyspaces?: {
     /** Asks all groups. Returns a function that says whether they have answered. */
     readonly ask: (session: Session) => () => boolean;

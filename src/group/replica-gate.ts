@@ -178,6 +178,7 @@ export class ReplicaGate {
       sessionOf: (session) => machine.proxySession(session),
       keyspace: (database) => this.keyspace(database),
       searchStatistics: () => this.search.statistics,
+      feedReports: () => machine.feeds.statisticsAt(clock.wallMs()),
       snapshots: {
         status: () => node.snapshotStatus,
         changes: () => machine.changesSinceSnapshot,

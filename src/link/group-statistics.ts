@@ -1,6 +1,11 @@
 // The statistics message: a leader's answer when a base port needs INFO, SLOWLOG or a snapshot.
 
-import type { ScriptCounts, SearchStatistics, SlotRange } from '../../sqlite-sm/internal.js';
+import type {
+  FeedStatistics,
+  ScriptCounts,
+  SearchStatistics,
+  SlotRange,
+} from '../../sqlite-sm/internal.js';
 import type { SlowLogEntry } from '../statistics/index.js';
 
 /** The keys of a database. */
@@ -64,5 +69,6 @@ export interface GroupStatistics {
   readonly scripts: ScriptCounts;
   readonly snapshots?: SnapshotReport;
   readonly search?: SearchStatistics;
+  readonly feeds?: FeedStatistics;
   readonly activity?: Activity;
 }

@@ -71,6 +71,8 @@ export interface GroupStatus {
   readonly replicas: readonly ReplicaStatus[];
   /** Left out when there are none. */
   readonly heldSlots?: readonly LongLock[];
+  /** It is being removed, and first has to deliver events of change feeds. */
+  readonly waitsForFeeds?: true;
 }
 
 export interface ReplicaStatus {
@@ -203,6 +205,7 @@ function groupStatus({ group, slots, replicas }: GroupRecord, facts: StatusFacts
       ...differenceOf(replica, facts),
     })),
     ...(report?.heldSlots !== undefined && { heldSlots: report.heldSlots }),
+    ...(isGroupLeaving && report?.hasEvents && { waitsForFeeds: true }),
   };
 }
 

@@ -157,8 +157,36 @@ describe('The console', () => {
     await picture('streams');
   });
 
+  it('shows change feeds with their lag, as does the dashboard [slow]', async () => {
+    await run('HOLT FEED CREATE changes PREFIX sale:', [
+      'HOLT',
+      'FEED',
+      'CREATE',
+      markup,
+      'PREFIX',
+      'sale:',
+    ]);
+    await run(['SET', markup, 'text'], 'MSET sale:1 a sale:2 b');
+    await follow('Dashboard');
+    await sees(
+      /<img.*\s0\s+0\s+2\s.*stuck\s+changes\s+2\s+0\s+0\s+0 ms\s+delivering/s,
+      region('Change feeds'),
+    );
+    await picture('dashboard-feeds');
+    await go({ view: 'streams' });
+    await sees(/changes\s+sale:\s+2\s+0\s+0\s+0 ms\s+delivering/, region('Change feeds'));
+    const text = await sees(/sale:\s+0\s+0\s+2\s+[1-9].*WRONGTYPE/s, region('Change feeds'));
+    assert.match(text, shownMarkup);
+    await picture('feeds');
+    await run('HOLT FEED DROP changes', ['HOLT', 'FEED', 'DROP', markup]);
+    await run(['DEL', 'changes', markup, 'sale:1', 'sale:2']);
+    await press('Reload');
+    await sees(/^(?!.*(?:Change feeds|Loading)).*orders/s);
+  });
+
   it('leads from the dashboard to failed documents, and runs queries', async () => {
     await follow('Dashboard');
+    await sees(/Documents have failed in books\./, region('Search'));
     await follow('Show the indexes with failures');
     await sees(/books\s+4\s+2.*year\s+NUMERIC\s+SORTABLE.*last failure was book:[56]/s);
     await press('List them');

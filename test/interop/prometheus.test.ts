@@ -69,6 +69,9 @@ const problems: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   HoltArchiveBehind: { holt_archive_lag_seconds: '61' },
   HoltArchiveFails: { holt_archive_last_status: '0' },
   HoltArchiveGap: { holt_archive_gaps: '1' },
+  HoltFeedBehind: { holt_feed_lag_seconds: '61' },
+  HoltFeedOutboxFull: { holt_feeds_overflowing: '0', holt_feeds_refusing_writes: '1' },
+  HoltFeedGap: { holt_feed_gaps: '0+1' },
 };
 
 function slow(name: string): Record<string, string> {

@@ -118,6 +118,15 @@ export class SearchEngine {
     };
   }
 
+  /** @internal The indexes that have left out documents. */
+  get indexesWithFailures(): { db: number; name: string }[] {
+    const { indexers } = this.#indexes;
+    if (indexers.size === 0 || !this.#host.isReadable) return [];
+    return this.#host.keyspace.indexes.entries
+      .filter(({ id }) => (indexers.get(id)?.contents.view.failedCount ?? 0) > 0)
+      .map(({ db, name }) => ({ db, name }));
+  }
+
   /** To be called after entries were applied, and when the leadership has changed. */
   onProgress(): void {
     const host = this.#host;

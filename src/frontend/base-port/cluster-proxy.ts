@@ -215,6 +215,7 @@ export class ClusterProxy {
       groupSnapshots: snapshots,
       scripts: () => keyspaces.scripts,
       search: () => keyspaces.search,
+      feeds: () => keyspaces.feeds,
       clusterCounts: () => clusterCounts(view),
       redundancy: () => {
         const { redundancy } = view.problems;

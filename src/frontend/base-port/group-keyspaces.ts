@@ -9,11 +9,13 @@
 import type { Timers } from '../../../raft/internal.js';
 import { isErrorReply, type Reply } from '../../../resp/internal.js';
 import {
+  type FeedStatistics,
   noScripts,
   type ScriptCounts,
   type SearchStatistics,
   type SlotRange,
   slotsIn,
+  sumFeedsOverGroups,
   sumSearchStatistics,
 } from '../../../sqlite-sm/internal.js';
 import type { ClusterView } from '../../cluster/index.js';
@@ -40,6 +42,7 @@ export class GroupKeyspaces {
   readonly #counts = new Map<number, readonly KeyCounts[]>();
   readonly #scripts = new Map<number, ScriptCounts>();
   readonly #search = new Map<number, SearchStatistics | undefined>();
+  readonly #feeds = new Map<number, FeedStatistics | undefined>();
   readonly #snapshots = new Map<number, SnapshotReport | undefined>();
   /**
    * The slots whose keys are in `#counts`; undefined for groups of earlier releases, which do not
@@ -98,6 +101,11 @@ export class GroupKeyspaces {
   get search(): SearchStatistics {
     const owners = this.#view.map.groups.filter(({ slots }) => slots.length > 0);
     return sumSearchStatistics(owners.flatMap(({ group }) => this.#search.get(group) ?? []));
+  }
+
+  get feeds(): FeedStatistics {
+    const owners = this.#view.map.groups.filter(({ slots }) => slots.length > 0);
+    return sumFeedsOverGroups(owners.flatMap(({ group }) => this.#feeds.get(group) ?? []));
   }
 
   /** The last report about snapshots from each group that may have keys. */
@@ -172,6 +180,7 @@ export class GroupKeyspaces {
     if (told.activity !== undefined) this.#onActivity(group, told.activity);
     this.#scripts.set(group, told.scripts);
     this.#search.set(group, told.search);
+    this.#feeds.set(group, told.feeds);
     this.#counts.set(group, told.databases);
     this.#slots.set(group, told.slots);
     this.#snapshots.set(group, told.snapshots);

@@ -60,6 +60,7 @@ export class FeedDelivery {
       monotonicMs: () => clock.monotonicMs(),
       send: (feed, args, done) => this.#send(feed, args, done),
       propose: (args, done) => propose(log, args, new InternalCommand(done)),
+      onProblemChange: (feed) => this.#logProblem(feed),
       wake: () => this.#wake(),
     };
   }
@@ -119,6 +120,14 @@ export class FeedDelivery {
       this.#advance();
       this.#limitWrites();
     });
+  }
+
+  #logProblem({ definition, outbox, progress: { problem } }: Feed): void {
+    const { onEvent } = this.#options;
+    const feed = Buffer.from(definition.name, 'latin1').toString();
+    const fields = { feed, db: definition.db, backlog: outbox.count };
+    if (problem === '') onEvent('info', 'a change feed has recovered', fields);
+    else onEvent('warn', 'a change feed is stuck', { ...fields, problem });
   }
 
   #progressing(): [Feed, FeedSender][] {

@@ -18,6 +18,8 @@ export interface SenderOptions {
   readonly send: (feed: Feed, args: readonly Buffer[], done: (reply: Reply) => void) => void;
   /** To the own group. */
   readonly propose: (args: readonly Buffer[], done: () => void) => void;
+  /** The feed has got stuck, has another cause for that, or has recovered. */
+  readonly onProblemChange: (feed: Feed) => void;
   /** `advance` has to be called again, but not synchronously. */
   readonly wake: () => void;
 }
@@ -119,7 +121,7 @@ export class FeedSender {
   }
 
   #acknowledge(nowMs: number): void {
-    const { feeds, propose, wake } = this.#options;
+    const { feeds, propose, onProblemChange, wake } = this.#options;
     const { definition, outbox, progress } = this.#feed;
     const isReported = this.isStuck(nowMs) || this.#failure === feedDropped.text;
     const problem = isReported ? this.#failure || unanswered : '';
@@ -130,8 +132,10 @@ export class FeedSender {
     if (!isDue && problem === progress.problem) return;
     this.#isAcknowledging = true;
     this.#acknowledgedMs = nowMs;
+    const before = progress.problem;
     propose(feedArgs.acknowledge(definition.id, this.#delivered, problem), () => {
       this.#isAcknowledging = false;
+      if (this.#feed.progress.problem !== before) onProblemChange(this.#feed);
       wake();
     });
   }

@@ -3,8 +3,10 @@
 import type { SnapshotStatus, SnapshotTaken } from '../../../raft/internal.js';
 import {
   databaseCount,
+  type FeedReport,
   type SearchStatistics,
   type SqliteStateMachine,
+  sumOverFeeds,
 } from '../../../sqlite-sm/internal.js';
 import type { GroupStatistics, KeyCounts, SnapshotReport } from '../../link/index.js';
 
@@ -12,6 +14,7 @@ export interface StatisticsSource {
   readonly keyspace: (database: number) => KeyCounts;
   readonly machine: Pick<SqliteStateMachine, 'ownedSlots' | 'scriptCounts'>;
   readonly searchStatistics: () => SearchStatistics;
+  readonly feedReports: () => readonly FeedReport[];
   readonly log: { readonly appliedIndex: number };
   readonly snapshots: {
     readonly status: () => Pick<SnapshotStatus, 'isTaking' | 'newest' | 'lastError'>;
@@ -24,7 +27,7 @@ export interface StatisticsSource {
 
 /** `startsSnapshot`: for SAVE and BGSAVE at a base port. */
 export function stateStatistics(
-  { keyspace, machine, searchStatistics, log, snapshots }: StatisticsSource,
+  { keyspace, machine, searchStatistics, feedReports, log, snapshots }: StatisticsSource,
   startsSnapshot: boolean,
 ): Required<Omit<GroupStatistics, 'activity'>> {
   const { appliedIndex } = log;
@@ -41,6 +44,7 @@ export function stateStatistics(
     slots: machine.ownedSlots,
     scripts: machine.scriptCounts,
     search: searchStatistics(),
+    feeds: sumOverFeeds(feedReports()),
     snapshots: {
       isTaking,
       index: newest?.manifest.index ?? 0,

@@ -4,9 +4,9 @@
 import type { Reply } from '../../../resp/internal.js';
 import {
   databaseCount,
+  feedStatisticNames,
   firstSingleShardDatabase,
   readKind,
-  type SearchStatistics,
   type SlotRange,
   searchStatisticNames,
 } from '../../../sqlite-sm/internal.js';
@@ -17,7 +17,7 @@ import { encodedCommand } from '../records.js';
 export const statisticsRequest = encodedCommand(readKind, 0, [Buffer.from('dbsize')]);
 
 export function packStatistics(statistics: Required<GroupStatistics>): Reply {
-  const { databases, slots, scripts, snapshots, search, activity } = statistics;
+  const { databases, slots, scripts, snapshots, search, feeds, activity } = statistics;
   const { keyspace, commands, slow } = activity;
   const { isTaking, index, savedMs, appliedIndex, error, changes, historyStart } = snapshots;
   const history = historyStart === undefined ? [] : [historyStart.index, historyStart.stamp];
@@ -44,6 +44,7 @@ export function packStatistics(statistics: Required<GroupStatistics>): Reply {
     slots.flat(),
     databases.map(({ volatileHashes = 0 }) => volatileHashes),
     searchStatisticNames.map((name) => search[name]),
+    feedStatisticNames.map((name) => feeds[name]),
   ];
 }
 
@@ -73,7 +74,8 @@ export function unpackStatistics(reply: Reply): GroupStatistics {
   const snapshots = unpackSnapshots(fields.shift());
   const slots = fields.shift() as number[] | undefined;
   const hashes = fields.shift() as number[] | undefined;
-  const search = unpackSearch(fields.shift());
+  const search = unpackNumbers(searchStatisticNames, fields.shift());
+  const feeds = unpackNumbers(feedStatisticNames, fields.shift());
   const activity = commands && {
     keyspace,
     commands: commands.map(([name, microseconds, histogram]) => ({
@@ -90,6 +92,7 @@ export function unpackStatistics(reply: Reply): GroupStatistics {
     ...(slots && { slots: rangesOfFlat(slots) }),
     ...(snapshots && { snapshots }),
     ...(search && { search }),
+    ...(feeds && { feeds }),
     ...(activity && { activity }),
   };
 }
@@ -106,10 +109,13 @@ function unpackSnapshots(told: Reply | undefined): SnapshotReport | undefined {
   return { isTaking: isTaking === 1, index, savedMs, appliedIndex, error, changes, ...history };
 }
 
-function unpackSearch(told: Reply | undefined): SearchStatistics | undefined {
+function unpackNumbers<Name extends string>(
+  names: readonly Name[],
+  told: Reply | undefined,
+): Record<Name, number> | undefined {
   if (!Array.isArray(told)) return undefined;
-  const pairs = searchStatisticNames.map((name, at) => [name, toNumber(told[at] ?? 0)]);
-  return Object.fromEntries(pairs) as SearchStatistics;
+  const pairs = names.map((name, at) => [name, toNumber(told[at] ?? 0)]);
+  return Object.fromEntries(pairs) as Record<Name, number>;
 }
 
 function rangesOfFlat(ends: readonly number[]): SlotRange[] {

@@ -2,7 +2,7 @@
 // can cross from one thread to another.
 
 import { nodeClock } from '../../../raft/internal.js';
-import type { SearchStatistics } from '../../../sqlite-sm/internal.js';
+import type { FeedReport, SearchStatistics } from '../../../sqlite-sm/internal.js';
 import type { Standing } from '../../cluster/index.js';
 import type { ServerContext } from '../../frontend/index.js';
 import type { KeyUses } from '../../statistics/index.js';
@@ -47,6 +47,10 @@ export interface ReplicaDetails {
   readonly keys: number;
   /** Left out without indexes. */
   readonly search?: SearchStatistics;
+  /** At the leader: the first few indexes that have failed documents. Left out without any. */
+  readonly indexesWithFailures?: readonly { readonly db: number; readonly name: string }[];
+  /** At the leader. Left out without change feeds. */
+  readonly feeds?: readonly FeedReport[];
   readonly hasSnapshotFailed: boolean;
   /** At the leader, the other members. */
   readonly members: readonly MemberLag[];
@@ -74,6 +78,7 @@ export function measuredPort(
 }
 
 const slowCommandsMax = 10;
+const indexesMax = 10;
 
 /** Chosen once, because a server reads up to a hundred ports for each scrape. */
 const readers = metricFamilies.map(({ from, read }, at) => ({ at, from, read }));
@@ -103,6 +108,7 @@ function atOneMoment(context: ServerContext): ServerContext {
     ...context,
     clients: once(context.clients),
     search: once(context.search),
+    feeds: once(context.feeds),
     keyspace: (database) => (keyspaces[database] ??= keyspace(database)),
     ...(clusterCounts && {
       clusterCounts: once(clusterCounts),
@@ -156,8 +162,20 @@ function detailsOf(context: ServerContext, nowMs: number): PortDetails {
       leaderlessMs: progress.standing.leaderlessMs,
       keys: progress.keyCount(),
       ...(search.indexCount > 0 && { search }),
+      ...(role === 'leader' && leaderDetails(context)),
       hasSnapshotFailed: replica.snapshots.status().lastError !== undefined,
       members: membersOf(context),
     },
+  };
+}
+
+function leaderDetails(
+  context: ServerContext,
+): Pick<ReplicaDetails, 'feeds' | 'indexesWithFailures'> {
+  const feeds = context.feedReports?.() ?? [];
+  const indexes = context.indexesWithFailures?.() ?? [];
+  return {
+    ...(feeds.length > 0 && { feeds }),
+    ...(indexes.length > 0 && { indexesWithFailures: indexes.slice(0, indexesMax) }),
   };
 }

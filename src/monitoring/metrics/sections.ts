@@ -6,6 +6,7 @@
 import { clientsSection } from './clients.js';
 import { clusterSection, keyspaceSection } from './cluster.js';
 import { commandstatsSection, errorstatsSection, latencystatsSection } from './commands.js';
+import { feedsSection } from './feeds.js';
 import { memorySection } from './memory.js';
 import type { MetricSection } from './metric.js';
 import { persistenceSection } from './persistence.js';
@@ -33,6 +34,7 @@ export const metricSections: readonly MetricSection[] = [
   tlsSection,
   keyspaceSection,
   searchSection,
+  feedsSection,
   twoPhaseSection,
   raftSection,
   sqliteSection,

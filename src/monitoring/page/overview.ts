@@ -13,6 +13,7 @@ import type {
   SlowCommandRow,
 } from './browser/overview.js';
 import type { Facts, GroupFacts } from './facts.js';
+import { feedRow, feedsOf, nameText } from './feeds.js';
 import { movesOf } from './moves.js';
 import { isHot, keyText, problemsOf } from './problems/index.js';
 import { markOf, serverCards, worstFirst } from './server-cards.js';
@@ -33,7 +34,8 @@ const groupRowsMax = 8;
 export function overviewOf(facts: Facts, mayReadKeys: boolean): Overview {
   const problems = problemsOf(facts, mayReadKeys);
   const moves = movesOf(facts);
-  const search = searchRow(facts);
+  const search = searchRow(facts, mayReadKeys);
+  const feeds = feedsOf(facts).map((feed) => feedRow(feed, mayReadKeys));
   const groups = facts.groups.map((group) => groupRow(group, facts.lost));
   return {
     clusterId: facts.status.clusterId,
@@ -47,6 +49,7 @@ export function overviewOf(facts: Facts, mayReadKeys: boolean): Overview {
     moves: moves.slice(0, rowsMax),
     moreMoves: Math.max(0, moves.length - rowsMax),
     ...(search && { search }),
+    ...(feeds.length > 0 && { feeds: { rows: feeds.slice(0, rowsMax), count: feeds.length } }),
     hotKeys: hotKeyRows(facts, mayReadKeys),
     slowCommands: slowCommandRows(facts, mayReadKeys),
     hasKeys: mayReadKeys,
@@ -94,7 +97,7 @@ function groupRow(facts: GroupFacts, lost: ReadonlySet<number>): GroupRow {
 }
 
 /** The figures of the leaders. */
-function searchRow({ groups, servers }: Facts): SearchRow | undefined {
+function searchRow({ groups, servers }: Facts, mayReadKeys: boolean): SearchRow | undefined {
   const owners = groups.filter(({ slots }) => slots.length > 0);
   const all = sumSearchStatistics(owners.flatMap(({ led }) => led?.search ?? []));
   if (all.indexCount === 0) return undefined;
@@ -102,10 +105,16 @@ function searchRow({ groups, servers }: Facts): SearchRow | undefined {
   const isWhole = owners.every(({ led }) => led !== undefined);
   const ifWhole = (text: string): string => (isWhole ? text : '–');
   const building = all.backfillCount > 0 ? `, ${countText(all.backfillCount)} being built` : '';
+  const failing = [
+    ...new Set(owners.flatMap(({ led }) => led?.indexesWithFailures ?? []).map(nameText)),
+  ];
+  const names =
+    failing.slice(0, rowsMax).join(', ') + (failing.length > rowsMax ? ' and more' : '');
   return {
     indexes: countText(all.indexCount) + building,
     documents: ifWhole(countText(all.documentCount)),
     failures: ifWhole(countText(all.failureCount)),
+    ...(mayReadKeys && failing.length > 0 && { indexesWithFailures: names }),
     memory: ifWhole(bytesText(all.byteLength)),
     backlog: ifWhole(countText(all.backlogCount)),
     perSecond: countText(sum(servers, ({ activity }) => activity?.searchesPerSecond ?? 0)),

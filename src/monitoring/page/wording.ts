@@ -18,6 +18,10 @@ export function durationText(seconds: number): string {
   return `${Math.round(seconds / 86_400)} days`;
 }
 
+export function lagText(ms: number): string {
+  return ms < 1000 ? `${ms} ms` : durationText(ms / 1000);
+}
+
 /** Not by `Intl`, whose first use loads megabytes into the server. */
 export function countText(count: number): string {
   return `${Math.round(count)}`.replace(/\B(?=(\d{3})+$)/g, ',');

@@ -1,6 +1,7 @@
 // The facts that server commands use, at a replica.
 
 import { nodeClock, nodeTimers } from '../../../raft/internal.js';
+import { sumOverFeeds } from '../../../sqlite-sm/internal.js';
 import { allMembers, ask, groupMemberOf } from '../../cluster/index.js';
 import { MemberAdministration, type ServerContext } from '../../frontend/index.js';
 import { confirmState } from '../../group/index.js';
@@ -13,6 +14,7 @@ const confirmMs = 4000;
 
 export function replicaContext(parts: ReplicaParts): ServerContext {
   const { config, events, node, machine, group, gate, bus, snapshots } = parts;
+  const feedReports = () => machine.feeds.statisticsAt(nodeClock.wallMs());
   return {
     ...parts.frontend.context,
     topology: group.topology,
@@ -23,6 +25,9 @@ export function replicaContext(parts: ReplicaParts): ServerContext {
     keyspace: (database) => gate.keyspace(database),
     scripts: () => machine.scriptCounts,
     search: () => gate.search.statistics,
+    indexesWithFailures: () => gate.search.indexesWithFailures,
+    feeds: () => sumOverFeeds(feedReports()),
+    feedReports,
     sleep: (milliseconds) => {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, milliseconds);
     },

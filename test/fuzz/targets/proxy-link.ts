@@ -116,6 +116,7 @@ function hear(pieces: readonly Buffer[]): Outcome {
     keyspace: () => ({ keys: 0, expires: 0, averageTtlMs: 0 }),
     machine: { ownedSlots: [], scriptCounts: noScripts },
     searchStatistics: () => noSearchStatistics,
+    feedReports: () => [],
     snapshots: {
       status: () => ({ isTaking: false, newest: undefined, lastError: undefined }),
       changes: () => 0,

@@ -10,6 +10,7 @@ import {
   okReply,
   type Reply,
 } from '../../../resp/index.js';
+import { noFeedStatistics } from '../../../sqlite-sm/feeds/statistics.js';
 import {
   applyVersionMax,
   dataCommands,
@@ -187,6 +188,7 @@ function context(statistics = new Statistics(0)): ServerContext {
     nowMs: () => 1_700_000_000_123,
     scripts: () => ({ ...noScripts, count: 2, bytes: 2048 }),
     search: () => ({ ...noSearchStatistics, indexCount: 2, documentCount: 7 }),
+    feeds: () => noFeedStatistics,
     keyspace: (database) => ({ keys: database === 0 ? 5 : 0, expires: 2, averageTtlMs: 1500 }),
     clients: () => [],
     pause: new ClientPause({ monotonicMs: () => 0, onEnd: () => {}, waitingCount: () => 2 }),
@@ -704,14 +706,14 @@ describe('Server commands', () => {
       [...(run(line) as { text: string }).text.matchAll(/^# (.*)\r$/gm)].map(([, title]) => title!);
     const all = metricSections.map(({ title }) => title);
     const short = all.filter(
-      (title) => !['Commandstats', 'Latencystats', 'Search'].includes(title),
+      (title) => !['Commandstats', 'Latencystats', 'Search', 'Feeds'].includes(title),
     );
     assert.deepEqual(titles('info'), short);
     assert.deepEqual(titles('info default'), short);
     assert.deepEqual(titles('info all'), all);
     assert.deepEqual(titles('info everything'), all);
     assert.deepEqual(titles('info CLUSTER server nosuch'), ['Server', 'Cluster']);
-    assert.deepEqual(titles('info default commandstats latencystats search'), all);
+    assert.deepEqual(titles('info default commandstats latencystats search feeds'), all);
     assert.equal((run('info nosuch') as { text: string }).text, '');
   });
 

@@ -31,6 +31,17 @@ const statistics: Required<GroupStatistics> = {
     graphVectorCount: 41,
     unlinkedCount: 42,
   },
+  feeds: {
+    feedCount: 43,
+    eventCount: 44,
+    gapCount: 45,
+    backlogCount: 46,
+    backlogBytes: 47,
+    lagMs: 48,
+    stuckCount: 49,
+    refusingCount: 50,
+    overflowingCount: 51,
+  },
   activity: {
     keyspace: {
       hits: 18,
@@ -58,6 +69,7 @@ describe('The statistics message', () => {
         [7, 8],
         [29, ...zeros(31)],
         [30, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42],
+        [43, 44, 45, 46, 47, 48, 49, 50, 51],
       ],
     ];
     assert.deepEqual(packStatistics(statistics), sections.flat());
@@ -69,7 +81,13 @@ describe('The statistics message', () => {
   });
 
   it('has nothing about search from a release without it', () => {
-    const { search: _, ...earlier } = statistics;
+    const { search: _, feeds: __, ...earlier } = statistics;
+    const sent = (packStatistics(statistics) as Reply[]).slice(0, -2);
+    assert.deepEqual(unpackStatistics(sent), earlier);
+  });
+
+  it('has nothing about change feeds from a release without them', () => {
+    const { feeds: _, ...earlier } = statistics;
     const sent = (packStatistics(statistics) as Reply[]).slice(0, -1);
     assert.deepEqual(unpackStatistics(sent), earlier);
   });

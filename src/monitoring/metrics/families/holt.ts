@@ -223,9 +223,9 @@ const twoPhase: readonly Family[] = [
   ofField('rounds_oldest_loan_ms', 'holt_rounds_oldest_loan_seconds', 'group', { scale: 1e-3 }),
 ];
 
-/** Only leaders count, so that the sum over all servers has each document once. */
-function ofDocuments(field: string, name: string): Family {
-  const family = ofField(field, name, 'replicas');
+/** Only leaders count, so that the sum over all servers has each document or event once. */
+function ofLeaders(field: string, name: string, columns?: Parameters<typeof ofField>[3]): Family {
+  const family = ofField(field, name, 'replicas', columns);
   return {
     ...family,
     meaning: `${family.meaning}, in the groups that this server leads`,
@@ -238,8 +238,8 @@ const search: readonly Family[] = [
   ofField('search_number_of_active_indexes_indexing', 'holt_search_building_indexes', 'replicas', {
     merge: 'max',
   }),
-  ofDocuments('search_total_num_docs_in_indexes', 'holt_search_documents'),
-  ofDocuments('search_errors_indexing_failures', 'holt_search_failed_documents'),
+  ofLeaders('search_total_num_docs_in_indexes', 'holt_search_documents'),
+  ofLeaders('search_errors_indexing_failures', 'holt_search_failed_documents'),
   ofField('search_used_memory_indexes', 'holt_search_memory_bytes', 'replicas'),
   ofField('search_backlog_keys', 'holt_search_backlog_keys', 'replicas', { merge: 'max' }),
   ofField('search_total_active_queries', 'holt_search_running_queries', 'replicas'),
@@ -252,6 +252,19 @@ const search: readonly Family[] = [
   ofField('search_group_timeouts', 'holt_search_group_timeouts_total', 'replicas', {
     survivesReset: true,
   }),
+];
+
+const feeds: readonly Family[] = [
+  ofField('feeds', 'holt_feeds', 'replicas', { merge: 'max' }),
+  ofLeaders('feed_events', 'holt_feed_events'),
+  // Of every replica, so that an election does not look like a new gap.
+  ofField('feed_gaps', 'holt_feed_gaps', 'group'),
+  ofLeaders('feed_backlog_events', 'holt_feed_backlog_events'),
+  ofLeaders('feed_backlog_bytes', 'holt_feed_backlog_bytes'),
+  ofLeaders('feed_lag_ms', 'holt_feed_lag_seconds', { merge: 'max', scale: 1e-3 }),
+  ofLeaders('feeds_stuck', 'holt_feeds_stuck', { merge: 'max' }),
+  ofLeaders('feeds_refusing_writes', 'holt_feeds_refusing_writes', { merge: 'max' }),
+  ofLeaders('feeds_overflowing', 'holt_feeds_overflowing', { merge: 'max' }),
 ];
 
 /** A server without a schedule has none of these, so that no alert speaks of it. */
@@ -294,6 +307,7 @@ export const holtFamilies: readonly Family[] = [
   data,
   twoPhase,
   search,
+  feeds,
   backups,
   archive,
 ].flat();

@@ -21,6 +21,8 @@ export interface Overview {
   readonly moreMoves: number;
   /** Left out without indexes. */
   readonly search?: SearchRow;
+  /** Left out without change feeds. The rows are cut, and the worst come first. */
+  readonly feeds?: { readonly rows: readonly FeedRow[]; readonly count: number };
   readonly hotKeys: readonly HotKeyRow[];
   readonly slowCommands: readonly SlowCommandRow[];
   /** False: the user may not see names of keys and arguments of commands. */
@@ -106,9 +108,21 @@ export interface SearchRow {
   readonly indexes: string;
   readonly documents: string;
   readonly failures: string;
+  /** Their names. Left out if keys are hidden. */
+  readonly indexesWithFailures?: string;
   readonly memory: string;
   readonly backlog: string;
   readonly perSecond: string;
+}
+
+export interface FeedRow {
+  readonly name: string;
+  readonly events: string;
+  readonly gaps: string;
+  readonly backlog: string;
+  readonly lag: string;
+  readonly state: string;
+  readonly level?: Problem['level'];
 }
 
 export interface HotKeyRow {

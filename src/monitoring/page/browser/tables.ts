@@ -1,4 +1,4 @@
-// Moves, groups, search, hot keys and slow commands.
+// Moves, groups, search, change feeds, hot keys and slow commands.
 
 import { bar, element, show, sign } from './dom.js';
 import type { Overview, SearchRow } from './overview.js';
@@ -34,6 +34,7 @@ export function showTables(overview: Overview): void {
       moreGroups > 0 ? `And ${moreGroups} more. Unhealthy ones come first.` : '',
     ),
     overview.search !== undefined && searchTable(overview.search, overview.hasConsole),
+    overview.feeds !== undefined && feedTable(overview.feeds),
     table(
       'Hot keys',
       ['Key', 'Uses/s', 'Share'],
@@ -68,11 +69,30 @@ function searchTable(row: SearchRow, hasConsole = false): HTMLElement {
   const { indexes, documents, failures, memory, backlog, perSecond } = row;
   const link = element('a', { href: 'console/#view=indexes' }, 'Show the indexes with failures');
   const advice = hasConsole ? link : 'FT.INFO names the last document that could not be indexed.';
+  const names = row.indexesWithFailures
+    ? `Documents have failed in ${row.indexesWithFailures}. `
+    : '';
   return table(
     'Search',
     ['Indexes', 'Documents', 'Failed', 'Memory', 'Backlog', 'Queries/s'],
     [[indexes, documents, failures, memory, backlog, perSecond]],
-    failures === '0' ? '' : advice,
+    failures === '0' ? '' : element('span', {}, names, advice),
+  );
+}
+
+function feedTable({ rows, count }: NonNullable<Overview['feeds']>): HTMLElement {
+  return table(
+    'Change feeds',
+    ['Stream', 'Events', 'Gaps', 'Backlog', 'Lag', 'State'],
+    rows.map(({ name, events, gaps, backlog, lag, state, level }) => [
+      element('span', { title: name }, code(name)),
+      events,
+      gaps,
+      backlog,
+      lag,
+      element('span', { class: level }, sign(level), state),
+    ]),
+    count > rows.length ? `And ${count - rows.length} more. Unhealthy ones come first.` : '',
   );
 }
 

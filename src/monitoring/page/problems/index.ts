@@ -5,6 +5,7 @@ import type { Problem } from '../browser/overview.js';
 import type { Facts } from '../facts.js';
 import { archiveProblems } from './of-archive.js';
 import { clusterProblems } from './of-cluster.js';
+import { feedProblems } from './of-feeds.js';
 import { serverProblems } from './of-servers.js';
 
 export { gapProblem, uploadProblem } from './of-archive.js';
@@ -23,6 +24,7 @@ export function problemsOf(facts: Facts, mayReadKeys: boolean): Problem[] {
     ...clusterProblems(facts, mayReadKeys),
     ...serverProblems(facts),
     ...archiveProblems(facts),
+    ...feedProblems(facts, mayReadKeys),
   ];
   return all.toSorted((a, b) => Number(a.level !== 'failure') - Number(b.level !== 'failure'));
 }

@@ -1,6 +1,7 @@
 // During an upgrade a proxy and the leader of a group may speak different versions of their frames.
 
 import assert from 'node:assert/strict';
+import { featureVersions } from '../../../../sqlite-sm/internal.js';
 import { frameHeadBytes } from '../../../../src/link/frames.js';
 import { frameKind, linkVersion } from '../../../../src/link/messages.js';
 import { removeDirectories } from '../../../sqlite-sm/machine-fixture.js';
@@ -69,4 +70,33 @@ describe('A proxy that speaks another version than a group', () => {
     assert.equal(client.take(), ':2');
     assert.equal(client.ask('GET a'), '$1 2');
   });
+});
+
+describe('A group with a member that does not know change feeds', () => {
+  let proxy: ScriptedProxy;
+
+  afterEach(() => {
+    proxy.close();
+    removeDirectories();
+  });
+
+  for (const [older, role] of ['coordinator', 'participant'].entries()) {
+    it(`keeps all groups from creating one, as the ${role}`, () => {
+      proxy = new ScriptedProxy([0, 8191], [8192, 16383]);
+      const client = proxy.client();
+      const create = () => {
+        client.send('HOLT FEED CREATE changes');
+        proxy.world.run(2000);
+        return client.take();
+      };
+      const counts = () => proxy.groups.map(({ harness }) => harness.machine.feeds.all.length);
+      proxy.groups[older]!.knownVersion = featureVersions.changeFeeds - 1;
+      assert.match(create(), /^-ERR .*until all servers are upgraded/);
+      assert.deepEqual(counts(), [0, 0]);
+      assert.equal(client.ask('MSET a 1 b 2'), '+OK');
+      proxy.groups[older]!.knownVersion = featureVersions.changeFeeds;
+      assert.equal(create(), '+OK');
+      assert.deepEqual(counts(), [1, 1]);
+    });
+  }
 });

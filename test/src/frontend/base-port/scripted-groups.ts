@@ -234,6 +234,7 @@ class ScriptedReplica {
       sessionOf: (session) => machine.proxySession(session),
       keyspace: countsOf,
       searchStatistics: () => noSearchStatistics,
+      feedReports: () => [],
       machine,
       snapshots: this.snapshots,
       statistics,

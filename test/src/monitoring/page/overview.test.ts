@@ -67,6 +67,24 @@ describe('The overview of the dashboard', () => {
     assert.equal(cluster.overview().search?.documents, '–');
   });
 
+  it('names the indexes with failed documents, unless keys are hidden', () => {
+    const cluster = new MadeUpCluster(3, 2);
+    for (const { vitals } of cluster.heard.values()) {
+      for (const replica of vitals!.replicas) {
+        replica.search = { ...noSearchStatistics, indexCount: 3, failureCount: 2 };
+        replica.indexesWithFailures = [
+          { db: 0, name: 'books' },
+          { db: 15 + replica.group, name: 'jobs' },
+        ];
+      }
+    }
+    assert.equal(
+      cluster.overview().search!.indexesWithFailures,
+      'books, jobs (db 16), jobs (db 17)',
+    );
+    assert.doesNotMatch(JSON.stringify(cluster.overview(false)), /books|jobs/);
+  });
+
   it('has the share of data in memory and the cold reads of a server that has cold data', () => {
     const recent = new RecentVitals();
     const cluster = new MadeUpCluster();

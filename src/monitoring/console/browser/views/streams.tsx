@@ -7,6 +7,7 @@ import { type Connection, fieldsOf, type Reply } from '../connection.js';
 import { Paged } from '../loading.js';
 import { data, keyLink, Problem, Table } from '../parts.js';
 import { askAbout, scanKeys } from '../scan.js';
+import { Feeds } from './feeds.js';
 
 const groupsMax = 200;
 
@@ -17,27 +18,30 @@ export function Streams() {
     <>
       <div class="bar">
         <p class="quiet grows">
-          Pending messages are delivered and not acknowledged. The lag counts those not yet
+          Pending messages are delivered and not acknowledged. A group's lag counts those not yet
           delivered.
         </p>
         <button type="button" onClick={() => setVersion(version + 1)}>
           Reload
         </button>
       </div>
-      <Paged key={version} read={readStreams} trail={trail}>
-        {({ keys, facts, next }) => (
-          <div class="stack">
-            {keys.map((key, at) => (
-              <Stream key={key} name={key} facts={facts[at]!} />
-            ))}
-            {keys.length === 0 && (
-              <p class="box quiet placeholder">
-                {next ? 'No streams so far. Next continues the search.' : 'No streams found.'}
-              </p>
-            )}
-          </div>
-        )}
-      </Paged>
+      <div class="stack">
+        <Feeds key={`feeds ${version}`} />
+        <Paged key={version} read={readStreams} trail={trail}>
+          {({ keys, facts, next }) => (
+            <div class="stack">
+              {keys.map((key, at) => (
+                <Stream key={key} name={key} facts={facts[at]!} />
+              ))}
+              {keys.length === 0 && (
+                <p class="box quiet placeholder">
+                  {next ? 'No streams so far. Next continues the search.' : 'No streams found.'}
+                </p>
+              )}
+            </div>
+          )}
+        </Paged>
+      </div>
     </>
   );
 }
