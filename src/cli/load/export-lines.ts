@@ -19,6 +19,7 @@ export const exportLineMax = 500 * 2 ** 20;
 /** JSON takes up to six characters for a byte, and base64 four for three. */
 const textBytesMax = 65 * 2 ** 20;
 export const exportValueBytesMax = 256 * 2 ** 20;
+const keyMembers = ['key', 'keyBase64', 'type', 'db', 'expiresAt', 'value'];
 
 export function isExportLine(start: string): boolean {
   const first = start.trimStart().split('\n', 1)[0]!;
@@ -72,6 +73,12 @@ export function parseExportLine(line: string): Key | Buffer | BadRow {
   };
   const name = bytesOf('key');
   if (name === undefined) return bytesOf('library') ?? new BadRow('it has no "key"');
+  const unknown = Object.keys(object).find((member) => !keyMembers.includes(member));
+  if (unknown !== undefined) {
+    return new BadRow(
+      `an export has no member ${quoted(unknown)}. Other files need --key-template`,
+    );
+  }
   const { type, value, db = 0, expiresAt } = object;
   if (!isIntegerIn(db, 0, databaseCount - 1)) return new BadRow('its "db" is not a database');
   if (expiresAt !== undefined && !isIntegerIn(expiresAt, 1, 2 ** 63)) {

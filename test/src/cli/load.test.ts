@@ -125,13 +125,43 @@ describe('The loader', () => {
   });
 
   it('asks for the decimal mark', async () => {
-    for (const value of ['1,5', '1,234.5', '1.234']) {
+    for (const value of ['1,5', '1,234', '1.234,5', '1.234']) {
       await assert.rejects(dryRun(`id;n\n1;${value}`), /line 2: .*--decimal comma.*--text n$/);
     }
     const file = 'id;n\n1;1,234';
     assert.deepEqual(await rowsOf(file, { decimal: 'comma' }), ['k:1 {"id":1,"n":1.234}']);
     assert.deepEqual(await rowsOf(file, { decimal: 'point' }), ['k:1 {"id":1,"n":1234}']);
     assert.deepEqual(await rowsOf(file, { text: ['n'] }), ['k:1 {"id":1,"n":"1,234"}']);
+  });
+
+  it('needs no flag for a column with 1,200.50', async () => {
+    assert.deepEqual(await rowsOf('id,n\n1,"1,200.50"\n2,"3,000"'), [
+      'k:1 {"id":1,"n":1200.50}',
+      'k:2 {"id":2,"n":3000}',
+    ]);
+  });
+
+  it('warns about 1.234 after the sample, and between tabs', async () => {
+    const sample = `id;n;m;text\n1;999;0.5;${'x'.repeat(2_000_000)}\n`;
+    const { rows, errors } = await dryRun(`${sample}2;1.234;1.234;x`);
+    assert.equal(rows[1], 'k:2 {"id":2,"n":"1.234","m":1.234,"text":"x"}');
+    assert.match(errors, /line 3: "1.234" stays text.*--decimal/);
+    assert.match((await dryRun('id\tn\n1\t1.234')).errors, /line 2: .*--decimal comma/);
+    assert.equal((await dryRun('id\tn\n1\t1.234\n2\t1.5')).errors, '');
+  });
+
+  it('keeps codes that look like numbers', async () => {
+    assert.deepEqual(await rowsOf('id,a,b,c,d\n1.10,12E3,9007199254740993.0,1E+3,1.5e3'), [
+      'k:1.10 {"id":"1.10","a":"12E3","b":"9007199254740993.0","c":1E+3,"d":1.5e3}',
+    ]);
+  });
+
+  it('reports what it could store only in part', async () => {
+    const lines = ['\\ud83d\\ude00', '\\\\ud83d', '\\ud83d'].map((id) => `{"id":"${id}"}`);
+    const hashes = await dryRun(lines.join('\n'), { as: 'hash' });
+    assert.equal(hashes.errors, 'line 3: it has the unpaired surrogate \\ud83d');
+    const line = '{"key":"a","type":"string","value":"x","ttl":60}';
+    assert.match((await dryRun(line, { keyTemplate: undefined })).errors, /^line 1: .*"ttl"/);
   });
 
   it('follows the template and the options', async () => {

@@ -5,7 +5,8 @@ import type { CsvArguments } from '../options.js';
 import { lineError, quoted, type Report, shortened } from '../report.js';
 
 export type ColumnType = 'text' | 'number' | 'boolean';
-type Decimal = CsvArguments['decimal'];
+/** Undefined: a point, and no groups of digits. `unknown`: the same, but 1.234 is not a number. */
+export type Decimal = CsvArguments['decimal'] | 'unknown';
 
 export interface Cell {
   readonly line: number;
@@ -13,8 +14,8 @@ export interface Cell {
   readonly text: string;
 }
 
-/** A leading zero or plus sign marks a code or a phone number. */
-const jsonNumber = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d\d?)?$/;
+/** Codes and phone numbers do not match: 007, +4930123 and 12E3. */
+const jsonNumber = /^-?(?:0|[1-9]\d*)(?![eE]\d)(?:\.\d+)?(?:[eE][+-]?\d\d?)?$/;
 /** Digits in groups of three. */
 const groupedNumbers = {
   point: /^-?[1-9]\d{0,2}(?:[,'’ \u00a0\u202f]\d{3})+(?=\.|$)/,
@@ -37,7 +38,9 @@ export function literalOf(
 
 function numberOf(text: string, decimal: Decimal): string | undefined {
   if (text.length > numberLengthMax) return undefined;
-  if (decimal !== undefined) {
+  if (decimal === 'unknown') {
+    if (groupedNumbers.comma.test(text)) return undefined;
+  } else if (decimal !== undefined) {
     text = text.replace(groupedNumbers[decimal], (whole) => whole.replace(/[^\d-]/g, ''));
   }
   if (decimal === 'comma') {
@@ -52,31 +55,46 @@ function numberOf(text: string, decimal: Decimal): string | undefined {
 }
 
 function fitsDouble(text: string): boolean {
-  if (!text.includes('.')) return Number.isSafeInteger(Number(text));
+  if (!text.includes('.') || /\.0+$/.test(text)) return Number.isSafeInteger(Number(text));
   return /e/i.test(text) || text.replace(/^[-0.]+|\.|0+$/g, '').length <= printedDigits;
 }
 
 /** Throws `DirectoryError` if the numbers can be read in two ways. */
+export function inferDecimal(
+  name: string,
+  cells: readonly Cell[],
+  delimiter: string,
+  report: Report,
+): Decimal {
+  const fits = (mark: Decimal): boolean => cells.every(({ text }) => numberOf(text, mark));
+  const withComma = cells.find(({ text }) => text.includes(','));
+  if (withComma !== undefined) {
+    // 1.234,5 is as clear, but it would also change the meaning of 1.234 in other columns.
+    if (fits('point') && cells.some(({ text }) => /,\d{3}\./.test(text))) return 'point';
+    if (fits('point') || fits('comma')) throw ambiguityError(name, withComma);
+  }
+  if (delimiter.startsWith(',') || !fits('comma')) return undefined;
+  const withPoint = cells.find(({ text }) => text.includes('.'));
+  if (withPoint === undefined) return 'unknown';
+  // Spreadsheets use semicolons where 1.234 is more than a thousand. Tabs are used everywhere.
+  if (delimiter.startsWith(';')) throw ambiguityError(name, withPoint);
+  report.warn(
+    `line ${withPoint.line}: if the point in ${quoted(withPoint.text)} separates thousands, ` +
+      'give --decimal comma',
+  );
+  return undefined;
+}
+
 export function inferType(
   name: string,
   cells: readonly Cell[],
-  { decimal, delimiter }: CsvArguments,
+  decimal: Decimal,
   report: Report,
 ): ColumnType {
   if (cells.length === 0) return 'text';
   if (cells.every(({ text }) => literalOf(text, 'boolean', decimal))) return 'boolean';
   const others = cells.filter(({ text }) => numberOf(text, decimal) === undefined);
   const [other] = others;
-  const fits = (mark: Decimal): boolean => cells.every(({ text }) => numberOf(text, mark));
-  if (decimal === undefined) {
-    let doubtful = others.find(({ text }) => text.includes(','));
-    if (doubtful !== undefined && !fits('comma') && !fits('point')) doubtful = undefined;
-    // Spreadsheets use semicolons where 1.234 is more than a thousand.
-    if (delimiter?.startsWith(';') && fits('comma')) {
-      doubtful ??= cells.find(({ text }) => text.includes('.'));
-    }
-    if (doubtful !== undefined) throw ambiguityError(name, doubtful);
-  }
   if (other === undefined) return 'number';
   const looksNumeric =
     2 * others.length <= cells.length || others.every(({ text }) => isAmount(text));

@@ -5,7 +5,15 @@ import type { KeyTemplate } from '../key-template.js';
 import type { LoadArguments } from '../options.js';
 import { BadRow, quoted, type Report } from '../report.js';
 import type { Row } from '../rows.js';
-import { type Cell, type ColumnType, inferType, literalOf, textFlag } from './column-types.js';
+import {
+  type Cell,
+  type ColumnType,
+  type Decimal,
+  inferDecimal,
+  inferType,
+  literalOf,
+  textFlag,
+} from './column-types.js';
 import { findColumn, type Layout } from './layout.js';
 import { type CsvRecord, isFilled } from './records.js';
 
@@ -14,6 +22,7 @@ interface Column {
   /** The name as it begins a member of a JSON object. */
   readonly label: string;
   type: ColumnType;
+  decimal: Decimal;
 }
 
 /** Testing for these is faster than calling `JSON.stringify`. */
@@ -42,6 +51,7 @@ export class Table {
       name,
       label: `${JSON.stringify(name)}:`,
       type: 'text',
+      decimal: args.decimal,
     }));
     const named = [...template.fields, ...(args.text ?? [])];
     this.#positions = new Map(named.map((name) => [name, findColumn(names, name)]));
@@ -56,7 +66,6 @@ export class Table {
   /** Throws `DirectoryError` if a column is ambiguous. */
   inferTypes(sample: readonly CsvRecord[]): void {
     const records = this.#goodRecords(sample);
-    const options = { ...this.#args, delimiter: this.#layout.delimiter };
     for (const [at, column] of this.#columns.entries()) {
       if (this.#args.text?.some((name) => this.#positions.get(name) === at)) continue;
       const values: Cell[] = [];
@@ -64,7 +73,11 @@ export class Table {
         const text = this.#trimmed(cells[at]);
         if (text !== undefined) values.push({ line, text });
       }
-      column.type = inferType(column.name, values, options, this.#report);
+      // The ids 1.1 and 1.10 would become the same number.
+      const isKey = this.#template.fields.some((name) => this.#positions.get(name) === at);
+      if (isKey && values.some(({ text }) => /^\d+\.\d+0$/.test(text))) continue;
+      column.decimal ??= inferDecimal(column.name, values, this.#layout.delimiter, this.#report);
+      column.type = inferType(column.name, values, column.decimal, this.#report);
     }
   }
 
@@ -145,9 +158,9 @@ export class Table {
   }
 
   /** Undefined for text. */
-  #literal({ name, label, type }: Column, text: string, line: number): string | undefined {
+  #literal({ name, label, type, decimal }: Column, text: string, line: number): string | undefined {
     if (type === 'text') return undefined;
-    const literal = literalOf(text, type, this.#args.decimal);
+    const literal = literalOf(text, type, decimal);
     if (literal === undefined) this.#report.warnOfRow(label, line, misfitText(name, type, text));
     return literal;
   }

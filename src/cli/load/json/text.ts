@@ -95,10 +95,21 @@ function unquoted(json: string): string {
 export function parseObject(json: string): JsonObject | BadRow {
   try {
     const value: unknown = JSON.parse(json);
-    return isObject(value) ? value : new BadRow('it is not a JSON object');
+    if (!isObject(value)) return new BadRow('it is not a JSON object');
+    return checkSurrogates(json) ?? value;
   } catch (error) {
     return new BadRow(`it is not valid JSON: ${(error as Error).message}`);
   }
+}
+
+/** UTF-8 cannot hold half of a surrogate pair, so encoding would replace it. */
+function checkSurrogates(json: string): BadRow | undefined {
+  if (!/\\ud[89a-f]/i.test(json)) return undefined;
+  const escapes = /\\ud[89ab]..\\ud[c-f]..|(\\ud[89a-f]..)|\\./gi;
+  for (const [, half] of json.matchAll(escapes)) {
+    if (half !== undefined) return new BadRow(`it has the unpaired surrogate ${half}`);
+  }
+  return undefined;
 }
 
 export function isObject(value: unknown): value is JsonObject {
