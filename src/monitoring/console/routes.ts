@@ -7,6 +7,7 @@ import { type HttpAnswer, textAnswer } from '../http-answer.js';
 import { senderOf } from '../sender.js';
 import { consoleFile } from './files.js';
 import { type Login, Logins } from './logins.js';
+import { readBody } from './request-body.js';
 import { newSecret } from './token.js';
 import { inputBytesMax, Tunnel } from './tunnel.js';
 
@@ -123,18 +124,4 @@ async function exchange({ tunnels }: Login, id: string, sequence: number, input:
   tunnels.set(id, tunnel);
   const body = await tunnel.exchange(sequence, input);
   return body === undefined ? interrupted : { status: 200, type: 'application/octet-stream', body };
-}
-
-/** Undefined if it is too long or incomplete. The HTTP port ends a request that takes too long. */
-function readBody(request: IncomingMessage, bytesMax: number): Promise<Buffer | undefined> {
-  return new Promise((resolve) => {
-    const chunks: Buffer[] = [];
-    let length = 0;
-    request.on('data', (chunk: Buffer) => {
-      length += chunk.length;
-      if (length <= bytesMax) chunks.push(chunk);
-    });
-    request.once('end', () => resolve(length <= bytesMax ? Buffer.concat(chunks) : undefined));
-    request.once('close', () => resolve(undefined));
-  });
 }
