@@ -11,6 +11,7 @@ import {
   parseBind,
 } from '../options/index.js';
 import { accessHint, accessOf } from './access.js';
+import { blockedPortWarning } from './browser-ports.js';
 import { UsageError } from './exit.js';
 import type { Connected, ServerArguments } from './find-server.js';
 import { fieldsOf } from './reply-fields.js';
@@ -33,6 +34,8 @@ export async function printConsoleAddress(server: Connected<ServerArguments>): P
     const flags = missing.filter(Boolean).join(' ');
     throw new DirectoryError(`The console is off. Start the server with ${flags}`);
   }
+  const warning = blockedPortWarning(port);
+  if (warning !== undefined) process.stderr.write(`holt: ${warning}\n`);
   const [{ host: bound } = address] = parseBind(String(options['http-bind']));
   const host = isUnspecified(bound) ? address.host : bound;
   const hasTls = Boolean(options['tls-cert-file']) && options.tls !== 'off';

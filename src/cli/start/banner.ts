@@ -12,6 +12,7 @@ import {
   type ServerOptions,
 } from '../../options/index.js';
 import { holtVersion, type Server } from '../../server/index.js';
+import { blockedPortWarning } from '../browser-ports.js';
 import { defaultDirectory, passwordPath } from '../data-directory.js';
 import { shellWord } from '../shell-word.js';
 import { serverPortStep } from './ports.js';
@@ -45,11 +46,13 @@ export function bannerText(options: ServerOptions, address: Address): string {
   const token = `holt token${dirFlag}`;
   const passwordFlag = requirepass !== '' && !isStored ? ' --password-file FILE' : '';
   const flags = `${dirFlag}${tls === 'required' ? ' --tls' : ''}${passwordFlag}`;
+  const warning = blockedPortWarning(httpPort);
   const rows = {
     Shell: `holt cli${flags}`,
     Connect: client.filter(Boolean).join(' '),
     ...(httpPort !== 0 && { Dashboard: `${scheme}://${dashboard}/` }),
     ...(httpPort !== 0 && options.console === 'yes' && { Console: `holt console${flags}` }),
+    ...(warning && { Warning: warning }),
     Data: shown,
     'Add a server': isLoopback(host)
       ? `${join} --port ${port + serverPortStep}`
