@@ -5,7 +5,8 @@
 // What chance brings about too rarely names the tests that find it, in a line of its own between
 // the two: `Tests: raft/core/log.test.js`. What shows where there are several groups says
 // `Groups: 3` there, what needs searching clients has the line `Clients: searches`, and what needs
-// an archive has `Archive: yes`, and one that needs cold data `Cold: yes`.
+// an archive has `Archive: yes`, and one that needs cold data `Cold: yes`. `Clients: scans` and
+// `Clients: feeds` select those modes.
 //
 // The text of comments does not count: each is one empty comment in the copy and in the
 // differences, so that a patch still fits when a comment next to it has changed.
@@ -50,6 +51,7 @@ export function allMutants(): readonly Mutant[] {
           groups: Number(/^Groups: (\d)$/m.exec(next)?.[1] ?? 1),
           ...(/^Clients: searches$/m.test(next) && { searches: true }),
           ...(/^Clients: scans$/m.test(next) && { scans: true }),
+          ...(/^Clients: feeds$/m.test(next) && { feeds: true }),
           ...(/^Cold: yes$/m.test(next) && { cold: true }),
           ...(/^Archive: yes$/m.test(next) && { archive: true }),
         },

@@ -194,6 +194,7 @@ export class Cluster {
       hasSlotMoves: plan.slotPlansPerSecond > 0,
       ...(plan.hasThreads && { hasThreads: true }),
       ...(plan.hasVariedClients && { hasVariedClients: true }),
+      ...(plan.feeds && { hasFeeds: true }),
       ...(plan.searches && { searches: plan.searches }),
       ...(plan.archive && { archiveMaxBacklog: () => backlogLimitAt(plan, world.nowMs) }),
       ...(plan.hasNotifications && { hasNotifications: true }),

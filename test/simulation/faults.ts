@@ -69,9 +69,11 @@ export class Faults {
     network.doubling = plan.doubling;
     network.overtaking = plan.overtaking;
     options.watchers.onMoment = (server, moment) => this.#onMoment(server, moment);
+    // A feed's source has to fail while the group of its stream goes on, and the other way round.
+    const offset = plan.feeds === undefined ? 0 : 1_000_000 * cluster.group.group;
     for (const [at, name] of faultNames.entries()) {
       // Numbers of one seed are far apart enough for as many streams.
-      const random = seededRandom(Math.imul(world.seed, 31) + at + 1);
+      const random = seededRandom(Math.imul(world.seed, 31) + offset + at + 1);
       if (plan.rates[name] > 0) this.#repeat(name, random);
     }
   }

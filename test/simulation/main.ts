@@ -84,6 +84,11 @@ const given = await yargs(hideBin(process.argv))
     conflicts: ['searches', 'archive'],
     describe: 'Short runs in which clients scan, list, count and flush keys while slots move',
   })
+  .option('feeds', {
+    type: 'boolean',
+    conflicts: ['searches', 'scans', 'archive', 'varied-clients', 'fatal-commands'],
+    describe: 'Short runs in which a change feed must report every write while slots move',
+  })
   .option('archive', {
     type: 'boolean',
     conflicts: ['fatal-commands', 'searches'],
@@ -108,6 +113,7 @@ const changes: PlanChanges = {
   ...(given.variedClients === true && { variedClients: true }),
   ...(given.searches === true && { searches: true }),
   ...(given.scans === true && { scans: true }),
+  ...(given.feeds === true && { feeds: true }),
   ...(given.archive === true && { archive: true }),
 };
 const firstSeed = given.seed ?? randomInt(1, 2 ** 31);

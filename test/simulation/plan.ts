@@ -10,6 +10,7 @@ import { randomInteger } from '../faults/seeded-random.js';
 import type { ArchivePlan } from './archive/plan.js';
 import { collectionLetters } from './collections.js';
 import type { CommandMix } from './commands.js';
+import type { FeedPlan } from './feeds/plan.js';
 import type { SearchPlan } from './searches/plan.js';
 import { type ThemeName, themeNames, themes } from './themes.js';
 
@@ -110,6 +111,8 @@ export interface Plan {
   readonly hasThreads?: true;
   /** Clients write documents, change indexes and search. */
   readonly searches?: SearchPlan;
+  /** Clients create a change feed, and write its keys. */
+  readonly feeds?: FeedPlan;
   /** Uploaders copy the logs to a bucket. */
   readonly archive?: ArchivePlan;
   /** How often each comes, in a second. */
@@ -140,6 +143,7 @@ export interface PlanChanges {
   readonly allTypes?: true;
   readonly cold?: true;
   readonly scans?: true;
+  readonly feeds?: true;
 }
 
 /** Per second, when it is among the faults of a run. */
@@ -384,6 +388,7 @@ export function changeWords(changes: PlanChanges): string[] {
   if (fatalCommands) words.push('--fatal-commands');
   if (changes.allTypes) words.push('--all-types');
   if (changes.scans) words.push('--scans');
+  if (changes.feeds) words.push('--feeds');
   if (changes.cold) words.push('--cold');
   if (changes.threads) words.push('--threads');
   if (changes.variedClients) words.push('--varied-clients');
@@ -402,7 +407,7 @@ export function describeRates(rates: Plan['rates']): string {
 
 /** As lines that fit a screen. */
 export function describePlan(plan: Plan): string[] {
-  const { rates, raft, mix, writeBack, searches, archive, ...rest } = plan;
+  const { rates, raft, mix, writeBack, searches, archive, feeds, ...rest } = plan;
   const words = (fields: object): string =>
     Object.entries(fields)
       .map(([name, value]) => `${name} ${typeof value === 'number' ? rounded(value) : value}`)
@@ -412,6 +417,7 @@ export function describePlan(plan: Plan): string[] {
     `commands: ${words(mix)}`,
     ...(searches === undefined ? [] : [`searches: ${words(searches)}`]),
     ...(archive === undefined ? [] : [`archive: ${words(archive)}`]),
+    ...(feeds === undefined ? [] : [`feeds: ${words(feeds)}`]),
     `raft: ${words(raft)}`,
     `write-backs: ${words(writeBack)}`,
     `faults in a second: ${describeRates(rates)}`,

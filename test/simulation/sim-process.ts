@@ -36,7 +36,7 @@ import { groupLimitOf } from '../../src/group/expiry/group-limit.js';
 import { Housekeeping } from '../../src/group/expiry/housekeeping.js';
 import { type CommandVersions, GroupVersion } from '../../src/group/group-version.js';
 import { guardedTimers } from '../../src/group/guarded-timers.js';
-import { type ArchiveSource, settleConfirmations } from '../../src/group/index.js';
+import { type ArchiveSource, FeedDelivery, settleConfirmations } from '../../src/group/index.js';
 import { InternalCommand } from '../../src/group/proposals.js';
 import { ApplyingNote, type FatalRecord } from '../../src/group/recovery/applying-note.js';
 import { LeftOut } from '../../src/group/recovery/left-out.js';
@@ -117,8 +117,10 @@ export class SimProcess {
   #proxy: SimProxy | undefined;
   /** Undefined in runs where no slots move. */
   #slots: MovingSlots | undefined;
-  /** Undefined where there is one group, and no index. */
+  /** Undefined where there is one group, and no index or feed. */
   #twoPhase: TwoPhaseCommit | undefined;
+  /** Undefined in runs without feeds. */
+  #feeds: FeedDelivery | undefined;
   #events: UpdatesOfServer | undefined;
   /** Both undefined in runs where no command crashes every replica. */
   #guard: RecordGuard | undefined;
@@ -185,9 +187,9 @@ export class SimProcess {
     const events = server.listen((callback) => timers.run(callback));
     this.#events = events;
     const { group } = identity;
-    // Indexes change by two-phase commit, also in a single group.
+    // Indexes and feeds change by two-phase commit, also in a single group.
     const served =
-      server.hasOtherGroups || server.search !== undefined
+      server.hasOtherGroups || server.hasFeeds || server.search !== undefined
         ? new ServedSlots({ group, machine, cluster: events.view, clock })
         : undefined;
     const topology = new Topology(
@@ -209,10 +211,11 @@ export class SimProcess {
       const awake = new AwakeConnection(connection, timers);
       timers.run(() => gate.links.accept(from, awake));
     };
-    // Ids of indexes and cursors must differ between processes that start at the same event.
-    const portChance = server.search
-      ? world.chance()
-      : seededChance(world.seed * 1000 + world.eventCount);
+    // Ids of indexes, feeds and cursors must differ between processes that start at the same event.
+    const portChance =
+      server.search || server.hasFeeds
+        ? world.chance()
+        : seededChance(world.seed * 1000 + world.eventCount);
     const proxy = new SimProxy({
       number: 16 * (identity.group - 1) + member.serverNumber,
       view: events.view,
@@ -248,6 +251,7 @@ export class SimProcess {
           gate.onLeadershipChange();
           this.#slots?.onLeadershipChange(node.isLeader);
           this.#twoPhase?.onLeadershipChange();
+          this.#feeds?.onLeadershipChange();
           const { term, leaderId } = node;
           if (leaderId !== undefined) events.onLeadership({ term, leaderId });
           if (node.isLeader) events.onLed(server.slots, node.membership, term);
@@ -275,6 +279,7 @@ export class SimProcess {
         onApplied: () => {
           this.#eviction?.look(gate);
           gate.onApplied();
+          this.#feeds?.onApplied();
         },
         onTurn: () => {
           gate.replies.onTurn();
@@ -315,6 +320,7 @@ export class SimProcess {
       if (server.hasSlotMoves) this.#slots = this.#moveSlots(machine, events, node, served, gate);
       this.#twoPhase = this.#joinTwoPhaseCommit(events, served, gate);
     }
+    if (server.hasFeeds) this.#feeds = this.#deliverFeeds(events, gate, guarded);
     if (server.leftOut !== undefined) this.onLeftOut();
     node.start();
     this.archiveSource = backlog && startArchiveSource(server, backlog);
@@ -327,7 +333,7 @@ export class SimProcess {
       firstSlots: () => server.slots,
       onSlotsTaken: () => gate.replies.onSlotsTaken(),
       isSessionInUse: () => true,
-      isPaused: () => false,
+      isPaused: () => this.#feeds?.isBehind === true,
     });
     this.#housekeeping.start();
     this.#raiseVersion(machine);
@@ -362,9 +368,10 @@ export class SimProcess {
 
   /** A quarter of the runs begin with all commands, the others get them on the way. */
   #raiseVersion(machine: SqliteStateMachine): void {
-    const { world, hasVariedClients, search, archiveMaxBacklog } = this.#server;
+    const { world, hasVariedClients, hasFeeds, search, archiveMaxBacklog } = this.#server;
     // These simulations are short, and early apply versions lack what they are about.
-    const isUrgent = hasVariedClients || search !== undefined || archiveMaxBacklog !== undefined;
+    const isUrgent =
+      hasVariedClients || hasFeeds || search !== undefined || archiveMaxBacklog !== undefined;
     const fromMs = isUrgent ? 0 : (world.seed % 4) * 5_000;
     this.timers.every(isUrgent ? versionLookMs / 10 : versionLookMs, () => {
       if (world.nowMs < fromMs || !this.node.isServing) return;
@@ -389,7 +396,8 @@ export class SimProcess {
       served,
       useVersion: () => versionsOf(machine, log).useIfKnown(applyVersionMax),
       cluster: view,
-      clientCommands: () => machine.counter,
+      // A move that yields to clients would outlast a run with feeds.
+      clientCommands: () => (server.hasFeeds ? 0 : machine.counter),
       connect: ({ replicaId }, done) => this.#connectProxy(this.#transport!, replicaId, done),
       settings: defaultOptions,
       timers: guardedTimers(this.timers, (error) => server.onFatal(error)),
@@ -437,6 +445,22 @@ export class SimProcess {
       },
     };
     return twoPhase;
+  }
+
+  #deliverFeeds({ view }: UpdatesOfServer, gate: Gate, timers: Timers): FeedDelivery {
+    return new FeedDelivery({
+      replicaId: this.#sessionId,
+      machine: this.machine,
+      log: this.node,
+      cluster: view,
+      connect: ({ replicaId }, done) => this.#connectProxy(this.#transport!, replicaId, done),
+      settings: defaultOptions,
+      timers,
+      clock: this.#server.clock,
+      chance: this.#server.world.chance(),
+      onWriteLimit: (limit) => gate.limitWrites('feeds', limit),
+      onEvent: (_level, text, fields) => this.#onPortEvent(`in a feed: ${text}`, fields),
+    });
   }
 
   /** For the links to other groups, whose sessions need another one than the proxies have. */
@@ -787,6 +811,7 @@ export class SimProcess {
       this.#gate!.waiting.flush();
       this.#housekeeping!.stop();
       this.#slots?.stop();
+      this.#feeds?.stop();
       this.#twoPhase?.stop();
       // The last write-back comes when nothing may be asked of it any more.
       if (!this.machine.isInstalling) this.#server.onState(this.machine);

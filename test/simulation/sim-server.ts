@@ -96,6 +96,7 @@ export interface SimServerOptions {
   readonly hasSlotMoves: boolean;
   readonly hasThreads?: true;
   readonly hasVariedClients?: true;
+  readonly hasFeeds?: true;
   readonly searches?: SearchPlan;
   /** Only in runs with an archive. */
   readonly archiveMaxBacklog?: () => number;
@@ -261,6 +262,10 @@ export class SimServer {
 
   get hasVariedClients(): boolean {
     return this.#options.hasVariedClients === true;
+  }
+
+  get hasFeeds(): boolean {
+    return this.#options.hasFeeds === true;
   }
 
   get hasNotifications(): boolean {

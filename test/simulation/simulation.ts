@@ -32,6 +32,8 @@ import { accounts, CrossGroupCommands, ledgers, queues } from './cross-group-com
 import { Evictions } from './evictions.js';
 import { FatalCommands } from './fatal-commands.js';
 import { Faults } from './faults.js';
+import { Feeds } from './feeds/feeds.js';
+import { useFeedLimits, withFeeds } from './feeds/plan.js';
 import { Flushes } from './flushes.js';
 import { History, type Operation } from './history.js';
 import { judge } from './judge.js';
@@ -77,6 +79,7 @@ export interface Outcome {
   /** Undefined in runs without searches. */
   readonly searches: SearchCoverage | undefined;
   readonly archive?: ArchiveCoverage;
+  readonly feeds?: Feeds['coverage'];
   /** Commands that crashed every replica, and that an operator had left out. */
   readonly leftOut: number;
   /** An order was found that explains the history; otherwise the search was given up. */
@@ -144,11 +147,13 @@ export function simulate(seed: number, directory: string, changes: PlanChanges =
   const plan = planOf(world, changes);
   const transcript = new Transcript(world);
   const scratch = fs.mkdtempSync(join(directory, 'run-'));
+  const restoreLimits = plan.feeds && useFeedLimits(plan.feeds);
   try {
     return new Simulation(world, plan, transcript, scratch).run();
   } catch (error) {
     throw new SimulationFailure(error as Error, plan, transcript.lastLines);
   } finally {
+    restoreLimits?.();
     fs.rmSync(scratch, { recursive: true, force: true });
   }
 }
@@ -177,7 +182,8 @@ function planOf({ seed, random }: SimWorld, changes: PlanChanges): Plan {
   const moving = withSlotMoves(withOtherTypes(drawn, seed, changes), seed, changes);
   const piping = withPipelineClients(withTwoPhaseCommits(moving, seed, changes), seed, changes);
   const searching = withSearches(withVariedClients(piping, seed, changes), seed, changes);
-  return withColdData(withScans(searching, seed, changes), seed, changes);
+  const scanning = withScans(searching, seed, changes);
+  return withColdData(withFeeds(scanning, seed, changes), seed, changes);
 }
 
 class Simulation {
@@ -193,6 +199,7 @@ class Simulation {
   readonly #source: CommandSource;
   readonly #clients: readonly Client[];
   readonly #searches: Searches | undefined;
+  readonly #feeds: Feeds | undefined;
   /** Undefined where no slots move. */
   readonly #slotMoves: SlotMoves | undefined;
   /** Empty where no command crashes every replica. */
@@ -204,7 +211,8 @@ class Simulation {
     this.#transcript = transcript;
     const network = new SimNetwork(world);
     const events = new MetadataUpdates(world);
-    this.#groups = groupsOf(plan.groups, plan.searches?.hasEmptyGroup).map((group) => {
+    const hasEmptyGroup = (plan.searches ?? plan.feeds)?.hasEmptyGroup;
+    this.#groups = groupsOf(plan.groups, hasEmptyGroup).map((group) => {
       const watcher = new Watchers(world.seed, this.#slotOwnership, this.#locks);
       const [evictions, flushes] = [this.#evictions, this.#flushes];
       const options = {
@@ -236,6 +244,7 @@ class Simulation {
         clusters,
         plansPerSecond,
         usedSlots,
+        paceMs: plan.feeds === undefined ? 100 : 25,
       });
     }
     const clients = Array.from({ length: plan.writers + plan.readers }, (_, at) => {
@@ -246,9 +255,11 @@ class Simulation {
     const others = [...withCrossGroup, ...this.#newPipelineClients(withCrossGroup.length + 1)];
     const withVaried = [...others, ...this.#newVariedClients(others.length + 1)];
     this.#searches = this.#newSearches(withVaried.length + 1);
+    this.#feeds = plan.feeds && new Feeds({ world, transcript, plan, groups: this.#groups });
     this.#clients = [
       ...withVaried,
       ...(this.#searches?.clients ?? []),
+      ...(this.#feeds?.clients ?? []),
       ...this.#newScanClients(withVaried.length + 1),
     ];
   }
@@ -392,11 +403,12 @@ class Simulation {
     for (const { cluster } of this.#groups) cluster.boot();
     for (const client of this.#clients) client.start();
     this.#searches?.awaitIndex(progressMsMax);
+    this.#feeds?.start(progressMsMax, this.#slotMoves);
   }
 
   #finish(faults: readonly Faults[]): Outcome {
     this.#recover();
-    if (this.#plan.archive === undefined) this.#goOnWithout();
+    if (this.#plan.archive === undefined && this.#feeds === undefined) this.#goOnWithout();
     const verdict = this.#comeToRest();
     return {
       hash: this.#transcript.digest,
@@ -412,6 +424,7 @@ class Simulation {
         ...this.#locks.coverage,
       },
       searches: this.#searches?.coverage,
+      ...(this.#feeds && { feeds: this.#feeds.coverage }),
       leftOut: this.#fatalCommands.reduce((sum, { leftOutCount }) => sum + leftOutCount, 0),
       isLinearizable: verdict === 'linearizable',
       history: this.#history.operations,
@@ -534,7 +547,9 @@ class Simulation {
       this.#world.run(progressMsMax, isAnswered),
       'Some clients never heard what became of it',
     );
-    if (this.#slotMoves !== undefined) this.#settleSlots(this.#slotMoves);
+    // Runs with feeds save the two minutes for which a target keeps an abandoned move.
+    const moves = this.#feeds === undefined ? this.#slotMoves : undefined;
+    if (moves !== undefined) this.#settleSlots(moves);
     if (this.#plan.archive === undefined) {
       if (this.#plan.mix.collections > 0) this.#serveInTurn();
       this.#letKeysExpire();
@@ -542,15 +557,17 @@ class Simulation {
     this.#searches?.askEveryReplica(this.#members, progressMsMax);
     const isAtRest = (): boolean =>
       this.#present.every(({ cluster }) => isGroupAtRest(cluster)) &&
-      this.#slotMoves?.isSettled !== false;
+      moves?.isSettled !== false &&
+      this.#feeds?.isDrained !== false;
     if (!this.#world.run(progressMsMax, isAtRest)) assert.fail(this.#unrest());
     for (const { cluster, watchers } of this.#present) {
       for (const server of membersOf(cluster)) {
         watchers.onEnd(server);
-        if (this.#slotMoves !== undefined) assertNothingLeftOver(server);
+        if (moves !== undefined) assertNothingLeftOver(server);
       }
     }
     if (this.#searches !== undefined) assertEqualCatalogs(this.#members);
+    this.#feeds?.check();
     this.#evictions.end();
     const contents = this.#readEverything();
     return judge(this.#history.operations, contents, this.#history.storeTimes);
@@ -606,6 +623,7 @@ class Simulation {
   }
 
   #unrest(): string {
+    if (this.#feeds?.isDrained === false) return this.#feeds.describeBacklog();
     const states = this.#servers.map((server) => {
       if (!server.isRunning) return `${server.name} does not run`;
       const { role, term, commitIndex, appliedIndex, lastIndex } = server.node.status();

@@ -33,10 +33,10 @@ export interface SlotMovesOptions {
   readonly plansPerSecond: number;
   /** Those that clients use. */
   readonly usedSlots: readonly number[];
+  /** The time between reports, and the longest delay of reports and tasks. */
+  readonly paceMs: number;
 }
 
-const lookMs = 100;
-const delayMsMax = 100;
 /** The share of plans that remove a group, if none was removed yet. */
 const removals = 0.05;
 
@@ -141,7 +141,7 @@ export class SlotMoves {
 
   #look(): void {
     const { world, clusters, events } = this.#options;
-    world.after(lookMs, () => this.#look());
+    world.after(this.#options.paceMs, () => this.#look());
     const before = this.#state;
     this.#followReports();
     if (before.leavingGroups?.length === 1) this.#dropGroups();
@@ -207,14 +207,14 @@ export class SlotMoves {
     const { group } = server.identity;
     const { term } = node;
     const report = { group, term, leaderId: server.id, ...slotReport } as GroupReport;
-    this.#options.world.after(delayMsMax * this.#random(), () => {
+    this.#options.world.after(this.#options.paceMs * this.#random(), () => {
       if (term >= (this.#reports.get(group)?.term ?? 0)) this.#reports.set(group, report);
       done();
     });
   }
 
   #later(server: SimServer, callback: () => void): void {
-    this.#options.world.after(delayMsMax * this.#random(), () => {
+    this.#options.world.after(this.#options.paceMs * this.#random(), () => {
       if (server.isRunning) server.process.timers.run(callback);
     });
   }

@@ -16,9 +16,9 @@ export class Totals {
     if (!isLinearizable) this.#undecided += 1;
     this.#simulatedMs += simulatedMs;
     this.#completed += completed;
-    const { searches, archive } = passed;
-    const counts = Object.entries({ ...coverage, ...amongGroups, ...searches, ...archive });
-    for (const [name, count] of counts) addTo(this.#sums, name, count);
+    const { searches, archive, feeds } = passed;
+    const counts = { ...coverage, ...amongGroups, ...searches, ...archive, ...feeds };
+    for (const [name, count] of Object.entries(counts)) addTo(this.#sums, name, count);
     for (const [name, count] of faults) addTo(this.#faults, name, count);
   }
 

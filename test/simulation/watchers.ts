@@ -65,7 +65,7 @@ export class Watchers implements Watcher {
   /** Told of what is sent and what is written, for faults that wait for the right moment. */
   onMoment: (server: SimServer, moment: Moment) => void = () => {};
   /** Told whenever a replica has applied an entry. */
-  onEntry: (entry: CommittedEntry) => void = () => {};
+  onEntry: (entry: CommittedEntry, machine: SqliteStateMachine) => void = () => {};
 
   /** `slotOwnership` and `locks`: of all groups. */
   constructor(seed = 1, slotOwnership = new SlotOwnership(), locks = new LockChecker()) {
@@ -117,7 +117,7 @@ export class Watchers implements Watcher {
     this.committedEntries.onEntry(server.name, index, contents);
     this.#slotOwnership.onEntry(server.identity.group, index, slotUsesIn(entry), machine);
     this.#locks.onEntry(server.identity.group, entry, twoPhaseStepsIn(entry), machine);
-    this.onEntry(entry);
+    this.onEntry(entry, machine);
     if (isOwn) this.acknowledged.onAnswered(index, term);
     else this.acknowledged.onApplied(server.name, index, term);
     if (index % digestEvery === 0) {
