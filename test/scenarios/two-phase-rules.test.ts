@@ -79,6 +79,21 @@ describe('A two-phase commit [slow]', () => {
     assert.equal(single.reply, 'OK');
   });
 
+  scenario('gives a change feed an event for each script that waits for a batch', (groups) => {
+    const clients = [1, 2, 3].map(() => groups.client());
+    const outbox = () => groups.leaderOf(2).process.machine.feeds.all[0]?.outbox;
+    clients[0]!.tell('HOLT', 'FEED', 'CREATE', 'changes');
+    groups.until('a feed', () => outbox() !== undefined && groups.isAtRest);
+    const holds = groups.holdBack('hold', 2);
+    const script = "return redis.call('incr', KEYS[2])";
+    const asked = clients.map((client) => client.tell('EVAL', script, '2', a, b));
+    groups.world.run(100);
+    holds.deliver();
+    for (const each of asked) groups.replyTo(each);
+    groups.settle();
+    assert.equal(outbox()!.count, clients.length);
+  });
+
   scenario('does not log a malformed commit', (groups) => {
     const garbage = Buffer.from('garbage');
     const corrected = new Map([[0, garbage]]);
