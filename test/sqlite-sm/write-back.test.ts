@@ -275,7 +275,7 @@ describe('live.db behind a state in memory', () => {
   afterEach(removeDirectories);
 
   for (const seed of seedsToRun(4)) {
-    it(`is the state as of one entry, whatever happens meanwhile (seed ${seed})`, () => {
+    it(`is the state as of one entry, whatever happens meanwhile (seed ${seed})${seed > 1 ? ' [slow]' : ''}`, () => {
       const random = new SeededRandom(seed);
       const entries = makeEntries(random);
       const replica = new Replica(random, digestsOf(entries));

@@ -89,7 +89,7 @@ function testReplicas({ type }: TypeDefinition, samples: TypeSamples): void {
   };
 
   for (const seed of [1, 2, 3]) {
-    it(`is the same whatever becomes of a replica (seed ${seed})`, async () => {
+    it(`is the same whatever becomes of a replica (seed ${seed})${seed > 1 ? ' [slow]' : ''}`, async () => {
       const random = new SeededRandom(seed);
       await compareWithRestless(entriesOf(random), random, options);
     });

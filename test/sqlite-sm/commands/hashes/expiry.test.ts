@@ -446,7 +446,7 @@ describe('Fields of hashes that expire', () => {
 
   /** What is there after random commands is what a plain model has. */
   for (const seed of [1, 2, 3]) {
-    it(`are there exactly until their time (seed ${seed})`, () => {
+    it(`are there exactly until their time (seed ${seed})${seed > 1 ? ' [slow]' : ''}`, () => {
       const random = new SeededRandom(seed);
       const model = new Map<string, number>();
       const drawField = () => `f${random.below(random.pick([4, 30, 900]))}`;
