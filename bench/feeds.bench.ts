@@ -149,14 +149,14 @@ async function initial(): Promise<void> {
   await cluster.snapshot(cluster.servers);
   const waits: number[] = [];
   const durationMs = await millisecondsOf(async () => {
-    await feed('CREATE initial PREFIX old: VALUES NEW INITIAL');
-    while (waits.length % 100 > 0 || (await infoOf('initial', 'initial')) !== 'done') {
+    await feed('CREATE existing PREFIX old: VALUES NEW INITIAL');
+    while (waits.length % 100 > 0 || (await infoOf('existing', 'initial')) !== 'done') {
       waits.push(await millisecondsOf(() => reader.command('GET', `old:${waits.length}`)));
     }
   });
   waits.sort((one, other) => one - other);
   const at = (share: number) => waits[Math.ceil(share * waits.length) - 1]!.toFixed(1);
-  const events = `${await infoOf('initial', 'seq')} events in ${Math.round(durationMs)} ms`;
+  const events = `${await infoOf('existing', 'seq')} events in ${Math.round(durationMs)} ms`;
   console.log(`INITIAL: ${events}; GET: median ${at(0.5)}, p99 ${at(0.99)}, longest ${at(1)} ms`);
 }
 
