@@ -1,7 +1,7 @@
-// What do change feeds cost? Three servers; each ratio is the median of alternating pairs.
+// What do change feeds cost? Each ratio is the median of alternating pairs.
 //
 //   node dist/bench/feeds.bench.js [--rows latency,matching,others,initial] [--groups 1]
-//                                  [--pairs 9] [--keys 1000000] [--port 7500]
+//                                  [--servers 3] [--pairs 9] [--keys 1000000] [--port 7500]
 
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -20,6 +20,7 @@ import { ratioText } from './scaling/clusters.js';
 const { values: options } = parseArgs({
   options: {
     rows: { type: 'string', default: 'latency,matching,others,initial' },
+    servers: { type: 'string', default: '3' },
     groups: { type: 'string', default: '1' },
     pairs: { type: 'string', default: '9' },
     keys: { type: 'string', default: '1000000' },
@@ -36,6 +37,7 @@ function startCluster(basePort: number): Promise<RunningGroup> {
   return RunningGroup.start({
     directory: join(directory, `cluster-${basePort}`),
     basePort,
+    servers: Number(options.servers),
     groups: Number(options.groups),
     program: holtProgram,
     options: [],

@@ -23,6 +23,6 @@ export const feedLimits = {
   /** The values that are read for the events of one record. Further ones are left out. */
   recordValueBytes: 16 * MiB,
   /** One step of the initial scan ends at either of these. */
-  scannedKeys: 256,
+  scannedKeys: 64,
   scannedBytes: 256 * KiB,
 };

@@ -44,7 +44,8 @@ export class FeedSender {
   #delivered: number;
   #isSending = false;
   #isAcknowledging = false;
-  #isScanning = false;
+  /** The next slice of the scan waits for this item, so that clients never wait for several. */
+  #scannedUntil = 0;
   #sendAtMs = 0;
   #acknowledgedMs: number;
   /** Since when items have been waiting without any progress. */
@@ -84,10 +85,10 @@ export class FeedSender {
     this.#delivered = Math.max(this.#delivered, feed.outbox.first - 1);
     if (!this.#isAcknowledging) this.#acknowledge(nowMs);
     if (!this.#isSending && this.#delivered < feed.outbox.last) this.#send(nowMs);
-    if (this.#isScanning || !feeds.canScan(feed)) return;
-    this.#isScanning = true;
+    if (this.#delivered < this.#scannedUntil || !feeds.canScan(feed)) return;
+    this.#scannedUntil = Number.POSITIVE_INFINITY;
     propose(feedArgs.scan(feed.definition.id), () => {
-      this.#isScanning = false;
+      this.#scannedUntil = feed.outbox.last;
       wake();
     });
   }
