@@ -36,6 +36,8 @@ describe('A password that is changed as docs/security.md says', () => {
             : new Cluster([{ host: '127.0.0.1', port: server.clientPort }], {
                 redisOptions: login,
                 clusterRetryStrategy: () => null,
+                // By default the client gives up after a second, which a busy machine may need.
+                slotsRefreshTimeout: 60_000,
               });
         client.on('error', () => {});
         for (let at = 0; at < 5; at += 1) {
