@@ -10,6 +10,7 @@ import {
   type Change,
   describes,
   expiries,
+  expiringField,
   type FeedEvent,
   type State,
   textOf,
@@ -89,8 +90,15 @@ function successors({ count, state }: Position, writes: readonly Write[]) {
   const after = ({ events, apply }: Change, count: number) => {
     return { events, count, state: apply(state) };
   };
+  const written = writes.slice(count, count + 1).map((write) => after(write, count + 1));
+  // HDEL deletes the key if the only other field is due, even before active expiry has found that.
+  const emptied = written
+    .filter(({ events }) => events.includes('hdel'))
+    .filter((next) => Object.keys(next.state?.fields ?? {}).join() === expiringField)
+    .map((next) => ({ ...next, events: ['del'], state: undefined }));
   return [
-    ...writes.slice(count, count + 1).map((write) => after(write, count + 1)),
+    ...written,
+    ...emptied,
     ...expiries.map((expiry) => after(expiry, count)).filter((next) => next.state !== state),
   ];
 }
