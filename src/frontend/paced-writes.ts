@@ -1,4 +1,4 @@
-// Makes a client wait before it writes a key whose index is far behind (`WriteLimits`).
+// Makes a client wait before it writes a key whose index or feed is far behind (`WriteLimits`).
 
 import type { Command } from '../../sqlite-sm/internal.js';
 import type { Connection } from './connection/connection.js';

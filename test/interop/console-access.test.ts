@@ -114,7 +114,7 @@ describe('Access to the console', () => {
     }
   });
 
-  it('ends a login whose secret no longer holds', async () => {
+  it('ends a login when its secret becomes invalid', async () => {
     const create = 'SETUSER app on >pw +@all';
     for (const changes of [
       ['SETUSER app off'],

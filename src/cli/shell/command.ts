@@ -32,7 +32,7 @@ export function mayLogIn(command: Command): boolean {
   return isOneOf(command, ['auth', 'hello']);
 }
 
-/** After it, replies could no longer be matched to commands. */
+/** Such a command prevents matching replies to commands. */
 export function breaksReplyOrder(command: Command): boolean {
   return isOneOf(command, [
     'sync',

@@ -28,7 +28,7 @@ export class ConnectionState {
 
   /** The commands that prepare a new connection for `next`. */
   handshake(next: Command): Command[] {
-    // The remembered password may no longer be valid.
+    // The password may have changed since the last login.
     const settings = { ...this.#settings, ...(keywordAt(next, 0) === 'auth' && { auth: next }) };
     return settingNames.map((name) => settings[name]).filter((each) => each !== undefined);
   }

@@ -1,4 +1,4 @@
-// The console's secret on a server without passwords. Whoever can read it can also read the data.
+// The console's secret on a server without passwords. It is stored in the data directory.
 
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
