@@ -8,7 +8,7 @@
 // A new command needs no feature: its row has an `applyVersion`. A released number never changes.
 
 /** The newest version that this program can apply. A newer program wrote any higher one. */
-export const applyVersionMax = 19;
+export const applyVersionMax = 20;
 
 /** The first apply version of each feature. */
 export const featureVersions = {
