@@ -86,16 +86,10 @@ export class KeyTable {
 }
 
 /** Of a table with pairs of a hash and a value. */
-export function doubledTable(table: Int32Array): Int32Array {
+function doubledTable(table: Int32Array): Int32Array {
   const larger = new Int32Array(2 * table.length);
-  copyPairs(table, 0, table.length, larger);
-  return larger;
-}
-
-/** Inserts the pairs from a part of one such table into another one. */
-export function copyPairs(table: Int32Array, start: number, end: number, larger: Int32Array): void {
   const mask = larger.length - 1;
-  for (let from = start; from < end; from += 2) {
+  for (let from = 0; from < table.length; from += 2) {
     const hash = table[from]!;
     if (hash === 0) continue;
     let place = (hash << 1) & mask;
@@ -103,4 +97,5 @@ export function copyPairs(table: Int32Array, start: number, end: number, larger:
     larger[place] = hash;
     larger[place + 1] = table[from + 1]!;
   }
+  return larger;
 }

@@ -84,10 +84,10 @@ export function borrowedBytes(text: Bytes): Uint8Array {
 }
 
 /** Never 0. `seed` is random, so that clients cannot choose strings that collide. */
-export function hashOf(seed: number, source: Uint8Array, length: number): number {
+export function hashOf(seed: number, source: Uint8Array, length: number, start = 0): number {
   let hash = seed;
   for (let at = 0; at < length; at++) {
-    hash = Math.imul(hash ^ source[at]!, 0x9e3779b1);
+    hash = Math.imul(hash ^ source[start + at]!, 0x9e3779b1);
     hash ^= hash >>> 15;
   }
   hash = Math.imul(hash ^ length, 0x85ebca6b);

@@ -43,7 +43,7 @@ export class HybridPlan implements Plan {
     const filter = filterOf(request.query, request, definition);
     // Unlike in FT.SEARCH, a query of only tags and ranges has the score 0, as in Redis.
     const isScored =
-      filter.kind === 'all' || options.scorer === 'DOCSCORE' || scoredTerms(filter).length > 0;
+      filter.kind === 'all' || options.scorer === 'DOCSCORE' || scoredTerms(filter).size > 0;
     this.selection = new Selection({ filter }, definition, isScored ? options.scorer : undefined);
     const nearest = nearestOf(vectorSearch, definition);
     const query = { filter: filterOf(vectorSearch.filter, request, definition), nearest };
@@ -98,6 +98,7 @@ export class HybridPlan implements Plan {
 
   *#textHits(view: IndexView, counts: TermCounts | undefined): Work<Hit[]> {
     const best = new Best<Hit>(this.#request.window, hitOrder(true));
+    this.selection.leastScore = () => best.worst?.score;
     yield* this.selection.run(view, counts, function* (matches) {
       const rankAt = (at: number) => matches.scores?.[at] ?? 0;
       for (let at = 0; at < matches.documents.length; at += hitsPerYield) {

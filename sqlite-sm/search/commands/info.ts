@@ -63,7 +63,7 @@ function* partOf(entry: CatalogEntry, { contents }: Indexer, view: IndexView): W
     if (!isCounted) sizes.documents += visible(view, segment, firstDocuments(count)).length;
     sizes.terms += dictionary.terms.count;
     sizes.records += postings.count;
-    sizes.postingBytes += dictionary.byteLength + postings.byteLength;
+    sizes.postingBytes += dictionary.byteLength + postings.byteLength + segment.bounds.byteLength;
     sizes.tokenBytes += tokens.byteLength;
     sizes.documentBytes += documents.byteLength;
     for (const column of segment.vectors.values()) sizes.vectorBytes += column.byteLength;

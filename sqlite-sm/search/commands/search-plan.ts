@@ -89,8 +89,9 @@ export class SearchPlan implements Plan {
     const isDescending = this.#isDescending;
     const best = new Best<Hit>(keptCount, hitOrder(isDescending));
     let total = 0;
+    if (this.#sortedBy === undefined) this.selection.leastScore = () => best.worst?.score;
     yield* this.selection.run(view, counts, (matches) => {
-      total += matches.documents.length;
+      total += matches.documents.length + (matches.skippedCount ?? 0);
       if (Math.min(total, keptCount) > heldHitsMax) throw tooManyHits();
       return this.#offer(keptCount > 0 ? best : undefined, matches, ranking);
     });

@@ -9,8 +9,10 @@ import { sortInSlices } from '../base/sorting.js';
 import { spaces } from '../contents/dictionary.js';
 import { seek } from '../matching/document-sets.js';
 import { type IndexView, visible } from '../matching/visibility.js';
+import { affixPattern } from '../query/patterns.js';
 import type { ContentsCall } from './call.js';
 
+const anyTag = affixPattern('', false, true);
 const tagsMax = 100_000;
 const tagBytesMax = 16 * 1024 * 1024;
 
@@ -42,10 +44,12 @@ function* partOf(view: IndexView, field: number): Work<Reply> {
   const tags = new Tags();
   for (const segment of segments) {
     const count = segment === segments.at(-1) ? lastCount : segment.documents.count;
-    for (const term of yield* segment.dictionary.select(spaces.tag(field), () => true)) {
+    for (const term of yield* segment.dictionary.select(spaces.tag(field), anyTag)) {
       const { documents, starts, lengths } = segment.postings;
-      const end = seek(documents, starts[term]!, starts[term]! + lengths[term]!, count);
-      const found = visible(view, segment, documents.subarray(starts[term], end));
+      // A tag of the document that is being indexed has no postings yet.
+      const start = starts[term] ?? 0;
+      const end = seek(documents, start, start + (lengths[term] ?? 0), count);
+      const found = visible(view, segment, documents.subarray(start, end));
       if (found.length > 0) tags.add(segment.dictionary.terms.at(term));
       yield;
     }

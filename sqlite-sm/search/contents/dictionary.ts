@@ -1,12 +1,15 @@
 // Numbers the terms of a segment. A term is a byte string in a space, such as that of the words or
-// that of the tags of one field.
+// that of the tags of one field. A hash table finds single terms. Words and tags are also sorted,
+// for patterns.
 
 import assert from 'node:assert/strict';
-import type { Work } from '../../base/work.js';
+import { finish, type Work } from '../../base/work.js';
 import { grown, type PartReader, partOf } from '../base/arrays.js';
 import type { Bytes } from '../base/bytes.js';
-import { copyPairs, doubledTable } from '../base/key-table.js';
 import { borrowedBytes, hashOf, Strings } from '../base/strings.js';
+import type { Pattern } from '../query/syntax.js';
+import { hasWholeCharacters } from '../text/utf8.js';
+import { SortedTerms } from './sorted-terms.js';
 
 export const spaces = {
   word: 0,
@@ -18,18 +21,28 @@ export const spaces = {
   missing: (field: number) => 4 + 2 * field,
 } as const;
 
-/** So many bytes of terms are compared with a pattern between two yields. */
-const yieldBytes = 8192;
-/** A table of more than this length is doubled in parts of this length. */
-const copiedLength = 16_384;
+function isSorted(space: number): boolean {
+  return space === spaces.word || (space > spaces.sortKey && space % 2 === 1);
+}
+
+/** New terms are sorted once they have so many bytes. */
+const unsortedBytesMax = 4096;
+/** So many bytes of terms are hashed between two yields while the table grows. */
+const rehashedBytes = 32 * 1024;
+/** The bits of a table's entry that have a term plus one. The others are those of its hash. */
+const termMask = 0x7f_ffff;
 /** More than a writer adds between two of its pauses. */
 const spareTermCount = 1024;
 
 export class Dictionary {
   terms = new Strings();
   #spaces: Uint16Array = new Uint16Array(0);
-  /** Pairs of a hash and a term, with linear probing. A hash of 0 marks a free place. */
-  #table: Int32Array = new Int32Array(16);
+  /** With linear probing. 0 marks a free place. */
+  #table: Int32Array = new Int32Array(8);
+  /** By space. Terms with invalid UTF-8, which patterns cannot skip, are under `~space`. */
+  readonly #sorted = new Map<number, SortedTerms>();
+  #sortedBytes = 0;
+  #unsortedBytes = 0;
   readonly #seed: number;
 
   constructor(seed: number) {
@@ -41,11 +54,16 @@ export class Dictionary {
     dictionary.terms = Strings.from(parts);
     dictionary.#spaces = parts.take(Uint16Array);
     dictionary.#table = parts.take(Int32Array);
+    for (const key of parts.take(Int32Array)) {
+      dictionary.#sorted.set(key, SortedTerms.from(dictionary.terms, parts));
+    }
+    dictionary.#sort();
     return dictionary;
   }
 
   get byteLength(): number {
-    return this.terms.byteLength + this.#spaces.byteLength + this.#table.byteLength;
+    const tableBytes = this.#spaces.byteLength + this.#table.byteLength;
+    return this.terms.byteLength + tableBytes + this.#sortedBytes;
   }
 
   /** -1 if there is no such term. */
@@ -53,7 +71,7 @@ export class Dictionary {
     const source = borrowedBytes(text);
     const hash = hashOf(this.#seed + space, source, text.length);
     const place = this.#placeOf(hash, space, source, text.length);
-    return this.#table[place] === 0 ? -1 : this.#table[place + 1]!;
+    return (this.#table[place]! & termMask) - 1;
   }
 
   /** Returns the number of the term, which is added if it is new. */
@@ -61,32 +79,63 @@ export class Dictionary {
     const hash = hashOf(this.#seed + space, source, length);
     const place = this.#placeOf(hash, space, source, length);
     const table = this.#table;
-    if (table[place] !== 0) return table[place + 1]!;
+    if (table[place] !== 0) return (table[place]! & termMask) - 1;
     const term = this.terms.add(source, length);
     if (term === this.#spaces.length) this.#spaces = grown(this.#spaces, 0);
     this.#spaces[term] = space;
-    table[place] = hash;
-    table[place + 1] = term;
-    if (3 * term > table.length) this.#table = doubledTable(table);
+    assert(term < termMask, 'A segment has too many terms');
+    table[place] = (hash & ~termMask) | (term + 1);
+    if (3 * term > 2 * table.length) finish(this.grow());
+    if (isSorted(space)) this.#addSorted(hasWholeCharacters(source, length) ? space : ~space, term);
     return term;
+  }
+
+  #addSorted(key: number, term: number): void {
+    const { offsets } = this.terms;
+    if (!this.#sorted.has(key)) this.#sorted.set(key, new SortedTerms(this.terms));
+    this.#sorted.get(key)!.add(term);
+    this.#unsortedBytes += 1 + offsets[term + 1]! - offsets[term]!;
+    if (this.#unsortedBytes >= unsortedBytesMax) this.#sort();
+  }
+
+  #sort(): void {
+    this.#unsortedBytes = 0;
+    this.#sortedBytes = 0;
+    for (const sorted of this.#sorted.values()) {
+      sorted.sort();
+      this.#sortedBytes += sorted.byteLength;
+    }
   }
 
   /** `add` will soon have to double a large table, without a pause, unless `grow` runs first. */
   get shouldGrow(): boolean {
-    const { length } = this.#table;
-    return length > copiedLength && 3 * (this.terms.count + spareTermCount) > length;
+    const { offsets, count } = this.terms;
+    return offsets[count]! > rehashedBytes && 3 * (count + spareTermCount) > 2 * this.#table.length;
   }
 
   /** Terms may be looked up meanwhile, but not added. */
   *grow(): Work {
-    const [table, { count }] = [this.#table, this.terms];
-    const larger = new Int32Array(2 * table.length);
-    for (let from = 0; from < table.length; from += copiedLength) {
-      copyPairs(table, from, from + copiedLength, larger);
-      yield;
-    }
+    const { count } = this.terms;
+    const larger = new Int32Array(2 * this.#table.length);
+    for (let term = 0; term < count; yield) term = this.#rehash(term, larger);
     assert(count === this.terms.count, 'A term is added while the dictionary grows');
     this.#table = larger;
+  }
+
+  /** Puts some terms into the table, and returns the next one. */
+  #rehash(from: number, table: Int32Array): number {
+    const { bytes, offsets, count } = this.terms;
+    const mask = table.length - 1;
+    let term = from;
+    for (; term < count && offsets[term]! - offsets[from]! < rehashedBytes; term++) {
+      const start = offsets[term]!;
+      const length = offsets[term + 1]! - start;
+      const hash = hashOf(this.#seed + this.#spaces[term]!, bytes, length, start);
+      let place = hash & mask;
+      while (table[place] !== 0) place = (place + 1) & mask;
+      table[place] = (hash & ~termMask) | (term + 1);
+    }
+    return term;
   }
 
   addText(space: number, text: Bytes): number {
@@ -96,28 +145,22 @@ export class Dictionary {
   #placeOf(hash: number, space: number, source: Uint8Array, length: number): number {
     const table = this.#table;
     const mask = table.length - 1;
-    for (let place = (hash << 1) & mask; ; place = (place + 2) & mask) {
+    for (let place = hash & mask; ; place = (place + 1) & mask) {
       if (table[place] === 0) return place;
-      if (table[place] !== hash) continue;
-      const term = table[place + 1]!;
+      if (((table[place]! ^ hash) & ~termMask) !== 0) continue;
+      const term = (table[place]! & termMask) - 1;
       if (this.#spaces[term] === space && this.terms.equals(term, source, length)) return place;
     }
   }
 
-  /** The terms of a space that `matches` accepts. */
-  *select(
-    space: number,
-    matches: (bytes: Uint8Array, start: number, end: number) => boolean,
-  ): Work<number[]> {
-    const { bytes, offsets, count } = this.terms;
-    const ofTerms = this.#spaces;
+  /** The words, or the tags of a field, that the pattern matches. */
+  *select(space: number, pattern: Pattern): Work<number[]> {
+    assert(isSorted(space), 'Only words and tags have patterns');
     const selected: number[] = [];
-    for (let term = 0; term < count; ) {
-      const endOffset = offsets[term]! + yieldBytes;
-      for (; term < count && offsets[term]! < endOffset; term++) {
-        if (ofTerms[term] !== space) continue;
-        if (matches(bytes, offsets[term]!, offsets[term + 1]!)) selected.push(term);
-      }
+    for (const key of [space, ~space]) {
+      const sorted = this.#sorted.get(key);
+      if (sorted === undefined) continue;
+      yield* sorted.select(pattern, key === space, selected);
       yield;
     }
     return selected;
@@ -126,9 +169,15 @@ export class Dictionary {
   trim(): void {
     this.terms.trim();
     this.#spaces = this.#spaces.slice(0, this.terms.count);
+    for (const sorted of this.#sorted.values()) sorted.trim();
+    this.#sort();
   }
 
   parts(): Uint8Array[] {
-    return [...this.terms.parts(), partOf(this.#spaces), partOf(this.#table)];
+    return [
+      ...this.terms.parts(),
+      ...[this.#spaces, this.#table, Int32Array.from(this.#sorted.keys())].map(partOf),
+      ...[...this.#sorted.values()].flatMap((sorted) => sorted.parts()),
+    ];
   }
 }

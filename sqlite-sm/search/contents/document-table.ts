@@ -1,8 +1,9 @@
 // What a segment knows about each of its documents besides their fields.
 
 import assert from 'node:assert/strict';
-import { grown, type PartReader, partOf } from '../base/arrays.js';
+import { grown, type PartReader } from '../base/arrays.js';
 import type { Bytes } from '../base/bytes.js';
+import { NarrowArray } from '../base/narrow-array.js';
 import { borrowedBytes, Strings } from '../base/strings.js';
 
 /** One version of a key. */
@@ -24,6 +25,7 @@ export const columns = {
   id: 0,
   version: 1,
   slot: 2,
+  /** 0: never, which takes one byte. */
   expiresMs: 3,
   outcome: 4,
   score: 5,
@@ -48,12 +50,12 @@ export class DocumentTable {
   currentCount = 0;
   /** No document has had another outcome. */
   hasOnlyIndexed = true;
-  #numbers: Float64Array = new Float64Array(0);
+  #columns = Array.from({ length: columnCount }, () => new NarrowArray());
 
   static from(parts: PartReader): DocumentTable {
     const table = new DocumentTable();
     table.keys = Strings.from(parts);
-    table.#numbers = parts.take(Float64Array);
+    table.#columns = table.#columns.map(() => NarrowArray.from(parts));
     table.removedAt = new Float64Array(table.count);
     for (let document = 0; document < table.count; document++) table.#countIn(document);
     return table;
@@ -64,11 +66,18 @@ export class DocumentTable {
   }
 
   get byteLength(): number {
-    return this.keys.byteLength + this.removedAt.byteLength + this.#numbers.byteLength;
+    let bytes = this.keys.byteLength + this.removedAt.byteLength;
+    for (const { values } of this.#columns) bytes += values.byteLength;
+    return bytes;
   }
 
   get(document: number, column: number): number {
-    return this.#numbers[document * columnCount + column]!;
+    return this.#columns[column]!.values[document]!;
+  }
+
+  /** Infinite: never. */
+  expiresMs(document: number): number {
+    return this.get(document, columns.expiresMs) || Number.POSITIVE_INFINITY;
   }
 
   isCurrent(document: number): boolean {
@@ -77,26 +86,23 @@ export class DocumentTable {
 
   add(facts: KeyFacts, rest: Omit<Numbers, keyof KeyFacts>): void {
     const document = this.keys.add(borrowedBytes(facts.key), facts.key.length);
-    if (document === this.removedAt.length) {
-      this.removedAt = grown(this.removedAt, 0);
-      this.#numbers = grown(this.#numbers, this.removedAt.length * columnCount);
-    }
-    const [numbers, at] = [this.#numbers, document * columnCount];
-    numbers[at + columns.id] = facts.id;
-    numbers[at + columns.version] = facts.version;
-    numbers[at + columns.slot] = facts.slot;
-    numbers[at + columns.expiresMs] = facts.expiresMs;
-    numbers[at + columns.outcome] = rest.outcome;
-    numbers[at + columns.score] = rest.score;
-    numbers[at + columns.length] = rest.length;
-    numbers[at + columns.frequencyMax] = rest.frequencyMax;
-    numbers[at + columns.tokenEnd] = rest.tokenEnd;
+    if (document === this.removedAt.length) this.removedAt = grown(this.removedAt, 0);
+    const set = (column: number, value: number) => this.#columns[column]!.set(document, value);
+    set(columns.id, facts.id);
+    set(columns.version, facts.version);
+    set(columns.slot, facts.slot);
+    set(columns.expiresMs, Number.isFinite(facts.expiresMs) ? facts.expiresMs || -1 : 0);
+    set(columns.outcome, rest.outcome);
+    set(columns.score, rest.score);
+    set(columns.length, rest.length);
+    set(columns.frequencyMax, rest.frequencyMax);
+    set(columns.tokenEnd, rest.tokenEnd);
     this.#countIn(document);
   }
 
   #countIn(document: number): void {
     this.removedAt[document] = Number.POSITIVE_INFINITY;
-    this.firstExpiryMs = Math.min(this.firstExpiryMs, this.get(document, columns.expiresMs));
+    this.firstExpiryMs = Math.min(this.firstExpiryMs, this.expiresMs(document));
     this.currentCount++;
     if (this.get(document, columns.outcome) !== outcomes.indexed) this.hasOnlyIndexed = false;
   }
@@ -109,10 +115,10 @@ export class DocumentTable {
 
   trim(): void {
     this.keys.trim();
-    this.#numbers = this.#numbers.slice(0, this.count * columnCount);
+    for (const column of this.#columns) column.trim(this.count);
   }
 
   parts(): Uint8Array[] {
-    return [...this.keys.parts(), partOf(this.#numbers)];
+    return [this.keys, ...this.#columns].flatMap((each) => each.parts());
   }
 }

@@ -18,11 +18,13 @@ import { tagsOf } from '../text/tags.js';
 import { Words } from '../text/words.js';
 import { VectorColumn } from '../vectors/column.js';
 import { spaces } from './dictionary.js';
+import { DocumentTerms } from './document-terms.js';
 import type { Extract, FieldValues } from './field-values.js';
 import { GraphColumn, type GraphsByField } from './graph-column.js';
 import { NumberColumn } from './number-column.js';
 import { allFields, fieldBit, frequencyOf } from './postings.js';
-import { type Segment, segmentDocumentsMax, tokenBits } from './segment.js';
+import { type Segment, segmentDocumentsMax } from './segment.js';
+import { tokenBits } from './tokens.js';
 
 /** Strings are sorted by so many of their first bytes. */
 const sortKeyBytesMax = 1024;
@@ -47,17 +49,15 @@ export class SegmentWriter {
   readonly #definition: IndexDefinition;
   readonly #graphs: GraphsByField;
   readonly #stopWords: ReadonlySet<Bytes>;
-  readonly #countsRepeats: boolean;
+  readonly #terms: DocumentTerms;
   readonly #words = new Words();
   /** By the term of a word: its stem in the language of the index. */
   #stems: Int32Array = new Int32Array(0);
-  #tokenEnd = 0;
   /** Since the last yield. */
   #steps = 0;
   /** Of the document that is being written. */
   #document = 0;
   #length = 0;
-  #frequencyMax = 0;
 
   /** `place`: as in `Contents`. The labels in graphs are the locations of documents. */
   constructor(segment: Segment, definition: IndexDefinition, graphs: GraphsByField, place: number) {
@@ -66,7 +66,7 @@ export class SegmentWriter {
     this.segment = segment;
     this.#definition = definition;
     this.#stopWords = stopWordsOf(definition);
-    this.#countsRepeats = !definition.options.includes('NOFREQS');
+    this.#terms = new DocumentTerms(definition);
   }
 
   /** Writes the fields of the next document. `commit` follows. */
@@ -96,6 +96,7 @@ export class SegmentWriter {
         if (this.#isPauseDueAfter(text.length)) yield* this.#pause();
       }
     }
+    while (this.#terms.moveTo(this.segment.postings, this.#document)) yield;
   }
 
   /** Returns the number of the document. */
@@ -105,11 +106,11 @@ export class SegmentWriter {
       outcome,
       score: extract.score,
       length: this.#length,
-      frequencyMax: this.#frequencyMax,
-      tokenEnd: this.#tokenEnd,
+      frequencyMax: this.#terms.frequencyMax,
+      tokenEnd: this.segment.tokens.end,
     });
     this.#length = 0;
-    this.#frequencyMax = 0;
+    this.#terms.frequencyMax = 0;
     return this.#document++;
   }
 
@@ -176,12 +177,11 @@ export class SegmentWriter {
 
   /** For a term without a position or a frequency. */
   #addTerm(space: number, text: Bytes): void {
-    const { dictionary, postings } = this.segment;
-    postings.add(dictionary.addText(space, text), this.#document, allFields, 0);
+    this.#terms.add(this.segment.dictionary.addText(space, text), allFields, 0);
   }
 
   #beginText(at: number, field: TextField, text: Bytes): void {
-    this.#addToken(tokenBits.field | at);
+    this.segment.tokens.add(at, tokenBits.field);
     this.#words.reset(text);
     if (text !== '' || !field.indexesEmpty) return;
     this.#addOccurrence(this.segment.dictionary.addText(spaces.word, ''), 0, at, 0);
@@ -225,21 +225,7 @@ export class SegmentWriter {
   }
 
   #addOccurrence(term: number, bits: number, field: number, frequency: number): void {
-    const { postings } = this.segment;
-    const isFirst = postings.add(
-      term,
-      this.#document,
-      fieldBit(field),
-      frequency,
-      this.#countsRepeats,
-    );
-    this.#frequencyMax = Math.max(this.#frequencyMax, postings.lastFrequency(term));
-    this.#addToken(term | bits | (isFirst ? tokenBits.first : 0));
-  }
-
-  #addToken(token: number): void {
-    const { segment } = this;
-    if (this.#tokenEnd === segment.tokens.length) segment.tokens = grown(segment.tokens, 0);
-    segment.tokens[this.#tokenEnd++] = token;
+    const isFirst = this.#terms.add(term, fieldBit(field), frequency);
+    this.segment.tokens.add(term, bits | (isFirst ? tokenBits.first : 0));
   }
 }

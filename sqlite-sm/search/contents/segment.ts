@@ -2,6 +2,7 @@
 //
 //   dictionary   term ─▶ its number
 //   postings     term ─▶ documents, with frequencies
+//   bounds       common term ─▶ how much it can add to the scores in each block of documents
 //   tokens       document ─▶ its terms in order: for phrases, and to count them out at a removal
 //   numbers      field ─▶ values, by document and sorted
 //   vectors      field ─▶ vectors, or their nodes in the graph of the field
@@ -12,32 +13,23 @@
 import assert from 'node:assert/strict';
 import { Buffer } from 'node:buffer';
 import type { Work } from '../../base/work.js';
-import { bufferView, PartReader, partOf } from '../base/arrays.js';
+import { bufferView, PartReader } from '../base/arrays.js';
 import type { IndexDefinition, VectorField } from '../schema/definition.js';
 import { textVersion } from '../text/words.js';
 import { VectorColumn } from '../vectors/column.js';
+import { BlockBounds } from './block-bounds.js';
 import { Dictionary } from './dictionary.js';
 import { columns, DocumentTable } from './document-table.js';
 import { GraphColumn, type GraphsByField } from './graph-column.js';
 import { NumberColumn } from './number-column.js';
 import { Postings } from './postings.js';
+import { TokenReader, Tokens, tokenBits, tokenShift } from './tokens.js';
 
 export const segmentDocumentsMax = 65_536;
 
-/** A token is a term, or the number of a field, with these bits above it. */
-export const tokenBits = {
-  number: 0x0fff_ffff,
-  /** It is the first occurrence of the term in its document. */
-  first: 0x1000_0000,
-  /** A word, which has the next position. A stem follows its word, without this bit. */
-  word: 0x2000_0000,
-  /** No term: a value of this text field begins. */
-  field: 0x4000_0000,
-} as const;
-
 /** It changes with the parts and with what is indexed. Segments of another format are rebuilt. */
 function formatOf({ isLegacy }: IndexDefinition): string {
-  return `${isLegacy ? 2 : 3} ${textVersion}`;
+  return `${isLegacy ? 4 : 5} ${textVersion}`;
 }
 
 interface Header {
@@ -54,8 +46,9 @@ interface Header {
 export class Segment {
   documents = new DocumentTable();
   dictionary: Dictionary;
-  postings: Postings;
-  tokens: Uint32Array = new Uint32Array(0);
+  postings = new Postings();
+  bounds = new BlockBounds();
+  tokens = new Tokens();
   /** By field. A sortable text or tag field has the terms of its sort keys here. */
   readonly numbers = new Map<number, NumberColumn>();
   readonly vectors = new Map<number, VectorColumn | GraphColumn>();
@@ -67,7 +60,6 @@ export class Segment {
   constructor(seed: number, definition: IndexDefinition) {
     this.#format = formatOf(definition);
     this.#seed = seed;
-    this.postings = new Postings(definition.isLegacy);
     this.dictionary = new Dictionary(seed);
   }
 
@@ -86,8 +78,9 @@ export class Segment {
     segment.isSealed = true;
     segment.documents = DocumentTable.from(parts);
     segment.dictionary = Dictionary.from(header.seed, parts);
-    segment.postings = Postings.from(parts, definition.isLegacy);
-    segment.tokens = parts.take(Uint32Array);
+    segment.postings = Postings.from(parts);
+    segment.bounds = BlockBounds.from(parts);
+    segment.tokens = Tokens.from(parts);
     for (const field of header.numberFields) segment.numbers.set(field, NumberColumn.from(parts));
     for (const [at, partCount, isInGraph] of header.vectorFields) {
       const [field, index] = [definition.fields[at] as VectorField, graphs.get(at)];
@@ -111,12 +104,13 @@ export class Segment {
     let bytes = documents.byteLength + dictionary.byteLength + postings.byteLength;
     for (const column of this.numbers.values()) bytes += column.byteLength;
     for (const column of this.vectors.values()) bytes += column.byteLength;
-    return bytes + tokens.byteLength;
+    return bytes + tokens.byteLength + this.bounds.byteLength;
   }
 
-  /** Also where the tokens of the document before it end. */
-  tokenStart(document: number): number {
-    return document === 0 ? 0 : this.documents.get(document - 1, columns.tokenEnd);
+  tokensOf(document: number): TokenReader {
+    const { documents, tokens } = this;
+    const start = document === 0 ? 0 : documents.get(document - 1, columns.tokenEnd);
+    return new TokenReader(tokens, start, documents.get(document, columns.tokenEnd));
   }
 
   /** For a document of a saved segment. Returns false if a graph lacks one of its vectors. */
@@ -129,10 +123,10 @@ export class Segment {
 
   /** As in `DocumentTable`. */
   remove(document: number, removalCount: number): void {
-    const { tokens } = this;
     const { liveCounts } = this.postings;
-    for (let at = this.tokenStart(document), end = this.tokenStart(document + 1); at < end; at++) {
-      if ((tokens[at]! & tokenBits.first) !== 0) liveCounts[tokens[at]! & tokenBits.number]!--;
+    for (const tokens = this.tokensOf(document); !tokens.isAtEnd; ) {
+      const token = tokens.next();
+      if ((token & tokenBits.first) !== 0) liveCounts[token >>> tokenShift]!--;
     }
     for (const column of this.vectors.values()) {
       if (column instanceof GraphColumn) column.remove(document);
@@ -143,7 +137,7 @@ export class Segment {
   /** Frees the space for more documents. */
   *seal(): Work {
     this.isSealed = true;
-    this.tokens = this.tokens.slice(0, this.tokenStart(this.documents.count));
+    this.tokens.trim();
     yield;
     const inGraphs = [...this.vectors.values()].filter((each) => each instanceof GraphColumn);
     for (const part of [this.documents, this.dictionary, ...this.numbers.values(), ...inGraphs]) {
@@ -151,6 +145,7 @@ export class Segment {
       yield;
     }
     yield* this.postings.trim(this.dictionary.terms.count);
+    yield* this.bounds.compute(this.postings, this.documents);
   }
 
   /** Of a sealed segment. They never change. */
@@ -170,7 +165,7 @@ export class Segment {
     return [
       Buffer.from(JSON.stringify(header)),
       ...[this.documents, this.dictionary, this.postings].flatMap((each) => each.parts()),
-      partOf(this.tokens),
+      ...[this.bounds, this.tokens].flatMap((each) => each.parts()),
       ...[...this.numbers.values()].flatMap((column) => column.parts()),
       ...vectors.flatMap(([, parts]) => parts),
     ];

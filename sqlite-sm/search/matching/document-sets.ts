@@ -50,29 +50,71 @@ export function seek(list: Uint16Array, from: number, end: number, document: num
   return low;
 }
 
-/** Calls back with both positions of each document that is in a part of `list` and in `others`. */
-export function visitCommon(
+/** The result of `findCommon`, until the next yield: positions in its list. */
+export const inList = new Int32Array(segmentDocumentsMax + 1);
+
+/** If one input is so many times as long as the other, searching in it beats reading it. */
+const searchedRatio = 32;
+/** Searching for fewer documents takes less time than clearing the marks. */
+const markedMin = 64;
+/** By document: whether `marked` has it. One set is usually compared with several lists. */
+const marks = new Uint8Array(segmentDocumentsMax);
+let marked = noDocuments;
+
+/** Returns the number of documents that are in a part of `list` and in `others`. */
+export function findCommon(
   list: Uint16Array,
   start: number,
   end: number,
   others: Documents,
-  onCommon: (inList: number, inOthers: number) => void,
-): void {
+): number {
+  const isShort = others !== marked && end - start < markedMin + others.length / searchedRatio;
+  if (isShort || end - start > searchedRatio * others.length) {
+    return searchCommon(list, start, end, others);
+  }
+  if (others !== marked) mark(others, marks);
+  return collectMarked(list, start, end, marks, inList);
+}
+
+function searchCommon(list: Uint16Array, start: number, end: number, others: Documents): number {
+  let count = 0;
   for (let at = start, otherAt = 0; at < end && otherAt < others.length; ) {
     const document = list[at]!;
     const other = others[otherAt]!;
     if (document < other) at = seek(list, at + 1, end, other);
     else if (other < document) otherAt = seek(others, otherAt + 1, others.length, document);
-    else onCommon(at++, otherAt++);
+    else inList[count++] = at++;
   }
+  return count;
+}
+
+// The arrays are parameters, because V8 checks a variable of the module at each use.
+function mark(documents: Documents, target: Uint8Array): void {
+  target.fill(0);
+  for (let at = 0, { length } = documents; at < length; at++) target[documents[at]!] = 1;
+  marked = documents;
+}
+
+/** A merge would mispredict every other branch. This loop has none. */
+function collectMarked(
+  list: Uint16Array,
+  start: number,
+  end: number,
+  isMarked: Uint8Array,
+  found: Int32Array,
+): number {
+  let count = 0;
+  for (let at = start; at < end; at++) {
+    found[count] = at;
+    count = (count + isMarked[list[at]!]!) | 0;
+  }
+  return count;
 }
 
 export function intersection(first: Documents, second: Documents | undefined): Documents {
   if (second === undefined) return first;
-  let count = 0;
-  visitCommon(first, 0, first.length, second, (at) => {
-    scratch[count++] = first[at]!;
-  });
+  const count = findCommon(first, 0, first.length, second);
+  for (let at = 0; at < count; at++) scratch[at] = first[inList[at]!]!;
   return copyOfScratch(count);
 }
 
@@ -98,14 +140,20 @@ export function filtered(documents: Documents, isKept: (document: number) => boo
 
 function merged(first: Documents, second: Documents): Documents {
   if (first.length === 0) return second;
-  let [count, at, otherAt] = [0, 0, 0];
-  while (at < first.length || otherAt < second.length) {
-    const document = at < first.length ? first[at]! : segmentDocumentsMax;
-    const other = otherAt < second.length ? second[otherAt]! : segmentDocumentsMax;
-    scratch[count++] = Math.min(document, other);
-    if (document <= other) at++;
-    if (other <= document) otherAt++;
+  const target = scratch;
+  let count = 0;
+  let at = 0;
+  let otherAt = 0;
+  // Without branches, as in `collectMarked`. A shift by 31 gives -1 for a negative number, or 0.
+  while (at < first.length && otherAt < second.length) {
+    const other = second[otherAt]!;
+    const difference = first[at]! - other;
+    target[count++] = other + (difference & (difference >> 31));
+    at -= (difference - 1) >> 31;
+    otherAt += 1 + (difference >> 31);
   }
+  while (at < first.length) target[count++] = first[at++]!;
+  while (otherAt < second.length) target[count++] = second[otherAt++]!;
   return copyOfScratch(count);
 }
 

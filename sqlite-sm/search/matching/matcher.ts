@@ -18,13 +18,14 @@ import {
   type Documents,
   difference,
   filtered,
+  findCommon,
   firstDocuments,
+  inList,
   intersection,
   noDocuments,
   scratch,
   seek,
   Union,
-  visitCommon,
 } from './document-sets.js';
 import { nearDocuments, type Role } from './proximity.js';
 import { rangeTestOf } from './ranges.js';
@@ -37,6 +38,7 @@ export interface MatchContext {
 
 /** The terms of one segment that all patterns of a query may match together. */
 const expansionsMax = 1_000_000;
+const keptExpansionsMax = 4096;
 /** Of a phrase, which needs an object for each. */
 const rolesMax = 100_000;
 /** Only so many alternatives are looked at for an estimate. */
@@ -170,13 +172,18 @@ export class Matcher {
     this.#expansions ??= new Map();
     const known = this.#expansions.get(query);
     if (known !== undefined) return known;
-    const terms = yield* dictionary.select(spaceOf(query), (bytes, start, end) =>
-      text.matches(bytes, start, end),
-    );
+    const terms = yield* dictionary.select(spaceOf(query), text);
     this.#expansionCount += terms.length;
     if (this.#expansionCount > expansionsMax) throw tooManyExpansions();
     this.#expansions.set(query, terms);
     return terms;
+  }
+
+  /** Frees the terms of its patterns, unless they are few enough to keep for all segments. */
+  releaseExpansions(): void {
+    if (this.#expansionCount <= keptExpansionsMax) return;
+    this.#expansions = undefined;
+    this.#expansionCount = 0;
   }
 
   /** The documents that have one of the terms in a field with one of these bits. */
@@ -184,12 +191,13 @@ export class Matcher {
     if (terms.length === 1) return this.#documentsOf(terms[0]!, fields, candidates);
     const union = new Union();
     for (let next = 0; next < terms.length; yield) {
-      const { documents, details, starts, lengths } = this.segment.postings;
+      const { postings } = this.segment;
+      const { documents, starts, lengths } = postings;
       for (let steps = 0; next < terms.length && steps < 50_000; next++) {
         const start = starts[terms[next]!] ?? 0;
         const end = start + (lengths[terms[next]!] ?? 0);
         for (let at = start; at < end && documents[at]! < this.count; at++) {
-          if ((details[at]! & fields) !== 0) union.add(documents[at]!);
+          if ((postings.fieldsAt(at) & fields) !== 0) union.add(documents[at]!);
         }
         steps += 10 + end - start;
       }
@@ -199,17 +207,21 @@ export class Matcher {
 
   #documentsOf(term: number, fields: number, candidates: Documents | undefined): Documents {
     if (term < 0) return noDocuments;
-    const { documents, details, starts, lengths } = this.segment.postings;
+    const { postings } = this.segment;
+    const { documents, starts, lengths } = postings;
     // A stop word has no postings.
     const start = starts[term] ?? 0;
     const end = seek(documents, start, start + (lengths[term] ?? 0), this.count);
     if (fields === allFields) return intersection(documents.subarray(start, end), candidates);
     let count = 0;
     const take = (at: number): void => {
-      if ((details[at]! & fields) !== 0) scratch[count++] = documents[at]!;
+      if ((postings.fieldsAt(at) & fields) !== 0) scratch[count++] = documents[at]!;
     };
     if (candidates === undefined) for (let at = start; at < end; at++) take(at);
-    else visitCommon(documents, start, end, candidates, take);
+    else {
+      const commonCount = findCommon(documents, start, end, candidates);
+      for (let at = 0; at < commonCount; at++) take(inList[at]!);
+    }
     return copyOfScratch(count);
   }
 

@@ -7,6 +7,8 @@ import type { Documents } from './document-sets.js';
 export interface Matches {
   readonly segment: Segment;
   readonly documents: Documents;
+  /** Further matches, which were left out because their scores are too low. */
+  readonly skippedCount?: number;
   /** Undefined unless scores were asked for. */
   readonly scores: ArrayLike<number> | undefined;
   /** For each of `Selection.aliases`. */

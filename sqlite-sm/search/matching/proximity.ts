@@ -2,7 +2,8 @@
 
 import type { Work } from '../../base/work.js';
 import { SearchError } from '../base/errors.js';
-import { type Segment, tokenBits } from '../contents/segment.js';
+import type { Segment } from '../contents/segment.js';
+import { tokenBits, tokenShift } from '../contents/tokens.js';
 import { type Near, valueGap } from '../query/syntax.js';
 import type { Documents } from './document-sets.js';
 
@@ -27,25 +28,23 @@ export function* nearDocuments(
   const window = near.isInOrder ? new OrderedWindow(partCount) : new UnorderedWindow(partCount);
   let steps = 0;
   for (const document of candidates) {
-    const { tokens } = segment;
-    const end = segment.tokenStart(document + 1);
     let [field, position] = [-1, 0];
     let parts: number[] = [];
     window.reset();
-    for (let at = segment.tokenStart(document); at < end; at++) {
-      const number = tokens[at]! & tokenBits.number;
-      if ((tokens[at]! & tokenBits.field) !== 0) {
+    for (const tokens = segment.tokensOf(document); !tokens.isAtEnd; ) {
+      const token = tokens.next();
+      const number = token >>> tokenShift;
+      if ((token & tokenBits.field) !== 0) {
         if (number === field) position += valueGap;
         field = number;
         continue;
       }
-      if ((tokens[at]! & tokenBits.word) !== 0) position++;
+      if ((token & tokenBits.word) !== 0) position++;
       for (const { part, fields } of roles.get(number) ?? noRoles) {
         if (fields === undefined || fields.includes(field)) parts.push(part);
         steps += 10 + partCount;
       }
-      // The stem of a word follows it, and has the same position.
-      if (parts.length > 0 && (at + 1 === end || (tokens[at + 1]! & beginsPosition) !== 0)) {
+      if (parts.length > 0 && !tokens.isAtStem) {
         const first = window.advance(position, parts);
         parts = [];
         if (first >= 0 && position - first + 1 - partCount <= near.slop) {
@@ -62,7 +61,6 @@ export function* nearDocuments(
 }
 
 const noRoles: readonly Role[] = [];
-const beginsPosition = tokenBits.word | tokenBits.field;
 
 /** Follows the words of one document. */
 interface Window {

@@ -25,9 +25,11 @@ export class Selection {
   /** The names of the distances that matches have. That of KNN is the first. */
   readonly aliases: readonly Bytes[];
   readonly query: ParsedQuery;
+  /** If it returns a score, the caller needs only the number of the matches with a lower one. */
+  leastScore: (() => number | undefined) | undefined;
   readonly #scorer: QueryOptions['scorer'] | undefined;
   readonly #keys: ReadonlySet<Bytes> | undefined;
-  readonly #terms: readonly TextTerm[];
+  readonly #terms: ReadonlyMap<TextTerm, number>;
   readonly #context: MatchContext;
   readonly #namedRanges: readonly VectorRange[];
   readonly #nearest: VectorQuery | undefined;
@@ -56,7 +58,7 @@ export class Selection {
     this.query = query;
     this.#keys = keys;
     this.#scorer = scorer;
-    this.#terms = scorer === undefined || scorer === 'DOCSCORE' ? [] : scoredTerms(filter);
+    this.#terms = scorer === undefined || scorer === 'DOCSCORE' ? new Map() : scoredTerms(filter);
     this.#context = { definition, vectorQueries };
     this.#namedRanges = ranges.filter(({ alias }) => alias !== undefined);
     this.#nearest = nearest && vectorOf(nearest);
@@ -82,14 +84,13 @@ export class Selection {
 
   /** Whether its scores depend on other documents. */
   get needsCounts(): boolean {
-    return this.#terms.length > 0 && this.#scorer !== 'DISMAX';
+    return this.#terms.size > 0 && this.#scorer !== 'DISMAX';
   }
 
-  *countTerms(view: IndexView): Work<TermCounts> {
+  *countTerms(view: IndexView, matchers = this.#matchers(view)): Work<TermCounts> {
     const { indexedCount, totalLength } = view.contents;
     const counts = [indexedCount, totalLength];
-    const matchers = this.#matchers(view);
-    for (const query of this.#terms) {
+    for (const query of this.#terms.keys()) {
       let count = 0;
       for (const matcher of matchers) {
         const { segment } = matcher;
@@ -98,9 +99,8 @@ export class Selection {
           if (term >= 0) count += segment.postings.liveCounts[term] ?? 0;
           continue;
         }
-        // With a matcher of its own, the expansions of all segments are not held at once.
-        const own = new Matcher(segment, matcher.count, this.#context);
-        const found = yield* own.withAnyOf(yield* own.termsOf(query), allFields);
+        const found = yield* matcher.withAnyOf(yield* matcher.termsOf(query), allFields);
+        matcher.releaseExpansions();
         count += visible(view, segment, found).length;
       }
       counts.push(count);
@@ -115,10 +115,16 @@ export class Selection {
     counts: TermCounts | undefined,
     onMatches: (matches: Matches) => Work<boolean>,
   ): Work {
-    const used = counts ?? (this.needsCounts ? yield* this.countTerms(view) : []);
+    const matchers = this.#matchers(view);
+    const used = counts ?? (this.needsCounts ? yield* this.countTerms(view, matchers) : []);
     const scorer = this.#scorer && new Scorer(this.#scorer, this.#terms, used);
     const nearest = this.#nearestIn(view);
-    yield* this.#match(view, scorer, nearest ? (matches) => nearest.add(matches) : onMatches);
+    yield* this.#match(
+      view,
+      matchers,
+      scorer,
+      nearest ? (matches) => nearest.add(matches) : onMatches,
+    );
     if (nearest !== undefined) yield* nearest.finish(onMatches);
   }
 
@@ -126,7 +132,7 @@ export class Selection {
   *explainNearest(view: IndexView): Work<string> {
     const nearest = this.#nearestIn(view);
     assert(nearest !== undefined, 'The query has no KNN');
-    yield* this.#match(view, undefined, (matches) => nearest.add(matches));
+    yield* this.#match(view, this.#matchers(view), undefined, (matches) => nearest.add(matches));
     return nearest.plan;
   }
 
@@ -139,6 +145,7 @@ export class Selection {
   /** KNN also gets documents that are not visible, because it looks at few of them. */
   *#match(
     view: IndexView,
+    matchers: Matcher[],
     scorer: Scorer | undefined,
     onMatches: (matches: Matches) => Work<boolean>,
   ): Work {
@@ -148,22 +155,22 @@ export class Selection {
     for (const [query, load] of this.#comparers) {
       query.documents = { removalCount, compare: (key) => load!(key).compared };
     }
-    const matchers = this.#matchers(view);
     for (let matcher = matchers.pop(); matcher !== undefined; matcher = matchers.pop()) {
       const { segment } = matcher;
       if (matcher.estimate(filter) === 0) continue;
       const matched = yield* matcher.match(filter);
       const found = nearest === undefined ? visible(view, segment, matched) : matched;
       const keys = this.#keys;
-      const documents = keys
-        ? filtered(found, (at) => keys.has(segment.documents.keys.at(at)))
-        : found;
-      if (documents.length === 0) continue;
+      const all = keys ? filtered(found, (at) => keys.has(segment.documents.keys.at(at))) : found;
+      if (all.length === 0) continue;
+      const least = this.leastScore?.();
+      const documents = scorer && least ? scorer.competitive(matcher, all, least) : all;
+      const skippedCount = all.length - documents.length;
       const scores = scorer && (yield* scorer.scores(matcher, filter, documents));
       const ofRanges = this.#namedRanges.map((range) => matcher.distances?.get(range));
       const distancesAt = (at: number) =>
         ofRanges.length === 0 ? noDistances : ofRanges.map((each) => known(each?.[documents[at]!]));
-      if (!(yield* onMatches({ segment, documents, scores, distancesAt }))) return;
+      if (!(yield* onMatches({ segment, documents, skippedCount, scores, distancesAt }))) return;
     }
   }
 

@@ -41,7 +41,7 @@ export function isVisible(
   if (!table.hasOnlyIndexed && table.get(document, columns.outcome) !== outcomes.indexed)
     return false;
   if (isHidden?.(table.get(document, columns.slot)) === true) return false;
-  if (table.firstExpiryMs > nowMs || table.get(document, columns.expiresMs) > nowMs) return true;
-  if (table.get(document, columns.expiresMs) > stampMs) throw new NeedsNewerStamp();
+  if (table.firstExpiryMs > nowMs || table.expiresMs(document) > nowMs) return true;
+  if (table.expiresMs(document) > stampMs) throw new NeedsNewerStamp();
   return false;
 }

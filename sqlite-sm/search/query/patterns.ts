@@ -60,6 +60,27 @@ class Affix implements Pattern {
     }
     return true;
   }
+
+  skip(bytes: Uint8Array, start: number, end: number, target: Uint8Array): number {
+    return this.#isPrefix ? skipToPrefix(this.#text, bytes, start, end, target) : 0;
+  }
+}
+
+/** As `Pattern.skip`, if all matches begin with the prefix. */
+function skipToPrefix(
+  prefix: Bytes,
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  target: Uint8Array,
+): number {
+  const length = Math.min(prefix.length, target.length);
+  let at = 0;
+  while (at < length && start + at < end && bytes[start + at] === prefix.charCodeAt(at)) at++;
+  if (at === length) return 0;
+  if (start + at < end && bytes[start + at]! > prefix.charCodeAt(at)) return -1;
+  for (at = 0; at < length; at++) target[at] = prefix.charCodeAt(at);
+  return length;
 }
 
 /**
@@ -68,6 +89,8 @@ class Affix implements Pattern {
  */
 class Automaton implements Pattern {
   readonly source: Bytes;
+  /** The bytes before the first wildcard. */
+  readonly #prefix: Bytes;
   readonly #lastState: number;
   /** The number of 32-bit integers in a set of states. */
   readonly #width: number;
@@ -79,6 +102,8 @@ class Automaton implements Pattern {
 
   constructor(source: Bytes, symbols: readonly number[]) {
     this.source = source;
+    const prefixLength = [...symbols, anyText].findIndex((symbol) => symbol < 0);
+    this.#prefix = String.fromCharCode(...symbols.slice(0, prefixLength));
     this.#lastState = symbols.filter((symbol) => symbol !== anyText).length;
     const width = (this.#lastState >> 5) + 1;
     this.#width = width;
@@ -139,5 +164,9 @@ class Automaton implements Pattern {
       if (any === 0) return false;
     }
     return (active[lastState >> 5]! & (1 << lastState)) !== 0;
+  }
+
+  skip(bytes: Uint8Array, start: number, end: number, target: Uint8Array): number {
+    return skipToPrefix(this.#prefix, bytes, start, end, target);
   }
 }

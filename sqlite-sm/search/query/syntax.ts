@@ -71,8 +71,14 @@ export interface TagTerm {
 export interface Pattern {
   /** As a query has it, for FT.EXPLAIN. */
   readonly source: Bytes;
-  /** Whether it matches a word or tag. It is called for each one in the index. */
+  /** Whether it matches a word or tag. */
   matches(bytes: Uint8Array, start: number, end: number): boolean;
+  /**
+   * Called right after `matches` has refused a term of valid UTF-8. Writes a string to `target`
+   * such that no valid term between the two matches, and returns its length. Returns 0 if it knows
+   * no such string, and -1 if no greater term matches.
+   */
+  skip(bytes: Uint8Array, start: number, end: number, target: Uint8Array): number;
 }
 
 export interface Range {

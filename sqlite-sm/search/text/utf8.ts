@@ -22,3 +22,14 @@ export function writeCodePoint(target: Uint8Array, at: number, code: number): nu
   }
   return at;
 }
+
+/** Whether each character has as many bytes as its first one says. */
+export function hasWholeCharacters(bytes: Uint8Array, length: number): boolean {
+  let missing = 0;
+  for (let at = 0; at < length; at++) {
+    const byte = bytes[at]!;
+    if (isContinuation(byte) !== missing > 0 || byte >= 0xf8) return false;
+    missing = byte < 0x80 ? 0 : byte < 0xc0 ? missing - 1 : byte < 0xe0 ? 1 : byte < 0xf0 ? 2 : 3;
+  }
+  return missing === 0;
+}
