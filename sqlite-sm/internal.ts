@@ -34,6 +34,7 @@ export type { AppliedBulkChange, BulkChange } from './keyspace/bulk-change.js';
 export { usablePrefixes } from './keyspace/command-api/permissions.js';
 export { parseSignedCursor } from './keyspace/command-api/scan-options.js';
 export type { Feed, FeedDefinition } from './keyspace/group-state/feed-catalog.js';
+export { applyVersionOfItems } from './keyspace/group-state/index-catalog.js';
 export { leftOutReply } from './keyspace/group-state/left-out.js';
 export { readSnapshotFeeds } from './keyspace/group-state/snapshot-state.js';
 export { readHold } from './keyspace/group-state/two-phase-records.js';
@@ -47,9 +48,14 @@ export {
 } from './redis-interop/export/snapshot-keys.js';
 export { dependsOnModuleVersion } from './redis-interop/import/replicated-commands.js';
 export { payloadOfTextValue, type TextValue, textValueOf } from './redis-interop/text-values.js';
+export { argsOfChange, type IndexChange } from './search/log-commands.js';
 export { type CursorScope, noPermission } from './search/protocol.js';
 export type { WriteLimit } from './search/replica/write-pace.js';
+export { needsExtensions } from './search/schema/definition.js';
 export { argumentsOfDefinition } from './search/schema/from-definition.js';
+export { lowerCase as lowerCaseOfBytes } from './search/text/case.js';
+export { membership } from './search/text/synonyms.js';
+export type { WordChange } from './search/word-changes.js';
 export { deferExpiryArgs, takeValuesArgs } from './sharding/moves/commands.js';
 export { crossGroupArgumentsMax, crossGroupKeysMax } from './sharding/two-phase-commit/limits.js';
 // Takes the place of the class in index.ts, which adds deprecated members.

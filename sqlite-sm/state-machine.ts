@@ -391,11 +391,11 @@ export class SqliteStateMachine {
     return packScripts(this.#state.keyspace);
   }
 
-  /** As `packScripts`. Undefined if there is no index. */
+  /** As `packScripts`. Undefined if there is no index or dictionary. */
   packIndexes(): Buffer | undefined {
     this.goOn();
-    const { entries } = this.#state.keyspace.indexes;
-    return entries.length === 0 ? undefined : Buffer.from(JSON.stringify(entries));
+    const { items } = this.#state.keyspace.indexes;
+    return items.length === 0 ? undefined : Buffer.from(JSON.stringify(items));
   }
 
   /** Keys that were written or deleted since the last snapshot, or since the machine was opened. */

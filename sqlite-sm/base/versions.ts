@@ -182,6 +182,9 @@ export const featureVersions = {
 
   /** HOLT FEED. The names of keyspace events are part of the state while there is a feed. */
   changeFeeds: 19,
+
+  /** Synonyms, dictionaries, PHONETIC, SVS-VAMANA, more languages, and tags that add to scores. */
+  extendedSearch: 20,
 } satisfies Record<string, number>;
 
 /**

@@ -9,7 +9,7 @@ import { applyVersionMax, featureVersions } from '../base/versions.js';
 import * as arg from '../keyspace/command-api/argument-docs.js';
 import { isWord } from '../keyspace/command-api/arguments.js';
 import { commandRows } from '../keyspace/command-api/rows.js';
-import { type CatalogEntry, isInAllGroups } from '../keyspace/group-state/index-catalog.js';
+import { type CatalogItem, isShared } from '../keyspace/group-state/index-catalog.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
 import type { Keys } from '../memory/keys.js';
 
@@ -58,14 +58,14 @@ export const flushNeedsAllGroups = errorReply(
  */
 function beginFlush(keyspace: Keyspace, db: number | undefined): Reply | undefined {
   const { indexes, ownedSlots, part, isForProxy } = keyspace;
-  const isFlushed = (entry: CatalogEntry): boolean => db === undefined || entry.db === db;
+  const isFlushed = (entry: CatalogItem): boolean => db === undefined || entry.db === db;
   const isInAll = part !== undefined || ownedSlots.isAlone;
-  const isKept = (entry: CatalogEntry): boolean => !isInAll && isInAllGroups(entry);
-  if (isForProxy && indexes.entries.some((each) => isFlushed(each) && isKept(each))) {
+  const isKept = (entry: CatalogItem): boolean => !isInAll && isShared(entry);
+  if (isForProxy && indexes.items.some((each) => isFlushed(each) && isKept(each))) {
     return flushNeedsAllGroups;
   }
-  keyspace.budget.visit(indexes.entries.length);
-  const isDropped = (entry: CatalogEntry): boolean => isFlushed(entry) && !isKept(entry);
+  keyspace.budget.visit(indexes.items.length);
+  const isDropped = (entry: CatalogItem): boolean => isFlushed(entry) && !isKept(entry);
   keyspace.reportBulkChange({
     command: db === undefined ? 'flushall' : 'flushdb',
     databases: db === undefined ? [] : [db],
@@ -142,7 +142,7 @@ function swapdb(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   if (refusalOfFlush(keyspace, undefined) !== undefined) return busySlots;
   keyspace.budget.copy(0, keyspace.databaseCount);
   if (first === second) return okReply;
-  keyspace.budget.copy(0, keyspace.indexes.entries.length);
+  keyspace.budget.copy(0, keyspace.indexes.items.length);
   const keyCount = countKeys(both.map((db) => keyspace.databases.all[db]!));
   keyspace.reportBulkChange({ command: 'swapdb', databases: both, keyCount, names: [] });
   keyspace.databases.swap(...both);

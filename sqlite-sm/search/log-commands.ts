@@ -5,8 +5,13 @@ import { type ErrorReply, errorReply, errors, okReply, type Reply } from '../../
 import { singleShardSlot } from '../base/slot.js';
 import { internalCommand } from '../keyspace/command-api/rows.js';
 import type { DataCommand } from '../keyspace/command-api/table.js';
-import { type CatalogEntry, isInAllGroups } from '../keyspace/group-state/index-catalog.js';
+import {
+  applyVersionOfItems,
+  type CatalogEntry,
+  isInAllGroups,
+} from '../keyspace/group-state/index-catalog.js';
 import type { Keyspace } from '../keyspace/keyspace.js';
+import { changeWords, type WordChange } from './word-changes.js';
 
 /** `id`: the index as its sender has seen it. */
 export type CatalogChange =
@@ -14,6 +19,9 @@ export type CatalogChange =
   | { readonly kind: 'alter'; readonly id: string; readonly newId: string; definition: string }
   | { readonly kind: 'drop'; readonly id: string; readonly deletesDocuments: boolean }
   | { readonly kind: 'addAlias' | 'moveAlias' | 'removeAlias'; readonly id: string; alias: string };
+
+/** `isExtended`: as in `CatalogEntry`. */
+export type IndexChange = CatalogChange & { readonly isExtended?: true };
 
 export const indexExists = errorReply('Index already exists');
 export const indexChanged = errorReply('TRYAGAIN The index has changed meanwhile');
@@ -30,9 +38,12 @@ const singleShardLimits = { names: 100, bytes: 256 * 1024 };
  */
 function changeCatalog(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const { indexes, db, budget } = keyspace;
-  const change = JSON.parse(String(args[1])) as CatalogChange;
+  const change = JSON.parse(String(args[1])) as IndexChange | WordChange;
   budget.visit(indexes.entries.length + indexes.deletions.length);
   const known = indexes.entries.find((each) => each.db === db && each.id === change.id);
+  if ('words' in change) {
+    return change.id === known?.id ? changeWords(keyspace, change) : indexChanged;
+  }
   const entries = changedEntries(keyspace, change, known);
   if ('kind' in entries) return entries;
   if (change.kind !== 'drop') {
@@ -44,6 +55,8 @@ function changeCatalog(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   }
   indexes.replace({ entries });
   if (change.kind === 'drop') {
+    const synonyms = indexes.findList(db, 'synonyms', known!.name);
+    indexes.drop((item) => item === synonyms);
     const names = [known!.name];
     keyspace.reportBulkChange({ command: 'ft.dropindex', databases: [db], keyCount: 0, names });
   }
@@ -52,19 +65,20 @@ function changeCatalog(keyspace: Keyspace, args: readonly Buffer[]): Reply {
 
 function changedEntries(
   { indexes, db }: Keyspace,
-  change: CatalogChange,
+  change: IndexChange,
   known: CatalogEntry | undefined,
 ): readonly CatalogEntry[] | ErrorReply {
   const { entries } = indexes;
+  const mark = change.isExtended && { isExtended: change.isExtended };
   if (change.kind === 'create') {
     const { id, name, definition } = change;
     if (indexes.find(db, name) !== undefined) return indexExists;
-    return [...entries, { id, db, name, aliases: [], definition }];
+    return [...entries, { id, db, name, aliases: [], definition, ...mark }];
   }
   if (known === undefined) return indexChanged;
   if (change.kind === 'drop') return entries.filter((each) => each !== known);
   if (change.kind === 'alter') {
-    const altered = { ...known, id: change.newId, definition: change.definition };
+    const altered = { ...known, id: change.newId, definition: change.definition, ...mark };
     return entries.with(entries.indexOf(known), altered);
   }
   const { kind, alias } = change;
@@ -95,7 +109,9 @@ function refusalOfSize(entries: readonly CatalogEntry[], db: number): ErrorReply
   );
 }
 
-export function changeCatalogArgs(change: CatalogChange): Buffer[] {
+export const changeCatalogArgs: (change: CatalogChange) => Buffer[] = argsOfChange;
+
+export function argsOfChange(change: IndexChange | WordChange): Buffer[] {
   return [Buffer.from('holt|change-indexes'), Buffer.from(JSON.stringify(change))];
 }
 
@@ -144,7 +160,8 @@ export const searchLinkCommands: readonly DataCommand[] = [
     name: 'holt|change-indexes',
     arity: 2,
     concernsDatabase: true,
-    summary: 'Create, alter or drop an index or an alias.',
+    applyVersionFor: (args) => applyVersionOfItems(args[1]),
+    summary: 'Change an index, an alias, synonyms or a dictionary.',
     run: changeCatalog,
   }),
   internalCommand({

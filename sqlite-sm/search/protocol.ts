@@ -89,6 +89,8 @@ export interface CallResult {
 
 export interface IndexLabel {
   readonly id: string;
+  /** @internal Synonyms are only added, so their number tells whether they have changed. */
+  readonly synonymCount?: number;
   readonly prefixes: readonly Bytes[];
 }
 

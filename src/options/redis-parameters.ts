@@ -202,6 +202,14 @@ export const redisParameters: ReadonlyMap<string, RedisParameter> = new Map(
       'cluster-replica-no-failover': 'no',
     }),
     ...idle('Scripts end after a fixed number of steps', count, { 'busy-reply-threshold': 5000 }),
+    ...idle(
+      'A prefix of any length matches all its words',
+      { ...count, min: 1 },
+      {
+        'search-max-prefix-expansions': 1_000_000,
+        'search-min-prefix': 2,
+      },
+    ),
     ...idle('Evictions keep up with writes', count, { 'maxmemory-eviction-tenacity': 10 }),
     ...idle(pace, count, { 'active-expire-effort': 1, hz: 10 }),
     ...idle(pace, yesOrNo, { activerehashing: 'yes', 'dynamic-hz': 'yes' }),

@@ -72,7 +72,12 @@ export class Settings {
     return new OptionSearch(this.#shown(ofPort));
   }
 
-  #shown(ofPort: PortParameters): Map<string, string> {
+  /** As CONFIG GET shows it. Not for a parameter of a port. */
+  textOf(name: string): string | undefined {
+    return this.#shown({}).get(name);
+  }
+
+  #shown(ofPort: Partial<PortParameters>): Map<string, string> {
     const now: Readonly<Record<string, OptionValue>> = this.values;
     const shown = new Map<string, string>();
     for (const [name, row] of [...redisParameters, ...optionRows]) {

@@ -8,14 +8,16 @@ import {
   unpackReply,
 } from '../../resp/internal.js';
 import {
+  applyVersionOfItems,
+  argsOfChange,
   awaited,
-  type CatalogChange,
-  changeCatalogArgs,
   featureVersions,
+  type IndexChange,
   packSearchRequest,
   readQueryAnswer,
   singleShardSlot,
   type Task,
+  type WordChange,
   writeKind,
 } from '../../sqlite-sm/internal.js';
 import { coordinatorOf } from '../cluster/index.js';
@@ -32,8 +34,18 @@ import { covers } from './coverage.js';
 const retryMs = 10;
 const deletionWaitMs = 3_600_000;
 
-export function commit(context: SearchContext, db: number, change: CatalogChange): Task<Reply> {
-  return commitInAll(context, db, changeCatalogArgs(change), featureVersions.search);
+export function commit(
+  context: SearchContext,
+  db: number,
+  change: IndexChange | WordChange,
+): Task<Reply> {
+  const args = argsOfChange(change);
+  return commitInAll(
+    context,
+    db,
+    args,
+    Math.max(featureVersions.search, applyVersionOfItems(args[1])),
+  );
 }
 
 /** Runs a command without keys in all groups of the database, which must know the apply version. */

@@ -5,34 +5,42 @@ import { type ErrorReply, errorReply, isErrorReply, type Reply } from '../../res
 import {
   Arguments,
   bytesOfArguments,
-  type CatalogChange,
   type CatalogEntry,
   compileKeyFilter,
   entryCallName,
+  type IndexChange,
   type IndexDefinition,
   indexChanged,
   indexExists,
+  lowerCaseOfBytes,
+  membership,
+  needsExtensions,
   noPermission,
   noSuchAlias,
   parseCreate,
   SearchError,
   type Task,
   unknownIndex,
+  type WordChange,
   withFields,
 } from '../../sqlite-sm/internal.js';
 import { awaitDeletion, commit } from './catalog-commit.js';
 import { type ClientCall, randomToken, type SearchClient, type SearchContext } from './context.js';
 import { Query } from './query.js';
 
+type Change = IndexChange | WordChange;
+
 /** What a command wants, given the index that `name` stands for. */
 interface Wish {
   readonly name: string;
-  changeOf(entry: CatalogEntry | undefined): CatalogChange | ErrorReply;
+  changeOf(entry: CatalogEntry | undefined): Change | ErrorReply;
 }
 
 type Parse = (args: Arguments, newId: string) => Wish;
 
 const nameBytesMax = 1024;
+const wordBytesMax = 256;
+const wordCountMax = 10_000;
 const triesMax = 10;
 /** Redis has a capital I only here, and Redis OM for .NET compares the text. */
 const nothingToDrop = errorReply('Unknown Index name');
@@ -40,21 +48,30 @@ const nothingToDrop = errorReply('Unknown Index name');
 const parsers: Readonly<Record<string, Parse>> = {
   'ft.create'(args, id) {
     const name = takeName(args);
-    const parsed = parseCreate(args);
-    compileKeyFilter(parsed);
-    const definition = JSON.stringify(parsed);
+    const stored = storedOf(parseCreate(args));
     return {
       name,
-      changeOf: (entry) => (entry ? indexExists : { kind: 'create', id, name, definition }),
+      changeOf: (entry) => (entry ? indexExists : { kind: 'create', id, name, ...stored }),
     };
   },
   'ft.alter'(args, newId) {
     const [name, rest] = [takeName(args), args.rest()];
     return ofIndex(name, ({ id, definition }) => {
       const altered = withFields(JSON.parse(definition) as IndexDefinition, new Arguments(rest));
-      compileKeyFilter(altered);
-      return { kind: 'alter', id, newId, definition: JSON.stringify(altered) };
+      return { kind: 'alter', id, newId, ...storedOf(altered) };
     });
+  },
+  'ft.synupdate'(args) {
+    const [name, group] = [takeName(args), checkedWord(args.take('group'))];
+    // Queries are expanded, so there is no scan.
+    args.accept('SKIPINITIALSCAN');
+    const words = takeWords(args).map((word) => membership(lowerCaseOfBytes(word), group));
+    return ofIndex(name, (entry) => ({
+      kind: 'addSynonyms',
+      id: entry.id,
+      name: entry.name,
+      words,
+    }));
   },
   'ft.dropindex': (args) => dropping(args, 'DD', true),
   'ft.drop': (args) => dropping(args, 'KEEPDOCS', false),
@@ -76,7 +93,13 @@ export function* changeCatalog(
   call: ClientCall,
 ): Task<Reply> {
   const texts = bytesOfArguments(call.args);
-  const wish = parsers[texts[0]!.toLowerCase()]!(new Arguments(texts, 1), randomToken(context));
+  const [command, args] = [texts[0]!.toLowerCase(), new Arguments(texts, 1)];
+  if (command === 'ft.dictadd' || command === 'ft.dictdel') {
+    const kind = command === 'ft.dictadd' ? 'addWords' : 'removeWords';
+    const name = checkedWord(args.take('dictionary'));
+    return yield* commit(context, call.db, { kind, name, words: takeWords(args) });
+  }
+  const wish = parsers[command]!(args, randomToken(context));
   for (let tries = 1; ; tries++) {
     const entry = yield* readEntry(context, client, call, wish.name);
     if (entry !== undefined && 'kind' in entry) return entry;
@@ -129,7 +152,26 @@ function takeName(args: Arguments): string {
   throw new SearchError(`The name of an index or alias can have at most ${nameBytesMax} bytes`);
 }
 
-function ofIndex(name: string, changeOf: (entry: CatalogEntry) => CatalogChange): Wish {
+function storedOf(definition: IndexDefinition): Pick<CatalogEntry, 'definition' | 'isExtended'> {
+  compileKeyFilter(definition);
+  const mark = needsExtensions(definition) && ({ isExtended: true } as const);
+  return { definition: JSON.stringify(definition), ...mark };
+}
+
+function takeWords(args: Arguments): string[] {
+  const words = [args.take('term'), ...args.rest()];
+  if (words.length <= wordCountMax) return words.map(checkedWord);
+  throw new SearchError(`A command can add or remove at most ${wordCountMax} terms`);
+}
+
+function checkedWord(word: string): string {
+  if (word !== '' && word.length <= wordBytesMax && !word.includes('\n')) return word;
+  throw new SearchError(
+    `A term, group or dictionary needs 1 to ${wordBytesMax} bytes and no newline`,
+  );
+}
+
+function ofIndex(name: string, changeOf: (entry: CatalogEntry) => Change): Wish {
   return { name, changeOf: (entry) => (entry ? changeOf(entry) : errorReply(unknownIndex)) };
 }
 

@@ -299,7 +299,9 @@ function addCounts(all: ReadonlyMap<Asked, readonly CallResult[]>): boolean {
   for (const [asked, results] of all) {
     const counts = results.flatMap((result) => (result.counts ? [result.counts] : []));
     if (counts.length === 0) continue;
-    asked.counts = counts.reduce((sums, each) => sums.map((sum, at) => sum + each[at]!));
+    // For BM25STD.NORM, the groups return the sums once more, each with its highest score.
+    const combine = asked.counts === undefined ? (a: number, b: number) => a + b : Math.max;
+    asked.counts = counts.reduce((all, each) => all.map((value, at) => combine(value, each[at]!)));
     isCounted = true;
   }
   return isCounted;

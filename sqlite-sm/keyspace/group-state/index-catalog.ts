@@ -1,12 +1,15 @@
-// The replicated part of search: which indexes exist (sqlite-sm/search/README.md).
+// The replicated part of search: indexes, synonyms and dictionaries (sqlite-sm/search/README.md).
 //
 // Every group with slots has the same indexes, because they change only by two-phase commit, and
 // come to a new group with its first slots. Only those of a single-shard database are in one group,
 // and move with its slot. A definition is opaque here, so applying never depends on its syntax.
 
+import type { Buffer } from 'node:buffer';
 import { singleShardSlot } from '../../base/slot.js';
 import { type SlotRange, slotsIn } from '../../base/slot-ranges.js';
+import { versionIf } from '../../base/versions.js';
 import type { Undo } from '../../memory/undo.js';
+import type { WordList } from './word-lists.js';
 
 /** Names are latin1. Its JSON is in live.db, so the names of its members stay. */
 export interface CatalogEntry {
@@ -17,7 +20,12 @@ export interface CatalogEntry {
   readonly aliases: readonly string[];
   /** The JSON of an `IndexDefinition`. */
   readonly definition: string;
+  /** @internal The definition needs the feature `extendedSearch`. */
+  readonly isExtended?: true;
 }
+
+/** What belongs to a database. */
+export type CatalogItem = CatalogEntry | WordList;
 
 /** A dropped index whose documents this group has yet to delete. */
 export interface Deletion extends CatalogEntry {
@@ -29,6 +37,8 @@ export interface Deletion extends CatalogEntry {
 interface Catalog {
   readonly entries: readonly CatalogEntry[];
   readonly deletions: readonly Deletion[];
+  /** Left out if empty, so that the text is that of earlier releases. */
+  readonly lists?: readonly WordList[];
 }
 
 const empty: Catalog = { entries: [], deletions: [] };
@@ -37,8 +47,22 @@ export function readCatalog(text: string): Catalog {
   return text === '' ? empty : (JSON.parse(text) as Catalog);
 }
 
-export function isInAllGroups({ db }: CatalogEntry): boolean {
+export function isInAllGroups(entry: CatalogEntry): boolean {
+  return isShared(entry);
+}
+
+/** Whether all groups have it. */
+export function isShared({ db }: CatalogItem): boolean {
   return singleShardSlot(db) === undefined;
+}
+
+/** For the JSON of items or of a change. Within a string, these quotes would be escaped. */
+export function applyVersionOfItems(json: Buffer | undefined): number {
+  const marks = ['"isExtended":true', '"words":['];
+  return versionIf(
+    marks.some((mark) => json?.includes(mark)),
+    'extendedSearch',
+  );
 }
 
 export class IndexCatalog {
@@ -57,6 +81,18 @@ export class IndexCatalog {
 
   get deletions(): readonly Deletion[] {
     return this.#state.deletions;
+  }
+
+  get lists(): readonly WordList[] {
+    return this.#state.lists ?? [];
+  }
+
+  get items(): readonly CatalogItem[] {
+    return [...this.entries, ...this.lists];
+  }
+
+  findList(db: number, kind: WordList['kind'], name: string): WordList | undefined {
+    return this.lists.find((each) => each.db === db && each.kind === kind && each.name === name);
   }
 
   /** For live.db and the digest; empty if there is nothing to store. */
@@ -82,43 +118,48 @@ export class IndexCatalog {
     this.#use({ ...before, ...changes });
   }
 
-  drop(isDropped: (entry: CatalogEntry) => boolean): void {
-    const entries = this.entries.filter((entry) => !isDropped(entry));
-    if (entries.length < this.entries.length) this.replace({ entries });
+  drop(isDropped: (item: CatalogItem) => boolean): void {
+    const { items } = this;
+    if (items.some(isDropped)) this.#replaceItems(items.filter((item) => !isDropped(item)));
   }
 
   /** Indexes stay with their keys. */
   swap(first: number, second: number): void {
     if (this.#state === empty) return;
-    const swapped = <Entry extends CatalogEntry>(entry: Entry): Entry => {
+    const swapped = <Entry extends CatalogItem>(entry: Entry): Entry => {
       if (entry.db !== first && entry.db !== second) return entry;
       return { ...entry, db: first + second - entry.db };
     };
-    this.replace({ entries: this.entries.map(swapped), deletions: this.deletions.map(swapped) });
+    this.#replaceItems(this.items.map(swapped));
+    this.replace({ deletions: this.deletions.map(swapped) });
   }
 
-  /** Slots have come from a group with these entries. `hadSlots`: they are not the first ones. */
-  take(given: readonly CatalogEntry[], slots: readonly SlotRange[], hadSlots: boolean): void {
-    if (given.length + this.entries.length === 0) return;
+  /** Slots have come from a group with these items. `hadSlots`: they are not the first ones. */
+  take(given: readonly CatalogItem[], slots: readonly SlotRange[], hadSlots: boolean): void {
+    if (given.length + this.items.length === 0) return;
     const isMoved = movesWith(slots);
-    const isTaken = (entry: CatalogEntry) => (isInAllGroups(entry) ? !hadSlots : isMoved(entry));
-    const kept = this.entries.filter((entry) => !isTaken(entry));
-    this.replace({ entries: [...kept, ...given.filter(isTaken)] });
+    const isTaken = (item: CatalogItem) => (isShared(item) ? !hadSlots : isMoved(item));
+    this.#replaceItems([...this.items.filter((item) => !isTaken(item)), ...given.filter(isTaken)]);
   }
 
   /** Another group has taken these slots. */
   leave(slots: readonly SlotRange[]): void {
-    if (this.entries.length > 0) this.drop(movesWith(slots));
+    if (this.#state !== empty) this.drop(movesWith(slots));
   }
 
-  #use(state: Catalog): void {
-    const isEmpty = state.entries.length + state.deletions.length === 0;
-    this.#state = isEmpty ? empty : state;
+  #replaceItems(items: readonly CatalogItem[]): void {
+    const entries = items.filter((item) => 'definition' in item);
+    this.replace({ entries, lists: items.filter((item) => 'words' in item) });
+  }
+
+  #use({ entries, deletions, lists = [] }: Catalog): void {
+    const isEmpty = entries.length + deletions.length + lists.length === 0;
+    this.#state = isEmpty ? empty : { entries, deletions, ...(lists.length > 0 && { lists }) };
     this.#text = isEmpty ? '' : undefined;
   }
 }
 
-function movesWith(slots: readonly SlotRange[]): (entry: CatalogEntry) => boolean {
+function movesWith(slots: readonly SlotRange[]): (item: CatalogItem) => boolean {
   const isMoved = slotsIn(slots);
   return ({ db }) => isMoved[singleShardSlot(db) ?? -1] === 1;
 }

@@ -31,7 +31,7 @@ export class EncodedElements {
    * In a map, keys and values take turns. The elements need not be bulk strings, so only the
    * encoder may read this reply, and only for a client with the same protocol.
    */
-  reply(as: 'array' | 'map'): BulksReply {
+  reply(as: 'array' | 'set' | 'map'): BulksReply {
     const textBytes = this.#buffer.byteLength;
     return { kind: 'bulks', as, count: this.#count, textBytes, pieces: this.#buffer.take() };
   }

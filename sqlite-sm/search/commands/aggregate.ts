@@ -28,7 +28,7 @@ export function aggregateCall(args: readonly Bytes[], dialect: number): Contents
     timeoutMs: request.options.timeoutMs,
     prepare(definition, coordinator) {
       groupsByArrays = coordinator.correctedSearch && !definition.isLegacy;
-      return prepareQueries([request.query], definition, request.options);
+      return prepareQueries([request.query], definition, request.options, this.group?.synonyms);
     },
     plan: (_, { definition }, isAlone) => planOf(request, definition, isAlone, groupsByArrays),
     *merge(given, protocol) {

@@ -5,6 +5,7 @@ import type { Reply } from '../../../resp/internal.js';
 import type { Features } from '../../base/versions.js';
 import type { Work } from '../../base/work.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
+import type { WordList } from '../../keyspace/group-state/word-lists.js';
 import type { PackedRows } from '../aggregate/packed-rows.js';
 import type { Bytes } from '../base/bytes.js';
 import type { TermCounts } from '../matching/scoring.js';
@@ -16,7 +17,16 @@ import type { IndexDefinition } from '../schema/definition.js';
 
 export type Call = CatalogCall | ContentsCall;
 
+/** What a call can use in a group, besides its index. */
+export interface GroupContext {
+  readonly synonyms: WordList | undefined;
+  dictionaryOf(name: Bytes): WordList | undefined;
+  readonly monotonicMs: () => number;
+}
+
 interface CommonCall {
+  /** @internal A group sets it first. */
+  group?: GroupContext;
   /** Its name or an alias. */
   readonly index: Bytes | undefined;
   /** Undefined: that of the server. */

@@ -11,8 +11,11 @@ import type { Call, CatalogCall } from './call.js';
 import { explainCall } from './explain.js';
 import { hybridCall } from './hybrid.js';
 import { infoCall } from './info.js';
+import { profileCall } from './profile.js';
 import { searchCall } from './search.js';
+import { spellingCall } from './spelling.js';
 import { tagValuesCall } from './tag-values.js';
+import { dictionaryCall, synonymsCall } from './word-lists.js';
 
 /**
  * With the name of an index: answers with the JSON of its `CatalogEntry`. Only for coordinators.
@@ -27,6 +30,10 @@ const parsers = new Map<string, (args: readonly Bytes[], dialect: number) => Cal
   ['ft.search', searchCall],
   ['ft.aggregate', aggregateCall],
   ['ft.hybrid', hybridCall],
+  ['ft.profile', profileCall],
+  ['ft.spellcheck', spellingCall],
+  ['ft.syndump', synonymsCall],
+  ['ft.dictdump', dictionaryCall],
   ['ft.info', infoCall],
   ['ft.tagvals', tagValuesCall],
   ['ft.explain', (args, dialect) => explainCall(args, dialect, false)],

@@ -27,10 +27,10 @@ export function explainCall(args: readonly Bytes[], dialect: number, asLines: bo
     return replyOf(textOf(first!) + added.join(''));
   }
   let prepared: IndexDefinition | undefined;
-  const prepare = (definition: IndexDefinition): Work => {
+  function prepare(this: Call, definition: IndexDefinition): Work {
     prepared = definition;
-    return prepareQueries([query], definition, options);
-  };
+    return prepareQueries([query], definition, options, this.group?.synonyms);
+  }
   if (!/=>\s*\[\s*KNN/i.test(query)) {
     return {
       kind: 'catalog',

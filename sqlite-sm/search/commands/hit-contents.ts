@@ -1,10 +1,16 @@
 // The fields that FT.SEARCH returns for a hit.
 
 import { type BulksReply, BulkWriter } from '../../../resp/internal.js';
+import type { Work } from '../../base/work.js';
+import { packedRowBytesMax } from '../aggregate/limits.js';
 import { type Bytes, bufferOf } from '../base/bytes.js';
 import { unquoted } from '../base/document.js';
 import { keyProperty } from '../expressions/document-values.js';
 import { numberText } from '../expressions/values.js';
+import { type FieldText, Highlighter } from '../highlights/highlighter.js';
+import { scoredTerms } from '../matching/scoring.js';
+import type { Selection } from '../matching/selection.js';
+import { languageOf } from '../replica/extraction.js';
 import type { StoredDocument } from '../replica/stored-document.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import type { ReturnedField, SearchArguments } from './search-arguments.js';
@@ -12,6 +18,8 @@ import type { ReturnedField, SearchArguments } from './search-arguments.js';
 /** What is copied from the document. */
 export interface Loaded {
   readonly fields: BulksReply;
+  /** The fields for the highlighter. It needs pauses, so it cannot run while they are copied. */
+  readonly texts: readonly (FieldText & { readonly name: Bytes })[];
   readonly byteLength: number;
 }
 
@@ -19,7 +27,11 @@ export class HitContents {
   /** The distances among the fields, with their positions in `Hit.distances`. */
   readonly #distances: readonly (readonly [name: Bytes, at: number])[];
   /** Each has an identifier as its source. */
-  readonly #fields: readonly ReturnedField[];
+  readonly #fields: ReturnedField[] = [];
+  /** The same for those that the highlighter rewrites, with their positions in the schema. */
+  readonly #texts: (ReturnedField & { readonly field: number })[] = [];
+  readonly #highlighter: Highlighter | undefined;
+  readonly #definition: IndexDefinition;
   readonly #hasAll: boolean;
   /** Of all these. A hash may have fields of the same names. */
   readonly #names: readonly Bytes[];
@@ -27,21 +39,36 @@ export class HitContents {
   readonly #hasArrays: boolean;
   readonly #isLegacy: boolean;
 
-  constructor(search: SearchArguments, definition: IndexDefinition, aliases: readonly Bytes[]) {
+  constructor(search: SearchArguments, definition: IndexDefinition, { aliases, query }: Selection) {
     const { returned, order, options } = search;
+    const { fields, keyType } = definition;
+    this.#definition = definition;
+    this.#highlighter =
+      (search.highlight ?? search.summary) &&
+      new Highlighter(definition, scoredTerms(query.filter, definition).words.keys(), search);
+    const rewritten = [...(this.#highlighter?.fields.keys() ?? [])];
     // As in Redis, a reply with all fields begins with the distances and the field of SORTBY.
-    const named =
-      returned ??
-      [...aliases, ...(order ? [order.name] : [])].map((name) => ({ source: name, name }));
+    const named = returned ?? [
+      ...[...aliases, ...(order ? [order.name] : [])].map((name) => ({ source: name, name })),
+      ...rewritten.map((at) => {
+        const { name, identifier } = fields[at]!;
+        return { source: name, name: keyType === 'JSON' ? name : identifier };
+      }),
+    ];
     const unique = [...new Map(named.map((field) => [field.name, field])).values()];
-    const identifierOf = (source: Bytes): Bytes =>
-      definition.fields.find(({ name }) => name === source)?.identifier ?? source;
     this.#distances = unique.flatMap(({ source, name }) =>
       aliases.includes(source) ? [[name, aliases.indexOf(source)] as const] : [],
     );
-    this.#fields = unique.flatMap(({ source, name }) =>
-      aliases.includes(source) ? [] : [{ source: identifierOf(source), name }],
-    );
+    for (const { source: given, name } of unique) {
+      if (aliases.includes(given)) continue;
+      const at = fields.findIndex((each) => each.name === given);
+      const source = at < 0 ? given : fields[at]!.identifier;
+      const field = rewritten.find((each) =>
+        at < 0 ? fields[each]!.identifier === given : each === at,
+      );
+      if (field === undefined) this.#fields.push({ source, name });
+      else this.#texts.push({ source, name, field });
+    }
     this.#hasAll = returned === undefined;
     this.#names = unique.map(({ name }) => name);
     this.#hasArrays = definition.keyType === 'JSON' && options.dialect >= 3;
@@ -54,16 +81,38 @@ export class HitContents {
     if (this.#hasAll && this.#hasArrays) this.#write(writer, document, '$', '$');
     else if (this.#hasAll) document.writeAll(writer, this.#names);
     const fields = writer.reply('map');
-    return { fields, byteLength: fields.textBytes + 8 * fields.count };
+    let byteLength = fields.textBytes + 8 * fields.count;
+    const texts = [];
+    for (const { source, name, field } of this.#texts) {
+      const values = document.read(source);
+      const text = this.#valueOf(document, source, values);
+      if (text === undefined) continue;
+      const isJson = this.#hasArrays || (document.isJson && !values[0]?.startsWith('"'));
+      texts.push({ name, field, text, isJson, language: languageOf(document, this.#definition) });
+      byteLength += text.length + 64;
+    }
+    return { fields, texts, byteLength };
   }
 
-  replyOf({ fields }: Loaded, distances: readonly (number | undefined)[]): BulksReply {
-    if (this.#distances.length === 0) return fields;
+  *replyOf(
+    { fields, texts }: Loaded,
+    distances: readonly (number | undefined)[],
+  ): Work<BulksReply> {
+    if (this.#distances.length + texts.length === 0) return fields;
     const writer = new BulkWriter();
     for (const [name, at] of this.#distances) {
       if (distances[at] === undefined) continue;
       writer.add(bufferOf(name));
       writer.add(bufferOf(String(Number(distances[at].toPrecision(12)))));
+    }
+    let leftBytes = packedRowBytesMax;
+    for (const text of texts) {
+      const rewritten = yield* this.#highlighter!.rewrite(text, leftBytes);
+      leftBytes -= rewritten.length;
+      yield;
+      writer.add(bufferOf(text.name));
+      writer.add(rewritten);
+      yield;
     }
     const { count, textBytes, pieces } = writer.reply('map');
     return {
@@ -75,14 +124,17 @@ export class HitContents {
   }
 
   #write(writer: BulkWriter, document: StoredDocument, identifier: Bytes, name: Bytes): void {
-    const value = this.#valueOf(document, identifier);
+    const value = this.#valueOf(document, identifier, document.read(identifier));
     if (value === undefined) return;
     writer.add(bufferOf(name));
     writer.add(bufferOf(value));
   }
 
-  #valueOf(document: StoredDocument, identifier: Bytes): Bytes | undefined {
-    const values = document.read(identifier);
+  #valueOf(
+    document: StoredDocument,
+    identifier: Bytes,
+    values: readonly Bytes[],
+  ): Bytes | undefined {
     const [first] = values;
     if (first === undefined) {
       return identifier === keyProperty && !this.#isLegacy ? document.key : undefined;

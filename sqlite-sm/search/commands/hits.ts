@@ -19,7 +19,15 @@ export interface Hit {
   readonly distances: readonly (number | undefined)[];
 }
 
+/** In its group. */
+export interface FoundHit extends Hit {
+  readonly segment: Matches['segment'];
+  readonly document: number;
+}
+
 export interface LoadedHit extends Hit {
+  /** The lines of EXPLAINSCORE. */
+  readonly explanation: Bytes | undefined;
   /** Empty with NOCONTENT. */
   readonly contents: BulksReply;
 }
@@ -55,7 +63,7 @@ export const hitsPerYield = 2048;
 
 /** Most matches are worse than all that are kept, and get no object. */
 export function offerHits(
-  best: Best<Hit>,
+  best: Best<FoundHit>,
   { segment, documents, scores, distancesAt }: Matches,
   from: number,
   count: number,
@@ -71,14 +79,20 @@ export function offerHits(
       if (order > 0 || (order === 0 && !keys.isBefore(documents[at]!, worst.key))) continue;
     }
     const [key, score] = [keys.at(documents[at]!), scores?.[at] ?? 0];
-    best.offer({ key, rank, score, distances: distancesAt(at) });
+    best.offer({ key, rank, score, distances: distancesAt(at), segment, document: documents[at]! });
     ({ worst } = best);
   }
 }
 
-export function packHit(packer: Packer, hit: Hit, contents: BulksReply | undefined): void {
+export function packHit(
+  packer: Packer,
+  hit: Hit,
+  contents: BulksReply | undefined,
+  explanation?: Bytes,
+): void {
   packer.text(hit.key);
   packer.cell(hit.rank);
+  if (explanation !== undefined) packer.cell(explanation);
   packer.cell(hit.score);
   packer.cell(hit.distances[0] ?? 0);
   packer.count(contents?.count ?? 0);
@@ -91,12 +105,14 @@ export function* unpackHits(chunks: readonly Buffer[]): Generator<LoadedHit, und
     for (const unpacker = new Unpacker(chunk); !unpacker.isAtEnd; ) {
       const key = unpacker.text();
       const rank = unpacker.cell() as Rank;
-      const score = unpacker.cell() as number;
+      const next = unpacker.cell();
+      const explanation = typeof next === 'string' ? next : undefined;
+      const score = (explanation === undefined ? next : unpacker.cell()) as number;
       const distances = [unpacker.cell() as number];
       const [count, piece] = [unpacker.count(), unpacker.bytes()];
       const textBytes = piece.length;
       const contents = { kind: 'bulks', as: 'map', count, textBytes, pieces: [piece] } as const;
-      yield { key, rank, score, distances, contents };
+      yield { key, rank, score, distances, contents, explanation };
     }
   }
 }

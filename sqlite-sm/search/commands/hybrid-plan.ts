@@ -20,7 +20,7 @@ import type { Keep } from '../replica/kept-values.js';
 import { keysAfter, loadWithPauses } from '../replica/long-read.js';
 import type { IndexDefinition, VectorField } from '../schema/definition.js';
 import type { Plan } from './call.js';
-import { type Hit, hitOrder, hitsPerYield, offerHits, packHit } from './hits.js';
+import { type FoundHit, type Hit, hitOrder, hitsPerYield, offerHits, packHit } from './hits.js';
 import type { HybridRequest, VectorSearch } from './hybrid-arguments.js';
 
 /** The chunks are those of the hits of SEARCH, of the hits of VSIM, and of the rows. */
@@ -42,8 +42,9 @@ export class HybridPlan implements Plan {
     const { options, vectorSearch } = request;
     const filter = filterOf(request.query, request, definition);
     // Unlike in FT.SEARCH, a query of only tags and ranges has the score 0, as in Redis.
+    const { words, tags } = scoredTerms(filter, definition);
     const isScored =
-      filter.kind === 'all' || options.scorer === 'DOCSCORE' || scoredTerms(filter).size > 0;
+      filter.kind === 'all' || options.scorer === 'DOCSCORE' || words.size + tags.size > 0;
     this.selection = new Selection({ filter }, definition, isScored ? options.scorer : undefined);
     const nearest = nearestOf(vectorSearch, definition);
     const query = { filter: filterOf(vectorSearch.filter, request, definition), nearest };
@@ -97,7 +98,7 @@ export class HybridPlan implements Plan {
   }
 
   *#textHits(view: IndexView, counts: TermCounts | undefined): Work<Hit[]> {
-    const best = new Best<Hit>(this.#request.window, hitOrder(true));
+    const best = new Best<FoundHit>(this.#request.window, hitOrder(true));
     this.selection.leastScore = () => best.worst?.score;
     yield* this.selection.run(view, counts, function* (matches) {
       const rankAt = (at: number) => matches.scores?.[at] ?? 0;

@@ -34,8 +34,10 @@ export function hybridCall(args: readonly Bytes[], dialect: number): ContentsCal
     index: request.index,
     missing: noSuchIndex(request.index),
     timeoutMs: request.options.timeoutMs,
-    prepare: (definition) =>
-      prepareQueries([request.query, request.vectorSearch.filter], definition, request.options),
+    prepare(definition) {
+      const texts = [request.query, request.vectorSearch.filter];
+      return prepareQueries(texts, definition, request.options, this.group?.synonyms);
+    },
     plan: (_, { definition }) => new HybridPlan(request, definition),
     *merge(given, protocol, elapsedMs) {
       const parts = (given as readonly HybridPart[]).map(chunksOf);

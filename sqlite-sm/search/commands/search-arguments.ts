@@ -4,7 +4,18 @@ import { Arguments, badArguments } from '../base/arguments.js';
 import { type Bytes, shown } from '../base/bytes.js';
 import { SearchError, unsupported } from '../base/errors.js';
 import { parseNumber } from '../base/numbers.js';
-import { defaultQueryOptions, type QueryOptions, readQueryOption } from '../query/options.js';
+import {
+  type Highlight,
+  readHighlight,
+  readSummary,
+  type Summary,
+} from '../highlights/arguments.js';
+import {
+  defaultQueryOptions,
+  expanders,
+  type QueryOptions,
+  readQueryOption,
+} from '../query/options.js';
 import type { Circle, Range } from '../query/syntax.js';
 
 /** FILTER or GEOFILTER, with the name of its field. */
@@ -27,6 +38,9 @@ export interface SearchArguments {
   returned: readonly ReturnedField[] | undefined;
   hasContents: boolean;
   hasScores: boolean;
+  explainsScores: boolean;
+  highlight?: Highlight;
+  summary?: Summary;
   hasPayloads: boolean;
   hasSortKeys: boolean;
   order: { readonly name: Bytes; readonly isDescending: boolean } | undefined;
@@ -36,7 +50,6 @@ export interface SearchArguments {
 
 const limitMax = 1_000_000;
 const returnedMax = 1024;
-const refused = new Set(['HIGHLIGHT', 'SUMMARIZE', 'EXPLAINSCORE', 'PAYLOAD', 'EXPANDER']);
 const metersOfUnits = new Map([
   ['m', 1],
   ['km', 1000],
@@ -55,6 +68,7 @@ export function parseSearch(all: readonly Bytes[], dialect: number): SearchArgum
     returned: undefined,
     hasContents: true,
     hasScores: false,
+    explainsScores: false,
     hasPayloads: false,
     hasSortKeys: false,
     order: undefined,
@@ -63,7 +77,10 @@ export function parseSearch(all: readonly Bytes[], dialect: number): SearchArgum
   };
   while (!args.isAtEnd) {
     if (readOption(args, search) || readQueryOption(args, search.options)) continue;
-    throw refused.has(args.keyword) ? unsupported(args.keyword) : args.unknown();
+    throw args.keyword === 'PAYLOAD' ? unsupported('PAYLOAD') : args.unknown();
+  }
+  if (search.explainsScores && !search.hasScores) {
+    throw new SearchError('EXPLAINSCORE must be accompanied with WITHSCORES');
   }
   return search;
 }
@@ -86,6 +103,10 @@ function readOption(args: Arguments, search: SearchArguments): boolean {
     }
   } else if (args.accept('NOCONTENT')) search.hasContents = false;
   else if (args.accept('WITHSCORES')) search.hasScores = true;
+  else if (args.accept('EXPLAINSCORE')) search.explainsScores = true;
+  else if (args.accept('HIGHLIGHT')) search.highlight = readHighlight(args);
+  else if (args.accept('SUMMARIZE')) search.summary = readSummary(args);
+  else if (args.accept('EXPANDER')) search.options.expander = readExpander(args);
   else if (args.accept('WITHPAYLOADS')) search.hasPayloads = true;
   else if (args.accept('WITHSORTKEYS')) search.hasSortKeys = true;
   else if (args.accept('INKEYS')) search.keys = new Set(args.list('INKEYS'));
@@ -97,6 +118,12 @@ function readOption(args: Arguments, search: SearchArguments): boolean {
   // The total is always exact.
   else return args.accept('WITHCOUNT') || args.accept('WITHOUTCOUNT');
   return true;
+}
+
+function readExpander(args: Arguments): QueryOptions['expander'] {
+  const expander = expanders.find((each) => args.accept(each));
+  if (expander === undefined) throw unsupported(`EXPANDER ${shown(args.take('EXPANDER'))}`);
+  return expander;
 }
 
 function readReturned(list: readonly Bytes[]): ReturnedField[] {

@@ -21,7 +21,7 @@ import type { Field, IndexDefinition } from '../schema/definition.js';
 import type { Plan } from './call.js';
 import { HitContents, type Loaded } from './hit-contents.js';
 import {
-  type Hit,
+  type FoundHit,
   type HitsPart,
   hitOrder,
   hitsPerYield,
@@ -59,7 +59,9 @@ export class SearchPlan implements Plan {
     this.#search = search;
     this.#definition = definition;
     this.#isAlone = isAlone;
-    this.#contents = search.hasContents ? new HitContents(search, definition, aliases) : undefined;
+    this.#contents = search.hasContents
+      ? new HitContents(search, definition, this.selection)
+      : undefined;
     this.#isDescending = order?.isDescending ?? isByScore;
     if (order === undefined) this.#sortedBy = isByScore ? undefined : 0;
     else if (aliases.includes(order.name)) this.#sortedBy = aliases.indexOf(order.name);
@@ -87,7 +89,7 @@ export class SearchPlan implements Plan {
     const sendsAll = nearest !== undefined && !this.#isAlone;
     const keptCount = count === 0 ? 0 : sendsAll ? nearest.count : offset + count;
     const isDescending = this.#isDescending;
-    const best = new Best<Hit>(keptCount, hitOrder(isDescending));
+    const best = new Best<FoundHit>(keptCount, hitOrder(isDescending));
     let total = 0;
     if (this.#sortedBy === undefined) this.selection.leastScore = () => best.worst?.score;
     yield* this.selection.run(view, counts, (matches) => {
@@ -104,14 +106,18 @@ export class SearchPlan implements Plan {
       const hit = hits[at]!;
       const loaded = load && (yield* loadWithPauses(load, hit.key, following));
       if (loaded !== undefined && loaded.byteLength > longHitBytes) yield;
-      packHit(packer, hit, loaded && this.#contents!.replyOf(loaded, hit.distances));
+      const contents = loaded && (yield* this.#contents!.replyOf(loaded, hit.distances));
+      const explanation = this.#search.explainsScores
+        ? yield* this.selection.explainScore(hit.segment, hit.document)
+        : undefined;
+      packHit(packer, hit, contents, explanation);
       yield;
     }
     const head = [total, nearest?.count ?? null, isDescending ? 1 : 0, this.#isNumeric] as const;
     return [...head, skippedCount, ...packer.finish()] satisfies HitsPart;
   }
 
-  *#offer(best: Best<Hit> | undefined, matches: Matches, ranking: Ranking): Work<boolean> {
+  *#offer(best: Best<FoundHit> | undefined, matches: Matches, ranking: Ranking): Work<boolean> {
     if (best === undefined) return true;
     const { segment, documents } = matches;
     if ('load' in ranking) {

@@ -29,7 +29,9 @@ export function searchCall(args: readonly Bytes[], dialect: number): ContentsCal
     index: search.index,
     missing: noSuchIndex(search.index),
     timeoutMs: search.options.timeoutMs,
-    prepare: (definition) => prepareQueries([search.query], definition, search.options),
+    prepare(definition) {
+      return prepareQueries([search.query], definition, search.options, this.group?.synonyms);
+    },
     plan: (_, { definition }, isAlone) => new SearchPlan(search, definition, isAlone),
     merge: (parts, protocol) => merge(search, parts as readonly HitsPart[], protocol),
   };
@@ -82,7 +84,7 @@ function byDistance(a: Near, b: Near): number {
 
 function membersOf(search: SearchArguments, hit: LoadedHit, mark: string): [Reply, Reply][] {
   const members: [Reply, Reply][] = [[names.id, bufferOf(hit.key)]];
-  if (search.hasScores) members.push([names.score, double(hit.score)]);
+  if (search.hasScores) members.push([names.score, scoreReply(hit)]);
   if (search.hasPayloads) members.push([names.payload, null]);
   if (search.hasSortKeys) {
     const hasKey = search.order !== undefined && hit.rank !== null;
@@ -91,6 +93,12 @@ function membersOf(search: SearchArguments, hit: LoadedHit, mark: string): [Repl
   }
   if (search.hasContents) members.push([names.contents, hit.contents]);
   return members;
+}
+
+function scoreReply({ score, explanation }: LoadedHit): Reply {
+  if (explanation === undefined) return double(score);
+  const [total, ...terms] = explanation.split('\n').map(bufferOf);
+  return [double(score), [total!, terms]];
 }
 
 const names = {

@@ -13,6 +13,7 @@ import { SortedTerms } from './sorted-terms.js';
 
 export const spaces = {
   word: 0,
+  /** Also the other terms that have the position of a word: phonetic codes and bigrams. */
   stem: 1,
   /** The values by which SORTABLE fields are sorted. */
   sortKey: 2,

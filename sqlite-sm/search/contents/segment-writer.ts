@@ -12,6 +12,7 @@ import type {
   VectorField,
 } from '../schema/definition.js';
 import { lowerCase } from '../text/case.js';
+import { soundOf } from '../text/sounds.js';
 import { hasSlowStemmer, stemOf } from '../text/stems.js';
 import { stopWordsOf } from '../text/stop-words.js';
 import { tagsOf } from '../text/tags.js';
@@ -90,7 +91,7 @@ export class SegmentWriter {
       for (const text of field.isUnindexed ? [] : texts) {
         if (field.type === 'TAG') yield* this.#addTags(at, field, text);
         else {
-          this.#beginText(at, field, text);
+          this.#beginText(at, field, text, language);
           while (this.#addWords(at, field, language)) yield* this.#pause();
         }
         if (this.#isPauseDueAfter(text.length)) yield* this.#pause();
@@ -180,9 +181,9 @@ export class SegmentWriter {
     this.#terms.add(this.segment.dictionary.addText(space, text), allFields, 0);
   }
 
-  #beginText(at: number, field: TextField, text: Bytes): void {
+  #beginText(at: number, field: TextField, text: Bytes, language: string): void {
     this.segment.tokens.add(at, tokenBits.field);
-    this.#words.reset(text);
+    this.#words.reset(text, language);
     if (text !== '' || !field.indexesEmpty) return;
     this.#addOccurrence(this.segment.dictionary.addText(spaces.word, ''), 0, at, 0);
   }
@@ -198,14 +199,25 @@ export class SegmentWriter {
       if (words.length === 0) return true;
       const word = dictionary.add(spaces.word, words.bytes, words.length);
       const usualStem = this.#usualStemOf(word);
-      if (usualStem === stopWord) continue;
+      if (usualStem === stopWord && !words.isCharacter) continue;
       this.#addOccurrence(word, tokenBits.word, at, frequency);
       this.#length += frequency;
+      if (words.isCharacter) {
+        this.#addVariant(words.bigram, at, frequency);
+        continue;
+      }
+      if (field.phonetic !== undefined) this.#addVariant(soundOf(words.word) ?? '', at, frequency);
       if (field.isUnstemmed) continue;
       const stem = isUsual ? usualStem : this.#stemOf(dictionary.terms.at(word), language);
       if (stem !== noStem) this.#addOccurrence(stem - 1, 0, at, frequency);
     } while (!this.#isPauseDueAfter(words.length));
     return true;
+  }
+
+  /** Adds a bigram or a phonetic code, unless it is empty, at the position of the last word. */
+  #addVariant(text: Bytes, field: number, frequency: number): void {
+    if (text === '') return;
+    this.#addOccurrence(this.segment.dictionary.addText(spaces.stem, text), 0, field, frequency);
   }
 
   #usualStemOf(word: number): number {

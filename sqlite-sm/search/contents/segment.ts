@@ -28,8 +28,9 @@ import { TokenReader, Tokens, tokenBits, tokenShift } from './tokens.js';
 export const segmentDocumentsMax = 65_536;
 
 /** It changes with the parts and with what is indexed. Segments of another format are rebuilt. */
-function formatOf({ isLegacy }: IndexDefinition): string {
-  return `${isLegacy ? 4 : 5} ${textVersion}`;
+function formatOf({ isLegacy, lacksExtensions, languageField }: IndexDefinition): string {
+  const lacksLanguages = lacksExtensions && languageField !== undefined;
+  return `${isLegacy ? 4 : lacksLanguages ? 5 : 6} ${textVersion}`;
 }
 
 interface Header {

@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict';
 import type { Work } from '../../base/work.js';
 import { SearchError } from '../base/errors.js';
+import type { ContentsView } from '../contents/contents.js';
 import { spaces } from '../contents/dictionary.js';
 import { allFields, fieldBit } from '../contents/postings.js';
 import type { Segment } from '../contents/segment.js';
@@ -27,6 +28,7 @@ import {
   seek,
   Union,
 } from './document-sets.js';
+import type { Profile } from './profile.js';
 import { nearDocuments, type Role } from './proximity.js';
 import { rangeTestOf } from './ranges.js';
 
@@ -54,12 +56,24 @@ function isPlainWord(query: Query): query is TextTerm {
   return isWord && typeof query.text === 'string' && query.fields === undefined;
 }
 
+/** One for each segment, the newest first. */
+export function matchersOf(
+  { segments, lastCount }: ContentsView,
+  context: MatchContext,
+): Matcher[] {
+  return segments.toReversed().map((segment, at) => {
+    return new Matcher(segment, at === 0 ? lastCount : segment.documents.count, context);
+  });
+}
+
 export class Matcher {
   readonly segment: Segment;
   /** Later documents are not looked at. */
   readonly count: number;
   /** For ranges with an alias, by document. NaN: it is not in the range. */
   distances: Map<VectorRange, Float64Array> | undefined;
+  /** It measures each part of a query that is matched. */
+  profile: Profile | undefined;
   readonly #context: MatchContext;
   #expansions: Map<Term, readonly number[]> | undefined;
   #expansionCount = 0;
@@ -75,7 +89,12 @@ export class Matcher {
   }
 
   /** Those of the candidates that match. Undefined stands for all documents. */
-  *match(query: Query, candidates?: Documents): Work<Documents> {
+  match(query: Query, candidates?: Documents): Work<Documents> {
+    const work = this.#match(query, candidates);
+    return this.profile?.measureMatch(query, work) ?? work;
+  }
+
+  *#match(query: Query, candidates: Documents | undefined): Work<Documents> {
     if (candidates?.length === 0) return candidates;
     yield;
     switch (query.kind) {
@@ -96,7 +115,7 @@ export class Matcher {
         const union = new Union();
         for (const [at, part] of query.parts.entries()) {
           // Every word of a query is such a union, with its stem.
-          const isDirect = at < estimatedPartsMax && isPlainWord(part);
+          const isDirect = at < estimatedPartsMax && !this.profile && isPlainWord(part);
           union.addAll(
             isDirect
               ? this.#documentsOf(this.termOf(part), allFields, candidates)

@@ -5,17 +5,20 @@ import type { Work } from '../../base/work.js';
 import type { Bytes } from '../base/bytes.js';
 import { SearchError } from '../base/errors.js';
 import { allFields } from '../contents/postings.js';
+import type { Segment } from '../contents/segment.js';
+import { none } from '../query/nodes.js';
 import type { QueryOptions } from '../query/options.js';
-import type { ParsedQuery, Query, TextTerm, VectorRange } from '../query/syntax.js';
+import type { ParsedQuery, Query, VectorRange } from '../query/syntax.js';
 import type { Keep } from '../replica/kept-values.js';
 import type { StoredDocument, StoredHash } from '../replica/stored-document.js';
 import type { IndexDefinition, VectorField } from '../schema/definition.js';
 import { VectorQuery } from '../vectors/distances.js';
-import { filtered } from './document-sets.js';
-import { type MatchContext, Matcher } from './matcher.js';
+import { type Documents, filtered } from './document-sets.js';
+import { type MatchContext, Matcher, matchersOf } from './matcher.js';
 import type { Matches } from './matches.js';
 import { NearestMatches } from './nearest.js';
-import { Scorer, scoredTerms, type TermCounts } from './scoring.js';
+import type { Profile } from './profile.js';
+import { type ScoredTerms, Scorer, scoredTerms, type TermCounts } from './scoring.js';
 import { type IndexView, visible } from './visibility.js';
 
 const vectorRangesMax = 16;
@@ -27,15 +30,18 @@ export class Selection {
   readonly query: ParsedQuery;
   /** If it returns a score, the caller needs only the number of the matches with a lower one. */
   leastScore: (() => number | undefined) | undefined;
+  profile: Profile | undefined;
   readonly #scorer: QueryOptions['scorer'] | undefined;
   readonly #keys: ReadonlySet<Bytes> | undefined;
-  readonly #terms: ReadonlyMap<TextTerm, number>;
+  readonly #terms: ScoredTerms;
   readonly #context: MatchContext;
   readonly #namedRanges: readonly VectorRange[];
   readonly #nearest: VectorQuery | undefined;
   /** For the queries of fields that may have a graph. */
   readonly #comparers = new Map<VectorQuery, ((key: Bytes) => { compared: number }) | undefined>();
   #hasBegun = false;
+  /** That of `run`. */
+  #lastScorer: Scorer | undefined;
 
   /** `scorer`: undefined if no scores are needed. `keys`: only these can match. */
   constructor(
@@ -58,7 +64,8 @@ export class Selection {
     this.query = query;
     this.#keys = keys;
     this.#scorer = scorer;
-    this.#terms = scorer === undefined || scorer === 'DOCSCORE' ? new Map() : scoredTerms(filter);
+    const isConstant = scorer === undefined || scorer === 'DOCSCORE';
+    this.#terms = scoredTerms(isConstant ? none : filter, definition);
     this.#context = { definition, vectorQueries };
     this.#namedRanges = ranges.filter(({ alias }) => alias !== undefined);
     this.#nearest = nearest && vectorOf(nearest);
@@ -82,15 +89,41 @@ export class Selection {
     }
   }
 
-  /** Whether its scores depend on other documents. */
-  get needsCounts(): boolean {
-    return this.#terms.size > 0 && this.#scorer !== 'DISMAX';
+  /** Whether its scores depend on more of the other documents than these counts tell. */
+  lacksCounts(counts: TermCounts | undefined): boolean {
+    const { size } = this.#terms.words;
+    if (this.#scorer === 'BM25STD.NORM') return (counts?.length ?? 0) <= 2 + size;
+    return counts === undefined && size > 0 && this.#scorer !== 'DISMAX';
   }
 
-  *countTerms(view: IndexView, matchers = this.#matchers(view)): Work<TermCounts> {
+  /** The counts of this group; or the given ones, followed by its highest score. */
+  *nextCounts(
+    view: IndexView,
+    counts: TermCounts | undefined,
+    matchers = this.#matchers(view),
+  ): Work<TermCounts> {
+    if (counts === undefined) return yield* this.#countTerms(view, matchers);
+    const { filter } = this.query;
+    const scorer = new Scorer('BM25STD', filter, this.#terms, counts);
+    this.#prepareVectors(view);
+    let highest = 0;
+    for (const matcher of matchers) {
+      const all = this.#inKeys(
+        matcher,
+        visible(view, matcher.segment, yield* matcher.match(filter)),
+      );
+      const scores = yield* scorer.scores(matcher, scorer.competitive(matcher, all, highest));
+      for (const score of scores) if (score > highest) highest = score;
+      matcher.releaseExpansions();
+      matcher.distances = undefined;
+    }
+    return [...counts, Math.min(highest, Number.MAX_VALUE)];
+  }
+
+  *#countTerms(view: IndexView, matchers: readonly Matcher[]): Work<TermCounts> {
     const { indexedCount, totalLength } = view.contents;
     const counts = [indexedCount, totalLength];
-    for (const query of this.#terms.keys()) {
+    for (const query of this.#terms.words.keys()) {
       let count = 0;
       for (const matcher of matchers) {
         const { segment } = matcher;
@@ -116,8 +149,10 @@ export class Selection {
     onMatches: (matches: Matches) => Work<boolean>,
   ): Work {
     const matchers = this.#matchers(view);
-    const used = counts ?? (this.needsCounts ? yield* this.countTerms(view, matchers) : []);
-    const scorer = this.#scorer && new Scorer(this.#scorer, this.#terms, used);
+    while (this.lacksCounts(counts)) counts = yield* this.nextCounts(view, counts, matchers);
+    const scorer =
+      this.#scorer && new Scorer(this.#scorer, this.query.filter, this.#terms, counts ?? []);
+    this.#lastScorer = scorer;
     const nearest = this.#nearestIn(view);
     yield* this.#match(
       view,
@@ -126,6 +161,11 @@ export class Selection {
       nearest ? (matches) => nearest.add(matches) : onMatches,
     );
     if (nearest !== undefined) yield* nearest.finish(onMatches);
+  }
+
+  /** After `run` with a scorer, for one of its matches. */
+  explainScore(segment: Segment, document: number): Work<Bytes> {
+    return this.#lastScorer!.explain(new Matcher(segment, document + 1, this.#context), document);
   }
 
   /** For a query with KNN: how it would find the nearest matches. */
@@ -149,24 +189,22 @@ export class Selection {
     scorer: Scorer | undefined,
     onMatches: (matches: Matches) => Work<boolean>,
   ): Work {
-    assert(this.#hasBegun, 'A selection begins at the moment of its view');
     const { filter, nearest } = this.query;
-    const { removalCount } = view.contents;
-    for (const [query, load] of this.#comparers) {
-      query.documents = { removalCount, compare: (key) => load!(key).compared };
-    }
+    this.#prepareVectors(view);
     for (let matcher = matchers.pop(); matcher !== undefined; matcher = matchers.pop()) {
       const { segment } = matcher;
       if (matcher.estimate(filter) === 0) continue;
+      matcher.profile = this.profile;
       const matched = yield* matcher.match(filter);
+      matcher.profile = undefined;
       const found = nearest === undefined ? visible(view, segment, matched) : matched;
-      const keys = this.#keys;
-      const all = keys ? filtered(found, (at) => keys.has(segment.documents.keys.at(at))) : found;
+      const all = this.#inKeys(matcher, found);
       if (all.length === 0) continue;
       const least = this.leastScore?.();
       const documents = scorer && least ? scorer.competitive(matcher, all, least) : all;
       const skippedCount = all.length - documents.length;
-      const scores = scorer && (yield* scorer.scores(matcher, filter, documents));
+      const scoring = scorer?.scores(matcher, documents);
+      const scores = scoring && (yield* this.profile?.measureMatch('scoring', scoring) ?? scoring);
       const ofRanges = this.#namedRanges.map((range) => matcher.distances?.get(range));
       const distancesAt = (at: number) =>
         ofRanges.length === 0 ? noDistances : ofRanges.map((each) => known(each?.[documents[at]!]));
@@ -174,11 +212,20 @@ export class Selection {
     }
   }
 
-  /** The newest segment comes first. */
-  #matchers({ contents: { segments, lastCount } }: IndexView): Matcher[] {
-    return segments.toReversed().map((segment, at) => {
-      return new Matcher(segment, at === 0 ? lastCount : segment.documents.count, this.#context);
-    });
+  #prepareVectors({ contents: { removalCount } }: IndexView): void {
+    assert(this.#hasBegun, 'A selection begins at the moment of its view');
+    for (const [query, load] of this.#comparers) {
+      query.documents = { removalCount, compare: (key) => load!(key).compared };
+    }
+  }
+
+  #inKeys({ segment }: Matcher, documents: Documents): Documents {
+    const keys = this.#keys;
+    return keys ? filtered(documents, (at) => keys.has(segment.documents.keys.at(at))) : documents;
+  }
+
+  #matchers({ contents }: IndexView): Matcher[] {
+    return matchersOf(contents, this.#context);
   }
 }
 

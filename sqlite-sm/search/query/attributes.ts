@@ -1,9 +1,10 @@
 // `=>{$name: value; …}` behind a clause.
 
 import { type Bytes, shown } from '../base/bytes.js';
-import { SearchError, unsupported } from '../base/errors.js';
+import { SearchError } from '../base/errors.js';
 import { parseNumber } from '../base/numbers.js';
 import type { IndexDefinition } from '../schema/definition.js';
+import { soundPrefix } from '../text/sounds.js';
 import { nearAtTop, type Proximity } from './proximity.js';
 import type { Scanner } from './scanner.js';
 import type { Query } from './syntax.js';
@@ -66,10 +67,22 @@ export function withAttributes(
     } else if (name === 'inorder') {
       proximity = { slop: (proximity ?? outer).slop, isInOrder: booleanOf(attribute) };
     } else if (name !== 'phonetic') throw new SearchError(`Invalid attribute ${shown(name)}`);
-    else if (booleanOf(attribute)) throw unsupported('$phonetic');
+    else if (!booleanOf(attribute)) query = withoutSounds(query);
+    else if (!definition.fields.some((field) => 'phonetic' in field)) {
+      throw new SearchError('$phonetic needs a field with PHONETIC');
+    }
   }
   const part = proximity === undefined ? query : nearAtTop(query, proximity, definition);
   return weight === undefined ? part : { kind: 'weighted', weight, part };
+}
+
+function withoutSounds(query: Query): Query {
+  const isKept = (part: Query): boolean =>
+    part.kind !== 'stem' || !(part.text as Bytes).startsWith(soundPrefix);
+  if (query.kind === 'near')
+    return { ...query, parts: query.parts.map((all) => all.filter(isKept)) };
+  if ('parts' in query) return { ...query, parts: query.parts.filter(isKept).map(withoutSounds) };
+  return 'part' in query ? { ...query, part: withoutSounds(query.part) } : query;
 }
 
 export function numberOf(attribute: Attribute, isValid: (value: number) => boolean): number {

@@ -119,7 +119,7 @@ function areTagsOfOneField(parts: readonly Query[]): parts is readonly TagTerm[]
   return parts.every((part) => part.kind === 'tag' && part.field === first.field);
 }
 
-function textOf({ text }: Term): Bytes {
+export function textOf({ text }: Term): Bytes {
   return typeof text === 'string' ? text || '""' : text.source;
 }
 

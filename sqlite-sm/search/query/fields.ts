@@ -11,6 +11,8 @@ export interface Scope {
   readonly fields: readonly number[] | undefined;
   /** Those of them that have stems. */
   readonly stemmed: readonly number[] | undefined;
+  /** Those of them that have PHONETIC. */
+  readonly phonetic: readonly number[];
   readonly indexesEmpty: boolean;
 }
 
@@ -45,9 +47,9 @@ export class Fields {
     const positions = [...definition.fields.keys()];
     this.#positions = new Map(definition.fields.map(({ name }, position) => [name, position]));
     this.#scopes = positions.map((position) => this.#scopeOf([position]));
-    const { fields, stemmed, indexesEmpty } = this.#scopeOf(positions);
+    const { fields, stemmed, ...rest } = this.#scopeOf(positions);
     const isAllStemmed = stemmed?.length === fields?.length;
-    this.allText = { fields: undefined, stemmed: isAllStemmed ? undefined : stemmed, indexesEmpty };
+    this.allText = { fields: undefined, stemmed: isAllStemmed ? undefined : stemmed, ...rest };
   }
 
   positionOf(name: Bytes): number | undefined {
@@ -97,15 +99,17 @@ export class Fields {
   #scopeOf(positions: readonly number[]): Scope {
     const fields: number[] = [];
     const stemmed: number[] = [];
+    const phonetic: number[] = [];
     let indexesEmpty = false;
     for (const position of positions) {
       const field = this.definition.fields[position]!;
       if (field.type !== 'TEXT' || field.isUnindexed) continue;
       fields.push(position);
       if (!field.isUnstemmed) stemmed.push(position);
+      if (field.phonetic !== undefined) phonetic.push(position);
       if (field.indexesEmpty) indexesEmpty = true;
     }
-    return { fields, stemmed, indexesEmpty };
+    return { fields, stemmed, phonetic, indexesEmpty };
   }
 }
 

@@ -1,5 +1,6 @@
 // The options that FT.SEARCH, FT.AGGREGATE and FT.EXPLAIN have in common.
 
+import type { WordList } from '../../keyspace/group-state/word-lists.js';
 import { type Arguments, badArguments } from '../base/arguments.js';
 import { type Bytes, shown } from '../base/bytes.js';
 import { SearchError, unsupported } from '../base/errors.js';
@@ -9,17 +10,22 @@ export const scorers = [
   'BM25STD',
   'BM25',
   'BM25STD.TANH',
+  'BM25STD.NORM',
   'TFIDF',
   'TFIDF.DOCNORM',
   'DISMAX',
   'DOCSCORE',
 ] as const;
 
+/** The first one stands for all others. */
+export const expanders = ['DEFAULT', 'SBSTEM', 'SYNONYM', 'PHONETIC'] as const;
+
 export interface QueryOptions {
   dialect: number;
   readonly parameters: Map<Bytes, Bytes>;
-  /** Words are not stemmed. */
+  /** Words are not expanded with stems, synonyms and phonetic codes. */
   isVerbatim: boolean;
+  expander: (typeof expanders)[number];
   keepsStopWords: boolean;
   /** In lower case, and not checked yet. Undefined: that of the index. */
   language: string | undefined;
@@ -31,7 +37,8 @@ export interface QueryOptions {
   scorer: (typeof scorers)[number];
   /** Undefined: that of the server. */
   timeoutMs: number | undefined;
-  /** From `prepareQueries`. */
+  /** These two are from `prepareQueries`. */
+  synonyms?: WordList | undefined;
   prepared?: { readonly text: Bytes; readonly query: ParsedQuery }[];
 }
 
@@ -40,6 +47,7 @@ export function defaultQueryOptions(dialect: number): QueryOptions {
     dialect,
     parameters: new Map(),
     isVerbatim: false,
+    expander: 'DEFAULT',
     keepsStopWords: false,
     language: undefined,
     inFields: undefined,

@@ -31,7 +31,9 @@ export function* prepareQueries(
   texts: readonly Bytes[],
   definition: IndexDefinition,
   options: QueryOptions,
+  synonyms?: QueryOptions['synonyms'],
 ): Work {
+  options.synonyms = synonyms;
   options.prepared = [];
   for (const text of texts) {
     options.prepared.push({ text, query: yield* new Parser(text, definition, options).parse() });

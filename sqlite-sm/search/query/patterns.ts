@@ -6,7 +6,7 @@ import { isContinuation } from '../text/utf8.js';
 import type { Pattern } from './syntax.js';
 
 /** Of infixes, wildcard patterns and fuzzy words, whose cost grows with their length. */
-const patternBytesMax = 127;
+export const patternBytesMax = 127;
 
 /** Symbols of a pattern besides bytes. */
 const anyCharacter = -1;

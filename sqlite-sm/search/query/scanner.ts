@@ -9,8 +9,8 @@ const queryBytesMax = 256 * 1024;
 /** A parameter counts each time it is used. */
 const parameterBytesMax = 1024 * 1024;
 /** Of words, tags, ranges, fields and attributes. */
-const itemCountMax = 10_000;
-/** Each pattern has a table, and is compared with all words or tags of the index. */
+export const itemCountMax = 10_000;
+/** Each pattern has a table, and may be compared with all words or tags of the index. */
 const patternCountMax = 256;
 /** The work between two pauses, in bytes that are read. An item counts as `itemBytes` more. */
 const pauseBytes = 4096;

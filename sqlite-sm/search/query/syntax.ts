@@ -53,7 +53,10 @@ export interface Near {
 export type Term = TextTerm | TagTerm;
 
 export interface TextTerm {
-  /** A word of a document has a stem only if its field is stemmed and the stem differs from it. */
+  /**
+   * A word of a document has a stem only if its field is stemmed and the stem differs from it.
+   * Phonetic codes and bigrams count as stems.
+   */
   readonly kind: 'word' | 'stem';
   /** An empty word matches the empty values of fields with INDEXEMPTY. */
   readonly text: Bytes | Pattern;

@@ -1,46 +1,33 @@
 // Words, phrases and patterns in text fields.
 
 import type { Work } from '../../base/work.js';
-import { type Bytes, shown } from '../base/bytes.js';
-import { SearchError, unsupported } from '../base/errors.js';
+import type { Bytes } from '../base/bytes.js';
+import { unsupported } from '../base/errors.js';
 import type { IndexDefinition } from '../schema/definition.js';
-import { hasSlowStemmer, isLanguage, queryStemOf } from '../text/stems.js';
-import { stopWordsOf } from '../text/stop-words.js';
-import { isWordByte, normalWord, Words } from '../text/words.js';
+import { isWordByte, normalWord } from '../text/words.js';
 import { emptyNotIndexed, type Scope } from './fields.js';
 import { FuzzyPattern, fuzzyDistanceMax } from './fuzzy.js';
-import { none } from './nodes.js';
+import { combined, none } from './nodes.js';
 import type { QueryOptions } from './options.js';
 import { affixPattern, wildcardPattern } from './patterns.js';
 import { near } from './proximity.js';
 import type { Scanner } from './scanner.js';
-import type { Pattern, Query, TextTerm } from './syntax.js';
+import type { Pattern, Query } from './syntax.js';
+import { WordExpander } from './word-expander.js';
 
 /** As in Redis, a number is one word with its sign and its point: `-20` is no negation. */
 const number = /-?\d+(?:\.\d+)?(?:[eE]-?\d+)?/y;
 const quotedWildcard = /^w'.*'$/s;
-/** Words that are stemmed. The stemmer for English is much faster than the others. */
-const englishWordCountMax = 4096;
-const otherWordCountMax = 512;
-const noStopWords: ReadonlySet<Bytes> = new Set();
-/** Of the last phrase, for the next one. Each needs its own while it is paused. */
-let spareWords: Words | undefined;
 
 export class TextTerms {
   readonly #scanner: Scanner;
   readonly #definition: IndexDefinition;
-  readonly #stopWords: ReadonlySet<Bytes>;
-  /** Undefined: words are not stemmed. */
-  readonly #language: string | undefined;
-  #stemmedCount = 0;
+  readonly #expander: WordExpander;
 
   constructor(scanner: Scanner, definition: IndexDefinition, options: QueryOptions) {
-    const language = options.language ?? definition.language;
-    if (!isLanguage(language)) throw unsupported(`No such language: \`${shown(language)}\``);
     this.#scanner = scanner;
     this.#definition = definition;
-    this.#stopWords = options.keepsStopWords ? noStopWords : stopWordsOf(definition);
-    this.#language = options.isVerbatim ? undefined : language;
+    this.#expander = new WordExpander(scanner, definition, options);
   }
 
   /** The end of the word or number at the position, or the position. */
@@ -58,43 +45,36 @@ export class TextTerms {
     scanner.countItem();
     const first = scanner.current;
     if (first === '"' || first === "'") return yield* this.#quoted(scope);
-    if (first === '%') return this.#fuzzy(scope);
-    if (first === 'w' && scanner.isAtWildcard) return this.#wildcard(scanner.wildcard(), scope);
+    if (first === '%') return yield* this.#fuzzy(scope);
+    if (first === 'w' && scanner.isAtWildcard)
+      return yield* this.#wildcard(scanner.wildcard(), scope);
     const isOpenAtStart = scanner.acceptHere('*');
     const isParameter = scanner.current === '$';
-    const word = this.#word();
+    const pieces = yield* this.#expander.piecesOf(this.#word());
     const isOpenAtEnd = scanner.acceptHere('*');
-    if (isOpenAtStart || isOpenAtEnd) {
-      return this.#pattern(affixPattern(word, isOpenAtStart, isOpenAtEnd), scope);
+    const parts: Query[] = [];
+    for (const piece of pieces) {
+      const { text, isCjk } = piece;
+      const isSuffix = isOpenAtStart && piece === pieces[0];
+      const isPrefix = isOpenAtEnd && piece === pieces.at(-1);
+      // Characters of Chinese, Japanese and Korean match within longer words anyway.
+      if ((isSuffix || isPrefix) && !isCjk) {
+        parts.push(this.#pattern(affixPattern(text, isSuffix, isPrefix), scope));
+      } else if (text === '') parts.push(emptyValue(scope));
+      else if (isParameter || !this.#expander.stopWords.has(text)) {
+        parts.push(yield* this.#expander.expand(piece, scope));
+      }
+      if (pieces.length > 1) yield;
     }
-    if (word === '') return emptyValue(scope);
-    if (!isParameter && this.#stopWords.has(word)) return undefined;
-    if (this.#language !== undefined && hasSlowStemmer(this.#language)) yield;
-    return this.#withStems(word, scope);
+    return combined('and', parts);
   }
 
   #word(): Bytes {
     const scanner = this.#scanner;
     const isParameter = scanner.current === '$';
-    return normalWord(isParameter ? scanner.termParameter() : scanner.takeUpTo(this.wordEnd()));
+    return isParameter ? scanner.termParameter() : scanner.takeUpTo(this.wordEnd());
   }
 
-  /** The word, the words that have its stem, and its stem as a word. */
-  #withStems(word: Bytes, scope: Scope): Query {
-    const exact = term(word, scope);
-    const fields = scope.stemmed;
-    if (this.#language === undefined || fields?.length === 0) return exact;
-    const countMax = hasSlowStemmer(this.#language) ? otherWordCountMax : englishWordCountMax;
-    if (++this.#stemmedCount > countMax) {
-      throw new SearchError(`A query in ${this.#language} is limited to ${countMax} stemmed words`);
-    }
-    const stem = queryStemOf(word, this.#language, this.#definition.isLegacy);
-    const parts: Query[] = [exact, { kind: 'stem', text: stem, fields }];
-    if (stem !== word) parts.push({ kind: 'word', text: stem, fields });
-    return { kind: 'or', parts };
-  }
-
-  /** The words of a phrase are cut as those of a document, and not stemmed. */
   *#quoted(scope: Scope): Work<Query> {
     const scanner = this.#scanner;
     const start = scanner.at;
@@ -106,38 +86,34 @@ export class TextTerms {
     if (raw === '' && scanner.isDialect1) throw scanner.error(start);
     if (!scanner.isDialect1 && quotedWildcard.test(raw)) {
       const pattern = raw.slice(2, -1);
-      return this.#wildcard(scanner.wholeParameter(pattern) ?? pattern, scope);
+      return yield* this.#wildcard(scanner.wholeParameter(pattern) ?? pattern, scope);
     }
     const contents = scanner.wholeParameter(raw) ?? raw;
     if (contents === '') return emptyValue(scope);
-    const parts: TextTerm[][] = [];
-    const words = spareWords ?? new Words();
-    spareWords = undefined;
-    for (words.reset(contents); words.next(); ) {
-      const { word } = words;
-      scanner.countItem();
-      if (word === '' || scanner.isPauseDue(word.length)) yield;
-      if (word === '' || this.#stopWords.has(word)) continue;
-      parts.push([{ kind: 'word', text: word, fields: scope.fields }]);
-    }
-    spareWords = words;
-    if (parts.length === 0 || scope.fields?.length === 0) return none;
-    return parts.length === 1 ? parts[0]![0]! : near(parts, 0, true, this.#definition);
+    const phrase = yield* this.#expander.phrase(contents, scope);
+    return phrase.kind === 'near' ? near(phrase.parts, 0, true, this.#definition) : phrase;
   }
 
-  #fuzzy(scope: Scope): Query {
+  *#fuzzy(scope: Scope): Work<Query> {
     const scanner = this.#scanner;
     let distance = 0;
     while (distance < fuzzyDistanceMax && scanner.accept('%')) distance++;
     scanner.peek();
     const word = this.#word();
     for (let left = distance; left > 0; left--) scanner.expect('%');
-    return this.#pattern(new FuzzyPattern(word, distance), scope);
+    return this.#pattern(new FuzzyPattern(yield* this.#patternText(word), distance), scope);
   }
 
-  #wildcard(pattern: Bytes, scope: Scope): Query {
+  *#wildcard(pattern: Bytes, scope: Scope): Work<Query> {
     if (pattern === '') return emptyValue(scope);
-    return this.#pattern(wildcardPattern(normalWord(pattern)), scope);
+    return this.#pattern(wildcardPattern(yield* this.#patternText(pattern)), scope);
+  }
+
+  *#patternText(text: Bytes): Work<Bytes> {
+    if ((yield* this.#expander.piecesOf(text)).some(({ isCjk }) => isCjk)) {
+      throw unsupported('A fuzzy word or wildcard with Chinese, Japanese or Korean characters');
+    }
+    return normalWord(text);
   }
 
   #pattern(pattern: Pattern, scope: Scope): Query {

@@ -26,8 +26,11 @@ const tuningChecks = new Map<Bytes, (attribute: Attribute) => void>([
 ]);
 
 /** The attributes are checked. */
-export function tuningOf(attributes: readonly Attribute[]): Pick<Nearest, 'ef' | 'policy'> {
-  const ef = attributes.findLast(({ name }) => name === 'ef_runtime');
+export function tuningOf(
+  attributes: readonly Attribute[],
+  efName = 'ef_runtime',
+): Pick<Nearest, 'ef' | 'policy'> {
+  const ef = attributes.findLast(({ name }) => name === efName);
   const policy = attributes.findLast(({ name }) => name === 'hybrid_policy');
   return {
     ...(ef && { ef: checkCount(ef) }),
@@ -54,7 +57,7 @@ export class VectorClauses {
       (value) => Number.isSafeInteger(value) && value >= 0,
     );
     const reference = this.#fields.read(scanner);
-    const { name } = this.#fields.typed(scanner, reference, 'VECTOR')!;
+    const { name, vamana } = this.#fields.typed(scanner, reference, 'VECTOR')!;
     const vector = this.#vector();
     const options: Attribute[] = [];
     while (!scanner.accept(']')) {
@@ -71,7 +74,7 @@ export class VectorClauses {
       count,
       vector,
       alias: alias ?? this.#claim(`__${name}_score`),
-      ...tuningOf(attributes),
+      ...tuningOf(attributes, vamana && 'search_window_size'),
     };
   }
 

@@ -66,7 +66,7 @@ export class Extractor {
 
   #valuesOf(document: StoredDocument): Values {
     if (this.#filter?.(document) === false) return this.#without(undefined);
-    const { fields, languageField, scoreField, isLegacy } = this.#definition;
+    const { fields, scoreField, isLegacy } = this.#definition;
     let [count, byteLength] = [0, 0];
     const texts = fields.map(({ type, identifier, isUnindexed, isSortable, indexesMissing }) => {
       if (isUnindexed && !isSortable) return [];
@@ -80,15 +80,19 @@ export class Extractor {
       if (count <= indexedValuesMax && byteLength <= indexedBytesMax) return found;
       throw new SearchError('The indexed fields have more than 4 MiB or 65536 values');
     });
-    const language = shortValue(document, languageField).toLowerCase();
     const score = parseNumber(shortValue(document, scoreField));
     return {
       texts,
-      language: isLanguage(language) ? language : this.#definition.language,
+      language: languageOf(document, this.#definition),
       score: score !== undefined && Number.isFinite(score) ? score : this.#definition.score,
       byteLength: byteLength + valueBytes * count,
     };
   }
+}
+
+export function languageOf(document: StoredDocument, definition: IndexDefinition): string {
+  const language = shortValue(document, definition.languageField).toLowerCase();
+  return isLanguage(language, definition) ? language : definition.language;
 }
 
 function extractOf({ key, id, version, slot, expiresMs }: KeyFacts, values: Values): Extract {

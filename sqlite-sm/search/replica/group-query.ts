@@ -12,6 +12,7 @@ import { type Features, featuresAt } from '../../base/versions.js';
 import type { Work } from '../../base/work.js';
 import { coversPrefixes } from '../../keyspace/command-api/permissions.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
+import type { WordList } from '../../keyspace/group-state/word-lists.js';
 import { SearchError } from '../base/errors.js';
 import { Signal, type Task } from '../base/scheduler.js';
 import type { Call, Plan } from '../commands/call.js';
@@ -39,6 +40,7 @@ export interface QueryEnvironment {
   readonly indexes: LocalIndexes;
   readonly keeper: ValueKeeper;
   readonly isLeader: () => boolean;
+  readonly monotonicMs: () => number;
   /** An entry was applied, or a query has ended. */
   readonly progress: Signal;
   /** The queries that are past their moment. Each of them slows writes a little. */
@@ -126,7 +128,7 @@ export class GroupQuery {
         const { counts } = this.#request.calls[at]!;
         // An error in the counts ends the request, because no other group could use their sums.
         if (isCounting) {
-          const own = yield* reading.plan.selection!.countTerms(view);
+          const own = yield* this.#fetcher.run(reading.plan.selection!.nextCounts(view, counts));
           // Older coordinators read only integers.
           const sent = this.#coordinator.correctedSearch ? own : own.map(Math.ceil);
           results.push({ ...result, counts: sent });
@@ -197,18 +199,21 @@ export class GroupQuery {
   }
 
   *#plan(call: Call, { db, isAlone, readable }: QueryRequest['calls'][number]): Work<Planned> {
-    const { host, indexes } = this.#environment;
+    const { host, indexes, monotonicMs } = this.#environment;
     const catalog = host.keyspace.indexes;
+    const entry = call.index === undefined ? undefined : catalog.find(db, call.index);
+    const synonyms = entry && catalog.findList(db, 'synonyms', entry.name);
+    const dictionaryOf = (name: string) => catalog.findList(db, 'dictionary', name);
+    call.group = { synonyms, dictionaryOf, monotonicMs };
     if (call.kind === 'catalog' && call.index === undefined) {
       return { label: '', reply: call.answer(catalog.entries.filter((each) => each.db === db)) };
     }
-    const entry = catalog.find(db, call.index!);
     const indexer = entry && indexes.indexers.get(entry.id);
     if (entry === undefined || indexer === undefined) {
       const missing = call.kind === 'contents' ? call.missing : undefined;
       return { label: '', reply: errorReply(missing ?? unknownIndex) };
     }
-    const label = labelOf(entry, indexer);
+    const label = labelOf(entry, indexer, synonyms);
     if (readable !== undefined && !coversPrefixes(readable, indexer.definition.prefixes)) {
       return { label, reply: noPermission };
     }
@@ -302,7 +307,7 @@ export class GroupQuery {
 
   #lacksCounts({ reading }: Planned, at: number): boolean {
     const { isAlone, counts } = this.#request.calls[at]!;
-    return reading?.plan.selection?.needsCounts === true && !isAlone && counts === undefined;
+    return !isAlone && reading?.plan.selection?.lacksCounts(counts) === true;
   }
 }
 
@@ -317,10 +322,9 @@ const tooMuch = errorReply(
 
 const labels = new WeakMap<Indexer, string>();
 
-function labelOf({ id }: CatalogEntry, indexer: Indexer): string {
-  if (!labels.has(indexer)) {
-    const label: IndexLabel = { id, prefixes: indexer.definition.prefixes };
-    labels.set(indexer, JSON.stringify(label));
-  }
+function labelOf({ id }: CatalogEntry, indexer: Indexer, synonyms: WordList | undefined): string {
+  const label: IndexLabel = { id, prefixes: indexer.definition.prefixes };
+  if (synonyms) return JSON.stringify({ ...label, synonymCount: synonyms.words.length });
+  if (!labels.has(indexer)) labels.set(indexer, JSON.stringify(label));
   return labels.get(indexer)!;
 }

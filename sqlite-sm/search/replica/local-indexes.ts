@@ -36,6 +36,7 @@ export class LocalIndexes implements ChangeSubscriber {
   #entries: readonly CatalogEntry[] | undefined;
   #databases: readonly Keys[] | undefined;
   #isCorrected = false;
+  #isExtended = false;
   #unsubscribe: (() => void) | undefined;
   /** Since the backlogs were counted. */
   #noteCount = 0;
@@ -65,9 +66,11 @@ export class LocalIndexes implements ChangeSubscriber {
     assert(!this.#host.isMidTransaction, 'The catalog is read in the middle of a transaction');
     const { entries } = keyspace.indexes;
     const databases = keyspace.databases.all;
-    const isOutdated = keyspace.features.correctedSearch !== this.#isCorrected;
+    const { correctedSearch, extendedSearch } = keyspace.features;
+    const isOutdated = correctedSearch !== this.#isCorrected || extendedSearch !== this.#isExtended;
     if (entries === this.#entries && databases === this.#databases && !isOutdated) return;
-    this.#isCorrected = keyspace.features.correctedSearch;
+    this.#isCorrected = correctedSearch;
+    this.#isExtended = extendedSearch;
     if (entries !== this.#entries) removeOtherFiles(keyspace, this.#options.files);
     [this.#keyspace, this.#entries, this.#databases] = [keyspace, entries, databases];
     const wanted = new Map(entries.map((entry) => [entry.id, databases[entry.db]]));

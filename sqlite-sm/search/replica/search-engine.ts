@@ -92,6 +92,7 @@ export class SearchEngine {
       indexes: this.#indexes,
       keeper: new ValueKeeper(host, options.monotonicMs),
       isLeader: options.isLeader,
+      monotonicMs: options.monotonicMs,
       progress: new Signal(),
       running: new Set(),
     };

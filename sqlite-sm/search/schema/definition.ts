@@ -3,6 +3,7 @@
 import type { Features } from '../../base/versions.js';
 import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
 import type { Bytes } from '../base/bytes.js';
+import { languages } from '../text/stems.js';
 
 export interface IndexDefinition {
   readonly keyType: 'HASH' | 'JSON';
@@ -29,12 +30,23 @@ export interface IndexDefinition {
    * @internal
    */
   readonly isLegacy?: true;
+  /** @internal The same for the feature `extendedSearch` and release 0.19. */
+  readonly lacksExtensions?: true;
 }
 
 /** The definition as a group with these features interprets it. */
 export function definitionAt(entry: CatalogEntry, features: Features): IndexDefinition {
   const definition = JSON.parse(entry.definition) as IndexDefinition;
-  return features.correctedSearch ? definition : { ...definition, isLegacy: true };
+  if (features.extendedSearch) return definition;
+  const older = { ...definition, lacksExtensions: true } as const;
+  return features.correctedSearch ? older : { ...older, isLegacy: true };
+}
+
+/** Whether only a group with the feature `extendedSearch` can have such an index. */
+export function needsExtensions({ language, fields }: IndexDefinition): boolean {
+  return (
+    !languages.has(language) || fields.some((field) => 'phonetic' in field || 'vamana' in field)
+  );
 }
 
 export type Field = TextField | TagField | NumericField | GeoField | VectorField;
@@ -56,6 +68,8 @@ export interface TextField extends CommonField {
   readonly type: 'TEXT';
   readonly weight: number;
   readonly isUnstemmed?: true;
+  /** @internal The argument of PHONETIC. */
+  readonly phonetic?: string;
   readonly indexesEmpty?: true;
   /** It changes nothing but FT.INFO: suffix queries work on every field. */
   readonly hasSuffixTrie?: true;
@@ -86,4 +100,6 @@ export interface VectorField extends CommonField {
   readonly metric: 'L2' | 'IP' | 'COSINE';
   /** The settings of a graph, by their names in upper case, such as `M`. */
   readonly settings: Readonly<Record<string, number>>;
+  /** @internal The field was created as SVS-VAMANA with these settings, and has an HNSW graph. */
+  readonly vamana?: Readonly<Record<string, number | string>>;
 }

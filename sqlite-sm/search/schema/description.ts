@@ -61,12 +61,15 @@ function describeField(field: Field): Reply {
 
 function describeVector(field: VectorField): Pair[] {
   const pairs: Pair[] = [
-    ['algorithm', field.algorithm],
+    ['algorithm', field.vamana ? 'SVS-VAMANA' : field.algorithm],
     ['data_type', field.elementType],
     ['dim', field.dimensions],
     ['distance_metric', field.metric],
   ];
-  if (field.algorithm === 'FLAT') return pairs;
+  for (const [name, value] of Object.entries(field.vamana ?? {}).sort()) {
+    pairs.push([name.toLowerCase(), name === 'EPSILON' ? double(Number(value)) : value]);
+  }
+  if (field.algorithm === 'FLAT' || field.vamana) return pairs;
   const { M, EF_CONSTRUCTION, EF_RUNTIME, EPSILON } = field.settings;
   pairs.push(['M', M ?? graphDefaults.M]);
   pairs.push(['ef_construction', EF_CONSTRUCTION ?? graphDefaults.EF_CONSTRUCTION]);

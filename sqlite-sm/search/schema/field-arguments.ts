@@ -7,6 +7,7 @@ import { checkPatterns, parseSearchPath } from '../../types/json/path/in-search.
 import { type Arguments, badArguments } from '../base/arguments.js';
 import { type Bytes, shown } from '../base/bytes.js';
 import { SearchError, unsupported } from '../base/errors.js';
+import { phoneticMatchers } from '../text/sounds.js';
 import type { Field, IndexDefinition, TagField, TextField } from './definition.js';
 import { readVectorAttributes } from './vector-arguments.js';
 
@@ -49,10 +50,11 @@ export function readField(args: Arguments, keyType: KeyType): Field {
   // Clients send options in any order. What is no option of the type begins the next field.
   if (args.accept('TEXT')) {
     readFlags(args, 'TEXT', flags);
+    const before = readPhonetic(args, flags);
     const weight = args.accept('WEIGHT') ? readWeight(args) : 1;
     readFlags(args, 'TEXT', flags);
-    if (args.accept('PHONETIC')) throw unsupported('PHONETIC');
-    return { ...names, type: 'TEXT', weight, ...flags };
+    const phonetic = before ?? readPhonetic(args, flags);
+    return { ...names, type: 'TEXT', weight, ...flags, ...phonetic };
   }
   if (args.accept('TAG')) {
     readFlags(args, 'TAG', flags);
@@ -106,6 +108,17 @@ function readFlags(args: Arguments, type: Field['type'], flags: FlagMembers): Fl
     if (flag === 'UNF' && !flags.isSortable) throw new SearchError('UNF must follow SORTABLE');
     flags[fieldFlags[flag]] = true;
   }
+}
+
+/** Also reads the flags behind it. */
+function readPhonetic(args: Arguments, flags: FlagMembers): { phonetic: string } | undefined {
+  if (!args.accept('PHONETIC')) return undefined;
+  const phonetic = args.take('PHONETIC');
+  if (!phoneticMatchers.includes(phonetic)) {
+    throw badArguments('PHONETIC', `The matchers are ${phoneticMatchers.join(', ')}`);
+  }
+  readFlags(args, 'TEXT', flags);
+  return { phonetic };
 }
 
 function readWeight(args: Arguments): number {

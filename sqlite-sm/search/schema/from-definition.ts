@@ -29,17 +29,20 @@ export function argumentsOfDefinition(definition: IndexDefinition): Bytes[] {
 function fieldArguments(field: Field): Bytes[] {
   const { identifier, name, type } = field;
   const args = name === identifier ? [identifier, type] : [identifier, 'AS', name, type];
-  if (type === 'TEXT') args.push('WEIGHT', `${field.weight}`);
+  if (type === 'TEXT')
+    args.push('WEIGHT', `${field.weight}`, ...ifGiven('PHONETIC', field.phonetic));
   else if (type === 'TAG' && field.separator !== '') args.push('SEPARATOR', field.separator);
-  else if (type === 'VECTOR') args.push(field.algorithm, ...counted(vectorAttributes(field)));
+  else if (type === 'VECTOR') args.push(...vectorArguments(field));
   const members: FlagMembers = field;
   for (const [flag, member] of Object.entries(fieldFlags)) if (members[member]) args.push(flag);
   return args;
 }
 
-function vectorAttributes({ elementType, dimensions, metric, settings }: VectorField): Bytes[] {
-  const attributes = { TYPE: elementType, DIM: dimensions, DISTANCE_METRIC: metric, ...settings };
-  return Object.entries(attributes).sort().flat().map(String);
+function vectorArguments(field: VectorField): Bytes[] {
+  const { algorithm, elementType, dimensions, metric, settings, vamana } = field;
+  const common = { TYPE: elementType, DIM: dimensions, DISTANCE_METRIC: metric };
+  const attributes = Object.entries({ ...common, ...(vamana ?? settings) });
+  return [vamana ? 'SVS-VAMANA' : algorithm, ...counted(attributes.sort().flat().map(String))];
 }
 
 function counted(list: readonly Bytes[]): Bytes[] {

@@ -23,7 +23,11 @@ const keyOptions = {
 const defaultPayloadField = '__payload';
 
 const vectorAttributes = { data_type: 'TYPE', dim: 'DIM', distance_metric: 'DISTANCE_METRIC' };
-const graphSettings = ['m', 'ef_construction', 'ef_runtime', 'epsilon'];
+const graphSettings = new Map([
+  ['HNSW', ['m', 'ef_construction', 'ef_runtime', 'epsilon']],
+  // Redis may report a compression by a name that FT.CREATE lacks, and it has no effect in Holt.
+  ['SVS-VAMANA', ['graph_max_degree', 'construction_window_size', 'search_window_size', 'epsilon']],
+]);
 
 /**
  * The arguments of FT.CREATE behind the name. `info` is a reply to FT.INFO in RESP2: nested arrays
@@ -84,7 +88,7 @@ function vectorArguments(pairs: Pairs, field: Bytes): Bytes[] {
     throw new SearchError(`FT.INFO does not describe the vector field \`${shown(field)}\``);
   }
   const algorithm = textIn(pairs, 'algorithm');
-  const settings = algorithm === 'HNSW' ? graphSettings.filter((name) => pairs.has(name)) : [];
+  const settings = graphSettings.get(algorithm)?.filter((name) => pairs.has(name)) ?? [];
   const list = [
     ...Object.entries(vectorAttributes).flatMap(([name, option]) => [option, textIn(pairs, name)]),
     ...settings.flatMap((name) => [name.toUpperCase(), textIn(pairs, name)]),

@@ -3,6 +3,7 @@
 import { isUtf8 } from 'node:buffer';
 import { lazyPackage } from '../../base/lazy-package.js';
 import { type Bytes, bufferOf, bytesOfText, isAscii, textOfBytes } from '../base/bytes.js';
+import { isCjk } from './cjk.js';
 
 interface Stemmer {
   stem(word: string): string;
@@ -16,13 +17,16 @@ interface Orama {
   stemmer(word: string): string;
 }
 
-/** Those of Redis for which there is a stemmer. */
+/** Those that every group with search knows. */
 export const languages: ReadonlySet<string> = new Set(
   (
     'arabic armenian basque catalan danish dutch english finnish french german hungarian irish ' +
     'italian norwegian portuguese romanian russian spanish swedish tamil turkish'
   ).split(' '),
 );
+
+/** These need the feature `extendedSearch`, as do those of cjk.ts. */
+const newerLanguages = ['greek', 'indonesian', 'lithuanian', 'nepali', 'serbian'];
 
 /** Redis' default of MINSTEMLEN. */
 const stemmedBytesMin = 4;
@@ -33,7 +37,7 @@ const loadEnglish = lazyPackage<Stemmer>('porter2', 'stem');
 /** This port of an older Snowball also has the two languages that Orama lacks. */
 const loadSnowball = lazyPackage<Snowball>('snowball-stemmers', 'newStemmer');
 const oramaLoaders = new Map(
-  [...languages]
+  [...languages, ...newerLanguages]
     .filter((language) => !['english', 'basque', 'catalan'].includes(language))
     .map((language) => [language, lazyPackage<Orama>(`@orama/stemmers/${language}`, 'stemmer')]),
 );
@@ -43,13 +47,14 @@ const stemmers = new Map<string, Stemmer>();
 const legacyStemmers = new Map<string, Stemmer>();
 
 /** The name is in lower case. */
-export function isLanguage(name: string): boolean {
-  return languages.has(name);
+export function isLanguage(name: string, index?: { readonly lacksExtensions?: true }): boolean {
+  if (languages.has(name)) return true;
+  return !index?.lacksExtensions && (isCjk(name) || newerLanguages.includes(name));
 }
 
 /** Such a stemmer can take a millisecond for a long word. */
 export function hasSlowStemmer(language: string): boolean {
-  return language !== 'english';
+  return language !== 'english' && !isCjk(language);
 }
 
 /**
@@ -80,7 +85,8 @@ function stemmerOf(language: string, isLegacy: boolean): Stemmer {
 }
 
 function loadStemmer(language: string, isLegacy: boolean): Stemmer {
-  if (language === 'english') return loadEnglish();
+  // The Latin words in Chinese, Japanese and Korean texts are mostly English.
+  if (language === 'english' || isCjk(language)) return loadEnglish();
   const loadOrama = isLegacy ? undefined : oramaLoaders.get(language);
   return loadOrama ? { stem: loadOrama().stemmer } : loadSnowball().newStemmer(language);
 }

@@ -15,7 +15,7 @@ import { featuresAt, featureVersions, versionIf } from '../../base/versions.js';
 import { internalCommand } from '../../keyspace/command-api/rows.js';
 import type { DataCommand } from '../../keyspace/command-api/table.js';
 import { importRefusal } from '../../keyspace/group-state/import-mode.js';
-import type { CatalogEntry } from '../../keyspace/group-state/index-catalog.js';
+import { applyVersionOfItems, type CatalogItem } from '../../keyspace/group-state/index-catalog.js';
 import type { SlotLock } from '../../keyspace/group-state/two-phase-state.js';
 import type { Keyspace } from '../../keyspace/keyspace.js';
 import { decodePart } from '../two-phase-commit/dry-run.js';
@@ -101,11 +101,7 @@ function finishMove(keyspace: Keyspace, args: readonly Buffer[]): Reply {
   const hadSlots = keyspace.ownedSlots.ranges.length > 0;
   keyspace.slotMoves.finish(number, clockMs);
   if (scripts !== undefined) takeScripts(keyspace, scripts, hadSlots);
-  keyspace.indexes.take(
-    JSON.parse(String(indexes ?? '[]')) as CatalogEntry[],
-    move.slots,
-    hadSlots,
-  );
+  keyspace.indexes.take(JSON.parse(String(indexes ?? '[]')) as CatalogItem[], move.slots, hadSlots);
   // Versions must differ from all that clients have seen at the source.
   keyspace.numbers.raise(counter);
   keyspace.feeds.sharding?.onSlotsTaken(move, feeds);
@@ -273,7 +269,11 @@ export const slotMoveCommands: readonly DataCommand[] = [
   {
     ...row('finish-move', -5, 'Let the group own the slots from now on.', finishMove),
     applyVersionFor: (args) =>
-      Math.max(versionIf(args.length > 6, 'search'), versionIf(args.length > 7, 'changeFeeds')),
+      Math.max(
+        versionIf(args.length > 6, 'search'),
+        versionIf(args.length > 7, 'changeFeeds'),
+        applyVersionOfItems(args[6]),
+      ),
   },
   {
     ...row('defer-expiry', 2, 'Keep keys that are due until the move is done.', deferExpiry),

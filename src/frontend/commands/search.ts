@@ -32,17 +32,14 @@ const queuedReply: Run = (_context, _session, args) => {
 };
 
 /** The settings of FT.CONFIG: an option of the server, or what always holds. */
-const settings: Readonly<
-  Record<string, { option: string; get(context: ServerContext): number } | string>
-> = {
-  TIMEOUT: { option: 'search-timeout', get: ({ settings }) => settings.values.searchTimeout },
-  DEFAULT_DIALECT: {
-    option: 'search-default-dialect',
-    get: ({ settings }) => settings.values.searchDefaultDialect,
-  },
+const settings: Readonly<Record<string, { option: string } | string>> = {
+  TIMEOUT: { option: 'search-timeout' },
+  DEFAULT_DIALECT: { option: 'search-default-dialect' },
   ON_TIMEOUT: 'fail',
   MAXSEARCHRESULTS: '1000000',
-  MINPREFIX: '2',
+  MINPREFIX: { option: 'search-min-prefix' },
+  MAXPREFIXEXPANSIONS: { option: 'search-max-prefix-expansions' },
+  MAXEXPANSIONS: { option: 'search-max-prefix-expansions' },
 };
 
 const config: Run = (context, session, args) => {
@@ -55,7 +52,7 @@ const config: Run = (context, session, args) => {
     return pairMapReply(
       found.map(([each, setting]) => [
         each,
-        typeof setting === 'string' ? setting : `${setting.get(context)}`,
+        typeof setting === 'string' ? setting : context.settings.textOf(setting.option)!,
       ]),
     );
   }
@@ -125,6 +122,8 @@ function dropping(name: string, summary: string, option: string): ServerCommand 
 }
 
 const [alias, text] = [arg.string('alias'), arg.string('query')];
+const [dictionary, terms] = [arg.string('dict'), arg.string('term', arg.multiple)];
+const ofWords = { complexity: 'O(N) for N stored terms' };
 const constant = { complexity: 'O(1)' };
 
 export const searchCommands: readonly ServerCommand[] = [
@@ -135,6 +134,24 @@ export const searchCommands: readonly ServerCommand[] = [
   change('aliasadd', 3, 'Give an index another name.', alias, index),
   change('aliasupdate', 3, 'Add an alias, or move it to another index.', alias, index),
   change('aliasdel', 2, 'Remove an alias.', alias),
+  ...[
+    change('synupdate', -4, 'Add terms to a synonym group.', index, arg.string('group'), terms),
+    query('syndump', 2, 'Return the synonyms of an index.', index),
+    change('dictadd', -3, 'Add terms to a dictionary.', dictionary, terms),
+    change('dictdel', -3, 'Remove terms from a dictionary.', dictionary, terms),
+    query('dictdump', 2, 'Return the terms of a dictionary.', dictionary),
+    query('spellcheck', -3, 'Suggest corrections for the words of a query.', index, text, options),
+  ].map((command) => ({ ...command, ...ofWords })),
+  query(
+    'profile',
+    -5,
+    'Run a query, and show where its time goes.',
+    index,
+    arg.string('command'),
+    arg.token('LIMITED', arg.optional),
+    arg.string('query', { token: 'QUERY' }),
+    options,
+  ),
   query('search', -3, 'Return the documents that match a query.', index, text, options),
   query('aggregate', -3, 'Group, compute and sort the matches of a query.', index, text, options),
   {

@@ -121,7 +121,7 @@ export class EngineHarness extends MachineHarness {
       else {
         const { part } = readQueryAnswer(answer).results[0]!;
         const reply = isErrorReply(part) ? part : (finish(call.merge([part], 2, () => 0)) as Reply);
-        const isEncoded = isBulks(reply) || given[0] === 'FT.HYBRID';
+        const isEncoded = isBulks(reply) || given[0] === 'FT.HYBRID' || given[0] === 'FT.PROFILE';
         asked.reply = show(isEncoded && !isErrorReply(reply) ? decoded(reply) : reply);
       }
     });

@@ -103,7 +103,7 @@ describe('The words of a query', () => {
     ['@raw:running "running"', 'AND{ @raw:running running }'],
   ]);
   cases('LANGUAGE German', [['@f:Kindern', 'OR{ @f:kindern @f:+kind(expanded) @f:kind }']]);
-  cases('LANGUAGE chinese', [['x', /`chinese` is not supported/]]);
+  cases('LANGUAGE yiddish', [['x', /`yiddish` is not supported/]]);
   cases(`${second} NOSTOPWORDS`, [['the', 'the']]);
   cases(`${second} INFIELDS 3 g f nope`, [['x @g:y @raw:z', 'AND{ @f|g:x @g:y <empty> }']]);
 });
@@ -156,7 +156,7 @@ describe('The attributes of a query, SLOP and INORDER', () => {
     ['(x y)=>{$INORDER:true}', 'AND{ x y } => { $inorder: true; }'],
     ['x=>{$weight:-1}', /^Invalid value \(-1\) for `weight`/],
     ['x=>{$yield_distance_as: d}', /^Invalid attribute/],
-    ['x=>{$phonetic:true}', /not supported/],
+    ['x=>{$phonetic:true}', /needs a field with PHONETIC/],
   ]);
   cases(`${second} SLOP 0 INORDER`, [
     ['x @t:{u} -z y', 'AND{ EXACT { x y } TAG:@t { u } NOT{ z } }'],

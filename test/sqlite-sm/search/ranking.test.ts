@@ -44,6 +44,7 @@ describe('Scores', () => {
     ['BM25STD', '(red)=>{$weight:2}', 'b 1.1817 a 1.0884'],
     ['BM25STD', '*', 'a 1.0000 b 1.0000 c 1.0000'],
     ['BM25STD.TANH', 'red', 'b 0.1467 a 0.1352'],
+    ['BM25STD.NORM', 'red', 'b 1.0000 a 0.9211'],
     ['TFIDF', 'blue', 'c 1.3219 b 0.6610'],
     ['TFIDF.DOCNORM', 'blue', 'c 1.3219 b 0.3305'],
     ['DISMAX', 'red|blue', 'c 3.0000 b 2.0000 a 1.0000'],
@@ -73,6 +74,47 @@ describe('Scores', () => {
     harness.run('DEL', 'd');
     harness.run('HSET', 'c', 'u', 'blue blue blue');
     assert.equal(scoresOf(harness, 'red'), 'b 0.5909 a 0.5442');
+  });
+});
+
+describe('Tags in scores', () => {
+  const open = useEngines();
+
+  function filled(applyVersion?: number): EngineHarness {
+    const harness = open({}, {}, applyVersion);
+    harness.create('index', 'SCHEMA t TEXT g TAG');
+    harness.run('HSET', 'a', 't', 'lamp', 'g', 'new');
+    harness.run('HSET', 'b', 't', 'lamp', 'g', 'new,sale');
+    return harness;
+  }
+
+  const scoresOf = (harness: EngineHarness, query: string) =>
+    String(harness.keysOf('index', query, 'WITHSCORES', 'SCORER', 'TFIDF'));
+
+  for (const [query, expected] of [
+    ['lamp @g:{new|sale}', 'a,1,b,1'],
+    ['lamp ~@g:{sale}', 'b,2,a,1'],
+    ['lamp ~@g:{sale|ne*}=>{$weight:3}', 'b,7,a,4'],
+    ['@g:{new}|@g:{sale}=>{$weight:0.5}', 'b,1.5,a,1'],
+    ['lamp ~(-@g:{sale})', 'a,1,b,1'],
+  ] as const) {
+    it(`count as ${query} asks, from apply version 20 on`, () => {
+      assert.equal(scoresOf(filled(), query), expected);
+      assert.equal(scoresOf(filled(19), query), 'a,1,b,1');
+    });
+  }
+
+  it('are explained beside the words', () => {
+    const options = 'WITHSCORES EXPLAINSCORE LIMIT 0 1'.split(' ');
+    const lines = [
+      '0.1823 = word lamp: weight 1 * IDF 0.1823 * frequency 1 * 2.2 / ' +
+        '(frequency 1 + 1.2 * (0.25 + 0.75 * length 1 / average 1))',
+      '1 = weight of the tag sale',
+    ];
+    assert.deepEqual(filled().keysOf('index', 'lamp ~@g:{sale}', ...options), [
+      'b',
+      [String(1 + Math.log(1.2)), ['1.182 = BM25STD: (words + tags) * document score 1', lines]],
+    ]);
   });
 });
 

@@ -105,13 +105,13 @@ describe('The arguments of FT.CREATE', () => {
     ['FAST SCHEMA t TEXT', /^Unknown argument `FAST`/],
     ['INDEXALL SCHEMA t TEXT', /ENABLE or DISABLE/],
     ['SCORE 2 SCHEMA t TEXT', /^Invalid score/],
-    ['LANGUAGE chinese SCHEMA t TEXT', /`chinese` is not supported/],
+    ['LANGUAGE yiddish SCHEMA t TEXT', /`yiddish` is not supported/],
     ['TEMPORARY 5 SCHEMA t TEXT', /^TEMPORARY is not supported/],
     ['PAYLOAD_FIELD p SCHEMA t TEXT', /^PAYLOAD_FIELD is not supported/],
     ['SKIPINITIALSCAN SCHEMA t TEXT', /^SKIPINITIALSCAN is not supported/],
-    ['SCHEMA t TEXT NOSTEM PHONETIC dm:en WEIGHT 2', /^PHONETIC is not supported/],
+    ['SCHEMA t TEXT NOSTEM PHONETIC dm:xx WEIGHT 2', /The matchers are dm:en/],
     ['SCHEMA t GEOSHAPE', /^GEOSHAPE is not supported/],
-    [`SCHEMA v VECTOR SVS-VAMANA 6 ${vector}`, /^SVS-VAMANA is not supported/],
+    [`SCHEMA v VECTOR SVS-VAMANA 8 ${vector} REDUCE 2`, /needs COMPRESSION/],
     ['SCHEMA t', /^Field `t` does not have a type/],
     ['SCHEMA t BLOB', /^Invalid field type for field `t`/],
     ['SCHEMA t TEXT u AS t TAG', /^Duplicate field in schema - t/],
@@ -177,7 +177,11 @@ describe('The description of an index', () => {
   });
 
   it('gives the same definition again', () => {
-    for (const args of [everything, `STOPWORDS 0 SCHEMA SORTABLE VECTOR FLAT 6 ${vector}`]) {
+    for (const args of [
+      everything,
+      `SCHEMA v VECTOR SVS-VAMANA 8 ${vector} SEARCH_WINDOW_SIZE 40`,
+      `STOPWORDS 0 SCHEMA SORTABLE VECTOR FLAT 6 ${vector}`,
+    ]) {
       const original = definitionOf(args);
       assert.deepEqual(definitionOf(createArgumentsOf(info(original, 2))), original);
     }
@@ -219,6 +223,7 @@ describe('The arguments of a stored definition', () => {
     for (const args of [
       everything,
       `STOPWORDS 0 SCHEMA a TAG v VECTOR FLAT 8 ${vector} INITIAL_CAP 5`,
+      `SCHEMA t TEXT PHONETIC dm:fr WEIGHT 2 NOSTEM v VECTOR SVS-VAMANA 8 ${vector} COMPRESSION lvq4x8`,
     ]) {
       const definition = definitionOf(args);
       assert.deepEqual(parseCreate(new Arguments(argumentsOfDefinition(definition))), definition);

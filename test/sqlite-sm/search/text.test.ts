@@ -111,7 +111,10 @@ describe('Stems', () => {
   it('exist in other languages', () => {
     assert.equal(stemOf(bytesOfText('häuser'), 'german'), 'haus');
     assert.equal(stemOf(bytesOfText('книгами'), 'russian'), bytesOfText('книг'));
-    assert.deepEqual(['tamil', 'chinese', 'porter'].map(isLanguage), [true, false, false]);
+    assert.deepEqual(
+      ['tamil', 'chinese', 'porter'].map((name) => isLanguage(name, { lacksExtensions: true })),
+      [true, false, false],
+    );
   });
 
   it('have a library for every language', () => {

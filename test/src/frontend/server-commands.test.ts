@@ -391,14 +391,14 @@ describe('Server commands', () => {
     const records: AuditRecord[] = [];
     const { cluster, settings } = context();
     const changes = { settings, cluster: { ...cluster, audit: records.push.bind(records) } };
-    for (const line of ['set timeout 500', 'set minprefix 1', 'get timeout']) {
+    for (const line of ['set timeout 500', 'set on_timeout return', 'get timeout']) {
       run(`ft.config ${line}`, session(), changes);
     }
     assert.deepEqual(
       records.map((each) => [each.audit, ...each.arguments, each.outcome]),
       [
         ['FT.CONFIG SET', 'timeout', '500', 'OK'],
-        ['FT.CONFIG SET', 'minprefix', '1', 'MINPREFIX is always 2'],
+        ['FT.CONFIG SET', 'on_timeout', 'return', 'ON_TIMEOUT is always fail'],
       ],
     );
     assert.equal(settings.values.searchTimeout, 500);

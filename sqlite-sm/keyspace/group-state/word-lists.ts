@@ -1,0 +1,41 @@
+// The dictionaries of FT.DICTADD and the synonyms of indexes, as the catalog stores them.
+
+/** Strings are latin1. Its JSON is in live.db, so the names of its members stay. */
+export interface WordList {
+  readonly db: number;
+  readonly kind: 'dictionary' | 'synonyms';
+  /** That of the dictionary, or of the index. */
+  readonly name: string;
+  /** Sorted and distinct. The catalog has no empty list. */
+  readonly words: readonly string[];
+  /** Of the words in JSON. */
+  readonly bytes: number;
+}
+
+/** The number of words that are less than this one. */
+export function rankOf(words: readonly string[], word: string): number {
+  let [low, high] = [0, words.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (words[middle]! < word) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** A copy with the given words, or without them. */
+export function changedList(list: WordList, given: readonly string[], isAdding: boolean): WordList {
+  const pieces: string[][] = [];
+  let [from, { bytes }] = [0, list];
+  for (const word of new Set(given.toSorted())) {
+    const at = rankOf(list.words, word);
+    if ((list.words[at] === word) === isAdding) continue;
+    const piece = list.words.slice(from, at);
+    if (isAdding) piece.push(word);
+    pieces.push(piece);
+    from = isAdding ? at : at + 1;
+    bytes += (isAdding ? 1 : -1) * (JSON.stringify(word).length + 1);
+  }
+  if (pieces.length === 0) return list;
+  return { ...list, words: ([] as string[]).concat(...pieces, list.words.slice(from)), bytes };
+}

@@ -1,0 +1,122 @@
+// The terms that the words and phrases of a query stand for.
+
+import type { Work } from '../../base/work.js';
+import { type Bytes, isAscii, shown } from '../base/bytes.js';
+import { SearchError, unsupported } from '../base/errors.js';
+import type { IndexDefinition } from '../schema/definition.js';
+import { isCjk } from '../text/cjk.js';
+import { soundOf } from '../text/sounds.js';
+import { hasSlowStemmer, isLanguage, queryStemOf } from '../text/stems.js';
+import { stopWordsOf } from '../text/stop-words.js';
+import { synonymsOf } from '../text/synonyms.js';
+import { normalWord, Words } from '../text/words.js';
+import type { Scope } from './fields.js';
+import { combined, none } from './nodes.js';
+import type { QueryOptions } from './options.js';
+import { itemCountMax, type Scanner } from './scanner.js';
+import type { Query, TextTerm } from './syntax.js';
+
+/** A word, or adjacent characters of Chinese, Japanese or Korean. */
+export interface Piece {
+  text: Bytes;
+  readonly isCjk: boolean;
+}
+
+/** Words that are stemmed. The stemmer for English is much faster than the others. */
+const englishWordCountMax = 4096;
+const otherWordCountMax = 512;
+const noStopWords: ReadonlySet<Bytes> = new Set();
+/** Of the last phrase, for the next one. Each needs its own while it is paused. */
+let spareWords: Words | undefined;
+
+export class WordExpander {
+  readonly stopWords: ReadonlySet<Bytes>;
+  readonly #scanner: Scanner;
+  readonly #definition: IndexDefinition;
+  readonly #options: QueryOptions;
+  readonly #language: string;
+  #stemmedCount = 0;
+
+  constructor(scanner: Scanner, definition: IndexDefinition, options: QueryOptions) {
+    this.#language = options.language ?? definition.language;
+    if (!isLanguage(this.#language, definition)) {
+      throw unsupported(`No such language: \`${shown(this.#language)}\``);
+    }
+    this.#scanner = scanner;
+    this.#definition = definition;
+    this.#options = options;
+    this.stopWords = options.keepsStopWords ? noStopWords : stopWordsOf(definition);
+  }
+
+  /** Divides what the syntax takes for one word. It has no escapes any more. */
+  *piecesOf(text: Bytes): Work<Piece[]> {
+    if (!isCjk(this.#language) || isAscii(text)) return [{ text: normalWord(text), isCjk: false }];
+    const pieces: Piece[] = [];
+    yield* this.#visitWords(text, ({ word, bigram, isCharacter }) => {
+      if (bigram !== '') pieces.at(-1)!.text += word;
+      else pieces.push({ text: word, isCjk: isCharacter });
+    });
+    return pieces;
+  }
+
+  /** The piece, and unless VERBATIM the words with its stem or its sound, and its synonyms. */
+  *expand({ text, isCjk: isPhrase }: Piece, scope: Scope): Work<Query> {
+    const { fields, phonetic } = scope;
+    const { isVerbatim, expander } = this.#options;
+    const uses = (name: typeof expander) => expander === 'DEFAULT' || expander === name;
+    const synonyms = uses('SYNONYM') && this.#options.synonyms;
+    if (fields?.length === 0) return none;
+    const exact: Query = isPhrase
+      ? yield* this.phrase(text, scope)
+      : { kind: 'word', text, fields };
+    if (isVerbatim) return exact;
+    if (hasSlowStemmer(this.#language)) yield;
+    const parts = isPhrase || !uses('SBSTEM') ? [exact] : [exact, ...this.#stemsOf(text, scope)];
+    const sound = phonetic.length > 0 && uses('PHONETIC') ? soundOf(text) : undefined;
+    if (sound !== undefined) parts.push({ kind: 'stem', text: sound, fields: phonetic });
+    for (const synonym of synonyms ? yield* synonymsOf(synonyms, text, itemCountMax) : []) {
+      this.#scanner.countItem();
+      parts.push(yield* this.phrase(synonym, scope));
+      yield;
+    }
+    return combined('or', parts)!;
+  }
+
+  /** The words that have its stem, and its stem as a word. */
+  #stemsOf(word: Bytes, { stemmed: fields }: Scope): TextTerm[] {
+    if (fields?.length === 0) return [];
+    const countMax = hasSlowStemmer(this.#language) ? otherWordCountMax : englishWordCountMax;
+    if (++this.#stemmedCount > countMax) {
+      throw new SearchError(`A query in ${this.#language} is limited to ${countMax} stemmed words`);
+    }
+    const text = queryStemOf(word, this.#language, this.#definition.isLegacy);
+    const stem: TextTerm = { kind: 'stem', text, fields };
+    return text === word ? [stem] : [stem, { kind: 'word', text, fields }];
+  }
+
+  /** The words of a phrase are cut as those of a document, and not stemmed. */
+  *phrase(text: Bytes, { fields }: Scope): Work<Query> {
+    const parts: TextTerm[][] = [];
+    yield* this.#visitWords(text, ({ word, bigram, isCharacter }) => {
+      // A bigram has the position of its second character, and implies the first one.
+      if (bigram !== '' && parts.length === 1 && parts[0]![0]!.kind === 'word') parts.pop();
+      if (bigram !== '') parts.push([{ kind: 'stem', text: bigram, fields }]);
+      else if (isCharacter || !this.stopWords.has(word)) {
+        parts.push([{ kind: 'word', text: word, fields }]);
+      }
+    });
+    if (parts.length === 0 || fields?.length === 0) return none;
+    return parts.length === 1 ? parts[0]![0]! : { kind: 'near', parts, slop: 0, isInOrder: true };
+  }
+
+  *#visitWords(text: Bytes, onWord: (words: Words) => void): Work {
+    const words = spareWords ?? new Words();
+    spareWords = undefined;
+    for (words.reset(text, this.#language); words.next(); ) {
+      this.#scanner.countItem();
+      if (words.length === 0 || this.#scanner.isPauseDue(words.length)) yield;
+      if (words.length > 0) onWord(words);
+    }
+    spareWords = words;
+  }
+}
